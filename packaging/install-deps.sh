@@ -17,6 +17,7 @@ tests=(
   libgtest-dev libgmock-dev libsqlite3-dev python3 curl git openssl abigail-tools
   clang libc++-14-dev libc++abi-14-dev prometheus redis-tools python3-redis
   iproute2 iptables libnetfilter-queue-dev
+  clang-format clang-tidy flake8 mypy shellcheck
   debootstrap dpkg-dev lintian rpmlint systemd-container
 )
 packages=(debhelper dpkg-dev fakeroot patchelf rpm debugedit elfutils)

@@ -1,4 +1,5 @@
 # Unit tests stand beside what they test; here is what needs more than one part.
+add_subdirectory(lint)
 add_subdirectory(tidy)
 add_subdirectory(sdk)
 add_subdirectory(abi)

@@ -31,8 +31,11 @@ jobs=$(nproc)
 step "dependencies"
 packaging/install-deps.sh --tests
 
-step "build"
+step "lint"
 cmake --preset release -DGREY_BUILD_TESTS=ON >/dev/null
+tests/lint/lint.py
+
+step "build"
 packaging/with-progress.sh cmake --build --preset release -j "$jobs"
 
 step "tests"
