@@ -13,11 +13,14 @@ function(grey_add_cluster_test name alone)
   endif()
 endfunction()
 
-foreach(name backup bench engines healthy failover five_nodes robustness plugins proxies redis sessions snapshot tls tls_ports
-        transfer upgrade)
-  grey_add_cluster_test(${name} ON)
-endforeach()
-# Mostly these wait.
-foreach(name members returns gossip levels time_to_live)
-  grey_add_cluster_test(${name} OFF)
+# These tests mostly wait, so they run beside others. Every other *_test.py runs alone.
+set(parallel_tests members returns gossip levels time_to_live)
+file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
+foreach(script IN LISTS scripts)
+  string(REPLACE "_test.py" "" name ${script})
+  if(name IN_LIST parallel_tests)
+    grey_add_cluster_test(${name} OFF)
+  else()
+    grey_add_cluster_test(${name} ON)
+  endif()
 endforeach()
