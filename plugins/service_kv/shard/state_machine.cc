@@ -417,6 +417,17 @@ Status KvMachine::begin_install(AppliedState state, ByteView label, SnapshotWrit
   return open_snapshot_writer(loop_, storage_, partition_, state, label, this, out);
 }
 
+void KvMachine::installed(AppliedState state) noexcept {
+  applied_ = state;
+  sessions_loaded_ = false;
+  clock_known_ = false;
+  clock_told_ = false;
+  engine_is_full_ = false;
+  learn_time();
+  report_installed_sessions();
+  observer_->machine_applied(0);  // an import is already durable, so it adds nothing to flush
+}
+
 // False after close(): this may be gone.
 bool KvMachine::engine_answered() {
   --engine_operations_;

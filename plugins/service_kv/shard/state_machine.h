@@ -94,13 +94,8 @@ class KvMachine final : public StateMachine, private Task, private Completion {
   // The engine has no room for what is being applied: nothing is applied until it has.
   bool engine_is_full() const { return engine_is_full_; }
 
-  // A snapshot was installed at `state`; called by its writer.
-  void installed(AppliedState state) noexcept {
-    applied_ = state;
-    sessions_loaded_ = false;
-    clock_known_ = false;
-    learn_time();
-  }
+  // A snapshot replaced the partition: refreshes everything derived from applied entries.
+  void installed(AppliedState state) noexcept;
 
  private:
   static constexpr uint64_t kBusyRetryNs = 2'000'000;
@@ -162,6 +157,7 @@ class KvMachine final : public StateMachine, private Task, private Completion {
 
   // Sessions (state_machine_sessions.cc).
   Status load_sessions();
+  void report_installed_sessions();
   void advance_sessions(uint64_t timestamp_ms);
   Status execute_once(const Command& command);
   Status find_session(const ClientId& client, Session* out);

@@ -2,6 +2,7 @@
 // partition and are written in the batch of the writes that they speak of, so a restart and a
 // snapshot bring them along.
 #include <algorithm>
+#include <memory>
 
 #include "grey/glue/mark.h"
 #include "shard/session_names.h"
@@ -26,6 +27,28 @@ Status KvMachine::load_sessions() {
   if (!status.ok()) return status;
   sessions_loaded_ = true;
   return status;
+}
+
+// An idle shard applies no batch that would report the count. Read errors are left to the next
+// batch, which loads the same record.
+void KvMachine::report_installed_sessions() {
+  struct TableRead final : ValueDone {
+    explicit TableRead(KvMachine* owner) : machine(owner), index(owner->applied_.index) {}
+    void got(Status status, ByteView value) noexcept override {
+      const std::unique_ptr<TableRead> self(this);
+      if (!machine->engine_answered() || machine->applied_.index != index) return;
+      SessionTable table;
+      if (status.ok()) status = decode_session_table(value, &table);
+      if (!status.ok() && status.code != StatusCode::not_found) return;
+      machine->observer_->machine_sessions({.clients = table.total()});
+    }
+    KvMachine* machine;
+    const uint64_t index;
+    const std::string key = session_table_key();
+  };
+  ++engine_operations_;
+  auto* read = new TableRead(this);
+  storage_->submit_get(loop_, partition_, view_of(read->key), read);
 }
 
 void KvMachine::advance_sessions(uint64_t timestamp_ms) {

@@ -97,6 +97,16 @@ TEST_F(StateMachineTest, ASnapshotBringsTheSessionsAlong) {
   EXPECT_EQ(sessions, 2u);
 }
 
+TEST_F(StateMachineTest, ASnapshotNotifiesTheObserverWithoutAFurtherEntry) {
+  EXPECT_EQ(put('a', 1, "k", "1"), ok);
+  EXPECT_EQ(put('b', 1, "k", "2"), ok);
+  applied_calls = 0;
+  int chunks = 0;
+  move_by_snapshot(10, &chunks);
+  EXPECT_EQ(applied_calls, 1);
+  EXPECT_TRUE(world.run_until([this] { return sessions == 2; }));
+}
+
 TEST_F(StateMachineTest, AnIdleClientsWritesAreRefusedNotDoneAgain) {
   retention_ms = 60'000;
   EXPECT_EQ(put('a', 4, "k", "1"), ok);

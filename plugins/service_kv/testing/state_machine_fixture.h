@@ -62,7 +62,7 @@ struct StateMachineTest : ::testing::Test, MachineObserver {
   }
   Loop* loop() { return node.host->loop(0); }
   void machine_changed() noexcept override {}
-  void machine_applied(uint64_t) noexcept override {}
+  void machine_applied(uint64_t) noexcept override { ++applied_calls; }
   void machine_failed(Status) noexcept override { ++failures; }
   void machine_sessions(const SessionCounts& counts) noexcept override {
     sessions = counts.clients;
@@ -234,6 +234,7 @@ struct StateMachineTest : ::testing::Test, MachineObserver {
   std::function<void()> before_transfer, before_commit;
   Status last = ok_status();
   int failures = 0;
+  int applied_calls = 0;
   uint64_t sessions = 0;
   uint64_t repeated = 0;
   uint64_t crowded_out = 0;
