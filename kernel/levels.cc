@@ -2,6 +2,6 @@
 
 namespace greyd {
 
-constinit const LevelRange kLevels{1, 2};
+constinit const LevelRange kLevels{1, 3};
 
 }  // namespace greyd
