@@ -55,6 +55,10 @@ class Planner {
       : view_(view), wish_(wish), kept_(kept) {}
 
   TransferPlan make() {
+    if (!view_.topology || !view_.topology->knows_placement()) {
+      refuse("starting", "this node is joining the cluster or has left it; ask another member");
+      return std::move(plan_);
+    }
     const uint32_t groups = view_.topology->groups();
     for (uint32_t group = 0; group < groups; ++group) {
       const GroupSummary summary = summarize(view_, group);

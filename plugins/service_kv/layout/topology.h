@@ -22,6 +22,9 @@ struct Topology {
 
   uint32_t groups() const { return record.settings.shards + 1; }
   uint32_t shards() const { return record.settings.shards; }
+  // False on an added node until it has received the control state: placement() is empty for
+  // every shard until then.
+  bool knows_placement() const { return control->revision != 0 || record.admission.number == 0; }
   // Where the group should be, the preferred leader first. Who votes there may differ for a while.
   const std::vector<ReplicaPlacement>& placement(uint32_t group) const {
     return control->groups[group].replicas;
