@@ -29,18 +29,25 @@ std::string ask(Context& context, const HttpRequest& request, Missing missing, b
       return context.api().call(request, missing).body;
     } catch (const Failure& failure) {
       const bool again = failure.passes() && (begun || failure.exit_code() != kUnreachable);
-      if (!again || steady_clock::now() >= until) throw;
+      if (!again) throw;
+      if (steady_clock::now() >= until) {
+        if (!begun) throw;
+        // The failure would claim that nothing was changed, which is true only of the poll.
+        throw Failure(kFailed,
+                      "the job has started and may have finished, but the endpoint no longer "
+                      "reports its progress; run greyctl cluster jobs on another member");
+      }
     }
     std::this_thread::sleep_for(kJobPause);
   }
 }
 
-void tell_blockers(Context& context, const json::value& job, std::set<std::string>* told,
-                   ProgressLine* progress) {
-  const json::value* blockers = member(job, "blockers");
-  if (!blockers || !blockers->is_array() || context.json()) return;
-  for (const json::value& blocker : blockers->get_array()) {
-    const std::string text = display(blocker);
+// Prints each element of `lines`, which may be null, unless it was printed before.
+void tell_once(Context& context, const json::value* lines, const char* prefix,
+               std::set<std::string>* told, ProgressLine* progress) {
+  if (!lines || !lines->is_array() || context.json()) return;
+  for (const json::value& line : lines->get_array()) {
+    const std::string text = prefix + display(line);
     if (!told->insert(text).second) continue;
     progress->clear();
     context.err() << text << '\n';
@@ -75,6 +82,7 @@ int follow_job(Context& context, HttpRequest request, const std::string& success
                  .body = ""};
       begun = true;
     }
+    tell_once(context, member(job, "warnings"), "warning: ", &told, &progress);
     if (field(job, "done") == "true") {
       progress.clear();
       const std::string phase = field(job, "phase");
@@ -89,7 +97,7 @@ int follow_job(Context& context, HttpRequest request, const std::string& success
       throw Failure(kFailed, note.empty() ? "the job was " + phase : note);
     }
     show(job, &progress);
-    tell_blockers(context, job, &told, &progress);
+    tell_once(context, member(job, "blockers"), "", &told, &progress);
     std::this_thread::sleep_for(kJobPause);
   }
 }

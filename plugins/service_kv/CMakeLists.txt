@@ -12,7 +12,7 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           request/txn_job.cc
           control/control.cc control/control_query.cc control/control_reader.cc control/control_writer.cc
           control/control_group.cc control/gossip_keys.cc control/keeper.cc control/keepers.cc control/levels.cc
-          control/membership.cc control/next_target.cc
+          control/membership.cc control/next_target.cc control/quorum_check.cc
           control/placement_draft.cc control/placer.cc control/placer_balance.cc control/placer_leads.cc
           control/placer_memory.cc control/placer_repair.cc control/resident.cc control/what_if.cc
           backup/backup_job.cc backup/backups.cc backup/cut.cc backup/frozen_views.cc backup/partition_filler.cc
@@ -23,7 +23,7 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           cluster/gatherer.cc cluster/genesis.cc cluster/genesis_message.cc cluster/genesis_store.cc
           cluster/group_sizes.cc cluster/known_members.cc cluster/job_view.cc cluster/cluster_verbs.cc cluster/cluster_verbs_jobs.cc
           cluster/cluster_verbs_members.cc cluster/observe.cc cluster/relay.cc cluster/scheduler.cc
-          cluster/settings_notices.cc
+          cluster/job_blockers.cc cluster/settings_notices.cc
           cluster/transfer_message.cc cluster/transfer_plan.cc cluster/transfers.cc
           upkeep/accepted_loss.cc upkeep/log_replay.cc upkeep/record_upkeep.cc upkeep/shard_names.cc service.cc
   LIBRARIES Boost::json grey::backup)
@@ -41,7 +41,7 @@ grey_add_test(service_kv_test
           control/membership_test.cc control/next_target_test.cc
           control/placement_draft_test.cc control/placement_model_test.cc control/placer_moves_test.cc
           control/placer_test.cc control/what_if_test.cc
-          cluster/cluster_view_test.cc cluster/departure_test.cc cluster/documents_test.cc
+          cluster/cluster_view_test.cc cluster/departure_test.cc cluster/documents_test.cc cluster/job_blockers_test.cc
           cluster/genesis_test.cc cluster/transfer_message_test.cc cluster/transfer_plan_test.cc
           service_backup_test.cc service_sessions_test.cc service_silence_test.cc service_stale_test.cc service_test.cc service_time_test.cc
           service_transfer_test.cc service_txn_test.cc

@@ -186,9 +186,11 @@ void KvPlugin::serve(const Topology& topology) {
 
 void KvPlugin::set_topology(const std::shared_ptr<const Topology>& topology) {
   gatherer_->set_topology(topology);
-  transfers_->set_topology(topology);
-  backups_->set_topology(topology);
-  checks_->set_topology(topology);
+  if (topology->knows_placement()) {  // until then these refuse requests, as during startup
+    transfers_->set_topology(topology);
+    backups_->set_topology(topology);
+    checks_->set_topology(topology);
+  }
   scheduler_->set_topology(topology);
   cluster_verbs_->set_topology(topology);
   admissions_->set_topology(topology);
@@ -208,6 +210,7 @@ void KvPlugin::expelled(const std::string& why) {
   ready_ = false;
   shared_.draining = true;
   gatherer_->set_expelled(why);
+  cluster_verbs_->set_expelled(why);
   member_search_->stop();
   introductions_->stop();
   control_->leave();

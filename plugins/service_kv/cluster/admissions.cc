@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/genesis_message.h"
+#include "control/quorum_check.h"
 
 namespace grey::kv {
 namespace {
@@ -84,19 +85,34 @@ void Admissions::probe_next() {
   host_->peers()->probe(probed_.c_str(), this);
 }
 
+// Completes a stop that waited for the probe in flight.
+bool Admissions::finish_stop() {
+  if (!stopped_) return false;
+  probed_.clear();
+  std::exchange(stopped_, [] {})();
+  return true;
+}
+
+// The member that the probed node is to replace; 0 if there is none.
+uint32_t Admissions::replaced_member() const {
+  const auto& jobs = topology_->control->jobs;
+  const auto job = jobs.find(last_job_);
+  return job == jobs.end() ? 0 : job->second.replaces;
+}
+
 void Admissions::probed(Status status, const PeerInfo* info, const char* why) noexcept {
-  if (stopped_) {
-    probed_.clear();
-    return std::exchange(stopped_, [] {})();
-  }
-  if (status.ok()) return judge(newcomer_of(*info));
-  note("waiting for " + probed_ + ": " + why, false);
+  if (finish_stop()) return;
+  if (!status.ok()) return note("waiting for " + probed_ + ": " + why, false);
+  if (!scheduler_->is_silent(replaced_member())) return judge(newcomer_of(*info));
+  // Admitting this node force-removes the silent one, which needs current reports.
+  scheduler_->look_anew([this, newcomer = newcomer_of(*info)] {
+    if (!finish_stop()) judge(newcomer);
+  });
 }
 
 void Admissions::judge(const Newcomer& newcomer) {
   const ControlState& now = *topology_->control;
-  const auto known = now.jobs.find(last_job_);
-  const uint32_t old = known == now.jobs.end() ? 0 : known->second.replaces;
+  const uint32_t old = replaced_member();
   const Member* leaving = now.member(old);
   const bool dead = leaving && scheduler_->is_silent(old);
   if (leaving && leaving->belongs() && !dead && leaving->node_id == newcomer.node_id) {
@@ -107,6 +123,11 @@ void Admissions::judge(const Newcomer& newcomer) {
   const std::string refusal = refuse_newcomer(now, newcomer, probed_, gives_way);
   if (!refusal.empty()) return note(refusal, true);
   const ScheduleView* latest = scheduler_->latest();
+  if (dead && leaving->belongs()) {
+    if (!latest) return probed_.clear();  // another node leads now
+    const QuorumCheck quorums = check_quorums(now, latest->seen);
+    if (!quorums.safe()) return note(quorums.reason, !quorums.lost.empty());
+  }
   const uint64_t replicas = latest && leaving ? groups_on(now, latest->seen, old) : 0;
   const auto edit = [=, id = last_job_, address = probed_,
                      now_ms = host_->clock()->wall_ms()](ControlState* state) {

@@ -29,6 +29,8 @@ class Admissions final : private ProbeDone, private Task {
   void look();
   void invite(const Member& member);
   void probe_next();
+  bool finish_stop();
+  uint32_t replaced_member() const;
   void probed(Status status, const PeerInfo* info, const char* why) noexcept override;
   void judge(const Newcomer& newcomer);
   void note(const std::string& why, bool final);

@@ -39,9 +39,27 @@ const ControlState* ClusterVerbs::state() const {
 }
 
 void ClusterVerbs::request(VerbRequest request, Done done) {
+  // The expulsion may also cut off a request in flight.
+  route(request, [this, request, done = std::move(done)](Document response) {
+    const bool cut_off = !expelled_.empty() && response.http_status >= 500;
+    std::optional<Document> own = cut_off ? describe_own_removal(request) : std::nullopt;
+    done(own ? std::move(*own) : std::move(response));
+  });
+}
+
+void ClusterVerbs::set_expelled(std::string why) {
+  expelled_ = std::move(why);
+  relay_.fail_all("this node has left the cluster");
+}
+
+void ClusterVerbs::route(const VerbRequest& request, Done done) {
+  if (!expelled_.empty()) {
+    return done(nobody_leads("this node has left the cluster (" + expelled_ +
+                             "); send the request to a member"));
+  }
   if (!timer_) return done(nobody_leads("this node is being stopped"));
   if (!state()) return ask_later(request, std::move(done));
-  control_->ask_leader([this, request = std::move(request), done](const ControlLeader& leader) {
+  control_->ask_leader([this, request, done](const ControlLeader& leader) {
     if (!timer_) return done(nobody_leads("this node is being stopped"));
     if (leader.node == topology_->own_number) return carry_out(request, done);
     if (leader.node == 0) {
@@ -120,7 +138,7 @@ void ClusterVerbs::wait_for(uint64_t job, const std::string& subject, uint64_t d
 }
 
 void ClusterVerbs::look() {
-  for (auto& [early, done] : std::exchange(early_, {})) request(early, std::move(done));
+  for (auto& [early, done] : std::exchange(early_, {})) route(early, std::move(done));
   std::vector<Waiter> waiting;
   waiting.swap(waiters_);
   for (Waiter& waiter : waiting) {

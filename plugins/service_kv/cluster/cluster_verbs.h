@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "cluster/job_view.h"
@@ -28,6 +29,8 @@ class ClusterVerbs final : private Task {
   // Carries it out, or passes it to the node that leads. `done` once, by the deadline.
   void request(VerbRequest request, Done done);
   bool on_message(uint32_t from, ByteView payload) { return relay_.on_message(from, payload); }
+  // This node has left the cluster: from now on it responds from its last control state.
+  void set_expelled(std::string why);
   void stop();
 
  private:
@@ -41,10 +44,15 @@ class ClusterVerbs final : private Task {
 
   // A cluster that was just founded knows itself in a moment.
   void ask_later(const VerbRequest& request, Done done);
+  void route(const VerbRequest& request, Done done);
+  // If the request asks for the job that removed this node.
+  std::optional<Document> describe_own_removal(const VerbRequest& request) const;
   void carry_out(const VerbRequest& request, Done done);
   void add(const VerbRequest& request, Done done);
   void replace_member(const VerbRequest& request, const std::string& address,
                       const std::string& replaced, Done done);
+  // Calls `proceed` with reports that are newer than this call in the scheduler, or else `failed`.
+  void with_current_reports(Done failed, std::function<void()> proceed);
   void remove(const VerbRequest& request, Done done);
   void remove_as_seen(const VerbRequest& request, Done done);
   // `edit` returns the job's id, or 0 when all is as it should be; or it says why nothing is
@@ -74,6 +82,7 @@ class ClusterVerbs final : private Task {
   Loop* loop_;
   std::shared_ptr<const Topology> topology_;
   Relay relay_;
+  std::string expelled_;  // why this node is no longer a member; empty while it is one
   std::vector<Waiter> waiters_;
   std::vector<std::pair<VerbRequest, Done>> early_;  // of before the control state was known
   Ref<Timer> timer_;

@@ -6,6 +6,7 @@
 #include "cluster/cluster_verbs.h"
 #include "cluster/verb_fields.h"
 #include "control/membership.h"
+#include "control/quorum_check.h"
 #include "control/what_if.h"
 
 namespace grey::kv {
@@ -54,6 +55,18 @@ bool is_running(const ControlState& state, JobKind kind, std::string_view subjec
   return job && job->state == JobState::running;
 }
 
+// A member that is taking over another's replicas cannot hand them on at the same time.
+std::string why_not_drain(const ControlState& state, const Observations& seen,
+                          const Member& member) {
+  for (const auto& [id, job] : state.jobs) {
+    const bool replacing = job.kind == JobKind::replace && job.state == JobState::running;
+    if (!replacing || job.member != member.number || member.state == MemberPhase::joining) continue;
+    return member.node_id + " is still replacing another member: wait, or run " +
+           "greyctl cluster jobs --cancel " + std::to_string(id);
+  }
+  return why_not_remove(state, seen, member.number);
+}
+
 }  // namespace
 
 void ClusterVerbs::add(const VerbRequest& request, Done done) {
@@ -66,7 +79,9 @@ void ClusterVerbs::add(const VerbRequest& request, Done done) {
                                false));
   }
   if (const std::string replaced = text_at(fields, "replaces"); !replaced.empty()) {
-    return replace_member(request, address, replaced, std::move(done));
+    return with_current_reports(done, [this, request, address, replaced, done] {
+      replace_member(request, address, replaced, done);
+    });
   }
   const auto invite = [this, address, now_ms = shared_->host->clock()->wall_ms()](
                           ControlState* state, std::string* refusal) {
@@ -118,19 +133,17 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
     return done(unsafe(replaced + " itself answers at " + address +
                        ": give the address of the node that is to take its place"));
   }
+  const Observations& seen = scheduler_->latest()->seen;
+  const uint32_t number = old ? old->number : 0;
   if (flag_at(fields_of(request.body), "plan")) {
-    scheduler_->look_anew([this, done, number = old ? old->number : 0] {
-      const ScheduleView* seen = scheduler_->latest();
-      if (!timer_ || !seen) return done(nobody_leads("another node may lead the control group"));
-      const bool dead = number != 0 && !seen->seen.heard.contains(number);
-      const std::string why = dead ? why_not_give_up(*state(), seen->seen, number) : "";
-      done(plan_of(why, groups_on(*state(), seen->seen, number), dead, number));
-    });
-    return;
+    const bool dead = number != 0 && !seen.heard.contains(number);
+    const std::string why = dead ? why_not_give_up(*state(), seen, number) : "";
+    return done(plan_of(why, groups_on(*state(), seen, number), dead, number));
   }
-  const auto invite = [address, runs, number = old ? old->number : 0,
-                       now_ms = shared_->host->clock()->wall_ms()](ControlState* state,
-                                                                   std::string* refusal) {
+  const std::string outage = check_quorums(*state(), seen).refusal();
+  if (!outage.empty() && !runs) return done(unsafe(outage));
+  const auto invite = [address, runs, number, now_ms = shared_->host->clock()->wall_ms()](
+                          ControlState* state, std::string* refusal) {
     const Job* newest = latest_job(*state, JobKind::replace, address);
     if (newest && (runs || newest->state == JobState::running)) return newest->id;
     const Member* there = member_at(*state, address);
@@ -147,11 +160,18 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
 }
 
 // What is known may be seconds old, and a node may have come or gone since.
-void ClusterVerbs::remove(const VerbRequest& request, Done done) {
-  scheduler_->look_anew([this, request, done] {
-    if (!timer_) return done(nobody_leads("this node is being stopped"));
-    remove_as_seen(request, done);
+void ClusterVerbs::with_current_reports(Done failed, std::function<void()> proceed) {
+  scheduler_->look_anew([this, failed = std::move(failed), proceed = std::move(proceed)] {
+    if (!timer_) return failed(nobody_leads("this node is being stopped"));
+    if (!scheduler_->latest()) {
+      return failed(nobody_leads("the leader of the control group has just changed"));
+    }
+    proceed();
   });
+}
+
+void ClusterVerbs::remove(const VerbRequest& request, Done done) {
+  with_current_reports(done, [this, request, done] { remove_as_seen(request, done); });
 }
 
 void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
@@ -168,10 +188,12 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
     return done(error_document(404, "not_found", "no member is called " + id, false));
   }
   const ScheduleView* latest = scheduler_->latest();
-  if (!latest) return done(nobody_leads("the leader of the control group has just begun to lead"));
   const uint32_t number = member->number;
-  const std::string why = force ? why_not_give_up(*state(), latest->seen, number)
-                                : why_not_remove(*state(), latest->seen, number);
+  std::string why = check_quorums(*state(), latest->seen).refusal();
+  if (why.empty()) {
+    why = force ? why_not_give_up(*state(), latest->seen, number)
+                : why_not_drain(*state(), latest->seen, *member);
+  }
   const uint64_t replicas = groups_on(*state(), latest->seen, number);
   if (flag_at(fields, "plan")) return done(plan_of(why, replicas, force, number));
   if (!why.empty() && !is_running(*state(), kind, id)) return done(unsafe(why));
@@ -181,7 +203,7 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
     Member& leaving = state->members[number];
     if (!leaving.belongs()) return uint64_t{0};
     // Somebody else may have been asked to leave since.
-    if (!force) *refusal = why_not_remove(*state, seen, number);
+    if (!force) *refusal = why_not_drain(*state, seen, leaving);
     if (!refusal->empty()) return uint64_t{0};
     Job& job = begin_job(state, kind, id, now_ms);
     job.member = number;
@@ -193,20 +215,50 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
   begin(id, leave, request.deadline_ns, std::move(done));
 }
 
+// The members refuse a node as soon as it is removed, so it may never receive the entry that ends
+// its job. Being refused proves that the job is done.
+std::optional<Document> ClusterVerbs::describe_own_removal(const VerbRequest& request) const {
+  const json::object fields = fields_of(request.body);
+  if (!state() || flag_at(fields, "plan")) return std::nullopt;
+  const std::string own_id = topology_->node_id(topology_->own_number);
+  const auto is_asked_for = [&](const Job& job) {
+    if (request.name == "members/remove") return text_at(fields, "member") == own_id;
+    if (request.name == "members/add") {
+      return text_at(fields, "replaces") == own_id && text_at(fields, "address") == job.subject;
+    }
+    return request.name == "jobs/get" && fields.contains("job") && fields.at("job") == job.id;
+  };
+  for (auto [id, job] : state()->jobs) {
+    if (drained_by(job) != topology_->own_number || !is_asked_for(job)) continue;
+    if (job.state == JobState::running) {
+      end_job(&job, JobState::done, "", shared_->host->clock()->wall_ms());
+    }
+    if (job.state == JobState::done) return describe(job);
+  }
+  return std::nullopt;
+}
+
 Document ClusterVerbs::plan_of(const std::string& why_not, uint64_t replicas, bool force,
                                uint32_t number) const {
   const WhatIf outlook = if_given_up(*state(), scheduler_->latest()->seen, number);
+  const QuorumCheck quorums = check_quorums(*state(), scheduler_->latest()->seen);
+  std::string reason = force ? quorums.reason : quorums.refusal();
+  if (quorums.lost.empty() && !why_not.empty()) reason = why_not;
+  std::vector<uint32_t> stopped = quorums.lost;
+  if (force) stopped.insert(stopped.end(), quorums.unconfirmed.begin(), quorums.unconfirmed.end());
   json::array named;
-  for (const uint32_t group : outlook.named) named.emplace_back(group_name(group));
+  for (const uint32_t group : stopped.empty() && force ? outlook.named : stopped) {
+    if (named.size() < kNamedGroups) named.emplace_back(group_name(group));
+  }
   json::object out;
   out["plan"] = true;
-  out["allowed"] = why_not.empty();
-  out["reason"] = why_not.empty() ? json::value(nullptr) : json::value(why_not);
+  out["allowed"] = reason.empty();
+  out["reason"] = reason.empty() ? json::value(nullptr) : json::value(reason);
   out["replicas"] = replicas;
   // Of a member that is given up: nothing is moved away first.
-  out["would_stop"] = force ? outlook.stopped : 0;
+  out["would_stop"] = stopped.size() + (force ? outlook.stopped : 0);
   out["would_tolerate_nothing"] = force ? outlook.fragile : 0;
-  out["named"] = force ? std::move(named) : json::array();
+  out["named"] = std::move(named);
   return {200, json::serialize(out)};
 }
 

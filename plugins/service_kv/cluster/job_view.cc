@@ -4,18 +4,13 @@
 
 #include <algorithm>
 
-#include "cluster/documents.h"
-#include "control/control_group.h"
-#include "control/gossip_keys.h"
-#include "control/levels.h"
+#include "cluster/job_blockers.h"
 #include "control/membership.h"
 
 namespace grey::kv {
 namespace {
 
 namespace json = boost::json;
-
-constexpr size_t kShownBlockers = 10;
 
 // How far a member that leaves has been emptied, from 0 to 1; it may have begun with nothing.
 double emptied(const Job& job, uint64_t left) {
@@ -25,45 +20,14 @@ double emptied(const Job& job, uint64_t left) {
                                      static_cast<double>(job.replicas);
 }
 
-// Whom the job moves data away from.
-uint32_t leaving_by(const Job& job) {
-  return job.kind == JobKind::replace ? job.replaces : job.member;
-}
-
-json::array blockers_of(const Job& job, const ControlState& state, const ScheduleView* latest) {
+// Growing a cluster is what makes a lone founder's configuration unsafe.
+json::array warnings_of(const Job& job, const ControlState& state, const ScheduleView* latest) {
   json::array out;
-  if (!job.note.empty()) out.emplace_back(job.note);
-  if (!latest || job.kind == JobKind::add) return out;
-  if (job.kind == JobKind::finalize) {
-    for (const std::string& name : without_next_level(state, latest->seen)) {
-      out.emplace_back(name + " has not prepared for the new level yet");
-    }
-    return out;
-  }
-  if (job.kind == JobKind::rotate_key) {
-    // What was seen before the latest step says nothing about it.
-    if (latest->state->gossip.generation != state.gossip.generation) return out;
-    for (const std::string& name : without_gossip_keys(state, latest->seen)) {
-      out.emplace_back(name + " does not have the new key yet");
-    }
-    return out;
-  }
-  if (job.kind == JobKind::give_up) {
-    out.emplace_back("no member may have heard it for 30 s");
-    return out;
-  }
-  for (const std::string& name : awaited_voters(state, latest->seen, leaving_by(job))) {
-    out.emplace_back(name +
-                     " does not answer, and without the one that leaves two votes would be "
-                     "left, which bear no loss: start it, or give it up by force");
-  }
-  for (const Blocker& blocker : latest->plan.blockers) {
-    if (out.size() == kShownBlockers) break;
-    const bool of_it = !blocker.group || (*blocker.group < state.groups.size() &&
-                                          latest->seen.groups[*blocker.group].on(leaving_by(job)));
-    if (!of_it) continue;
-    out.emplace_back(blocker.group ? group_name(*blocker.group) + ": " + blocker.reason
-                                   : blocker.reason);
+  if (!latest || (job.kind != JobKind::add && job.kind != JobKind::replace)) return out;
+  for (const auto& [number, node] : latest->seen.nodes) {
+    const Member* member = state.member(number);
+    if (!member || !member->belongs() || node.bootstrap_warning.empty()) continue;
+    out.emplace_back(member->node_id + ": " + node.bootstrap_warning);
   }
   return out;
 }
@@ -103,7 +67,7 @@ json::object describe_job(const Job& job, const ControlState& state, const Sched
   const bool over = job.state != JobState::running;
   const bool empties = job.kind == JobKind::remove || job.kind == JobKind::replace;
   const bool moves = empties && member && !over;
-  const uint64_t left = moves && latest ? groups_on(state, latest->seen, leaving_by(job))
+  const uint64_t left = moves && latest ? groups_on(state, latest->seen, drained_by(job))
                                         : (moves ? job.replicas : 0);
   const double part = job.state == JobState::done ? 1 : moves ? emptied(job, left) : 0;
   json::object out;
@@ -114,7 +78,8 @@ json::object describe_job(const Job& job, const ControlState& state, const Sched
   out["phase"] = phase_of(job, member, left);
   out["percent"] = static_cast<uint64_t>(part * 100);
   out["done"] = over;
-  out["blockers"] = over ? json::array() : blockers_of(job, state, latest);
+  out["blockers"] = over ? json::array() : json::value_from(job_blockers(job, state, latest));
+  out["warnings"] = warnings_of(job, state, latest);
   out["eta_s"] = nullptr;
   const uint64_t spent_ms = now_ms > job.begun_ms ? now_ms - job.begun_ms : 0;
   if (!over && part > 0) {
@@ -135,7 +100,9 @@ json::object describe_unseen_job(uint64_t id, const std::string& subject) {
   out["phase"] = id == 0 ? "done" : "waiting";
   out["percent"] = id == 0 ? 100 : 0;
   out["done"] = id == 0;
-  out["blockers"] = json::array();
+  json::array& blockers = out["blockers"].emplace_array();
+  if (id != 0) blockers.emplace_back("this node has not applied the job's first entry yet");
+  out["warnings"] = json::array();
   out["eta_s"] = nullptr;
   out["begun_ms"] = nullptr;
   out["ended_ms"] = nullptr;

@@ -59,6 +59,7 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
     seen.known = true;
     seen.leader = summary.leader_number;
     seen.joint = summary.leader->joint;
+    seen.waits_for = summary.leader->waits_for;
     seen.retired = summary.leader->retired;
     for (const ReplicaReport& replica : summary.leader->replicas) {
       seen.replicas.push_back(observe_replica(view, summary, replica));
@@ -83,6 +84,9 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
     node.api_address = report.api_address;
     node.gossip_address = report.gossip_address;
     node.zone = report.zone;
+    for (const NodeNotice& notice : report.notices) {
+      if (notice.topic == kBootstrapTopic) node.bootstrap_warning = notice.text;
+    }
   }
   return out;
 }

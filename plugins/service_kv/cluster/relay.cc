@@ -116,10 +116,14 @@ void Relay::give_up(const std::function<bool(const Passed&)>& which, const char*
   }
 }
 
+void Relay::fail_all(const char* why) {
+  give_up([](const Passed&) { return true; }, why);
+}
+
 void Relay::stop() {
   host_->peers()->remove_observer(loop_, this);
   timer_ = {};
-  give_up([](const Passed&) { return true; }, "this node is being stopped");
+  fail_all("this node is being stopped");
 }
 
 }  // namespace grey::kv

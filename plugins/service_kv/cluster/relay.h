@@ -33,6 +33,8 @@ class Relay final : private PeerObserver, private Task {
   void pass(uint32_t node, VerbRequest request, Done done);
   // False: malformed.
   bool on_message(uint32_t from, ByteView payload);
+  // Responds to every forwarded request with an unknown outcome.
+  void fail_all(const char* why);
   void stop();
 
  private:

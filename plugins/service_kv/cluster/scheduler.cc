@@ -155,7 +155,8 @@ void Scheduler::planned(const std::shared_ptr<Look>& look) {
   const auto& members = look->state->members;
   const bool moving = !plan.targets.empty() || !plan.blockers.empty() || plan.moves_waiting != 0 ||
                       look->changes() || std::any_of(members.begin(), members.end(), comes_or_goes);
-  latest_ = std::make_unique<ScheduleView>(ScheduleView{look->state, look->seen, plan});
+  latest_ = std::make_unique<ScheduleView>(
+      ScheduleView{look->state, look->seen, plan, std::exchange(write_failed_, false)});
   idle_looks_ = look->changes() ? 0 : idle_looks_ + 1;
   if (!look->changes()) return rest(moving && idle_looks_ < kPatience);
   for (const NewTarget& target : plan.targets) {
@@ -181,7 +182,10 @@ void Scheduler::change(ControlState wanted, uint64_t from_revision) {
     *state = wanted;
     return true;
   };
-  control_->writer()->change(edit, loop_->now_ns() + kChangeNs, [this](KvCode) { rest(true); });
+  control_->writer()->change(edit, loop_->now_ns() + kChangeNs, [this](KvCode code) {
+    write_failed_ = code != KvCode::ok;
+    rest(true);
+  });
 }
 
 void Scheduler::rest(bool moving) {

@@ -19,6 +19,7 @@ struct ScheduleView {
   std::shared_ptr<const ControlState> state;
   Observations seen;
   PlacerPlan plan;
+  bool write_failed = false;  // the previous change to the control state was not committed
 };
 
 // Everything on loop 0.
@@ -76,6 +77,7 @@ class Scheduler final : private Task {
   bool looking_ = false;
   bool changed_ = false;  // the control state, amid a look
   bool hurried_ = false;
+  bool write_failed_ = false;
   std::function<void()> stopped_;
 };
 

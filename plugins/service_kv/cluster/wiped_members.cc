@@ -9,6 +9,10 @@ namespace {
 constexpr uint64_t kProbeNs = 500'000'000;
 constexpr uint64_t kReadmitNs = 5'000'000'000;
 
+bool is_staying(const Member& member) {
+  return member.state == MemberPhase::active || member.state == MemberPhase::joining;
+}
+
 bool is_blank(const Newcomer& node, const Member& member) {
   return node.cluster_id == kNoUuid && node.node_id == member.node_id &&
          node.instance != member.instance;
@@ -34,10 +38,11 @@ void WipedMembers::set_topology(std::shared_ptr<const Topology> topology) {
 void WipedMembers::look() {
   if (stopped_) return;
   timer_->arm(loop_->now_ns() + kProbeNs);
+  report_blocked();
   if (!scheduler_->leads()) return blank_.clear();
   if (probed_ != 0) return;
   const auto is_away = [this](const Member* member) {
-    return member->state == MemberPhase::active && member->number != topology_->own_number &&
+    return is_staying(*member) && member->number != topology_->own_number &&
            !shared_->routers[0]->linked_to(member->number);
   };
   const auto& members = topology_->members;
@@ -48,6 +53,20 @@ void WipedMembers::look() {
   if (next == members.end()) return blank_.clear();
   probed_ = last_ = (*next)->number;
   shared_->host->peers()->probe((*next)->raft_address.c_str(), this);
+}
+
+// No job exists before a node is readmitted, so the cluster status has to name the blocker.
+void WipedMembers::report_blocked() {
+  std::string text;
+  for (const auto& [number, blank] : blank_) {
+    const Member* member = topology_->control->member(number);
+    if (blank.told.empty() || !member || !is_staying(*member)) continue;
+    if (shared_->routers[0]->linked_to(number)) continue;
+    text = member->node_id + " has an empty data directory and cannot rejoin yet: " + blank.told;
+  }
+  if (const auto notices = query_interface<Notices>(shared_->host)) {
+    notices->set("cluster.wiped", NoticeKind::problem, text.c_str());
+  }
 }
 
 void WipedMembers::probed(Status status, const PeerInfo* info, const char*) noexcept {
@@ -85,15 +104,13 @@ void WipedMembers::judge(uint32_t number) {
 }
 
 void WipedMembers::readmit(uint32_t number, const Newcomer& newcomer) {
-  const auto edit = [number, newcomer,
+  const auto edit = [number, newcomer, seen = scheduler_->latest()->seen,
                      now_ms = shared_->host->clock()->wall_ms()](ControlState* state) {
     const Member* member = state->member(number);
-    if (!member || member->state != MemberPhase::active) return false;
-    const std::string address = member->raft_address;
-    if (!refuse_newcomer(*state, newcomer, address, number).empty()) return false;
-    Job& job = begin_job(state, JobKind::replace, newcomer.node_id, now_ms);
-    job.replaces = number;
-    replace(state, number, true, newcomer, address, &job, now_ms);
+    if (!member || !is_staying(*member)) return false;
+    if (!why_not_readmit(*state, seen, number).empty()) return false;
+    if (!refuse_newcomer(*state, newcomer, member->raft_address, number).empty()) return false;
+    readmit_wiped(state, number, newcomer, now_ms);
     return true;
   };
   control_->writer()->change(edit, loop_->now_ns() + kReadmitNs,

@@ -37,6 +37,7 @@ class WipedMembers final : private ProbeDone, private Task {
 
   void run() noexcept override { look(); }
   void look();
+  void report_blocked();
   void probed(Status status, const PeerInfo* info, const char* why) noexcept override;
   void judge(uint32_t number);
   void readmit(uint32_t number, const Newcomer& newcomer);

@@ -5,17 +5,16 @@
 #include <cstdio>
 #include <utility>
 
+#include "control/quorum_check.h"
 #include "control/what_if.h"
 
 namespace grey::kv {
 namespace {
 
-// The latest job about the member that is still running.
-Job* job_about(ControlState* state, uint32_t number) {
-  for (auto next = state->jobs.rbegin(); next != state->jobs.rend(); ++next) {
-    if (next->second.state == JobState::running && next->second.member == number) {
-      return &next->second;
-    }
+// The running job of this kind about the member; null if there is none.
+Job* job_about(ControlState* state, JobKind kind, uint32_t number) {
+  for (auto& [id, job] : state->jobs) {
+    if (job.state == JobState::running && job.kind == kind && job.member == number) return &job;
   }
   return nullptr;
 }
@@ -79,12 +78,41 @@ void end_replacements(ControlState* state, uint64_t now_ms) {
   }
 }
 
+// Two jobs may drain the same member. Cancelling one makes it active, but the other still runs.
+void resume_draining(ControlState* state, uint64_t now_ms) {
+  for (const auto& [id, job] : state->jobs) {
+    if (job.state != JobState::running) continue;
+    const auto leaving = state->members.find(drained_by(job));
+    if (leaving == state->members.end() || leaving->second.state > MemberPhase::active) continue;
+    leaving->second.enter(MemberPhase::draining, now_ms);
+  }
+}
+
+// The quorums are checked at the moment of removal: other nodes may have failed since the request.
+// `job`, which may be null, fails if a quorum is lost.
+void force_remove_if_safe(ControlState* state, const Observations& seen, Member* member, Job* job,
+                          uint64_t now_ms) {
+  const QuorumCheck quorums = check_quorums(*state, seen);
+  if (quorums.safe()) {
+    member->enter(MemberPhase::lost, now_ms);
+    end_jobs_about(state, *member, now_ms);
+  } else if (job && !quorums.lost.empty()) {
+    end_job(job, JobState::failed, member->node_id + " was not removed: " + quorums.reason, now_ms);
+  }
+}
+
 }  // namespace
+
+uint32_t drained_by(const Job& job) {
+  if (job.kind == JobKind::remove) return job.member;
+  return job.kind == JobKind::replace && job.member != 0 ? job.replaces : 0;
+}
 
 void keep_replaced(ControlState* state, const Job& job, uint64_t now_ms) {
   const auto old = state->members.find(job.replaces);
   if (old != state->members.end() && old->second.state == MemberPhase::draining) {
-    old->second.enter(MemberPhase::active, now_ms);
+    const bool joined = job_about(state, JobKind::add, old->first) == nullptr;
+    old->second.enter(joined ? MemberPhase::active : MemberPhase::joining, now_ms);
   }
   const auto successor = state->members.find(job.member);
   if (successor == state->members.end()) return;
@@ -181,7 +209,10 @@ Member& admit(ControlState* state, const Newcomer& newcomer, const std::string& 
   member.gossip_address = newcomer.gossip_address;
   member.zone = newcomer.zone;
   member.enter(MemberPhase::joining, now_ms);
-  if (job) job->member = number;
+  if (job) {
+    job->member = number;
+    job->note.clear();  // it explained the wait for this node
+  }
   return member;
 }
 
@@ -194,20 +225,32 @@ void replace(ControlState* state, uint32_t old, bool dead, const Newcomer& newco
   admit(state, newcomer, address, job, now_ms).replaces = old;
 }
 
+void readmit_wiped(ControlState* state, uint32_t number, const Newcomer& newcomer,
+                   uint64_t now_ms) {
+  Member& wiped = state->members[number];
+  if (wiped.state != MemberPhase::joining) {
+    Job& job = begin_job(state, JobKind::replace, newcomer.node_id, now_ms);
+    job.replaces = number;
+    return replace(state, number, true, newcomer, wiped.raft_address, &job, now_ms);
+  }
+  Job* job = job_about(state, JobKind::add, number);
+  if (!job) job = job_about(state, JobKind::replace, number);
+  wiped.enter(MemberPhase::lost, now_ms);
+  admit(state, newcomer, wiped.raft_address, job, now_ms).replaces =
+      std::exchange(wiped.replaces, 0);
+}
+
 std::string why_not_readmit(const ControlState& state, const Observations& seen, uint32_t node) {
   const Member* member = state.member(node);
   if (!member || !member->belongs()) return "it is no member any more";
   if (seen.heard.contains(node)) return "a member still hears it with its former data";
+  if (member->state == MemberPhase::joining) return "";  // it has no data and no vote yet
   for (const auto& [number, other] : state.members) {
     if (other.state == MemberPhase::joining && other.replaces != 0) {
       return other.node_id + " is let in first";
     }
   }
-  const WhatIf outlook = if_given_up(state, seen, node);
-  if (outlook.stops_nothing()) return "";
-  return outlook.named.empty() ? "not every shard has a leader"
-                               : "group " + std::to_string(outlook.named.front()) +
-                                     " has no quorum without what it held";
+  return check_quorums(state, seen).reason;
 }
 
 std::string why_gone(const ControlState& state, const Member& member) {
@@ -250,20 +293,20 @@ std::string why_not_give_up(const ControlState& state, const Observations& seen,
 
 void advance_members(ControlState* state, const Observations& seen,
                      const std::map<uint32_t, uint64_t>& silent_since_ns, uint64_t now_ms) {
+  resume_draining(state, now_ms);
   for (auto& [number, member] : state->members) {
-    Job* job = job_about(state, number);
+    Job* job = job_about(state, JobKind::give_up, number);
     const auto node = seen.nodes.find(number);
     if (node != seen.nodes.end()) take_facts(node->second, &member);
     const auto moved = seen.moved.find(number);
     if (moved != seen.moved.end() && member.belongs()) member.raft_address = moved->second;
     if (!member.belongs()) {
       end_jobs_about(state, member, now_ms);
-    } else if (job && job->kind == JobKind::give_up) {
+    } else if (job) {
       if (!silent_since_ns.contains(number)) {
         end_job(job, JobState::cancelled, why_not_give_up(*state, seen, number), now_ms);
       } else if (is_silent(silent_since_ns, number, seen.at_ns)) {
-        member.enter(MemberPhase::lost, now_ms);
-        end_jobs_about(state, member, now_ms);
+        force_remove_if_safe(state, seen, &member, job, now_ms);
       }
     } else if (member.state == MemberPhase::joining) {
       if (node == seen.nodes.end() || node->second.control_revision == 0) continue;
@@ -278,8 +321,7 @@ void advance_members(ControlState* state, const Observations& seen,
       // Whoever replaces a node does not wait for it to come back.
       const Member* successor = successor_of(*state, number);
       if (successor && successor->state == MemberPhase::active) {
-        member.enter(MemberPhase::lost, now_ms);
-        end_jobs_about(state, member, now_ms);
+        force_remove_if_safe(state, seen, &member, nullptr, now_ms);
       }
     }
   }

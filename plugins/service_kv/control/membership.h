@@ -42,6 +42,13 @@ Member& admit(ControlState* state, const Newcomer& newcomer, const std::string& 
 void replace(ControlState* state, uint32_t old, bool dead, const Newcomer& newcomer,
              const std::string& address, Job* job, uint64_t now_ms);
 
+// Replaces a member with the same node on an empty data directory. If the member was still
+// joining, its job continues with the new one.
+void readmit_wiped(ControlState* state, uint32_t number, const Newcomer& newcomer, uint64_t now_ms);
+
+// The member that the job moves replicas away from; 0 if there is none yet.
+uint32_t drained_by(const Job& job);
+
 // "" or why a member whose data directory is empty is not let in again by itself, now.
 std::string why_not_readmit(const ControlState& state, const Observations& seen, uint32_t node);
 

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "control/quorum_check.h"
 #include "testing/placed_cluster.h"
 
 namespace grey::kv {
@@ -95,6 +96,65 @@ TEST_F(MembershipTest, WipedNodesAreLetInOneAtATime) {
   PlacedCluster five(5, 4, 5);
   replace(&five.state, 1, true, newcomer("node-1", 9), "there:1", nullptr, kNowMs);
   EXPECT_THAT(why_not_readmit(five.state, five.seen, 2), StartsWith("node-1 is let in first"));
+}
+
+TEST_F(MembershipTest, AForcedRemovalWaitsWhileAShardHasNoLeader) {
+  Job& job = begin_job(&state, JobKind::give_up, "node-2", kNowMs);
+  job.member = 2;
+  begin_job(&state, JobKind::remove, "node-2", kNowMs).member = 2;
+  cluster.group(2) = {};
+  advance(31);
+  EXPECT_TRUE(state.members[2].belongs());
+  EXPECT_EQ(job.state, JobState::running);
+  cluster.arrive();
+  advance(1);
+  EXPECT_EQ(state.members[2].state, MemberPhase::lost);
+}
+
+TEST_F(MembershipTest, AForcedRemovalFailsIfAQuorumIsLostAfterTheRequest) {
+  Job& job = begin_job(&state, JobKind::give_up, "node-2", kNowMs);
+  job.member = 2;
+  advance(20);
+  cluster.seen.heard.erase(3);
+  advance(11);
+  EXPECT_EQ(state.members[2].state, MemberPhase::active);
+  EXPECT_EQ(job.state, JobState::failed);
+  EXPECT_THAT(job.note, HasSubstr("greyctl recover plan --lost node-2,node-3"));
+}
+
+TEST_F(MembershipTest, AReplacedNodeStaysWhileAShardMayNeedIt) {
+  replace_second(false, newcomer("node-4", 9));
+  let_join(4);
+  cluster.group(2) = {};
+  advance(31);
+  advance(1);
+  EXPECT_EQ(state.members[2].state, MemberPhase::draining);
+}
+
+TEST_F(MembershipTest, BothHalvesOfAJointConfigurationNeedAQuorum) {
+  cluster.group(1).replicas = {{{1, 1, ReplicaRole::voter}, true, true},
+                               {{2, 2, ReplicaRole::outgoing}, false, false},
+                               {{3, 3, ReplicaRole::incoming}, true, true}};
+  EXPECT_THAT(check_quorums(state, cluster.seen).refusal(), HasSubstr("for shard 0;"));
+}
+
+TEST_F(MembershipTest, ANodeThatIsWipedWhileJoiningKeepsItsJob) {
+  const Job& job = replace_second(true, newcomer("node-2", 9));
+  EXPECT_EQ(why_not_readmit(state, cluster.seen, 4), "");
+  readmit_wiped(&state, 4, newcomer("node-2", 10), kNowMs);
+  EXPECT_EQ(state.members[5].replaces, 2u);
+  let_join(5);
+  advance(1);
+  EXPECT_EQ(job.state, JobState::done);
+}
+
+TEST_F(MembershipTest, ARemovalContinuesWhenAReplacementOfTheSameMemberIsCancelled) {
+  begin_job(&state, JobKind::remove, "node-2", kNowMs).member = 2;
+  Job& replacement = replace_second(false, newcomer("node-4", 9));
+  keep_replaced(&state, replacement, kNowMs);
+  end_job(&replacement, JobState::cancelled, "", kNowMs);
+  advance(1);
+  EXPECT_EQ(state.members[2].state, MemberPhase::draining);
 }
 
 TEST_F(MembershipTest, WhoHasMovedGetsTheAddressAtWhichItAnswers) {

@@ -13,6 +13,9 @@
 
 namespace grey::kv {
 
+// The topic of the notice that carries ObservedNode::bootstrap_warning.
+inline constexpr char kBootstrapTopic[] = "cluster.bootstrap";
+
 struct ObservedReplica {
   ReplicaPlacement placement{};
   bool live = false;        // heard from by its leader within an election timeout
@@ -29,6 +32,7 @@ struct ObservedGroup {
   uint64_t retired = 0;  // the greatest replica id that ever left it
   uint64_t bytes = 0;    // of one replica, an estimate
   std::vector<ObservedReplica> replicas;  // of the configuration in force
+  std::string waits_for = {};             // why its leader cannot reach the target yet
 
   const ObservedReplica* on(uint32_t node) const {  // null: none
     for (const ObservedReplica& replica : replicas) {
@@ -51,6 +55,7 @@ struct ObservedNode {
   std::string api_address = {};
   std::string gossip_address = {};
   std::string zone = {};
+  std::string bootstrap_warning = {};  // why its configuration is unsafe after a disk loss
 };
 
 struct Observations {

@@ -1,0 +1,136 @@
+#include "cluster/job_blockers.h"
+
+#include <algorithm>
+
+#include "cluster/documents.h"
+#include "control/control_group.h"
+#include "control/gossip_keys.h"
+#include "control/levels.h"
+#include "control/membership.h"
+#include "control/quorum_check.h"
+
+namespace grey::kv {
+namespace {
+
+using BlockerList = std::vector<std::string>;
+
+constexpr size_t kShownBlockers = 10;
+
+// Mirrors holds_nothing(): a group without a leader, or in the middle of a change, delays every
+// removal, because it may be about to give the leaving member a replica.
+bool delays_removal(const GroupTarget& target, const ObservedGroup& seen, uint32_t group,
+                    uint32_t leaving) {
+  if (!seen.known || seen.joint) return true;
+  const ReplicaPlacement* wanted = target.on(leaving);
+  const ObservedReplica* held = seen.on(leaving);
+  if (group != kControlGroup) return wanted || held;
+  return (wanted && wanted->role != ReplicaRole::learner) ||
+         (held && held->placement.role != ReplicaRole::learner);
+}
+
+// Empty if the group only waits for its turn.
+std::string group_obstacle(const ScheduleView& latest, uint32_t group) {
+  for (const Blocker& blocker : latest.plan.blockers) {
+    if (blocker.group == group) return blocker.reason;
+  }
+  const ObservedGroup& seen = latest.seen.groups[group];
+  if (!seen.known) return "has no leader";
+  if (!seen.waits_for.empty()) return seen.waits_for;
+  return seen.joint ? "a configuration change is not committed yet" : "";
+}
+
+void add_drain_blockers(const Member& leaving, const ControlState& state,
+                        const ScheduleView& latest, BlockerList* out) {
+  const std::string outage = check_quorums(state, latest.seen).refusal();
+  if (!outage.empty()) return out->push_back(outage);
+  for (const std::string& name : awaited_voters(state, latest.seen, leaving.number)) {
+    out->push_back(name +
+                   " does not answer, and without the one that leaves two votes would be "
+                   "left, which bear no loss: start it, or give it up by force");
+  }
+  for (const Blocker& blocker : latest.plan.blockers) {
+    if (!blocker.group) out->push_back(blocker.reason);
+  }
+  bool queued = false;
+  const size_t groups = std::min(state.groups.size(), latest.seen.groups.size());
+  for (uint32_t group = 0; group < groups; ++group) {
+    if (!delays_removal(state.groups[group], latest.seen.groups[group], group, leaving.number)) {
+      continue;
+    }
+    const std::string obstacle = group_obstacle(latest, group);
+    if (!obstacle.empty()) out->push_back(group_name(group) + ": " + obstacle);
+    queued = true;
+  }
+  if (!queued || !out->empty()) return;
+  out->push_back("the remaining replicas of " + leaving.node_id + " are queued for moving");
+  for (const Blocker& blocker : latest.plan.blockers) {  // the moves ahead of them
+    if (blocker.group) out->push_back(group_name(*blocker.group) + ": " + blocker.reason);
+  }
+}
+
+void add_member_blockers(const Job& job, const ControlState& state, const ScheduleView& latest,
+                         BlockerList* out) {
+  const Member* member = state.member(job.member);
+  const Member* leaving = state.member(drained_by(job));
+  if (!member) {
+    if (job.note.empty()) out->push_back("waiting for a response from " + job.subject);
+  } else if (job.kind == JobKind::give_up) {
+    const QuorumCheck quorums = check_quorums(state, latest.seen);
+    out->push_back(quorums.safe() ? "no member may have heard it for 30 s" : quorums.reason);
+  } else if (member->state == MemberPhase::joining) {
+    out->push_back(joining_blocker(*member, state, latest.seen));
+  } else if (leaving) {
+    add_drain_blockers(*leaving, state, latest, out);
+  } else if (member->state == MemberPhase::draining) {
+    out->push_back(member->node_id + " is being removed by another job");
+  }
+}
+
+void add_observed_blockers(const Job& job, const ControlState& state, const ScheduleView& latest,
+                           BlockerList* out) {
+  if (latest.write_failed) {
+    out->emplace_back("the control group cannot commit changes: check greyctl cluster status");
+  }
+  if (job.kind == JobKind::finalize) {
+    for (const std::string& name : without_next_level(state, latest.seen)) {
+      out->push_back(name + " has not prepared for the new level yet");
+    }
+  } else if (job.kind == JobKind::rotate_key) {
+    // Reports from before the latest step say nothing about it.
+    if (latest.state->gossip.generation != state.gossip.generation) return;
+    for (const std::string& name : without_gossip_keys(state, latest.seen)) {
+      out->push_back(name + " does not have the new key yet");
+    }
+  } else {
+    add_member_blockers(job, state, latest, out);
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> job_blockers(const Job& job, const ControlState& state,
+                                      const ScheduleView* latest) {
+  BlockerList blockers;
+  if (!job.note.empty()) blockers.push_back(job.note);
+  if (latest) add_observed_blockers(job, state, *latest, &blockers);
+  if (blockers.empty()) blockers.emplace_back("waiting for the next reports from the members");
+  blockers.resize(std::min(blockers.size(), kShownBlockers));
+  return blockers;
+}
+
+std::string joining_blocker(const Member& member, const ControlState& state,
+                            const Observations& seen) {
+  if (seen.nodes.contains(member.number)) {
+    return member.node_id + " is waiting for the control state from the control group's leader";
+  }
+  std::string text = member.node_id + " has not accepted its invitation: check that it runs at " +
+                     member.raft_address +
+                     " and that its cluster.bootstrap_peers lists a running member";
+  for (const auto& [number, other] : state.members) {
+    if (other.state != MemberPhase::active || !seen.heard.contains(number)) continue;
+    return text + ", such as " + other.raft_address;
+  }
+  return text;
+}
+
+}  // namespace grey::kv
