@@ -9,7 +9,7 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           request/forward_message.cc request/group_end.cc request/group_hold.cc request/group_read.cc request/group_route.cc request/group_write.cc
           request/key_gate.cc request/operation.cc request/range.cc request/report.cc request/router.cc
           request/router_forward.cc request/scan_page.cc request/served_clock.cc request/time_keeper.cc
-          request/txn_job.cc
+          request/txn_job.cc request/write_order.cc
           control/control.cc control/control_query.cc control/control_reader.cc control/control_writer.cc
           control/control_group.cc control/gossip_keys.cc control/keeper.cc control/keepers.cc control/levels.cc
           control/membership.cc control/next_target.cc control/quorum_check.cc
@@ -36,7 +36,7 @@ grey_add_test(service_kv_test
           shard/txn_test.cc
           shard/value_record_test.cc
           request/forward_message_test.cc request/key_gate_test.cc request/operation_test.cc request/range_test.cc
-          request/report_test.cc request/scan_page_test.cc
+          request/replay_gate_test.cc request/report_test.cc request/scan_page_test.cc
           control/control_group_test.cc control/gossip_keys_test.cc control/keeper_test.cc
           control/membership_test.cc control/next_target_test.cc
           control/placement_draft_test.cc control/placement_model_test.cc control/placer_moves_test.cc
@@ -44,5 +44,5 @@ grey_add_test(service_kv_test
           cluster/cluster_view_test.cc cluster/departure_test.cc cluster/documents_test.cc cluster/job_blockers_test.cc
           cluster/genesis_test.cc cluster/transfer_message_test.cc cluster/transfer_plan_test.cc
           service_backup_test.cc service_sessions_test.cc service_silence_test.cc service_stale_test.cc service_test.cc service_time_test.cc
-          service_transfer_test.cc service_txn_test.cc
+          service_order_test.cc service_transfer_test.cc service_txn_test.cc
   LIBRARIES service_kv_objects storage_memory_objects grey::testkit)

@@ -10,17 +10,10 @@ bool is_final(KvCode code) {
          code == KvCode::bad_request;
 }
 
-// Whether they may write one key. A transaction may write any.
-bool may_meet(const Operation& a, const Operation& b) {
-  return a.kind == OperationKind::txn || b.kind == OperationKind::txn ||
-         text_of(a.key) == text_of(b.key);
-}
-
 }  // namespace
 
 void GroupRoute::proposal_resolved(Operation* operation, ProposalOutcome outcome,
                                    Status why) noexcept {
-  if (operation->from_node == 0) --under_way(*operation);
   if (operation->abandoned) {
     unlink(operation);
     delete operation;
@@ -28,6 +21,7 @@ void GroupRoute::proposal_resolved(Operation* operation, ProposalOutcome outcome
     end_stop();
     return;
   }
+  order_.attempt_ended(*operation);
   switch (outcome) {
     case ProposalOutcome::committed:
       return complete(operation, operation->code);
@@ -73,6 +67,7 @@ void GroupRoute::end_in_doubt(Operation* operation) {
     return;
   }
   operation->doubtful = true;
+  order_.in_doubt(*operation);
   operation->message = "";
   retry(operation);
 }
@@ -86,7 +81,7 @@ void GroupRoute::expire(Operation* operation) {
       return abandon(operation);
     case OperationState::forwarded:
       host_->forget(operation);
-      if (operation->is_write()) --under_way(*operation);
+      order_.attempt_ended(*operation);
       return ended(operation, Ending::out_of_time);
     case OperationState::fresh:
     case OperationState::confirming:  // the group ends it by itself
@@ -98,7 +93,8 @@ void GroupRoute::expire(Operation* operation) {
 // The proposal stays with the group; whoever waits for it is answered now.
 void GroupRoute::abandon(Operation* operation) {
   operation->abandoned = true;
-  end_overtaken(*operation);
+  order_.attempt_ended(*operation);
+  order_.remove(*operation, KvCode::unknown_outcome);
   auto* answer = new Operation;
   answer->kind = operation->kind;
   answer->group = operation->group;
@@ -125,32 +121,11 @@ void GroupRoute::turn_away(Operation* operation, bool no_quorum) {
 
 void GroupRoute::complete(Operation* operation, KvCode code) {
   conclude(operation, code);
-  if (operation->is_write() && !waiting_writes_.empty()) end_overtaken(*operation);
+  order_.remove(*operation, operation->code);
   unlink(operation);
   host_->finish(operation);
   if (waiting() != 0) host_->attend(this);
   end_stop();
-}
-
-// A write that waits to be done again must not be done behind a later one of its key: that would
-// undo it. If it was surely not done, it says so.
-void GroupRoute::end_overtaken(const Operation& later) {
-  if (later.from_node != 0 || later.state == OperationState::waiting) return;
-  for (size_t i = 0; i < waiting_writes_.size();) {
-    Operation* operation = waiting_writes_[i];
-    if (operation->sequence > later.sequence) return;
-    if (!may_meet(*operation, later)) {
-      ++i;
-      continue;
-    }
-    waiting_writes_.erase(waiting_writes_.begin() + static_cast<std::ptrdiff_t>(i));
-    operation->message =
-        "the leader changed and a later write of the key came first: nothing was "
-        "written";
-    conclude(operation, KvCode::read_only);
-    unlink(operation);
-    host_->finish(operation);
-  }
 }
 
 // What is told of an operation. A refusal of the latest try says nothing about those before it.

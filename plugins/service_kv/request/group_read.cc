@@ -41,6 +41,10 @@ void forget_value(Operation* operation) {
 
 }  // namespace
 
+bool GroupRoute::serves_stale() const {
+  return usable() && status_.installed != 0 && replay_.may_serve(status_, host_->loop()->now_ns());
+}
+
 // Whether the replica that asked the engine has gone, and its content perhaps with it.
 bool GroupRoute::has_lost(const Operation& operation) const {
   return !machine_ || operation.reader != replica_id_;
@@ -57,6 +61,13 @@ void GroupRoute::answer_read(Operation* operation, Status status) {
       forget_value(operation);
       status = make_status(StatusCode::not_found);
     }
+  }
+  const bool stale = operation->consistency == KvConsistency::stale;
+  if (status.code == StatusCode::not_found && stale && !replay_.caught_up(status_)) {
+    operation->message =
+        "cannot tell whether the key exists: this node restarted, and no leader has confirmed the "
+        "end of its log yet. Ask another node, or retry when the shard has a quorum";
+    return complete(operation, KvCode::no_quorum);
   }
   const KvCode code = answer_of(status.code);
   if (code == KvCode::internal) host_->failed(group_number_, status);

@@ -1,7 +1,6 @@
 #include "request/group_route.h"
 
 #include <algorithm>
-#include <bitset>
 #include <cassert>
 
 #include "grey/glue/mark.h"
@@ -50,6 +49,9 @@ Status GroupRoute::open(Consensus* consensus, const LocalReplica& replica, Error
     problem_.clear();
     machine_->learn_time();
     refresh();
+    if (group_number_ != kControlGroup) {  // a node needs its control state to find its peers
+      replay_ = {status_, host_->loop()->now_ns() + host_->topology().election_timeout_ns};
+    }
     host_->attend(this);
   } else {
     keeper_.reset();
@@ -62,28 +64,24 @@ void GroupRoute::start(Operation* operation) {
   operation->handler = this;
   operation->sequence = next_sequence_++;
   link(operation);
+  const bool in_turn = order_.add(operation);
   if (stopping_) {
     ended(operation, Ending::service_stops);
   } else if (hold_ && operation->is_write()) {
     wait(operation);
     host_->attend(this);  // the hold may be over
-  } else if (operation->from_node != 0) {
-    serve_remote(operation);
-  } else if (operation->is_write() && !waiting_writes_.empty()) {
-    wait(operation);
-    // It may have nothing to do with what that one waits for.
-    if (waiting_writes_.front()->retried) host_->attend(this);
-  } else if (!dispatch(operation)) {
+  } else if (!in_turn || !dispatch(operation)) {
     wait(operation);
   }
 }
 
 bool GroupRoute::dispatch(Operation* operation) {
+  if (operation->from_node != 0) return serve_remote(operation);
   // Nobody waits for it any more: the tick ends it. A write must not be done long after its time.
   if (operation->deadline_ns <= host_->loop()->now_ns()) return false;
   refresh();
   if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
-    if (!usable() || status_.installed == 0) return dispatch_away(operation);
+    if (!serves_stale()) return dispatch_away(operation);
     read(operation);
     return true;
   }
@@ -96,10 +94,7 @@ bool GroupRoute::dispatch(Operation* operation) {
                          (!operation->is_write() && !operation->not_here && reads_here());
   if (asks_here) {
     if (host_->loop()->now_ns() < local_not_before_ns_) return false;
-    if (operation->is_write()) {
-      write_here(operation);
-      return true;
-    }
+    if (operation->is_write()) return write_here(operation);
     if (!leader_known()) return false;
     confirm(operation);
     return true;
@@ -111,6 +106,7 @@ bool GroupRoute::dispatch(Operation* operation) {
 
 // Without a replica here that could help: by what is known of the leader, else in turn.
 bool GroupRoute::dispatch_away(Operation* operation) {
+  if (leader_hint_ != 0 && !order_.may_send(*operation, leader_hint_)) return false;
   if (leader_hint_ != 0 && forward_to(operation, leader_hint_)) return true;
   const uint64_t now_ns = host_->loop()->now_ns();
   bool hope = now_ns < opened_ns_ + 2 * host_->topology().election_timeout_ns;
@@ -128,29 +124,31 @@ bool GroupRoute::dispatch_away(Operation* operation) {
   return true;
 }
 
-void GroupRoute::serve_remote(Operation* operation) {
+bool GroupRoute::serve_remote(Operation* operation) {
   refresh();
   if (!usable()) {
     turn_away(operation, false);
   } else if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
-    status_.installed != 0 ? read(operation) : turn_away(operation, false);
+    serves_stale() ? read(operation) : turn_away(operation, false);
   } else if (!quorum_in_sight()) {
     turn_away(operation, true);
   } else if (operation->is_write()) {
-    status_.role == GroupRole::leader ? write_here(operation) : turn_away(operation, false);
+    if (status_.role == GroupRole::leader) return write_here(operation);
+    turn_away(operation, false);
   } else {
     reads_here() && leader_known() ? confirm(operation) : turn_away(operation, false);
   }
+  return true;
 }
 
 bool GroupRoute::forward_to(Operation* operation, uint32_t node) {
   const Candidate* known = know(node);
-  if (!known || !host_->linked(node)) return false;
+  if (!known || !host_->linked(node) || !order_.may_send(*operation, node)) return false;
   if (known->not_before_ns > host_->loop()->now_ns()) return false;
   operation->state = OperationState::forwarded;
   operation->target = node;
   operation->forwarded_ns = host_->loop()->now_ns();
-  if (operation->is_write()) ++under_way(*operation);
+  order_.sent(*operation, node);
   host_->forward(operation, node);
   return true;
 }
@@ -175,7 +173,7 @@ void GroupRoute::confirm(Operation* operation) {
 }
 
 void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, const Buffer& value) {
-  if (operation->is_write()) --under_way(*operation);
+  order_.attempt_ended(*operation);
   if (reply.outcome == ForwardOutcome::done) {
     if (operation->is_write()) leader_hint_ = operation->target;
     operation->revision = reply.revision;
@@ -198,7 +196,7 @@ void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, cons
 }
 
 void GroupRoute::forward_failed(Operation* operation) {
-  if (operation->is_write()) --under_way(*operation);
+  order_.attempt_ended(*operation);
   // Not at once: the link would be as full, or as gone, as it was a moment ago.
   if (Candidate* known = candidate(operation->target)) {
     known->not_before_ns = host_->loop()->now_ns() + kTurnedDownNs;
@@ -253,7 +251,6 @@ void GroupRoute::retry(Operation* operation) {
   } else if (operation->from_node != 0) {
     turn_away(operation, false);
   } else {
-    operation->retried = true;
     wait(operation);
     host_->attend(this);
   }
@@ -270,30 +267,6 @@ void GroupRoute::pump() {
     if (!dispatch(operation)) waiting_reads_.push_back(operation);
   }
   pump_writes();
-}
-
-// In order, where they are of one key: what was under way with a write that was turned down may
-// still be turned down too, and their order is known only then.
-void GroupRoute::pump_writes() {
-  std::bitset<kKeyClasses> held;
-  for (size_t i = 0; i < waiting_writes_.size() && !hold_;) {
-    Operation* operation = waiting_writes_[i];
-    if (operation->from_node != 0) {  // it was held back, and does not wait for anything else
-      waiting_writes_.erase(waiting_writes_.begin() + static_cast<std::ptrdiff_t>(i));
-      serve_remote(operation);
-      continue;
-    }
-    const uint64_t key_class = operation->key_hash % kKeyClasses;
-    if (held[key_class] || (operation->retried && under_way(*operation) != 0)) {
-      held.set(key_class);
-      ++i;
-      continue;
-    }
-    waiting_writes_.erase(waiting_writes_.begin() + static_cast<std::ptrdiff_t>(i));
-    if (dispatch(operation)) continue;  // nothing before it was of its key
-    waiting_writes_.insert(waiting_writes_.begin() + static_cast<std::ptrdiff_t>(i), operation);
-    return;
-  }
 }
 
 void GroupRoute::tick() {
@@ -330,10 +303,8 @@ bool GroupRoute::overtaken(const Operation& operation) const {
 // No answer of the node it was forwarded to is waited for any longer.
 void GroupRoute::give_up(Operation* operation, const char* message) {
   host_->forget(operation);
-  if (operation->is_write()) {
-    --under_way(*operation);
-    operation->message = message;
-  }
+  order_.attempt_ended(*operation);
+  if (operation->is_write()) operation->message = message;
   ended(operation, Ending::silence);
 }
 
@@ -428,6 +399,7 @@ void GroupRoute::stop(Completion* done) {
       ended(operation, Ending::service_stops);
     } else if (operation->state == OperationState::forwarded) {
       host_->forget(operation);
+      order_.attempt_ended(*operation);
       ended(operation, Ending::stops_amid_try);
     }
     operation = next;

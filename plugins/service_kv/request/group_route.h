@@ -7,7 +7,6 @@
 #ifndef GREY_SERVICE_KV_GROUP_ROUTE_H_
 #define GREY_SERVICE_KV_GROUP_ROUTE_H_
 
-#include <array>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -19,9 +18,11 @@
 #include "request/forward_message.h"
 #include "request/operation.h"
 #include "request/outcomes.h"
+#include "request/replay_gate.h"
 #include "request/route_host.h"
 #include "request/scan_page.h"
 #include "request/time_keeper.h"
+#include "request/write_order.h"
 #include "shard/state_machine.h"
 
 namespace grey::kv {
@@ -85,10 +86,6 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   // what may be done again elsewhere.
   static constexpr uint64_t kRepeatableGraceParts = 4;
 
-  // Keys are told apart by their hash, in so many classes: writes of two keys of one class only
-  // wait for each other needlessly.
-  static constexpr uint64_t kKeyClasses = 64;
-
   // Of a leader, from a fence on: no write is proposed meanwhile (group_hold.cc).
   struct Hold {
     FenceId id;
@@ -112,20 +109,18 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   // True: on its way or over. False: it has to wait.
   bool dispatch(Operation* operation);
   bool dispatch_away(Operation* operation);
-  void serve_remote(Operation* operation);
+  bool serve_remote(Operation* operation);
   void ask_leader(Operation* operation);
   bool forward_to(Operation* operation, uint32_t node);
   bool overtaken(const Operation& operation) const;
   void give_up(Operation* operation, const char* message);
-  void propose(Operation* operation);
-  // What goes to the log: the command, with the shard's time where it wants one. False: there is
-  // none yet, and the operation is tried again.
-  bool stamp(Operation* operation, Buffer* command);
+  bool propose(Operation* operation);
+  bool wait_for_clock(Operation* operation);
   void set_fence(Operation* operation);
   bool hold_is_over();
   bool end_hold(Operation* operation);
   void released(Operation* operation);
-  void write_here(Operation* operation);
+  bool write_here(Operation* operation);
   void confirm(Operation* operation);
   void read(Operation* operation);
   void answer_read(Operation* operation, Status status);
@@ -142,13 +137,13 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   void conclude(Operation* operation, KvCode code);
   void abandon(Operation* operation);
   void expire(Operation* operation);
-  void end_overtaken(const Operation& later);
   void end_stop();
   void link(Operation* operation);
   void unlink(Operation* operation);
 
   bool usable() const;      // there is a replica here that has not failed
   bool reads_here() const;  // and a read would not have to wait for it
+  bool serves_stale() const;
   bool leader_known() const;
   bool quorum_in_sight();  // or it is too early to tell
   void refresh();          // status_, leader_
@@ -156,9 +151,6 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   Candidate* know(uint32_t node);
   void end_replica(std::function<void()> done);
   void pump_writes();
-  uint32_t& under_way(const Operation& operation) {
-    return writes_under_way_[operation.key_hash % kKeyClasses];
-  }
 
   void proposal_resolved(Operation* operation, ProposalOutcome outcome,
                          Status why) noexcept override;
@@ -211,10 +203,10 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   Operation* last_ = nullptr;
   uint64_t next_sequence_ = 1;
   std::deque<Operation*> waiting_reads_;
-  // In order of sequence. Those of other nodes are here during a hold only.
+  // In order of sequence. Those of other nodes wait only for a hold or for the shard's clock.
   std::deque<Operation*> waiting_writes_;
-  // Of this node's clients, by the class of their key.
-  std::array<uint32_t, kKeyClasses> writes_under_way_{};
+  WriteOrder order_;
+  ReplayGate replay_;
   uint64_t sessions_told_ = 0;
   bool stopping_ = false;
   bool closed_ = false;  // neither group nor machine calls any more

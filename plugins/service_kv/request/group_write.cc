@@ -1,49 +1,76 @@
-// The writing half of GroupRoute: what happens once this node's replica leads.
+// The writing half of GroupRoute: the queue of writes, and proposing them when this node leads.
+#include <unordered_set>
+#include <utility>
+
 #include "grey/glue/mark.h"
 #include "request/group_route.h"
 
 namespace grey::kv {
 
-void GroupRoute::write_here(Operation* operation) {
-  if (status_.writable != 0) {
-    return operation->kind == OperationKind::fence ? set_fence(operation) : propose(operation);
+// A write that has to wait holds back the later writes to its key, and no others.
+void GroupRoute::pump_writes() {
+  if (hold_ || waiting_writes_.empty()) return;
+  std::unordered_set<uint64_t> blocked;
+  for (Operation* operation : std::exchange(waiting_writes_, {})) {
+    if (order_.superseded(*operation)) {
+      operation->message =
+          "the leader changed and a later write of the key came first: nothing was written";
+      complete(operation, KvCode::read_only);
+    } else if (hold_ || blocked.contains(operation->order_key) || !dispatch(operation)) {
+      if (operation->order_key != 0) blocked.insert(operation->order_key);
+      waiting_writes_.push_back(operation);
+    }
   }
-  GREY_MARK("route: too few replicas answer for a write");
-  operation->message = "fewer replicas answer than write_quorum asks for: nothing was written";
-  complete(operation, KvCode::read_only);
 }
 
-void GroupRoute::propose(Operation* operation) {
-  // It would be committed, and then wait for room for longer than its client.
-  if (machine_->engine_is_full()) return complete(operation, KvCode::no_space);
-  const bool full = status_.no_space != 0 && group_number_ != kControlGroup;
-  if (full && operation->may_put()) {
-    return complete(operation, KvCode::no_space);
-  }
-  Buffer command = operation->payload;
-  if (!stamp(operation, &command)) return;
-  operation->state = OperationState::proposed;
-  if (operation->from_node == 0) ++under_way(*operation);
-  const BufferRef payload = command.ref();
-  group_->propose(&payload, operation);
-}
-
-bool GroupRoute::stamp(Operation* operation, Buffer* command) {
-  if (!wants_stamp(command->view())) return true;
-  const bool agreed = host_->topology().control->cluster.level >= kTimeLevel;
-  const ShardTime now = agreed ? keeper_->stamp() : 0;
-  operation->message = agreed ? "" : "the cluster agrees just now on what its nodes write";
-  if (now != 0) {
-    *command = stamped(*command, now);
+bool GroupRoute::write_here(Operation* operation) {
+  if (!order_.may_send(*operation, host_->topology().own_number)) return false;
+  if (status_.writable == 0) {
+    GREY_MARK("route: too few replicas answer for a write");
+    operation->message = "fewer replicas answer than write_quorum asks for: nothing was written";
+    complete(operation, KvCode::read_only);
     return true;
   }
-  local_not_before_ns_ = host_->loop()->now_ns() + kTurnedDownNs;
-  ended(operation, Ending::not_taken);
-  return false;
+  if (operation->kind != OperationKind::fence) return propose(operation);
+  set_fence(operation);
+  return true;
+}
+
+bool GroupRoute::propose(Operation* operation) {
+  const bool full = status_.no_space != 0 && group_number_ != kControlGroup;
+  // With a full engine it would be committed, and then wait for room for longer than its client.
+  if (machine_->engine_is_full() || (full && operation->may_put())) {
+    complete(operation, KvCode::no_space);
+    return true;
+  }
+  Buffer command = operation->payload;
+  if (wants_stamp(command.view())) {
+    const bool agreed = host_->topology().control->cluster.level >= kTimeLevel;
+    const ShardTime now = agreed ? keeper_->stamp() : 0;
+    operation->message = agreed ? "" : "the cluster agrees just now on what its nodes write";
+    if (now == 0) return wait_for_clock(operation);
+    command = stamped(command, now);
+  }
+  operation->state = OperationState::proposed;
+  order_.sent(*operation, host_->topology().own_number);
+  const BufferRef payload = command.ref();
+  group_->propose(&payload, operation);
+  return true;
+}
+
+// The shard's clock starts with a log entry of its own. A forwarded write waits for it here, since
+// later writes to its key would overtake it on the way back. Near its deadline it does go back, so
+// that the client gets a definite refusal instead of a timeout.
+bool GroupRoute::wait_for_clock(Operation* operation) {
+  const uint64_t margin_ns = host_->topology().election_timeout_ns;
+  if (operation->from_node == 0 || host_->loop()->now_ns() + margin_ns < operation->deadline_ns) {
+    return false;
+  }
+  turn_away(operation, false);
+  return true;
 }
 
 void GroupRoute::time_has_begun() {
-  local_not_before_ns_ = 0;
   if (waiting() != 0) host_->attend(this);
 }
 

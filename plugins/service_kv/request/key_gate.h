@@ -1,5 +1,5 @@
 // Keeps requests for one key in order: a read waits for the writes before it, a write for the reads
-// before it; reads pass reads, and writes writes (the log keeps those in order).
+// before it; reads pass reads, and writes writes (WriteOrder keeps those in order).
 #ifndef GREY_SERVICE_KV_KEY_GATE_H_
 #define GREY_SERVICE_KV_KEY_GATE_H_
 

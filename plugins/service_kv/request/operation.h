@@ -127,7 +127,6 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
 
   // At home.
   OperationState state = OperationState::fresh;
-  bool retried = false;    // it waits to be done again
   bool not_here = false;   // a read that this node's replica kept waiting: the leader is asked
   bool doubtful = false;   // an earlier try of it may have been done, or may be yet
   bool abandoned = false;  // the client was answered: it ends when the group lets go of it
@@ -135,6 +134,7 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
   uint64_t forwarded_ns = 0;
   uint64_t id = 0;         // under which it was forwarded
   uint64_t sequence = 0;   // order of arrival in its group
+  uint64_t order_key = 0;  // see WriteOrder; 0: it is unordered
   uint64_t held_term = 0;  // of a release: in which its hold began
   // Of a read that the engine has, or had: the replica that asked, and the shard's time then.
   uint64_t reader = 0;
