@@ -11,7 +11,7 @@ grey_add_plugin(consensus_raft
     driver/applier.cc driver/driver_metrics.cc driver/driver_options.cc driver/election_policy.cc
     driver/group_leadership.cc driver/group_membership.cc driver/group_replica.cc
     driver/group_snapshots.cc driver/group_status.cc driver/lane_liveness.cc driver/log_drops.cc
-    driver/loop_driver.cc driver/membership_change.cc
+    driver/loop_driver.cc driver/membership_change.cc driver/recovery_face.cc
     driver/raft_consensus.cc driver/read_queue.cc driver/restoration.cc driver/snapshot_limits.cc
     driver/snapshot_receiver.cc driver/snapshot_sender.cc driver/space_watch.cc driver/wire.cc
     upkeep/lane_search.cc upkeep/lane_survey.cc upkeep/log_remains.cc upkeep/log_upkeep.cc upkeep/salt_search.cc

@@ -1,6 +1,6 @@
 # The consensus core: no I/O, no threads, no clock. Include its headers as "core/...".
 add_library(raft_core STATIC
-  candidate.cc configuration.cc configuration_history.cc effects.cc follower.cc freshness.cc inflights.cc
+  candidate.cc configuration.cc configuration_history.cc effects.cc follower.cc force.cc freshness.cc inflights.cc
   install.cc invariants.cc leader.cc liveness.cc log_view.cc membership.cc message_check.cc pending_proposals.cc
   progress.cc quorum.cc raft.cc raft_state.cc read_index.cc reads.cc recall.cc replication.cc
   restored_state.cc witness.cc write_tracker.cc)
@@ -16,7 +16,7 @@ if(GREY_BUILD_TESTS)
 
   grey_add_test(raft_core_test
     SOURCES bookkeeping_test.cc bug_classes_test.cc slow_votes_test.cc configuration_test.cc freshness_test.cc
-            log_view_test.cc membership_test.cc message_check_test.cc network_test.cc
+            force_test.cc log_view_test.cc membership_test.cc message_check_test.cc network_test.cc
             progress_test.cc quiesce_test.cc quorum_test.cc raft_paper_test.cc recall_test.cc scenario_test.cc
             space_test.cc topologies_test.cc
     LIBRARIES raft_core_testing LABELS unit asan)

@@ -7,6 +7,7 @@ namespace grey::raft {
 
 void Freshness::learn(uint64_t at_ns, LogIndex commit, LogIndex applied) {
   (next_ ? newest_ : next_) = Point{at_ns, commit};
+  highest_commit_ = std::max(highest_commit_, commit);
   this->applied(applied);
 }
 

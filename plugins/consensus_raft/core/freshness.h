@@ -18,6 +18,7 @@ class Freshness {
   void applied(LogIndex index);
   // 0: unknown.
   uint64_t current_at_ns() const { return current_at_ns_; }
+  LogIndex highest_commit() const { return highest_commit_; }
 
  private:
   struct Point {
@@ -25,6 +26,7 @@ class Freshness {
     LogIndex commit;
   };
   uint64_t current_at_ns_ = 0;
+  LogIndex highest_commit_;
   // The first stays until it is reached: under load the newest one never is.
   std::optional<Point> next_;
   std::optional<Point> newest_;

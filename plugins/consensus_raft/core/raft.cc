@@ -52,6 +52,9 @@ Status Raft::propose(std::span<Proposal> proposals) {
 Status Raft::propose_configuration(uint64_t id, const ConfigurationTarget& target) {
   return state_->propose_configuration(id, target);
 }
+Status Raft::force(LogPosition last, Term term, Configuration forced) {
+  return state_->force(last, term, std::move(forced));
+}
 void Raft::read_index(uint64_t request_id) {
   state_->read_index(request_id);
 }
@@ -114,6 +117,9 @@ uint64_t Raft::last_contact_ns() const {
 }
 LogIndex Raft::commit_index() const {
   return state_->hard_state().commit;
+}
+LogIndex Raft::heard_commit_index() const {
+  return state_->heard_commit_index();
 }
 LogIndex Raft::applied_index() const {
   return state_->applied_index();

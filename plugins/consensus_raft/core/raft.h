@@ -94,6 +94,10 @@ class Raft {
   // yet; `invalid_argument` where first_step() says no.
   Status propose_configuration(uint64_t id, const ConfigurationTarget& target);
 
+  // Appends `forced`, whose only voter is this replica, without a quorum and in `term` or a later
+  // one, then campaigns. See GroupRecovery::force for the hazard and the errors.
+  Status force(LogPosition last, Term term, Configuration forced);
+
   // Asks for a point at which a read is linearizable: one ReadState with this id follows.
   void read_index(uint64_t request_id);
 
@@ -154,6 +158,8 @@ class Raft {
   // When it last heard from a leader, or as leader from a quorum; at first the time of its start.
   uint64_t last_contact_ns() const;
   LogIndex commit_index() const;
+  // The highest commit index that a leader has announced; it can exceed the last index.
+  LogIndex heard_commit_index() const;
   LogIndex applied_index() const;
   // It has lost what it had acknowledged: it neither votes nor counts until a leader has brought it
   // past this position. To be kept with the log, in the same write as the batch with which it

@@ -3,6 +3,7 @@
 #ifndef GREY_RAFT_CORE_RAFT_STATE_H_
 #define GREY_RAFT_CORE_RAFT_STATE_H_
 
+#include <algorithm>
 #include <vector>
 
 #include "core/freshness.h"
@@ -48,6 +49,8 @@ class RaftState {
   // --- membership.cc
   Status propose_configuration(uint64_t id, const ConfigurationTarget& target);
   Status transfer_leadership(ReplicaId target);
+  // --- force.cc
+  Status force(LogPosition last, Term term, Configuration forced);
   // --- reads.cc
   void read_index(uint64_t request_id);
   // --- replication.cc
@@ -67,6 +70,7 @@ class RaftState {
   uint64_t last_contact_ns() const { return last_contact_ns_; }
   bool has_effects() const { return dirty_; }
   HardState hard_state() const { return {term_, vote_, commit_}; }
+  LogIndex heard_commit_index() const { return std::max(commit_, freshness_.highest_commit()); }
   LogIndex applied_index() const { return applied_; }
   const std::optional<LogPosition>& damaged_until() const { return damaged_until_; }
   // It is not known yet what the others remember of this replica.

@@ -20,6 +20,14 @@ std::string text_of(const Configuration& configuration) {
 
 }  // namespace
 
+Object* GroupReplica::query(const char* interface_id) noexcept {
+  if (std::string_view(interface_id) != GroupRecovery::kInterfaceId) {
+    return Implements::query(interface_id);
+  }
+  retain();
+  return &recovery_;
+}
+
 uint32_t GroupReplica::node_of(ReplicaId replica) const {
   if (replica == self_) return host_->own_node();
   return homes_.node_of(configuration(), replica);

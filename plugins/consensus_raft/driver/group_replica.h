@@ -13,6 +13,7 @@
 #include "driver/group_host.h"
 #include "driver/membership_change.h"
 #include "driver/read_queue.h"
+#include "driver/recovery_face.h"
 #include "driver/replica_homes.h"
 #include "driver/restoration.h"
 #include "driver/snapshot_receiver.h"
@@ -35,6 +36,7 @@ class GroupReplica final : public Implements<Group>,
   uint32_t number() const { return number_; }
 
   // --- grey::Group
+  Object* query(const char* interface_id) noexcept override;
   uint32_t loop_index() noexcept override { return loop_index_; }
   void propose(const BufferRef* payload, grey::Proposal* proposal) noexcept override;
   void read_index(uint64_t timeout_ns, ReadDone* done) noexcept override;
@@ -94,6 +96,8 @@ class GroupReplica final : public Implements<Group>,
   ~GroupReplica() override;
 
  private:
+  friend class RecoveryFace;
+
   struct Waiting {
     Buffer payload;
     grey::Proposal* proposal;
@@ -183,6 +187,7 @@ class GroupReplica final : public Implements<Group>,
   ElectionPolicy elections_;
   ReplicaHomes homes_;
   MembershipChange change_;
+  RecoveryFace recovery_{this};
   Effects effects_;
   std::vector<Waiting> waiting_;                             // proposals of this turn
   std::vector<Proposal> submitted_;                          // scratch

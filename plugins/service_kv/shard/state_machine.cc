@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "shard/revision.h"
 #include "shard/snapshot.h"
 #include "shard/value_record.h"
 
@@ -90,7 +91,7 @@ bool KvMachine::foretell(const CommittedEntry* entry) noexcept {
   if (!plain) return false;
   auto* proposal = static_cast<WriteProposal*>(entry->proposal);
   proposal->code = KvCode::ok;
-  proposal->revision = entry->index;
+  proposal->revision = revision_at(entry->term, entry->index);
   return true;
 }
 
@@ -143,7 +144,7 @@ Status KvMachine::step() {
   if (entry.payload.size == 0) return ok_status();  // an entry of the consensus itself
   if (is_fence(view_of(entry.payload))) {
     Fence fence;
-    outcomes_[next_].revision = entry.index;
+    outcomes_[next_].revision = revision_at(entry.term, entry.index);
     return decode_fence(view_of(entry.payload), &fence);
   }
   if (is_txn(view_of(entry.payload))) return execute_txn(view_of(entry.payload));
@@ -242,7 +243,7 @@ void KvMachine::carry_out(const Command& command, const Current& current) {
     }
     return;
   }
-  outcome.revision = entries_[next_].index;
+  outcome.revision = revision_at(entries_[next_].term, entries_[next_].index);
   drop_timer(command.key, current.timer);
   put_record(command.key, {outcome.revision, expiry_of(command.ttl_ms), command.value});
 }

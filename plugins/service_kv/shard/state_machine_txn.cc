@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "shard/revision.h"
 #include "shard/state_machine.h"
 #include "shard/value_record.h"
 
@@ -83,7 +84,7 @@ bool holds(const TxnCompare& compare, const Slot& slot) {
 class TxnRun {
  public:
   // `index`: of its entry. `room`: for values in the answer.
-  TxnRun(uint64_t index, uint64_t room) : index_(index), room_(room) {}
+  TxnRun(uint64_t revision, uint64_t room) : revision_(revision), room_(room) {}
 
   // `expires`: by the operation's time to live. The outcome's value may point into this object.
   TxnOutcome perform(const TxnOperation& operation, ShardTime expires, Slot* slot);
@@ -96,7 +97,7 @@ class TxnRun {
   void write(const TxnOperation& operation, ByteView value, ShardTime expires, Slot* slot);
   ByteView keep(std::string text) { return view_of(made_.emplace_back(std::move(text))); }
 
-  const uint64_t index_;
+  const uint64_t revision_;
   uint64_t room_;
   std::deque<std::string> made_;  // what slots and outcomes point to
 };
@@ -128,7 +129,7 @@ TxnOutcome TxnRun::perform(const TxnOperation& operation, ShardTime expires, Slo
       return slot->exists ? read(*slot) : before;
     case TxnVerb::put:
       write(operation, operation.value, expires, slot);
-      return {KvCode::ok, index_};
+      return {KvCode::ok, revision_};
     case TxnVerb::erase:
       slot->written = slot->written || slot->exists;
       slot->forget();
@@ -162,7 +163,7 @@ TxnOutcome TxnRun::add(const TxnOperation& operation, ShardTime expires, Slot* s
   if (__builtin_add_overflow(number, by, &number)) return {KvCode::too_large, slot->revision};
   const ByteView digits = keep(std::to_string(number));
   write(operation, digits, expires, slot);
-  return {KvCode::ok, index_, digits};
+  return {KvCode::ok, revision_, digits};
 }
 
 TxnOutcome TxnRun::append(const TxnOperation& operation, ShardTime expires, Slot* slot) {
@@ -172,14 +173,14 @@ TxnOutcome TxnRun::append(const TxnOperation& operation, ShardTime expires, Slot
   whole.reserve(size);
   whole.append(text_of(slot->value)).append(text_of(operation.value));
   write(operation, keep(std::move(whole)), expires, slot);
-  return {KvCode::ok, index_, keep(std::to_string(size))};
+  return {KvCode::ok, revision_, keep(std::to_string(size))};
 }
 
 void TxnRun::write(const TxnOperation& operation, ByteView value, ShardTime expires, Slot* slot) {
   const bool keeps = slot->exists && (operation.flags & kKeepTtl) != 0;
   if (!keeps) slot->expires = expires;
   slot->exists = slot->written = true;
-  slot->revision = index_;
+  slot->revision = revision_;
   slot->value = value;
   slot->whole_size = value.size;
 }
@@ -223,9 +224,9 @@ Status KvMachine::execute_txn(ByteView payload) {
   for (const TxnCompare& compare : txn.compares) {
     result.succeeded = result.succeeded && holds(compare, slots.at(text_of(compare.key)));
   }
-  const uint64_t index = entries_[next_].index;
+  const uint64_t revision = revision_at(entries_[next_].term, entries_[next_].index);
   const uint64_t had_room = std::min(kMaxResultBytes, answer_room_);
-  TxnRun run(index, had_room);
+  TxnRun run(revision, had_room);
   for (const TxnOperation& operation : result.succeeded ? txn.then : txn.otherwise) {
     Slot& slot = slots.at(text_of(operation.key));
     result.outcomes.push_back(run.perform(operation, expiry_of(operation.ttl_ms), &slot));
@@ -242,7 +243,7 @@ Status KvMachine::execute_txn(ByteView payload) {
       ops_.push_back({WriteKind::erase, 0, engine_key(view_of(key)), {nullptr, 0}});
     }
   }
-  outcomes_[next_].revision = index;
+  outcomes_[next_].revision = revision;
   if (answers) outcomes_[next_].value = encode_txn_result(result);
   return ok_status();
 }

@@ -107,6 +107,9 @@ struct grey_salvage;
 struct grey_loss_acceptance;
 struct grey_peer_certificate;
 struct grey_renewal_handler;
+struct grey_recovery_status;
+struct grey_force_options;
+struct grey_group_recovery;
 struct grey_kv_backup_sink;
 struct grey_kv_backup;
 struct grey_kv_backups;
@@ -1395,6 +1398,39 @@ struct grey_renewal_handler_functions {
 };
 struct grey_renewal_handler {
   const struct grey_renewal_handler_functions *functions;
+};
+
+struct grey_recovery_status {
+  uint32_t struct_size;
+  uint32_t intact;
+  uint32_t eligible;
+  uint32_t settling;
+  uint64_t last_term;
+  uint64_t last_timestamp_ms;
+  uint64_t heard_commit_index;
+};
+
+struct grey_force_options {
+  uint32_t struct_size;
+  uint32_t replica_count;
+  const struct grey_replica_placement *replicas;
+  uint64_t retired;
+  uint64_t term;
+  uint64_t last_term;
+  uint64_t last_index;
+};
+
+#define GREY_GROUP_RECOVERY_ID "grey.group.recovery/1"
+struct grey_group_recovery_functions {
+  struct grey_object *(*query)(struct grey_group_recovery *self, const char *interface_id);
+  void (*retain)(struct grey_group_recovery *self);
+  void (*release)(struct grey_group_recovery *self);
+  void (*inspect)(struct grey_group_recovery *self, struct grey_recovery_status *out);
+  struct grey_status (*force)(struct grey_group_recovery *self, const struct grey_force_options
+      *options);
+};
+struct grey_group_recovery {
+  const struct grey_group_recovery_functions *functions;
 };
 
 struct grey_kv_backup_sink_functions {
