@@ -58,7 +58,15 @@ void InboundLink::beat() {
                          stuck ? "a frame did not arrive whole in time" : "it has fallen silent");
   }
   if (outsider_ && !info_ && ++outsider_beats_ > kMaxOutsiderBeats) return end();
+  if (!info_ && silent_beats_ == 0) report_if_foreign();
   arm(links_->owner().beat_ns());
+}
+
+void InboundLink::report_if_foreign() {
+  PeerLinks& owner = links_->owner();
+  if (!is_in_cluster(hello_.info) || is_same_cluster(hello_.info, owner.own_info())) return;
+  if (owner.certificate_refusal(stream_.get(), 0, &hello_.info)) return;
+  owner.foreign().report_caller(hello_.info);
 }
 
 void InboundLink::on_data(grey::Stream*, grey::ByteView bytes) noexcept {
@@ -136,6 +144,7 @@ bool InboundLink::on_hello(grey::ByteView payload) {
   Hello hello;
   if (!decode_hello(payload, &hello) || hello.info.boot_nonce == 0) return false;
   hello_ = hello;
+  if (stream_) report_if_foreign();
   acknowledge();
   return true;
 }

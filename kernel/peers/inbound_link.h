@@ -59,6 +59,7 @@ class InboundLink final : private grey::StreamHandler, private grey::Task {
   void refuse(const Refusal& why);
   void deliver(const FrameHeader& header, grey::Buffer payload);
   void beat();
+  void report_if_foreign();
   bool hold_frame();
   void answer_alive();
   void write(FrameType type, const std::string& bytes);

@@ -230,6 +230,9 @@ void OutboundLink::on_ack(const Hello& hello) {
   if (hello.refusal) {
     const std::string why = std::string(own.node_id) + " " + hello.refusal.text;
     if (hello.refusal.code == RefusalCode::removed) links_->owner().tell_expelled(why);
+    if (hello.refusal.code == RefusalCode::cluster) {
+      links_->owner().foreign().report_callee(number_, address_);
+    }
     return reject("it refuses this node: " + why);
   }
   if (const Refusal refusal = refusal_of(hello, own)) {

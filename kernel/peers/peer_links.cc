@@ -131,6 +131,10 @@ bool PeerLinks::info(uint32_t number, grey::PeerInfo* out) noexcept {
 }
 
 grey::Object* PeerLinks::query(const char* interface_id) noexcept {
+  if (std::strcmp(interface_id, grey::ForeignPeers::kInterfaceId) == 0) {
+    retain();
+    return &foreign_;
+  }
   if (std::strcmp(interface_id, grey::PeerDirectory::kInterfaceId) != 0) {
     return Implements::query(interface_id);
   }

@@ -20,6 +20,7 @@
 #include "grey/glue/plugin.h"
 #include "grey/transport.h"
 #include "peers/claims.h"
+#include "peers/foreign_contacts.h"
 
 namespace greyd {
 
@@ -125,6 +126,7 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   // A process has proven to be this node: it is alive, so links to it that wait for their next
   // attempt, or lead to an earlier run of it, dial now.
   void hurry(uint32_t number, uint64_t boot_nonce);
+  ForeignContacts& foreign() { return foreign_; }
   Claims& claims() { return claims_; }
   // Has the open claims to be this node settled; all links are told.
   void call_back(uint32_t number);
@@ -165,6 +167,7 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   Claims claims_;
   std::atomic<uint64_t> held_bytes_{0};
   DirectoryFace directory_face_{this};
+  ForeignContacts foreign_{this, world_.loops[0]};
   grey::ExpulsionObserver* expulsion_observer_ = nullptr;  // loop 0
 
   std::mutex mutex_;  // of what is below

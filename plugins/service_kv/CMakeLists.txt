@@ -23,7 +23,7 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           cluster/gatherer.cc cluster/genesis.cc cluster/genesis_message.cc cluster/genesis_store.cc
           cluster/group_sizes.cc cluster/known_members.cc cluster/job_view.cc cluster/cluster_verbs.cc cluster/cluster_verbs_jobs.cc
           cluster/cluster_verbs_members.cc cluster/observe.cc cluster/relay.cc cluster/scheduler.cc
-          cluster/job_blockers.cc cluster/settings_notices.cc
+          cluster/bootstrap_warning.cc cluster/split_guard.cc cluster/job_blockers.cc cluster/settings_notices.cc
           cluster/transfer_message.cc cluster/transfer_plan.cc cluster/transfers.cc
           upkeep/accepted_loss.cc upkeep/log_replay.cc upkeep/record_upkeep.cc upkeep/shard_names.cc service.cc
   LIBRARIES Boost::json grey::backup)

@@ -34,6 +34,13 @@ GREY_PLUGIN_DESCRIPTOR(
                            "(POST /v1/cluster/transfer) keeps it before it "
                            "may hand it back to the group's first replica "
                            "by itself."},
+         {.name = "bootstrap_wait",
+          .type = "duration",
+          .default_text = "3s",
+          .allowed = "0s..1h",
+          .documentation = "How long an empty node that would bootstrap a cluster alone first "
+                           "listens for members of an existing one. If a member dials it, it "
+                           "does not bootstrap."},
          {.name = "wiped_after",
           .type = "duration",
           .default_text = "1m",

@@ -98,8 +98,9 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   control_ = std::make_unique<Control>(
       &shared_, [this](auto topology, auto replicas) { begin(topology, std::move(replicas)); },
       [this](const auto& topology) { set_topology(topology); });
-  genesis_ = std::make_unique<Genesis>(host(), yaml_,
-                                       [this](const GenesisRecord& record) { joined(record); });
+  split_guard_ = std::make_unique<SplitGuard>(host(), yaml_.peers);
+  genesis_ = std::make_unique<Genesis>(
+      host(), yaml_, [this](const GenesisRecord& record) { joined(record); }, split_guard_.get());
   gatherer_ =
       std::make_unique<Gatherer>(&shared_, yaml_, genesis_.get(), needed<Membership>(host()));
   scheduler_ = std::make_unique<Scheduler>(&shared_, control_.get(), gatherer_.get());
@@ -185,6 +186,7 @@ void KvPlugin::serve(const Topology& topology) {
 }
 
 void KvPlugin::set_topology(const std::shared_ptr<const Topology>& topology) {
+  split_guard_->set_topology(topology);
   gatherer_->set_topology(topology);
   if (topology->knows_placement()) {  // until then these refuse requests, as during startup
     transfers_->set_topology(topology);
@@ -339,6 +341,7 @@ void KvPlugin::stop(Completion* done) noexcept {
   if (handling_) host()->peers()->set_handler(kChannelService, nullptr);
   if (refreshing_) host()->metrics_hub()->remove_refresher(this);
   if (genesis_) genesis_->stop();
+  if (split_guard_) split_guard_->stop();
   if (expulsion_) expulsion_->stop();
   if (member_search_) member_search_->stop();
   if (departure_) departure_->stop();
@@ -390,6 +393,7 @@ void KvPlugin::finish_stop(Completion* done) {
     transfers_.reset();
     gatherer_.reset();
     genesis_.reset();
+    split_guard_.reset();
     done->complete(ok_status());
   };
   on_every_loop(nothing, [this, nothing, destroy, end] {

@@ -117,6 +117,7 @@ class KvPlugin final : public PluginBase,
   AcceptedLoss loss_;
   RouterShared shared_;
   ClusterSettings yaml_;
+  std::unique_ptr<SplitGuard> split_guard_;
   std::unique_ptr<Genesis> genesis_;
   std::unique_ptr<Control> control_;
   std::unique_ptr<Gatherer> gatherer_;

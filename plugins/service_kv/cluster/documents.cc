@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cluster/job_blockers.h"
 #include "cluster/observe.h"
 #include "control/what_if.h"
 #include "layout/placement.h"
@@ -87,6 +88,16 @@ void add_missing_members(const ControlState& state, json::array* out) {
                     "replication_factor=" + count);
 }
 
+void add_stalled_joins(const ClusterView& view, json::array* out) {
+  constexpr uint64_t kUsualJoinMs = 3000;
+  if (!view.topology) return;
+  for (const Member* member : view.topology->members) {
+    if (member->state != MemberPhase::joining) continue;
+    if (view.as_of_ms < member->since_ms + kUsualJoinMs) continue;
+    out->emplace_back(joining_blocker(*member, *view.topology->control, observe(view, 0)));
+  }
+}
+
 json::array problems_of(const ClusterView& view, const std::vector<GroupSummary>& groups) {
   json::array problems;
   if (!view.waiting_for.empty()) problems.emplace_back(view.waiting_for);
@@ -117,6 +128,7 @@ json::array problems_of(const ClusterView& view, const std::vector<GroupSummary>
             &problems);
   add_notices(view, NoticeKind::problem, &problems);
   if (view.topology) add_missing_members(*view.topology->control, &problems);
+  add_stalled_joins(view, &problems);
   add_count("no answer to this node", silent, &problems);
   add_count("no leader with a quorum is seen from here", leaderless, &problems);
   add_count("fewer replicas answer than write_quorum asks for", unwritable, &problems);

@@ -28,8 +28,8 @@ const char* why_missing(PeerDown reason) {
 
 }  // namespace
 
-Genesis::Genesis(Host* host, ClusterSettings settings, Joined joined)
-    : host_(host), settings_(std::move(settings)), on_joined_(std::move(joined)) {}
+Genesis::Genesis(Host* host, ClusterSettings settings, Joined joined, const SplitGuard* guard)
+    : host_(host), settings_(std::move(settings)), on_joined_(std::move(joined)), guard_(guard) {}
 
 Genesis::~Genesis() {
   *alive_ = false;
@@ -186,6 +186,7 @@ std::string Genesis::obstacle(LogLevel* level) {
            " already: this node waits to be added (greyctl cluster add-member); one that was a "
            "member there before is let in again by itself, after a minute";
   }
+  if (std::string vetoed = veto(level); !vetoed.empty()) return vetoed;
   std::string missing;
   for (const auto& [number, peer] : peers_) {
     if (peer.up && peer.settings) {
@@ -205,6 +206,12 @@ std::string Genesis::obstacle(LogLevel* level) {
            std::string(identity_.raft_address) + ")";
   }
   return identity_obstacle();
+}
+
+// Restoring a backup is an explicit request for a new cluster.
+std::string Genesis::veto(LogLevel* level) const {
+  if (!guard_ || record_ || saving_ || settings_.restored.begin_index != 0) return "";
+  return guard_->veto(peers_.empty(), level);
 }
 
 std::string Genesis::peer_obstacle(uint32_t number, const PeerView& peer) const {
@@ -362,7 +369,8 @@ void Genesis::on_offer(uint32_t from, const GenesisRecord& record) {
     return;  // what differs shows in its state, or it is of an earlier life of this node
   }
   if (!record_) {
-    if (!saving_) save(record);
+    LogLevel unused{};
+    if (!saving_ && veto(&unused).empty()) save(record);
     return;
   }
   if (record_->cluster_id != record.cluster_id) return;  // obstacle() tells

@@ -15,6 +15,7 @@
 #include <string>
 
 #include "cluster/genesis_message.h"
+#include "cluster/split_guard.h"
 #include "grey/draft/peers.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
@@ -27,7 +28,8 @@ class Genesis final : private PeerObserver, private Task {
   using Joined = std::function<void(const GenesisRecord&)>;
 
   // `joined` comes once, from start() or later, when identity and record are durable.
-  Genesis(Host* host, ClusterSettings settings, Joined joined);
+  // `guard`, if given, may veto a new cluster.
+  Genesis(Host* host, ClusterSettings settings, Joined joined, const SplitGuard* guard = nullptr);
   ~Genesis();
 
   // Goes on from what the disk holds. May block. An error is a sentence about damage or about a
@@ -62,6 +64,7 @@ class Genesis final : private PeerObserver, private Task {
   void send(uint32_t number, const GenesisMessage& message);
   void evaluate();
   std::string obstacle(LogLevel* level);
+  std::string veto(LogLevel* level) const;
   std::string peer_obstacle(uint32_t number, const PeerView& peer) const;
   std::string identity_obstacle() const;
   void drive();
@@ -79,6 +82,7 @@ class Genesis final : private PeerObserver, private Task {
   ClusterSettings settings_;
   uint32_t restored_number_ = 0;  // for which the data here was restored; 0: for any
   Joined on_joined_;
+  const SplitGuard* guard_;
   Identity identity_{};
   uint32_t own_number_ = 0;
   std::map<uint32_t, PeerView> peers_;   // without this node

@@ -1,0 +1,69 @@
+// Keeps a member that has lost its disk from bootstrapping a second cluster, and reports on both
+// sides if that has happened anyway.
+//
+// An empty data directory looks like a first start. The only evidence against that is that the
+// other members keep dialling this address.
+#ifndef GREY_SERVICE_KV_SPLIT_GUARD_H_
+#define GREY_SERVICE_KV_SPLIT_GUARD_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "grey/draft/foreign_peers.h"
+#include "grey/draft/notices.h"
+#include "grey/glue/plugin.h"
+#include "layout/topology.h"
+
+namespace grey::kv {
+
+// Everything on loop 0.
+class SplitGuard final : private ForeignPeerObserver, private Task {
+ public:
+  SplitGuard(Host* host, std::vector<std::string> bootstrap_peers);
+
+  // Why this node must not bootstrap now; empty if it may. `alone`: it needs no peer to do so.
+  // Lowers `level` if the operator has nothing to do.
+  std::string veto(bool alone, LogLevel* level) const;
+
+  void set_topology(std::shared_ptr<const Topology> topology);
+  void stop();
+
+ private:
+  struct Caller {
+    Uuid cluster_id{};
+    std::string address;
+  };
+  // Evidence of another cluster. It expires unless it is renewed.
+  struct Sighting {
+    const char* topic = "";
+    uint64_t expires_ns = 0;  // 0: there is none
+    bool reported = false;
+  };
+
+  void on_foreign_caller(const PeerInfo* caller) noexcept override;
+  void on_foreign_callee(uint32_t number, const char* address) noexcept override;
+  void run() noexcept override;
+  void renew(Sighting* sighting);
+  void report(Sighting* sighting, const std::string& problem);
+  void schedule();
+
+  Host* host_;
+  Loop* loop_;
+  const std::vector<std::string> bootstrap_peers_;
+  Ref<ForeignPeers> foreign_peers_;  // null if the host lacks it, like the next one
+  Ref<Notices> notices_;
+  Ref<Timer> timer_;
+  bool scheduled_ = false;
+  // Counted down in ticks, so that time in which the loop does not run is not taken for silence.
+  uint64_t wait_left_ns_ = 0;
+  std::shared_ptr<const Topology> topology_;
+  std::optional<Caller> caller_;  // the first of the latest sighting
+  Sighting inbound_{.topic = "cluster.foreign_caller"};
+  Sighting outbound_{.topic = "cluster.foreign_member"};
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SPLIT_GUARD_H_
