@@ -3,6 +3,7 @@
 #define GREY_RAFT_CORE_PROGRESS_H_
 
 #include <algorithm>
+#include <optional>
 
 #include "core/freshness.h"
 #include "core/inflights.h"
@@ -73,7 +74,9 @@ class Progress {
   uint64_t acked_round() const { return acked_round_; }
   void ack_round(uint64_t round) { acked_round_ = std::max(acked_round_, round); }
   // Whether its disk has room for more, as it said last; false before it has said so.
-  bool has_room() const { return has_room_; }
+  bool has_room() const { return has_room_.value_or(false); }
+  // Whether it has said that its disk is nearly full.
+  bool reported_full() const { return !has_room_.value_or(true); }
   void set_has_room(bool has_room) { has_room_ = has_room; }
   PeerClock& clock() { return clock_; }
   // The highest commit index that was sent to it.
@@ -89,7 +92,7 @@ class Progress {
   bool waiting_ = false;  // probe only: the request is out
   bool fetching_ = false;
   bool damaged_ = false;
-  bool has_room_ = false;
+  std::optional<bool> has_room_;
   uint64_t active_ns_;
   uint64_t heard_ns_;
   uint64_t acked_round_ = 0;

@@ -1,5 +1,6 @@
 // Who of the group leads by its own will: hand-over on request, at the end, for room, and back to
 // the replica that is meant to lead.
+#include "core/quorum.h"
 #include "driver/group_replica.h"
 
 #include <algorithm>
@@ -103,7 +104,7 @@ const Progress* GroupReplica::peer(ReplicaId id) const {
 // Where another one has room, clients need not be refused. Where none has, this one goes on with
 // reads and deletes: the next leader could do no more.
 void GroupReplica::watch_space() {
-  const bool room = host_->disk_has_room() && !lane_->short_of_space();
+  const bool room = !short_of_space();
   if (std::exchange(had_room_, room) != room) core().set_has_room(room);
   const uint64_t now = host_->now().monotonic_ns;
   if (!leads() || !short_of_space()) {
@@ -120,6 +121,28 @@ void GroupReplica::watch_space() {
 
 bool GroupReplica::short_of_space() const {
   return lane_->short_of_space() || host_->disk_nearly_full();
+}
+
+// Followers cannot tell a put from a delete, so the leader refuses puts on their behalf. If it
+// filled a follower that the quorum needs, no delete could be committed any more.
+bool GroupReplica::quorum_short_of_space() const {
+  const auto is_full = [this](const Progress& other) {
+    return other.reported_full() && configuration().is_voter(other.id()) &&
+           host_->connected(node_of(other.id()));
+  };
+  if (std::ranges::none_of(core_.peers(), is_full)) return false;
+  const auto accepts_data = [this](ReplicaId id) -> uint64_t {
+    const Progress* other = peer(id);
+    return !other || (!other->reported_full() && host_->connected(node_of(id)));
+  };
+  std::vector<uint64_t> scratch;
+  return quorum_value(configuration(), write_quorum_, accepts_data, &scratch) == 0;
+}
+
+LogIndex GroupReplica::replicated() {
+  LogIndex index = core_.log().last_index();
+  for (const Progress& other : core_.peers()) index = std::min(index, other.match());
+  return index;
 }
 
 void GroupReplica::rebalance() {

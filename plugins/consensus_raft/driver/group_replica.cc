@@ -62,6 +62,9 @@ GroupReplica::GroupReplica(GroupHost* host, Lane* lane, LaneGroup* lane_group, R
   applier_ = std::make_unique<Applier>(host, machine, static_cast<ApplyTarget*>(this),
                                        LogIndex(machine->applied().index));
   lane_group_->client = this;
+  write_quorum_ = options.write_quorum;
+  had_room_ = !short_of_space();
+  core_.set_has_room(had_room_);
   leader_lost_ns_ = host->now().monotonic_ns;
   update_metrics();
   host_->wake(this);

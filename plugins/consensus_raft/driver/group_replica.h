@@ -50,6 +50,7 @@ class GroupReplica final : public Implements<Group>,
   }
   void stop(Completion* done) noexcept override;
   void set_quorums(uint32_t write_quorum, uint32_t read_quorum) noexcept override {
+    write_quorum_ = write_quorum;
     core().set_quorums(write_quorum, read_quorum);
   }
 
@@ -89,6 +90,7 @@ class GroupReplica final : public Implements<Group>,
   void log_persisted(uint64_t sequence) override;
   void log_failed(Status status) override;
   LogIndex compactable() override;
+  LogIndex replicated() override;
   SnapshotMeta compact(LogIndex index) override;
   void make_durable() override;
 
@@ -137,6 +139,7 @@ class GroupReplica final : public Implements<Group>,
   void rebalance();
   void watch_space();
   bool short_of_space() const;
+  bool quorum_short_of_space() const;
   // --- group_membership.cc
   uint32_t node_of(ReplicaId replica) const;
   ReplicaId voter_on(uint32_t node) const;
@@ -207,6 +210,7 @@ class GroupReplica final : public Implements<Group>,
   uint64_t durable_not_before_ns_ = 0;  // the last attempt has let go of nothing
   bool handed_over_ = false;            // by a transfer; the new leader is not known yet
   uint64_t yield_not_before_ns_ = 0;
+  uint32_t write_quorum_ = 0;
   bool had_room_ = false;  // as the core was told
   // See Restoration: as long as this is set, the log on the disk is that of an earlier life, which
   // counts again if the engine comes back.

@@ -115,8 +115,10 @@ void GroupReplica::status(GroupStatus* out) noexcept {
     status.problem = "the disk is full: its log cannot go on, and takes no more writes";
   } else if (host_->disk_nearly_full()) {
     status.problem = "the disk is nearly full: writes are refused, deletes pass";
+  } else if (quorum_short_of_space()) {
+    status.problem = "too few replicas have disk space: writes are refused, deletes pass";
   }
-  status.no_space = short_of_space();
+  status.no_space = short_of_space() || quorum_short_of_space();
   status.term = core_.term().value();
   status.leader = problem_.empty() ? node_of(core_.leader()) : 0;
   status.quorum_reachable = problem_.empty() && !lacks_leader();

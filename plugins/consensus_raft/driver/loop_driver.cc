@@ -208,7 +208,10 @@ void LoopDriver::slow_tick() {
   gauges_->lag.store(lag, std::memory_order_relaxed);
   gauges_->asleep.store(asleep, std::memory_order_relaxed);
   if ((leaderless != 0) != leaders_missing_) tell_of_leaders(leaderless);
-  for (const OwnLane& own : lanes_) own.lane->show_condition(options_.election_timeout_ns);
+  for (const OwnLane& own : lanes_) {
+    own.lane->show_condition(options_.election_timeout_ns);
+    own.lane->retain(space_->retention());
+  }
   drops_.look_at_lanes();
   if (loop_->index() == 0) space_->look();
   if (drained_) continue_drain();

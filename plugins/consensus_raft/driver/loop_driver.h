@@ -77,7 +77,6 @@ class LoopDriver final : public GroupHost, private PeerObserver {
     return liveness_.heard_ns(node, group);
   }
   bool disk_nearly_full() override { return space_->nearly_full(); }
-  bool disk_has_room() override { return space_->has_room(); }
   ApplyShare& apply_share() override { return apply_share_; }
   bool draining() override { return draining_; }
   void closed(GroupReplica* replica) override;

@@ -3,8 +3,15 @@
 #include <utility>
 
 #include "grey/glue/plugin.h"
+#include "grey/storage.h"
 
 namespace grey::raft {
+namespace {
+
+// How long followers get to catch up from the log once writes are refused.
+constexpr uint64_t kCatchUpGraceNs = 3'000'000'000;
+
+}  // namespace
 
 SpaceWatch::SpaceWatch(Host* host, uint64_t min_free) : host_(host), min_free_(min_free) {
   Meter* meter = host->meter();
@@ -15,32 +22,51 @@ SpaceWatch::SpaceWatch(Host* host, uint64_t min_free) : host_(host), min_free_(m
       MetricKind::gauge, "grey_raft_disk_nearly_full",
       "1 while less than min_free bytes are free: shards led here refuse writes, not deletes.", "",
       nullptr, 0));
+  answered(measure(nullptr));
 }
 
 void SpaceWatch::look() {
   if (asking_ || closed_) return;
+  Object* storage = host_->interface_of(Storage::kInterfaceId);
+  if (storage) engine_ = query_interface<StorageSpace>(storage);
   // A worker: a disk that hangs must hold no loop.
-  asking_ = submit(host_->workers(), [this] {
-    uint64_t free = 0;
-    const Status status = host_->files()->free_bytes(&free);
-    post(host_->loop(0), [this, status, free] { answered(status, free); });
+  asking_ = submit(host_->workers(), [this, engine = engine_.get()] {
+    const Measurement space = measure(engine);
+    if (engine && space.status.ok() && is_low(space)) engine->reclaim();
+    post(host_->loop(0), [this, space] { answered(space); });
   });
+  if (!asking_) engine_ = {};
 }
 
-void SpaceWatch::answered(Status status, uint64_t free) {
+SpaceWatch::Measurement SpaceWatch::measure(StorageSpace* engine) const {
+  Measurement space;
+  if (engine) space.reserved = engine->reserved_bytes();
+  space.status = host_->files()->free_bytes(&space.free);
+  return space;
+}
+
+void SpaceWatch::answered(const Measurement& space) {
   asking_ = false;
+  engine_ = {};
   if (closed_) return std::exchange(closed_, nullptr)();
+  if (!space.status.ok()) return;  // the log's own writes tell of a disk that fails
   const bool before = nearly_full();
-  bool now = before ? free < min_free_ + min_free_ / 4 : free < min_free_;
-  if (!status.ok()) now = before;  // the log's own writes tell of a disk that fails
-  state_.store(now ? State::nearly_full : State::has_room, std::memory_order_relaxed);
-  if (!status.ok()) return;
-  free_bytes_->set(static_cast<double>(free));
+  const bool now = space.below(before ? min_free_ + min_free_ / 4 : min_free_);
+  const uint64_t now_ns = host_->clock()->monotonic_ns();
+  if (!before) full_since_ns_ = now_ns;
+  nearly_full_ = now;
+  if (now && now_ns - full_since_ns_ >= kCatchUpGraceNs) {
+    retention_ = LogRetention::none;
+  } else {
+    retention_ = is_low(space) ? LogRetention::unreplicated : LogRetention::budget;
+  }
+  free_bytes_->set(static_cast<double>(space.free));
   nearly_full_shown_->set(now ? 1 : 0);
   if (before == now) return;
   log_line(host_, LogLevel::warning,
            now ? "the disk is nearly full, writes are refused: " : "the disk has room again: ",
-           free >> 20, " MiB are free");
+           space.free >> 20, " MiB are free, the storage engine reserves ", space.reserved >> 20,
+           " MiB");
 }
 
 void SpaceWatch::close(std::function<void()> done) {

@@ -2,38 +2,53 @@
 #ifndef GREY_CONSENSUS_RAFT_DRIVER_SPACE_WATCH_H_
 #define GREY_CONSENSUS_RAFT_DRIVER_SPACE_WATCH_H_
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 
+#include "grey/draft/storage_space.h"
 #include "grey/glue/ref.h"
+#include "grey/glue/status.h"
 #include "grey/host.h"
+#include "log/log_retention.h"
 
 namespace grey::raft {
 
 // One a process. Everything on loop 0, but for what is said.
 class SpaceWatch {
  public:
-  // Nearly full: less than `min_free` bytes; no longer so once there is a quarter more than that.
-  // 0: never.
+  // Nearly full: less than `min_free` bytes beyond what the storage engine reserves; no longer so
+  // once there is a quarter more than that. 0: never. Below twice `min_free`, the log and the
+  // engine are asked to free space. Blocks for the first measurement.
   SpaceWatch(Host* host, uint64_t min_free);
 
   // Asks the disk again; nothing while an answer is still to come.
   void look();
-  // Any loop. Neither holds before the disk has answered for the first time.
-  bool nearly_full() const { return state_.load(std::memory_order_relaxed) == State::nearly_full; }
-  bool has_room() const { return state_.load(std::memory_order_relaxed) == State::has_room; }
+  // Any loop.
+  bool nearly_full() const { return nearly_full_.load(std::memory_order_relaxed); }
+  LogRetention retention() const { return retention_.load(std::memory_order_relaxed); }
   // Calls `done` when nothing is under way any more; no look() after it.
   void close(std::function<void()> done);
 
  private:
-  enum class State : uint8_t { unknown = 0, has_room = 1, nearly_full = 2 };
+  struct Measurement {
+    Status status = ok_status();
+    uint64_t free = 0;
+    uint64_t reserved = 0;  // by the engine
+    bool below(uint64_t bytes) const { return free - std::min(free, reserved) < bytes; }
+  };
 
-  void answered(Status status, uint64_t free);
+  Measurement measure(StorageSpace* engine) const;  // blocking; `engine` may be null
+  bool is_low(const Measurement& space) const { return space.below(2 * min_free_); }
+  void answered(const Measurement& space);
 
   Host* host_;
   const uint64_t min_free_;
-  std::atomic<State> state_{State::unknown};
+  std::atomic<bool> nearly_full_{false};
+  std::atomic<LogRetention> retention_{LogRetention::budget};
+  uint64_t full_since_ns_ = 0;
   bool asking_ = false;
+  Ref<StorageSpace> engine_;  // only while asking_
   std::function<void()> closed_;
   Ref<Instrument> free_bytes_;
   Ref<Instrument> nearly_full_shown_;

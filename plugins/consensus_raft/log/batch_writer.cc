@@ -11,6 +11,7 @@ namespace {
 
 constexpr uint64_t kBusyEntries = 16;  // of a batch: so many calls wait at one time
 constexpr uint64_t kWriteAgainNs = 200'000'000;
+constexpr uint64_t kRewriteNs = 50'000'000;  // well below an election timeout: not a hung disk
 // The part of a segment that is kept from each AppendFor, see has_room().
 constexpr uint64_t kKeptParts[] = {4, 8, 16};
 
@@ -44,6 +45,7 @@ void BatchWriter::go_on_at(const LogEnd& end) {
 
 void BatchWriter::attach() {
   timer_ = Ref<Timer>::adopt(lane_->loop->make_timer(&timer_task_));
+  rewrite_timer_ = Ref<Timer>::adopt(lane_->loop->make_timer(&rewrite_task_));
   lane_->keeper.attach(lane_->loop, [this](Status status) { segment_ready(status); });
   lane_->keeper.prepare(0);
 }
@@ -159,11 +161,31 @@ void BatchWriter::seal_and_write() {
   observe(lane_->metrics.batch_entries, static_cast<double>(writing_.entries));
   under_way_ = true;
   write_view_ = writing_.bytes.view();
-  lane_->keeper.current().file->submit_write(offset, &write_view_, 1, kWriteSync, &write_done_);
+  write_offset_ = offset;
+  write_batch();
+}
+
+void BatchWriter::write_batch() {
+  if (lane_->failed) return written(ok_status());
+  writing_.since_ns = lane_->loop->now_ns();
+  lane_->keeper.current().file->submit_write(write_offset_, &write_view_, 1, kWriteSync,
+                                             &write_done_);
+}
+
+// A copy-on-write file system needs new blocks even for a preallocated segment. Repeating only a
+// failed sync would prove nothing, but this batch is all that is unsynced, and all of it is written
+// again.
+void BatchWriter::wait_for_space(Status status) {
+  if (!std::exchange(write_refused_, true)) {
+    log_line(lane_->host, LogLevel::warning, "log lane ", lane_->options.lane,
+             " waits for disk space: ", describe(status));
+  }
+  rewrite_timer_->arm(lane_->loop->now_ns() + kRewriteNs);
 }
 
 void BatchWriter::written(Status status) {
-  under_way_ = false;
+  if (status.code == StatusCode::no_space && !lane_->closing) return wait_for_space(status);
+  under_way_ = write_refused_ = false;
   if (!status.ok()) lane_->fail(status);
   if (lane_->failed) {
     writing_.clear();
@@ -265,6 +287,7 @@ bool BatchWriter::give_up_at_close() {
 }
 
 bool BatchWriter::has_room(uint64_t bytes, AppendFor purpose) const {
+  if (write_refused_) return false;
   if (!short_of_space_) return true;
   const uint64_t size = lane_->keeper.segments().back().info.size;
   const uint64_t kept = size / kKeptParts[static_cast<size_t>(purpose)];

@@ -51,7 +51,7 @@ class BatchWriter {
 
   // See the lane's.
   uint64_t waiting_since_ns() const;
-  bool short_of_space() const { return short_of_space_; }
+  bool short_of_space() const { return short_of_space_ || write_refused_; }
   bool has_room(uint64_t bytes, AppendFor purpose) const;
   // Whether so many bytes, which could as well wait, fit into segments that are there already, with
   // as much room left behind them as is kept from proposals. Otherwise terms and votes might wait
@@ -72,6 +72,8 @@ class BatchWriter {
   void submit();
   bool make_room();
   void seal_and_write();
+  void write_batch();
+  void wait_for_space(Status status);
   void written(Status status);
   void finish_batch();
   void take_in(const PendingRun& pending);
@@ -88,7 +90,9 @@ class BatchWriter {
   GatheredBatch gathering_;
   GatheredBatch writing_;
   ByteView write_view_{};
+  uint64_t write_offset_ = 0;
   bool under_way_ = false;
+  bool write_refused_ = false;  // the batch in progress is retried until the disk has space
   bool deferred_ = false;
   uint64_t next_write_ns_ = 0;  // see LaneOptions::commit_delay_ns
   bool short_of_space_ = false;
@@ -98,6 +102,8 @@ class BatchWriter {
   FunctionTask submit_task_;
   FunctionTask timer_task_;
   Ref<Timer> timer_;
+  FunctionTask rewrite_task_{[this] { write_batch(); }};
+  Ref<Timer> rewrite_timer_;
 };
 
 }  // namespace grey::raft

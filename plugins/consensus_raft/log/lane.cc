@@ -148,6 +148,13 @@ void Lane::after_batch() {
   continue_close();
 }
 
+void Lane::retain(LogRetention retention) {
+  reclaimer_.set_retention(retention);
+  if (retention == LogRetention::budget || context_.failed || context_.closing) return;
+  reclaimer_.run();
+  context_.keeper.remove_spare_files();
+}
+
 bool Lane::hangs(uint64_t limit_ns) const {
   const uint64_t since = waiting_since_ns();
   return since != 0 && context_.loop->now_ns() - since > limit_ns;

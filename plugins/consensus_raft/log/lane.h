@@ -69,16 +69,18 @@ class Lane {
 
   // Looks again for segments that can go.
   void reclaim() { reclaimer_.run(); }
+  // Call periodically. Below LogRetention::budget the lane returns disk space to the file system.
+  void retain(LogRetention retention);
 
   // Since when, by the loop's clock, the oldest write that is not durable yet has been under way or
   // waited; 0 when there is none.
   uint64_t waiting_since_ns() const { return writer_.waiting_since_ns(); }
-  // Whether that is longer ago than `limit_ns`.
+  // Whether that is longer ago than `limit_ns`. A disk that refuses a write as full does not hang.
   bool hangs(uint64_t limit_ns) const;
   bool failed() const { return context_.failed; }
   // Why, once it has failed.
   const std::string& failure() const { return failure_; }
-  // The next segment cannot be prepared, since the disk is full.
+  // The next segment cannot be prepared, or a write was refused, since the disk is full.
   bool short_of_space() const { return writer_.short_of_space(); }
   // Whether entries of so many bytes may be appended. While it is short of space, the very end of
   // the segment is kept for terms, votes and what lets old segments go.

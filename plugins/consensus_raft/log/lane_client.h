@@ -19,6 +19,8 @@ class LaneClient {
   // --- Asked while the lane looks for segments that it can let go of.
   // The highest index up to which the log is not needed for a restart here.
   virtual LogIndex compactable() = 0;
+  // The highest index that no other replica is known to lack.
+  virtual LogIndex replicated() { return LogIndex(UINT64_MAX); }
   // Lets go of the entries up to `index`, at most compactable(), and returns what stands there.
   virtual SnapshotMeta compact(LogIndex index) = 0;
   // Entries pin a segment only because the engine could lose their effects: make them durable and

@@ -182,6 +182,12 @@ void SegmentKeeper::drop_oldest(size_t count) {
   start_job();
 }
 
+void SegmentKeeper::remove_spare_files() {
+  if (busy_ || !next_ || free_.empty()) return;
+  spares_unwanted_ = drop_wanted_ = true;
+  start_job();
+}
+
 // Small at first, so that an idle data directory stays small, doubling up to the size configured.
 uint64_t SegmentKeeper::usual_size() const {
   uint64_t size = std::min(segment_size_, kFirstSegmentSize);
@@ -234,7 +240,8 @@ void SegmentKeeper::start_job() {
     job->min_size = wanted_size_;
     job->next = choose(wanted_size_, &job->new_bytes);
   }
-  while (free_.size() > kSpareFiles) {
+  const size_t spares = std::exchange(spares_unwanted_, false) ? 0 : kSpareFiles;
+  while (free_.size() > spares) {
     job->removes.push_back(free_.back().file);
     free_.pop_back();
   }

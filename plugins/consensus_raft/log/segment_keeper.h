@@ -67,6 +67,8 @@ class SegmentKeeper {
   // Lets go of the `count` oldest, never the current one. Their groups must not need them any more,
   // durably.
   void drop_oldest(size_t count);
+  // Deletes the files kept for reuse, provided that the next segment is ready.
+  void remove_spare_files();
 
   // Begins no more work; calls `done` when none is under way.
   void close(std::function<void()> done);
@@ -97,6 +99,7 @@ class SegmentKeeper {
   uint32_t next_file_ = 1;
   uint64_t wanted_size_ = 0;  // of the segment to prepare; 0: none is wanted
   bool drop_wanted_ = false;
+  bool spares_unwanted_ = false;  // for the next job only
   bool closing_ = false;
   std::function<void()> closed_;
   bool busy_ = false;  // a job is under way

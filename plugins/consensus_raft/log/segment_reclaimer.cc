@@ -39,7 +39,21 @@ bool SegmentReclaimer::enough_kept(uint64_t kept) const {
   if (writer_->short_of_space()) GREY_MARK("reclaim: for want of space");
   const bool wants_one = writer_->short_of_space() && lane_->keeper.spare_files() == 0 &&
                          writer_->pending_drops() == 0;
-  return kept <= lane_->options.budget_bytes / 2 && !wants_one;
+  if (kept > lane_->options.budget_bytes / 2 || wants_one) return false;
+  if (retention_ == LogRetention::unreplicated) return !oldest_is_replicated();
+  return retention_ == LogRetention::budget;
+}
+
+// A follower that loses its place in the log needs a snapshot, and disk space for that.
+bool SegmentReclaimer::oldest_is_replicated() const {
+  const uint64_t generation = lane_->keeper.segments()[writer_->pending_drops()].info.generation;
+  for (const auto& [number, group] : lane_->groups) {
+    if (!group->client || group->runs.empty()) continue;
+    if (group->runs.front().generation > generation) continue;
+    const EntryRun* later = group->runs.first_after(generation);
+    if (group->client->replicated() < (later ? later->first - 1 : group->last)) return false;
+  }
+  return true;
 }
 
 // Moves every group's boundary behind the oldest segment, if all of them allow it.

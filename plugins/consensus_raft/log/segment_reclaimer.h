@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "log/entry_carrier.h"
+#include "log/log_retention.h"
 
 namespace grey::raft {
 
@@ -19,15 +20,18 @@ class SegmentReclaimer {
   // The same after a write, but only once the log has grown by some since the last time: every
   // group of the lane is asked.
   void after_batch();
+  void set_retention(LogRetention retention) { retention_ = retention; }
 
  private:
   bool enough_kept(uint64_t kept) const;
+  bool oldest_is_replicated() const;
   bool compact_oldest(uint64_t kept);
   bool carrying_helps(uint64_t kept, const std::vector<LaneGroup*>& pins) const;
 
   LaneContext* lane_;
   BatchWriter* writer_;
   EntryCarrier* carrier_;
+  LogRetention retention_ = LogRetention::budget;
   // When it has looked last:
   uint64_t generation_ = 0;
   uint64_t offset_ = 0;

@@ -78,7 +78,14 @@ void TailWriter::write(bool sync) {
 void TailWriter::written(Status status) {
   under_way_ = false;
   sync_at_ns_ = lane_->loop->now_ns() + kIdleNs;
-  if (!status.ok()) lane_->fail(status);
+  if (status.code == StatusCode::no_space && !lane_->closing) {
+    // A full copy-on-write file system. The retry uses the same slot, so the other stays intact.
+    --newest_.serial;
+    due_ = true;
+    next_ns_ = sync_at_ns_;
+  } else if (!status.ok()) {
+    lane_->fail(status);
+  }
   look();
   lane_->ended();
 }

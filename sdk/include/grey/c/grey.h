@@ -107,6 +107,13 @@ struct grey_salvage;
 struct grey_loss_acceptance;
 struct grey_peer_certificate;
 struct grey_renewal_handler;
+struct grey_peer_info;
+struct grey_peer_observer;
+struct grey_peer_handler;
+struct grey_probe_done;
+struct grey_peers;
+struct grey_foreign_peer_observer;
+struct grey_foreign_peers;
 struct grey_recovery_status;
 struct grey_force_options;
 struct grey_group_recovery;
@@ -129,18 +136,15 @@ struct grey_notice_visitor;
 struct grey_notices;
 struct grey_expulsion_observer;
 struct grey_peer_directory;
-struct grey_peer_info;
-struct grey_peer_observer;
-struct grey_peer_handler;
-struct grey_probe_done;
-struct grey_peers;
 struct grey_restore_observer;
 struct grey_restorer;
 struct grey_secret_reader;
 struct grey_secrets_observer;
 struct grey_secrets;
 struct grey_service;
+struct grey_storage_integrity;
 struct grey_storage_sizes;
+struct grey_storage_space;
 
 struct grey_object_functions {
   struct grey_object *(*query)(struct grey_object *self, const char *interface_id);
@@ -1400,6 +1404,113 @@ struct grey_renewal_handler {
   const struct grey_renewal_handler_functions *functions;
 };
 
+#define GREY_CHANNEL_CONSENSUS 1
+
+#define GREY_CHANNEL_SNAPSHOT 2
+
+#define GREY_CHANNEL_SERVICE 3
+
+#define GREY_CHANNEL_MEMBERSHIP 4
+
+struct grey_peer_info {
+  uint32_t struct_size;
+  uint32_t number;
+  uint64_t boot_nonce;
+  uint8_t instance_uuid[16];
+  uint8_t cluster_id[16];
+  char node_id[72];
+  char version[24];
+  char raft_address[264];
+  char api_address[264];
+  char gossip_address[264];
+  uint32_t level;
+  char zone[72];
+};
+
+enum {
+  GREY_PEER_DOWN_CLOSED = 0,
+  GREY_PEER_DOWN_REFUSED = 1,
+  GREY_PEER_DOWN_GOODBYE = 2,
+  GREY_PEER_DOWN_REBOOTED = 3,
+  GREY_PEER_DOWN_UNREACHABLE = 4,
+  GREY_PEER_DOWN_REJECTED = 5,
+  GREY_PEER_DOWN_ANOTHER = 6
+};
+typedef uint32_t grey_peer_down;
+
+struct grey_peer_observer_functions {
+  void *(*extension)(struct grey_peer_observer *self, const char *interface_id);
+  void (*on_peer_up)(struct grey_peer_observer *self, const struct grey_peer_info *info);
+  void (*on_peer_down)(struct grey_peer_observer *self, uint32_t number, uint32_t reason);
+  void (*on_self)(struct grey_peer_observer *self, uint32_t number);
+};
+struct grey_peer_observer {
+  const struct grey_peer_observer_functions *functions;
+};
+
+struct grey_peer_handler_functions {
+  void *(*extension)(struct grey_peer_handler *self, const char *interface_id);
+  uint32_t (*loop_of)(struct grey_peer_handler *self, uint32_t route);
+  void (*on_message)(struct grey_peer_handler *self, uint32_t from, uint32_t route, const struct
+      grey_buffer_ref *payload, const struct grey_peer_info *info);
+};
+struct grey_peer_handler {
+  const struct grey_peer_handler_functions *functions;
+};
+
+struct grey_probe_done_functions {
+  void (*probed)(struct grey_probe_done *self, struct grey_status status, const struct
+      grey_peer_info *info, const char *why);
+};
+struct grey_probe_done {
+  const struct grey_probe_done_functions *functions;
+};
+
+#define GREY_PEERS_ID "grey.host.peers/1"
+struct grey_peers_functions {
+  struct grey_object *(*query)(struct grey_peers *self, const char *interface_id);
+  void (*retain)(struct grey_peers *self);
+  void (*release)(struct grey_peers *self);
+  void (*assign)(struct grey_peers *self, uint32_t number, const char *address, const char *node_id,
+      const uint8_t *instance_uuid);
+  void (*probe)(struct grey_peers *self, const char *address, struct grey_probe_done *done);
+  void (*set_handler)(struct grey_peers *self, uint32_t channel, struct grey_peer_handler *handler);
+  void (*add_observer)(struct grey_peers *self, struct grey_loop *loop, struct grey_peer_observer
+      *observer);
+  void (*remove_observer)(struct grey_peers *self, struct grey_loop *loop, struct grey_peer_observer
+      *observer);
+  struct grey_status (*send)(struct grey_peers *self, uint32_t number, uint32_t channel, uint32_t
+      route, const struct grey_byte_view *parts, uint32_t count);
+  bool (*info)(struct grey_peers *self, uint32_t number, struct grey_peer_info *out);
+  void (*reset)(struct grey_peers *self, uint32_t number);
+};
+struct grey_peers {
+  const struct grey_peers_functions *functions;
+};
+
+struct grey_foreign_peer_observer_functions {
+  void *(*extension)(struct grey_foreign_peer_observer *self, const char *interface_id);
+  void (*on_foreign_caller)(struct grey_foreign_peer_observer *self, const struct grey_peer_info
+      *caller);
+  void (*on_foreign_callee)(struct grey_foreign_peer_observer *self, uint32_t number, const char
+      *address);
+};
+struct grey_foreign_peer_observer {
+  const struct grey_foreign_peer_observer_functions *functions;
+};
+
+#define GREY_FOREIGN_PEERS_ID "grey.host.foreign_peers/1"
+struct grey_foreign_peers_functions {
+  struct grey_object *(*query)(struct grey_foreign_peers *self, const char *interface_id);
+  void (*retain)(struct grey_foreign_peers *self);
+  void (*release)(struct grey_foreign_peers *self);
+  void (*set_observer)(struct grey_foreign_peers *self, struct grey_foreign_peer_observer
+      *observer);
+};
+struct grey_foreign_peers {
+  const struct grey_foreign_peers_functions *functions;
+};
+
 struct grey_recovery_status {
   uint32_t struct_size;
   uint32_t intact;
@@ -1663,90 +1774,6 @@ struct grey_peer_directory {
   const struct grey_peer_directory_functions *functions;
 };
 
-#define GREY_CHANNEL_CONSENSUS 1
-
-#define GREY_CHANNEL_SNAPSHOT 2
-
-#define GREY_CHANNEL_SERVICE 3
-
-#define GREY_CHANNEL_MEMBERSHIP 4
-
-struct grey_peer_info {
-  uint32_t struct_size;
-  uint32_t number;
-  uint64_t boot_nonce;
-  uint8_t instance_uuid[16];
-  uint8_t cluster_id[16];
-  char node_id[72];
-  char version[24];
-  char raft_address[264];
-  char api_address[264];
-  char gossip_address[264];
-  uint32_t level;
-  char zone[72];
-};
-
-enum {
-  GREY_PEER_DOWN_CLOSED = 0,
-  GREY_PEER_DOWN_REFUSED = 1,
-  GREY_PEER_DOWN_GOODBYE = 2,
-  GREY_PEER_DOWN_REBOOTED = 3,
-  GREY_PEER_DOWN_UNREACHABLE = 4,
-  GREY_PEER_DOWN_REJECTED = 5,
-  GREY_PEER_DOWN_ANOTHER = 6
-};
-typedef uint32_t grey_peer_down;
-
-struct grey_peer_observer_functions {
-  void *(*extension)(struct grey_peer_observer *self, const char *interface_id);
-  void (*on_peer_up)(struct grey_peer_observer *self, const struct grey_peer_info *info);
-  void (*on_peer_down)(struct grey_peer_observer *self, uint32_t number, uint32_t reason);
-  void (*on_self)(struct grey_peer_observer *self, uint32_t number);
-};
-struct grey_peer_observer {
-  const struct grey_peer_observer_functions *functions;
-};
-
-struct grey_peer_handler_functions {
-  void *(*extension)(struct grey_peer_handler *self, const char *interface_id);
-  uint32_t (*loop_of)(struct grey_peer_handler *self, uint32_t route);
-  void (*on_message)(struct grey_peer_handler *self, uint32_t from, uint32_t route, const struct
-      grey_buffer_ref *payload, const struct grey_peer_info *info);
-};
-struct grey_peer_handler {
-  const struct grey_peer_handler_functions *functions;
-};
-
-struct grey_probe_done_functions {
-  void (*probed)(struct grey_probe_done *self, struct grey_status status, const struct
-      grey_peer_info *info, const char *why);
-};
-struct grey_probe_done {
-  const struct grey_probe_done_functions *functions;
-};
-
-#define GREY_PEERS_ID "grey.host.peers/1"
-struct grey_peers_functions {
-  struct grey_object *(*query)(struct grey_peers *self, const char *interface_id);
-  void (*retain)(struct grey_peers *self);
-  void (*release)(struct grey_peers *self);
-  void (*assign)(struct grey_peers *self, uint32_t number, const char *address, const char *node_id,
-      const uint8_t *instance_uuid);
-  void (*probe)(struct grey_peers *self, const char *address, struct grey_probe_done *done);
-  void (*set_handler)(struct grey_peers *self, uint32_t channel, struct grey_peer_handler *handler);
-  void (*add_observer)(struct grey_peers *self, struct grey_loop *loop, struct grey_peer_observer
-      *observer);
-  void (*remove_observer)(struct grey_peers *self, struct grey_loop *loop, struct grey_peer_observer
-      *observer);
-  struct grey_status (*send)(struct grey_peers *self, uint32_t number, uint32_t channel, uint32_t
-      route, const struct grey_byte_view *parts, uint32_t count);
-  bool (*info)(struct grey_peers *self, uint32_t number, struct grey_peer_info *out);
-  void (*reset)(struct grey_peers *self, uint32_t number);
-};
-struct grey_peers {
-  const struct grey_peers_functions *functions;
-};
-
 struct grey_restore_observer_functions {
   void *(*extension)(struct grey_restore_observer *self, const char *interface_id);
   void (*progress)(struct grey_restore_observer *self, uint64_t input_bytes);
@@ -1806,6 +1833,19 @@ struct grey_service {
   const struct grey_service_functions *functions;
 };
 
+#define GREY_STORAGE_INTEGRITY_ID "grey.storage.integrity/1"
+struct grey_storage_integrity_functions {
+  struct grey_object *(*query)(struct grey_storage_integrity *self, const char *interface_id);
+  void (*retain)(struct grey_storage_integrity *self);
+  void (*release)(struct grey_storage_integrity *self);
+  void (*submit_verify_partition)(struct grey_storage_integrity *self, struct grey_loop *loop,
+      uint32_t partition, struct grey_completion *done);
+  bool (*is_corrupt)(struct grey_storage_integrity *self, uint32_t partition);
+};
+struct grey_storage_integrity {
+  const struct grey_storage_integrity_functions *functions;
+};
+
 #define GREY_STORAGE_SIZES_ID "grey.storage.sizes/1"
 struct grey_storage_sizes_functions {
   struct grey_object *(*query)(struct grey_storage_sizes *self, const char *interface_id);
@@ -1815,6 +1855,18 @@ struct grey_storage_sizes_functions {
 };
 struct grey_storage_sizes {
   const struct grey_storage_sizes_functions *functions;
+};
+
+#define GREY_STORAGE_SPACE_ID "grey.storage.space/1"
+struct grey_storage_space_functions {
+  struct grey_object *(*query)(struct grey_storage_space *self, const char *interface_id);
+  void (*retain)(struct grey_storage_space *self);
+  void (*release)(struct grey_storage_space *self);
+  uint64_t (*reserved_bytes)(struct grey_storage_space *self);
+  void (*reclaim)(struct grey_storage_space *self);
+};
+struct grey_storage_space {
+  const struct grey_storage_space_functions *functions;
 };
 
 /* The first members of every descriptor. One with options says .option_count, too. */
