@@ -10,6 +10,7 @@ void look_at(const NodeReport& node, const GroupReport& report, GroupSummary* ou
   out->commit_index = std::max(out->commit_index, report.commit_index);
   if (report.role == GroupRole::failed || !report.installed) out->rebuilding = true;
   if (report.role != GroupRole::failed && report.installed) ++out->readable;
+  if (report.no_space) out->low_on_space = true;
   if (report.role != GroupRole::leader || !report.quorum_reachable) return;
   if (out->leader && out->leader->term >= report.term) return;
   out->leader = &report;
@@ -108,18 +109,24 @@ ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& 
   ClusterState state = ClusterState::healthy;
   for (const GroupSummary& group : groups) {
     ClusterState own = ClusterState::healthy;
-    if (!group.writable) {
+    if (!group.writable || group.leader->no_space) {
       // Without the control group all shards may still be written; a shard without a readable
       // replica serves not even stale reads.
       own = group.group == kControlGroup ? ClusterState::degraded
             : group.readable != 0        ? ClusterState::read_only
                                          : ClusterState::unavailable;
-    } else if (group.good_voters < group.voters || group.rebuilding) {
+    } else if (group.good_voters < group.voters || group.low_on_space || group.rebuilding) {
       own = ClusterState::degraded;
     }
     state = std::max(state, own);
   }
   return state;
+}
+
+bool all_shards_have_quorum(const std::vector<GroupSummary>& groups) {
+  return !groups.empty() && std::all_of(groups.begin(), groups.end(), [](const auto& group) {
+    return group.writable || group.group == kControlGroup;
+  });
 }
 
 }  // namespace grey::kv

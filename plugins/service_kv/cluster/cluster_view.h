@@ -44,6 +44,7 @@ struct GroupSummary {
   uint32_t good_voters = 0;   // connected, installed, at most kMaxHealthyLag entries behind
   uint32_t readable = 0;      // replicas that answered and have installed state
   bool rebuilding = false;    // some replica is being filled, or failed
+  bool low_on_space = false;  // some replica lacks disk space
   bool has_quorum = false;
   bool writable = false;  // as many voters answer the leader as a write needs
   uint32_t fault_tolerance =
@@ -59,6 +60,9 @@ inline constexpr uint64_t kMaxHealthyLag = 1000;
 bool is_whole(const GroupReport& leader, const ReplicaReport& replica);
 GroupSummary summarize(const ClusterView& view, uint32_t group);
 ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& groups);
+// Whether every shard has a leader with a write quorum. A full disk does not count against it:
+// reads and deletes must still get through a load balancer.
+bool all_shards_have_quorum(const std::vector<GroupSummary>& groups);
 
 }  // namespace grey::kv
 

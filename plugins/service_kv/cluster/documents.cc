@@ -372,8 +372,8 @@ Document replication_document(const ClusterView& view) {
 Document ready_document(const ClusterView& view) {
   const std::vector<GroupSummary> groups = summaries_of(view);
   const ClusterState state = state_of(view, groups);
-  const bool ready = view.waiting_for.empty() &&
-                     (state == ClusterState::healthy || state == ClusterState::degraded);
+  const bool ready = view.waiting_for.empty() && state != ClusterState::unavailable &&
+                     all_shards_have_quorum(groups);
   json::object out;
   out["ready"] = ready;
   out["state"] = state_name(state);

@@ -9,6 +9,9 @@ namespace {
 
 constexpr uint32_t kMaxReported = 64;
 constexpr uint32_t kMaxNotices = 64;
+// Shares a byte with quorum_reachable. Earlier releases test that byte against zero, so the bit is
+// sent only along with quorum_reachable.
+constexpr uint8_t kNoSpaceBit = 2;
 
 void encode_replica(const ReplicaReport& replica, VectorWriter* writer) {
   writer->number<uint64_t>(replica.replica_id);
@@ -35,7 +38,9 @@ bool decode_replica(WireReader* reader, ReplicaReport* out) {
 bool decode_group(WireReader* reader, GroupReport* out) {
   out->group = reader->number<uint32_t>();
   const uint8_t role = reader->number<uint8_t>();
-  out->quorum_reachable = reader->number<uint8_t>() != 0;
+  const uint8_t reachable = reader->number<uint8_t>();
+  out->quorum_reachable = reachable != 0;
+  out->no_space = (reachable & kNoSpaceBit) != 0;
   out->installed = reader->number<uint8_t>() != 0;
   out->leader = reader->number<uint32_t>();
   out->term = reader->number<uint64_t>();
@@ -88,7 +93,8 @@ void encode_report(const NodeReport& report, std::vector<uint8_t>* out) {
   for (const GroupReport& group : report.groups) {
     writer.number<uint32_t>(group.group);
     writer.number<uint8_t>(static_cast<uint8_t>(group.role));
-    writer.number<uint8_t>(group.quorum_reachable ? 1 : 0);
+    const uint8_t reachable = group.no_space ? 1 | kNoSpaceBit : 1;
+    writer.number<uint8_t>(group.quorum_reachable ? reachable : 0);
     writer.number<uint8_t>(group.installed ? 1 : 0);
     writer.number<uint32_t>(group.leader);
     writer.number<uint64_t>(group.term);
@@ -178,6 +184,7 @@ GroupReport report_group(uint32_t number, Group* group, const std::string& probl
   report.role = status.role;
   report.quorum_reachable = status.quorum_reachable != 0;
   report.installed = status.installed != 0;
+  report.no_space = status.no_space != 0;
   report.leader = status.leader;
   report.term = status.term;
   report.commit_index = status.commit_index;

@@ -28,6 +28,7 @@ struct GroupReport {
   GroupRole role = GroupRole::follower;
   bool quorum_reachable = false;
   bool installed = false;
+  bool no_space = false;  // the replica lacks disk space; as leader it refuses writes
   uint32_t leader = 0;
   uint64_t term = 0;
   uint64_t commit_index = 0;
