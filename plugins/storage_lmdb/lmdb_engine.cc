@@ -40,6 +40,7 @@ Status LmdbEngine::open(const std::string& folder, Host* host, const EngineOptio
   Status status = file_.open(
       folder, host, {options.view_timeout_ns, options.first_map_bytes, options.read_only}, error);
   if (status.ok()) status = load(error);
+  fit_buffer_to_disk();
   stopping_ = options.read_only;  // there is nothing to flush
   if (status.ok() && !options.read_only) thread_ = std::thread([this] { run(); });
   return status;
@@ -158,10 +159,13 @@ uint64_t LmdbEngine::waiting_bytes() const {
 // A full buffer is written while a second one fills.
 Status LmdbEngine::make_room(bool may_wait) {
   const uint64_t waiting = waiting_bytes();
-  if (waiting < options_.write_buffer) return ok_status();
+  if (waiting < buffer_bytes_) return ok_status();
   std::unique_lock lock(flush_mutex_);
   wake_.notify_all();
-  const auto has_room = [this] { return waiting_bytes() < 2 * options_.write_buffer; };
+  // Once a flush has failed, holding writes back no longer helps it, and deletes should pass.
+  const auto has_room = [this] {
+    return waiting_bytes() < 2 * (last_flush_.ok() ? buffer_bytes_.load() : options_.write_buffer);
+  };
   if (may_wait) room_.wait(lock, [&] { return stopping_ || has_room() || !last_flush_.ok(); });
   if (has_room()) return ok_status();
   if (!last_flush_.ok()) return last_flush_;

@@ -57,6 +57,9 @@ class LmdbEngine {
 
   // Tells `done` once what was written before is durable, or why it is not. On some thread.
   void flush(std::function<void(Status)> done);
+  // See StorageSpace.
+  uint64_t reserved_bytes() const;
+  void reclaim();
   Status drop(uint32_t number);
   uint64_t durable_index(uint32_t number);
   ByteView import_label(uint32_t number);
@@ -83,6 +86,7 @@ class LmdbEngine {
   PartitionRef find(uint32_t number);
   Status make_room(bool may_wait);
   uint64_t waiting_bytes() const;
+  void fit_buffer_to_disk();
   void forget_tables(Partition& partition);
   bool holds_ticket(Partition& partition, uint64_t ticket);
 
@@ -109,6 +113,7 @@ class LmdbEngine {
   // Of all partitions' tables.
   std::atomic<uint64_t> table_bytes_{0};
   std::atomic<uint64_t> table_entries_{0};
+  std::atomic<uint64_t> buffer_bytes_{0};  // write_buffer, or less on a nearly full disk
 
   std::mutex changing_;  // whoever changes what a partition's space is, or writes its tables
 
@@ -118,6 +123,7 @@ class LmdbEngine {
   std::vector<std::function<void(Status)>> waiting_;
   std::vector<uint32_t> garbage_;  // spaces that no record names
   Status last_flush_ = ok_status();
+  bool reclaim_wanted_ = false;
   bool stopping_ = false;
   std::thread thread_;
 };

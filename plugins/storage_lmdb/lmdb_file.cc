@@ -10,6 +10,7 @@
 #include <filesystem>
 
 #include "grey/glue/plugin.h"
+#include "lmdb_holes.h"
 #include "lmdb_tree.h"
 
 namespace grey::lmdb {
@@ -27,6 +28,19 @@ int sync_folder(const std::string& folder) {
   const int code = ::fsync(file) == 0 ? 0 : errno;
   ::close(file);
   return code;
+}
+
+// statvfs does not show user and group quotas: only a write does.
+bool refuses_new_data(const std::string& directory, uint64_t bytes) {
+  const std::string path = directory + "/probe";
+  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  int code = errno;
+  if (file >= 0) {
+    ::unlink(path.c_str());
+    code = ::posix_fallocate(file, 0, static_cast<off_t>(bytes));
+    ::close(file);
+  }
+  return code == ENOSPC || code == EDQUOT;
 }
 
 int put_format(MDB_txn* txn) {
@@ -254,16 +268,39 @@ void LmdbFile::cut_tail() {
 }
 
 // Of the free pages in the file some are held by views, and the last two commits.
-bool LmdbFile::has_room(uint64_t bytes) const {
-  const uint64_t inside = free_bytes_ / 2;
-  return inside >= bytes || disk_bytes(true) + inside >= bytes + kLeftFree;
+uint64_t LmdbFile::writable_bytes() const {
+  const uint64_t outside = disk_bytes(true);
+  return free_bytes_ / 2 + outside - std::min(outside / 2, kLeftFree);
+}
+
+void LmdbFile::release_free_pages() {
+  constexpr uint64_t kWorthReleasing = 1 << 20;
+  if (!supports_holes_ || released_at_commit_ == commits_) return;
+  if (free_page_bytes_ < kWorthReleasing) return;
+  // The previous meta page still refers to the pages that the last commit freed.
+  const bool advanced = write(put_format).ok();
+  const std::lock_guard writer(writer_);
+  give_up(false);
+  bool pinned = false;
+  int code = 0;
+  {
+    const ReadNow now(this);
+    code = now.code() != 0 ? now.code() : punch_free_pages(now.txn(), &pinned);
+  }
+  note_figures();
+  if (advanced && code == 0 && !pinned) released_at_commit_ = commits_.load();
+  if (code != EOPNOTSUPP) return;
+  supports_holes_ = false;
+  log_line(host_, LogLevel::warning, "the file system cannot punch holes in ", path_,
+           ", so deleting keys frees no disk space; enlarge the disk");
 }
 
 // A write that was cut short is told as an error of the disk.
 bool LmdbFile::is_full(int code) const {
   constexpr uint64_t kNearlyNothing = 1 << 20;
   if (code == ENOSPC || code == EDQUOT || code == EFBIG) return true;
-  return code == EIO && disk_bytes(true) < kNearlyNothing;
+  return code == EIO &&
+         (disk_bytes(true) < kNearlyNothing || refuses_new_data(folder_, kNearlyNothing));
 }
 
 uint64_t LmdbFile::disk_bytes(bool free) const {
@@ -323,8 +360,12 @@ void LmdbFile::note_figures() {
     mdb_cursor_close(cursor);
   }
   free_pages = std::min(free_pages, info.me_last_pgno);
-  free_bytes_ = free_pages * page_bytes_;
-  used_bytes_ = (info.me_last_pgno + 1 - free_pages) * page_bytes_;
+  const uint64_t used = (info.me_last_pgno + 1 - free_pages) * page_bytes_;
+  used_bytes_ = used;
+  free_page_bytes_ = free_pages * page_bytes_;
+  // A free page that has become a hole needs disk space again.
+  const uint64_t allocated = allocated_bytes(env_);
+  free_bytes_ = std::min(free_pages * page_bytes_, allocated - std::min(allocated, used));
 }
 
 FileFigures LmdbFile::figures() const {

@@ -92,7 +92,10 @@ class LmdbFile {
   std::shared_ptr<Frozen> freeze();
 
   // Whether so many bytes may be written: the consensus log lives on what is left of the disk.
-  bool has_room(uint64_t bytes) const;
+  bool has_room(uint64_t bytes) const { return bytes <= writable_bytes(); }
+  uint64_t writable_bytes() const;
+  // Returns the free pages to the file system, where it supports holes. Blocking.
+  void release_free_pages();
   FileFigures figures() const;  // as of the last commit
   uint64_t page_bytes() const { return page_bytes_; }
   const std::string& path() const { return path_; }  // of the data file
@@ -129,8 +132,12 @@ class LmdbFile {
   std::mutex frozen_mutex_;
   std::vector<std::shared_ptr<Frozen>> frozen_;
   std::atomic<uint64_t> commits_{0};
+  // release_free_pages() has nothing to do until commits_ differs from this.
+  std::atomic<uint64_t> released_at_commit_{UINT64_MAX};
+  std::atomic<bool> supports_holes_{true};
 
   std::atomic<uint64_t> used_bytes_{0}, free_bytes_{0}, entries_{0}, leaf_pages_{0};
+  std::atomic<uint64_t> free_page_bytes_{0};  // unlike free_bytes_, includes holes
 };
 
 template <typename Work>

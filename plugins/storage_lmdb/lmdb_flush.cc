@@ -8,6 +8,8 @@ namespace grey::lmdb {
 namespace {
 
 constexpr uint64_t kClearedAtOnce = 10'000;  // entries a transaction: writers wait for it
+constexpr uint64_t kSmallestBufferBytes = 4 << 20;
+constexpr uint64_t kDeleteReserveBytes = 64 << 20;
 
 int put_table(MDB_txn* txn, uint32_t space, const MemTable& table) {
   int code = 0;
@@ -49,26 +51,50 @@ void LmdbEngine::flush(std::function<void(Status)> done) {
   done(make_status(StatusCode::cancelled));
 }
 
+// A delete copies the leaf page that it changes, so it takes space before it frees any.
+uint64_t LmdbEngine::reserved_bytes() const {
+  if (buffer_bytes_ == 0) return 0;  // not open yet
+  const uint64_t leaf_bytes = file_.figures().leaf_pages * file_.page_bytes();
+  return waiting_bytes() + std::min(leaf_bytes / 4, kDeleteReserveBytes);
+}
+
+void LmdbEngine::reclaim() {
+  const std::lock_guard lock(flush_mutex_);
+  reclaim_wanted_ = true;
+  wake_.notify_all();
+}
+
+// A flush is all or nothing: one that outgrows the free space would block the deletes behind it.
+// Two buffers can be waiting, and the pages of the last two commits are not reusable yet.
+void LmdbEngine::fit_buffer_to_disk() {
+  const uint64_t fitting = std::max(file_.writable_bytes() / 8, kSmallestBufferBytes);
+  buffer_bytes_ = std::min(options_.write_buffer, fitting);
+}
+
 void LmdbEngine::run() {
   std::unique_lock lock(flush_mutex_);
   bool stopping = false;
   while (!stopping) {
     const auto asked = [this] { return stopping_ || !waiting_.empty(); };
-    const auto full = [this] { return waiting_bytes() >= options_.write_buffer; };
+    const auto full = [this] { return waiting_bytes() >= buffer_bytes_; };
     const bool again = !last_flush_.ok();
     if (again) {
       // A full disk is tried now and then.
       wake_.wait_for(lock, std::chrono::seconds(1), asked);
     } else {
-      wake_.wait(lock, [&] { return asked() || full() || !garbage_.empty(); });
+      wake_.wait(lock, [&] { return asked() || full() || reclaim_wanted_ || !garbage_.empty(); });
     }
     stopping = stopping_;
-    const bool wanted = again || asked() || full();
+    const bool reclaiming = std::exchange(reclaim_wanted_, false);
+    const bool wanted = again || reclaiming || asked() || full();
     const auto waiting = std::exchange(waiting_, {});
     lock.unlock();
     Status status = wanted ? flush_all() : ok_status();
     for (const auto& done : waiting) done(status);
     if (status.ok() && !stopping) status = clear_garbage();
+    const bool sound = status.ok() || status.code == StatusCode::no_space;
+    if (reclaiming && sound && !stopping) file_.release_free_pages();
+    fit_buffer_to_disk();
     lock.lock();
     last_flush_ = status;
     room_.notify_all();

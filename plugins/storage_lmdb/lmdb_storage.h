@@ -3,6 +3,7 @@
 #define GREY_PLUGINS_STORAGE_LMDB_LMDB_STORAGE_H_
 
 #include "grey/draft/storage_sizes.h"
+#include "grey/draft/storage_space.h"
 #include "grey/glue/plugin.h"
 #include "lmdb_engine.h"
 
@@ -63,9 +64,20 @@ class LmdbStorage final : public PluginBase {
     LmdbEngine* engine_;
   };
 
+  class Space final : public InterfaceOf<StorageSpace> {
+   public:
+    Space(Object* owner, LmdbEngine* engine) : InterfaceOf(owner), engine_(engine) {}
+    uint64_t reserved_bytes() noexcept override { return engine_->reserved_bytes(); }
+    void reclaim() noexcept override { engine_->reclaim(); }
+
+   private:
+    LmdbEngine* engine_;
+  };
+
   LmdbEngine engine_;
   Face face_;
   Sizes sizes_;
+  Space space_{this, &engine_};
 };
 
 }  // namespace grey::lmdb

@@ -14,6 +14,8 @@ void HostLogger::Logv(const rocksdb::InfoLogLevel level, const char* format, va_
   const int size = std::vsnprintf(text, sizeof(text), format, arguments);
   if (size <= 0) return;
   std::string line(text, std::min<size_t>(static_cast<size_t>(size), sizeof(text) - 1));
+  // Not an error: the compaction waits for disk space, and RocksDB repeats this every second.
+  if (line.find("Compaction too large") != std::string::npos) return;
   std::replace(line.begin(), line.end(), '\n', ' ');
   log_->write(level == rocksdb::WARN_LEVEL ? LogLevel::warning : LogLevel::error, view_of(line));
 }

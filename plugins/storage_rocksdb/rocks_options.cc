@@ -15,6 +15,7 @@
 #include "rocks_pace.h"
 #include "rocks_page_cache.h"
 #include "rocks_partitioner.h"
+#include "rocks_table_rewriter.h"
 
 namespace grey::rocks {
 namespace {
@@ -82,6 +83,7 @@ rocksdb::Options make_options(ConfigView* config) {
   // discard) hears of all of them.
   options.allow_fallocate = false;
   options.sst_file_manager = make_file_manager(options.env);
+  TableRewriter::configure(&options);
   options.level_compaction_dynamic_level_bytes = true;
   options.target_file_size_base = 64ull << 20;
   options.max_bytes_for_level_base = 256ull << 20;

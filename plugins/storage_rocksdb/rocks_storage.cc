@@ -13,6 +13,7 @@ RocksStorage::RocksStorage(Host* host)
     : PluginBase(host), face_(this, host, &engine_), sizes_(this, &engine_), upkeep_(this, host) {
   expose(Storage::kInterfaceId, &face_);
   expose(StorageSizes::kInterfaceId, &sizes_);
+  expose(StorageSpace::kInterfaceId, &space_);
   expose(Maintenance::kInterfaceId, &upkeep_);
   expose(Salvage::kInterfaceId, upkeep_.salvage());
 }
@@ -30,11 +31,14 @@ Status RocksStorage::start(ErrorText* error) noexcept {
   }
   rocksdb::Options options = make_options(host()->config());
   options.info_log = std::make_shared<HostLogger>(host()->log());
-  return read_only ? engine_.open_to_read(path, options, error)
-                   : engine_.open(path, options, error);
+  if (read_only) return engine_.open_to_read(path, options, error);
+  status = engine_.open(path, options, error);
+  if (status.ok()) space_.start();
+  return status;
 }
 
 void RocksStorage::stop(Completion* done) noexcept {
+  space_.stop();
   engine_.close();
   done->complete(ok_status());
 }

@@ -6,6 +6,7 @@
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
 #include "rocks_engine.h"
+#include "rocks_space.h"
 #include "rocks_upkeep.h"
 
 namespace grey::rocks {
@@ -62,6 +63,7 @@ class RocksStorage final : public PluginBase {
   RocksEngine engine_;
   Face face_;
   Sizes sizes_;
+  RocksSpace space_{this, &engine_};
   RocksUpkeep upkeep_;
 };
 

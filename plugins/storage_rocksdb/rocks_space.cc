@@ -1,0 +1,159 @@
+#include "rocks_space.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "rocks_pace.h"
+
+namespace grey::rocks {
+namespace {
+
+constexpr std::chrono::seconds kSpaceCheckInterval{1};
+constexpr std::chrono::seconds kReclaimRequestLifetime{2};
+constexpr std::chrono::seconds kFlushIntervalInPass{5};
+constexpr std::chrono::seconds kLongestPauseAfterPass{30};
+constexpr uint64_t kRewriteMarginBytes = 4 << 20;  // for the manifest, and for sampling error
+// A table is rewritten if garbage is at least 1/N of it.
+constexpr uint64_t kGarbageDivisorWhenLow = 32;
+constexpr uint64_t kGarbageDivisor = 4;
+
+using TableList = std::vector<rocksdb::SstFileMetaData>;
+
+TableList level_zero_tables(rocksdb::DB* db) {
+  rocksdb::ColumnFamilyMetaData all;
+  db->GetColumnFamilyMetaData(&all);
+  return all.levels.front().files;
+}
+
+// RocksDB orders level 0 by sequence number, and the number of an imported table can lie within
+// those of a memtable. Merging such tables would break the order.
+bool interleaves(const rocksdb::SstFileMetaData& table, const TableList& level) {
+  return std::any_of(level.begin(), level.end(), [&](const auto& other) {
+    return &other != &table && other.smallest_seqno <= table.largest_seqno &&
+           table.smallest_seqno <= other.largest_seqno;
+  });
+}
+
+// The longest run of adjacent tables that can be merged into one of at most `max_bytes`.
+std::vector<std::string> longest_mergeable_run(const TableList& level, uint64_t flushed_sequence,
+                                               uint64_t max_bytes) {
+  std::vector<std::string> longest;
+  for (auto first = level.begin(); first != level.end(); ++first) {
+    std::vector<std::string> run;
+    uint64_t bytes = 0;
+    for (auto table = first; table != level.end(); ++table) {
+      bytes += table->size;
+      if (bytes > max_bytes || table->largest_seqno > flushed_sequence) break;
+      if (interleaves(*table, level)) break;
+      run.push_back(table->name);
+    }
+    if (run.size() > longest.size()) longest = std::move(run);
+  }
+  return longest;
+}
+
+}  // namespace
+
+void RocksSpace::start() {
+  const std::lock_guard lock(mutex_);
+  running_ = true;
+  thread_ = std::thread([this] { run(); });
+}
+
+void RocksSpace::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (!running_.exchange(false)) return;
+  }
+  stopped_.notify_all();
+  engine_->db()->DisableManualCompaction();
+  thread_.join();
+}
+
+// The memtables, and one table for a rewrite. A small database has small tables.
+uint64_t RocksSpace::reserved_bytes() noexcept {
+  const std::lock_guard lock(mutex_);
+  if (!running_) return 0;
+  uint64_t buffered = 0;
+  uint64_t stored = 0;
+  engine_->db()->GetIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &buffered);
+  engine_->db()->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &stored);
+  return buffered + std::min(stored / 4, engine_->options().target_file_size_base);
+}
+
+void RocksSpace::reclaim() noexcept {
+  low_until_ = SteadyClock::now() + kReclaimRequestLifetime;
+}
+
+void RocksSpace::run() {
+  const TableRewriter rewriter(engine_->db());
+  while (running_) {
+    rewriter.limit_compactions();
+    if (space_is_low() && SteadyClock::now() >= next_pass_) collect_garbage(rewriter);
+    merge_small_tables(rewriter);
+    std::unique_lock lock(mutex_);
+    stopped_.wait_for(lock, kSpaceCheckInterval, [this] { return !running_; });
+  }
+}
+
+// One pass over all tables. A pass that had to skip something is repeated.
+void RocksSpace::collect_garbage(const TableRewriter& rewriter) {
+  const uint64_t sequence = engine_->db()->GetLatestSequenceNumber();
+  if (sequence == collected_sequence_) return;
+  bool complete = engine_->flush().ok();
+  const auto began = SteadyClock::now();
+  auto flushed = began;
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  engine_->db()->GetLiveFilesMetaData(&tables);
+  for (const rocksdb::LiveFileMetaData& table : tables) {
+    if (!running_) return;
+    if (!collect_table(rewriter, table)) complete = false;
+    if (SteadyClock::now() - flushed < kFlushIntervalInPass) continue;
+    // A pass over a large database takes long, and deletes count only once they are flushed.
+    if (space_is_low() && !engine_->flush().ok()) complete = false;
+    rewriter.limit_compactions();
+    merge_small_tables(rewriter);
+    flushed = SteadyClock::now();
+  }
+  if (complete) collected_sequence_ = sequence;
+  const auto ended = SteadyClock::now();
+  next_pass_ = ended + std::min<SteadyClock::duration>(ended - began, kLongestPauseAfterPass);
+}
+
+// False if the table may still hold garbage that is worth collecting on a full disk.
+bool RocksSpace::collect_table(const TableRewriter& rewriter,
+                               const rocksdb::LiveFileMetaData& table) {
+  if (table.being_compacted || rewriter.blocked_by_view()) return false;
+  const std::optional<uint64_t> garbage = rewriter.garbage_bytes(table);
+  if (!garbage) return false;
+  if (*garbage <= table.size / kGarbageDivisorWhenLow) return true;
+  if (*garbage <= table.size / kGarbageDivisor && !space_is_low()) return false;
+  if (table.size - *garbage + kRewriteMarginBytes > rewriter.free_bytes()) return false;
+  return rewriter.rewrite({table.name}, table.level).ok() && !rewriter.blocked_by_view();
+}
+
+// While its compaction is postponed, level 0 would grow until RocksDB stalls writes and deletes.
+void RocksSpace::merge_small_tables(const TableRewriter& rewriter) {
+  rocksdb::DB* db = engine_->db();
+  std::string count;
+  db->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &count);
+  if (std::strtoull(count.c_str(), nullptr, 10) <= kTablesToMerge) return;
+  std::vector<rocksdb::LiveFileMetaData> all;
+  db->GetLiveFilesMetaData(&all);
+  if (std::any_of(all.begin(), all.end(), [](const auto& one) { return one.being_compacted; })) {
+    return;
+  }
+  const uint64_t sequence = db->GetLatestSequenceNumber();
+  const uint64_t max_bytes =
+      std::min(rewriter.free_bytes() / 2, engine_->options().target_file_size_base);
+  const auto choose = [&] {
+    return longest_mergeable_run(level_zero_tables(db), sequence, max_bytes);
+  };
+  // The flush adds a table, so merging only two would gain nothing.
+  if (choose().size() <= 2 || !engine_->flush().ok()) return;
+  // A failure leaves the tables as they are, and the next check tries again.
+  if (const auto run = choose(); run.size() > 1) (void)rewriter.rewrite(run, 0);
+}
+
+}  // namespace grey::rocks
