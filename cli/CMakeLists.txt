@@ -43,7 +43,8 @@ add_library(greyctl_core STATIC
   verbs/config_init.cc verbs/findings.cc verbs/fsck.cc verbs/kv_conditions.cc verbs/kv_del.cc verbs/kv_get.cc
   verbs/kv_put.cc verbs/kv_scan.cc verbs/kv_watch.cc verbs/plugin_inspect.cc verbs/plugin_list.cc verbs/plugin_new.cc
   verbs/plugin_test.cc
-  verbs/plugin_view.cc verbs/repair.cc verbs/snapshot_create.cc verbs/snapshot_inspect.cc
+  verbs/plugin_view.cc verbs/recover_acknowledge.cc verbs/recover_apply.cc verbs/recover_plan.cc
+  verbs/repair.cc verbs/snapshot_create.cc verbs/snapshot_inspect.cc
   verbs/snapshot_restore.cc verbs/verbs.cc ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc)
 target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}
                                                ${CMAKE_CURRENT_BINARY_DIR})

@@ -13,8 +13,8 @@ struct FileText {
   bool is_forbidden = false;
 };
 
-// Reads at most 1 MiB: what is larger is none of the files that greyctl looks into.
-FileText read_file(const std::string& path);
+// A file with more than `max_bytes` is an error.
+FileText read_file(const std::string& path, size_t max_bytes = 1 << 20);
 
 }  // namespace greyctl
 

@@ -29,6 +29,8 @@ enum class MessageType : uint8_t {
   view_digest_request = 43,
   view_digest_reply = 44,
   refill = 45,
+  survey_request = 56,
+  survey_reply = 57,
 };
 inline constexpr uint8_t kMessageVersion = 1;
 

@@ -1,0 +1,26 @@
+// The control state's text records about past recoveries (docs/formats/control-state.md).
+#ifndef GREY_SERVICE_KV_LAYOUT_RECOVERY_REPORTS_H_
+#define GREY_SERVICE_KV_LAYOUT_RECOVERY_REPORTS_H_
+
+#include <string>
+#include <vector>
+
+#include "layout/control_state.h"
+
+namespace grey::kv {
+
+// Followed by the epoch. The first record is erased when an operator acknowledges the report.
+inline constexpr char kRecoveryReportPrefix[] = "recovery/";
+inline constexpr char kRecoveryAuditPrefix[] = "audit/recovery/";
+
+inline std::vector<std::string> unacknowledged_recoveries(const ControlState& state) {
+  std::vector<std::string> reports;
+  for (const auto& [key, text] : state.others) {
+    if (key.starts_with(kRecoveryReportPrefix)) reports.push_back(text);
+  }
+  return reports;
+}
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_LAYOUT_RECOVERY_REPORTS_H_

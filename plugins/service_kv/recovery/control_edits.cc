@@ -1,0 +1,53 @@
+#include "recovery/control_edits.h"
+
+#include <algorithm>
+
+#include "control/membership.h"
+#include "layout/recovery_reports.h"
+
+namespace grey::kv {
+
+bool record_recovery(ControlState* state, const RecoveryPlan& plan,
+                     const std::vector<uint64_t>& highest_ids, uint64_t now_ms) {
+  if (state->cluster.epoch >= plan.epoch) return false;
+  state->cluster.epoch = plan.epoch;
+  const std::string digest = plan_digest(plan);
+  const std::string report = loss_report(plan);
+  for (auto& [number, member] : state->members) {
+    if (!plan.lost.contains(number) || !member.belongs()) continue;
+    member.enter(MemberPhase::lost, now_ms);
+    Job& job = begin_job(state, JobKind::give_up, member.node_id, now_ms);
+    job.member = number;
+    end_job(&job, JobState::done, "removed by recovery plan " + digest, now_ms);
+  }
+  for (size_t group = 0; group < state->groups.size(); ++group) {
+    uint64_t& next_id = state->groups[group].next_replica_id;
+    next_id = std::max(next_id, highest_ids[group] + 1);
+  }
+  const std::string epoch = std::to_string(plan.epoch);
+  state->others[kRecoveryAuditPrefix + epoch] = digest + " " + report;
+  state->others[kRecoveryReportPrefix + epoch] =
+      "recovery from a lost quorum (plan " + digest + ") may have lost data. " + report +
+      " Check the data, then run greyctl recover acknowledge";
+  return true;
+}
+
+bool is_latest_recovery(const ControlState& state, const RecoveryPlan& plan) {
+  const auto audit = state.others.find(kRecoveryAuditPrefix + std::to_string(state.cluster.epoch));
+  return audit != state.others.end() && audit->second.starts_with(plan_digest(plan));
+}
+
+void place_empty_replica(GroupTarget* target, uint32_t node) {
+  ++target->generation;
+  target->replicas = {{target->next_replica_id++, node, ReplicaRole::voter}};
+  target->former.clear();
+}
+
+bool acknowledge_recoveries(ControlState* state) {
+  const auto is_report = [](const auto& record) {
+    return record.first.starts_with(kRecoveryReportPrefix);
+  };
+  return std::erase_if(state->others, is_report) != 0;
+}
+
+}  // namespace grey::kv

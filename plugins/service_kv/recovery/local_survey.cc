@@ -1,0 +1,86 @@
+#include "recovery/local_survey.h"
+
+#include <map>
+
+#include "cluster/documents.h"
+#include "grey/draft/group_recovery.h"
+
+namespace grey::kv {
+namespace {
+
+Status force_replica(Router* router, const ForceOrder& order) {
+  const auto recovery = query_interface<GroupRecovery>(router->route(order.group)->group());
+  if (!recovery) return make_status(StatusCode::failed_precondition, "the replica is not open");
+  const ForceOptions options{.struct_size = sizeof(ForceOptions),
+                             .replica_count = static_cast<uint32_t>(order.replicas.size()),
+                             .replicas = order.replicas.data(),
+                             .retired = order.retired,
+                             .term = order.term,
+                             .last_term = order.last.term,
+                             .last_index = order.last.index};
+  const Status status = recovery->force(&options);
+  if (status.ok()) {
+    log_line(router->host(), LogLevel::warning, "recovering ", group_name(order.group),
+             " from this node's replica; log entries after ", order.last.index, " are lost");
+  }
+  return status;
+}
+
+void inspect_open_replica(Router* router, const GroupRoute& route, SurveyedReplica* out) {
+  const auto recovery = query_interface<GroupRecovery>(route.group());
+  if (!recovery) {
+    out->problem = "the consensus plugin does not support recovery";
+    return;
+  }
+  GroupStatus status{};
+  status.struct_size = sizeof(status);
+  route.group()->status(&status);
+  RecoveryStatus log{};
+  log.struct_size = sizeof(log);
+  recovery->inspect(&log);
+  out->id = route.replica_id();
+  out->intact = log.intact != 0;
+  out->eligible = log.eligible != 0;
+  out->settling = log.settling != 0 || route.closing();
+  out->configuration_committed = status.configuration_committed != 0;
+  out->leader = status.leader;
+  out->term = status.term;
+  out->last = {log.last_term, status.last_index};
+  out->last_entry_ms = log.last_timestamp_ms;
+  out->commit_index = status.commit_index;
+  out->heard_commit_index = log.heard_commit_index;
+  out->age_ms = age_ms(status.current_at_ns, router->exact_now_ns());
+  out->retired = status.retired;
+  if (out->problem.empty()) out->problem = status.problem;
+  std::vector<ReplicaStatus> members(status.replica_count);
+  route.group()->replicas(members.data(), status.replica_count);
+  for (const ReplicaStatus& member : members) {
+    out->configuration.push_back({member.replica_id, member.node_number, member.role});
+  }
+}
+
+}  // namespace
+
+std::vector<SurveyedReplica> survey_loop(Router* router, Consensus* consensus,
+                                         const std::vector<ForceOrder>& orders) {
+  std::map<uint32_t, const ForceOrder*> by_group;
+  for (const ForceOrder& order : orders) by_group[order.group] = &order;
+  std::vector<SurveyedReplica> replicas;
+  for (const GroupRoute* route : router->routes_here()) {
+    SurveyedReplica replica;
+    replica.group = route->group_number();
+    replica.node = router->current_topology()->own_number;
+    // A replica that is not open is reported too, because its id must not be allocated again.
+    replica.id = consensus->replica_of(replica.group, nullptr);
+    replica.problem = route->problem();
+    if (const auto order = by_group.find(replica.group); order != by_group.end()) {
+      const Status status = force_replica(router, *order->second);
+      if (!status.ok()) replica.problem = describe(status);
+    }
+    if (route->group()) inspect_open_replica(router, *route, &replica);
+    if (replica.id != 0 || !replica.problem.empty()) replicas.push_back(std::move(replica));
+  }
+  return replicas;
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,49 @@
+// A recovery plan and its JSON form (docs/formats/recovery-plan.md).
+#ifndef GREY_SERVICE_KV_RECOVERY_PLAN_H_
+#define GREY_SERVICE_KV_RECOVERY_PLAN_H_
+
+#include <boost/json/object.hpp>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "recovery/survey.h"
+
+namespace grey::kv {
+
+using LostMembers = std::map<uint32_t, std::string>;  // node ids by member number
+
+// How one group without a quorum is recovered.
+struct PlannedGroup {
+  uint32_t group = 0;
+  bool recreate = false;  // no usable replica is left, so it can only start again empty
+  std::string source;     // the node whose replica becomes the leader
+  LogEnd last;            // of that replica
+
+  // What may be missing. 0 means unknown.
+  uint64_t complete_until_ms = 0;  // every write acknowledged by then is kept
+  uint64_t last_entry_ms = 0;      // a hint, given when there is no such proof
+  uint64_t missing_entries = 0;    // known to have been committed after `last`
+};
+
+struct RecoveryPlan {
+  std::string cluster_id;
+  uint64_t epoch = 0;  // see shard/revision.h
+  LostMembers lost;
+  std::vector<PlannedGroup> groups;  // ascending, so the control group is first
+  std::vector<std::string> warnings;
+};
+
+// Identifies what the plan does. It guards against mistakes and is not a signature.
+std::string plan_digest(const RecoveryPlan& plan);
+// A few sentences on what may be missing after the plan is applied.
+std::string loss_report(const RecoveryPlan& plan);
+
+boost::json::object plan_to_json(const RecoveryPlan& plan);
+// Nothing if the value is not a plan or does not match its own digest.
+std::optional<RecoveryPlan> plan_from_json(const boost::json::value& value);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_RECOVERY_PLAN_H_

@@ -1,0 +1,188 @@
+#include "recovery/planner.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "cluster/documents.h"
+#include "recovery/survivors.h"
+#include "shard/revision.h"
+#include "upkeep/shard_names.h"
+
+namespace grey::kv {
+namespace {
+
+// The lost nodes are assumed to have held fewer elections than this without the survivors.
+constexpr uint64_t kUnseenTerms = uint64_t{1} << 20;
+
+constexpr char kRestoreInstead[] =
+    "take a stale backup with greyctl snapshot create --consistency stale, and load it into a new "
+    "cluster with greyctl snapshot restore";
+
+// A name can also mean a member that is already expelled, even if a running node has reused it.
+Objection resolve_lost(const ControlState& state, const Survey& survey,
+                       const std::vector<std::string>& ids, LostMembers* out) {
+  for (const std::string& id : ids) {
+    uint32_t found = 0;
+    for (const auto& [number, member] : state.members) {
+      if (member.node_id == id && (found == 0 || !survey.nodes.contains(number))) found = number;
+    }
+    if (found == 0) {
+      return {"the cluster has no member named " + id + "; see greyctl cluster members"};
+    }
+    out->emplace(found, id);
+  }
+  return {};
+}
+
+// A node that joined after this node's last control state could be running and hold a quorum.
+Objection check_members_known(const Topology& topology, const Survivors& survivors) {
+  for (const SurveyedReplica* replica : survivors.replicas) {
+    for (const ReplicaPlacement& member : replica->configuration) {
+      if (topology.control->member(member.node_number)) continue;
+      return {group_name(replica->group) + " has a replica on member " +
+                  std::to_string(member.node_number) +
+                  ", which this node does not know; run the command on another survivor, or " +
+                  kRestoreInstead,
+              true};
+    }
+  }
+  return {};
+}
+
+PlannedGroup plan_takeover(const Topology& topology, const Survivors& survivors,
+                           uint64_t surveyed_ms) {
+  const SurveyedReplica& source = *survivors.best();
+  PlannedGroup plan{
+      .group = source.group, .source = topology.node_id(source.node), .last = source.last};
+  uint64_t age_ms = source.age_ms;
+  for (const auto* each : survivors.followers_of(source)) age_ms = std::min(age_ms, each->age_ms);
+  if (age_ms < surveyed_ms && !source.corrupt) {
+    plan.complete_until_ms = surveyed_ms - age_ms;
+  } else {
+    plan.last_entry_ms = source.last_entry_ms;
+  }
+  uint64_t committed = source.last.index;
+  for (const auto* each : survivors.replicas) {
+    committed = std::max(committed, each->heard_commit_index);
+  }
+  plan.missing_entries = committed - source.last.index;
+  return plan;
+}
+
+PlannedGroup plan_empty_shard(const Topology& topology, const Survey& survey, uint32_t group,
+                              const Survivors& survivors) {
+  const auto cost = [&](const auto& node) {
+    const SurveyedReplica* replica = survivors.on(node.first);
+    return std::tuple(replica && !replica->problem.empty(),
+                      topology.control->member(node.first)->state != MemberPhase::active);
+  };
+  const auto home =
+      std::min_element(survey.nodes.begin(), survey.nodes.end(),
+                       [&cost](const auto& a, const auto& b) { return cost(a) < cost(b); });
+  return {.group = group, .recreate = true, .source = topology.node_id(home->first), .last = {}};
+}
+
+std::vector<std::string> replica_warnings(const Topology& topology, const RecoveryPlan& plan,
+                                          const std::vector<Survivors>& survivors) {
+  std::map<std::string, std::vector<uint32_t>> groups_by_text;
+  for (const PlannedGroup& planned : plan.groups) {
+    for (const SurveyedReplica* replica : survivors[planned.group].replicas) {
+      if (replica->problem.empty()) continue;
+      const std::string node = topology.node_id(replica->node);
+      const char* fate = replica->intact ? ": " : ", unusable and discarded by recovery: ";
+      groups_by_text[node + fate + replica->problem].push_back(planned.group);
+    }
+  }
+  std::vector<std::string> warnings;
+  warnings.reserve(groups_by_text.size());
+  for (const auto& [text, groups] : groups_by_text) {
+    warnings.push_back(name_shards(groups) + " on " + text);
+  }
+  return warnings;
+}
+
+// Above every term and revision that the lost nodes can have used.
+uint64_t next_epoch(const Topology& topology, const Survey& survey, const RecoveryPlan& plan) {
+  uint64_t epoch = topology.control->cluster.epoch;
+  for (const auto& [number, node] : survey.nodes) {
+    epoch = std::max(epoch, node.epoch);
+    for (const SurveyedReplica& replica : node.replicas) {
+      epoch = std::max(epoch, (replica.term + kUnseenTerms) / kTermsPerEpoch);
+    }
+  }
+  // A recreated shard starts at index 0, but a restored one started above its backup's revisions.
+  const bool recreates = std::any_of(plan.groups.begin(), plan.groups.end(),
+                                     [](const PlannedGroup& each) { return each.recreate; });
+  if (recreates) epoch += topology.record.settings.restored.begin_index / kRevisionsPerEpoch;
+  return epoch + 1;
+}
+
+}  // namespace
+
+Objection check_recovery_level(const std::string& node_id, uint32_t level) {
+  if (level >= kRecoveryLevel) return {};
+  return {"recovery needs feature level " + std::to_string(kRecoveryLevel) + ", but " + node_id +
+          " is at level " + std::to_string(level) +
+          " and an upgrade cannot be finalized without a quorum; " + kRestoreInstead};
+}
+
+Objection check_attendance(const Topology& topology, const Survey& survey,
+                           const LostMembers& lost) {
+  for (const auto& [number, node] : survey.nodes) {
+    for (const auto& [lost_number, id] : lost) {
+      const bool linked = std::count(node.linked.begin(), node.linked.end(), lost_number) != 0;
+      if (number != lost_number && !linked) continue;
+      return {id + " is named as lost but is reachable; stop it permanently, or make a plan that "
+                   "does not name it in --lost",
+              number != lost_number};
+    }
+    // A node that is still joining has no data yet, and raises its level before it stores any.
+    if (topology.control->member(number)->state == MemberPhase::joining) continue;
+    if (Objection level = check_recovery_level(topology.node_id(number), node.level)) return level;
+  }
+  for (const Member* member : topology.members) {
+    if (lost.contains(member->number) || survey.nodes.contains(member->number)) continue;
+    return {member->node_id +
+                " does not respond and may have newer data; start it, or make a "
+                "plan that names it in --lost",
+            true};
+  }
+  return {};
+}
+
+Objection make_recovery_plan(const Topology& topology, const Survey& survey,
+                             const std::vector<std::string>& lost_ids, RecoveryPlan* out) {
+  if (Objection unknown = resolve_lost(*topology.control, survey, lost_ids, &out->lost)) {
+    return unknown;
+  }
+  if (Objection absent = check_attendance(topology, survey, out->lost)) return absent;
+  const std::vector<Survivors> all = survivors_by_group(survey, topology.groups());
+  for (uint32_t group = 0; group < all.size(); ++group) {
+    const Survivors& survivors = all[group];
+    if (survivors.have_quorum()) continue;
+    if (Objection unknown = check_members_known(topology, survivors)) return unknown;
+    if (!survivors.settled()) {
+      return {group_name(group) + " still has a leader or is starting; repeat the command", true};
+    }
+    if (survivors.best()) {
+      out->groups.push_back(plan_takeover(topology, survivors, survey.started_ms));
+    } else if (group != kControlGroup) {
+      out->groups.push_back(plan_empty_shard(topology, survey, group, survivors));
+    } else {
+      return {std::string("no survivor has a recoverable replica of the control group; ") +
+              kRestoreInstead};
+    }
+  }
+  if (out->groups.empty()) {
+    return {
+        "every shard has a quorum, so there is nothing to recover; remove a lost node with "
+        "greyctl cluster remove-member --force"};
+  }
+  out->cluster_id = uuid_text(topology.record.cluster_id);
+  out->epoch = next_epoch(topology, survey, *out);
+  out->warnings = replica_warnings(topology, *out, all);
+  if (out->epoch <= kMaxEpoch) return {};
+  return {std::string("this cluster has reached the limit of recoveries; ") + kRestoreInstead};
+}
+
+}  // namespace grey::kv

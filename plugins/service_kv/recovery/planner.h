@@ -1,0 +1,33 @@
+// Decides from a survey which groups need recovery, and from which replicas. Pure functions.
+#ifndef GREY_SERVICE_KV_RECOVERY_PLANNER_H_
+#define GREY_SERVICE_KV_RECOVERY_PLANNER_H_
+
+#include <string>
+#include <vector>
+
+#include "layout/topology.h"
+#include "recovery/plan.h"
+
+namespace grey::kv {
+
+inline constexpr uint32_t kRecoveryLevel = 3;
+
+// Why recovery cannot go on, and what the operator can do.
+struct Objection {
+  std::string message;     // empty: there is none
+  bool transient = false;  // it may clear within seconds, so another survey is worthwhile
+
+  explicit operator bool() const { return !message.empty(); }
+};
+
+Objection check_recovery_level(const std::string& node_id, uint32_t level);
+
+// Every member must either be lost and unreachable, or have responded.
+Objection check_attendance(const Topology& topology, const Survey& survey, const LostMembers& lost);
+
+Objection make_recovery_plan(const Topology& topology, const Survey& survey,
+                             const std::vector<std::string>& lost_ids, RecoveryPlan* out);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_RECOVERY_PLANNER_H_

@@ -1,0 +1,70 @@
+// Serves the actions recover/plan, recover/apply and recover/acknowledge on any surviving node
+// (docs/disaster-recovery.md).
+#ifndef GREY_SERVICE_KV_RECOVERY_RECOVERY_H_
+#define GREY_SERVICE_KV_RECOVERY_RECOVERY_H_
+
+#include <functional>
+#include <list>
+#include <memory>
+#include <string_view>
+
+#include "cluster/relay.h"
+#include "control/control.h"
+#include "recovery/plan.h"
+#include "recovery/surveyor.h"
+
+namespace grey::kv {
+
+// All methods run on loop 0.
+class Recovery final : private Task {
+ public:
+  using Done = std::function<void(Document)>;
+
+  Recovery(RouterShared* shared, Control* control);
+
+  static bool knows(std::string_view name);
+
+  void set_topology(std::shared_ptr<const Topology> topology);
+  // Calls `done` once, at about the deadline at the latest.
+  void request(const VerbRequest& request, Done done);
+  bool on_message(uint32_t from, ByteView payload) { return surveyor_.on_message(from, payload); }
+  void stop();
+
+ private:
+  struct Response {
+    Document document;
+    bool final = false;  // otherwise it is sent only if the deadline comes before a better one
+  };
+  using Evaluate = std::function<Response(const Survey&)>;
+  // A request that is evaluated after each survey.
+  struct Pending {
+    Evaluate evaluate;
+    uint64_t deadline_ns;
+    Done done;
+    Response response;
+    bool surveyed = false;  // the current survey started after the request arrived
+  };
+
+  void start_plan(const VerbRequest& request, Done done);
+  void start_apply(const VerbRequest& request, Done done);
+  void acknowledge(const VerbRequest& request, Done done);
+  Response apply(const Survey& survey, const RecoveryPlan& plan, bool accept_empty);
+  void enqueue(Evaluate evaluate, uint64_t deadline_ns, Done done);
+  void run() noexcept override;
+  void surveyed(const Survey& survey);
+  void respond();
+
+  RouterShared* shared_;
+  Control* control_;
+  Loop* loop_;
+  std::shared_ptr<const Topology> topology_;
+  Surveyor surveyor_;
+  std::list<Pending> pending_;
+  ForceOrders orders_;    // sent with the next survey
+  bool editing_ = false;  // a change of the control state is in flight
+  Ref<Timer> timer_;      // null after stop()
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_RECOVERY_RECOVERY_H_

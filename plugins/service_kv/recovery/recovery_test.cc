@@ -1,0 +1,155 @@
+// Planning and applying, on surveys of a five-node cluster that has lost nodes 3, 4 and 5.
+#include <gmock/gmock.h>
+
+#include <boost/json.hpp>
+
+#include "recovery/apply_step.h"
+#include "shard/revision.h"
+
+namespace grey::kv {
+namespace {
+
+using ::testing::HasSubstr;
+
+struct RecoveryTest : ::testing::Test {
+  RecoveryTest() {
+    record.settings.shards = 1;
+    std::vector<ReplicaPlacement> voters;
+    for (uint32_t node = 1; node <= 5; ++node) {
+      state.members[node].number = node;
+      state.members[node].node_id = "node-" + std::to_string(node);
+      voters.push_back({node, node, ReplicaRole::voter});
+    }
+    state.groups.assign(2, {1, 6, voters, {}});
+    survey.started_ms = 100'000;
+    for (const uint32_t node : {1, 2}) {
+      survey.nodes[node].level = kRecoveryLevel;
+      for (const uint32_t group : {0, 1}) {
+        SurveyedReplica& replica = survey.nodes[node].replicas.emplace_back();
+        replica.group = group;
+        replica.id = replica.node = node;
+        replica.intact = replica.eligible = replica.configuration_committed = true;
+        replica.term = 2;
+        replica.last = {2, 10};
+        replica.configuration = voters;
+      }
+    }
+  }
+
+  SurveyedReplica& shard_on(uint32_t node) { return survey.nodes[node].replicas[1]; }
+  std::shared_ptr<const Topology> topology() const {
+    return make_topology(record, std::make_shared<ControlState>(state), 1, 0);
+  }
+  std::string make_plan() {
+    plan = {};
+    return make_recovery_plan(*topology(), survey, {"node-3", "node-4", "node-5"}, &plan).message;
+  }
+  ApplyStep step() { return next_apply_step(*topology(), survey, plan, false); }
+  void carry_out(const ForceOrders& orders) {
+    for (const auto& [node, list] : orders) {
+      SurveyedReplica& replica = survey.nodes[node].replicas[list.at(0).group];
+      replica.last = {list[0].term, replica.last.index + 1};
+      replica.configuration = list[0].replicas;
+      replica.leader = node;
+    }
+  }
+  void recover_control_group() {
+    ASSERT_EQ(make_plan(), "");
+    carry_out(step().orders);
+    ASSERT_TRUE(step().edit(&state));
+    for (auto& [number, node] : survey.nodes) node.epoch = plan.epoch;
+  }
+
+  GenesisRecord record;
+  ControlState state;
+  Survey survey;
+  RecoveryPlan plan;
+};
+
+TEST_F(RecoveryTest, ChoosesTheLatestTermAndReportsWhatIsMissing) {
+  shard_on(2).last = {3, 8};
+  shard_on(2).age_ms = 4'000;
+  shard_on(1).heard_commit_index = 12;
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_EQ(plan.groups[1].source, "node-2");
+  EXPECT_EQ(plan.groups[1].complete_until_ms, 96'000u);
+  EXPECT_EQ(plan.groups[1].missing_entries, 4u);
+  EXPECT_EQ(plan.groups[0].complete_until_ms, 0u);
+}
+
+TEST_F(RecoveryTest, AQuorumNeedsBothHalvesOfAJointConfiguration) {
+  using enum ReplicaRole;
+  const auto groups_planned_for = [this](const std::vector<ReplicaPlacement>& configuration) {
+    shard_on(1).configuration = shard_on(2).configuration = configuration;
+    make_plan();
+    return plan.groups.size();
+  };
+  EXPECT_EQ(groups_planned_for({{1, 1, voter}, {2, 2, voter}, {3, 3, voter}}), 1u);
+  EXPECT_EQ(groups_planned_for({{1, 1, voter}, {2, 2, learner}, {3, 3, voter}}), 2u);
+  EXPECT_EQ(groups_planned_for({{1, 1, voter}, {2, 2, incoming}, {3, 3, outgoing}}), 2u);
+}
+
+TEST_F(RecoveryTest, RefusesWhileAnythingIsUncertain) {
+  shard_on(2).leader = 3;
+  EXPECT_THAT(make_plan(), HasSubstr("shard 0 still has a leader"));
+  survey.nodes[2].level = 2;
+  EXPECT_THAT(make_plan(), HasSubstr("--consistency stale"));
+  survey.nodes[2].linked = {4};
+  EXPECT_THAT(make_plan(), HasSubstr("node-4 is named as lost but is reachable"));
+  survey.nodes.erase(2);
+  EXPECT_THAT(make_plan(), HasSubstr("node-2 does not respond"));
+}
+
+TEST_F(RecoveryTest, AChangeInAnyLogStopsThePlanBeforeItsFirstStep) {
+  ASSERT_EQ(make_plan(), "");
+  ++shard_on(2).last.index;
+  EXPECT_THAT(step().objection.message, HasSubstr("outdated"));
+  EXPECT_TRUE(step().orders.empty());
+}
+
+TEST_F(RecoveryTest, ShardsAreForcedOnceAndOnlyAfterAllSurvivorsRejectTheLostNodes) {
+  shard_on(2).retired = 9;
+  recover_control_group();
+  EXPECT_EQ(state.members[3].state, MemberPhase::lost);
+  EXPECT_EQ(state.groups[1].next_replica_id, 10u);
+  survey.nodes[2].epoch = 0;
+  EXPECT_TRUE(step().orders.empty());
+  survey.nodes[2].epoch = plan.epoch;
+  EXPECT_EQ(step().orders.at(1).at(0).replicas.size(), 2u);
+  carry_out(step().orders);
+  const ApplyStep last = step();
+  EXPECT_TRUE(!last.objection && !last.edit && last.orders.empty() && last.blockers.empty());
+}
+
+TEST_F(RecoveryTest, ADamagedReplicaNeitherLeadsNorFollows) {
+  shard_on(1).intact = false;
+  shard_on(1).last.index = 20;
+  recover_control_group();
+  EXPECT_EQ(step().orders.at(2).at(0).replicas.size(), 1u);
+}
+
+TEST_F(RecoveryTest, AReplicaThatMayHaveAppliedOtherEntriesIsRebuilt) {
+  shard_on(1).last = {3, 10};
+  shard_on(2).term = 4;
+  shard_on(2).commit_index = 10;
+  recover_control_group();
+  EXPECT_EQ(step().orders.at(1).at(0).replicas.size(), 1u);
+}
+
+TEST_F(RecoveryTest, ARecreatedShardOfARestoredClusterGetsHigherRevisions) {
+  record.settings.restored.begin_index = 3 * kRevisionsPerEpoch + 7;
+  shard_on(1).intact = shard_on(2).intact = false;
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_GT(revision_at(plan.epoch * kTermsPerEpoch, 1), record.settings.restored.begin_index);
+}
+
+TEST_F(RecoveryTest, AnEditedPlanIsRejected) {
+  ASSERT_EQ(make_plan(), "");
+  boost::json::value document = plan_to_json(plan);
+  EXPECT_TRUE(plan_from_json(document));
+  document.at("groups").at(1).at("source") = "node-2";
+  EXPECT_FALSE(plan_from_json(document));
+}
+
+}  // namespace
+}  // namespace grey::kv
