@@ -9,6 +9,7 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           request/forward_message.cc request/group_end.cc request/group_hold.cc request/group_read.cc request/group_route.cc request/group_write.cc
           request/key_gate.cc request/operation.cc request/range.cc request/report.cc request/router.cc
           request/router_forward.cc request/scan_page.cc request/served_clock.cc request/time_keeper.cc
+          request/corruption_marks.cc request/replica_health.cc
           request/txn_job.cc request/write_order.cc
           control/control.cc control/control_query.cc control/control_reader.cc control/control_writer.cc
           control/control_group.cc control/gossip_keys.cc control/keeper.cc control/keepers.cc control/levels.cc

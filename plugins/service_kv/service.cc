@@ -87,6 +87,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
       1'000'000;
   yaml_ = read_settings(config);
   make_instruments();
+  shared_.corrupt = std::make_unique<CorruptionMarks>(host());
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
     shared_.routers.push_back(std::make_unique<Router>(&shared_, i));
   }

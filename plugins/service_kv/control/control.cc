@@ -41,6 +41,7 @@ void Control::start(const GenesisRecord& record, uint32_t own_number,
   reader_ = std::make_unique<ControlReader>(
       control_loop(), shared_->storage,
       [this](Status status, const std::shared_ptr<const ControlState>& state) {
+        if (is_data_fault(status)) report_fault(status);
         post(host_->loop(0), [this, status, state] { read(status, state); });
       });
   auto opened = std::make_shared<Status>();
@@ -54,6 +55,13 @@ void Control::start(const GenesisRecord& record, uint32_t own_number,
         if (!opened->ok()) return read(*opened, nullptr);
         post(control_loop(), [this] { reader_->changed(); });
       });
+}
+
+// On the control group's loop. The first read comes before the replica is opened.
+void Control::report_fault(Status status) {
+  shared_->corrupt->add(kControlGroup, status);
+  GroupRoute* route = shared_->routers[control_loop()->index()]->route(kControlGroup);
+  if (route) route->health().report(status);
 }
 
 void Control::on_worker(std::function<void()> task, std::function<void()> after) {
@@ -84,7 +92,7 @@ void Control::read(Status status, const std::shared_ptr<const ControlState>& sta
     meet_members();
     hand_on_keys();
   }
-  writer_->set_state(state);
+  if (status.ok()) writer_->set_state(state);
   if (following_) {
     distribute();
   } else if (!opening_) {

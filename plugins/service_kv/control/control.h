@@ -65,6 +65,7 @@ class Control final : private ControlObserver {
   // Runs `task` on a worker, then `after` here.
   void on_worker(std::function<void()> task, std::function<void()> after);
   void read(Status status, const std::shared_ptr<const ControlState>& state);
+  void report_fault(Status status);
   void open_replicas();
   void distribute();
   void meet_members();

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "shard/data_fault.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -34,7 +35,9 @@ void ControlReader::changed() {
 void ControlReader::begin() {
   if (stopped_ || view_) return;
   StorageView* view = nullptr;
-  if (!storage_->open_view(kControlGroup, &view).ok()) {
+  const Status opened = storage_->open_view(kControlGroup, &view);
+  if (is_data_fault(opened)) return read_(opened, nullptr);
+  if (!opened.ok()) {
     timer_->arm(loop_->now_ns() + kRetryNs);
     return;
   }

@@ -70,8 +70,23 @@ void GroupRoute::answer_read(Operation* operation, Status status) {
     return complete(operation, KvCode::no_quorum);
   }
   const KvCode code = answer_of(status.code);
-  if (code == KvCode::internal) host_->failed(group_number_, status);
-  complete(operation, code);
+  code == KvCode::internal ? read_failed(operation, status) : complete(operation, code);
+}
+
+// The client gets the error only if no other replica can serve the read.
+void GroupRoute::read_failed(Operation* operation, Status status) {
+  machine_failed(status);
+  if (!is_data_fault(status)) return complete(operation, KvCode::internal);
+  refresh();
+  const bool leader_may_serve =
+      status_.role != GroupRole::leader && operation->consistency != KvConsistency::stale;
+  if (closing_ || leader_may_serve || health_.state() == RebuildState::rebuilding) {
+    operation->not_here = true;
+    operation->revision = operation->expires_ms = 0;
+    return retry(operation);
+  }
+  operation->message = kUnreadableMessage;
+  complete(operation, KvCode::internal);
 }
 
 // Elsewhere; or here, once the replica knows what has expired.

@@ -47,6 +47,7 @@ Status GroupRoute::open(Consensus* consensus, const LocalReplica& replica, Error
     replica_id_ = replica.id;
     quorums_ = host_->topology().quorums_of(group_number_);
     problem_.clear();
+    health_.attach(group, machine_.get());
     machine_->learn_time();
     refresh();
     if (group_number_ != kControlGroup) {  // a node needs its control state to find its peers
@@ -158,6 +159,10 @@ bool GroupRoute::forward_to(Operation* operation, uint32_t node) {
 void GroupRoute::confirm(Operation* operation) {
   if (operation->kind == OperationKind::release && !end_hold(operation)) {
     return complete(operation, KvCode::condition_failed);
+  }
+  if (status_.role == GroupRole::leader && health_.state() == RebuildState::stalled) {
+    operation->message = kUnreadableMessage;
+    return complete(operation, KvCode::internal);
   }
   if (status_.no_read_quorum != 0) {
     operation->message = "fewer replicas answer than read_quorum asks for: stale reads are served";
@@ -336,7 +341,10 @@ void GroupRoute::unlink(Operation* operation) {
 }
 
 // One that waits to be added, or has heard of its removal, knows nothing of the group.
+// A corrupt leader is about to be replaced.
 bool GroupRoute::usable() const {
+  if (status_.role == GroupRole::leader && health_.state() == RebuildState::rebuilding)
+    return false;
   return group_ && !closing_ && status_.role != GroupRole::failed &&
          status_.role != GroupRole::removed && (status_.installed != 0 || status_.leader != 0);
 }
@@ -383,7 +391,12 @@ GroupRoute::Candidate* GroupRoute::candidate(uint32_t node) {
   return nullptr;
 }
 
+void GroupRoute::machine_failed(Status status) noexcept {
+  is_data_fault(status) ? health_.report(status) : host_->failed(group_number_, status);
+}
+
 void GroupRoute::machine_changed() noexcept {
+  health_.update();
   for (Candidate& known : candidates_) known.not_before_ns = 0;
   local_not_before_ns_ = 0;
   host_->attend(this);
@@ -416,6 +429,7 @@ void GroupRoute::close(std::function<void()> done) {
     if (sessions_told_ != 0) machine_sessions({});
     keeper_.reset();
     machine_.reset();
+    health_.forget();
     replica_id_ = 0;
     status_ = GroupStatus{};
     leader_ = {};
@@ -430,6 +444,7 @@ void GroupRoute::close(std::function<void()> done) {
 void GroupRoute::end_replica(std::function<void()> done) {
   if (!group_) return done();
   closing_ = true;
+  health_.detach();
   keeper_->lead(0);
   group_->stop(completion([this, done = std::move(done)](Status) {
     group_ = {};

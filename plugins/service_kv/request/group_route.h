@@ -19,6 +19,7 @@
 #include "request/operation.h"
 #include "request/outcomes.h"
 #include "request/replay_gate.h"
+#include "request/replica_health.h"
 #include "request/route_host.h"
 #include "request/scan_page.h"
 #include "request/time_keeper.h"
@@ -66,8 +67,10 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   uint32_t group_number() const { return group_number_; }
   Group* group() const { return group_.get(); }
   uint64_t replica_id() const { return group_ ? replica_id_ : 0; }
+  ReplicaHealth& health() { return health_; }
   // Of this node's replica; empty: none.
   std::string problem() const {
+    if (const char* text = health_.problem(); *text != '\0') return text;
     const bool full = machine_ && machine_->engine_is_full();
     return problem_.empty() && full ? "the storage engine has no space left on its disk" : problem_;
   }
@@ -124,6 +127,7 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   void confirm(Operation* operation);
   void read(Operation* operation);
   void answer_read(Operation* operation, Status status);
+  void read_failed(Operation* operation, Status status);
   void read_later(Operation* operation);
   void read_page(Operation* operation);
   void read_behind(Operation* operation, ScanArguments arguments, ByteView last);
@@ -160,7 +164,7 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
                  bool more) noexcept override;
   void machine_changed() noexcept override;
   void machine_applied(uint64_t bytes) noexcept override { host_->applied(group_number_, bytes); }
-  void machine_failed(Status status) noexcept override { host_->failed(group_number_, status); }
+  void machine_failed(Status status) noexcept override;
   void machine_sessions(const SessionCounts& counts) noexcept override {
     if (counts.clients == sessions_told_ && counts.repeated == 0) return;
     host_->sessions(static_cast<int64_t>(counts.clients - sessions_told_), counts);
@@ -186,6 +190,7 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   std::unique_ptr<KvMachine> machine_;
   std::unique_ptr<TimeKeeper> keeper_;  // as long as the machine
   Ref<Group> group_;
+  ReplicaHealth health_{host_->corruption_marks(), group_number_};
   std::pair<uint32_t, uint32_t> quorums_{0, 0};  // that the open group was told last
   uint64_t replica_id_ = 0;
   bool closing_ = false;  // group_ is on its way out

@@ -31,6 +31,11 @@ bool GroupRoute::write_here(Operation* operation) {
     complete(operation, KvCode::read_only);
     return true;
   }
+  if (!health_.can_apply(operation->payload.view())) {
+    operation->message = kUnreadableMessage;
+    complete(operation, KvCode::read_only);
+    return true;
+  }
   if (operation->kind != OperationKind::fence) return propose(operation);
   set_fence(operation);
   return true;
@@ -76,6 +81,7 @@ void GroupRoute::time_has_begun() {
 
 bool GroupRoute::propose_upkeep(const Buffer& command, Proposal* proposal) {
   if (!group_ || closing_ || hold_ || machine_->engine_is_full()) return false;
+  if (!health_.can_apply(command.view())) return false;
   const BufferRef payload = command.ref();
   group_->propose(&payload, proposal);
   return true;

@@ -48,7 +48,8 @@ const char* usual_message(KvCode code) {
     case KvCode::session_expired:
       return "what became of this serial is forgotten, or was never known: it is not done (again)";
     case KvCode::internal:
-      return "a fault inside this node: its log tells more";
+      return "internal error or corrupt data: see the node logs, and greyctl cluster status for "
+             "replicas that need greyctl repair";
   }
   return "";
 }

@@ -11,12 +11,14 @@
 
 namespace grey::kv {
 
+class CorruptionMarks;
 class GroupRoute;
 
 class RouteHost {
  public:
   virtual Loop* loop() = 0;
   virtual Storage* storage() = 0;
+  virtual CorruptionMarks* corruption_marks() = 0;
   virtual const Topology& topology() = 0;
   virtual bool linked(uint32_t node) = 0;
   // Sends the operation; forward_failed() of its route tells, later, that it was not sent.

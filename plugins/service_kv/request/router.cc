@@ -59,7 +59,9 @@ void Router::open(GroupRoute* route, const ReplicaAtStart& replica) {
   if (status.ok()) {
     status = route->open(shared_->consensus, replica.replica, &error);
   } else {
-    set_error(&error, "the storage engine cannot open the shard");
+    set_error(&error,
+              "the storage engine cannot open the shard; stop this node and run greyctl repair");
+    if (is_data_fault(status)) shared_->corrupt->add(route->group_number(), status);
   }
   if (status.ok()) return;
   route->set_problem(describe(status) + ": " + error.text);
@@ -333,6 +335,7 @@ void Router::collect(std::vector<GroupReport>* out) {
     if (!next->group() && next->problem().empty()) continue;
     GroupReport& report =
         out->emplace_back(report_group(next->group_number(), next->group(), next->problem()));
+    if (*next->health().problem() != '\0') report.installed = false;
     report.replica_id = next->replica_id();
     report.waits_for = next->waits_for;
   }

@@ -55,6 +55,7 @@ struct RouterShared {
   uint32_t max_fetches = 512;
   uint64_t session_retention_ms = 86'400'000;    // what commands with a session carry
   std::vector<std::unique_ptr<Router>> routers;  // by loop
+  std::unique_ptr<CorruptionMarks> corrupt;
   std::atomic<bool> draining{false};
   std::atomic<uint64_t> unflushed_bytes{0};
   std::atomic<uint64_t> answer_bytes{0};  // see AnswerBytes
@@ -155,6 +156,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   // RouteHost.
   Loop* loop() override { return loop_; }
   Storage* storage() override { return shared_->storage; }
+  CorruptionMarks* corruption_marks() override { return shared_->corrupt.get(); }
   const Topology& topology() override { return *topology_; }
   bool linked(uint32_t node) override { return node < linked_.size() && linked_[node]; }
   void forward(Operation* operation, uint32_t node) override;

@@ -8,6 +8,7 @@
 #include "grey/glue/crc32c.h"
 #include "grey/glue/ref.h"
 #include "grey/glue/wire.h"
+#include "shard/data_fault.h"
 #include "shard/state_machine.h"
 
 namespace grey::kv {
@@ -17,7 +18,8 @@ constexpr uint32_t kItemsPerChunk = 1 << 16;
 
 class Reader final : public Implements<SnapshotReader>, private ScanDone {
  public:
-  Reader(Loop* loop, Ref<StorageView> view) : loop_(loop), view_(std::move(view)) {}
+  Reader(Loop* loop, Ref<StorageView> view, MachineObserver* observer)
+      : loop_(loop), view_(std::move(view)), observer_(observer) {}
 
   AppliedState state() noexcept override {
     AppliedState state{};
@@ -49,6 +51,7 @@ class Reader final : public Implements<SnapshotReader>, private ScanDone {
     SnapshotChunkDone* done = done_;
     BufferRef bytes{nullptr, 0, nullptr};
     if (!status.ok()) {
+      if (is_data_fault(status)) observer_->machine_failed(status);
       done->chunk(status, &bytes, false);
       return;
     }
@@ -63,6 +66,7 @@ class Reader final : public Implements<SnapshotReader>, private ScanDone {
 
   Loop* loop_;
   Ref<StorageView> view_;
+  MachineObserver* observer_;
   std::string next_;
   SnapshotChunkDone* done_ = nullptr;
 };
@@ -173,11 +177,12 @@ class Writer final : public Implements<SnapshotWriter>, private Completion {
 }  // namespace
 
 Status open_snapshot_reader(Loop* loop, Storage* storage, uint32_t partition,
-                            SnapshotReader** out) {
+                            MachineObserver* observer, SnapshotReader** out) {
   StorageView* view = nullptr;
   const Status status = storage->open_view(partition, &view);
+  if (is_data_fault(status)) observer->machine_failed(status);
   if (!status.ok()) return status;
-  *out = make_ref<Reader>(loop, Ref<StorageView>::adopt(view)).detach();
+  *out = make_ref<Reader>(loop, Ref<StorageView>::adopt(view), observer).detach();
   return status;
 }
 

@@ -13,11 +13,13 @@
 namespace grey::kv {
 
 class KvMachine;
+class MachineObserver;
 
 inline constexpr uint8_t kSnapshotChunkVersion = 1;
 
 // `out` gets one reference. On the partition's loop, as all calls of reader and writer.
-Status open_snapshot_reader(Loop* loop, Storage* storage, uint32_t partition, SnapshotReader** out);
+Status open_snapshot_reader(Loop* loop, Storage* storage, uint32_t partition,
+                            MachineObserver* observer, SnapshotReader** out);
 Status open_snapshot_writer(Loop* loop, Storage* storage, uint32_t partition, AppliedState state,
                             ByteView label, KvMachine* machine, SnapshotWriter** out);
 

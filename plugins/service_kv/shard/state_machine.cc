@@ -77,18 +77,20 @@ Status KvMachine::apply(const CommittedEntry* entries, uint32_t count, Completio
   const Status status = proceed();
   if (status.code == StatusCode::would_block) return status;
   entries_ = nullptr;
-  if (!status.ok()) observer_->machine_failed(status);
+  if (!status.ok()) abort_batch(status);
   return status;
 }
 
-bool KvMachine::foretell(const CommittedEntry* entry) noexcept {
-  const ByteView payload = view_of(entry->payload);
+bool is_plain_put(ByteView payload) {
   Command command;
   const bool other = is_fence(payload) || is_txn(payload) || is_time(payload) || is_sweep(payload);
   if (other || !decode_command(payload, &command).ok()) return false;
-  const bool plain = command.type == CommandType::put && !command.session && command.ttl_ms == 0 &&
-                     command.condition == KvCondition::none;
-  if (!plain) return false;
+  return command.type == CommandType::put && !command.session && command.ttl_ms == 0 &&
+         command.condition == KvCondition::none;
+}
+
+bool KvMachine::foretell(const CommittedEntry* entry) noexcept {
+  if (!is_plain_put(view_of(entry->payload))) return false;
   auto* proposal = static_cast<WriteProposal*>(entry->proposal);
   proposal->code = KvCode::ok;
   proposal->revision = revision_at(entry->term, entry->index);
@@ -352,11 +354,23 @@ Status KvMachine::open_view() {
 
 void KvMachine::resume(Status status) {
   if (status.code == StatusCode::would_block) return;
-  if (!status.ok()) observer_->machine_failed(status);
+  if (!status.ok()) abort_batch(status);
   entries_ = nullptr;
   Completion* later = later_;
   later_ = nullptr;
   later->complete(status);
+}
+
+// The batch may be applied again, so its effects on cached state are dropped.
+void KvMachine::abort_batch(Status status) {
+  sessions_loaded_ = clock_known_ = clock_told_ = false;
+  observer_->machine_failed(status);
+  learn_time();
+}
+
+void KvMachine::retry_reads() {
+  learn_time();
+  observer_->machine_applied(0);
 }
 
 void KvMachine::run() noexcept {
@@ -411,15 +425,17 @@ void KvMachine::make_durable(Completion* done) noexcept {
 }
 
 Status KvMachine::open_snapshot(SnapshotReader** out) noexcept {
-  return open_snapshot_reader(loop_, storage_, partition_, out);
+  return open_snapshot_reader(loop_, storage_, partition_, observer_, out);
 }
 
 Status KvMachine::begin_install(AppliedState state, ByteView label, SnapshotWriter** out) noexcept {
+  if (fetching_ != 0) return make_status(StatusCode::busy);  // reads of an aborted batch
   return open_snapshot_writer(loop_, storage_, partition_, state, label, this, out);
 }
 
 void KvMachine::installed(AppliedState state) noexcept {
   applied_ = state;
+  base_index_ = state.index;
   sessions_loaded_ = false;
   clock_known_ = false;
   clock_told_ = false;

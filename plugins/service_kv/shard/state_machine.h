@@ -35,6 +35,9 @@ class WriteProposal : public Proposal {
   ~WriteProposal() = default;
 };
 
+// Whether the entry is a put that is applied without reading its key.
+bool is_plain_put(ByteView payload);
+
 // What one batch did to the shard's memory of clients with sessions.
 struct SessionCounts {
   uint64_t clients = 0;      // that are remembered now
@@ -47,7 +50,7 @@ class MachineObserver {
  public:
   virtual void machine_changed() noexcept = 0;                // see StateMachine::group_changed
   virtual void machine_applied(uint64_t bytes) noexcept = 0;  // written to the engine
-  virtual void machine_failed(Status status) noexcept = 0;    // apply() gives up with this
+  virtual void machine_failed(Status status) noexcept = 0;    // of apply() or an engine read
   virtual void machine_sessions(const SessionCounts& counts) noexcept = 0;  // after each batch
   virtual void machine_fenced(const FenceId& id, FencedView view) noexcept = 0;
   // A batch has given keys a time to live; the soonest expires then.
@@ -96,6 +99,10 @@ class KvMachine final : public StateMachine, private Task, private Completion {
 
   // A snapshot replaced the partition: refreshes everything derived from applied entries.
   void installed(AppliedState state) noexcept;
+  // The applied index at which the data was opened, or last replaced by a snapshot.
+  uint64_t base_index() const { return base_index_; }
+  // Repeats the reads that an engine error has interrupted, the observer's too.
+  void retry_reads();
 
  private:
   static constexpr uint64_t kBusyRetryNs = 2'000'000;
@@ -149,6 +156,7 @@ class KvMachine final : public StateMachine, private Task, private Completion {
   Status finish();
   void try_again(StatusCode why);
   void resume(Status status);
+  void abort_batch(Status status);
   void put(ByteView key, ByteView value);
   void put_record(ByteView key, const ValueRecord& record);
   void drop_timer(ByteView key, ShardTime expires);
@@ -186,6 +194,7 @@ class KvMachine final : public StateMachine, private Task, private Completion {
   Storage* storage_;
   const uint32_t partition_;
   AppliedState applied_;
+  uint64_t base_index_ = applied_.index;
   MachineObserver* observer_;
   Ref<Timer> retry_;
 

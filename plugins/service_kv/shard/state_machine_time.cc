@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "shard/data_fault.h"
 #include "shard/state_machine.h"
 #include "shard/value_record.h"
 
@@ -42,7 +43,9 @@ struct KvMachine::DueScan final : ScanDone {
     if (next == 0 && more) next = now;
     KvMachine* owner = machine;
     const DueDone tell = std::move(done);
-    if (owner->engine_answered()) tell(status, std::move(due), next);
+    if (!owner->engine_answered()) return;
+    if (is_data_fault(status)) owner->observer_->machine_failed(status);
+    tell(status, std::move(due), next);
   }
   KvMachine* machine = nullptr;
   ShardTime now = 0;
