@@ -26,6 +26,8 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           cluster/cluster_verbs_members.cc cluster/observe.cc cluster/relay.cc cluster/scheduler.cc
           cluster/bootstrap_warning.cc cluster/split_guard.cc cluster/job_blockers.cc cluster/settings_notices.cc
           cluster/transfer_message.cc cluster/transfer_plan.cc cluster/transfers.cc
+          recovery/apply_step.cc recovery/control_edits.cc recovery/local_survey.cc recovery/plan.cc
+          recovery/planner.cc recovery/recovery.cc recovery/survey.cc recovery/surveyor.cc recovery/survivors.cc
           upkeep/accepted_loss.cc upkeep/log_replay.cc upkeep/record_upkeep.cc upkeep/shard_names.cc service.cc
   LIBRARIES Boost::json grey::backup)
 
@@ -44,6 +46,7 @@ grey_add_test(service_kv_test
           control/placer_test.cc control/what_if_test.cc
           cluster/cluster_view_test.cc cluster/departure_test.cc cluster/documents_test.cc cluster/job_blockers_test.cc
           cluster/genesis_test.cc cluster/transfer_message_test.cc cluster/transfer_plan_test.cc
+          recovery/recovery_test.cc
           service_backup_test.cc service_sessions_test.cc service_silence_test.cc service_stale_test.cc service_test.cc service_time_test.cc
           service_order_test.cc service_transfer_test.cc service_txn_test.cc
   LIBRARIES service_kv_objects storage_memory_objects grey::testkit)

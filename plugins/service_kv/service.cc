@@ -106,6 +106,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
       std::make_unique<Gatherer>(&shared_, yaml_, genesis_.get(), needed<Membership>(host()));
   scheduler_ = std::make_unique<Scheduler>(&shared_, control_.get(), gatherer_.get());
   cluster_verbs_ = std::make_unique<ClusterVerbs>(&shared_, control_.get(), scheduler_.get());
+  recovery_ = std::make_unique<Recovery>(&shared_, control_.get());
   admissions_ = std::make_unique<Admissions>(&shared_, control_.get(), scheduler_.get());
   introductions_ = std::make_unique<Introductions>(host(), control_.get());
   wiped_members_ =
@@ -196,6 +197,7 @@ void KvPlugin::set_topology(const std::shared_ptr<const Topology>& topology) {
   }
   scheduler_->set_topology(topology);
   cluster_verbs_->set_topology(topology);
+  recovery_->set_topology(topology);
   admissions_->set_topology(topology);
   introductions_->set_topology(topology);
   wiped_members_->set_topology(topology);
@@ -279,6 +281,9 @@ bool KvPlugin::handle(uint32_t from, uint32_t loop, const BufferRef* payload,
     case MessageType::verb_request:
     case MessageType::verb_reply:
       return loop == 0 && cluster_verbs_->on_message(from, view_of(*payload));
+    case MessageType::survey_request:
+    case MessageType::survey_reply:
+      return loop == 0 && recovery_->on_message(from, view_of(*payload));
     case MessageType::view_page_request:
     case MessageType::view_page_reply:
     case MessageType::view_lease:
@@ -348,6 +353,7 @@ void KvPlugin::stop(Completion* done) noexcept {
   if (departure_) departure_->stop();
   if (transfers_) transfers_->stop();
   if (cluster_verbs_) cluster_verbs_->stop();
+  if (recovery_) recovery_->stop();
   if (introductions_) introductions_->stop();
   if (gatherer_) gatherer_->stop();
   if (shared_.routers.empty()) return done->complete(ok_status());
@@ -385,6 +391,7 @@ void KvPlugin::finish_stop(Completion* done) {
     member_search_.reset();
     wiped_members_.reset();
     admissions_.reset();
+    recovery_.reset();
     cluster_verbs_.reset();
     scheduler_.reset();
     control_.reset();
@@ -436,7 +443,8 @@ void KvPlugin::KvFace::act(Loop* loop, const char* name, ByteView arguments, uin
   KvPlugin* plugin = plugin_;
   const auto answer = answer_on(loop, done);
   const std::string wanted = name;
-  if (wanted != "transfer" && wanted != "verify" && !ClusterVerbs::knows(wanted)) {
+  if (wanted != "transfer" && wanted != "verify" && !ClusterVerbs::knows(wanted) &&
+      !Recovery::knows(wanted)) {
     const std::string text =
         std::string("this version does not implement the change \"") + name + "\"";
     answer(error_document(501, "not_implemented", text, false));
@@ -449,6 +457,9 @@ void KvPlugin::KvFace::act(Loop* loop, const char* name, ByteView arguments, uin
     }
     if (wanted == "transfer") {
       return plugin->transfers_->request(view_of(body), deadline_ns, answer);
+    }
+    if (Recovery::knows(wanted)) {
+      return plugin->recovery_->request({wanted, body, deadline_ns}, answer);
     }
     if (ClusterVerbs::knows(wanted)) {
       return plugin->cluster_verbs_->request({wanted, body, deadline_ns}, answer);

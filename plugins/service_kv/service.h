@@ -27,6 +27,7 @@
 #include "grey/draft/service.h"
 #include "grey/glue/plugin.h"
 #include "grey/kv.h"
+#include "recovery/recovery.h"
 #include "request/router.h"
 #include "upkeep/accepted_loss.h"
 #include "upkeep/record_upkeep.h"
@@ -123,6 +124,7 @@ class KvPlugin final : public PluginBase,
   std::unique_ptr<Gatherer> gatherer_;
   std::unique_ptr<Scheduler> scheduler_;
   std::unique_ptr<ClusterVerbs> cluster_verbs_;
+  std::unique_ptr<Recovery> recovery_;
   std::unique_ptr<Introductions> introductions_;
   std::unique_ptr<Admissions> admissions_;
   std::unique_ptr<WipedMembers> wiped_members_;

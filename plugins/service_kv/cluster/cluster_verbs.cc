@@ -63,7 +63,10 @@ void ClusterVerbs::route(const VerbRequest& request, Done done) {
     if (!timer_) return done(nobody_leads("this node is being stopped"));
     if (leader.node == topology_->own_number) return carry_out(request, done);
     if (leader.node == 0) {
-      return done(nobody_leads("the control group has no leader with a quorum, seen from here"));
+      return done(
+          nobody_leads("the control group has no leader with a quorum, seen from here (if its "
+                       "nodes are permanently lost, see greyctl recover plan and greyctl snapshot "
+                       "create --consistency stale)"));
     }
     relay_.pass(leader.node, request, done);
   });

@@ -9,6 +9,7 @@
 #include "cluster/observe.h"
 #include "control/what_if.h"
 #include "layout/placement.h"
+#include "layout/recovery_reports.h"
 
 namespace grey::kv {
 namespace {
@@ -129,6 +130,11 @@ json::array problems_of(const ClusterView& view, const std::vector<GroupSummary>
   add_notices(view, NoticeKind::problem, &problems);
   if (view.topology) add_missing_members(*view.topology->control, &problems);
   add_stalled_joins(view, &problems);
+  if (view.topology) {
+    for (const std::string& report : unacknowledged_recoveries(*view.topology->control)) {
+      problems.emplace_back(report);
+    }
+  }
   add_count("no answer to this node", silent, &problems);
   add_count("no leader with a quorum is seen from here", leaderless, &problems);
   add_count("fewer replicas answer than write_quorum asks for", unwritable, &problems);

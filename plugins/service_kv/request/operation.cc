@@ -36,9 +36,13 @@ const char* usual_message(KvCode code) {
     case KvCode::not_implemented:
       return "this version does not implement it";
     case KvCode::read_only:
-      return "the shard has no leader with a quorum: it takes no writes now; nothing was written";
+      return "the shard has no leader with a quorum (if its nodes are permanently lost, see "
+             "greyctl recover plan and greyctl snapshot create --consistency stale): it takes no "
+             "writes now; nothing was written";
     case KvCode::no_quorum:
-      return "the shard has no leader with a quorum: only stale reads are served now";
+      return "the shard has no leader with a quorum (if its nodes are permanently lost, see "
+             "greyctl recover plan and greyctl snapshot create --consistency stale): only stale "
+             "reads are served now";
     case KvCode::starting:
       return "this node does not serve yet, or not any more";
     case KvCode::unknown_outcome:
