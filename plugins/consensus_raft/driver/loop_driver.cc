@@ -210,6 +210,7 @@ void LoopDriver::slow_tick() {
   if ((leaderless != 0) != leaders_missing_) tell_of_leaders(leaderless);
   for (const OwnLane& own : lanes_) {
     own.lane->show_condition(options_.election_timeout_ns);
+    own.lane->save_commit_indexes();
     own.lane->retain(space_->retention());
   }
   drops_.look_at_lanes();

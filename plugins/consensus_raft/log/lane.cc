@@ -68,7 +68,8 @@ void Lane::append(LaneGroup* group, const Effects& effects) {
   if (effects.hard_state) {
     group->state.hard_state = *effects.hard_state;
     context_.max_term = std::max(context_.max_term, effects.hard_state->term.value());
-    // A commit index alone is a hint: it goes along with the next write.
+    // A commit index alone is a hint: it waits for save_commit_indexes().
+    group->commit_unsaved = effects.sequence == 0;
     if (effects.sequence != 0) {
       put_hard_state(group->number, *effects.hard_state, &writer_.bytes());
     }
@@ -87,6 +88,16 @@ void Lane::append(LaneGroup* group, const Effects& effects) {
     writer_.add_entries(group, effects.append);
   }
   if (effects.sequence != 0) writer_.add_notice({group, effects.sequence, nullptr});
+  writer_.gathered();
+}
+
+void Lane::save_commit_indexes() {
+  if (context_.failed || context_.closing || short_of_space()) return;
+  for (const auto& [number, group] : context_.groups) {
+    if (std::exchange(group->commit_unsaved, false) && group->client && !group->state.removed) {
+      put_hard_state(number, group->state.hard_state, &writer_.bytes());
+    }
+  }
   writer_.gathered();
 }
 

@@ -44,6 +44,9 @@ class Lane {
 
   // The first part of Effects: what to write. log_persisted follows for a sequence that is not 0.
   void append(LaneGroup* group, const Effects& effects);
+  // Writes the commit indexes that append() left out. A replica that restarts without a quorum can
+  // replay its log, and serve stale reads, only up to the stored one.
+  void save_commit_indexes();
   // Group::state was changed otherwise: writes all of it.
   void put_state(LaneGroup* group);
   // The group begins anew as another replica, with this state and an empty log: what the one before

@@ -14,11 +14,12 @@ namespace grey::raft {
 
 struct LaneGroup {
   uint32_t number = 0;
-  GroupState state;           // as last handed to the lane
-  LogIndex last;              // of the log, as last handed to the lane
-  EntryRuns runs;             // of what was written
-  uint32_t pending_runs = 0;  // that are on their way; carried ones do not count
-  uint64_t changes = 0;       // raised whenever entries come or go
+  GroupState state;             // as last handed to the lane
+  LogIndex last;                // of the log, as last handed to the lane
+  EntryRuns runs;               // of what was written
+  uint32_t pending_runs = 0;    // that are on their way; carried ones do not count
+  uint64_t changes = 0;         // raised whenever entries come or go
+  bool commit_unsaved = false;  // the commit index of `state` is ahead of the log
   LaneClient* client = nullptr;
   bool carrying = false;  // its entries are being read and written again
   EntryRuns carried;      // those that are; they take the place of `runs` at the end
