@@ -108,7 +108,18 @@ TEST_F(ServiceTest, ABackupHasWhatIsLeftOfAKeysTime) {
   EXPECT_EQ(taker.code, KvCode::ok) << taker.message;
   EXPECT_EQ(taker.items.size(), 2u);
   ASSERT_EQ(taker.left_ms.size(), 1u);
-  EXPECT_NEAR(static_cast<double>(taker.left_ms["young"]), 8'500, 700);
+  EXPECT_NEAR(static_cast<double>(taker.left_ms["young"]), 8'000, 100);
+}
+
+TEST_F(ServiceTest, ALongTtlDoesNotGrowInABackup) {
+  make(1);
+  KvRequest request = request_for(KvOperation::put, "key", "value");
+  request.ttl_ms = 1'000'000;
+  ASSERT_EQ(finish(1, request).code, KvCode::ok);
+  world.run_for(20'000);
+  Taker taker(servers[0].get());
+  ASSERT_TRUE(world.run_until([&] { return taker.over; }));
+  EXPECT_NEAR(static_cast<double>(taker.left_ms["key"]), 980'000, 500);
 }
 
 TEST_F(BackupTest, IsOneMomentOfAllShards) {

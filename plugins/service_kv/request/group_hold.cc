@@ -15,6 +15,7 @@ void GroupRoute::set_fence(Operation* operation) {
     return complete(operation, KvCode::bad_request);
   }
   if (fence.holds) {
+    keeper_->record_time();
     hold_ = Hold{fence.id, status_.term, host_->loop()->now_ns(), operation->deadline_ns};
   }
   propose(operation);

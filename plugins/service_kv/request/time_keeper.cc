@@ -1,6 +1,7 @@
 #include "request/time_keeper.h"
 
 #include <algorithm>
+#include <memory>
 
 namespace grey::kv {
 namespace {
@@ -13,6 +14,10 @@ constexpr uint64_t kMostPartMs = 600'000;
 // Where more is due than one sweep takes, clients have the log for three times as long as it took,
 // or for kPaceMs, before the next one.
 constexpr uint64_t kSweepPauses = 3;
+
+struct UnawaitedProposal final : WriteProposal {
+  void resolved(ProposalOutcome, Status, uint64_t) noexcept override { delete this; }
+};
 
 }  // namespace
 
@@ -68,6 +73,12 @@ ShardTime TimeKeeper::stamp() {
   }
   const uint64_t led_ns = this->led_ns();
   return base_ + (led_ns + kNsPerMs - 1) / kNsPerMs;
+}
+
+void TimeKeeper::record_time() {
+  if (term_ == 0 || !runs_) return;
+  auto proposal = std::make_unique<UnawaitedProposal>();
+  if (host_->propose_upkeep(encode_time(now()), proposal.get())) (void)proposal.release();
 }
 
 void TimeKeeper::begin() {

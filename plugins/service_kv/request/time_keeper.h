@@ -40,6 +40,9 @@ class TimeKeeper final : private WriteProposal, private Task {
   // Of a put that is proposed now, rounded up: no key goes too early. 0: the shard has no time so
   // far. It begins with an entry of its own, and time_has_begun() tells.
   ShardTime stamp();
+  // Proposes the current time if any key has a TTL. The log's time can be minutes behind, and a
+  // backup computes the remaining TTLs from it.
+  void record_time();
   // A key was applied that expires then.
   void timed(ShardTime expires);
 
