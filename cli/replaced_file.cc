@@ -13,6 +13,7 @@
 
 #include "encoding.h"
 #include "failure.h"
+#include "termination.h"
 
 namespace greyctl {
 namespace {
@@ -48,7 +49,7 @@ void remove_partial(int signal) {
 void remove_on_signals(const std::string& path) {
   if (path.size() >= sizeof(partial_path)) return;
   std::memcpy(partial_path, path.c_str(), path.size() + 1);
-  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) ::signal(signal, remove_partial);
+  on_termination(remove_partial);
 }
 
 }  // namespace

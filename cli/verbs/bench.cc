@@ -17,6 +17,7 @@
 #include "json_view.h"
 #include "progress_line.h"
 #include "table.h"
+#include "termination.h"
 #include "tls/session.h"
 #include "verbs/verbs.h"
 
@@ -190,7 +191,7 @@ int bench(Context& context) {
   const Targets targets(context);
   const grey::bench::Options options = options_of(context, targets);
   write_first_key(context, options);
-  for (const int ending : {SIGINT, SIGTERM, SIGHUP}) std::signal(ending, interrupt);
+  on_termination(interrupt);
   std::signal(SIGPIPE, SIG_IGN);  // a connection that breaks, of which TLS does not keep the signal
 
   const auto prepared = run(context, options, Operation::kLoad, "Writing the keys that are read");

@@ -112,6 +112,21 @@ TEST_F(BackupExchangeTest, IsMadeNoFasterThanItIsTaken) {
   EXPECT_TRUE(stream.sent.ends_with("0\r\n\r\n"));
 }
 
+TEST_F(BackupExchangeTest, SurvivesALongPauseOfItsClientButNotAnEndlessOne) {
+  backups.pieces = 100;
+  backups.piece_bytes = 1 << 20;
+  stream.takes_all = false;
+  stream.receive(kRequest);
+  turns();
+  const uint64_t start_ns = host.loop(0)->now_ns();
+  session->check_time(start_ns + 10 * limits.write_timeout_ns);
+  turns();
+  EXPECT_FALSE(backups.released);
+  session->check_time(start_ns + 2 * limits.streamed_write_timeout_ns);
+  turns();
+  EXPECT_TRUE(backups.released);
+}
+
 TEST_F(BackupExchangeTest, OneThatFailsOnTheWayDoesNotSeemComplete) {
   backups.end = KvCode::no_quorum;
   stream.receive(kRequest);

@@ -197,6 +197,7 @@ void Session::write_answers() {
 }
 
 void Session::write_answer(Response response, bool with_body, bool keep_alive) {
+  streamed_ = with_body && response.source;
   append_head(response, keep_alive, context_->host->clock()->wall_ms(), &out_);
   if (!with_body || !response.may_have_body()) return;
   body_ = std::move(response.source);
@@ -321,7 +322,8 @@ bool Session::client_takes_answers(uint64_t now_ns) {
   const uint64_t unsent = stream()->unsent_bytes();
   const uint64_t before = std::exchange(last_unsent_, unsent);
   if (unsent != 0 && unsent >= before) {
-    return now_ns - last_active_ns_ <= limits_->write_timeout_ns;
+    return now_ns - last_active_ns_ <=
+           (streamed_ ? limits_->streamed_write_timeout_ns : limits_->write_timeout_ns);
   }
   if (unsent != before) last_active_ns_ = now_ns;
   return true;

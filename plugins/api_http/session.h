@@ -25,6 +25,8 @@ struct SessionLimits {
   uint64_t request_timeout_ns = 30'000'000'000;  // from a request's first byte to its last
   uint64_t idle_timeout_ns = 300'000'000'000;
   uint64_t write_timeout_ns = 60'000'000'000;  // without any byte taken by the client
+  // The same for a backup, which often goes into a pipe that pauses. Few run at a time.
+  uint64_t streamed_write_timeout_ns = 3'600'000'000'000;
 };
 
 // All on its loop.
@@ -105,6 +107,7 @@ class Session final : public ServerSession,
   // The body that is being sent; no further answer leaves before it has ended.
   std::shared_ptr<BodySource> body_;
   bool piece_asked_ = false;
+  bool streamed_ = false;  // the last response had a body source
   bool body_in_chunks_ = true;
 
   std::string out_;       // answers of this turn
