@@ -7,6 +7,7 @@
 
 #include "encoding.h"
 #include "grey/backup/part.h"
+#include "grey/backup/staleness.h"
 
 namespace greyctl {
 namespace {
@@ -29,6 +30,41 @@ std::string time_text(uint64_t wall_ms) {
   char text[40];
   std::strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &time);
   return text;
+}
+
+boost::json::object stale_json(const grey::backup::Staleness& staleness) {
+  boost::json::array sources;
+  boost::json::array missing;
+  for (size_t shard = 0; shard < staleness.shards.size(); ++shard) {
+    const grey::backup::ShardSource& source = staleness.shards[shard];
+    if (source.node.empty()) {
+      missing.emplace_back(shard);
+      continue;
+    }
+    sources.push_back({{"shard", shard},
+                       {"node", escape_for_display(source.node)},
+                       {"last_entry_at_ms", source.last_entry_ms},
+                       {"unconfirmed_entries", source.unconfirmed_entries}});
+  }
+  boost::json::array unreachable;
+  for (const auto& node : staleness.unreachable) unreachable.emplace_back(escape_for_display(node));
+  return {{"warnings", boost::json::value_from(grey::backup::stale_warnings(staleness))},
+          {"missing_shards", missing},
+          {"unreachable_nodes", unreachable},
+          {"sources", sources}};
+}
+
+// When the logs of the copied replicas end: later writes are not in the backup.
+std::string log_ends_text(const grey::backup::Staleness& staleness) {
+  uint64_t oldest_ms = UINT64_MAX;
+  uint64_t newest_ms = 0;
+  for (const grey::backup::ShardSource& source : staleness.shards) {
+    if (source.last_entry_ms == 0) continue;
+    oldest_ms = std::min(oldest_ms, source.last_entry_ms);
+    newest_ms = std::max(newest_ms, source.last_entry_ms);
+  }
+  if (newest_ms == 0) return "unknown";
+  return time_text(oldest_ms) + " to " + time_text(newest_ms) + " (-o json lists each shard)";
 }
 
 }  // namespace
@@ -62,7 +98,11 @@ bool SnapshotView::part(grey::ByteView packed) {
   uint32_t shard = 0;
   grey::backup::Totals totals;
   if (grey::backup::read_part_head(packed, &shard, &totals)) read_bytes_ += totals.bytes;
-  return true;
+  // The checksums cover only what the node wrote, not whether it can be restored.
+  grey::backup::Part unpacked;
+  if (grey::backup::unpack_part(packed, &unpacked)) return true;
+  error_ = "is corrupt: a part of shard " + std::to_string(shard) + " cannot be decompressed";
+  return false;
 }
 
 bool SnapshotView::heading(const grey::backup::Heading& heading) {
@@ -84,17 +124,19 @@ bool SnapshotView::end(const grey::backup::Totals& totals) {
 void SnapshotView::print(Context& context, const std::string& path) const {
   const double held_ms = static_cast<double>(heading_.held_us) / 1000;
   if (context.json()) {
-    const boost::json::value document = {{"file", path},
-                                         {"id", id_text(heading_.id)},
-                                         {"cluster_id", id_text(heading_.cluster_id)},
-                                         {"taken_at_ms", heading_.taken_ms},
-                                         {"version", heading_.version},
-                                         {"keys", totals_.items},
-                                         {"data_bytes", totals_.bytes},
-                                         {"file_bytes", bytes_},
-                                         {"shards", heading_.shards},
-                                         {"replication_factor", heading_.replication_factor},
-                                         {"writes_held_ms", held_ms}};
+    boost::json::object document = {{"file", path},
+                                    {"id", id_text(heading_.id)},
+                                    {"cluster_id", id_text(heading_.cluster_id)},
+                                    {"taken_at_ms", heading_.taken_ms},
+                                    {"version", heading_.version},
+                                    {"keys", totals_.items},
+                                    {"data_bytes", totals_.bytes},
+                                    {"file_bytes", bytes_},
+                                    {"shards", heading_.shards},
+                                    {"replication_factor", heading_.replication_factor},
+                                    {"writes_held_ms", held_ms},
+                                    {"consistency", heading_.stale ? "stale" : "linearizable"}};
+    if (heading_.stale) document["stale"] = stale_json(*heading_.stale);
     context.out() << boost::json::serialize(document) << '\n';
     return;
   }
@@ -110,6 +152,15 @@ void SnapshotView::print(Context& context, const std::string& path) const {
                 << " shards, " << heading_.replication_factor << " replicas\n"
                 << "Id         " << id_text(heading_.id) << '\n'
                 << "Writes     waited for " << held << " while it was begun\n";
+  if (heading_.stale) context.out() << "Logs end   " << log_ends_text(*heading_.stale) << '\n';
+  print_warnings(context.out());
+}
+
+void SnapshotView::print_warnings(std::ostream& out) const {
+  if (!heading_.stale) return;
+  for (const std::string& text : grey::backup::stale_warnings(*heading_.stale)) {
+    out << "Warning    " << text << '\n';
+  }
 }
 
 }  // namespace greyctl

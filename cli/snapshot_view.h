@@ -17,7 +17,7 @@ class SnapshotView final : private grey::backup::ReaderHandler {
   bool feed(std::string_view bytes);
   bool finish() { return reader_.finish(); }
   // The rest of a sentence about the file.
-  const std::string& error() const { return reader_.error(); }
+  const std::string& error() const { return error_.empty() ? reader_.error() : error_; }
 
   uint64_t bytes() const { return bytes_; }
   // How much of the cluster has been read, from 0 to 1: keys are spread evenly, so the shards that
@@ -25,6 +25,8 @@ class SnapshotView final : private grey::backup::ReaderHandler {
   double part() const;
   // When it is whole: what it holds, as text or JSON. `path` is where it is.
   void print(Context& context, const std::string& path) const;
+  // What a stale backup may lack; nothing for others.
+  void print_warnings(std::ostream& out) const;
 
  private:
   bool heading(const grey::backup::Heading& heading) override;
@@ -35,6 +37,7 @@ class SnapshotView final : private grey::backup::ReaderHandler {
   grey::backup::Reader reader_{this};
   grey::backup::Heading heading_;
   grey::backup::Totals totals_;
+  std::string error_;
   uint32_t ended_shards_ = 0;
   uint64_t ended_bytes_ = 0;  // of their keys and values
   uint64_t read_bytes_ = 0;   // of all

@@ -11,6 +11,18 @@ namespace {
 using grey::backup::Totals;
 
 // Shards of the same size, several read at a time, as a node sends them.
+TEST(SnapshotViewTest, APartThatCannotBeDecompressedIsCorruptDespiteItsChecksum) {
+  grey::backup::Writer writer;
+  grey::backup::Heading heading;
+  heading.shards = 1;
+  std::string packed = grey::backup::PartBuilder().pack(0).value();
+  packed.pop_back();
+  SnapshotView view;
+  ASSERT_TRUE(view.feed(writer.begin(heading)));
+  EXPECT_FALSE(view.feed(writer.part(grey::view_of(packed)) + packed));
+  EXPECT_NE(view.error().find("cannot be decompressed"), std::string::npos);
+}
+
 TEST(SnapshotViewTest, ProgressGoesByBytesAndNotByShardsThatHaveEnded) {
   constexpr uint32_t kShards = 16, kPages = 10, kAtOnce = 8;
   grey::backup::Writer writer;
@@ -30,7 +42,7 @@ TEST(SnapshotViewTest, ProgressGoesByBytesAndNotByShardsThatHaveEnded) {
                   {reinterpret_cast<const uint8_t*>(value.data()), value.size()},
                   1,
                   0});
-        const std::string packed = part.pack(shard);
+        const std::string packed = part.pack(shard).value();
         ASSERT_TRUE(view.feed(
             writer.part({reinterpret_cast<const uint8_t*>(packed.data()), packed.size()})));
         ASSERT_TRUE(view.feed(packed));

@@ -10,21 +10,28 @@
 namespace greyctl {
 namespace {
 
-constexpr std::chrono::seconds kCutPatience{30};  // for the next bytes
+constexpr std::chrono::seconds kCutPatience{30};      // for the next bytes
+constexpr std::chrono::seconds kReplayPatience{600};  // nodes first replay their logs
 
 int snapshot_create(Context& context) {
   const auto output = context.flag("output");
   if (!output || output->empty()) {
     throw Failure(kUsage, "say where to write it: --output FILE, or --output - for a pipe");
   }
+  const std::string consistency = context.flag("consistency").value_or("linearizable");
+  if (consistency != "linearizable" && consistency != "stale") {
+    throw Failure(kUsage, "--consistency is linearizable or stale, not '" +
+                              escape_for_display(consistency) + "'");
+  }
+  const bool stale = consistency == "stale";
   const bool to_pipe = *output == "-";
   std::optional<ReplacedFile> file;
   if (!to_pipe) file.emplace(*output);
   SnapshotView snapshot;
   ProgressLine progress(context);
   HttpRequest request;
-  request.target = "/v1/snapshot";
-  request.patience = kCutPatience;
+  request.target = stale ? "/v1/snapshot?consistency=stale" : "/v1/snapshot";
+  request.patience = stale ? kReplayPatience : kCutPatience;
   request.take_body = [&](std::string_view bytes) {
     if (!snapshot.feed(bytes)) {
       throw Failure(kFailed, "what the node sends " + snapshot.error() + "; no file was written");
@@ -41,7 +48,10 @@ int snapshot_create(Context& context) {
   if (!snapshot.finish()) {
     throw Failure(kFailed, "what the node sent " + snapshot.error() + "; no file was written");
   }
-  if (to_pipe) return kDone;
+  if (to_pipe) {
+    snapshot.print_warnings(context.err());
+    return kDone;
+  }
   progress.clear();
   file->commit();
   snapshot.print(context, *output);
@@ -60,12 +70,20 @@ Command snapshot_create_command() {
       .details =
           "Writes wait for some milliseconds while the moment is chosen; the file says for how\n"
           "long. It is written as FILE.partial and takes its place when it is complete, checked\n"
-          "and synced: an older FILE stays until then. Only its owner may read it.",
-      .flags = {{.name = "output", .value = "FILE", .help = "the file to write; - for a pipe"}},
+          "and synced: an older FILE stays until then. Only its owner may read it.\n"
+          "A stale backup needs no quorum. It copies each shard from the reachable replica with "
+          "the\n"
+          "newest log, and reports which writes it may lack.",
+      .flags = {{.name = "output", .value = "FILE", .help = "the file to write; - for a pipe"},
+                {.name = "consistency",
+                 .value = "KIND",
+                 .help = "linearizable, or stale: needs no quorum (linearizable)"}},
       .examples = {{"greyctl snapshot create --output /backup/grey-$(date +%Y%m%d).snap",
                     "a backup named after the day"},
                    {"greyctl snapshot create --output - | ssh host 'cat > grey.snap'",
-                    "to another machine"}},
+                    "to another machine"},
+                   {"greyctl snapshot create --consistency stale --output rescue.snap",
+                    "after the loss of a quorum"}},
       .run = snapshot_create};
 }
 

@@ -7,8 +7,8 @@ namespace grey::http {
 
 class BackupExchange::Body final : public BodySource, private KvBackupSink {
  public:
-  Body(BackupExchange* exchange, KvBackups* backups, Loop* loop)
-      : exchange_(exchange), backup_(Ref<KvBackup>::adopt(backups->open(loop, this))) {
+  Body(BackupExchange* exchange, const Open& open)
+      : exchange_(exchange), backup_(Ref<KvBackup>::adopt(open(this))) {
     backup_->next();
   }
 
@@ -52,7 +52,7 @@ class BackupExchange::Body final : public BodySource, private KvBackupSink {
 };
 
 void BackupExchange::run() {
-  body_ = std::make_shared<Body>(this, backups_, loop_);
+  body_ = std::make_shared<Body>(this, open_);
 }
 
 void BackupExchange::began(KvCode code, const char* message) {

@@ -2,7 +2,9 @@
 #ifndef GREY_PLUGINS_API_HTTP_BACKUP_EXCHANGE_H_
 #define GREY_PLUGINS_API_HTTP_BACKUP_EXCHANGE_H_
 
+#include <functional>
 #include <memory>
+#include <utility>
 
 #include "body_source.h"
 #include "exchange.h"
@@ -13,8 +15,9 @@ namespace grey::http {
 // Answers when the first piece is there, so that what goes wrong before it is an ordinary answer.
 class BackupExchange final : public Exchange {
  public:
-  BackupExchange(KvBackups* backups, Loop* loop, bool in_chunks)
-      : backups_(backups), loop_(loop), in_chunks_(in_chunks) {}
+  using Open = std::function<KvBackup*(KvBackupSink*)>;
+
+  BackupExchange(Open open, bool in_chunks) : open_(std::move(open)), in_chunks_(in_chunks) {}
 
  private:
   class Body;
@@ -22,8 +25,7 @@ class BackupExchange final : public Exchange {
   void run() override;
   void began(KvCode code, const char* message);
 
-  KvBackups* backups_;
-  Loop* loop_;
+  Open open_;
   const bool in_chunks_;
   std::shared_ptr<Body> body_;
 };

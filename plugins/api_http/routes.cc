@@ -11,7 +11,9 @@
 #include "call.h"
 #include "cluster_routes.h"
 #include "cursor.h"
+#include "grey/draft/kv_stale_backup.h"
 #include "grey/glue/prefix.h"
+#include "grey/glue/ref.h"
 #include "json_text.h"
 #include "kv_exchange.h"
 #include "range_exchange.h"
@@ -244,12 +246,23 @@ ExchangePtr route_fixed(Call& call, std::string text) {
 ExchangePtr route_backup(Call& call) {
   const bool only_head = call.request->method == Method::head;
   if (call.request->method != Method::get && !only_head) return method_not_allowed("GET, HEAD");
-  if (!call.check_query({})) return bad_request(call.error);
-  if (!call.context->backups) return not_implemented("GET /v1/snapshot");
+  KvConsistency consistency = KvConsistency::linearizable;
+  if (!call.check_query({"consistency"}) || !call.read_consistency(&consistency)) {
+    return bad_request(call.error);
+  }
+  KvBackups* backups = call.context->backups;
+  if (!backups) return not_implemented("GET /v1/snapshot");
+  Ref<KvStaleBackups> stale;
+  if (consistency == KvConsistency::stale) {
+    stale = query_interface<KvStaleBackups>(backups);
+    if (!stale) return not_implemented("a stale backup");
+  }
+  const auto open = [backups, stale, loop = call.loop](KvBackupSink* sink) {
+    return stale ? stale->open(loop, sink) : backups->open(loop, sink);
+  };
   if (!call.request->takes_chunks) call.request->keep_alive = false;  // it ends with the connection
   if (only_head) return fixed(backup_head(call.request->takes_chunks));
-  auto exchange = std::make_shared<BackupExchange>(call.context->backups, call.loop,
-                                                   call.request->takes_chunks);
+  auto exchange = std::make_shared<BackupExchange>(open, call.request->takes_chunks);
   exchange->operation = "backup";
   return exchange;
 }

@@ -190,9 +190,9 @@ void KvPlugin::serve(const Topology& topology) {
 void KvPlugin::set_topology(const std::shared_ptr<const Topology>& topology) {
   split_guard_->set_topology(topology);
   gatherer_->set_topology(topology);
+  backups_->set_topology(topology);
   if (topology->knows_placement()) {  // until then these refuse requests, as during startup
     transfers_->set_topology(topology);
-    backups_->set_topology(topology);
     checks_->set_topology(topology);
   }
   scheduler_->set_topology(topology);
@@ -287,6 +287,8 @@ bool KvPlugin::handle(uint32_t from, uint32_t loop, const BufferRef* payload,
     case MessageType::view_page_request:
     case MessageType::view_page_reply:
     case MessageType::view_lease:
+    case MessageType::stale_request:
+    case MessageType::stale_offer:
       return loop == 0 && backups_->on_message(from, view_of(*payload));
     case MessageType::view_digest_request:
     case MessageType::view_digest_reply:

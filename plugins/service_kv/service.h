@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "backup/backups.h"
+#include "backup/backup_face.h"
 #include "backup/replica_checks.h"
 #include "backup/restore.h"
 #include "cluster/admissions.h"
@@ -79,17 +79,6 @@ class KvPlugin final : public PluginBase,
     KvPlugin* plugin_;
   };
 
-  class BackupFace final : public InterfaceOf<KvBackups> {
-   public:
-    explicit BackupFace(KvPlugin* plugin) : InterfaceOf(plugin), plugin_(plugin) {}
-    KvBackup* open(Loop* loop, KvBackupSink* sink) noexcept override {
-      return plugin_->backups_->open(loop, sink);
-    }
-
-   private:
-    KvPlugin* plugin_;
-  };
-
   // PeerHandler.
   uint32_t loop_of(uint32_t route) noexcept override;
   void on_message(uint32_t from, uint32_t route, const BufferRef* payload,
@@ -112,7 +101,6 @@ class KvPlugin final : public PluginBase,
   ServiceFace service_face_{this};
   KvFace kv_face_{this};
   TxnFace txn_face_{this};
-  BackupFace backup_face_{this};
   BackupRestorer restorer_;
   RecordUpkeep upkeep_;
   AcceptedLoss loss_;
@@ -133,6 +121,7 @@ class KvPlugin final : public PluginBase,
   std::unique_ptr<Transfers> transfers_;
   std::unique_ptr<Departure> departure_;
   std::unique_ptr<Backups> backups_;
+  BackupFace backup_face_{this, &backups_};
   std::unique_ptr<ReplicaChecks> checks_;
   std::atomic<bool> ready_{false};
   bool stopping_ = false;

@@ -1,6 +1,6 @@
 # The format of a backup, for the service that writes and reads it and for greyctl.
 find_package(zstd REQUIRED)
-add_library(grey_backup STATIC part.cc reader.cc writer.cc)
+add_library(grey_backup STATIC part.cc reader.cc staleness.cc writer.cc)
 add_library(grey::backup ALIAS grey_backup)
 target_include_directories(grey_backup PUBLIC include)
 target_link_libraries(grey_backup PUBLIC grey::sdk PRIVATE zstd::libzstd_shared)

@@ -40,7 +40,7 @@ struct Kept final : ReaderHandler {
 std::string packed(uint32_t shard, std::string_view key, std::string_view value) {
   PartBuilder builder;
   builder.add({view_of(key), view_of(value), 7, 30});
-  return builder.pack(shard);
+  return builder.pack(shard).value();
 }
 
 std::string example() {
@@ -108,8 +108,8 @@ TEST(BackupTest, ForeignFilesAndNewerOnesAreToldApart) {
   Kept kept;
   EXPECT_EQ(read("PK\3\4 something else", 100, &kept), "is no backup of Grey Distributed");
   std::string newer = example();
-  newer[8] = 2;
-  EXPECT_NE(read(newer, 100, &kept).find("has format 2"), std::string::npos);
+  newer[8] = 3;
+  EXPECT_NE(read(newer, 100, &kept).find("has format 3"), std::string::npos);
 }
 
 TEST(BackupTest, AMissingShardIsFound) {

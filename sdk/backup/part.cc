@@ -23,7 +23,7 @@ void PartBuilder::add(const Item& item) {
   bytes_ += item.key.size + item.value.size;
 }
 
-std::string PartBuilder::pack(uint32_t shard) const {
+std::optional<std::string> PartBuilder::pack(uint32_t shard) const {
   std::string out;
   WireWriter writer(&out);
   writer.number(shard);
@@ -34,8 +34,8 @@ std::string PartBuilder::pack(uint32_t shard) const {
   out.resize(head + ZSTD_compressBound(raw_.size()));
   const size_t size =
       ZSTD_compress(out.data() + head, out.size() - head, raw_.data(), raw_.size(), kLevel);
-  // Only a destination that is too small can fail, and this one is not.
-  out.resize(head + (ZSTD_isError(size) ? 0 : size));
+  if (ZSTD_isError(size)) return std::nullopt;
+  out.resize(head + size);
   return out;
 }
 

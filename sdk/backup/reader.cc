@@ -24,6 +24,20 @@ Totals read_totals(WireReader* reader) {
   return totals;
 }
 
+Staleness read_staleness(WireReader* reader, uint32_t shards) {
+  Staleness staleness;
+  staleness.shards.resize(shards);
+  for (ShardSource& source : staleness.shards) {
+    source.node = reader->text();
+    source.last_entry_ms = reader->number<uint64_t>();
+    source.unconfirmed_entries = reader->number<uint64_t>();
+  }
+  for (auto left = reader->number<uint16_t>(); left != 0 && reader->ok(); --left) {
+    staleness.unreachable.emplace_back(reader->text());
+  }
+  return staleness;
+}
+
 void add(Totals* to, const Totals& totals) {
   to->items += totals.items;
   to->bytes += totals.bytes;
@@ -77,9 +91,10 @@ bool Reader::read_preamble() {
   }
   WireReader reader(view_of(std::string_view(held_).substr(sizeof(kMagic))));
   const auto version = reader.number<uint32_t>();
-  if (version != kBackupVersion) {
-    return fail("has format " + std::to_string(version) + "; this version reads format " +
-                std::to_string(kBackupVersion) + ": a newer greyctl may read it");
+  stale_ = version == kStaleBackupVersion;
+  if (version != kBackupVersion && !stale_) {
+    return fail("has format " + std::to_string(version) + "; this version reads up to format " +
+                std::to_string(kStaleBackupVersion) + ": a newer greyctl may read it");
   }
   checksum_ = crc32c(view_of(held_));
   want(Stage::head, kBlockHeadBytes);
@@ -137,6 +152,7 @@ bool Reader::read_heading(ByteView body) {
   heading.read_quorum = reader.number<uint32_t>();
   heading.highest_index = reader.number<uint64_t>();
   heading.held_us = reader.number<uint64_t>();
+  if (stale_) heading.stale = read_staleness(&reader, std::min(heading.shards, kMaxShards));
   if (!reader.done() || heading.shards == 0 || heading.shards > kMaxShards) {
     return damaged("the heading contradicts itself");
   }

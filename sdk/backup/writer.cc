@@ -12,6 +12,16 @@ void write_totals(const Totals& totals, WireWriter<>* writer) {
   writer->number<uint64_t>(totals.bytes);
 }
 
+void write_staleness(const Staleness& staleness, WireWriter<>* writer) {
+  for (const ShardSource& source : staleness.shards) {
+    writer->text(source.node);
+    writer->number(source.last_entry_ms);
+    writer->number(source.unconfirmed_entries);
+  }
+  writer->number(static_cast<uint16_t>(staleness.unreachable.size()));
+  for (const std::string& node : staleness.unreachable) writer->text(node);
+}
+
 }  // namespace
 
 std::string Writer::head(BlockType type, ByteView body) {
@@ -26,7 +36,7 @@ std::string Writer::head(BlockType type, ByteView body) {
 
 std::string Writer::begin(const Heading& heading) {
   std::string preamble(kMagic, sizeof(kMagic));
-  WireWriter(&preamble).number(kBackupVersion);
+  WireWriter(&preamble).number(heading.stale ? kStaleBackupVersion : kBackupVersion);
   checksum_ = crc32c(view_of(preamble));
   std::string body;
   WireWriter writer(&body);
@@ -40,6 +50,7 @@ std::string Writer::begin(const Heading& heading) {
   writer.number(heading.read_quorum);
   writer.number(heading.highest_index);
   writer.number(heading.held_us);
+  if (heading.stale) write_staleness(*heading.stale, &writer);
   return preamble + head(BlockType::heading, view_of(body)) + body;
 }
 

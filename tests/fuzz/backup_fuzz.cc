@@ -3,13 +3,16 @@
 
 #include "grey/backup/part.h"
 #include "grey/backup/reader.h"
+#include "grey/backup/staleness.h"
 
 namespace {
 
 using namespace grey::backup;  // NOLINT: one small file
 
 struct Handler final : ReaderHandler {
-  bool heading(const Heading&) override { return true; }
+  bool heading(const Heading& heading) override {
+    return !heading.stale || !stale_warnings(*heading.stale).empty();
+  }
   bool part(grey::ByteView packed) override {
     Part part;
     if (!unpack_part(packed, &part)) return false;

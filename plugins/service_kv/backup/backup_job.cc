@@ -37,9 +37,12 @@ BackupJob::BackupJob(Host* host, Router* router, BackupHost* backups,
       next_id_(host->random()->next()),
       hold_ns_(kFirstHoldNs) {}
 
-void BackupJob::start() {
+void BackupJob::start(KvConsistency consistency) {
   started_ns_ = host_->loop(0)->now_ns();
-  make_cut();
+  if (consistency != KvConsistency::stale) return make_cut();
+  fence_ = new_fence_id(host_->random());
+  survey_.emplace(topology_, started_ns_);
+  survey();
 }
 
 void BackupJob::make_cut() {
@@ -59,17 +62,59 @@ void BackupJob::cut_made(const CutResult& cut) {
     if (cut.held_us != 0) hold_ns_ = std::min(2 * hold_ns_, kLongestHoldNs);
     const bool late = host_->loop(0)->now_ns() - started_ns_ > kCutNs;
     if (!late && cut.code != KvCode::starting) return;
-    return end(cut.code, "no moment was found at which all shards stand still: " + cut.message);
+    std::string why = "cannot take a consistent backup: " + cut.message;
+    if (cut.code != KvCode::starting) {
+      why +=
+          ". To save what the reachable nodes have, run greyctl snapshot create --consistency "
+          "stale";
+    }
+    return end(cut.code, why);
   }
-  cut_ = true;
   fence_ = cut.id;
   leased_ns_ = host_->loop(0)->now_ns();
+  for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
+    for (const ReplicaPlacement& replica : topology_->placement(group_of_shard(shard))) {
+      shards_[shard].nodes.push_back(replica.node_number);
+    }
+  }
+  backup::Heading heading;
+  heading.highest_index = cut.highest_index;
+  heading.held_us = held_before_us_ + cut.held_us;
+  log_line(host_, LogLevel::info, "a backup of the cluster begins; writes waited for ",
+           heading.held_us, " us");
+  begin_file(std::move(heading));
+}
+
+void BackupJob::survey() {
+  const std::vector<uint32_t> pending = survey_->pending(host_->loop(0)->now_ns());
+  for (const uint32_t node : pending) {
+    if (backups_->ask_offer(node, fence_)) survey_->reached(node);
+  }
+  if (!pending.empty()) return;
+  StalePlan plan = survey_->plan();
+  if (!plan.error.empty())
+    return end(KvCode::no_quorum, "cannot take a stale backup: " + plan.error);
+  for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
+    shards_[shard].nodes = std::move(plan.nodes[shard]);
+  }
+  backup::Heading heading;
+  heading.highest_index = plan.highest_revision;
+  heading.stale = std::move(plan.staleness);
+  log_line(host_, LogLevel::info, "a stale backup of the cluster begins");
+  begin_file(std::move(heading));
+}
+
+void BackupJob::offered(uint32_t node, const StaleOffer& offer) {
+  if (survey_ && offer.backup == fence_) survey_->offered(node, offer, host_->loop(0)->now_ns());
+}
+
+void BackupJob::begin_file(backup::Heading heading) {
+  reading_ = true;
   Identity identity{};
   identity.struct_size = sizeof(identity);
   host_->identity(&identity);
   const ClusterSettings& settings = topology_->record.settings;
-  backup::Heading heading;
-  heading.id = cut.id;
+  heading.id = fence_;
   heading.cluster_id = topology_->record.cluster_id;
   heading.taken_ms = host_->clock()->wall_ms();
   heading.version = identity.version;
@@ -77,11 +122,14 @@ void BackupJob::cut_made(const CutResult& cut) {
   heading.replication_factor = settings.replication_factor;
   heading.write_quorum = settings.write_quorum;
   heading.read_quorum = settings.read_quorum;
-  heading.highest_index = cut.highest_index;
-  heading.held_us = held_before_us_ + cut.held_us;
-  log_line(host_, LogLevel::info, "a backup of the cluster begins; writes waited for ",
-           heading.held_us, " us");
   put(writer_.begin(heading));
+  for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
+    // This node's replica first, since that costs no network.
+    std::vector<uint32_t>& nodes = shards_[shard].nodes;
+    const auto own = std::find(nodes.begin(), nodes.end(), topology_->own_number);
+    if (own != nodes.end()) std::rotate(nodes.begin(), own, own + 1);
+    if (heading.stale && nodes.empty()) finish_shard(shard);
+  }
   ask_more();
 }
 
@@ -108,20 +156,8 @@ void BackupJob::deliver() {
   }
 }
 
-// This node's replica first, since that costs no network; then the others, each shard beginning
-// with another one.
-std::vector<uint32_t> BackupJob::replicas_of(uint32_t shard) const {
-  std::vector<uint32_t> nodes;
-  for (const ReplicaPlacement& replica : topology_->placement(group_of_shard(shard))) {
-    nodes.push_back(replica.node_number);
-  }
-  const auto own = std::find(nodes.begin(), nodes.end(), topology_->own_number);
-  if (own != nodes.end()) std::rotate(nodes.begin(), own, own + 1);
-  return nodes;
-}
-
 void BackupJob::ask_more() {
-  if (!cut_ || over_ || complete_) return;
+  if (!reading_ || over_ || complete_) return;
   const uint64_t now_ns = host_->loop(0)->now_ns();
   for (uint32_t shard = first_open_; shard < shards_.size(); ++shard) {
     if (asked_ + ready_.size() >= kPartsAhead) return;
@@ -133,11 +169,10 @@ void BackupJob::ask_more() {
 
 void BackupJob::ask(uint32_t shard) {
   Shard& each = shards_[shard];
-  const std::vector<uint32_t> nodes = replicas_of(shard);
   each.asked = next_id_++;
   each.asked_ns = host_->loop(0)->now_ns();
   ++asked_;
-  const uint32_t node = nodes[each.replica % nodes.size()];
+  const uint32_t node = each.nodes[each.replica % each.nodes.size()];
   if (backups_->ask_page(node, {each.asked, fence_, group_of_shard(shard), each.after})) return;
   each.asked = 0;
   --asked_;
@@ -203,16 +238,15 @@ void BackupJob::failed(uint32_t shard, ViewPageStatus status) {
     return end(KvCode::no_quorum,
                "the content of shard " + std::to_string(shard) + " at the backup's moment " + why);
   }
-  const uint64_t replicas = topology_->placement(group_of_shard(shard)).size();
   ++each.replica;
-  if (status == ViewPageStatus::busy || each.replica % replicas == 0) {
+  if (status == ViewPageStatus::busy || each.replica % each.nodes.size() == 0) {
     each.not_before_ns = now_ns + kPauseNs;
   }
 }
 
 void BackupJob::tick() {
   if (over_) return;
-  if (!cut_) {
+  if (!reading_ && !survey_) {
     if (!cutting_) make_cut();
     return;
   }
@@ -221,6 +255,7 @@ void BackupJob::tick() {
     leased_ns_ = now_ns;
     backups_->lease(fence_, FrozenViews::kLeaseNs);
   }
+  if (!reading_) return survey();
   for (uint32_t shard = first_open_; shard < shards_.size() && !over_; ++shard) {
     Shard& each = shards_[shard];
     if (each.asked == 0 || now_ns - each.asked_ns < kAnswerNs) continue;
@@ -235,8 +270,8 @@ void BackupJob::end(KvCode code, const std::string& why) {
   if (over_) return;
   over_ = true;
   ready_.clear();
-  if (cut_) backups_->lease(fence_, 0);
-  if (!why.empty()) ended_(code, why);
+  if (reading_ || survey_) backups_->lease(fence_, 0);
+  ended_(code, why);
 }
 
 }  // namespace grey::kv

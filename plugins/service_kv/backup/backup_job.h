@@ -1,15 +1,17 @@
 // One backup: a cut, then page by page what the views behind its fences hold, from whichever
-// replica has one.
+// replica has one. A stale backup surveys the reachable replicas instead of making a cut.
 #ifndef GREY_SERVICE_KV_BACKUP_JOB_H_
 #define GREY_SERVICE_KV_BACKUP_JOB_H_
 
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "backup/cut.h"
+#include "backup/stale_survey.h"
 #include "backup/view_message.h"
 #include "grey/backup/writer.h"
 #include "layout/topology.h"
@@ -22,6 +24,8 @@ class BackupHost {
   // Asks `node`, which may be this one, for a page; page() of the job tells. False: it cannot be
   // asked now.
   virtual bool ask_page(uint32_t node, const ViewPageRequest& request) = 0;
+  // Likewise for its share in a stale backup; the response goes to offered().
+  virtual bool ask_offer(uint32_t node, const FenceId& backup) = 0;
   virtual void lease(const FenceId& fence, uint64_t duration_ns) = 0;
 
  protected:
@@ -38,22 +42,24 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   BackupJob(Host* host, Router* router, BackupHost* backups,
             std::shared_ptr<const Topology> topology, Deliver deliver, Ended ended);
 
-  void start();
+  void start(KvConsistency consistency);
   void next();
   // The answer to the page request `id`. False: it is none of this job's.
   bool page(uint64_t id, ViewPage page);
+  void offered(uint32_t node, const StaleOffer& offer);
   // About once a second: asks again what failed or is not answered, and keeps the views.
   void tick();
-  // Ends it; `ended` is called unless the reason is empty.
+  // Ends it and calls `ended`, unless it is over already.
   void end(KvCode code, const std::string& why);
   bool over() const { return over_; }
 
  private:
   struct Shard {
-    std::string after;      // engine key: all up to it is in the backup
-    backup::Totals totals;  // so far
-    size_t replica = 0;     // that is asked, in the order of replicas_of()
-    uint64_t asked = 0;     // id of the request that is under way
+    std::string after;            // engine key: all up to it is in the backup
+    backup::Totals totals;        // so far
+    std::vector<uint32_t> nodes;  // that have its view
+    size_t replica = 0;           // that is asked, in the order of `nodes`
+    uint64_t asked = 0;           // id of the request that is under way
     uint64_t asked_ns = 0;
     uint64_t failing_since_ns = 0;  // 0: it is not
     uint64_t not_before_ns = 0;
@@ -62,6 +68,8 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
 
   void make_cut();
   void cut_made(const CutResult& cut);
+  void survey();
+  void begin_file(backup::Heading heading);
   void ask_more();
   void ask(uint32_t shard);
   void take(uint32_t shard, ViewPage page);
@@ -69,7 +77,6 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   void finish_shard(uint32_t shard);
   void put(std::string bytes);
   void deliver();
-  std::vector<uint32_t> replicas_of(uint32_t shard) const;
 
   Host* host_;
   Router* router_;
@@ -78,6 +85,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   Deliver deliver_;
   Ended ended_;
   FenceId fence_{};
+  std::optional<StaleSurvey> survey_;  // of a stale backup
   backup::Writer writer_;
   std::vector<Shard> shards_;
   uint32_t first_open_ = 0;  // all shards before it are done
@@ -90,8 +98,8 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   uint64_t hold_ns_;
   uint64_t held_before_us_ = 0;  // by cuts that failed
   bool cutting_ = false;
-  bool cut_ = false;
-  bool wanted_ = false;  // a piece
+  bool reading_ = false;  // the views are chosen
+  bool wanted_ = false;   // a piece
   bool complete_ = false;
   bool over_ = false;
 };

@@ -40,7 +40,9 @@ class Backups::Handle final : public Implements<KvBackup> {
   ~Handle() override {
     line_->sink = nullptr;
     post(home_, [line = line_] {
-      if (const auto job = std::exchange(line->job, nullptr)) job->end(KvCode::ok, "");
+      if (const auto job = std::exchange(line->job, nullptr)) {
+        job->end(KvCode::unknown_outcome, "the client disconnected or stopped reading");
+      }
     });
   }
 
@@ -53,6 +55,7 @@ Backups::Backups(RouterShared* shared)
       host_(shared->host),
       loop_(host_->loop(0)),
       views_(host_, shared->consensus),
+      stale_views_(shared, &views_),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
   const auto make = [this](MetricKind kind, const char* name, const char* help,
                            const char* labels) {
@@ -91,14 +94,17 @@ void Backups::let_go() {
   if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, nullptr)->complete(ok_status());
 }
 
-KvBackup* Backups::open(Loop* loop, KvBackupSink* sink) {
+KvBackup* Backups::open(Loop* loop, KvConsistency consistency, KvBackupSink* sink) {
   auto line = std::make_shared<Line>(Line{loop, sink, nullptr});
-  post(loop_, [this, line] { begin(line); });
+  post(loop_, [this, line, consistency] { begin(line, consistency); });
   return new Handle(loop_, std::move(line));
 }
 
-void Backups::begin(const std::shared_ptr<Line>& line) {
-  if (!topology_ || stop_done_ || shared_->draining.load()) {
+void Backups::begin(const std::shared_ptr<Line>& line, KvConsistency consistency) {
+  // A stale backup finds the replicas by asking all members.
+  const bool ready =
+      topology_ && (consistency == KvConsistency::stale || topology_->knows_placement());
+  if (!ready || stop_done_ || shared_->draining.load()) {
     return ended(line, KvCode::starting, usual_message(KvCode::starting));
   }
   const auto running = [](const auto& job) { return !job->over(); };
@@ -116,7 +122,7 @@ void Backups::begin(const std::shared_ptr<Line>& line) {
       host_, shared_->routers[0].get(), static_cast<BackupHost*>(this), topology_, deliver,
       [this, line](KvCode code, std::string why) { ended(line, code, std::move(why)); });
   jobs_.push_back(line->job);
-  line->job->start();
+  line->job->start(consistency);
   timer_->arm(loop_->now_ns() + kJobTickNs);
 }
 
@@ -147,7 +153,20 @@ bool Backups::ask_page(uint32_t node, const ViewPageRequest& request) {
     read_page(request, [this, id = request.id](const ViewPage& page) { arrived(id, page); });
     return true;
   }
-  const std::string message = encode_view_page_request(request);
+  return send(node, encode_view_page_request(request));
+}
+
+bool Backups::ask_offer(uint32_t node, const FenceId& backup) {
+  if (node != topology_->own_number) return send(node, encode_stale_request(backup));
+  offered(node, stale_views_.poll(backup, topology_->groups()));
+  return true;
+}
+
+void Backups::offered(uint32_t node, const StaleOffer& offer) {
+  for (const auto& job : jobs_) job->offered(node, offer);
+}
+
+bool Backups::send(uint32_t node, const std::string& message) {
   const ByteView part = view_of(message);
   return host_->peers()->send(node, kChannelService, 0, &part, 1).ok();
 }
@@ -187,9 +206,7 @@ bool Backups::on_message(uint32_t from, ByteView message) {
       if (!topology_ || stop_done_) return true;
       if (request.group == kControlGroup || request.group >= topology_->groups()) return false;
       read_page(request, [this, from, id = request.id](const ViewPage& page) {
-        const std::string reply = encode_view_page_reply(id, page);
-        const ByteView part = view_of(reply);
-        (void)host_->peers()->send(from, kChannelService, 0, &part, 1);  // lost: asked again
+        send(from, encode_view_page_reply(id, page));  // lost: asked again
       });
       return true;
     }
@@ -198,6 +215,18 @@ bool Backups::on_message(uint32_t from, ByteView message) {
       ViewPage page;
       if (!decode_view_page_reply(message, &id, &page)) return false;
       arrived(id, page);
+      return true;
+    }
+    case MessageType::stale_request: {
+      FenceId backup{};
+      if (!decode_stale_request(message, &backup)) return false;
+      if (topology_) send(from, encode_stale_offer(stale_views_.poll(backup, topology_->groups())));
+      return true;
+    }
+    case MessageType::stale_offer: {
+      StaleOffer offer;
+      if (!decode_stale_offer(message, &offer)) return false;
+      offered(from, offer);
       return true;
     }
     default: {
@@ -214,8 +243,9 @@ void Backups::stop(Completion* done) {
   const auto jobs = std::exchange(jobs_, {});
   for (const auto& job : jobs) job->end(KvCode::starting, "this node is being stopped");
   timer_ = {};
-  if (under_way_ == 0) return done->complete(ok_status());
   stop_done_ = done;
+  ++under_way_;
+  stale_views_.stop([this] { let_go(); });
 }
 
 }  // namespace grey::kv

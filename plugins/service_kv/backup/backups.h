@@ -8,6 +8,7 @@
 
 #include "backup/backup_job.h"
 #include "backup/frozen_views.h"
+#include "backup/stale_views.h"
 #include "grey/draft/kv_backup.h"
 
 namespace grey::kv {
@@ -21,9 +22,9 @@ class Backups final : private BackupHost, private Task {
   FrozenViews* views() { return &views_; }
 
   // See KvBackups::open. On `loop`.
-  KvBackup* open(Loop* loop, KvBackupSink* sink);
+  KvBackup* open(Loop* loop, KvConsistency consistency, KvBackupSink* sink);
 
-  // A view_ message; false: malformed.
+  // A view_ or stale_ message; false: malformed.
   bool on_message(uint32_t from, ByteView message);
 
   // Ends all backups. `done` when nothing here asks the engine any more.
@@ -35,12 +36,15 @@ class Backups final : private BackupHost, private Task {
 
   void forget_restore();
   void let_go();
-  void begin(const std::shared_ptr<Line>& line);
+  void begin(const std::shared_ptr<Line>& line, KvConsistency consistency);
   void ended(const std::shared_ptr<Line>& line, KvCode code, std::string message);
   void read_page(ViewPageRequest request, std::function<void(ViewPage)> done);
   void arrived(uint64_t id, const ViewPage& page);
+  void offered(uint32_t node, const StaleOffer& offer);
+  bool send(uint32_t node, const std::string& message);
 
   bool ask_page(uint32_t node, const ViewPageRequest& request) override;
+  bool ask_offer(uint32_t node, const FenceId& backup) override;
   void lease(const FenceId& fence, uint64_t duration_ns) override;
   void run() noexcept override;
 
@@ -49,6 +53,7 @@ class Backups final : private BackupHost, private Task {
   Loop* loop_;
   std::shared_ptr<const Topology> topology_;
   FrozenViews views_;
+  StaleViews stale_views_;
   std::vector<std::shared_ptr<BackupJob>> jobs_;
   Ref<Timer> timer_;
   Ref<Instrument> made_;

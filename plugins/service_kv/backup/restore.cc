@@ -8,6 +8,7 @@
 #include "backup/restored_file.h"
 #include "grey/backup/part.h"
 #include "grey/backup/reader.h"
+#include "grey/backup/staleness.h"
 #include "grey/glue/status.h"
 #include "grey/offline.h"
 #include "layout/placement.h"
@@ -54,7 +55,8 @@ class Restoration final : private backup::ReaderHandler {
            std::to_string(all_items_) + " keys, " + std::to_string(shards_) + " of " +
            std::to_string(file_.settings.shards) +
            " shards; when all nodes of cluster.bootstrap_peers have been restored from this file, "
-           "start them: they form a new cluster";
+           "start them: they form a new cluster" +
+           warnings_;
   }
 
  private:
@@ -63,6 +65,11 @@ class Restoration final : private backup::ReaderHandler {
   }
 
   bool heading(const backup::Heading& heading) override {
+    if (heading.stale) {
+      warnings_ = ". Warning:";
+      for (const std::string& text : backup::stale_warnings(*heading.stale))
+        warnings_ += " " + text;
+    }
     RestoredFrom& from = file_.settings.restored;
     from.backup = heading.id;
     from.begin_index = heading.highest_index + kRevisionJump;
@@ -118,6 +125,7 @@ class Restoration final : private backup::ReaderHandler {
   uint64_t all_items_ = 0;
   uint32_t shards_ = 0;
   std::string problem_;
+  std::string warnings_;
 };
 
 }  // namespace

@@ -51,7 +51,13 @@ class PageReader final : private ScanDone {
     if (page_.status != ViewPageStatus::ok || builder_.items() == 0) return answer();
     page_.last = string_of(items[count - 1].key);
     const bool queued = submit(host_->workers(), [this] {
-      page_.part = builder_.pack(shard_);
+      if (auto packed = builder_.pack(shard_)) {
+        page_.part = std::move(*packed);
+      } else {
+        log_line(host_, LogLevel::warning, "cannot compress shard ", shard_,
+                 " for a backup; check this node's free memory");
+        page_.status = ViewPageStatus::failed;
+      }
       post(loop_, [this] { answer(); });
     });
     if (queued) return;

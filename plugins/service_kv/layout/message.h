@@ -31,6 +31,8 @@ enum class MessageType : uint8_t {
   refill = 45,
   survey_request = 56,
   survey_reply = 57,
+  stale_request = 70,
+  stale_offer = 71,
 };
 inline constexpr uint8_t kMessageVersion = 1;
 

@@ -4,15 +4,31 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "grey/bytes.h"
 
 namespace grey::backup {
 
 inline constexpr uint32_t kBackupVersion = 1;
+// Only stale backups have it, so that an older release cannot restore one without a warning.
+inline constexpr uint32_t kStaleBackupVersion = 2;
 
 using Id = std::array<uint8_t, 16>;
+
+// Where a stale backup got one shard from.
+struct ShardSource {
+  std::string node;            // its id; empty: no replica was reachable, so the shard is missing
+  uint64_t last_entry_ms = 0;  // of the newest included log entry, since 1970; 0: unknown
+  uint64_t unconfirmed_entries = 0;  // included, but not known to be committed
+};
+
+struct Staleness {
+  std::vector<ShardSource> shards;       // one per shard
+  std::vector<std::string> unreachable;  // ids of the members that did not respond
+};
 
 struct Heading {
   Id id{};                // random: two files with the same one are the same
@@ -23,8 +39,9 @@ struct Heading {
   uint32_t replication_factor = 0;
   uint32_t write_quorum = 0;
   uint32_t read_quorum = 0;
-  uint64_t highest_index = 0;  // no revision in it is above this one
-  uint64_t held_us = 0;        // for how long writes waited, at most
+  uint64_t highest_index = 0;      // no revision in it is above this one
+  uint64_t held_us = 0;            // for how long writes waited, at most
+  std::optional<Staleness> stale;  // none: a point-in-time backup
 };
 
 struct Item {

@@ -3,6 +3,7 @@
 #define GREY_BACKUP_PART_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,8 @@ class PartBuilder {
   uint32_t items() const { return items_; }
   uint64_t bytes() const { return bytes_; }  // of keys and values
   // The part's bytes: Writer::part() takes them. Costs a few ms for each MiB.
-  std::string pack(uint32_t shard) const;
+  // Nothing if compression fails, which it does without memory.
+  [[nodiscard]] std::optional<std::string> pack(uint32_t shard) const;
 
  private:
   std::string raw_;

@@ -1,0 +1,117 @@
+// The parts of a stale backup: the choice of sources and the view that includes a log tail.
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "backup/overlay_view.h"
+#include "backup/stale_survey.h"
+#include "grey/glue/bytes.h"
+
+namespace grey::kv {
+namespace {
+
+struct StaleSurveyTest : ::testing::Test {
+  static std::shared_ptr<const Topology> three_members() {
+    auto control = std::make_shared<ControlState>();
+    auto topology = std::make_shared<Topology>();
+    static const std::array<Member, 3> members = [] {
+      std::array<Member, 3> made;
+      for (uint32_t i = 0; i < made.size(); ++i) made.at(i).number = i + 1;
+      return made;
+    }();
+    for (const Member& member : members) topology->members.push_back(&member);
+    topology->control = control;
+    topology->own_number = 1;
+    topology->record.settings.shards = 2;
+    return topology;
+  }
+  void offer(uint32_t node, std::vector<StaleCopy> copies) {
+    StaleOffer decoded;
+    const std::string message = encode_stale_offer({{}, true, std::move(copies)});
+    ASSERT_TRUE(decode_stale_offer(view_of(message), &decoded));
+    survey.offered(node, decoded, 0);
+  }
+  StaleSurvey survey{three_members(), 0};
+};
+
+TEST_F(StaleSurveyTest, TheNewestTermWinsOverTheLongestLog) {
+  offer(1, {{1, true, 2, 90}, {2, true, 3, 10}});
+  offer(2, {{1, true, 3, 50}, {2, true, 3, 10}});
+  EXPECT_EQ(survey.pending(0), std::vector<uint32_t>{3});
+  const StalePlan plan = survey.plan();
+  EXPECT_EQ(plan.nodes, (std::vector<std::vector<uint32_t>>{{2}, {1, 2}}));
+  EXPECT_EQ(plan.highest_revision, 50u);
+}
+
+TEST_F(StaleSurveyTest, AShardIsLeftOutOnlyIfNoRunningNodeMayHaveIt) {
+  offer(1, {{1, true, 2, 90}});
+  EXPECT_EQ(survey.plan().error, "");
+  survey.reached(2);
+  EXPECT_NE(survey.plan().error.find("does not respond"), std::string::npos);
+  offer(2, {{2, false}});
+  EXPECT_NE(survey.plan().error.find("cannot read"), std::string::npos);
+}
+
+using ViewContent = std::map<std::string, std::string>;
+
+struct MapView final : Implements<StorageView> {
+  explicit MapView(ViewContent initial) : content(std::move(initial)) {}
+  void position(uint64_t* index, uint64_t* term) noexcept override { *index = *term = 1; }
+  void submit_scan(Loop*, const ScanRequest* request, ScanDone* done) noexcept override {
+    std::vector<ScanItem> items;
+    auto next = content.lower_bound(string_of(request->start));
+    for (; next != content.end() && items.size() < request->max_items; ++next) {
+      items.push_back({view_of(next->first), view_of(next->second)});
+    }
+    done->page(ok_status(), items.data(), static_cast<uint32_t>(items.size()),
+               next != content.end());
+  }
+  ViewContent content;
+};
+
+struct PagedReader final : ScanDone {
+  PagedReader(StorageView* view, uint32_t page_items) {
+    ScanRequest request{};
+    request.max_items = page_items;
+    request.max_bytes = 100;
+    while (more) {
+      const std::string start = seen.empty() ? "" : seen.rbegin()->first + '\0';
+      request.start = view_of(start);
+      view->submit_scan(nullptr, &request, this);
+    }
+  }
+  void page(Status, const ScanItem* items, uint32_t count, bool has_more) noexcept override {
+    more = has_more && count != 0;
+    for (uint32_t i = 0; i < count; ++i) {
+      EXPECT_TRUE(seen.empty() || seen.rbegin()->first < text_of(items[i].key));
+      seen[string_of(items[i].key)] = string_of(items[i].value);
+    }
+  }
+  ViewContent seen;
+  bool more = true;
+};
+
+TEST(OverlayViewTest, PagesMatchAMapWithTheSameWrites) {
+  for (uint32_t seed = 0; seed < 200; ++seed) {
+    std::mt19937 random(seed);
+    const auto word = [&] { return std::to_string(random() % 30); };
+    ViewContent model;
+    for (int i = 0; i < 15; ++i) model[word()] = "base";
+    const auto view = make_ref<OverlayView>(Ref<StorageView>::adopt(new MapView(model)));
+    for (int i = 0; i < 15; ++i) {
+      const std::string key = word();
+      const std::string value = word();
+      const WriteOp op{static_cast<WriteKind>(random() % 5 % 3), 0, view_of(key), view_of(value)};
+      view->write({sizeof(WriteBatch), 0, 2, 1, &op, 1, 0});
+      if (op.kind == WriteKind::put) model[key] = value;
+      if (op.kind == WriteKind::erase) model.erase(key);
+      if (op.kind == WriteKind::erase_range && key < value) {
+        model.erase(model.lower_bound(key), model.lower_bound(value));
+      }
+      ASSERT_EQ(PagedReader(view.get(), 1 + seed % 4).seen, model) << "seed " << seed;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace grey::kv

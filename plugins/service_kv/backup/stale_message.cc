@@ -1,0 +1,67 @@
+#include "backup/stale_message.h"
+
+#include "grey/glue/wire.h"
+#include "layout/message.h"
+
+namespace grey::kv {
+namespace {
+
+std::string write_stale_head(MessageType type, const FenceId& backup) {
+  std::string out;
+  WireWriter writer(&out);
+  writer.number(static_cast<uint8_t>(type));
+  writer.number(kMessageVersion);
+  writer.raw(bytes_of(backup));
+  return out;
+}
+
+WireReader read_stale_head(MessageType type, ByteView message, FenceId* backup) {
+  WireReader reader(message);
+  if (reader.number<uint8_t>() != static_cast<uint8_t>(type)) reader.spoil();
+  if (reader.number<uint8_t>() != kMessageVersion) reader.spoil();
+  for (uint8_t& byte : *backup) byte = reader.number<uint8_t>();
+  return reader;
+}
+
+}  // namespace
+
+std::string encode_stale_request(const FenceId& backup) {
+  return write_stale_head(MessageType::stale_request, backup);
+}
+
+bool decode_stale_request(ByteView message, FenceId* backup) {
+  return read_stale_head(MessageType::stale_request, message, backup).done();
+}
+
+std::string encode_stale_offer(const StaleOffer& offer) {
+  std::string out = write_stale_head(MessageType::stale_offer, offer.backup);
+  WireWriter writer(&out);
+  writer.number(static_cast<uint8_t>(offer.complete));
+  for (const StaleCopy& copy : offer.copies) {
+    writer.number(copy.group);
+    writer.number(static_cast<uint8_t>(copy.readable));
+    writer.number(copy.term);
+    writer.number(copy.index);
+    writer.number(copy.timestamp_ms);
+    writer.number(copy.unconfirmed);
+  }
+  return out;
+}
+
+bool decode_stale_offer(ByteView message, StaleOffer* out) {
+  WireReader reader = read_stale_head(MessageType::stale_offer, message, &out->backup);
+  out->complete = reader.number<uint8_t>() != 0;
+  out->copies.clear();
+  while (reader.remaining() != 0) {
+    StaleCopy& copy = out->copies.emplace_back();
+    copy.group = reader.number<uint32_t>();
+    copy.readable = reader.number<uint8_t>() != 0;
+    copy.term = reader.number<uint64_t>();
+    copy.index = reader.number<uint64_t>();
+    copy.timestamp_ms = reader.number<uint64_t>();
+    copy.unconfirmed = reader.number<uint64_t>();
+  }
+  return reader.ok();
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,38 @@
+// The messages of a stale backup (docs/formats/service-messages.md, 70 and 71).
+#ifndef GREY_SERVICE_KV_STALE_MESSAGE_H_
+#define GREY_SERVICE_KV_STALE_MESSAGE_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "shard/fence.h"
+
+namespace grey::kv {
+
+// What one replica can contribute to a stale backup.
+struct StaleCopy {
+  uint32_t group = 0;
+  bool readable = false;
+  // Of the last log entry that the copy includes.
+  uint64_t term = 0;
+  uint64_t index = 0;
+  uint64_t timestamp_ms = 0;
+  uint64_t unconfirmed = 0;  // included entries that the replica does not know to be committed
+};
+
+struct StaleOffer {
+  FenceId backup{};
+  bool complete = false;  // false: the node is still preparing its views
+  std::vector<StaleCopy> copies;
+};
+
+std::string encode_stale_request(const FenceId& backup);
+bool decode_stale_request(ByteView message, FenceId* backup);
+
+std::string encode_stale_offer(const StaleOffer& offer);
+bool decode_stale_offer(ByteView message, StaleOffer* out);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_STALE_MESSAGE_H_

@@ -1,0 +1,84 @@
+#include "backup/stale_views.h"
+
+#include <utility>
+
+#include "backup/tail_replay.h"
+#include "layout/placement.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint32_t kMaxReplayRetries = 25;
+
+}  // namespace
+
+StaleOffer StaleViews::poll(const FenceId& backup, uint32_t groups) {
+  const uint64_t now_ns = shared_->host->loop(0)->now_ns();
+  std::erase_if(preparations_, [now_ns](const auto& entry) {
+    return !entry.second.running && now_ns - entry.second.polled_ns > FrozenViews::kLeaseNs;
+  });
+  Preparation& work = preparations_[backup];
+  work.offer.backup = backup;
+  work.groups = groups;
+  work.polled_ns = now_ns;
+  if (!work.running) advance(&work);
+  return work.offer;
+}
+
+void StaleViews::advance(Preparation* work) {
+  work->offer.complete = work->group >= work->groups;
+  if (work->offer.complete || stopped_) return;
+  work->running = true;
+  ++running_;
+  Router* home = shared_->routers[shared_->consensus->loop_of(work->group)].get();
+  post(home->own_loop(),
+       [this, home, work, backup = work->offer.backup] { replay(work, backup, home); });
+}
+
+void StaleViews::replay(Preparation* work, const FenceId& backup, Router* home) {
+  const uint32_t group = work->group;  // constant while the work is running
+  const auto report = [this, work](Status status, std::optional<StaleCopy> copy) {
+    post(shared_->host->loop(0), [this, work, status, copy] { replayed(work, status, copy); });
+  };
+  GroupRoute* route = home->route(group);
+  if (!route || route->closing()) {
+    return report(make_status(StatusCode::busy), StaleCopy{.group = group});
+  }
+  if (!route->group()) {
+    if (route->problem().empty()) return report(ok_status(), std::nullopt);  // no replica here
+    return report(make_status(StatusCode::failed, "the replica is not open"),
+                  StaleCopy{.group = group});
+  }
+  TailReplay::start(home->own_loop(), shared_->storage, route->group(), group,
+                    [this, backup, report](Status status, const StaleCopy& copy, FencedView view) {
+                      // A replica that has not received a single entry is no evidence of an empty
+                      // shard.
+                      const bool blank = status.ok() && copy.index == 0;
+                      if (status.ok() && !blank)
+                        views_->fenced(copy.group, backup, std::move(view));
+                      view = {};  // the engine may stop after the report
+                      report(status, blank ? std::nullopt : std::optional(copy));
+                    });
+}
+
+void StaleViews::replayed(Preparation* work, Status status, const std::optional<StaleCopy>& copy) {
+  work->running = false;
+  if (--running_ == 0 && stopped_) return stopped_();
+  const bool transient = status.code == StatusCode::busy || status.code == StatusCode::not_found;
+  if (transient && ++work->retries <= kMaxReplayRetries) return;
+  if (!status.ok()) {
+    log_line(shared_->host, LogLevel::warning, "cannot read shard ", shard_of_group(work->group),
+             " for a stale backup: ", describe(status));
+  }
+  if (copy) work->offer.copies.push_back(*copy);
+  work->retries = 0;
+  ++work->group;
+  advance(work);
+}
+
+void StaleViews::stop(std::function<void()> done) {
+  stopped_ = std::move(done);
+  if (running_ == 0) stopped_();
+}
+
+}  // namespace grey::kv

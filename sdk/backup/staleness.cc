@@ -1,0 +1,50 @@
+#include "grey/backup/staleness.h"
+
+#include <algorithm>
+
+namespace grey::backup {
+namespace {
+
+// The names come from a file, so they can be long or contain control characters.
+std::string short_list(const std::vector<std::string>& names) {
+  constexpr size_t kMaxListBytes = 64;
+  std::string text;
+  size_t listed = 0;
+  for (; listed < names.size() && text.size() < kMaxListBytes; ++listed) {
+    text += (listed == 0 ? "" : ", ") + names[listed].substr(0, kMaxListBytes);
+  }
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  if (listed < names.size()) text += " and " + std::to_string(names.size() - listed) + " more";
+  return text;
+}
+
+}  // namespace
+
+std::vector<std::string> stale_warnings(const Staleness& staleness) {
+  std::vector<std::string> missing;
+  uint64_t unconfirmed = 0;
+  for (size_t shard = 0; shard < staleness.shards.size(); ++shard) {
+    if (staleness.shards[shard].node.empty()) missing.push_back(std::to_string(shard));
+    unconfirmed += staleness.shards[shard].unconfirmed_entries;
+  }
+  std::vector<std::string> warnings;
+  if (!missing.empty()) {
+    warnings.push_back("All keys are missing from shards without a reachable replica: " +
+                       short_list(missing) + ".");
+  }
+  warnings.emplace_back(
+      "This is a stale backup, not a point-in-time copy: it may lack acknowledged writes.");
+  if (!staleness.unreachable.empty()) {
+    warnings.push_back("Writes are missing if they reached only nodes that did not respond: " +
+                       short_list(staleness.unreachable) + ".");
+  }
+  if (unconfirmed != 0) {
+    warnings.push_back(
+        "It includes possibly unacknowledged writes (log entries not known to be committed: " +
+        std::to_string(unconfirmed) + ").");
+  }
+  return warnings;
+}
+
+}  // namespace grey::backup
