@@ -63,8 +63,15 @@ class Applier final : private Completion {
     stopped_ = true;
     set_gathered(0);
   }
+  // Undoes stop() after a failed apply; skip_to() follows.
+  void restart() {
+    stopped_ = false;
+    batch_.clear();
+  }
 
   LogIndex applied() const { return next_ - 1; }
+  // The last entry that may be applied.
+  LogIndex released() const { return until_; }
   // The proposals up to `index` whose entries are applied, taken out.
   struct Committed {
     LogIndex index;

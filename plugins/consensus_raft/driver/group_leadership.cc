@@ -26,6 +26,9 @@ uint64_t lot_of(uint32_t group, ReplicaId replica) {
 
 Status GroupReplica::start_transfer(ReplicaId target) {
   if (target == kNobody) return make_status(StatusCode::no_quorum, "no other replica is connected");
+  if (rebuild_.is_corrupt(target)) {
+    return make_status(StatusCode::invalid_argument, "the target's replica is corrupt");
+  }
   return core().transfer_leadership(target);
 }
 
@@ -77,7 +80,7 @@ bool GroupReplica::ready_to_lead(const Progress& peer) const {
 
 bool GroupReplica::can_lead(const Progress& peer) const {
   return configuration().is_voter(peer.id()) && !peer.damaged() &&
-         host_->connected(node_of(peer.id()));
+         !rebuild_.is_corrupt(peer.id()) && host_->connected(node_of(peer.id()));
 }
 
 // Of several who are as far as what is committed not always the same one: a node that stops would

@@ -21,6 +21,10 @@ std::string text_of(const Configuration& configuration) {
 }  // namespace
 
 Object* GroupReplica::query(const char* interface_id) noexcept {
+  if (std::string_view(interface_id) == GroupRebuild::kInterfaceId) {
+    retain();
+    return &rebuild_;
+  }
   if (std::string_view(interface_id) != GroupRecovery::kInterfaceId) {
     return Implements::query(interface_id);
   }

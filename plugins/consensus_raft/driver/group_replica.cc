@@ -115,6 +115,7 @@ void GroupReplica::step() {
     proposal->resolved(grey::ProposalOutcome::not_proposed, why, 0);
   }
   if (!stopping_) apply();
+  rebuild_.step();
   if (!problem_.empty()) give_up_committed();  // of a batch that was under way
   if (receiver_) receiver_->on_time();
   ticked_ = false;
@@ -276,7 +277,11 @@ bool GroupReplica::receive(uint32_t from_node, Message message) {
     GREY_MARK("space: a follower without room takes no entries");
     return true;  // as if it was lost: it is sent again
   }
-  return core().step(std::move(message)).ok();
+  const auto* offer = std::get_if<SnapshotOffer>(&message.body);
+  const WantedSnapshot offered{message.from, offer ? offer->snapshot : kNoSnapshot};
+  if (!core().step(std::move(message)).ok()) return false;
+  if (offered.position != kNoSnapshot) rebuild_.on_offer(offered);
+  return true;
 }
 
 bool GroupReplica::has_room_for(const Message& message) const {
@@ -352,6 +357,7 @@ void GroupReplica::on_slow_tick() {
               "does not lead");
   }
   if (core_.removed() && !receiver_ && applier_->caught_up()) drop_log();
+  if (rebuild_.corrupt()) host_->wake(this);
   watch_engine();
   watch_space();
   if (handed_over_ && core_.leader() != kNobody) finish_hand_over();
@@ -429,7 +435,8 @@ void GroupReplica::applied_through(LogIndex index) {
 }
 
 void GroupReplica::apply_failed(Status status) {
-  fail("the state machine has failed", status);
+  if (!rebuild_.corrupt()) return fail("the state machine has failed", status);
+  rebuild_.suspend_apply();
 }
 
 void GroupReplica::read_log(LogIndex first, LogIndex last, uint64_t max_bytes, EntriesRead done) {

@@ -15,6 +15,7 @@
 #include "driver/read_queue.h"
 #include "driver/recovery_face.h"
 #include "driver/replica_homes.h"
+#include "driver/replica_rebuild.h"
 #include "driver/restoration.h"
 #include "driver/snapshot_receiver.h"
 #include "driver/snapshot_sender.h"
@@ -98,6 +99,7 @@ class GroupReplica final : public Implements<Group>,
   ~GroupReplica() override;
 
  private:
+  friend class ReplicaRebuild;
   friend class RecoveryFace;
 
   struct Waiting {
@@ -126,6 +128,7 @@ class GroupReplica final : public Implements<Group>,
   std::string group_name() const override;
   void proposal_ended(const ProposalResult& result);
   void give_up_committed();
+  bool is_active(const Progress& peer) const;
   void on_damage();
   void give_up_old_log();
   // --- group_leadership.cc
@@ -159,6 +162,7 @@ class GroupReplica final : public Implements<Group>,
   void wake_at(uint64_t deadline_ns) override { host_->wake_at(this, deadline_ns); }
   StateMachine* state_machine() override { return machine_; }
   Applier& applier() override { return *applier_; }
+  bool state_is_corrupt() const override { return rebuild_.corrupt(); }
   SnapshotMeta snapshot_meta(LogPosition position) override;
   bool wants_snapshot(ReplicaId peer) override;
   void offer_snapshot(ReplicaId peer, LogPosition position) override;
@@ -169,6 +173,8 @@ class GroupReplica final : public Implements<Group>,
   void installed(const SnapshotMeta& meta) override;
   void install_failed(Status status) override { fail("a snapshot was not installed", status); }
   void receiver_ended(bool begun) override;
+  void finish_install(LogPosition snapshot);
+  void apply_after(LogIndex index);
   void start_sender(ReplicaId peer);
   void start_receiver(const WantedSnapshot& wanted);
   void stop_senders();
@@ -191,6 +197,7 @@ class GroupReplica final : public Implements<Group>,
   ReplicaHomes homes_;
   MembershipChange change_;
   RecoveryFace recovery_{this};
+  ReplicaRebuild rebuild_{this};
   Effects effects_;
   std::vector<Waiting> waiting_;                             // proposals of this turn
   std::vector<Proposal> submitted_;                          // scratch
@@ -203,6 +210,7 @@ class GroupReplica final : public Implements<Group>,
     LogIndex until;
   };
   std::vector<CatchingUp> catching_up_;
+  bool install_keeps_log_ = false;  // the snapshot being committed replaces only the state
   bool ticked_ = false;
   bool log_progress_ = true;
   bool engine_behind_ = false;  // what waits to be applied fills the lane's budget

@@ -29,7 +29,8 @@ void GroupReplica::start_sender(ReplicaId peer) {
 bool GroupReplica::wants_snapshot(ReplicaId peer) {
   if (!leads()) return false;
   for (const Progress& one : core_.peers()) {
-    if (one.id() == peer) return one.state() != ProgressState::replicate;
+    if (one.id() == peer)
+      return one.state() != ProgressState::replicate || rebuild_.is_corrupt(peer);
   }
   return false;
 }
@@ -56,7 +57,8 @@ void GroupReplica::sender_ended(SnapshotSender* sender, bool installed) {
   if (stopping_) return host_->wake(this);
   for (const Progress& one : core_.peers()) {
     // Its word was lost, but not what the core heard of it.
-    const bool has_it = at.index > LogIndex(0) && one.match() >= at.index;
+    const bool has_it =
+        at.index > LogIndex(0) && one.match() >= at.index && !rebuild_.is_corrupt(peer);
     installed = installed || (one.id() == peer && has_it);
   }
   if (!installed) {
@@ -133,6 +135,10 @@ void GroupReplica::receive_snapshot(uint32_t from_node, const SnapshotMessage& m
                                     const Buffer& frame) {
   if (stopping_ || message.to != self_) return;
   if (!homes_.accept(configuration(), message.from, from_node)) return;
+  if (message.snapshot == kNoSnapshot) {
+    return rebuild_.on_announcement(message.from,
+                                    std::holds_alternative<SnapshotAccept>(message.body));
+  }
   const bool expected =
       receiver_ && receiver_->leader() == message.from && receiver_->snapshot() == message.snapshot;
   const std::shared_ptr<SnapshotReceiver> receiver = expected ? receiver_ : nullptr;
@@ -156,33 +162,44 @@ void GroupReplica::receive_snapshot(uint32_t from_node, const SnapshotMessage& m
 }
 
 bool GroupReplica::may_install(LogPosition snapshot) {
-  return !stopping_ && core().begin_snapshot_install(snapshot).ok();
+  if (stopping_) return false;
+  const bool replaces_log = core().begin_snapshot_install(snapshot).ok();
+  install_keeps_log_ = !replaces_log && rebuild_.can_replace_state(snapshot.index);
+  return replaces_log || install_keeps_log_;
 }
 
 // The engine is durable with the snapshot; only when the log is, too, does the leader hear of it.
 void GroupReplica::installed(const SnapshotMeta& meta) {
   if (stopping_) return host_->wake(this);
+  if (install_keeps_log_) return finish_install(meta.position);
   lane_->reset(lane_group_, meta, [keep = Ref<GroupReplica>::share(this), meta] {
     if (keep->stopping_) return;
     keep->core().snapshot_installed(meta);
-    // Committed, but their results are within the snapshot.
-    for (const Applier::Committed& one : keep->applier_->take_through(meta.position.index)) {
-      one.proposal->resolved(grey::ProposalOutcome::unknown,
-                             make_status(StatusCode::unknown_outcome), 0);
-    }
-    keep->applier_->skip_to(meta.position.index);
-    keep->applier_->resume();
-    keep->reads_.applied(meta.position.index);
-    const ReplicaId leader = keep->receiver_->leader();
-    keep->receiver_.reset();
-    (void)keep->send_snapshot_message(leader, meta.position,
-                                      SnapshotEnd{SnapshotOutcome::installed});
-    observe(keep->host_->metrics().snapshots_installed, 1);
-    log_line(keep->host_->host(), LogLevel::info, keep->group_name(), ": a snapshot up to ",
-             meta.position.index.value(), " is installed");
-    keep->machine_->group_changed();
+    keep->finish_install(meta.position);
   });
   if (new_log_) give_up_old_log();
+}
+
+void GroupReplica::finish_install(LogPosition snapshot) {
+  rebuild_.resume_after(snapshot.index);
+  const ReplicaId leader = std::exchange(receiver_, nullptr)->leader();
+  (void)send_snapshot_message(leader, snapshot, SnapshotEnd{SnapshotOutcome::installed});
+  observe(host_->metrics().snapshots_installed, 1);
+  log_line(host_->host(), LogLevel::info, group_name(), ": a snapshot up to ",
+           snapshot.index.value(), " is installed");
+  machine_->group_changed();
+}
+
+// The state machine holds everything up to `index`, without the applier having seen the results.
+void GroupReplica::apply_after(LogIndex index) {
+  if (index > applier_->applied()) core().applied(index);
+  for (const Applier::Committed& one : applier_->take_through(index)) {
+    one.proposal->resolved(grey::ProposalOutcome::unknown, make_status(StatusCode::unknown_outcome),
+                           0);
+  }
+  applier_->skip_to(index);
+  applier_->resume();
+  reads_.applied(index);
 }
 
 void GroupReplica::receiver_ended(bool begun) {
@@ -191,6 +208,7 @@ void GroupReplica::receiver_ended(bool begun) {
   if (begun) core().snapshot_install_failed();
   applier_->resume();
   if (!receiver) return;
+  if (receiver->received_bytes() != 0) rebuild_.transfer_failed(host_->now().monotonic_ns);
   if (receiver->outcome() == SnapshotOutcome::failed) {
     observe(host_->metrics().snapshots_not_installed, 1);
   }

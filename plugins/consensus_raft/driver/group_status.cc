@@ -127,6 +127,7 @@ void GroupReplica::status(GroupStatus* out) noexcept {
   status.last_index = core_.log().last_index().value();
   status.first_index = core_.log().first_index().value();
   const bool filling = (receiver_ && receiver_->committing()) || core_.damaged() ||
+                       rebuild_.state() == RebuildState::rebuilding ||
                        applier_->applied() < readable_from_;
   status.installed = !filling && !core_.removed() && !configuration().voters.empty();
   status.current_at_ns = status.installed != 0 ? core_.current_at_ns() : 0;
@@ -145,7 +146,6 @@ void GroupReplica::status(GroupStatus* out) noexcept {
 
 uint32_t GroupReplica::replicas(ReplicaStatus* out, uint32_t capacity) noexcept {
   const std::vector<ReplicaId> members = configuration().members();
-  const uint64_t now = host_->now().monotonic_ns;
   for (uint32_t i = 0; i < members.size() && i < capacity; ++i) {
     ReplicaStatus& replica = out[i];
     replica = {members[i].value(),
@@ -164,15 +164,20 @@ uint32_t GroupReplica::replicas(ReplicaStatus* out, uint32_t capacity) noexcept 
       replica.progress = peer.state() == ProgressState::replicate ? ReplicaProgress::replicate
                          : peer.state() == ProgressState::probe   ? ReplicaProgress::probe
                                                                   : ReplicaProgress::snapshot;
-      const uint64_t vouched_ns =
-          core_.quiesced() ? host_->lane_heard_ns(replica.node_number, number_) : 0;
-      const uint64_t heard_ns = std::max(peer.active_ns(), vouched_ns);
-      replica.recently_active = host_->connected(replica.node_number) &&
-                                since(now, heard_ns) < host_->options().election_timeout_ns;
+      replica.recently_active = is_active(peer);
       replica.match_index = peer.match().value();
     }
+    if (leads() && rebuild_.is_corrupt(members[i])) replica.progress = ReplicaProgress::snapshot;
   }
   return static_cast<uint32_t>(members.size());
+}
+
+bool GroupReplica::is_active(const Progress& peer) const {
+  const uint32_t node = configuration().node_of(peer.id());
+  const uint64_t vouched_ns = core_.quiesced() ? host_->lane_heard_ns(node, number_) : 0;
+  const uint64_t heard_ns = std::max(peer.active_ns(), vouched_ns);
+  return host_->connected(node) &&
+         since(host_->now().monotonic_ns, heard_ns) < host_->options().election_timeout_ns;
 }
 
 uint64_t GroupReplica::lag() const {

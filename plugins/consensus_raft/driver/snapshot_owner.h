@@ -20,6 +20,8 @@ class SnapshotOwner {
   virtual std::string group_name() const = 0;
   virtual StateMachine* state_machine() = 0;
   virtual Applier& applier() = 0;
+  // A corrupt state is never sent.
+  virtual bool state_is_corrupt() const = 0;
 
   // What stands at `position`, which is applied here.
   virtual SnapshotMeta snapshot_meta(LogPosition position) = 0;

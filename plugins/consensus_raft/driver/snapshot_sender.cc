@@ -38,6 +38,10 @@ void SnapshotSender::offer() {
 }
 
 void SnapshotSender::open_view() {
+  if (owner_->state_is_corrupt()) {
+    try_at_ns_ = now() + kBusyNs;
+    return;
+  }
   if (!slot_.take()) {
     GREY_MARK("snapshot: the sender has no slot free");
     try_at_ns_ = now() + kTurnNs;
@@ -208,7 +212,7 @@ void SnapshotSender::chunk(Status status, const BufferRef* bytes, bool last) noe
     return owner_->wake_at(read_at_ns_);
   }
   // As when the engine has revoked the view.
-  if (!status.ok()) return give_up();
+  if (!status.ok() || owner_->state_is_corrupt()) return give_up();
   Buffer read = bytes ? Buffer(*bytes) : Buffer();
   if (read.empty() && !last) return read_next();
   checksum_ = crc32c(read.view(), checksum_);

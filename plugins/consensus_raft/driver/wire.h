@@ -94,6 +94,14 @@ struct SnapshotMessage {
   std::variant<SnapshotAccept, SnapshotHeader, SnapshotFetch, SnapshotChunk, SnapshotEnd> body;
 };
 
+// A message about this position announces whether the sender's state is corrupt. Releases without
+// online rebuilds ignore it, because it matches no transfer.
+inline constexpr LogPosition kNoSnapshot{};
+inline decltype(SnapshotMessage::body) announcement_of(bool corrupt) {
+  if (corrupt) return SnapshotAccept{};
+  return SnapshotEnd{SnapshotOutcome::installed};
+}
+
 void put_snapshot_header(const SnapshotHeader& header, ByteWriter* out);
 std::optional<SnapshotHeader> get_snapshot_header(WireReader* reader);
 
