@@ -10,7 +10,7 @@ grey_add_plugin(consensus_raft
     log/segment_reclaimer.cc log/segment_scan.cc log/tail_record.cc log/tail_writer.cc
     driver/applier.cc driver/driver_metrics.cc driver/driver_options.cc driver/election_policy.cc
     driver/group_leadership.cc driver/group_membership.cc driver/group_replica.cc
-    driver/group_snapshots.cc driver/group_status.cc driver/lane_liveness.cc driver/log_drops.cc
+    driver/group_snapshots.cc driver/group_status.cc driver/lane_liveness.cc driver/log_drops.cc driver/log_face.cc
     driver/loop_driver.cc driver/membership_change.cc driver/replica_rebuild.cc driver/recovery_face.cc
     driver/raft_consensus.cc driver/read_queue.cc driver/restoration.cc driver/snapshot_limits.cc
     driver/snapshot_receiver.cc driver/snapshot_sender.cc driver/space_watch.cc driver/wire.cc

@@ -2,6 +2,7 @@
 // a genesis file: decoders refuse it or read it, within its bounds.
 #include <cstdlib>
 
+#include "backup/stale_message.h"
 #include "backup/view_message.h"
 #include "cluster/genesis_message.h"
 #include "cluster/transfer_message.h"
@@ -54,6 +55,9 @@ void decode_messages(ByteView input) {
   (void)decode_view_digest_reply(input, &id, &digest);
   FenceId fence;
   (void)decode_view_lease(input, &fence, &id);
+  (void)decode_stale_request(input, &fence);
+  StaleOffer stale_offer;
+  (void)decode_stale_offer(input, &stale_offer);
 }
 
 void decode_stored(ByteView input) {

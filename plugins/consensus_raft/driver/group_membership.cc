@@ -21,15 +21,14 @@ std::string text_of(const Configuration& configuration) {
 }  // namespace
 
 Object* GroupReplica::query(const char* interface_id) noexcept {
-  if (std::string_view(interface_id) == GroupRebuild::kInterfaceId) {
-    retain();
-    return &rebuild_;
-  }
-  if (std::string_view(interface_id) != GroupRecovery::kInterfaceId) {
-    return Implements::query(interface_id);
-  }
+  const std::string_view id(interface_id);
+  Object* face = nullptr;
+  if (id == GroupLog::kInterfaceId) face = &log_face_;
+  if (id == GroupRebuild::kInterfaceId) face = &rebuild_;
+  if (id == GroupRecovery::kInterfaceId) face = &recovery_;
+  if (!face) return Implements::query(interface_id);
   retain();
-  return &recovery_;
+  return face;
 }
 
 uint32_t GroupReplica::node_of(ReplicaId replica) const {

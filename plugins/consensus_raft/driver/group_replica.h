@@ -11,6 +11,7 @@
 #include "driver/applier.h"
 #include "driver/election_policy.h"
 #include "driver/group_host.h"
+#include "driver/log_face.h"
 #include "driver/membership_change.h"
 #include "driver/read_queue.h"
 #include "driver/recovery_face.h"
@@ -100,6 +101,7 @@ class GroupReplica final : public Implements<Group>,
 
  private:
   friend class ReplicaRebuild;
+  friend class LogFace;
   friend class RecoveryFace;
 
   struct Waiting {
@@ -196,6 +198,7 @@ class GroupReplica final : public Implements<Group>,
   ElectionPolicy elections_;
   ReplicaHomes homes_;
   MembershipChange change_;
+  LogFace log_face_{this};
   RecoveryFace recovery_{this};
   ReplicaRebuild rebuild_{this};
   Effects effects_;
