@@ -466,7 +466,10 @@ void KvPlugin::KvFace::act(Loop* loop, const char* name, ByteView arguments, uin
     if (ClusterVerbs::knows(wanted)) {
       return plugin->cluster_verbs_->request({wanted, body, deadline_ns}, answer);
     }
-    plugin->checks_->begin();
+    if (!plugin->checks_->begin()) {
+      return answer(
+          error_document(503, "starting", "this node has not joined a cluster yet", true));
+    }
     answer({200, plugin->checks_->json()});
   });
 }

@@ -323,6 +323,9 @@ struct VerifyTest : BackupTest {
     while (document(server, "cluster/verify").document["state"] == "running") world.run_for(100);
     return document(server, "cluster/verify");
   }
+  bool is_rebuilt(uint32_t server, uint32_t group) {
+    return servers[server - 1]->consensus->groups[group]->rebuild->state() != RebuildState::intact;
+  }
   void write_some() {
     for (int i = 0; i < 50; ++i) {
       ASSERT_EQ(put(1, "key-" + std::to_string(i), "value").code, KvCode::ok);
@@ -332,7 +335,9 @@ struct VerifyTest : BackupTest {
   // Changes what a node's engine holds, as a fault of its memory would.
   void spoil(uint32_t server, uint32_t group) {
     const uint64_t index = decree.groups[group].committed.size();
-    const WriteOp op{WriteKind::put, 0, view_of("\x01spoilt"), view_of("x")};
+    uint8_t record[kValueHeaderBytes + 1];
+    encode_value_record({1, 0, view_of("x")}, record);
+    const WriteOp op{WriteKind::put, 0, view_of("\x01spoilt"), {record, sizeof(record)}};
     WriteBatch batch{};
     batch.struct_size = sizeof(batch);
     batch.partition = group;
@@ -362,12 +367,30 @@ TEST_F(VerifyTest, AReplicaThatDiffersIsFoundAndFilledAnew) {
   EXPECT_NE(text.find(R"({"shard":3,"result":"different","nodes":["node-3"])"), std::string::npos)
       << text;
   world.run_for(100);
-  EXPECT_TRUE(servers[2]->node.host->shutdown);
-  EXPECT_FALSE(servers[1]->node.host->shutdown);
-  PartitionState state{};
-  state.struct_size = sizeof(state);
-  EXPECT_TRUE(servers[2]->storage.real->open_partition(4, &state).ok());
-  EXPECT_EQ(state.applied_index, 0u) << "its content is gone";
+  EXPECT_TRUE(is_rebuilt(3, 4)) << text;
+  EXPECT_FALSE(is_rebuilt(2, 4) || servers[2]->node.host->shutdown);
+}
+
+TEST_F(VerifyTest, AMajorityWithBadChecksumsReplacesNothing) {
+  make(3);
+  write_some();
+  spoil(3, 4);
+  servers[1]->storage.fails_verify = true;
+  const std::string text = boost::json::serialize(verify(1).document);
+  EXPECT_NE(text.find("did not confirm their checksums"), std::string::npos) << text;
+  EXPECT_FALSE(is_rebuilt(3, 4));
+}
+
+TEST_F(VerifyTest, AScheduledRunOnlyReportsADifference) {
+  settings["verify_period"] = "20s";
+  make(3);
+  write_some();
+  spoil(3, 4);
+  world.run_for(45'000);
+  const std::string text = boost::json::serialize(document(2, "cluster/status").document);
+  EXPECT_NE(text.find("node-3, shard 3: the replica differs"), std::string::npos) << text;
+  EXPECT_NE(text.find(R"("state":"degraded")"), std::string::npos) << text;
+  EXPECT_FALSE(is_rebuilt(3, 4));
 }
 
 TEST_F(VerifyTest, WithoutAMajorityNothingIsThrownAway) {
@@ -377,7 +400,7 @@ TEST_F(VerifyTest, WithoutAMajorityNothingIsThrownAway) {
   const std::string text = boost::json::serialize(verify(1).document);
   EXPECT_NE(text.find("nobody can say which is right"), std::string::npos) << text;
   world.run_for(100);
-  EXPECT_FALSE(servers[0]->node.host->shutdown || servers[1]->node.host->shutdown);
+  EXPECT_FALSE(is_rebuilt(1, 4) || is_rebuilt(2, 4));
 }
 
 TEST_F(VerifyTest, GoesOnWhenTheClusterChanges) {

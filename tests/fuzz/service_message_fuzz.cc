@@ -47,12 +47,13 @@ void decode_messages(ByteView input) {
   (void)decode_transfer_results(input, &results);
   ViewPageRequest page_request;
   (void)decode_view_page_request(input, &page_request);
-  (void)decode_view_digest_request(input, &page_request);
+  InspectionRequest inspection_request;
+  (void)decode_view_digest_request(input, &inspection_request);
   uint64_t id = 0;
   ViewPage page;
   if (decode_view_page_reply(input, &id, &page)) touch(view_of(page.part));
-  ViewDigest digest;
-  (void)decode_view_digest_reply(input, &id, &digest);
+  Inspection inspection;
+  (void)decode_view_digest_reply(input, &id, &inspection);
   FenceId fence;
   (void)decode_view_lease(input, &fence, &id);
   (void)decode_stale_request(input, &fence);

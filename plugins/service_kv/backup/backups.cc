@@ -183,7 +183,15 @@ void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> d
   post(home, [this, home, answer = std::move(answer), wanted = std::move(request)] {
     const FencedView* kept = views_.find(wanted.group, wanted.fence);
     if (!kept) return answer({ViewPageStatus::missing, false, {}, {}});
-    read_view_page(host_, home, *kept, shard_of_group(wanted.group), wanted.after, answer);
+    ReplicaHealth* health = &shared_->routers[home->index()]->route(wanted.group)->health();
+    if (health->state() == RebuildState::rebuilding) {
+      return answer({ViewPageStatus::failed, false, {}, {}});
+    }
+    read_view_page(host_, home, *kept, shard_of_group(wanted.group), wanted.after,
+                   [health, view = *kept, answer](ViewPage page) {
+                     if (health->is_current(view)) health->report(page.fault);
+                     answer(std::move(page));
+                   });
   });
 }
 

@@ -1,19 +1,18 @@
 #include "backup/replica_checks.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "backup/view_message.h"
 #include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
 #include "layout/message.h"
-#include "layout/placement.h"
 
 namespace grey::kv {
 namespace {
 
 constexpr uint64_t kCompareNs = 200'000'000;
-constexpr uint64_t kScheduleNs = 10'000'000'000;
-constexpr char kWhy[] = "this replica differs from the majority: greyd restarts to fill it anew";
+constexpr uint64_t kScheduleNs = 1'000'000'000;
+constexpr uint64_t kControlScrubNs = 1'000'000'000;
 
 }  // namespace
 
@@ -48,16 +47,22 @@ bool ReplicaChecks::is_first() const {
   return true;
 }
 
-void ReplicaChecks::begin() {
-  if (!topology_ || stopping_ || (latest_ && !latest_->over())) return;
+bool ReplicaChecks::begin(VerifyTrigger trigger) {
+  if (!topology_ || stopping_) return false;
+  if (latest_ && !latest_->over()) {
+    if (trigger == VerifyTrigger::schedule || latest_->trigger() == trigger) return true;
+    latest_->end();
+  }
   latest_ = std::make_shared<Verification>(host_, shared_->routers[0].get(),
-                                           static_cast<VerificationHost*>(this), topology_);
+                                           static_cast<VerificationHost*>(this), trigger);
   latest_->start();
   timer_->arm(loop_->now_ns() + kCompareNs);
+  return true;
 }
 
 void ReplicaChecks::run() noexcept {
-  if (std::exchange(slot_, slot()) != slot() && is_first()) begin();
+  scrub_suspects();
+  if (std::exchange(slot_, slot()) != slot() && is_first()) begin(VerifyTrigger::schedule);
   const bool running = latest_ && !latest_->over();
   if (running) latest_->tick();
   timer_->arm(loop_->now_ns() + (running ? kCompareNs : kScheduleNs));
@@ -67,10 +72,10 @@ std::string ReplicaChecks::json() const {
   return latest_ ? latest_->json() : R"({"state":"never"})";
 }
 
-bool ReplicaChecks::ask_digest(uint32_t node, const ViewPageRequest& request) {
+bool ReplicaChecks::ask(uint32_t node, const InspectionRequest& request) {
   if (node == topology_->own_number) {
-    read_digest(request, [this, id = request.id](const ViewDigest& digest) {
-      if (latest_) latest_->digest(id, digest);
+    inspect(request, [this, id = request.id](const Inspection& response) {
+      if (latest_) latest_->inspected(id, response);
     });
     return true;
   }
@@ -79,21 +84,47 @@ bool ReplicaChecks::ask_digest(uint32_t node, const ViewPageRequest& request) {
   return host_->peers()->send(node, kChannelService, 0, &part, 1).ok();
 }
 
-void ReplicaChecks::read_digest(const ViewPageRequest& request,
-                                std::function<void(ViewDigest)> done) {
+// `start` runs on the group's loop, `done` on this one.
+void ReplicaChecks::with_inspector(uint32_t group, std::function<void(ReplicaInspector*)> start,
+                                   ReplicaInspector::Done done) {
   ++under_way_;
-  Loop* home = host_->loop(shared_->consensus->loop_of(request.group));
-  auto answer = [this, done = std::move(done)](const ViewDigest& digest) {
-    post(loop_, [this, done, digest] {
-      done(digest);
+  auto respond = [this, done = std::move(done)](const Inspection& response) {
+    post(loop_, [this, done, response] {
+      done(response);
       let_go();
     });
   };
-  post(home, [this, home, answer = std::move(answer), wanted = request] {
-    const FencedView* kept = views_->find(wanted.group, wanted.fence);
-    if (!kept) return answer({ViewPageStatus::missing, 0, 0, 0});
-    digest_view(home, kept->view, &stopping_, answer);
-  });
+  post(host_->loop(shared_->consensus->loop_of(group)),
+       [this, group, start = std::move(start), respond = std::move(respond)] {
+         start(std::make_shared<ReplicaInspector>(shared_, group, &stopping_, respond).get());
+       });
+}
+
+void ReplicaChecks::inspect(const InspectionRequest& request, ReplicaInspector::Done done) {
+  // The control group is not compared. It is small, so each node checks its own replica alongside.
+  if (loop_->now_ns() >= scrub_control_at_ns_) {
+    scrub_control_at_ns_ = loop_->now_ns() + kControlScrubNs;
+    scrub(kControlGroup);
+  }
+  const auto start = [this, request](ReplicaInspector* inspector) {
+    inspector->inspect(request.step, views_->find(request.group, request.fence));
+  };
+  with_inspector(request.group, start, std::move(done));
+}
+
+void ReplicaChecks::scrub(uint32_t group) {
+  if (group >= topology_->groups() || !scrubbing_.insert(group).second) return;
+  with_inspector(group, &ReplicaInspector::scrub,
+                 [this, group](const Inspection&) { scrubbing_.erase(group); });
+}
+
+void ReplicaChecks::scrub_suspects() {
+  const std::set<uint32_t> marked = shared_->corrupt->groups();
+  for (const uint32_t group : scrubs_.take_due(marked, loop_->now_ns())) scrub(group);
+  const auto integrity = query_interface<StorageIntegrity>(shared_->storage);
+  for (uint32_t group = 0; integrity && group < topology_->groups(); ++group) {
+    if (!marked.contains(group) && integrity->is_corrupt(group)) scrub(group);
+  }
 }
 
 void ReplicaChecks::lease(const FenceId& fence, uint64_t duration_ns) {
@@ -104,68 +135,36 @@ void ReplicaChecks::let_go() {
   if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, nullptr)->complete(ok_status());
 }
 
-void ReplicaChecks::refill(uint32_t node, const std::vector<uint32_t>& groups) {
-  if (node == topology_->own_number) return refill_here(groups);
-  const std::string message = encode_refill(groups);
-  const ByteView part = view_of(message);
-  (void)host_->peers()->send(node, kChannelService, 0, &part, 1);  // lost: found again next time
-}
-
-// A replica is filled when its node starts and its engine has nothing: until the others have done
-// so it neither votes nor leads. So these are stopped at once, their content goes, and greyd begins
-// anew.
-void ReplicaChecks::refill_here(const std::vector<uint32_t>& groups) {
-  auto missing = std::make_shared<size_t>(groups.size());
-  const auto dropped = [this, missing](Status) {
-    post(loop_, [this, missing] {
-      if (--*missing == 0) host_->request_shutdown(kWhy);
-      let_go();
-    });
-  };
-  for (const uint32_t group : groups) {
-    log_line(host_, LogLevel::error, "shard ", shard_of_group(group), ": ", kWhy);
-    ++under_way_;
-    const uint32_t index = shared_->consensus->loop_of(group);
-    post(host_->loop(index), [this, index, group, dropped] {
-      GroupRoute* route = shared_->routers[index]->route(group);
-      if (!route || !route->group() || stopping_) return dropped(ok_status());
-      route->set_problem(kWhy);
-      route->stop(completion([this, index, group, dropped](Status) {
-        shared_->storage->submit_drop(host_->loop(index), group, completion(dropped));
-      }));
-    });
-  }
-}
-
 bool ReplicaChecks::on_message(uint32_t from, ByteView message) {
   const auto type = static_cast<MessageType>(message.data[0]);
   if (type == MessageType::view_digest_reply) {
     uint64_t id = 0;
-    ViewDigest digest;
-    if (!decode_view_digest_reply(message, &id, &digest)) return false;
-    if (latest_) latest_->digest(id, digest);
+    Inspection response;
+    if (!decode_view_digest_reply(message, &id, &response)) return false;
+    if (latest_) latest_->inspected(id, response);
     return true;
   }
-  const auto is_shard = [this](uint32_t group) {
-    return group != kControlGroup && group < topology_->groups();
-  };
   if (type == MessageType::refill) {
-    std::vector<uint32_t> groups;
-    if (!decode_refill(message, &groups)) return false;
-    if (!topology_ || stopping_) return true;
-    if (!std::all_of(groups.begin(), groups.end(), is_shard)) return false;
-    refill_here(groups);
+    // Earlier releases send this without having checked the majority's checksums.
+    log_line(host_, LogLevel::warning,
+             "ignoring a request from an earlier release to discard replicas that differ; run "
+             "greyctl cluster verify after the upgrade");
     return true;
   }
-  ViewPageRequest request;
+  InspectionRequest request;
   if (!decode_view_digest_request(message, &request)) return false;
-  if (!topology_ || stopping_) return true;
-  if (!is_shard(request.group)) return false;
-  read_digest(request, [this, from, id = request.id](const ViewDigest& digest) {
-    const std::string reply = encode_view_digest_reply(id, digest);
+  if (stopping_) return true;
+  const auto respond = [this, from, id = request.id](const Inspection& response) {
+    const std::string reply = encode_view_digest_reply(id, response);
     const ByteView part = view_of(reply);
     (void)host_->peers()->send(from, kChannelService, 0, &part, 1);
-  });
+  };
+  if (!topology_) {
+    respond(no_view());  // a joining node; without a response the sender would wait for minutes
+    return true;
+  }
+  if (request.group == kControlGroup || request.group >= topology_->groups()) return false;
+  inspect(request, respond);
   return true;
 }
 

@@ -6,10 +6,12 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
-#include <vector>
 
 #include "backup/frozen_views.h"
+#include "backup/replica_inspector.h"
+#include "backup/scrub_schedule.h"
 #include "backup/verification.h"
 
 namespace grey::kv {
@@ -21,8 +23,9 @@ class ReplicaChecks final : private VerificationHost, private Task {
   ReplicaChecks(RouterShared* shared, FrozenViews* views, uint64_t period_ns);
 
   void set_topology(std::shared_ptr<const Topology> topology);
-  // Begins a comparison, unless one is under way.
-  void begin();
+  // Begins a comparison, unless one is under way; a request supersedes a scheduled run. False: this
+  // node does not serve yet.
+  bool begin(VerifyTrigger trigger = VerifyTrigger::request);
   // The latest one that this node made, see Verification::json().
   std::string json() const;
 
@@ -32,15 +35,17 @@ class ReplicaChecks final : private VerificationHost, private Task {
   void stop(Completion* done);
 
  private:
-  void read_digest(const ViewPageRequest& request, std::function<void(ViewDigest)> done);
-  void refill_here(const std::vector<uint32_t>& groups);
+  void with_inspector(uint32_t group, std::function<void(ReplicaInspector*)> start,
+                      ReplicaInspector::Done done);
+  void inspect(const InspectionRequest& request, ReplicaInspector::Done done);
+  void scrub(uint32_t group);
+  void scrub_suspects();
   void let_go();
   uint64_t slot() const;
   bool is_first() const;
 
-  bool ask_digest(uint32_t node, const ViewPageRequest& request) override;
+  bool ask(uint32_t node, const InspectionRequest& request) override;
   void lease(const FenceId& fence, uint64_t duration_ns) override;
-  void refill(uint32_t node, const std::vector<uint32_t>& groups) override;
   void run() noexcept override;
 
   RouterShared* shared_;
@@ -51,6 +56,9 @@ class ReplicaChecks final : private VerificationHost, private Task {
   std::shared_ptr<const Topology> topology_;
   std::shared_ptr<Verification> latest_;
   uint64_t slot_ = 0;  // of the schedule, that is over
+  ScrubSchedule scrubs_;
+  std::set<uint32_t> scrubbing_;  // groups
+  uint64_t scrub_control_at_ns_ = 0;
   Ref<Timer> timer_;
   std::atomic<bool> stopping_{false};
   uint32_t under_way_ = 0;  // with the engine here

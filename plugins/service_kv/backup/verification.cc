@@ -5,6 +5,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "backup/frozen_views.h"
 #include "grey/glue/plugin.h"
 #include "layout/placement.h"
 
@@ -19,32 +20,36 @@ constexpr uint64_t kBehindNs = 15'000'000'000;
 
 // For the digest of a whole shard: 38 GiB at the rate at which it is read.
 constexpr uint64_t kDigestNs = 600'000'000'000;
+constexpr uint64_t kRenewViewsNs = 10'000'000'000;
+// A shard that moves or changes its leader during a comparison is compared again.
+constexpr uint32_t kMostFences = 4;
 
 }  // namespace
 
 Verification::Verification(Host* host, Router* router, VerificationHost* checks,
-                           std::shared_ptr<const Topology> topology)
+                           VerifyTrigger trigger)
     : host_(host),
       router_(router),
       checks_(checks),
-      topology_(std::move(topology)),
+      trigger_(trigger),
       started_ms_(host->clock()->wall_ms()),
-      next_id_(host->random()->next() | 1) {}
+      next_id_(host->random()->next()) {}
+
+bool Verification::reachable(uint32_t node) const {
+  return node == topology().own_number || router_->linked_to(node);
+}
 
 void Verification::next_shard() {
   if (over_) return;
-  if (shard_ == topology_->shards()) {
+  if (shard_ == topology().shards()) {
     over_ = true;
-    if (refilled_ != 0) checks_->refill(refilled_, to_refill_);
     log_line(host_, findings_.empty() ? LogLevel::info : LogLevel::warning,
              "the replicas of all shards were compared: ", equal_, " of ", shard_, " are equal");
     return;
   }
+  ++attempts_;
   fence_ = new_fence_id(host_->random());
-  replicas_.clear();
-  for (const ReplicaPlacement& replica : topology_->placement(group_of_shard(shard_))) {
-    replicas_.push_back({replica.node_number, 0, 0, false, {}});
-  }
+  comparison_ = {};
   auto* operation = new Operation;
   operation->kind = OperationKind::fence;
   operation->group = group_of_shard(shard_);
@@ -57,121 +62,165 @@ void Verification::next_shard() {
 
 void Verification::operation_done(Operation* operation) noexcept {
   const std::shared_ptr<Verification> self = std::move(self_);
-  const KvCode code = operation->code;
-  delete operation;
+  const std::unique_ptr<Operation> fence(operation);
   if (over_) return;
-  fenced_ns_ = host_->loop(0)->now_ns();
-  if (code == KvCode::ok) return ask();
-  found(false, {}, usual_message(code));
-  finish_shard();
+  if (fence->code == KvCode::unknown_outcome && attempts_ < kMostFences) return release_fence();
+  if (fence->code != KvCode::ok) {
+    found(false, {}, *fence->message ? fence->message : usual_message(fence->code));
+    return finish_shard("");
+  }
+  fenced_ = true;
+  leased_ns_ = host_->loop(0)->now_ns();
+  const GroupTarget& target = topology().control->groups[fence->group];
+  std::vector<uint32_t> nodes;
+  for (const ReplicaPlacement& replica : target.replicas) nodes.push_back(replica.node_number);
+  comparison_ = ShardComparison(nodes, fence->revision);
+  begin_step(InspectionStep::compare, nodes);
+  ask(target.former);  // they may still hold the shard
 }
 
-void Verification::ask() {
-  for (Replica& replica : replicas_) {
-    if (replica.answered || replica.asked != 0) continue;
-    const uint64_t id = next_id_;
-    next_id_ += 2;  // never 0
-    if (checks_->ask_digest(replica.node, {id, fence_, group_of_shard(shard_), {}})) {
-      replica.asked = id;
-      replica.asked_ns = host_->loop(0)->now_ns();
+void Verification::begin_step(InspectionStep step, std::vector<uint32_t> nodes) {
+  step_ = step;
+  step_began_ns_ = host_->loop(0)->now_ns();
+  pending_ = std::move(nodes);
+  in_flight_.clear();
+  replaced_ = 0;
+  ask(pending_);
+}
+
+void Verification::ask(const std::vector<uint32_t>& nodes) {
+  for (const uint32_t node : nodes) {
+    if (in_flight_.contains(node) || !reachable(node)) continue;
+    const uint64_t id = next_id_++;
+    if (checks_->ask(node, {id, fence_, group_of_shard(shard_), step_})) {
+      in_flight_[node] = {id, host_->loop(0)->now_ns()};
     }
   }
 }
 
-void Verification::digest(uint64_t id, const ViewDigest& digest) {
-  for (Replica& replica : replicas_) {
-    if (over_ || replica.asked != id) continue;
-    replica.asked = 0;
-    replica.digest = digest;
-    // The others are asked again by tick().
-    replica.answered =
-        digest.status == ViewPageStatus::ok || digest.status == ViewPageStatus::failed;
-    const bool all = std::all_of(replicas_.begin(), replicas_.end(),
-                                 [](const Replica& each) { return each.answered; });
-    if (all) judge();
-    return;
+// The responses are ignored. The null fence keeps earlier releases from taking a digest.
+void Verification::notify(InspectionStep step, const std::vector<uint32_t>& nodes) {
+  for (const uint32_t node : nodes) {
+    checks_->ask(node, {next_id_++, FenceId{}, group_of_shard(shard_), step});
   }
+}
+
+void Verification::inspected(uint64_t id, const Inspection& response) {
+  const auto question = std::find_if(in_flight_.begin(), in_flight_.end(),
+                                     [id](const auto& one) { return one.second.id == id; });
+  if (over_ || question == in_flight_.end()) return;
+  const uint32_t node = question->first;
+  in_flight_.erase(question);
+  if (step_ == InspectionStep::compare) {
+    comparison_.record(node, response);
+    pending_ = comparison_.pending();
+  } else if (response.digest.status != ViewPageStatus::busy) {
+    std::erase(pending_, node);
+    if (step_ == InspectionStep::confirm) comparison_.confirm(node, response.confirmed);
+    if (step_ == InspectionStep::replace && response.confirmed) ++replaced_;
+  }
+  if (pending_.empty() && in_flight_.empty()) end_step();
 }
 
 void Verification::tick() {
   if (over_ || self_) return;
+  if (!fenced_) return next_shard();
   const uint64_t now_ns = host_->loop(0)->now_ns();
-  bool reading = false;
-  bool hope = false;
-  for (Replica& replica : replicas_) {
-    const bool here = replica.node == topology_->own_number || router_->linked_to(replica.node);
-    // A node that was away, or whose answer was lost, has let go of the view by then.
-    if (!here || now_ns - replica.asked_ns > kDigestNs) replica.asked = 0;
-    reading = reading || replica.asked != 0;
-    hope = hope || (here && !replica.answered);
+  if (now_ns - leased_ns_ >= kRenewViewsNs) {
+    leased_ns_ = now_ns;
+    checks_->lease(fence_, FrozenViews::kLeaseNs);
   }
-  ask();
-  const bool late = now_ns - fenced_ns_ > kBehindNs;
-  if (!hope || (late && !reading)) judge();
+  std::erase_if(in_flight_, [&](const auto& one) {
+    return !reachable(one.first) || now_ns - one.second.asked_ns > kDigestNs;
+  });
+  const bool hope =
+      now_ns - step_began_ns_ <= kBehindNs &&
+      std::ranges::any_of(pending_, [this](uint32_t node) { return reachable(node); });
+  if (!hope && in_flight_.empty()) return end_step();
+  ask(pending_);
 }
 
-void Verification::judge() {
-  std::vector<uint32_t> silent;
-  std::vector<uint32_t> minority;
-  const Replica* best = nullptr;
-  size_t most = 0;
-  const auto good = [](const Replica& replica) {
-    return replica.answered && replica.digest.status == ViewPageStatus::ok;
-  };
-  for (const Replica& replica : replicas_) {
-    if (!good(replica)) {
-      silent.push_back(replica.node);
-      continue;
-    }
-    const auto same = static_cast<size_t>(std::count_if(
-        replicas_.begin(), replicas_.end(),
-        [&](const Replica& other) { return good(other) && other.digest == replica.digest; }));
-    if (same > most) best = &replica;
-    most = std::max(most, same);
+void Verification::end_step() {
+  if (step_ == InspectionStep::compare) return compared();
+  if (step_ == InspectionStep::confirm) return resolve_difference();
+  finish_shard(replaced_ == comparison_.verdict().differing.size()
+                   ? "it is rebuilt from the majority; its data was saved as a backup file in the "
+                     "node's quarantine directory"
+                   : "not replaced: the node did not save a copy of its data and begin the "
+                     "rebuild; see its log, and upgrade it if it runs an earlier release");
+}
+
+void Verification::compared() {
+  const ShardVerdict verdict = comparison_.verdict();
+  const bool repeat = comparison_.needs_new_fence() && verdict.corrupt.empty();
+  if (repeat && attempts_ < kMostFences) return release_fence();
+  const bool majority = comparison_.is_majority(verdict.agreeing);
+  if (majority) notify(InspectionStep::clear, verdict.agreeing);
+  if (verdict.differing.empty()) return finish_shard("");
+  notify(InspectionStep::report, verdict.differing);
+  if (!majority) return finish_shard("no majority agrees: nobody can say which is right");
+  if (trigger_ == VerifyTrigger::schedule) {
+    return finish_shard("not replaced by a scheduled run: greyctl cluster verify replaces it");
   }
-  for (const Replica& replica : replicas_) {
-    if (best && good(replica) && replica.digest != best->digest) minority.push_back(replica.node);
+  resolve_difference();
+}
+
+// Replicas can agree because one copied the other's corruption, so agreement alone proves nothing.
+void Verification::resolve_difference() {
+  const ShardVerdict verdict = comparison_.verdict();
+  if (comparison_.is_majority(comparison_.confirmed(verdict.agreeing))) {
+    return begin_step(InspectionStep::replace, verdict.differing);
   }
-  const bool majority = most > replicas_.size() / 2;
-  if (!minority.empty()) {
-    const bool fill = majority && (refilled_ == 0 || refilled_ == minority[0]);
-    const char* next = fill ? "the others agree: it is filled anew from them"
-                            : "the others agree: it is filled anew after the next comparison";
-    found(true, minority, majority ? next : "no majority agrees: nobody can say which is right");
-    if (fill) {
-      refilled_ = minority[0];
-      to_refill_.push_back(group_of_shard(shard_));
-    }
-  } else if (!silent.empty()) {
-    found(false, silent, "not reached, behind, or cannot read its data");
-  } else {
-    ++equal_;
+  if (step_ == InspectionStep::compare)
+    return begin_step(InspectionStep::confirm, verdict.agreeing);
+  finish_shard(
+      "not replaced: the majority's storage engines did not confirm their checksums; see the logs "
+      "of those nodes, and upgrade any that run an earlier release");
+}
+
+// `difference` says what was done about the replicas that differ.
+void Verification::finish_shard(const std::string& difference) {
+  const ShardVerdict verdict = comparison_.verdict();
+  if (!verdict.differing.empty()) {
+    ++different_;
+    found(true, verdict.differing, difference);
   }
-  finish_shard();
+  if (!verdict.corrupt.empty()) {
+    found(false, verdict.corrupt,
+          verdict.agreeing.empty()
+              ? "corrupt, and no intact replica responded: start the other nodes, or stop the node "
+                "and run greyctl repair"
+              : "corrupt: greyctl cluster status shows its rebuild; check the node's disk");
+  }
+  if (!verdict.silent.empty()) {
+    found(false, verdict.silent, "not reached, behind, or cannot read its data");
+  }
+  if (findings_.empty() || findings_.back().shard != shard_) ++equal_;
+  release_fence();
+  attempts_ = 0;
+  ++shard_;
+  next_shard();
 }
 
 void Verification::found(bool different, std::vector<uint32_t> nodes, std::string why) {
   std::string names;
-  for (const uint32_t node : nodes) names += std::string(" ") + topology_->node_id(node);
+  for (const uint32_t node : nodes) names += std::string(" ") + topology().node_id(node);
   log_line(host_, different ? LogLevel::error : LogLevel::warning, "shard ", shard_,
            different ? ": a replica differs:" : ": replicas were not compared:", names, ": ", why);
   findings_.push_back({shard_, different, std::move(nodes), std::move(why)});
 }
 
-void Verification::finish_shard() {
+void Verification::release_fence() {
   checks_->lease(fence_, 0);
-  replicas_.clear();
-  ++shard_;
-  next_shard();
+  fenced_ = false;
+  in_flight_.clear();
 }
 
 std::string Verification::json() const {
-  const auto different = static_cast<uint64_t>(std::count_if(
-      findings_.begin(), findings_.end(), [](const Finding& each) { return each.different; }));
   json::array findings;
   for (const Finding& finding : findings_) {
     json::array nodes;
-    for (const uint32_t node : finding.nodes) nodes.emplace_back(topology_->node_id(node));
+    for (const uint32_t node : finding.nodes) nodes.emplace_back(topology().node_id(node));
     findings.push_back({{"shard", finding.shard},
                         {"result", finding.different ? "different" : "unknown"},
                         {"nodes", std::move(nodes)},
@@ -180,11 +229,11 @@ std::string Verification::json() const {
   return json::serialize(json::object{{"state", over_ ? "done" : "running"},
                                       {"started_at_ms", started_ms_},
                                       {"shards",
-                                       {{"total", topology_->shards()},
+                                       {{"total", topology().shards()},
                                         {"checked", shard_},
                                         {"equal", equal_},
-                                        {"different", different},
-                                        {"unknown", findings_.size() - different}}},
+                                        {"different", different_},
+                                        {"unknown", shard_ - equal_ - different_}}},
                                       {"findings", std::move(findings)}});
 }
 

@@ -2,12 +2,12 @@
 #ifndef GREY_SERVICE_KV_VERIFICATION_H_
 #define GREY_SERVICE_KV_VERIFICATION_H_
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "backup/view_digest.h"
-#include "backup/view_message.h"
+#include "backup/shard_comparison.h"
 #include "layout/topology.h"
 #include "request/router.h"
 
@@ -16,31 +16,32 @@ namespace grey::kv {
 // What a verification asks for. On loop 0.
 class VerificationHost {
  public:
-  // Asks `node`, which may be this one, for the digest of a view; digest() tells. False: it cannot
-  // be asked now.
-  virtual bool ask_digest(uint32_t node, const ViewPageRequest& request) = 0;
+  // Sends the request to `node`, which may be this one; Verification::inspected() gets the
+  // response. False: it cannot be sent now.
+  virtual bool ask(uint32_t node, const InspectionRequest& request) = 0;
   virtual void lease(const FenceId& fence, uint64_t duration_ns) = 0;
-  // The node's replicas of these groups are not what the majority of each is.
-  virtual void refill(uint32_t node, const std::vector<uint32_t>& groups) = 0;
 
  protected:
   ~VerificationHost() = default;
 };
 
+// Only a run that an operator has requested replaces a readable replica.
+enum class VerifyTrigger { schedule, request };
+
 // On loop 0.
 class Verification final : public std::enable_shared_from_this<Verification>,
                            private OperationSink {
  public:
-  Verification(Host* host, Router* router, VerificationHost* checks,
-               std::shared_ptr<const Topology> topology);
+  Verification(Host* host, Router* router, VerificationHost* checks, VerifyTrigger trigger);
 
   void start() { next_shard(); }
   // The answer of a request of this one; others are ignored.
-  void digest(uint64_t id, const ViewDigest& digest);
+  void inspected(uint64_t id, const Inspection& response);
   // About five times a second.
   void tick();
   // Ends it where it is.
   void end() { over_ = true; }
+  VerifyTrigger trigger() const { return trigger_; }
   bool over() const { return over_; }
 
   // {"state":"running"|"done","started_at_ms","shards":{"total","checked","equal","different",
@@ -48,12 +49,9 @@ class Verification final : public std::enable_shared_from_this<Verification>,
   std::string json() const;
 
  private:
-  struct Replica {
-    uint32_t node = 0;
-    uint64_t asked = 0;  // id; 0: it waits to be asked, or has answered
+  struct Question {
+    uint64_t id = 0;
     uint64_t asked_ns = 0;
-    bool answered = false;
-    ViewDigest digest;
   };
   struct Finding {
     uint32_t shard = 0;
@@ -62,28 +60,40 @@ class Verification final : public std::enable_shared_from_this<Verification>,
     std::string why;
   };
 
+  const Topology& topology() const { return *router_->current_topology(); }
+  bool reachable(uint32_t node) const;
   void next_shard();
   void operation_done(Operation* operation) noexcept override;
-  void ask();
-  void judge();
+  void begin_step(InspectionStep step, std::vector<uint32_t> nodes);
+  void ask(const std::vector<uint32_t>& nodes);
+  void notify(InspectionStep step, const std::vector<uint32_t>& nodes);
+  void end_step();
+  void compared();
+  void resolve_difference();
+  void finish_shard(const std::string& difference);
   void found(bool different, std::vector<uint32_t> nodes, std::string why);
-  void finish_shard();
+  void release_fence();
 
   Host* host_;
   Router* router_;
   VerificationHost* checks_;
-  std::shared_ptr<const Topology> topology_;
+  const VerifyTrigger trigger_;
   const uint64_t started_ms_;
   std::shared_ptr<Verification> self_;  // while an operation is under way
+  uint32_t shard_ = 0;                  // that is looked at
+  uint32_t attempts_ = 0;               // fences proposed for it
   FenceId fence_{};
-  uint32_t shard_ = 0;  // that is looked at
-  std::vector<Replica> replicas_;
-  uint64_t fenced_ns_ = 0;
+  bool fenced_ = false;  // otherwise tick() proposes the next fence
+  uint64_t leased_ns_ = 0;
+  ShardComparison comparison_;
+  InspectionStep step_ = InspectionStep::compare;
+  uint64_t step_began_ns_ = 0;
+  std::vector<uint32_t> pending_;           // nodes whose response this step needs
+  std::map<uint32_t, Question> in_flight_;  // by node
+  size_t replaced_ = 0;                     // replicas, in this step
   uint64_t next_id_;
   uint32_t equal_ = 0;
-  // One node at a time: it restarts, when all shards have been compared.
-  uint32_t refilled_ = 0;            // 0: none
-  std::vector<uint32_t> to_refill_;  // its groups
+  uint32_t different_ = 0;
   std::vector<Finding> findings_;
   bool over_ = false;
 };

@@ -17,7 +17,7 @@ constexpr uint64_t kBusyNs = 20'000'000;
 class Digester final : private ScanDone, private Task {
  public:
   Digester(Loop* loop, Ref<StorageView> view, const std::atomic<bool>* stop,
-           std::function<void(ViewDigest)> done)
+           std::function<void(Status, ViewDigest)> done)
       : loop_(loop),
         view_(std::move(view)),
         stop_(stop),
@@ -25,7 +25,7 @@ class Digester final : private ScanDone, private Task {
         timer_(Ref<Timer>::adopt(loop->make_timer(this))) {}
 
   void run() noexcept override {
-    if (stop_->load()) return answer(ViewPageStatus::busy);
+    if (stop_->load()) return answer(make_status(StatusCode::busy));
     began_ns_ = loop_->now_ns();
     ScanRequest request{};
     request.struct_size = sizeof(request);
@@ -38,13 +38,13 @@ class Digester final : private ScanDone, private Task {
  private:
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
     if (status.code == StatusCode::busy) return timer_->arm(loop_->now_ns() + kBusyNs);
-    if (!status.ok()) return answer(status_of(status.code));
+    if (!status.ok()) return answer(status);
     for (uint32_t i = 0; i < count; ++i) {
       add(items[i].key);
       add(items[i].value);
     }
     digest_.items += count;
-    if (!more || count == 0) return answer(ViewPageStatus::ok);
+    if (!more || count == 0) return answer(status);
     next_ = string_of(items[count - 1].key) + '\0';
     timer_->arm(began_ns_ + kPageNs);
   }
@@ -57,17 +57,17 @@ class Digester final : private ScanDone, private Task {
     digest_.bytes += bytes.size;
   }
 
-  void answer(ViewPageStatus status) {
-    digest_.status = status;
+  void answer(Status status) {
+    digest_.status = status_of(status.code);
     view_ = {};
-    done_(digest_);
+    done_(status, digest_);
     delete this;
   }
 
   Loop* loop_;
   Ref<StorageView> view_;
   const std::atomic<bool>* stop_;
-  std::function<void(ViewDigest)> done_;
+  std::function<void(Status, ViewDigest)> done_;
   Ref<Timer> timer_;
   std::string next_;
   uint64_t began_ns_ = 0;
@@ -77,7 +77,7 @@ class Digester final : private ScanDone, private Task {
 }  // namespace
 
 void digest_view(Loop* loop, Ref<StorageView> view, const std::atomic<bool>* stop,
-                 std::function<void(ViewDigest)> done) {
+                 std::function<void(Status, ViewDigest)> done) {
   (new Digester(loop, std::move(view), stop, std::move(done)))->run();
 }
 

@@ -23,7 +23,7 @@ struct ViewDigest {
 // Reads all of it, at 64 MiB a second at most. `done` once on `loop`, which is the view's; soon
 // after `stop` was set, with `busy`.
 void digest_view(Loop* loop, Ref<StorageView> view, const std::atomic<bool>* stop,
-                 std::function<void(ViewDigest)> done);
+                 std::function<void(Status, ViewDigest)> done);
 
 }  // namespace grey::kv
 

@@ -56,48 +56,57 @@ bool decode_view_page_request(ByteView message, ViewPageRequest* out) {
   return decode_request(MessageType::view_page_request, message, out);
 }
 
-std::string encode_view_digest_request(const ViewPageRequest& request) {
-  return encode_request(MessageType::view_digest_request, request);
+// The step travels in `after`, which earlier releases leave empty and ignore.
+std::string encode_view_digest_request(const InspectionRequest& request) {
+  const std::string step(1, static_cast<char>(request.step));
+  return encode_request(MessageType::view_digest_request,
+                        {request.id, request.fence, request.group, step});
 }
 
-bool decode_view_digest_request(ByteView message, ViewPageRequest* out) {
-  return decode_request(MessageType::view_digest_request, message, out);
+bool decode_view_digest_request(ByteView message, InspectionRequest* out) {
+  ViewPageRequest request;
+  if (!decode_request(MessageType::view_digest_request, message, &request)) return false;
+  const auto step = static_cast<InspectionStep>(request.after.empty() ? 0 : request.after[0]);
+  *out = {request.id, request.fence, request.group, step};
+  return step <= InspectionStep::clear;
 }
 
-std::string encode_view_digest_reply(uint64_t id, const ViewDigest& digest) {
+std::string encode_view_digest_reply(uint64_t id, const Inspection& inspection) {
   std::string out;
   auto writer = begin(MessageType::view_digest_reply, &out);
   writer.number(id);
-  writer.number(static_cast<uint8_t>(digest.status));
-  writer.number(digest.items);
-  writer.number(digest.bytes);
-  writer.number(digest.checksum);
+  writer.number(static_cast<uint8_t>(inspection.digest.status));
+  writer.number(inspection.digest.items);
+  writer.number(inspection.digest.bytes);
+  writer.number(inspection.digest.checksum);
+  if (!inspection.detailed) return out;
+  writer.number(static_cast<uint8_t>(inspection.confirmed));
+  writer.number(static_cast<uint8_t>(inspection.corrupt));
+  writer.number(inspection.applied_index);
+  writer.number(inspection.configuration_index);
+  writer.number(static_cast<uint8_t>(inspection.voters.size()));
+  for (const uint32_t node : inspection.voters) writer.number(node);
   return out;
 }
 
-bool decode_view_digest_reply(ByteView message, uint64_t* id, ViewDigest* out) {
+bool decode_view_digest_reply(ByteView message, uint64_t* id, Inspection* out) {
   WireReader reader = read_behind(MessageType::view_digest_reply, message);
   *id = reader.number<uint64_t>();
-  const auto status = reader.number<uint8_t>();
-  out->status = static_cast<ViewPageStatus>(status);
-  out->items = reader.number<uint64_t>();
-  out->bytes = reader.number<uint64_t>();
-  out->checksum = reader.number<uint32_t>();
-  return reader.done() && status <= static_cast<uint8_t>(ViewPageStatus::failed);
-}
-
-std::string encode_refill(const std::vector<uint32_t>& groups) {
-  std::string out;
-  auto writer = begin(MessageType::refill, &out);
-  for (const uint32_t group : groups) writer.number(group);
-  return out;
-}
-
-bool decode_refill(ByteView message, std::vector<uint32_t>* groups) {
-  WireReader reader = read_behind(MessageType::refill, message);
-  groups->clear();
-  while (reader.ok() && reader.remaining() != 0) groups->push_back(reader.number<uint32_t>());
-  return reader.ok() && !groups->empty();
+  *out = {};
+  out->digest.status = static_cast<ViewPageStatus>(reader.number<uint8_t>());
+  out->digest.items = reader.number<uint64_t>();
+  out->digest.bytes = reader.number<uint64_t>();
+  out->digest.checksum = reader.number<uint32_t>();
+  out->detailed = reader.remaining() != 0;
+  if (out->detailed) {
+    out->confirmed = reader.number<uint8_t>() != 0;
+    out->corrupt = reader.number<uint8_t>() != 0;
+    out->applied_index = reader.number<uint64_t>();
+    out->configuration_index = reader.number<uint64_t>();
+    out->voters.resize(reader.number<uint8_t>());
+    for (uint32_t& node : out->voters) node = reader.number<uint32_t>();
+  }
+  return reader.done() && out->digest.status <= ViewPageStatus::failed;
 }
 
 std::string encode_view_page_reply(uint64_t id, const ViewPage& page) {

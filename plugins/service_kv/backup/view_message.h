@@ -4,9 +4,8 @@
 
 #include <cstdint>
 #include <string>
-#include <vector>
 
-#include "backup/view_digest.h"
+#include "backup/inspection.h"
 #include "backup/view_page.h"
 #include "shard/fence.h"
 
@@ -24,15 +23,11 @@ bool decode_view_page_request(ByteView message, ViewPageRequest* out);
 std::string encode_view_page_reply(uint64_t id, const ViewPage& page);
 bool decode_view_page_reply(ByteView message, uint64_t* id, ViewPage* out);
 
-// The same fields; `after` is empty.
-std::string encode_view_digest_request(const ViewPageRequest& request);
-bool decode_view_digest_request(ByteView message, ViewPageRequest* out);
+std::string encode_view_digest_request(const InspectionRequest& request);
+bool decode_view_digest_request(ByteView message, InspectionRequest* out);
 
-std::string encode_view_digest_reply(uint64_t id, const ViewDigest& digest);
-bool decode_view_digest_reply(ByteView message, uint64_t* id, ViewDigest* out);
-
-std::string encode_refill(const std::vector<uint32_t>& groups);
-bool decode_refill(ByteView message, std::vector<uint32_t>* groups);
+std::string encode_view_digest_reply(uint64_t id, const Inspection& inspection);
+bool decode_view_digest_reply(ByteView message, uint64_t* id, Inspection* out);
 
 std::string encode_view_lease(const FenceId& fence, uint64_t duration_ns);
 bool decode_view_lease(ByteView message, FenceId* fence, uint64_t* duration_ns);

@@ -41,6 +41,7 @@ class PageReader final : private ScanDone {
 
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
     page_.status = status_of(status.code);
+    page_.fault = status;
     page_.more = more;
     for (uint32_t i = 0; i < count && page_.status == ViewPageStatus::ok; ++i) take(items[i]);
     if (page_.status == ViewPageStatus::ok && builder_.items() == 0 && more) {
@@ -67,7 +68,8 @@ class PageReader final : private ScanDone {
 
   void take(const ScanItem& item) {
     ValueRecord record;
-    if (!decode_value_record(item.value, &record).ok()) {
+    page_.fault = decode_value_record(item.value, &record);
+    if (!page_.fault.ok()) {
       page_.status = ViewPageStatus::failed;
       return;
     }

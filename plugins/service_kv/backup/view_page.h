@@ -24,9 +24,10 @@ ViewPageStatus status_of(StatusCode code);
 
 struct ViewPage {
   ViewPageStatus status = ViewPageStatus::ok;
-  bool more = false;  // the view goes on behind `last`
-  std::string last;   // engine key
-  std::string part;   // see backup::PartBuilder; empty: there was nothing
+  bool more = false;           // the view goes on behind `last`
+  std::string last;            // engine key
+  std::string part;            // see backup::PartBuilder; empty: there was nothing
+  Status fault = ok_status();  // of the read; not sent to other nodes
 };
 
 // Reads what stands behind the engine key `after` ("": from the beginning), about half a MiB of it

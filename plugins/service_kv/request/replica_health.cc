@@ -10,6 +10,7 @@ void ReplicaHealth::attach(Group* group, KvMachine* machine) {
 }
 
 void ReplicaHealth::detach() {
+  ++generation_;
   machine_ = nullptr;
   rebuild_ = {};
   fault_ = Fault::none;
@@ -24,6 +25,7 @@ void ReplicaHealth::update() {
   if (fault_ == Fault::none || state() != RebuildState::intact) return;
   fault_ = Fault::none;
   differs_ = false;
+  ++generation_;
   marks_->remove(group_, "was rebuilt from an intact replica");
 }
 
@@ -64,6 +66,12 @@ bool ReplicaHealth::can_apply(ByteView entry) const {
   if (fault_ == Fault::none) return true;
   return state() != RebuildState::stalled &&
          (is_plain_put(entry) || is_fence(entry) || is_time(entry));
+}
+
+bool ReplicaHealth::is_current(const FencedView& view) const {
+  AppliedState position{};
+  view.view->position(&position.index, &position.term);
+  return machine_ && position.index > machine_->base_index();
 }
 
 const char* ReplicaHealth::problem() const {

@@ -40,8 +40,10 @@ class ReplicaHealth {
   // Whether the entry may be proposed. One that reads corrupt data would block the log, and with
   // it all linearizable reads.
   bool can_apply(ByteView entry) const;
-  // Whether a view that was opened by the fence at `index` shows the replica's current data.
-  bool is_current(uint64_t index) const { return machine_ && index > machine_->base_index(); }
+  // Whether the view shows this replica's data, and not data that a snapshot has replaced since.
+  bool is_current(const FencedView& view) const;
+  // Changes when the replica is closed or rebuilt.
+  uint64_t generation() const { return generation_; }
   // Empty if there is none.
   const char* problem() const;
 
@@ -55,6 +57,7 @@ class ReplicaHealth {
   KvMachine* machine_ = nullptr;
   Ref<GroupRebuild> rebuild_;  // null if the consensus plugin lacks the interface
   Fault fault_ = Fault::none;
+  uint64_t generation_ = 0;
   bool differs_ = false;
 };
 

@@ -118,13 +118,15 @@ struct FaultyStorage final : testkit::Service<Storage> {
   }
   void statistics(StorageStatistics* out) noexcept override { real->statistics(out); }
   void submit_verify(Loop* loop, ErrorText* error, Completion* done) noexcept override {
-    real->submit_verify(loop, error, done);
+    if (!fails_verify) return real->submit_verify(loop, error, done);
+    post(loop, [done] { done->complete(make_status(StatusCode::corruption)); });
   }
 
   Ref<Storage> real;
   std::vector<StatusCode> write_faults;
   std::set<uint32_t> damaged;  // partitions that do not open
   uint64_t longest_key = UINT64_MAX;
+  bool fails_verify = false;
   bool gets_block = false;
   int refused_reads = 0;  // so many of the next submit_get and submit_scan are answered `busy`
   int refused_views = 0;  // the same for open_view

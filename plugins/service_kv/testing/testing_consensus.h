@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include "grey/draft/group_rebuild.h"
 #include "testing/testing.h"
 
 namespace grey::kv::testing {
@@ -45,11 +46,23 @@ class Decree {
   void release_commits();
 };
 
+// Records the mark and never installs a snapshot.
+struct TestRebuild final : Implements<GroupRebuild> {
+  void mark_corrupt() noexcept override { current = RebuildState::no_source; }
+  void mark_intact() noexcept override { current = RebuildState::intact; }
+  RebuildState state() noexcept override { return current; }
+  RebuildState current = RebuildState::intact;
+};
+
 class TestGroup final : public Implements<Group>, private Completion {
  public:
   TestGroup(TestConsensus* consensus, uint32_t number, uint32_t loop, StateMachine* machine);
   ~TestGroup() override = default;
 
+  Object* query(const char* id) noexcept override {
+    Object* found = rebuild->query(id);
+    return found ? found : Implements::query(id);
+  }
   uint32_t loop_index() noexcept override { return loop_; }
   void propose(const BufferRef* payload, Proposal* proposal) noexcept override;
   void read_index(uint64_t timeout_ns, ReadDone* done) noexcept override;
@@ -65,6 +78,8 @@ class TestGroup final : public Implements<Group>, private Completion {
   void commit_pending();
   void leader_changed();
   void catch_up();
+
+  const Ref<TestRebuild> rebuild = make_ref<TestRebuild>();
 
  private:
   void complete(Status status) noexcept override;

@@ -1,0 +1,138 @@
+#include "backup/replica_inspector.h"
+
+#include <utility>
+
+#include "backup/view_export.h"
+#include "layout/placement.h"
+
+namespace grey::kv {
+namespace {
+
+void add_membership(Group* group, Inspection* out) {
+  GroupStatus status{};
+  status.struct_size = sizeof(status);
+  group->status(&status);
+  if (status.role == GroupRole::removed) return;
+  out->applied_index = status.applied_index;
+  out->configuration_index = status.configuration_index;
+  std::vector<ReplicaStatus> replicas(status.replica_count);
+  group->replicas(replicas.data(), status.replica_count);
+  for (const ReplicaStatus& replica : replicas) {
+    if (replica.role != ReplicaRole::learner) out->voters.push_back(replica.node_number);
+  }
+}
+
+}  // namespace
+
+ReplicaInspector::ReplicaInspector(RouterShared* shared, uint32_t group,
+                                   const std::atomic<bool>* stop, Done done)
+    : shared_(shared),
+      group_(group),
+      stop_(stop),
+      done_(std::move(done)),
+      router_(shared->routers[shared->consensus->loop_of(group)].get()),
+      route_(router_->route(group)),
+      generation_(route_ ? route_->health().generation() : 0),
+      integrity_(query_interface<StorageIntegrity>(shared->storage)) {}
+
+// A result says nothing once the replica has been removed or rebuilt.
+bool ReplicaInspector::same_replica() const {
+  return route_ && route_->group() && !route_->closing() &&
+         route_->health().generation() == generation_ &&
+         (scrubbing_ || !view_.view || route_->health().is_current(view_));
+}
+
+void ReplicaInspector::inspect(InspectionStep step, const FencedView* view) {
+  result_.detailed = step != InspectionStep::digest;
+  if (shared_->corrupt->contains(group_)) return finish(ViewPageStatus::failed);
+  if (view) view_ = *view;
+  const bool needs_view = step != InspectionStep::report && step != InspectionStep::clear;
+  if ((needs_view && !view) || !same_replica()) return finish(ViewPageStatus::missing);
+  switch (step) {
+    case InspectionStep::digest:
+    case InspectionStep::compare:
+      return check_engine(false, [this] { take_digest(); });
+    case InspectionStep::confirm:
+      return check_engine(true, [this] { finish(ViewPageStatus::ok); });
+    case InspectionStep::report:
+    case InspectionStep::clear:
+      route_->health().set_differs(step == InspectionStep::report);
+      return finish(ViewPageStatus::ok);
+    case InspectionStep::replace:
+      return replace();
+  }
+}
+
+void ReplicaInspector::scrub() {
+  scrubbing_ = true;
+  if (!same_replica()) return finish(ViewPageStatus::missing);
+  if (integrity_ && integrity_->is_corrupt(group_) && !shared_->corrupt->contains(group_)) {
+    return failed(make_status(StatusCode::corruption, "found by the storage engine"));
+  }
+  check_engine(false, [this] {
+    StorageView* view = nullptr;
+    const Status status = shared_->storage->open_view(group_, &view);
+    if (!status.ok()) return failed(status);
+    view_.view = Ref<StorageView>::adopt(view);
+    take_digest();
+  });
+}
+
+void ReplicaInspector::check_engine(bool required, std::function<void()> next) {
+  if (!integrity_ && !required) return next();
+  Completion* checked =
+      completion([this, self = shared_from_this(), next = std::move(next)](Status status) {
+        if (!same_replica()) return finish(ViewPageStatus::missing);
+        result_.confirmed = status.ok();
+        if (status.ok()) return next();
+        if (integrity_ || !is_data_fault(status)) return failed(status);
+        // The fault may be in any partition, so none is marked.
+        log_line(shared_->host, LogLevel::error, "the storage engine is corrupt: ", error_.text,
+                 ". Stop this node and run greyctl repair");
+        finish(ViewPageStatus::failed);
+      });
+  if (integrity_) return integrity_->submit_verify_partition(router_->own_loop(), group_, checked);
+  shared_->storage->submit_verify(router_->own_loop(), &error_, checked);
+}
+
+void ReplicaInspector::take_digest() {
+  digest_view(router_->own_loop(), view_.view, stop_,
+              [this, self = shared_from_this()](Status status, const ViewDigest& digest) {
+                if (!status.ok() || !same_replica()) return failed(status);
+                result_.digest = digest;
+                const bool suspect = integrity_ && integrity_->is_corrupt(group_);
+                if (scrubbing_ && !suspect) route_->health().passed_check();
+                finish(ViewPageStatus::ok);
+              });
+}
+
+void ReplicaInspector::replace() {
+  route_->health().set_differs(true);
+  const uint32_t shard = shard_of_group(group_);
+  export_view(router_, view_, shard, stop_,
+              [this, self = shared_from_this(), shard](Status status, const std::string& path) {
+                result_.confirmed = status.ok() && same_replica() && route_->health().replace();
+                log_line(shared_->host, LogLevel::error, "shard ", shard,
+                         ": the replica on this node differs from the majority and is ",
+                         result_.confirmed ? "being rebuilt" : "kept", "; saving its data to ",
+                         path, " in the data directory: ", describe(status));
+                finish(ViewPageStatus::ok);
+              });
+}
+
+void ReplicaInspector::failed(Status status) {
+  if (!same_replica()) return finish(ViewPageStatus::missing);
+  route_->health().report(status);
+  finish(status_of(status.code));
+}
+
+void ReplicaInspector::finish(ViewPageStatus status) {
+  view_ = {};
+  integrity_ = {};
+  result_.digest.status = status;
+  result_.corrupt = status == ViewPageStatus::failed && shared_->corrupt->contains(group_);
+  if (route_ && route_->group()) add_membership(route_->group(), &result_);
+  done_(result_);
+}
+
+}  // namespace grey::kv
