@@ -446,6 +446,7 @@ void GroupRoute::end_replica(std::function<void()> done) {
   closing_ = true;
   health_.detach();
   keeper_->lead(0);
+  machine_->limit_retries();
   group_->stop(completion([this, done = std::move(done)](Status) {
     group_ = {};
     machine_->close(completion([this, done](Status) {

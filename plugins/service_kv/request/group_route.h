@@ -71,9 +71,10 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   // Of this node's replica; empty: none.
   std::string problem() const {
     if (const char* text = health_.problem(); *text != '\0') return text;
-    const bool full = machine_ && machine_->engine_is_full();
+    const bool full = engine_is_full();
     return problem_.empty() && full ? "the storage engine has no space left on its disk" : problem_;
   }
+  bool engine_is_full() const { return machine_ && machine_->engine_is_full(); }
   bool idle() const { return first_ == nullptr; }
   bool closing() const { return closing_; }
   uint64_t waiting() const { return waiting_reads_.size() + waiting_writes_.size(); }

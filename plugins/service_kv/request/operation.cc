@@ -48,7 +48,8 @@ const char* usual_message(KvCode code) {
     case KvCode::unknown_outcome:
       return "the write was sent but nobody said in time whether it was done";
     case KvCode::no_space:
-      return "the disk is nearly full: only deletes pass now";
+      return "the disk is nearly full: nothing was written. Delete keys or add disk space; if "
+             "deletes are refused too, add disk space";
     case KvCode::session_expired:
       return "what became of this serial is forgotten, or was never known: it is not done (again)";
     case KvCode::internal:

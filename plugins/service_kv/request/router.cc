@@ -337,6 +337,7 @@ void Router::collect(std::vector<GroupReport>* out) {
         out->emplace_back(report_group(next->group_number(), next->group(), next->problem()));
     if (*next->health().problem() != '\0') report.installed = false;
     report.replica_id = next->replica_id();
+    report.no_space = report.no_space || next->engine_is_full();
     report.waits_for = next->waits_for;
   }
 }

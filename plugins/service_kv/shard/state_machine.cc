@@ -376,7 +376,10 @@ void KvMachine::retry_reads() {
 void KvMachine::run() noexcept {
   if (!closed_ && std::exchange(clock_wanted_, false)) learn_time();
   if (closed_ || !entries_ || writing_) return;
-  if (opening_view_) {
+  if (fetching_ == 0 && loop_->now_ns() >= retry_until_ns_) {
+    entries_ = nullptr;
+    std::exchange(later_, nullptr)->complete(make_status(StatusCode::cancelled));
+  } else if (opening_view_) {
     resume(open_view());
   } else if (next_ < batch_end_) {
     fetch();

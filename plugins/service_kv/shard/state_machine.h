@@ -17,6 +17,7 @@
 #include "shard/arena.h"
 #include "shard/command.h"
 #include "shard/fence.h"
+#include "shard/machine_observer.h"
 #include "shard/shard_clock.h"
 #include "shard/txn.h"
 #include "shard/value_record.h"
@@ -38,28 +39,6 @@ class WriteProposal : public Proposal {
 // Whether the entry is a put that is applied without reading its key.
 bool is_plain_put(ByteView payload);
 
-// What one batch did to the shard's memory of clients with sessions.
-struct SessionCounts {
-  uint64_t clients = 0;      // that are remembered now
-  uint64_t repeated = 0;     // writes proposed here that had been done before
-  uint64_t crowded_out = 0;  // clients forgotten before their time, since too many others came
-};
-
-// Told on the group's loop.
-class MachineObserver {
- public:
-  virtual void machine_changed() noexcept = 0;                // see StateMachine::group_changed
-  virtual void machine_applied(uint64_t bytes) noexcept = 0;  // written to the engine
-  virtual void machine_failed(Status status) noexcept = 0;    // of apply() or an engine read
-  virtual void machine_sessions(const SessionCounts& counts) noexcept = 0;  // after each batch
-  virtual void machine_fenced(const FenceId& id, FencedView view) noexcept = 0;
-  // A batch has given keys a time to live; the soonest expires then.
-  virtual void machine_timed(ShardTime soonest) noexcept = 0;
-
- protected:
-  ~MachineObserver() = default;
-};
-
 // All calls on the group's loop. Everything passed in outlives it.
 class KvMachine final : public StateMachine, private Task, private Completion {
  public:
@@ -78,6 +57,9 @@ class KvMachine final : public StateMachine, private Task, private Completion {
   // Of a put without condition and session: its entry's index is the revision.
   bool foretell(const CommittedEntry* entry) noexcept override;
 
+  // Call before stopping the group, which waits for the apply in progress: if the engine keeps
+  // refusing it, it ends as `cancelled`. Its entries stay in the log.
+  void limit_retries() { retry_until_ns_ = loop_->now_ns() + kStopPatienceNs; }
   // Ends retries after the group has stopped; the machine may be destroyed once `done` came, which
   // waits for what the engine was asked to do. `done` may come inside the call.
   void close(Completion* done) noexcept;
@@ -106,6 +88,7 @@ class KvMachine final : public StateMachine, private Task, private Completion {
 
  private:
   static constexpr uint64_t kBusyRetryNs = 2'000'000;
+  static constexpr uint64_t kStopPatienceNs = 3'000'000'000;
 
   struct Current {
     bool exists = false;
@@ -207,6 +190,7 @@ class KvMachine final : public StateMachine, private Task, private Completion {
   uint32_t batch_end_ = 0;
   uint32_t next_ = 0;
   Completion* later_ = nullptr;
+  uint64_t retry_until_ns_ = UINT64_MAX;
   bool engine_is_full_ = false;  // said of the apply under way
   std::vector<Outcome> outcomes_;
   std::vector<WriteOp> ops_;

@@ -1,0 +1,37 @@
+// The events that a shard's state machine reports to its owner.
+#ifndef GREY_SERVICE_KV_MACHINE_OBSERVER_H_
+#define GREY_SERVICE_KV_MACHINE_OBSERVER_H_
+
+#include <cstdint>
+
+#include "grey/status.h"
+#include "shard/fence.h"
+#include "shard/shard_clock.h"
+
+namespace grey::kv {
+
+// What one batch did to the shard's memory of clients with sessions.
+struct SessionCounts {
+  uint64_t clients = 0;      // that are remembered now
+  uint64_t repeated = 0;     // writes proposed here that had been done before
+  uint64_t crowded_out = 0;  // clients forgotten before their time, since too many others came
+};
+
+// Told on the group's loop.
+class MachineObserver {
+ public:
+  virtual void machine_changed() noexcept = 0;                // see StateMachine::group_changed
+  virtual void machine_applied(uint64_t bytes) noexcept = 0;  // written to the engine
+  virtual void machine_failed(Status status) noexcept = 0;    // of apply() or an engine read
+  virtual void machine_sessions(const SessionCounts& counts) noexcept = 0;  // after each batch
+  virtual void machine_fenced(const FenceId& id, FencedView view) noexcept = 0;
+  // A batch has given keys a time to live; the soonest expires then.
+  virtual void machine_timed(ShardTime soonest) noexcept = 0;
+
+ protected:
+  ~MachineObserver() = default;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_MACHINE_OBSERVER_H_
