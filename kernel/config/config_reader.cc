@@ -8,6 +8,9 @@
 namespace greyd {
 namespace {
 
+// Every option stores its full dotted name, so a long section name is copied once per option.
+constexpr std::size_t kMaxOptionNameBytes = 1024;
+
 std::string join(const std::string& section, std::string_view name) {
   return section.empty() ? std::string(name) : section + "." + std::string(name);
 }
@@ -307,7 +310,7 @@ void ConfigReader::read_plugin_options(const YamlNode& node) {
   }
 }
 
-// The depth of the recursion is bounded by that of the document.
+// The depth of the recursion is bounded by the length of an option name.
 void ConfigReader::read_option_tree(PluginOptions& options, const std::string& prefix,
                                     const YamlNode& node) {
   std::map<std::string, Mark> seen;
@@ -328,6 +331,11 @@ void ConfigReader::read_option(PluginOptions& options, const std::string& key,
                                const YamlNode::Entry& entry) {
   const YamlNode& value = *entry.value;
   const Mark mark = place_of(*entry.key, value);
+  if (key.size() > kMaxOptionNameBytes) {
+    report(ConfigErrorKind::wrong_value, entry.key->mark, "plugins.options." + options.plugin,
+           "an option name is longer than " + std::to_string(kMaxOptionNameBytes) + " bytes");
+    return;
+  }
   if (value.kind == YamlNode::Kind::section) {
     read_option_tree(options, key, value);
     return;

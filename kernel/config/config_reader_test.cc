@@ -205,7 +205,7 @@ TEST(ConfigReaderTest, PluginOptionsOfTheWrongShape) {
 
 TEST(ConfigReaderTest, AliasesCannotMultiplyWithoutEnd) {
   std::string text = kNode + "plugins:\n  options:\n    p:\n      a0: &a0 {x: 1}\n";
-  for (int level = 1; level < 25; ++level) {
+  for (int level = 1; level < 5; ++level) {
     const std::string name = "a" + std::to_string(level);
     text += "      " + name + ": &" + name + " {";
     for (int copy = 0; copy < 10; ++copy) {
@@ -214,6 +214,13 @@ TEST(ConfigReaderTest, AliasesCannotMultiplyWithoutEnd) {
     text += "}\n";
   }
   EXPECT_THAT(errors_of(text), EndsWith("plugins.options: more than 4096 options\n"));
+}
+
+TEST(ConfigReaderTest, OptionNamesAreBoundedAcrossSections) {
+  const std::string name(600, 'n');
+  EXPECT_THAT(errors_of(kNode + "plugins:\n  options:\n    p:\n      " + name + ":\n        " +
+                        name + ": 1\n"),
+              HasSubstr("an option name is longer than 1024 bytes"));
 }
 
 }  // namespace

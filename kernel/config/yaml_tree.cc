@@ -57,6 +57,7 @@ class YamlTreeBuilder : public YAML::EventHandler {
         throw DocumentFault(to_mark(mark), "an alias of a value that contains the alias itself");
       }
     }
+    count_expansion(*found->second, to_mark(mark));
     attach(found->second);
   }
 
@@ -103,6 +104,24 @@ class YamlTreeBuilder : public YAML::EventHandler {
     return &node;
   }
 
+  // Readers copy a value once per alias, so the limit applies to the copies. Each node costs at
+  // least one byte, which also bounds the time spent here.
+  void count_expansion(const YamlNode& aliased, Mark mark) {
+    std::vector<const YamlNode*> pending{&aliased};
+    while (!pending.empty()) {
+      const YamlNode& node = *pending.back();
+      pending.pop_back();
+      expanded_bytes_ += node.text.size() + 1;
+      if (expanded_bytes_ > YamlTree::kMaxExpandedBytes) {
+        throw DocumentFault(mark, "aliases expand to more than " +
+                                      std::to_string(YamlTree::kMaxExpandedBytes) + " bytes");
+      }
+      pending.insert(pending.end(), node.items.begin(), node.items.end());
+      for (const auto& entry : node.entries)
+        pending.insert(pending.end(), {entry.key, entry.value});
+    }
+  }
+
   void attach(const YamlNode* node) {
     if (open_.empty()) {
       tree_.root_ = node;
@@ -137,6 +156,7 @@ class YamlTreeBuilder : public YAML::EventHandler {
   std::vector<Frame> open_;
   std::map<YAML::anchor_t, const YamlNode*> anchors_;
   std::size_t aliases_ = 0;
+  std::size_t expanded_bytes_ = 0;
   Mark last_mark_{1, 1};
 };
 

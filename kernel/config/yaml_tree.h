@@ -36,6 +36,7 @@ class YamlTree {
   static constexpr int kMaxDepth = 32;
   static constexpr std::size_t kMaxNodes = 20000;
   static constexpr std::size_t kMaxAliases = 1000;
+  static constexpr std::size_t kMaxExpandedBytes = 4 * kMaxBytes;  // of all aliases together
 
   // Reads one document. On failure the tree is empty and `error` (without file) says why. Takes any
   // bytes and does not throw, except when memory is exhausted.

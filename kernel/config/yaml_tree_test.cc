@@ -62,6 +62,14 @@ TEST(YamlTreeTest, AliasesAreFollowedAndBounded) {
   EXPECT_NE(fault_of(many + "]\n").find("more than 1000 aliases"), std::string::npos);
 }
 
+TEST(YamlTreeTest, AliasExpansionIsBounded) {
+  const std::string text =
+      "a: &a {k: " + std::string(100000, 'x') + "}\nb: &b [*a, *a, *a, *a, *a, *a, *a]\n";
+  EXPECT_EQ(fault_of(text), "");
+  EXPECT_EQ(fault_of(text + "c: [*b, *b, *b, *b, *b, *b]\n"),
+            "3:21 not accepted: aliases expand to more than 4194304 bytes");
+}
+
 TEST(YamlTreeTest, DepthAndSizeAreBounded) {
   const auto nested = [](int depth) {
     return "a: " + std::string(depth, '[') + std::string(depth, ']');
