@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::string_view kMemberPrefix = "/v1/cluster/members/";
 constexpr std::string_view kJobPrefix = "/v1/cluster/jobs/";
+// Parsed JSON can take 26 times its size, and the service parses these bodies on an event loop.
+constexpr size_t kMaxActionBytes = 64 << 10;
 
 ExchangePtr action(Call& call, const char* name, std::string arguments) {
   auto exchange =
@@ -21,8 +23,14 @@ ExchangePtr action(Call& call, const char* name, std::string arguments) {
 }
 
 ExchangePtr posted_action(Call& call, const char* name,
-                          std::initializer_list<std::string_view> parameters) {
+                          std::initializer_list<std::string_view> parameters,
+                          size_t max_bytes = kMaxActionBytes) {
   if (!call.check_query(parameters)) return bad_request(call.error);
+  if (call.request->body.view().size > max_bytes) {
+    return fixed(error_response(
+        413, "too_large",
+        "the request body exceeds this route's limit of " + std::to_string(max_bytes) + " bytes"));
+  }
   return action(call, name, string_of(call.request->body.view()));
 }
 

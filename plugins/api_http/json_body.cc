@@ -1,6 +1,6 @@
 #include "json_body.h"
 
-#include <boost/json/parse.hpp>
+#include <boost/json/parser.hpp>
 
 namespace grey::http {
 namespace {
@@ -49,12 +49,15 @@ std::optional<boost::json::value> parse_body(ByteView body, size_t max_parts, st
   *too_many = outline.parts > max_parts;
   if (*too_many) return std::nullopt;
   boost::system::error_code failure;
-  boost::json::value document = boost::json::parse(
-      {reinterpret_cast<const char*>(body.data), static_cast<size_t>(body.size)}, failure);
+  unsigned char stack[4096];  // small documents need no temporary allocation
+  boost::json::parser parser({}, {}, stack);
+  const size_t offset = parser.write(reinterpret_cast<const char*>(body.data), body.size, failure);
   if (failure) {
-    *error = "the body is not JSON: " + failure.message();
+    *error =
+        "the body is not JSON: " + failure.message() + " at byte offset " + std::to_string(offset);
     return std::nullopt;
   }
+  boost::json::value document = parser.release();
   // Of two members with one name the parser keeps the last.
   if (members_of(document) == outline.members) return document;
   *error = "a member is given twice";

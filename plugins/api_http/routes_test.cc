@@ -414,6 +414,21 @@ TEST_F(Routes, ExchangesOnOneKeyWait) {
   EXPECT_TRUE(other.conflicts_with(all));
 }
 
+TEST_F(Routes, ClusterRoutesRefuseLargeBodies) {
+  const std::string limit(64 << 10, ' ');
+  for (const char* path : {"/v1/cluster/members", "/v1/cluster/transfer", "/v1/cluster/verify",
+                           "/v1/cluster/finalize", "/v1/cluster/rotate-gossip-key"}) {
+    EXPECT_EQ(ask(Method::post, path, limit).status, 501) << path;
+    EXPECT_EQ(ask(Method::post, path, limit + " ").status, 413) << path;
+  }
+  EXPECT_EQ(ask(Method::patch, "/v1/cluster/settings", limit + " ").status, 413);
+}
+
+TEST_F(Routes, AJsonSyntaxErrorHasAPosition) {
+  const Response response = ask(Method::post, "/v1/batch", R"({"ops":[;]})");
+  EXPECT_NE(response.text.find("at byte offset 8"), std::string::npos) << response.text;
+}
+
 TEST_F(Routes, AnActionHasItsTime) {
   constexpr uint64_t kTimeoutNs = 7'000'000'000;
   const uint64_t before_ns = host_.loop(0)->now_ns();
