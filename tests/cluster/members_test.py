@@ -163,7 +163,7 @@ class Members(ClusterTest):
             self.assertIn("node-4 answers: stop it first", output)
             dead = cluster.nodes.pop()
             dead.kill()
-            as_documented("A node that is gone for good", cluster.nodes[0])
+            as_documented("Force-removing a dead node", cluster.nodes[0])
             self.wait_balanced(cluster.nodes)
             dead.start()  # it has to hear that it does not belong any more
             wait_until(lambda: "removed" in dead.log() or "given up" in dead.log(), 20, lambda: dead.log()[-2000:])

@@ -340,7 +340,7 @@ class Offline(ClusterTest):
         self.carry_out("Repairing a node", node, damaged=True)
 
     def test_the_documented_commands_for_a_node_alone_work_as_written(self):
-        self.carry_out("Going on without what is lost", self.directory_of(1), damaged=True)
+        self.carry_out("Accepting data loss on a single node", self.directory_of(1), damaged=True)
 
 
 if __name__ == "__main__":

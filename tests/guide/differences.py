@@ -133,7 +133,7 @@ ANSWERS = "\n" * 20
 ELSEWHERE = {
     "Adding a node": "tests/cluster/members_test.py",
     "Removing a node": "tests/cluster/members_test.py",
-    "A node that is gone for good": "tests/cluster/members_test.py",
+    "Force-removing a dead node": "tests/cluster/members_test.py",
     "Replacing a node": "tests/cluster/returns_test.py",
     "Replicas and quorums": "tests/cluster/members_test.py",
     "Upgrades": "tests/cluster/levels_test.py",
