@@ -12,6 +12,8 @@ constexpr std::string_view kMemberPrefix = "/v1/cluster/members/";
 constexpr std::string_view kJobPrefix = "/v1/cluster/jobs/";
 // Parsed JSON can take 26 times its size, and the service parses these bodies on an event loop.
 constexpr size_t kMaxActionBytes = 64 << 10;
+// A recovery plan takes about 150 bytes for each of up to 16,384 shards.
+constexpr size_t kMaxRecoveryPlanBytes = 3 << 20;
 
 ExchangePtr action(Call& call, const char* name, std::string arguments) {
   auto exchange =
@@ -81,9 +83,9 @@ ExchangePtr route_job(Call& call) {
 }
 
 // A path that takes nothing but a POST.
-ExchangePtr route_post(Call& call, const char* name) {
+ExchangePtr route_post(Call& call, const char* name, size_t max_bytes = kMaxActionBytes) {
   if (call.request->method != Method::post) return method_not_allowed("POST");
-  return posted_action(call, name, {"timeout"});
+  return posted_action(call, name, {"timeout"}, max_bytes);
 }
 
 ExchangePtr route_verify(Call& call) {
@@ -114,6 +116,11 @@ ExchangePtr route_cluster(Call& call) {
   if (path == "/v1/cluster/finalize") return route_post(call, "finalize");
   if (path == "/v1/cluster/rotate-gossip-key") return route_post(call, "rotate-gossip-key");
   if (path == "/v1/cluster/transfer") return route_post(call, "transfer");
+  if (path == "/v1/cluster/recover/plan") return route_post(call, "recover/plan");
+  if (path == "/v1/cluster/recover/apply") {
+    return route_post(call, "recover/apply", kMaxRecoveryPlanBytes);
+  }
+  if (path == "/v1/cluster/recover/acknowledge") return route_post(call, "recover/acknowledge");
   if (path == "/v1/cluster/settings") {
     return call.request->method == Method::patch ? posted_action(call, "settings", {"timeout"})
                                                  : method_not_allowed("PATCH");

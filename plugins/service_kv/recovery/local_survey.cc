@@ -66,13 +66,14 @@ std::vector<SurveyedReplica> survey_loop(Router* router, Consensus* consensus,
   std::map<uint32_t, const ForceOrder*> by_group;
   for (const ForceOrder& order : orders) by_group[order.group] = &order;
   std::vector<SurveyedReplica> replicas;
-  for (const GroupRoute* route : router->routes_here()) {
+  for (GroupRoute* route : router->routes_here()) {
     SurveyedReplica replica;
     replica.group = route->group_number();
     replica.node = router->current_topology()->own_number;
     // A replica that is not open is reported too, because its id must not be allocated again.
     replica.id = consensus->replica_of(replica.group, nullptr);
     replica.problem = route->problem();
+    replica.corrupt = route->health().state() != RebuildState::intact;
     if (const auto order = by_group.find(replica.group); order != by_group.end()) {
       const Status status = force_replica(router, *order->second);
       if (!status.ok()) replica.problem = describe(status);

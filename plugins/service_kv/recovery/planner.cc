@@ -89,7 +89,8 @@ std::vector<std::string> replica_warnings(const Topology& topology, const Recove
     for (const SurveyedReplica* replica : survivors[planned.group].replicas) {
       if (replica->problem.empty()) continue;
       const std::string node = topology.node_id(replica->node);
-      const char* fate = replica->intact ? ": " : ", unusable and discarded by recovery: ";
+      const bool kept = survivors[planned.group].keeps(*replica);
+      const char* fate = kept ? ": " : ", unusable and discarded by recovery: ";
       groups_by_text[node + fate + replica->problem].push_back(planned.group);
     }
   }

@@ -83,6 +83,13 @@ std::vector<const SurveyedReplica*> Survivors::followers_of(const SurveyedReplic
   return followers;
 }
 
+bool Survivors::keeps(const SurveyedReplica& replica) const {
+  const SurveyedReplica* source = best();
+  if (!source) return false;
+  const auto followers = followers_of(*source);
+  return source == &replica || std::count(followers.begin(), followers.end(), &replica) != 0;
+}
+
 uint64_t Survivors::highest_id() const {
   uint64_t highest = 0;
   for (const SurveyedReplica* each : replicas) {

@@ -21,6 +21,8 @@ struct Survivors {
   const SurveyedReplica* best() const;
   // The others that can keep their data and follow `source`. The rest are rebuilt.
   std::vector<const SurveyedReplica*> followers_of(const SurveyedReplica& source) const;
+  // Whether the replica is the best one or one of its followers.
+  bool keeps(const SurveyedReplica& replica) const;
   // The highest replica id that any of them knows.
   uint64_t highest_id() const;
 };
