@@ -11,3 +11,15 @@ add_test(NAME bug_classes_docs
 set_tests_properties(bug_classes_docs PROPERTIES LABELS docs)
 add_test(NAME levels_docs COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/levels_docs.py)
 set_tests_properties(levels_docs PROPERTIES LABELS docs)
+
+function(grey_add_docs_test name script)
+  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS docs TIMEOUT 660)
+endfunction()
+grey_add_docs_test(greyctl_docs greyctl_docs.py ${CMAKE_BINARY_DIR} --check)
+grey_add_docs_test(metrics_docs metrics_docs.py ${CMAKE_BINARY_DIR} --check)
+grey_add_docs_test(docs_links links.py)
+grey_add_docs_test(docs_checkers_test checkers_test.py)
+grey_add_docs_test(docs_examples_test examples_test.py --build-dir ${CMAKE_BINARY_DIR})
+# The examples do not retry, so they must not compete with other tests for the CPU.
+set_tests_properties(docs_examples_test PROPERTIES RUN_SERIAL ON)

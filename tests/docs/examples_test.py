@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+"""Runs the examples of the user-facing pages, each against a new cluster laid out like the quickstart's."""
+import os
+import re
+import sys
+from pathlib import Path
+
+import transcript
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests/cluster"))
+from harness import ClusterTest, Ports, Settings, main, wait_until  # noqa: E402
+
+
+class Examples(ClusterTest):
+    def start_quickstart_cluster(self):
+        cluster = self.make_cluster().start()
+        cluster.wait_healthy(60)
+        with cluster.nodes[0].client() as client:
+            wait_until(lambda: client.put("ready", "", "?ttl=1ms").status == 200, 60, "TTLs are enabled")
+        build = Path(cluster.directory, "build")
+        (build / "quickstart").mkdir(parents=True)
+        (build / "package").symlink_to(Settings.build_dir)
+        for node in cluster.nodes:
+            (build / "quickstart" / f"{node.id}.pid").write_text(str(node.process.pid))
+        return cluster
+
+    def check(self, page):
+        cluster = self.start_quickstart_cluster()
+        ports = {f"808{node.index + 1}": node.api_port for node in cluster.nodes}
+        ports["9084"] = Ports.take()  # a fourth node that is never started
+        text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda port: str(ports[port[0]]), (ROOT / page).read_text("utf-8"))
+        examples = transcript.parse(text)
+        self.assertTrue(examples, f"{page} has no examples")
+        environment = {"PATH": f"{Settings.build_dir}/bin:{os.environ['PATH']}",
+                       "GREY_ENDPOINTS": f"http://127.0.0.1:{ports['8081']}"}
+        if failure := transcript.first_failure(examples, cluster.directory, environment):
+            self.fail(f"{page}:\n{failure}")
+
+    def test_readme(self):
+        self.check("README.md")
+
+    def test_getting_started(self):
+        self.check("docs/getting-started.md")
+
+    def test_recipes(self):
+        self.check("docs/recipes.md")
+
+    def test_http_api(self):
+        self.check("docs/http-api.md")
+
+
+if __name__ == "__main__":
+    main()
