@@ -5,6 +5,7 @@
 #include <yaml-cpp/mark.h>
 #include <yaml-cpp/parser.h>
 
+#include <algorithm>
 #include <map>
 #include <sstream>
 #include <stdexcept>
@@ -197,6 +198,14 @@ std::optional<Mark> find_directive(std::string_view text) {
   return std::nullopt;
 }
 
+// yaml-cpp buffers all tokens of a flow collection before it reports the first one, so the limits
+// of the builder come too late for them.
+constexpr std::ptrdiff_t kMaxFlowIndicators = 5 * YamlTree::kMaxNodes;
+
+bool is_flow_indicator(char letter) {
+  return letter == '[' || letter == '{' || letter == ',';
+}
+
 ConfigError fault(ConfigErrorKind kind, Mark mark, std::string problem) {
   ConfigError error;
   error.kind = kind;
@@ -220,6 +229,12 @@ std::optional<YamlTree> YamlTree::parse(std::string_view text, ConfigError& erro
   }
   if (auto directive = find_directive(text)) {
     error = fault(ConfigErrorKind::syntax, *directive, "not accepted: a YAML directive");
+    return std::nullopt;
+  }
+  if (std::count_if(text.begin(), text.end(), is_flow_indicator) > kMaxFlowIndicators) {
+    error = fault(ConfigErrorKind::syntax, {1, 1},
+                  "not accepted: more than " + std::to_string(kMaxFlowIndicators) +
+                      " opening brackets and commas in one file");
     return std::nullopt;
   }
   YamlTree tree;

@@ -81,6 +81,7 @@ TEST(YamlTreeTest, DepthAndSizeAreBounded) {
     while (deep.size() < 200000) deep += piece;
     EXPECT_NE(fault_of(deep), "") << piece;
   }
+  EXPECT_NE(fault_of(std::string(1000000, '[')).find("opening brackets"), std::string::npos);
   std::string wide;
   for (std::size_t i = 0; i < YamlTree::kMaxNodes; ++i) wide += "- 1\n";
   EXPECT_NE(fault_of(wide).find("more than 20000 values"), std::string::npos);
