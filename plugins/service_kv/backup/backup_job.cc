@@ -73,9 +73,11 @@ void BackupJob::cut_made(const CutResult& cut) {
   fence_ = cut.id;
   leased_ns_ = host_->loop(0)->now_ns();
   for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
-    for (const ReplicaPlacement& replica : topology_->placement(group_of_shard(shard))) {
-      shards_[shard].nodes.push_back(replica.node_number);
-    }
+    const GroupTarget& target = router_->current_topology()->control->groups[group_of_shard(shard)];
+    std::vector<uint32_t>& nodes = shards_[shard].nodes;
+    for (const ReplicaPlacement& replica : target.replicas) nodes.push_back(replica.node_number);
+    // While the shard moves, these may hold its only intact replica.
+    nodes.insert(nodes.end(), target.former.begin(), target.former.end());
   }
   backup::Heading heading;
   heading.highest_index = cut.highest_index;

@@ -49,6 +49,10 @@ void StaleViews::replay(Preparation* work, const FenceId& backup, Router* home) 
     return report(make_status(StatusCode::failed, "the replica is not open"),
                   StaleCopy{.group = group});
   }
+  if (route->health().state() == RebuildState::rebuilding) {
+    return report(make_status(StatusCode::corruption, "an intact replica is used instead"),
+                  StaleCopy{.group = group});
+  }
   TailReplay::start(home->own_loop(), shared_->storage, route->group(), group,
                     [this, backup, report](Status status, const StaleCopy& copy, FencedView view) {
                       // A replica that has not received a single entry is no evidence of an empty

@@ -46,7 +46,9 @@ void look_at_leader(const ClusterView& view, GroupSummary* out) {
     if (replica.role == ReplicaRole::learner) continue;
     const bool self = replica.node == out->leader_number;
     const bool answers = self || replica.recently_active;
-    const bool good = self || is_whole(leader, replica);
+    // A leader needs a snapshot only if its own replica is corrupt.
+    const bool good =
+        self ? replica.progress != ReplicaProgress::snapshot : is_whole(leader, replica);
     all.add(answers, good);
     if (replica.role != ReplicaRole::incoming) before.add(answers, good);
     if (replica.role != ReplicaRole::outgoing) after.add(answers, good);
@@ -109,7 +111,7 @@ ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& 
   ClusterState state = ClusterState::healthy;
   for (const GroupSummary& group : groups) {
     ClusterState own = ClusterState::healthy;
-    if (!group.writable || group.leader->no_space) {
+    if (!group.writable || group.leader->no_space || group.good_voters == 0) {
       // Without the control group all shards may still be written; a shard without a readable
       // replica serves not even stale reads.
       own = group.group == kControlGroup ? ClusterState::degraded
