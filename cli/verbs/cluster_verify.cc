@@ -81,10 +81,10 @@ Command cluster_verify_command() {
       .arguments = "",
       .summary = "Compare the replicas of every shard with each other",
       .details =
-          "Each replica's content is compared at one moment of its shard, while the cluster goes\n"
-          "on serving. One that differs from the majority is filled anew: its node restarts. A\n"
-          "replica that cannot be reached is unknown, which is not well. Exit code 0: all are\n"
-          "equal; 1: some are different or unknown.",
+          "Checks the storage engines' checksums and compares each shard's replicas at one log\n"
+          "position while the cluster keeps serving. A corrupt replica is rebuilt. One that\n"
+          "differs from an intact majority is first saved in its node's quarantine directory.\n"
+          "Exit code 0: all are equal; 1: some are different, corrupt or unreachable.",
       .flags = {},
       .examples = {{"greyctl cluster verify", "after a fault of a disk or of memory"},
                    {"greyctl cluster verify -o json", "for a script"}},

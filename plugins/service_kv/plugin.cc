@@ -55,8 +55,8 @@ GREY_PLUGIN_DESCRIPTOR(
           .default_text = "168h",
           .allowed = "0s..8760h",
           .documentation = "How often the replicas of each shard are compared with each other; 0s: "
-                           "only by greyctl cluster verify. One that differs from the majority is "
-                           "filled anew, for which its node restarts."}}});
+                           "only by greyctl cluster verify. A scheduled run reports differences "
+                           "and rebuilds only corrupt replicas."}}});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {
   return new grey::kv::KvPlugin(host);

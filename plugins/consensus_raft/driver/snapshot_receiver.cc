@@ -140,6 +140,11 @@ void SnapshotReceiver::write_next() {
 
 void SnapshotReceiver::complete(Status status) noexcept {
   const std::shared_ptr<SnapshotReceiver> self = std::move(self_);
+  const bool retried = status.code == StatusCode::busy && state_ != State::committing;
+  if (!status.ok() && !retried && owner_->state_is_corrupt()) {
+    log_line(owner_->group_host()->host(), LogLevel::warning, owner_->group_name(),
+             ": cannot store the replacement of the corrupt replica: ", describe(status));
+  }
   if (state_ == State::committing) {
     writer_ = {};
     if (!status.ok() && status.code != StatusCode::busy) owner_->install_failed(status);

@@ -84,7 +84,7 @@ const char* ReplicaHealth::problem() const {
       break;
     case RebuildState::rebuilding:
       return "the replica is corrupt or unreadable and is rebuilt once an intact replica leads; "
-             "check the node's disk";
+             "check the node's disk, and if this persists, its log and greyctl repair";
     case RebuildState::no_source:
       return "the replica is corrupt and no intact replica is reachable, so it serves only "
              "readable keys and plain puts; start the other nodes, or stop this node and run "
