@@ -9,7 +9,9 @@ void look_at(const NodeReport& node, const GroupReport& report, GroupSummary* ou
   out->term = std::max(out->term, report.term);
   out->commit_index = std::max(out->commit_index, report.commit_index);
   if (report.role == GroupRole::failed || !report.installed) out->rebuilding = true;
-  if (report.role != GroupRole::failed && report.installed) ++out->readable;
+  // A corrupt replica that has to lead serves its readable keys.
+  const bool serves = report.installed || report.role == GroupRole::leader;
+  if (report.role != GroupRole::failed && serves) ++out->readable;
   if (report.no_space) out->low_on_space = true;
   if (report.role != GroupRole::leader || !report.quorum_reachable) return;
   if (out->leader && out->leader->term >= report.term) return;

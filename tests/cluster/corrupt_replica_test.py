@@ -1,0 +1,185 @@
+#!/usr/bin/env python3
+"""Replicas with a corrupt table file or with different content: detection, rebuild and verify."""
+import pathlib
+import random
+import shutil
+import subprocess
+
+from harness import ClusterTest, Settings, main, wait_until
+
+VALUES = {f"key-{i:03}": random.Random(i).randbytes(4000).hex() for i in range(60)}
+VICTIM = "key-030"
+
+
+def greyctl(node, *arguments):
+    done = subprocess.run([Settings.greyctl(), *arguments],
+                          env={"GREY_ENDPOINTS": f"http://{node.host}:{node.api_port}"},
+                          capture_output=True, text=True, timeout=90, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def flip_bit(node, text):
+    """In every table file that contains the text. Returns a function that undoes it."""
+    tables = pathlib.Path(node.data_dir).glob("rocksdb/*.sst")
+    places = [(path, path.read_bytes().find(text.encode())) for path in tables]
+    places = [(path, offset) for path, offset in places if offset >= 0]
+    assert places, f"no table file of {node.id} contains {text}"
+
+    def flip():
+        for path, offset in places:
+            with path.open("r+b") as file:
+                file.seek(offset)
+                byte = file.read(1)[0]
+                file.seek(offset)
+                file.write(bytes([byte ^ 1]))
+    flip()
+    return flip
+
+
+class CorruptReplica(ClusterTest):
+    def stopped_cluster(self, count=3):
+        """Its data is in table files, and no cache hides a change to them."""
+        replace = {"shards: 32": "shards: 1"}
+        if count == 1:
+            for key in "replication_factor", "write_quorum", "read_quorum":
+                replace[rf"{key}: \d"] = f"{key}: 1"
+        cluster = self.make_cluster(count, replace, "plugins:\n  options:\n    rocksdb: {compression: none}\n")
+        self.write_and_stop(cluster, VALUES)
+        return cluster
+
+    def write_and_stop(self, cluster, values):
+        cluster.start().wait_healthy(60)
+        with cluster.nodes[0].client() as client:
+            for key, value in values.items():
+                wait_until(lambda: client.put(key, value).status == 200, 30, "a put")
+        self.assertEqual(greyctl(cluster.nodes[0], "cluster", "verify")[0], 0)  # every replica has applied them
+        for node in cluster.nodes:
+            self.assertEqual(node.stop(), 0)
+
+    def corrupt_majority(self):
+        cluster = self.stopped_cluster()
+        for node in cluster.nodes[:2]:
+            flip_bit(node, VALUES[VICTIM][:40])
+        cluster.start().wait_healthy(60)
+        return cluster
+
+    def check_listing(self, node, expected=VALUES):
+        with node.client(40) as client:
+            items, _ = client.scan_all(consistency="stale", timeout="30s")
+        self.assertTrue({item["key"]: item["value"] for item in items} == expected, f"{node.id}: {len(items)} keys")
+
+    def check_rebuilt(self, cluster, nodes, expected=VALUES):
+        wait_until(lambda: all("was rebuilt" in node.log() for node in nodes), 60, "the rebuild")
+        cluster.wait_healthy(60)
+        status, output = greyctl(cluster.nodes[0], "cluster", "verify")
+        self.assertEqual(status, 0, output)
+        for node in cluster.nodes:
+            self.check_listing(node, expected)
+
+    def test_reads_move_to_the_intact_replica(self):
+        cluster = self.corrupt_majority()
+        with cluster.nodes[0].client(40) as client:
+            self.assertEqual(client.get(VICTIM, "?timeout=30s").body, VALUES[VICTIM].encode())
+        self.check_listing(cluster.nodes[1])
+        self.check_rebuilt(cluster, cluster.nodes[:2])
+
+    def test_an_entry_that_cannot_be_applied(self):
+        cluster = self.corrupt_majority()
+        with cluster.nodes[2].client() as client:
+            wait_until(lambda: client.delete(VICTIM).status == 404, 30, "the delete")
+        self.check_rebuilt(cluster, cluster.nodes[:2], {k: v for k, v in VALUES.items() if k != VICTIM})
+
+    def test_a_backup_is_complete(self):
+        cluster = self.corrupt_majority()
+        first = cluster.nodes[0]
+        status, output = greyctl(first, "snapshot", "create", "--output", f"{first.data_dir}.backup")
+        self.assertEqual(status, 0, output)
+        self.assertRegex(output, rf"(?i)\b{len(VALUES)} keys|keys:? +{len(VALUES)}\b")
+        self.assertIn("corrupt", first.log())
+        greyctl(first, "cluster", "verify")
+        self.check_rebuilt(cluster, cluster.nodes[:2])
+
+    def stopped_cluster_with_control_state(self):
+        cluster = self.stopped_cluster().start()
+        cluster.wait_healthy(60)
+        with cluster.nodes[0].client() as client:  # a TTL waits for the first control state
+            wait_until(lambda: client.put(VICTIM, VALUES[VICTIM], "?ttl=1h").status == 200, 30, "a put with a TTL")
+        for node in cluster.nodes:
+            self.assertEqual(node.stop(), 0)
+        return cluster
+
+    def test_the_control_group(self):
+        cluster = self.stopped_cluster_with_control_state().start()
+        cluster.wait_healthy(60)
+        first = cluster.nodes[0]
+        flip_bit(first, cluster.nodes[1].id)
+        greyctl(first, "cluster", "verify")
+        wait_until(lambda: "control group: the corrupt replica on this node was rebuilt" in first.log(), 60, "rebuild")
+        self.check_rebuilt(cluster, [first])
+
+    def test_a_replica_that_cannot_be_opened_names_repair(self):
+        cluster = self.stopped_cluster_with_control_state()
+        first, second, _ = cluster.nodes
+        flip_bit(first, second.id)  # the engine's own records are in the same block
+        cluster.start()
+        wait_until(lambda: second.state() == "degraded" and "repair" in first.log(), 30, "the report")
+        self.check_listing(second)
+        first.kill()
+        status, output = greyctl(first, "repair", "--config", first.config_file)
+        self.assertEqual(status, 0, output)
+        first.start()
+        self.check_rebuilt(cluster, [])
+
+    def test_the_only_replica_serves_what_is_readable(self):
+        node = self.stopped_cluster(1).nodes[0]
+        undo = flip_bit(node, VALUES[VICTIM][:40])
+        node.start()
+        wait_until(lambda: node.state() in ("healthy", "read_only"), 30, "the start")
+        with node.client() as client:
+            wait_until(lambda: client.get("key-002").status == 200, 30, "a leader")
+            for response, status in (client.get(VICTIM), 500), (client.scan(prefix="key"), 500), (client.delete(VICTIM), 503):
+                self.assertEqual(response.status, status, response)
+                self.assertIn(b"greyctl repair", response.body)
+            self.assertEqual(client.put("key-001", VALUES["key-001"]).status, 200)
+            self.assertEqual(client.get("key-002").body, VALUES["key-002"].encode())
+        self.assertEqual(node.state(), "read_only")
+        self.assertEqual(node.stop(), 0)
+        undo()
+        node.start()
+        wait_until(lambda: node.state() == "healthy", 60, "the next check")
+        self.assertIn("passed a complete check", node.log(), "the mark did not survive the restart")
+        self.check_listing(node)
+
+    def test_verify_keeps_a_restorable_copy(self):
+        cluster = self.stopped_cluster()
+        odd = cluster.nodes[2]
+        # The cluster lives through two histories, and one node keeps its engine from the first.
+        for node in cluster.nodes:
+            shutil.copytree(node.data_dir, f"{node.data_dir}.before")
+        self.write_and_stop(cluster, {"extra": "first history"})
+        for node in cluster.nodes:
+            shutil.move(node.data_dir, f"{node.data_dir}.first")
+            shutil.move(f"{node.data_dir}.before", node.data_dir)
+        self.write_and_stop(cluster, VALUES)
+        shutil.rmtree(f"{odd.data_dir}/rocksdb")
+        shutil.move(f"{odd.data_dir}.first/rocksdb", odd.data_dir)
+        cluster.start().wait_healthy(60)
+
+        status, output = greyctl(cluster.nodes[0], "cluster", "verify")
+        self.assertEqual(status, 1, output)
+        self.assertRegex(output, rf"different +{odd.id} .*quarantine")
+        self.check_rebuilt(cluster, [])
+
+        (copy,) = pathlib.Path(odd.data_dir).glob("quarantine/*")
+        copy = shutil.move(copy, f"{odd.data_dir}.backup")
+        for node in cluster.nodes:
+            node.kill()
+            shutil.rmtree(node.data_dir)
+            status, output = greyctl(node, "snapshot", "restore", "--input", copy, "--config", node.config_file)
+            self.assertEqual(status, 0, output)
+        cluster.start().wait_healthy(60)
+        self.check_listing(odd, {**VALUES, "extra": "first history"})
+
+
+if __name__ == "__main__":
+    main()
