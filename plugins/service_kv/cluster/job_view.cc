@@ -66,7 +66,7 @@ json::object describe_job(const Job& job, const ControlState& state, const Sched
   const Member* member = state.member(job.member);
   const bool over = job.state != JobState::running;
   const bool empties = job.kind == JobKind::remove || job.kind == JobKind::replace;
-  const bool moves = empties && member && !over;
+  const bool moves = empties && member && member->state != MemberPhase::joining && !over;
   const uint64_t left = moves && latest ? groups_on(state, latest->seen, drained_by(job))
                                         : (moves ? job.replicas : 0);
   const double part = job.state == JobState::done ? 1 : moves ? emptied(job, left) : 0;
