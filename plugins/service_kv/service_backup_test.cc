@@ -382,7 +382,7 @@ TEST_F(VerifyTest, AMajorityWithBadChecksumsReplacesNothing) {
 }
 
 TEST_F(VerifyTest, AScheduledRunOnlyReportsADifference) {
-  settings["verify_period"] = "20s";
+  settings["verify_period"] = "20000000000";  // in nanoseconds
   make(3);
   write_some();
   spoil(3, 4);

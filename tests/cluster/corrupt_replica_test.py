@@ -137,7 +137,8 @@ class CorruptReplica(ClusterTest):
         wait_until(lambda: node.state() in ("healthy", "read_only"), 30, "the start")
         with node.client() as client:
             wait_until(lambda: client.get("key-002").status == 200, 30, "a leader")
-            for response, status in (client.get(VICTIM), 500), (client.scan(prefix="key"), 500), (client.delete(VICTIM), 503):
+            responses = client.get(VICTIM), client.scan(prefix="key"), client.delete(VICTIM)
+            for response, status in zip(responses, (500, 500, 503)):
                 self.assertEqual(response.status, status, response)
                 self.assertIn(b"greyctl repair", response.body)
             self.assertEqual(client.put("key-001", VALUES["key-001"]).status, 200)

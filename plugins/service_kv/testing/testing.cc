@@ -346,7 +346,9 @@ struct TestHost::Parts {
       return found ? std::stoll(found) : fallback;
     }
     bool boolean(const char*, bool fallback) noexcept override { return fallback; }
-    uint64_t duration_ns(const char*, uint64_t fallback) noexcept override { return fallback; }
+    uint64_t duration_ns(const char* key, uint64_t fallback) noexcept override {
+      return static_cast<uint64_t>(integer(key, static_cast<int64_t>(fallback)));
+    }
     uint64_t size_bytes(const char* key, uint64_t fallback) noexcept override {
       return static_cast<uint64_t>(integer(key, static_cast<int64_t>(fallback)));
     }
