@@ -55,16 +55,19 @@ rocksdb::EnvOptions table_files(const rocksdb::Options& options, const std::stri
 Status RocksEngine::open(const std::string& path, const rocksdb::Options& options,
                          ErrorText* error) {
   rocksdb::DB* db = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(options, path, &db);
+  rocksdb::Status status = rocksdb::DB::Open(quarantine_.attach(options), path, &db);
+  db_.reset(db);
+  if (status.ok()) status = load_records();
   if (!status.ok()) {
+    db_.reset();
     set_error(error, "cannot open the RocksDB in " + path + ": " + status.ToString());
     // A file that is missing is an error of the disk to RocksDB. It will not come back.
     const bool missing = status.ToString().find(std::strerror(ENOENT)) != std::string::npos;
     if (missing) return make_status(StatusCode::corruption, "a file of the database is missing");
     return to_status(status);
   }
-  db_.reset(db);
   options_ = options;
+  quarantine_.start();
   table_folder_ = path + kTableFolder;
   std::error_code fault;
   std::filesystem::remove_all(table_folder_, fault);
@@ -125,38 +128,36 @@ std::unique_ptr<RocksTable> RocksEngine::new_table() {
 
 void RocksEngine::close() {
   if (!db_) return;
+  quarantine_.stop();
   if (!read_only_) (void)flush();  // a failure costs a longer replay of the log, nothing else
   (void)db_->Close();
   db_.reset();
 }
 
 Status RocksEngine::open_partition(uint32_t partition, PartitionState* state) {
-  std::string stored;
-  const rocksdb::Status status = db_->Get({}, position_key(partition), &stored);
-  if (!status.ok() && !status.IsNotFound()) return to_status(status);
+  const std::shared_lock changing(records_);
   PartitionEntry entry;
-  if (status.ok() && !decode_position(view_of(stored), &entry.position)) {
-    return make_status(StatusCode::corruption, "a position record of an unknown form");
-  }
-  // What a freshly opened database shows stands in its tables.
-  entry.durable_index = entry.position.applied_index;
-  bool known = false;
-  {
-    std::lock_guard lock(mutex_);
-    const auto it = partitions_.find(partition);
-    known = it != partitions_.end();
-    if (known) entry = it->second;
-  }
-  if (!known) {
+  if (!find(partition, &entry)) {
+    rocksdb::PinnableSlice stored;
+    const rocksdb::Status status = lookup_.get(db(), {}, position_key(partition), &stored);
+    quarantine_.report(status);
+    if (!status.ok() && !status.IsNotFound()) return to_status(status);
+    entry.exists = status.ok();
+    if (entry.exists && !decode_position(bytes_of(stored), &entry.position)) {
+      return make_status(StatusCode::corruption, "a position record of an unknown form");
+    }
+    // What a freshly opened database shows stands in its tables.
+    entry.durable_index = entry.position.applied_index;
     Status ready = find_imports(partition, &entry);
-    entry.leftovers = status.ok();  // what a crash has kept from being deleted cannot be seen
-    if (ready.ok() && !read_only_) ready = remove_leftovers(partition, status.ok(), &entry);
+    entry.leftovers = entry.exists;  // what a crash has kept from being deleted cannot be seen
+    if (ready.ok() && !read_only_) ready = remove_leftovers(partition, entry.exists, &entry);
     if (!ready.ok()) return ready;
     std::lock_guard lock(mutex_);
     partitions_[partition] = entry;
+    unopened_.erase(partition);
   }
-  state->exists = status.ok() ? 1 : 0;
-  state->generation = status.ok() ? entry.position.generation : 0;
+  state->exists = entry.exists ? 1 : 0;
+  state->generation = entry.exists ? entry.position.generation : 0;
   state->applied_index = entry.position.applied_index;
   state->applied_term = entry.position.applied_term;
   state->durable_index = entry.durable_index;
@@ -168,17 +169,18 @@ Status RocksEngine::open_partition(uint32_t partition, PartitionState* state) {
 Status RocksEngine::find_imports(uint32_t partition, PartitionEntry* entry) {
   for (const bool unfinished : {false, true}) {
     const uint64_t generation = entry->position.generation + (unfinished ? 1 : 0);
-    std::string stored;
-    const rocksdb::Status status = db_->Get({}, import_key(partition, generation), &stored);
+    rocksdb::PinnableSlice stored;
+    const rocksdb::Status status =
+        lookup_.get(db(), {}, import_key(partition, generation), &stored);
     if (status.IsNotFound()) continue;
     if (!status.ok()) return to_status(status);
     ImportRecord record;
-    if (!decode_import(view_of(stored), &record)) {
+    if (!decode_import(bytes_of(stored), &record)) {
       return make_status(StatusCode::corruption, "an import record of an unknown form");
     }
     std::lock_guard lock(mutex_);
     if (!unfinished) {
-      labels_[partition] = std::move(record.label);
+      imported_[partition] = std::move(record);
     } else if (record.applied_index > entry->position.applied_index) {
       entry->unfinished_index = record.applied_index;
       unfinished_[partition] = std::move(record);
@@ -194,13 +196,8 @@ Status RocksEngine::remove_leftovers(uint32_t partition, bool exists, PartitionE
   // A partition that is new begins with nothing, also where one of its number was dropped.
   const uint64_t first = generation + (exists ? 0 : 1);
   const uint64_t next = generation + (entry->unfinished_index != 0 ? 2 : 1);
-  std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator({}));
   const auto clear = [&](const std::string& from, const std::string& to) {
-    it->Seek(from);
-    if (!it->status().ok()) return it->status();
-    if (!it->Valid() || it->key().compare(to) >= 0) return rocksdb::Status::OK();
-    entry->leftovers = true;
-    return db_->DeleteRange(write_options(true), db_->DefaultColumnFamily(), from, to);
+    return clear_range({from, to}, &entry->leftovers);
   };
   rocksdb::Status status = clear(data_prefix(partition, 0), data_prefix(partition, first));
   if (status.ok()) status = clear(data_prefix(partition, next), behind_partition(partition));
@@ -247,10 +244,10 @@ std::vector<const WriteOp*> in_order_of_keys(const WriteBatch& batch) {
 
 }  // namespace
 
-void RocksEngine::set_writing(uint32_t partition, bool writing) {
+void RocksEngine::set_flag(uint32_t partition, bool PartitionEntry::*flag, bool value) {
   std::lock_guard lock(mutex_);
   if (const auto found = partitions_.find(partition); found != partitions_.end()) {
-    found->second.writing = writing;
+    found->second.*flag = value;
   }
 }
 
@@ -295,13 +292,15 @@ Status RocksEngine::write_now(const WriteBatch& batch, bool may_wait) {
   {
     std::shared_lock not_amid(taking_in_, std::defer_lock);
     if (!may_wait && !not_amid.try_lock()) return make_status(StatusCode::busy);
-    if (status.ok()) status = db_->Write(write_options(may_wait), &ops);
+    if (status.ok()) status = apply(&ops, may_wait);
   }
   if (!status.ok()) return to_status(status);
   std::lock_guard lock(mutex_);
   PartitionEntry& stored = partitions_[batch.partition];
   stored.position = entry.position;
+  stored.exists = true;
   if (!overtakes) return ok_status();
+  quarantine_.forget(generation_range(batch.partition, entry.position.generation + 1));
   stored.unfinished_index = 0;
   stored.leftovers = true;
   unfinished_.erase(batch.partition);
@@ -316,11 +315,17 @@ Status RocksEngine::get(uint32_t partition, ByteView key, bool from_memory, Valu
   rocksdb::ReadOptions options;
   if (from_memory) options.read_tier = rocksdb::kBlockCacheTier;
   rocksdb::PinnableSlice value;
-  const rocksdb::Status status = db_->Get(options, db_->DefaultColumnFamily(), full, &value);
+  const rocksdb::Status status = lookup_.get(db(), options, full, &value);
   // Of a table that is not open RocksDB says that it may hold the key, by an empty value.
   const bool unknown = status.IsIncomplete() || (status.ok() && value.empty());
   if (from_memory && unknown) return make_status(StatusCode::would_block);
-  if (!status.ok()) return to_status(status);
+  if (!status.ok() || quarantine_.has_ever_masked()) {
+    const Status outcome = read_status(status, {full, full + '\0'});
+    if (!is_current(partition, entry.position.generation)) {
+      return make_status(from_memory ? StatusCode::would_block : StatusCode::busy);
+    }
+    if (!outcome.ok()) return outcome;
+  }
   sink->value(bytes_of(value));
   return ok_status();
 }
@@ -343,8 +348,10 @@ Status RocksEngine::flush_now() {
   rocksdb::FlushOptions options;
   options.wait = true;
   options.allow_write_stall = true;
+  const uint64_t tombstones = tombstones_written_;
   const rocksdb::Status status = db_->Flush(options);
   if (!status.ok()) return to_status(status);
+  tombstones_flushed_ = tombstones;
   std::lock_guard lock(mutex_);
   for (const auto& [partition, index] : reached) {
     auto it = partitions_.find(partition);
@@ -355,11 +362,13 @@ Status RocksEngine::flush_now() {
 }
 
 Status RocksEngine::drop(uint32_t partition) {
+  const std::shared_lock changing(records_);
   {
     std::lock_guard lock(mutex_);
     partitions_.erase(partition);
     unfinished_.erase(partition);
-    labels_.erase(partition);
+    imported_.erase(partition);
+    unopened_.erase(partition);
   }
   rocksdb::WriteBatch ops;
   rocksdb::Status status = ops.Delete(position_key(partition));
@@ -367,7 +376,8 @@ Status RocksEngine::drop(uint32_t partition) {
   if (status.ok()) {
     status = ops.DeleteRange(import_key(partition, 0), import_key(partition, UINT64_MAX));
   }
-  if (status.ok()) status = db_->Write(write_options(true), &ops);
+  if (status.ok()) status = apply(&ops, true);
+  if (status.ok()) quarantine_.forget({data_prefix(partition, 0), behind_partition(partition)});
   const Status durable = status.ok() ? flush() : to_status(status);
   if (durable.ok()) give_back(data_prefix(partition, 0), behind_partition(partition));
   return durable;
@@ -380,8 +390,8 @@ uint64_t RocksEngine::durable_index(uint32_t partition) {
 
 ByteView RocksEngine::import_label(uint32_t partition) {
   std::lock_guard lock(mutex_);
-  const auto found = labels_.find(partition);
-  return found == labels_.end() ? ByteView{nullptr, 0} : view_of(found->second);
+  const auto found = imported_.find(partition);
+  return found == imported_.end() ? ByteView{nullptr, 0} : view_of(found->second.label);
 }
 
 bool RocksEngine::find_unfinished(uint32_t partition, ImportRecord* record) {
@@ -405,6 +415,8 @@ rocksdb::Status RocksEngine::put_clear(uint32_t partition, uint64_t generation,
 // no compaction any more.
 Status RocksEngine::ingest(uint32_t partition, uint64_t generation, const ImportRecord& record,
                            const RocksTable& table) {
+  quarantine_.prepare_import();
+  const std::shared_lock changing(records_);
   PartitionEntry entry;
   if (!find(partition, &entry) || entry.position.generation + 1 != generation) {
     return make_status(StatusCode::failed, "the partition has got another generation");
@@ -442,10 +454,13 @@ Status RocksEngine::take_in(const std::vector<std::string>& tables) {
     if (!flushed.ok()) return flushed;
     status = take();
   }
+  quarantine_.report(status);
   return to_status(status);
 }
 
 Status RocksEngine::switch_generation(uint32_t partition, ImportRecord record) {
+  quarantine_.prepare_import();
+  const std::shared_lock changing(records_);
   PartitionEntry old;
   if (!find(partition, &old)) return make_status(StatusCode::not_found, "no such partition");
   if (!has_room_to_flush()) return make_status(StatusCode::busy, "no room for the flush behind it");
@@ -456,44 +471,25 @@ Status RocksEngine::switch_generation(uint32_t partition, ImportRecord record) {
   rocksdb::Status status = ops.Put(position_key(partition), encode_position(position));
   if (status.ok()) status = ops.Put(import_key(partition, generation), encode_import(record));
   if (status.ok()) status = put_clear(partition, old.position.generation, &ops);
-  if (status.ok()) status = db_->Write(write_options(true), &ops);
+  set_flag(partition, &PartitionEntry::switching, true);
+  if (status.ok()) status = apply(&ops, true);
+  if (!status.ok()) set_flag(partition, &PartitionEntry::switching, false);
   // The engine has stopped since a flush found no room, and says so before it does anything.
   if (status.IsNoSpace()) return make_status(StatusCode::busy, "the engine's disk is full");
   if (!status.ok()) return to_status(status);
   {
     std::lock_guard lock(mutex_);
-    partitions_[partition] = {position, 0, 0};
+    partitions_[partition] = {.position = position, .exists = true};
     unfinished_.erase(partition);
-    labels_[partition] = std::move(record.label);
+    imported_[partition] = std::move(record);
   }
   // The switch has happened, which `busy` would deny, and whatever else is told fails the replica.
   // So the flush is tried even if the room that there was before the switch is gone.
   const Status flushed = flush_now();
   const uint64_t gone = old.position.generation;
   if (flushed.ok()) give_back(data_prefix(partition, gone), data_prefix(partition, gone + 1));
+  quarantine_.forget(generation_range(partition, gone));
   return flushed.code == StatusCode::busy ? make_status(StatusCode::failed, flushed.text) : flushed;
-}
-
-void RocksEngine::statistics(StorageStatistics* out) {
-  const auto property = [this](const char* name) {
-    uint64_t value = 0;
-    return db_->GetIntProperty(name, &value) ? value : 0;
-  };
-  // Memtables count too: what is in them is on its way to the disk. Trash is on its way from it.
-  out->used_bytes = property("rocksdb.total-sst-files-size") +
-                    property("rocksdb.cur-size-all-mem-tables") + table_bytes_->load() +
-                    trash_bytes();
-  out->live_keys = property("rocksdb.estimate-num-keys");
-  out->memory_bytes = property("rocksdb.size-all-mem-tables") +
-                      property("rocksdb.block-cache-usage") +
-                      property("rocksdb.estimate-table-readers-mem");
-  out->pending_compaction_bytes = property("rocksdb.estimate-pending-compaction-bytes");
-}
-
-Status RocksEngine::verify(ErrorText* error) {
-  const rocksdb::Status status = db_->VerifyChecksum();
-  if (!status.ok()) set_error(error, status.ToString());
-  return to_status(status);
 }
 
 }  // namespace grey::rocks

@@ -9,6 +9,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -18,6 +19,8 @@
 
 #include "grey/storage.h"
 #include "rocks_keys.h"
+#include "rocks_lookup.h"
+#include "rocks_quarantine.h"
 #include "rocks_table.h"
 
 namespace grey::rocks {
@@ -32,10 +35,14 @@ struct PartitionEntry {
   bool leftovers = false;         // there may be tables of the next generation that are no import's
   bool undeleted = false;         // some of those were being compacted when the import began
   bool writing = false;           // the database may have more than `position` says
+  bool switching = false;         // the generation in `position` may already be deleted
+  bool exists = false;            // it has a position record
 };
 
 class RocksEngine {
  public:
+  ~RocksEngine() { quarantine_.stop(); }
+
   // Blocking. `options` as of make_options. `error` gets RocksDB's own words.
   Status open(const std::string& path, const rocksdb::Options& options, ErrorText* error);
   // As it stands: changes nothing on the disk, and refuses what would. `not_found` without one.
@@ -48,9 +55,10 @@ class RocksEngine {
 
   // Atomic with its position. With `may_wait` false, `busy` instead of a stall.
   Status write(const WriteBatch& batch, bool may_wait) {
-    set_writing(batch.partition, true);
+    const std::shared_lock changing(records_);
+    set_flag(batch.partition, &PartitionEntry::writing, true);
     const Status status = write_now(batch, may_wait);
-    set_writing(batch.partition, false);
+    set_flag(batch.partition, &PartitionEntry::writing, false);
     return status;
   }
   // With `from_memory` true, `would_block` instead of a read from disk.
@@ -90,9 +98,30 @@ class RocksEngine {
   bool has_room_to_import(uint64_t bytes);
   static rocksdb::WriteOptions write_options(bool may_wait);
 
+  // While a view holds its snapshot, no tables are deleted under it.
+  std::shared_ptr<const rocksdb::Snapshot> view_snapshot();
+  // Whether the memtables may hold range tombstones. Ask after taking a snapshot.
+  bool buffers_tombstones() const { return tombstones_flushed_ != tombstones_begun_; }
+  // Ask after a read: a generation that has been replaced looks empty.
+  bool is_current(uint32_t partition, uint64_t generation);
+  // The outcome of a read of `keys` for which RocksDB returned `status`.
+  Status read_status(const rocksdb::Status& status, const KeyRange& keys);
+
+  KeyLookup& lookup() { return lookup_; }
+  Quarantine& quarantine() { return quarantine_; }
+  // Current generations and unfinished imports. `visit` must not call the engine.
+  void visit_live_generations(const std::function<void(const KeyRange&)>& visit);
+  // Replaces all position and import records with their copies in memory.
+  rocksdb::Status rewrite_records();
+
  private:
+  // Every write to the memtables goes through here.
+  rocksdb::Status apply(rocksdb::WriteBatch* ops, bool may_wait);
+  // Deletes the range and sets `had_keys`, unless it is known to be empty.
+  rocksdb::Status clear_range(const KeyRange& keys, bool* had_keys);
+  rocksdb::Status load_records();
   Status write_now(const WriteBatch& batch, bool may_wait);
-  void set_writing(uint32_t partition, bool writing);
+  void set_flag(uint32_t partition, bool PartitionEntry::*flag, bool value);
   Status flush_now();
   bool has_room_to_flush() const { return has_room_beside_flush(0); }
   bool has_room_beside_flush(uint64_t bytes, uint64_t soon = 0) const;
@@ -118,12 +147,19 @@ class RocksEngine {
   // Of those beside the database; outlives the engine with a table that is deleted late.
   const std::shared_ptr<std::atomic<uint64_t>> table_bytes_ =
       std::make_shared<std::atomic<uint64_t>>(0);
+  // Counts of batches with range tombstones.
+  std::atomic<uint64_t> tombstones_begun_{0}, tombstones_written_{0}, tombstones_flushed_{0};
+  std::atomic<uint64_t> views_{0};
+  KeyLookup lookup_;
+  Quarantine quarantine_{this};
   std::unique_ptr<rocksdb::DB> db_;
+  std::shared_mutex records_;    // shared while a record and its copy in the maps may differ
   std::shared_mutex taking_in_;  // alone while tables are taken in, which stops all writes
   std::mutex mutex_;             // of the maps
   std::map<uint32_t, PartitionEntry> partitions_;
   std::map<uint32_t, ImportRecord> unfinished_;  // by partition
-  std::map<uint32_t, std::string> labels_;       // of the generations in force that were imported
+  std::map<uint32_t, ImportRecord> imported_;    // of the generations in force that were imported
+  std::map<uint32_t, std::map<std::string, std::string>> unopened_;  // their stored records
 };
 
 }  // namespace grey::rocks

@@ -213,14 +213,13 @@ TEST_F(ImportFaultsTest, AViewStillSeesTheGenerationThatASwitchHasReplaced) {
   const auto one = begin("one");
   for (uint64_t i = 1; i <= 500; ++i) ASSERT_TRUE(add(*one, i).ok());
   ASSERT_TRUE(one->commit().ok());
-  const rocksdb::Snapshot* view = engine_->db()->GetSnapshot();
+  const auto view = engine_->view_snapshot();
   ++index_;
   const auto two = begin("two");
   ASSERT_TRUE(add(*two, 1).ok());
   ASSERT_TRUE(two->commit().ok());
   EXPECT_EQ(keys_of(2), 0u);
-  EXPECT_EQ(keys_of(2, view), 500u);
-  engine_->db()->ReleaseSnapshot(view);
+  EXPECT_EQ(keys_of(2, view.get()), 500u);
 }
 
 // A record without its keys would be gone on with.

@@ -46,6 +46,26 @@ inline std::string behind_partition(uint32_t partition) {
   return key;
 }
 
+struct KeyRange {
+  std::string from;  // inclusive
+  std::string to;    // exclusive
+
+  bool overlaps(const KeyRange& other) const { return from < other.to && other.from < to; }
+};
+
+inline KeyRange generation_range(uint32_t partition, uint64_t generation) {
+  return {data_prefix(partition, generation), data_prefix(partition, generation + 1)};
+}
+
+// The partition number that follows the tag of any key.
+inline uint32_t partition_in(const rocksdb::Slice& key) {
+  uint32_t partition = 0;
+  for (size_t i = 1; i <= sizeof(partition) && i < key.size(); ++i) {
+    partition = partition << 8 | static_cast<uint8_t>(key[i]);
+  }
+  return partition;
+}
+
 inline rocksdb::Slice slice_of(ByteView bytes) {
   return {reinterpret_cast<const char*>(bytes.data), static_cast<size_t>(bytes.size)};
 }

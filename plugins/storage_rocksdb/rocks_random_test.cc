@@ -183,7 +183,7 @@ struct RandomRun {
     open_part(p);
   }
   void look() {
-    view = engine->db()->GetSnapshot();
+    view = engine->view_snapshot();
     for (uint32_t p = 1; p <= kParts; ++p) {
       rocks::PartitionEntry entry;
       ASSERT_TRUE(engine->find(p, &entry));
@@ -194,7 +194,7 @@ struct RandomRun {
   void let_go() {
     if (!view) return;
     rocksdb::ReadOptions at_view;
-    at_view.snapshot = view;
+    at_view.snapshot = view.get();
     {
       std::unique_ptr<rocksdb::Iterator> it(engine->db()->NewIterator(at_view));
       for (const auto& [prefix, expected] : seen) {
@@ -205,7 +205,6 @@ struct RandomRun {
         EXPECT_TRUE(found == expected) << found.size() << " keys, expected " << expected.size();
       }
     }
-    engine->db()->ReleaseSnapshot(view);
     view = nullptr;
     seen.clear();
   }
@@ -250,7 +249,7 @@ struct RandomRun {
     engine->close();
   }
 
-  const rocksdb::Snapshot* view = nullptr;
+  std::shared_ptr<const rocksdb::Snapshot> view;
   std::map<std::string, Content> seen;  // by it, by prefix
   static constexpr uint32_t kParts = 4;
   std::mt19937_64 random;

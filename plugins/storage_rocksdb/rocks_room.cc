@@ -33,6 +33,22 @@ uint64_t RocksEngine::trash_bytes() const {
   return options_.sst_file_manager->GetTotalTrashSize();
 }
 
+void RocksEngine::statistics(StorageStatistics* out) {
+  const auto property = [this](const char* name) {
+    uint64_t value = 0;
+    return db_->GetIntProperty(name, &value) ? value : 0;
+  };
+  // Memtables count too: what is in them is on its way to the disk. Trash is on its way from it.
+  out->used_bytes = property("rocksdb.total-sst-files-size") +
+                    property("rocksdb.cur-size-all-mem-tables") + table_bytes_->load() +
+                    trash_bytes();
+  out->live_keys = property("rocksdb.estimate-num-keys");
+  out->memory_bytes = property("rocksdb.size-all-mem-tables") +
+                      property("rocksdb.block-cache-usage") +
+                      property("rocksdb.estimate-table-readers-mem");
+  out->pending_compaction_bytes = property("rocksdb.estimate-pending-compaction-bytes");
+}
+
 uint64_t RocksEngine::partition_bytes(uint32_t partition) {
   PartitionEntry entry;
   if (!find(partition, &entry)) return 0;
@@ -74,6 +90,8 @@ bool RocksEngine::has_room_to_import(uint64_t bytes) {
 // speaks of them. Keys without a record, as a crash in between leaves them, are deleted at the
 // open.
 Status RocksEngine::clear_unfinished(uint32_t partition) {
+  quarantine_.prepare_import();
+  const std::shared_lock changing(records_);
   PartitionEntry entry;
   if (!find(partition, &entry)) return make_status(StatusCode::not_found, "no such partition");
   const bool unfinished = entry.unfinished_index != 0;
@@ -86,6 +104,7 @@ Status RocksEngine::clear_unfinished(uint32_t partition) {
   const rocksdb::Status status = delete_tables(data_prefix(partition, generation),
                                                data_prefix(partition, generation + 1), &left);
   if (!status.ok()) return to_status(status);
+  quarantine_.forget(generation_range(partition, generation));
   std::lock_guard lock(mutex_);
   partitions_[partition].leftovers = partitions_[partition].undeleted = left;
   return ok_status();
@@ -118,8 +137,7 @@ Status RocksEngine::forget_unfinished(uint32_t partition, uint64_t generation) {
 // The room of a range that was in force. Views may read it yet, whose tables must stay: then it
 // comes back with compactions, as it does where this fails.
 void RocksEngine::give_back(const std::string& from, const std::string& to) {
-  uint64_t views = 0;
-  if (!db_->GetIntProperty(rocksdb::DB::Properties::kNumSnapshots, &views) || views != 0) return;
+  if (views_ != 0) return;
   bool ignored = false;
   (void)delete_tables(from, to, &ignored);
 }
@@ -135,14 +153,8 @@ rocksdb::Status RocksEngine::delete_tables(const std::string& from, const std::s
   const rocksdb::Status status =
       rocksdb::DeleteFilesInRange(db_.get(), db_->DefaultColumnFamily(), &begin, &end, false);
   if (!status.ok()) return status;
-  std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator({}));
-  it->Seek(begin);
-  if (!it->status().ok()) return it->status();
-  const bool visible = it->Valid() && it->key().compare(end) < 0;
-  // Or hidden already, in a table that is being compacted.
-  *left = visible || range_bytes(from, to, false) != 0;
-  if (!visible) return rocksdb::Status::OK();
-  return db_->DeleteRange(write_options(true), db_->DefaultColumnFamily(), begin, end);
+  *left = range_bytes(from, to, false) != 0;
+  return clear_range({from, to}, left);
 }
 
 }  // namespace grey::rocks

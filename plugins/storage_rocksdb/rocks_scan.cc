@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "grey/glue/engine.h"
-#include "rocks_options.h"
+#include "rocks_iterator.h"
 #include "rocks_page_cache.h"
 
 namespace grey::rocks {
@@ -17,7 +17,8 @@ constexpr uint64_t kMostReserved = 1 << 20;  // for a page that may be as large 
 // An iterator and the bounds that it borrows.
 class Cursor {
  public:
-  Cursor(rocksdb::DB* db, rocksdb::ReadOptions options, std::string lower, std::string upper)
+  Cursor(RocksEngine* engine, rocksdb::ReadOptions options, std::string lower, std::string upper,
+         bool reverse)
       : lower_(std::move(lower)),
         upper_(std::move(upper)),
         lower_bound_(lower_),
@@ -27,12 +28,12 @@ class Cursor {
     // What a compaction has replaced meanwhile is deleted by RocksDB's own threads, not by the one
     // that ends the iterator, which may be a loop.
     options.background_purge_on_iterator_cleanup = true;
-    iterator_.reset(db->NewIterator(options));
+    iterator_ = std::make_unique<CheckedIterator>(engine, options, reverse);
   }
   Cursor(const Cursor&) = delete;
   Cursor& operator=(const Cursor&) = delete;
 
-  rocksdb::Iterator& iterator() { return *iterator_; }
+  CheckedIterator& iterator() { return *iterator_; }
   const std::string& upper() const { return upper_; }
 
   // Where a page has ended, as the `lower` of a scan that goes on there.
@@ -45,7 +46,7 @@ class Cursor {
   const std::string upper_;
   const rocksdb::Slice lower_bound_;
   const rocksdb::Slice upper_bound_;
-  std::unique_ptr<rocksdb::Iterator> iterator_;
+  std::unique_ptr<CheckedIterator> iterator_;
 };
 
 }  // namespace
@@ -87,7 +88,11 @@ namespace {
 class Scan {
  public:
   Scan(const ScanRequest& request, uint32_t partition, uint64_t generation)
-      : request_(request), lower_(data_prefix(partition, generation)), upper_(lower_) {
+      : request_(request),
+        partition_(partition),
+        generation_(generation),
+        lower_(data_prefix(partition, generation)),
+        upper_(lower_) {
     lower_.append(text_of(request.start));
     if (request.end.size != 0) {
       upper_.append(text_of(request.end));
@@ -97,34 +102,40 @@ class Scan {
   }
 
   // Of the newest state.
-  ScanPage run(rocksdb::DB* db) {
+  ScanPage run(RocksEngine* engine) {
     ScanPage page;
     if (lower_ >= upper_) return page;
-    Cursor cursor(db, rocksdb::ReadOptions(), lower_, upper_);
-    begin(cursor);
-    fill(cursor, page);
-    return page;
+    rocksdb::ManagedSnapshot snapshot(engine->db());
+    rocksdb::ReadOptions options;
+    options.snapshot = snapshot.snapshot();
+    Cursor cursor(engine, options, lower_, upper_, request_.reverse != 0);
+    fill(engine, cursor, page);
+    return engine->is_current(partition_, generation_) ? std::move(page)
+                                                       : replaced(StatusCode::busy);
   }
 
   // Of a frozen one: who reads that reads all of it, once, page by page.
-  ScanPage run(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, KeptCursor* kept) {
+  ScanPage run(RocksEngine* engine, const rocksdb::Snapshot* snapshot, KeptCursor* kept) {
     ScanPage page;
     if (lower_ >= upper_) return page;
     const UncachedReads uncached;
     page.reserve(std::min(request_.max_bytes, kMostReserved));
-    const uint64_t now_ns = db->GetEnv()->NowNanos();
+    const uint64_t now_ns = engine->options().env->NowNanos();
     std::unique_ptr<Cursor> cursor;
     if (!request_.reverse) cursor = kept->take(lower_, upper_, now_ns);
     if (!cursor) {
       rocksdb::ReadOptions options;
       options.snapshot = snapshot;
       options.fill_cache = false;
-      options.readahead_size = request_.max_bytes;
-      cursor = std::make_unique<Cursor>(db, options, lower_, upper_);
+      options.readahead_size = engine->quarantine().is_masking() ? 0 : request_.max_bytes;
+      cursor = std::make_unique<Cursor>(engine, options, lower_, upper_, request_.reverse != 0);
       cursor->made_at_ns = now_ns;
-      begin(*cursor);
     }
-    fill(*cursor, page);
+    fill(engine, *cursor, page);
+    // The quarantine does not track what it hides of replaced generations.
+    if (engine->quarantine().has_ever_masked() && !engine->is_current(partition_, generation_)) {
+      return replaced(StatusCode::expired);
+    }
     if (request_.reverse || !page.more) return page;
     cursor->next = lower_.substr(0, kDataPrefixBytes);
     cursor->next.append(page.last_key()).push_back('\0');
@@ -134,18 +145,22 @@ class Scan {
   }
 
  private:
-  void begin(Cursor& cursor) const {
-    request_.reverse ? cursor.iterator().SeekToLast() : cursor.iterator().SeekToFirst();
+  static ScanPage replaced(StatusCode code) {
+    ScanPage page;
+    page.status = make_status(code, "the partition was replaced during the scan");
+    return page;
   }
 
-  void fill(Cursor& cursor, ScanPage& page) const {
-    rocksdb::Iterator& it = cursor.iterator();
-    while (it.Valid() && take(it, page)) request_.reverse ? it.Prev() : it.Next();
-    page.status = to_status(it.status());
+  void fill(RocksEngine* engine, Cursor& cursor, ScanPage& page) const {
+    CheckedIterator& it = cursor.iterator();
+    while (it.valid() && take(it, page)) it.advance();
+    KeyRange passed{lower_, upper_};
+    if (it.valid()) (request_.reverse ? passed.from : passed.to) = it.key().ToString();
+    page.status = engine->read_status(it.status(), passed);
   }
 
   // Where only keys are asked for no value is touched.
-  bool take(const rocksdb::Iterator& it, ScanPage& page) const {
+  bool take(const CheckedIterator& it, ScanPage& page) const {
     rocksdb::Slice key = it.key();
     key.remove_prefix(kDataPrefixBytes);
     return page.take(request_, bytes_of(key),
@@ -153,6 +168,8 @@ class Scan {
   }
 
   const ScanRequest request_;
+  const uint32_t partition_;
+  const uint64_t generation_;
   std::string lower_;
   std::string upper_;
 };
@@ -162,7 +179,7 @@ class Scan {
 void submit_scan(RocksEngine* engine, Workers* workers, Loop* loop, const ScanRequest& request,
                  uint32_t partition, uint64_t generation, ScanDone* done) {
   auto read = [engine, scan = Scan(request, partition, generation)]() mutable {
-    return scan.run(engine->db());
+    return scan.run(engine);
   };
   scan_on_worker(workers, loop, done, std::move(read));
 }
@@ -173,9 +190,7 @@ RocksView::RocksView(RocksEngine* engine, Workers* workers, uint32_t partition,
       workers_(workers),
       partition_(partition),
       position_(position),
-      snapshot_(
-          engine->db()->GetSnapshot(),
-          [engine](const rocksdb::Snapshot* snapshot) { engine->db()->ReleaseSnapshot(snapshot); }),
+      snapshot_(engine->view_snapshot()),
       kept_(std::make_shared<KeptCursor>()) {}
 
 void RocksView::position(uint64_t* applied_index, uint64_t* applied_term) noexcept {
@@ -185,9 +200,8 @@ void RocksView::position(uint64_t* applied_index, uint64_t* applied_term) noexce
 
 void RocksView::submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept {
   auto read = [engine = engine_, scan = Scan(*request, partition_, position_.generation),
-               snapshot = snapshot_, kept = kept_]() mutable {
-    return scan.run(engine->db(), snapshot.get(), kept.get());
-  };
+               snapshot = snapshot_,
+               kept = kept_]() mutable { return scan.run(engine, snapshot.get(), kept.get()); };
   scan_on_worker(workers_, loop, done, std::move(read));
 }
 

@@ -124,7 +124,8 @@ void RocksSpace::collect_garbage(const TableRewriter& rewriter) {
 // False if the table may still hold garbage that is worth collecting on a full disk.
 bool RocksSpace::collect_table(const TableRewriter& rewriter,
                                const rocksdb::LiveFileMetaData& table) {
-  if (table.being_compacted || rewriter.blocked_by_view()) return false;
+  const auto permit = engine_->quarantine().permit_compaction();
+  if (!permit || table.being_compacted || rewriter.blocked_by_view()) return false;
   const std::optional<uint64_t> garbage = rewriter.garbage_bytes(table);
   if (!garbage) return false;
   if (*garbage <= table.size / kGarbageDivisorWhenLow) return true;
@@ -150,8 +151,9 @@ void RocksSpace::merge_small_tables(const TableRewriter& rewriter) {
   const auto choose = [&] {
     return longest_mergeable_run(level_zero_tables(db), sequence, max_bytes);
   };
+  const auto permit = engine_->quarantine().permit_compaction();
   // The flush adds a table, so merging only two would gain nothing.
-  if (choose().size() <= 2 || !engine_->flush().ok()) return;
+  if (!permit || choose().size() <= 2 || !engine_->flush().ok()) return;
   // A failure leaves the tables as they are, and the next check tries again.
   if (const auto run = choose(); run.size() > 1) (void)rewriter.rewrite(run, 0);
 }

@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_STORAGE_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_STORAGE_H_
 
+#include "grey/draft/storage_integrity.h"
 #include "grey/draft/storage_sizes.h"
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
@@ -60,9 +61,29 @@ class RocksStorage final : public PluginBase {
     RocksEngine* engine_;
   };
 
+  class Integrity final : public InterfaceOf<StorageIntegrity> {
+   public:
+    Integrity(Object* owner, Host* host, RocksEngine* engine)
+        : InterfaceOf(owner), host_(host), engine_(engine) {}
+    void submit_verify_partition(Loop* loop, uint32_t partition,
+                                 Completion* done) noexcept override {
+      run_on_worker(host_->workers(), loop, done, [engine = engine_, partition] {
+        return engine->quarantine().verify(partition);
+      });
+    }
+    bool is_corrupt(uint32_t partition) noexcept override {
+      return engine_->quarantine().is_corrupt(partition);
+    }
+
+   private:
+    Host* host_;
+    RocksEngine* engine_;
+  };
+
   RocksEngine engine_;
   Face face_;
   Sizes sizes_;
+  Integrity integrity_{this, host(), &engine_};
   RocksSpace space_{this, &engine_};
   RocksUpkeep upkeep_;
 };

@@ -1,0 +1,46 @@
+#include "rocks_lookup.h"
+
+#include <memory>
+#include <mutex>
+
+namespace grey::rocks {
+namespace {
+
+rocksdb::Status get_by_iterator(rocksdb::DB* db, rocksdb::ReadOptions options,
+                                const rocksdb::Slice& key, rocksdb::PinnableSlice* value) {
+  if (options.read_tier == rocksdb::kBlockCacheTier) return rocksdb::Status::Incomplete();
+  rocksdb::ManagedSnapshot snapshot(db);
+  if (!options.snapshot) options.snapshot = snapshot.snapshot();
+  const std::string next = key.ToString() + '\0';
+  const rocksdb::Slice end = next;
+  options.iterate_upper_bound = &end;
+  // The first pass reports errors reliably (see CheckedIterator) and caches the blocks.
+  for (const bool first : {true, false}) {
+    options.ignore_range_deletions = first;
+    const std::unique_ptr<rocksdb::Iterator> entry(db->NewIterator(options));
+    entry->Seek(key);
+    if (!entry->status().ok()) return entry->status();
+    if (!entry->Valid()) return rocksdb::Status::NotFound();
+    if (first) value->PinSelf(entry->value());
+  }
+  return rocksdb::Status::OK();
+}
+
+}  // namespace
+
+rocksdb::Status KeyLookup::get(rocksdb::DB* db, const rocksdb::ReadOptions& options,
+                               const rocksdb::Slice& key, rocksdb::PinnableSlice* value) {
+  // Checked twice, so that new readers cannot starve use_iterators().
+  if (!by_iterator_) {
+    const std::shared_lock lock(getting_);
+    if (!by_iterator_) return db->Get(options, db->DefaultColumnFamily(), key, value);
+  }
+  return get_by_iterator(db, options, key, value);
+}
+
+void KeyLookup::use_iterators() {
+  by_iterator_ = true;
+  const std::unique_lock drained(getting_);
+}
+
+}  // namespace grey::rocks

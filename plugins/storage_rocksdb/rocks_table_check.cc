@@ -1,0 +1,84 @@
+#include "rocks_table_check.h"
+
+#include <rocksdb/sst_file_reader.h>
+#include <rocksdb/table.h>
+
+#include <memory>
+#include <new>
+
+#include "rocks_page_cache.h"
+
+namespace grey::rocks {
+namespace {
+
+constexpr size_t kCheckReadAheadBytes = 256 << 10;
+
+// The footer has no checksum, and RocksDB allocates whatever block size it finds there.
+rocksdb::Status open_for_check(rocksdb::SstFileReader& reader,
+                               const rocksdb::SstFileMetaData& table) {
+  try {
+    return reader.Open(table.db_path + table.name);
+  } catch (const std::bad_alloc&) {
+    return rocksdb::Status::Corruption("impossible block size in the footer of " + table.name);
+  }
+}
+
+// Masks each block that fails and resumes at the last key before it. The keys on both sides of a
+// bad block count as lost too, because other versions of them may be inside.
+void locate_bad_blocks(rocksdb::SstFileReader& reader, BlockMask& mask,
+                       const rocksdb::SstFileMetaData& table, TableCheck* check) {
+  // Each retry passes the preceding bad blocks again, so a longer run would take quadratic time.
+  constexpr size_t kLongestRun = 1024;
+  const KeyRange whole = key_range_of(table);
+  std::string last = whole.from;
+  size_t run = 0;
+  while (true) {
+    const std::unique_ptr<rocksdb::Iterator> entry(reader.NewIterator({}));
+    for (entry->Seek(last); entry->Valid(); entry->Next()) {
+      if (entry->key() == last) continue;
+      last = entry->key().ToString();
+      if (run != 0) check->lost.back().to = last + '\0';
+      run = 0;
+    }
+    if (entry->status().ok()) return;
+    if (run++ == 0) check->lost.push_back({last, whole.to});
+    if (run > kLongestRun ||
+        !check->bad_blocks.size_by_offset.insert(BlockMask::last_read()).second) {
+      check->bad_blocks.all = true;
+      check->lost = {whole};
+      return;
+    }
+    mask.set(table.relative_filename, check->bad_blocks);
+  }
+}
+
+}  // namespace
+
+bool is_read_fault(const rocksdb::Status& status) {
+  return status.IsCorruption() || (status.IsIOError() && !status.IsNoSpace());
+}
+
+TableCheck check_table(rocksdb::Env* env, const rocksdb::SstFileMetaData& table) {
+  const UncachedReads uncached;
+  const auto mask = std::make_shared<BlockMask>(env->GetFileSystem());
+  const std::unique_ptr<rocksdb::Env> masked_env = rocksdb::NewCompositeEnv(mask);
+  rocksdb::BlockBasedTableOptions format;
+  format.no_block_cache = true;
+  format.max_auto_readahead_size = 0;
+  rocksdb::Options options;
+  options.env = masked_env.get();
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(format));
+
+  rocksdb::SstFileReader reader(options);
+  TableCheck check;
+  check.status = open_for_check(reader, table);
+  check.located = check.status.ok();
+  if (!check.located) return check;
+  rocksdb::ReadOptions sequential;
+  sequential.readahead_size = kCheckReadAheadBytes;
+  check.status = reader.VerifyChecksum(sequential);
+  if (is_read_fault(check.status)) locate_bad_blocks(reader, *mask, table, &check);
+  return check;
+}
+
+}  // namespace grey::rocks
