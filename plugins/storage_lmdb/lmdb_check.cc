@@ -20,10 +20,7 @@ constexpr uint64_t kFirstPageBytes = 4096;  // at least so large, whatever the m
 
 class DataFile {
  public:
-  explicit DataFile(const std::string& path) : file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
-    struct stat about {};
-    if (file_ >= 0 && ::fstat(file_, &about) == 0) size_ = static_cast<uint64_t>(about.st_size);
-  }
+  explicit DataFile(const std::string& path) : file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {}
   ~DataFile() {
     if (file_ >= 0) ::close(file_);
   }
@@ -31,7 +28,10 @@ class DataFile {
   DataFile& operator=(const DataFile&) = delete;
 
   bool is_open() const { return file_ >= 0; }
-  uint64_t size() const { return size_; }
+  uint64_t size() const {
+    struct stat about {};
+    return ::fstat(file_, &about) == 0 ? static_cast<uint64_t>(about.st_size) : 0;
+  }
   bool read(uint64_t offset, uint64_t bytes, std::vector<uint8_t>* out) const {
     out->resize(bytes);
     uint64_t done = 0;
@@ -47,7 +47,6 @@ class DataFile {
 
  private:
   const int file_;
-  uint64_t size_ = 0;
 };
 
 ByteView view_of_bytes(const std::vector<uint8_t>& bytes) {
@@ -58,22 +57,19 @@ ByteView view_of_bytes(const std::vector<uint8_t>& bytes) {
 class Walk {
  public:
   Walk(const DataFile& file, const MetaPage& meta, Depth depth, std::function<void()> on_page)
-      : file_(file),
-        meta_(meta),
-        depth_(depth),
-        on_page_(std::move(on_page)),
-        seen_(meta.last_page + 1) {}
+      : file_(file), meta_(meta), depth_(depth), on_page_(std::move(on_page)) {}
 
   std::string run() {
-    if (meta_.page_bytes < kFirstPageBytes || meta_.page_bytes > 65536) {
-      return "the first pages name an impossible size of pages";
-    }
-    if (meta_.last_page > file_.size() / meta_.page_bytes + (1 << 20)) {
+    if (meta_.last_page > file_pages_ + (1 << 20)) {
       return "the first pages speak of more than the file has";
     }
+    seen_.resize(meta_.last_page + 1);
     seen_[0] = seen_[1] = true;
     walk_tree(meta_.data, false);
     if (damage_.empty()) walk_tree(meta_.free, true);
+    // LMDB does not write pages that it frees before the commit, so those may be missing.
+    if (file_pages_ + free_beyond_end_ <= meta_.last_page)
+      fail(file_pages_, "the file is truncated here");
     return damage_;
   }
 
@@ -119,6 +115,7 @@ class Walk {
 
   void walk_page(uint64_t number, uint32_t levels, const Bounds& bounds) {
     on_page_();
+    if (levels == 0) return fail(number, "the tree has a root but no depth");
     if (levels == 1 && depth_ == Depth::structure && !is_free_list_) {
       ++found_.leaf_pages;
       return;
@@ -129,7 +126,7 @@ class Walk {
     }
     const PageHeader header = read_header(view_of_bytes(bytes));
     const PageFlag kind = levels == 1 ? kLeafPage : kBranchPage;
-    if (header.number != number || (header.flags & 0xF) != kind) {
+    if (header.number != number || header.flags != kind) {
       return fail(number, "it is not the page that belongs there");
     }
     const auto nodes = read_nodes(view_of_bytes(bytes), header);
@@ -194,7 +191,7 @@ class Walk {
       fail(node.child, "it cannot be read");
     } else {
       const PageHeader header = read_header(view_of_bytes(*large));
-      const bool is_it = header.number == node.child && (header.flags & 0xF) == kOverflowPage;
+      const bool is_it = header.number == node.child && header.flags == kOverflowPage;
       if (!is_it || header.overflow_pages < least) {
         fail(node.child, "it is not the value that belongs there");
       } else if (claim(node.child + least, header.overflow_pages - least, node.child)) {
@@ -213,16 +210,19 @@ class Walk {
     }
     for (uint64_t i = 0; i < count && damage_.empty(); ++i) {
       const uint64_t free = reader.number<uint64_t>();
+      if (free >= file_pages_) ++free_beyond_end_;
       if (depth_ == Depth::values || free > meta_.last_page || seen_[free]) claim(free, 1, page);
     }
   }
 
   const DataFile& file_;
   const MetaPage meta_;
+  const uint64_t file_pages_ = file_.size() / meta_.page_bytes;
   const Depth depth_;
   const std::function<void()> on_page_;
   std::vector<bool> seen_;
   bool is_free_list_ = false;
+  uint64_t free_beyond_end_ = 0;
   TreeRoot found_;
   std::string damage_;
 };
@@ -234,7 +234,7 @@ std::optional<MetaPage> find_meta(const DataFile& file, std::optional<uint64_t> 
   const std::optional<MetaPage> first = read_meta(view_of_bytes(bytes));
   if (!first || !file.read(first->page_bytes, kFirstPageBytes, &bytes)) return std::nullopt;
   const std::optional<MetaPage> second = read_meta(view_of_bytes(bytes));
-  if (!second) return std::nullopt;
+  if (!second || second->page_bytes != first->page_bytes) return std::nullopt;
   const bool first_is_younger = first->transaction >= second->transaction;
   const auto& younger = first_is_younger ? first : second;
   if (!wanted || younger->transaction == *wanted) return younger;
@@ -261,7 +261,7 @@ std::string check_file(LmdbFile* file) {
     uint64_t transaction = 0;
     if (!frozen) break;
     const auto touch = [&] {
-      return frozen->read([&](MDB_txn* txn) { transaction = mdb_txn_id(txn); });
+      return frozen->read([&](const FileState& state) { transaction = state.meta.transaction; });
     };
     if (!touch()) continue;
     // Two commits later its place is another's.

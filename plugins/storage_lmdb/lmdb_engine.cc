@@ -40,6 +40,12 @@ Status LmdbEngine::open(const std::string& folder, Host* host, const EngineOptio
   Status status = file_.open(
       folder, host, {options.view_timeout_ns, options.first_map_bytes, options.read_only}, error);
   if (status.ok()) status = load(error);
+  if (status.code == StatusCode::corruption) {
+    // Only a full check can name the page.
+    const std::string place = check_path(path, Depth::values);
+    set_error(error, (place.empty() ? path + " is corrupt" : place) +
+                         (options.read_only ? "" : "; run greyctl repair"));
+  }
   fit_buffer_to_disk();
   stopping_ = options.read_only;  // there is nothing to flush
   if (status.ok() && !options.read_only) thread_ = std::thread([this] { run(); });
@@ -65,16 +71,14 @@ void LmdbEngine::close() {
 Status LmdbEngine::load(ErrorText* error) {
   const ReadNow now(&file_);
   int code = now.code();
-  if (code == 0) code = find_spaces(now.txn());
+  if (code == 0) code = find_spaces(now.state());
   if (code == 0) return ok_status();
   set_error(error, file_.path() + ": " + to_status(code).text);
   return to_status(code);
 }
 
-int LmdbEngine::find_spaces(MDB_txn* txn) {
-  MDB_cursor* cursor = nullptr;
-  int code = mdb_cursor_open(txn, kMainDatabase, &cursor);
-  if (code != 0) return code;
+int LmdbEngine::find_spaces(const FileState& state) {
+  PageCursor cursor(state, kRecordSpace);
   const auto partition_of = [this](std::string_view key) {
     const auto number = static_cast<uint32_t>(big_endian_at(key, 5, 4));
     PartitionRef& found = stored_[number];
@@ -82,30 +86,30 @@ int LmdbEngine::find_spaces(MDB_txn* txn) {
     return found;
   };
   std::vector<uint32_t> named;
-  MDB_val key{0, nullptr}, value;
-  code = mdb_cursor_get(cursor, &key, &value, MDB_FIRST);
-  while (code == 0 && key.mv_size == 9 && text_of(key).starts_with(std::string(4, '\0'))) {
+  int code = cursor.seek("");
+  while (code == 0 && cursor.key().size() == 9 && cursor.key().starts_with(std::string(4, '\0'))) {
     ByteView bytes{nullptr, 0};
-    bool known = read_checked(text_of(key), text_of(value), UINT64_MAX, &bytes);
-    const auto tag = static_cast<RecordTag>(text_of(key)[4]);
+    bool known = cursor.value(UINT64_MAX, &bytes) == 0;
+    const auto tag = static_cast<RecordTag>(cursor.key()[4]);
     if (known && tag == RecordTag::position) {
-      Partition& partition = *partition_of(text_of(key));
+      Partition& partition = *partition_of(cursor.key());
       known = decode(bytes, &partition.position);
       partition.exists = true;
+      partition.stored_position = partition.position;
       partition.durable_index = partition.position.applied_index;
       named.push_back(partition.position.space);
     } else if (known && tag == RecordTag::import) {
-      Partition& partition = *partition_of(text_of(key));
+      Partition& partition = *partition_of(cursor.key());
       partition.unfinished.emplace();
       known = decode(bytes, &*partition.unfinished);
       named.push_back(partition.unfinished->space);
     }
-    code = known ? mdb_cursor_get(cursor, &key, &value, MDB_NEXT) : MDB_CORRUPTED;
+    code = known ? cursor.step(true) : MDB_CORRUPTED;
   }
   std::sort(named.begin(), named.end());
   uint32_t highest = named.empty() ? 0 : named.back();
   while (code == 0) {
-    const uint32_t prefix = static_cast<uint32_t>(big_endian_at(text_of(key), 0, 4));
+    const uint32_t prefix = static_cast<uint32_t>(big_endian_at(cursor.key(), 0, 4));
     const uint32_t space = prefix & ~kTopBit;
     highest = std::max(highest, space);
     const bool known = std::binary_search(named.begin(), named.end(), space);
@@ -114,11 +118,9 @@ int LmdbEngine::find_spaces(MDB_txn* txn) {
     }
     const std::string next =
         (prefix & kTopBit) != 0 ? behind_node(space, 0) : node_prefix(space + 1, 1).substr(0, 4);
-    key = val_of(next);
-    code = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
+    code = space < kMostSpaces ? cursor.seek(next) : MDB_CORRUPTED;
   }
   next_space_ = highest + 1;
-  mdb_cursor_close(cursor);
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
@@ -179,6 +181,7 @@ Status LmdbEngine::write(const WriteBatch& batch, bool may_wait) {
   if (!fits(kLimits, batch)) return too_large();
   if (const Status room = make_room(may_wait); !room.ok()) return room;
   const std::lock_guard lock(partition->mutex);
+  if (partition->unwritable) return to_status(kLostKeys);
   if (!partition->open) partition->open = std::make_shared<MemTable>();
   MemTable& table = *partition->open;
   const uint64_t bytes = table.bytes(), entries = table.size();
@@ -235,7 +238,8 @@ Status LmdbEngine::get(uint32_t number, ByteView key, bool from_memory, ValueSin
   lock.unlock();
   if (now.code() != 0) return to_status(now.code());
   ByteView value{nullptr, 0};
-  const int code = faults_.watch([&] { return tree_get(now.txn(), space, text_of(key), &value); });
+  PageCursor cursor(now.state(), space);
+  const int code = faults_.watch([&] { return tree_get(cursor, space, text_of(key), &value); });
   if (code == 0) sink->value(value);
   return to_status(code);
 }

@@ -66,6 +66,9 @@ class LmdbEngine {
   void statistics(StorageStatistics* out) const;
   uint64_t partition_bytes(uint32_t number);  // an estimate; 0 for one that is not open
   Status verify(ErrorText* error);
+  // See StorageIntegrity.
+  Status verify_partition(uint32_t number);
+  bool is_corrupt(uint32_t number);
 
   // Begins the import that `record` speaks of, or goes on with it: then `record` has the progress
   // that is there. Another one of the partition ends. The ticket is for the calls below, which fail
@@ -82,13 +85,21 @@ class LmdbEngine {
   struct Taken;
 
   Status load(ErrorText* error);
-  int find_spaces(MDB_txn* txn);
+  int find_spaces(const FileState& state);
   PartitionRef find(uint32_t number);
   Status make_room(bool may_wait);
   uint64_t waiting_bytes() const;
   void fit_buffer_to_disk();
+  void uncount_tables(const Partition& partition);
   void forget_tables(Partition& partition);
   bool holds_ticket(Partition& partition, uint64_t ticket);
+
+  // Like LmdbFile::write, but rewrites the file if corruption is in the way. Needs changing_.
+  Status commit(const LmdbFile::Work& work);
+  SalvagePlan plan_salvage();
+  void suspend_writes(Partition& partition);
+  void mark_corrupt(uint32_t space);
+  bool is_marked_corrupt(uint32_t space);
 
   void run();
   Status flush_all();
@@ -122,6 +133,7 @@ class LmdbEngine {
   std::condition_variable room_;
   std::vector<std::function<void(Status)>> waiting_;
   std::vector<uint32_t> garbage_;  // spaces that no record names
+  std::set<uint32_t> corrupt_spaces_;
   Status last_flush_ = ok_status();
   bool reclaim_wanted_ = false;
   bool stopping_ = false;

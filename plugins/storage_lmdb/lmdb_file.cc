@@ -1,6 +1,7 @@
 #include "lmdb_file.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -8,6 +9,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <utility>
 
 #include "grey/glue/plugin.h"
 #include "lmdb_holes.h"
@@ -18,6 +20,7 @@ namespace {
 
 constexpr uint64_t kLeastMapBytes = 1ull << 30;
 constexpr uint64_t kMostMapBytes = 1ull << 44;
+constexpr char kStagingName[] = "/new";
 constexpr unsigned kReaders = 4096;
 constexpr uint64_t kLeftFree = 32 << 20;  // of the disk
 
@@ -43,8 +46,8 @@ bool refuses_new_data(const std::string& directory, uint64_t bytes) {
   return code == ENOSPC || code == EDQUOT;
 }
 
-int put_format(MDB_txn* txn) {
-  return put_checked(txn, record_key(RecordTag::format, 0), {&kFormatVersion, 1});
+int put_format(WriteTxn& txn) {
+  return txn.put(record_key(RecordTag::format, 0), {&kFormatVersion, 1});
 }
 
 }  // namespace
@@ -71,6 +74,8 @@ Status to_status(int code) {
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
     case MDB_BAD_TXN:
+    case MDB_MAP_RESIZED:  // no other process writes, so the meta page is wrong
+    case kLostKeys:
       return make_status(StatusCode::corruption, "the engine's file is damaged");
     default:
       return code > 0 ? make_status(StatusCode::io_error, "the engine's file", code)
@@ -78,7 +83,8 @@ Status to_status(int code) {
   }
 }
 
-ReadNow::ReadNow(LmdbFile* file) : file_(file), open_(file->map_) {
+// The state is at most one commit older than the transaction, which still protects its pages.
+ReadNow::ReadNow(LmdbFile* file) : file_(file), open_(file->map_), guard_(&file->faulted_) {
   {
     const std::lock_guard lock(file_->idle_mutex_);
     if (!file_->idle_.empty()) {
@@ -91,6 +97,7 @@ ReadNow::ReadNow(LmdbFile* file) : file_(file), open_(file->map_) {
   } else {
     code_ = file_->env_ ? mdb_txn_begin(file_->env_, nullptr, MDB_RDONLY, &txn_) : EAGAIN;
   }
+  state_ = file_->state();
   if (code_ == 0) return;
   if (txn_) mdb_txn_abort(txn_);
   txn_ = nullptr;
@@ -105,7 +112,7 @@ ReadNow::~ReadNow() {
 
 // A crash in the first moments must leave nothing or a database: it is made beside its place.
 int LmdbFile::make_first() {
-  const std::string beside = folder_ + "/new";
+  const std::string beside = folder_ + kStagingName;
   std::error_code failure;
   std::filesystem::remove_all(beside, failure);
   if (!failure) std::filesystem::create_directories(beside, failure);
@@ -132,6 +139,7 @@ Status LmdbFile::open(const std::string& folder, Host* host, const Settings& set
   if (code == 0) {
     // Whoever has the data directory is alone with it.
     if (!settings.read_only) std::filesystem::remove(folder + "/lock.mdb", missing);
+    if (!settings.read_only) std::filesystem::remove_all(folder + kStagingName, missing);
     const uint64_t disk = std::clamp(disk_bytes(false), kLeastMapBytes, kMostMapBytes);
     code =
         open_environment(folder_, settings.first_map_bytes != 0 ? settings.first_map_bytes : disk);
@@ -141,8 +149,11 @@ Status LmdbFile::open(const std::string& folder, Host* host, const Settings& set
     const ReadNow now(this);
     ByteView found{nullptr, 0};
     code = now.code();
-    if (code == 0) code = get_checked(now.txn(), record_key(RecordTag::format, 0), &found);
-    if (code == 0 && found.size == 1) version = found.data[0];
+    if (code == 0) {
+      PageCursor cursor(now.state(), kRecordSpace);
+      code = cursor.get(record_key(RecordTag::format, 0), &found);
+      if (code == 0 && found.size == 1) version = found.data[0];
+    }
     if (code == MDB_NOTFOUND) code = MDB_CORRUPTED;
   }
   Status status = to_status(code);
@@ -157,6 +168,8 @@ Status LmdbFile::open(const std::string& folder, Host* host, const Settings& set
 }
 
 int LmdbFile::open_environment(const std::string& folder, uint64_t map_bytes) {
+  faulted_ = false;
+  const MappedRead guard(&faulted_);
   // A process may be allowed less address space than its disk has room.
   for (uint64_t bytes = map_bytes;; bytes /= 2) {
     int code = mdb_env_create(&env_);
@@ -169,9 +182,10 @@ int LmdbFile::open_environment(const std::string& folder, uint64_t map_bytes) {
         MDB_NOTLS | MDB_NORDAHEAD | (settings_.read_only ? MDB_RDONLY | MDB_NOLOCK : 0);
     if (code == 0) code = mdb_env_open(env_, folder.c_str(), flags, 0640);
     if (code == 0) code = open_database();
+    if (code == 0) code = map_file();
+    if (code == 0) code = load_state();
     if (code == 0) return 0;
-    mdb_env_close(env_);
-    env_ = nullptr;
+    close_environment();
     if (code != ENOMEM || bytes <= kLeastMapBytes) return code;
   }
 }
@@ -192,8 +206,34 @@ int LmdbFile::open_database() {
   return code == 0 && main != kMainDatabase ? MDB_INVALID : code;
 }
 
+// Over an existing map, this restores the pages that MappedRead has replaced.
+int LmdbFile::map_file() {
+  int file = -1;
+  mdb_env_get_fd(env_, &file);
+  void* mapped =
+      ::mmap(pages_, map_bytes_, PROT_READ, MAP_SHARED | (pages_ ? MAP_FIXED : 0), file, 0);
+  if (mapped == MAP_FAILED) return errno;
+  pages_ = mapped;
+  ::madvise(pages_, map_bytes_, MADV_RANDOM);
+  return 0;
+}
+
+int LmdbFile::load_state() {
+  auto loaded = FileState::load({static_cast<const uint8_t*>(pages_), map_bytes_});
+  if (!loaded) return MDB_CORRUPTED;
+  const std::lock_guard lock(state_mutex_);
+  state_ = std::move(loaded);
+  return 0;
+}
+
+std::shared_ptr<const FileState> LmdbFile::state() const {
+  const std::lock_guard lock(state_mutex_);
+  return state_;
+}
+
 void LmdbFile::close_environment() {
   if (!env_) return;
+  if (pages_) ::munmap(std::exchange(pages_, nullptr), map_bytes_);
   for (MDB_txn* txn : idle_) mdb_txn_abort(txn);
   idle_.clear();
   mdb_env_close(env_);
@@ -217,19 +257,30 @@ int LmdbFile::reopen(uint64_t map_bytes) {
   return open_environment(folder_, map_bytes);
 }
 
-int LmdbFile::try_write(const std::function<int(MDB_txn*)>& work) {
+int LmdbFile::try_write(const Work& work) {
   const std::shared_lock open(map_);
   if (!env_) return EAGAIN;
+  const MappedRead guard(&faulted_);
   MDB_txn* txn = nullptr;
   int code = mdb_txn_begin(env_, nullptr, 0, &txn);
   if (code != 0) return code;
-  code = work(txn);
-  if (code == 0) return mdb_txn_commit(txn);
-  mdb_txn_abort(txn);
-  return code;
+  const std::shared_ptr<const FileState> committed = state();
+  const std::shared_ptr<const FileState> found = FileState::load(committed->map);
+  code = MDB_CORRUPTED;
+  if (found && found->checksum == committed->checksum) {
+    WriteTxn checked(txn, *committed);
+    code = work(checked);
+  }
+  if (code == 0 && faulted_) code = MDB_CORRUPTED;
+  if (code != 0) {
+    mdb_txn_abort(txn);
+    return code;
+  }
+  code = mdb_txn_commit(txn);
+  return code != 0 ? code : load_state();
 }
 
-Status LmdbFile::write(const std::function<int(MDB_txn*)>& work) {
+Status LmdbFile::write(const Work& work) {
   if (settings_.read_only) return to_status(EROFS);
   const std::lock_guard writer(writer_);
   for (int tries = 0;; ++tries) {
@@ -256,6 +307,50 @@ Status LmdbFile::write(const std::function<int(MDB_txn*)>& work) {
   }
 }
 
+Status LmdbFile::rewrite(const SalvagePlan& plan, std::set<uint32_t>* incomplete) {
+  const std::lock_guard writer(writer_);
+  if (!env_) return to_status(MDB_CORRUPTED);
+  if (disk_bytes(true) < used_bytes_ + kLeftFree) {
+    return make_status(StatusCode::no_space,
+                       "the LMDB file is corrupt and there is no disk space to copy it; stop the "
+                       "node and run greyctl repair");
+  }
+  log_line(host_, LogLevel::error, path_, " is corrupt; copying the readable data to a new file");
+  const std::string staging = folder_ + kStagingName;
+  std::error_code failure;
+  std::filesystem::remove_all(staging, failure);
+  if (!failure) std::filesystem::create_directory(staging, failure);
+  const MappedRead guard(&faulted_);
+  int code = failure ? failure.value() : map_file();
+  if (code == 0) code = salvage(*state(), plan, staging, incomplete);
+  if (code == 0 && !incomplete->empty()) code = keep_original();
+  if (code == 0 && ::rename((staging + kDataName).c_str(), path_.c_str()) != 0) code = errno;
+  std::filesystem::remove_all(staging, failure);
+  if (code != 0) return to_status(code);
+  const int synced = sync_folder(folder_);
+  code = reopen(map_bytes_);
+  note_figures();
+  return to_status(code != 0 ? code : synced);
+}
+
+int LmdbFile::keep_original() {
+  for (int number = 1;; ++number) {
+    const std::string kept = path_ + ".corrupt-" + std::to_string(number);
+    if (::link(path_.c_str(), kept.c_str()) == 0) {
+      originals_.push_back(kept);
+      log_line(host_, LogLevel::warning, "keeping ", kept,
+               " until the affected replicas are rebuilt");
+      return 0;
+    }
+    if (errno != EEXIST) return errno;
+  }
+}
+
+void LmdbFile::discard_originals() {
+  const std::lock_guard writer(writer_);
+  for (const std::string& path : std::exchange(originals_, {})) ::unlink(path.c_str());
+}
+
 // What a write that failed has appended. Nothing leads there, and others need the room.
 void LmdbFile::cut_tail() {
   const std::shared_lock open(map_);
@@ -278,7 +373,9 @@ void LmdbFile::release_free_pages() {
   if (!supports_holes_ || released_at_commit_ == commits_) return;
   if (free_page_bytes_ < kWorthReleasing) return;
   // The previous meta page still refers to the pages that the last commit freed.
-  const bool advanced = write(put_format).ok();
+  const Status written = write(put_format);
+  if (written.code == StatusCode::corruption) return;  // the free list may name pages in use
+  const bool advanced = written.ok();
   const std::lock_guard writer(writer_);
   give_up(false);
   bool pinned = false;
@@ -319,7 +416,9 @@ std::shared_ptr<Frozen> LmdbFile::freeze() {
   frozen->file_ = this;
   frozen->commit_ = commits_;
   frozen->read_at_ns_ = host_->clock()->monotonic_ns();
+  const MappedRead guard(&faulted_);
   if (!env_ || mdb_txn_begin(env_, nullptr, MDB_RDONLY, &frozen->txn_) != 0) return nullptr;
+  frozen->state_ = state();
   frozen_.push_back(frozen);
   return frozen;
 }
@@ -343,24 +442,11 @@ void LmdbFile::give_up(bool all) {
 void LmdbFile::note_figures() {
   const ReadNow now(this);
   if (now.code() != 0) return;
-  MDB_envinfo info{};
-  MDB_stat stat{};
-  mdb_env_info(env_, &info);
-  mdb_stat(now.txn(), kMainDatabase, &stat);
-  entries_ = stat.ms_entries;
-  leaf_pages_ = stat.ms_leaf_pages;
-  // Database 0 lists the free pages: a count and their numbers for each transaction.
-  uint64_t free_pages = 0;
-  MDB_cursor* cursor = nullptr;
-  if (mdb_cursor_open(now.txn(), 0, &cursor) == 0) {
-    MDB_val key, pages;
-    while (mdb_cursor_get(cursor, &key, &pages, MDB_NEXT) == 0) {
-      free_pages += pages.mv_size / sizeof(size_t) - 1;
-    }
-    mdb_cursor_close(cursor);
-  }
-  free_pages = std::min(free_pages, info.me_last_pgno);
-  const uint64_t used = (info.me_last_pgno + 1 - free_pages) * page_bytes_;
+  const FileState& state = now.state();
+  entries_ = state.meta.data.entries;
+  leaf_pages_ = state.meta.data.leaf_pages;
+  const uint64_t free_pages = state.free_pages;
+  const uint64_t used = (state.meta.last_page + 1 - free_pages) * page_bytes_;
   used_bytes_ = used;
   free_page_bytes_ = free_pages * page_bytes_;
   // A free page that has become a hole needs disk space again.

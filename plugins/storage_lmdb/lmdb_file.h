@@ -18,6 +18,9 @@
 #include <vector>
 
 #include "grey/host.h"
+#include "lmdb_mapped_read.h"
+#include "lmdb_salvage.h"
+#include "lmdb_write_txn.h"
 
 namespace grey::lmdb {
 
@@ -37,10 +40,13 @@ class ReadNow {
 
   int code() const { return code_; }  // not 0: there is no transaction
   MDB_txn* txn() const { return txn_; }
+  const FileState& state() const { return *state_; }
 
  private:
   LmdbFile* file_;
   std::shared_lock<std::shared_mutex> open_;
+  MappedRead guard_;
+  std::shared_ptr<const FileState> state_;
   MDB_txn* txn_ = nullptr;
   int code_ = 0;
 };
@@ -48,7 +54,7 @@ class ReadNow {
 // A state that stays, until nobody holds it or it is given up. Any thread.
 class Frozen {
  public:
-  // Runs `work` on its transaction, one at a time. False when it was given up.
+  // Runs `work` on its FileState, one at a time. False when it was given up.
   template <typename Work>
   bool read(Work work);
 
@@ -57,6 +63,7 @@ class Frozen {
   LmdbFile* file_ = nullptr;
   std::mutex mutex_;
   MDB_txn* txn_ = nullptr;
+  std::shared_ptr<const FileState> state_;
   uint64_t commit_ = 0;
   std::atomic<uint64_t> read_at_ns_{0};
 };
@@ -77,6 +84,8 @@ class LmdbFile {
     bool read_only;  // nothing on the disk changes; write() refuses
   };
 
+  using Work = std::function<int(WriteTxn&)>;
+
   ~LmdbFile() { close(); }
   // Opens the folder, or makes it. Blocking. `error` gets a sentence.
   Status open(const std::string& folder, Host* host, const Settings& settings, ErrorText* error);
@@ -86,7 +95,11 @@ class LmdbFile {
   // Runs `work` in a transaction, which is on the disk when this returns ok; otherwise nothing has
   // changed. `work` returns LMDB's codes and may be run again, after the map has grown. Blocking,
   // one at a time.
-  Status write(const std::function<int(MDB_txn*)>& work);
+  Status write(const Work& work);
+  // Replaces a corrupt file with a copy of what is readable; see salvage(). Frozen states end. If
+  // anything is missing, the old file stays under another name until discard_originals(). Blocking.
+  Status rewrite(const SalvagePlan& plan, std::set<uint32_t>* incomplete);
+  void discard_originals();
 
   // The newest state. Null when too many are held.
   std::shared_ptr<Frozen> freeze();
@@ -109,7 +122,11 @@ class LmdbFile {
   void close_environment();
   int make_first();
   int reopen(uint64_t map_bytes);
-  int try_write(const std::function<int(MDB_txn*)>& work);
+  int try_write(const Work& work);
+  int map_file();
+  int load_state();
+  std::shared_ptr<const FileState> state() const;
+  int keep_original();
   void give_up(bool all);
   void note_figures();
   void cut_tail();
@@ -126,6 +143,11 @@ class LmdbFile {
   std::mutex writer_;
   std::shared_mutex map_;  // alone while it is replaced
   MDB_env* env_ = nullptr;
+  void* pages_ = nullptr;               // a map of our own, since liblmdb does not expose its map
+  std::atomic<bool> faulted_{false};    // see MappedRead
+  std::vector<std::string> originals_;  // guarded by writer_
+  mutable std::mutex state_mutex_;
+  std::shared_ptr<const FileState> state_;
   std::mutex idle_mutex_;
   std::vector<MDB_txn*> idle_;  // read transactions to be used again
 
@@ -145,7 +167,8 @@ bool Frozen::read(Work work) {
   const std::shared_lock open(file_->map_);
   const std::lock_guard lock(mutex_);
   if (!txn_) return false;
-  work(txn_);
+  const MappedRead guard(&file_->faulted_);
+  work(*state_);
   read_at_ns_ = file_->host_->clock()->monotonic_ns();
   return true;
 }

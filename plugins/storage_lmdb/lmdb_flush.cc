@@ -11,7 +11,7 @@ constexpr uint64_t kClearedAtOnce = 10'000;  // entries a transaction: writers w
 constexpr uint64_t kSmallestBufferBytes = 4 << 20;
 constexpr uint64_t kDeleteReserveBytes = 64 << 20;
 
-int put_table(MDB_txn* txn, uint32_t space, const MemTable& table) {
+int put_table(WriteTxn& txn, uint32_t space, const MemTable& table) {
   int code = 0;
   for (const auto& [from, to] : table.erased().all()) {
     if (code == 0) code = tree_erase_range(txn, space, from, to);
@@ -117,21 +117,30 @@ Status LmdbEngine::flush_once(bool* more) {
   if (!file_.has_room(waiting_bytes())) {
     return make_status(StatusCode::no_space, "the engine's disk has no room for a flush");
   }
-  const Status status = file_.write([&all](MDB_txn* txn) {
+  Partition* unwritable = nullptr;
+  const Status status = commit([&](WriteTxn& txn) {
     int code = 0;
     for (const Taken& taken : all) {
+      txn.set_space(taken.position.space);
       for (const auto& table : taken.tables) {
         if (code == 0) code = put_table(txn, taken.position.space, *table);
       }
       const uint32_t number = taken.partition->number;
       if (code == 0) {
         const std::string record = encode(taken.position);
-        code = put_checked(txn, record_key(RecordTag::position, number), view_of(record));
+        code = txn.put(record_key(RecordTag::position, number), view_of(record));
       }
       if (code == 0 && taken.overtakes) code = erase_record(txn, RecordTag::import, number);
+      if (code == kLostKeys) unwritable = taken.partition.get();
+      if (code != 0) break;
     }
     return code;
   });
+  if (unwritable) {
+    suspend_writes(*unwritable);
+    *more = true;
+    return ok_status();
+  }
   if (!status.ok()) return status;
   const std::shared_ptr<Frozen> file = file_.freeze();
   for (Taken& taken : all) settle(taken, file);
@@ -149,6 +158,7 @@ std::vector<LmdbEngine::Taken> LmdbEngine::take_tables(bool* more) {
   std::vector<Taken> all;
   for (const PartitionRef& partition : partitions) {
     const std::lock_guard lock(partition->mutex);
+    if (partition->unwritable) continue;
     auto& closed = partition->closed;
     if (partition->open) closed.push_back({std::move(partition->open), {}});
     partition->open.reset();
@@ -179,6 +189,7 @@ void LmdbEngine::settle(Taken& taken, const std::shared_ptr<Frozen>& file) {
     table_bytes_ -= table->bytes();
     table_entries_ -= table->size();
   }
+  partition.stored_position = taken.position;
   partition.durable_index = taken.position.applied_index;
   if (!taken.overtakes) return;
   add_garbage(partition.unfinished->space);
@@ -200,12 +211,18 @@ Status LmdbEngine::clear_garbage() {
     if (garbage_.empty()) return ok_status();
     space = garbage_.back();
   }
+  const std::lock_guard changing(changing_);
   bool left = true;
   const Status status =
-      file_.write([&](MDB_txn* txn) { return tree_clear(txn, space, kClearedAtOnce, &left); });
+      commit([&](WriteTxn& txn) { return tree_clear(txn, space, kClearedAtOnce, &left); });
   if (!status.ok() || left) return status;
-  const std::lock_guard lock(flush_mutex_);
-  std::erase(garbage_, space);
+  {
+    const std::lock_guard lock(flush_mutex_);
+    std::erase(garbage_, space);
+    corrupt_spaces_.erase(space);
+    if (!corrupt_spaces_.empty()) return ok_status();
+  }
+  file_.discard_originals();
   return ok_status();
 }
 

@@ -24,6 +24,11 @@ inline constexpr uint8_t kImportVersion = 1;
 inline constexpr uint64_t kPartBytes = 498;
 inline constexpr uint32_t kTopBit = 0x80000000;
 inline constexpr uint32_t kMostSpaces = kTopBit - 1;
+inline constexpr uint32_t kRecordSpace = 0;
+inline constexpr size_t kRegionBytes = 4;
+
+// A code in addition to LMDB's: the key lies in a gap that corruption has left.
+inline constexpr int kLostKeys = MDB_KEYEXIST - 1;
 
 inline uint64_t big_endian_at(std::string_view bytes, size_t offset, size_t count) {
   uint64_t value = 0;
@@ -48,6 +53,18 @@ inline std::string node_prefix(uint32_t space, uint64_t node) {
 // The first place behind a node.
 inline std::string behind_node(uint32_t space, uint64_t node) {
   return node == 0 ? node_prefix(space + 1, 0) : node_prefix(space, node + 1);
+}
+
+// A space has two regions of stored keys: the top one is node 0, the other holds all further nodes.
+inline std::string region_prefix(uint32_t space, bool top) {
+  return node_prefix(space, top ? 0 : 1).substr(0, kRegionBytes);
+}
+inline uint32_t space_of(std::string_view stored_key) {
+  return static_cast<uint32_t>(big_endian_at(stored_key, 0, kRegionBytes)) & ~kTopBit;
+}
+inline bool is_top_link(std::string_view stored_key) {
+  return stored_key.size() == kRegionBytes + kPartBytes + 1 &&
+         (big_endian_at(stored_key, 0, kRegionBytes) & kTopBit) != 0;
 }
 
 enum class RecordTag : char { format = 0, position = 1, import = 2 };
@@ -139,6 +156,14 @@ inline uint32_t rest_checksum(ByteView value) {
   return crc32c({value.data + kHeadBytes, value.size - kHeadBytes});
 }
 
+// The value of an entry that marks missing keys between its neighbours: an empty value with an
+// inverted checksum. A release that does not know markers therefore reports corruption.
+inline std::string gap_marker(std::string_view key) {
+  std::string stored;
+  WireWriter(&stored).number<uint32_t>(~head_checksum(key, view_of(std::string_view(""))));
+  return stored;
+}
+
 // Writes checksum_bytes(value.size) + value.size bytes.
 inline void write_checked(std::string_view key, ByteView value, void* out) {
   WireMemory memory(static_cast<uint8_t*>(out));
@@ -147,7 +172,7 @@ inline void write_checked(std::string_view key, ByteView value, void* out) {
   if (value.size > kHeadBytes) writer.number(rest_checksum(value));
   writer.raw(value);
 }
-// The value behind its checksums. Of one with more than `wanted` bytes only the head is looked at.
+// The value behind its checksums. The rest is checked only if `wanted` reaches beyond the head.
 // False when it is damaged.
 inline bool read_checked(std::string_view key, std::string_view stored, uint64_t wanted,
                          ByteView* value) {
@@ -159,7 +184,7 @@ inline bool read_checked(std::string_view key, std::string_view stored, uint64_t
   *value = reader.rest();
   if (has_rest && value->size <= kHeadBytes) return false;
   if (head != head_checksum(key, *value)) return false;
-  return !has_rest || wanted < value->size || rest == rest_checksum(*value);
+  return !has_rest || wanted <= kHeadBytes || rest == rest_checksum(*value);
 }
 
 }  // namespace grey::lmdb

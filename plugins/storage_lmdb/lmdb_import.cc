@@ -10,7 +10,8 @@ namespace {
 // Each transaction waits for two syncs; flushes wait for it.
 constexpr uint64_t kStoredAtOnce = 8 << 20;
 
-int put_items(MDB_txn* txn, uint32_t space, const std::vector<Change>& items) {
+int put_items(WriteTxn& txn, uint32_t space, const std::vector<Change>& items) {
+  txn.set_space(space);
   int code = 0;
   for (const Change& item : items) {
     if (code == 0) code = tree_put(txn, space, item.key(), item.value(), true);
@@ -18,9 +19,9 @@ int put_items(MDB_txn* txn, uint32_t space, const std::vector<Change>& items) {
   return code;
 }
 
-int put_record(MDB_txn* txn, uint32_t partition, const ImportRecord& record) {
+int put_record(WriteTxn& txn, uint32_t partition, const ImportRecord& record) {
   const std::string bytes = encode(record);
-  return put_checked(txn, record_key(RecordTag::import, partition), view_of(bytes));
+  return txn.put(record_key(RecordTag::import, partition), view_of(bytes));
 }
 
 Status ended() {
@@ -84,7 +85,8 @@ Status LmdbEngine::begin_import(uint32_t number, ImportRecord* record, uint64_t*
   if (!partition) return make_status(StatusCode::not_found, "no such partition");
   const std::lock_guard lock(partition->mutex);
   const auto& there = partition->unfinished;
-  if (there && !partition->overtaken && there->applied_index == record->applied_index &&
+  if (there && !partition->overtaken && !is_marked_corrupt(there->space) &&
+      there->applied_index == record->applied_index &&
       there->applied_term == record->applied_term && there->label == record->label) {
     *record = *there;
   } else {
@@ -105,8 +107,9 @@ Status LmdbEngine::add_to_import(uint32_t number, uint64_t ticket, const ImportR
   if (!file_.has_room(bytes)) {
     return make_status(StatusCode::no_space, "the engine's disk has no room for an import");
   }
-  const Status status = file_.write([&](MDB_txn* txn) {
+  const Status status = commit([&](WriteTxn& txn) {
     const int code = put_items(txn, record.space, items);
+    if (code == kLostKeys) mark_corrupt(record.space);
     return code != 0 ? code : put_record(txn, number, record);
   });
   if (!status.ok()) return status;
@@ -130,9 +133,9 @@ Status LmdbEngine::commit_import(uint32_t number, uint64_t ticket, const ImportR
     next = {partition->position.generation + 1, record.space, record.applied_index,
             record.applied_term, record.label};
   }
-  const Status status = file_.write([&](MDB_txn* txn) {
+  const Status status = commit([&](WriteTxn& txn) {
     const std::string bytes = encode(next);
-    const int code = put_checked(txn, record_key(RecordTag::position, number), view_of(bytes));
+    const int code = txn.put(record_key(RecordTag::position, number), view_of(bytes));
     return code != 0 ? code : erase_record(txn, RecordTag::import, number);
   });
   if (!status.ok()) return status;
@@ -145,6 +148,7 @@ Status LmdbEngine::commit_import(uint32_t number, uint64_t ticket, const ImportR
   forget_tables(*partition);
   partition->exists = true;
   partition->position = next;
+  partition->stored_position = next;
   partition->durable_index = next.applied_index;
   partition->unfinished.reset();
   partition->overtaken = false;
@@ -157,13 +161,17 @@ bool LmdbEngine::holds_ticket(Partition& partition, uint64_t ticket) {
   return partition.import_ticket == ticket;
 }
 
-void LmdbEngine::forget_tables(Partition& partition) {
+void LmdbEngine::uncount_tables(const Partition& partition) {
   const auto forget = [this](const MemTable& table) {
     table_bytes_ -= table.bytes();
     table_entries_ -= table.size();
   };
   for (const ClosedTable& closed : partition.closed) forget(*closed.table);
   if (partition.open) forget(*partition.open);
+}
+
+void LmdbEngine::forget_tables(Partition& partition) {
+  if (!std::exchange(partition.unwritable, false)) uncount_tables(partition);
   partition.closed.clear();
   partition.open.reset();
 }
@@ -174,7 +182,7 @@ Status LmdbEngine::drop(uint32_t number) {
   const std::lock_guard changing(changing_);
   const PartitionRef partition = find(number);
   if (!partition) return ok_status();
-  const Status status = file_.write([&](MDB_txn* txn) {
+  const Status status = commit([&](WriteTxn& txn) {
     const int code = erase_record(txn, RecordTag::position, number);
     return code != 0 ? code : erase_record(txn, RecordTag::import, number);
   });

@@ -1,5 +1,6 @@
 #include "lmdb_pages.h"
 
+#include <bit>
 #include <cstring>
 
 #include "grey/glue/wire.h"
@@ -15,7 +16,7 @@ constexpr uint16_t kLargeValue = 1;  // the only flag of a node in a database wi
 TreeRoot read_root(WireReader& reader, uint32_t* pad) {
   TreeRoot root;
   *pad = reader.number<uint32_t>();
-  reader.number<uint16_t>();  // flags
+  root.flags = reader.number<uint16_t>();
   root.depth = reader.number<uint16_t>();
   root.branch_pages = reader.number<uint64_t>();
   root.leaf_pages = reader.number<uint64_t>();
@@ -25,26 +26,22 @@ TreeRoot read_root(WireReader& reader, uint32_t* pad) {
   return root;
 }
 
-std::optional<Node> read_node(ByteView page, uint64_t offset, bool leaf) {
-  if (offset + kNodeHeaderBytes > page.size) return std::nullopt;
-  WireReader reader({page.data + offset, page.size - offset});
-  const uint64_t low = reader.number<uint16_t>();
-  const uint64_t high = reader.number<uint16_t>();
-  const uint64_t flags = reader.number<uint16_t>();
-  Node node;
-  node.key = text_of(reader.raw(reader.number<uint16_t>()));
-  if (!leaf) {
-    node.child = low | high << 16 | flags << 32;
-    return reader.ok() ? std::optional(node) : std::nullopt;
-  }
-  node.value_bytes = low | high << 16;
-  node.is_large = flags == kLargeValue;
-  if (node.is_large) {
-    node.child = reader.number<uint64_t>();
-  } else {
-    node.value = text_of(reader.raw(node.value_bytes));
-  }
-  return reader.ok() && flags <= kLargeValue ? std::optional(node) : std::nullopt;
+bool is_plausible(const MetaPage& meta, uint64_t page_number) {
+  constexpr uint16_t kIntegerKeys = 8;
+  constexpr uint16_t kDeepestTree = 32;  // the size of liblmdb's cursor stack
+  // Commits alternate between the two pages. A new file has transaction 0 in both.
+  return (meta.transaction == 0 || meta.transaction % 2 == page_number) &&
+         std::has_single_bit(meta.page_bytes) && meta.page_bytes >= 4096 &&
+         meta.page_bytes <= 65536 && meta.last_page >= 1 && meta.data.flags == 0 &&
+         meta.free.flags == kIntegerKeys && meta.data.depth <= kDeepestTree &&
+         meta.free.depth <= kDeepestTree;
+}
+
+template <typename Number>
+uint64_t number_at(ByteView page, uint64_t offset) {
+  Number number = 0;
+  std::memcpy(&number, page.data + offset, sizeof(number));
+  return number;
 }
 
 }  // namespace
@@ -75,22 +72,51 @@ std::optional<MetaPage> read_meta(ByteView page) {
   meta.data = read_root(reader, &ignored);
   meta.last_page = reader.number<uint64_t>();
   meta.transaction = reader.number<uint64_t>();
-  return reader.ok() ? std::optional(meta) : std::nullopt;
+  if (!reader.ok() || !is_plausible(meta, read_header(page).number)) return std::nullopt;
+  return meta;
+}
+
+bool has_valid_extents(const PageHeader& header, uint64_t page_bytes) {
+  return header.lower >= kPageHeaderBytes && header.lower % 2 == 0 &&
+         header.lower <= header.upper && header.upper <= page_bytes;
+}
+
+std::optional<Node> read_node(ByteView page, const PageHeader& header, size_t index) {
+  const uint64_t offset = number_at<uint16_t>(page, kPageHeaderBytes + 2 * index);
+  const uint64_t key_offset = offset + kNodeHeaderBytes;
+  if (offset < header.upper || key_offset > page.size) return std::nullopt;
+  const uint64_t low = number_at<uint32_t>(page, offset);
+  const uint64_t flags = number_at<uint16_t>(page, offset + 4);
+  const uint64_t key_end = key_offset + number_at<uint16_t>(page, offset + 6);
+  const bool leaf = (header.flags & kLeafPage) != 0;
+  Node node;
+  node.is_large = leaf && flags == kLargeValue;
+  node.value_bytes = leaf ? low : 0;
+  const uint64_t end = key_end + (node.is_large ? sizeof(node.child) : node.value_bytes);
+  if (end > page.size || (leaf && flags > kLargeValue)) return std::nullopt;
+  node.key = grey::text_of(ByteView{page.data + key_offset, key_end - key_offset});
+  node.stored_bytes = (end - offset + 1) / 2 * 2;
+  if (!leaf) {
+    node.child = low | flags << 32;
+  } else if (node.is_large) {
+    node.child = number_at<uint64_t>(page, key_end);
+  } else {
+    node.value = grey::text_of(ByteView{page.data + key_end, node.value_bytes});
+  }
+  return node;
 }
 
 std::optional<std::vector<Node>> read_nodes(ByteView page, const PageHeader& header) {
-  if (header.lower < kPageHeaderBytes || header.lower > header.upper || header.upper > page.size) {
-    return std::nullopt;
-  }
-  WireReader places({page.data + kPageHeaderBytes, header.lower - kPageHeaderBytes});
+  if (!has_valid_extents(header, page.size)) return std::nullopt;
   std::vector<Node> nodes;
-  while (places.remaining() >= 2) {
-    const uint64_t offset = places.number<uint16_t>();
-    if (offset < header.upper) return std::nullopt;
-    const auto node = read_node(page, offset, (header.flags & kLeafPage) != 0);
+  uint64_t end = header.upper;
+  for (size_t i = 0; i < node_count(header); ++i) {
+    const std::optional<Node> node = read_node(page, header, i);
     if (!node) return std::nullopt;
+    end += node->stored_bytes;
     nodes.push_back(*node);
   }
+  if (end != page.size) return std::nullopt;
   return nodes;
 }
 

@@ -13,10 +13,12 @@
 namespace grey::lmdb {
 
 inline constexpr uint64_t kPageHeaderBytes = 16;
+inline constexpr uint64_t kMetaBytes = 152;  // the used part of a meta page
 inline constexpr uint64_t kNoPage = UINT64_MAX;
 
 // One of the two trees of a file: that of free pages, that of the data.
 struct TreeRoot {
+  uint16_t flags = 0;
   uint16_t depth = 0;
   uint64_t branch_pages = 0;
   uint64_t leaf_pages = 0;
@@ -47,16 +49,23 @@ struct PageHeader {
 // An entry of a leaf, or a branch's way to another page.
 struct Node {
   std::string_view key;
-  uint64_t child = kNoPage;  // of a branch, or where a large value begins
-  uint64_t value_bytes = 0;  // of a leaf
-  std::string_view value;    // when it stands in the leaf
+  uint64_t child = kNoPage;   // of a branch, or where a large value begins
+  uint64_t value_bytes = 0;   // of a leaf
+  std::string_view value;     // when it stands in the leaf
+  uint64_t stored_bytes = 0;  // what it occupies in its page
   bool is_large = false;
 };
 
 PageHeader read_header(ByteView page);
 // Nothing when it is no meta page that liblmdb 0.9 would read.
 std::optional<MetaPage> read_meta(ByteView page);
-// Nothing when one of them leaves the page.
+bool has_valid_extents(const PageHeader& header, uint64_t page_bytes);
+// These two need a header with valid extents. Nothing when the node leaves the page.
+inline size_t node_count(const PageHeader& header) {
+  return (header.lower - kPageHeaderBytes) / 2;
+}
+std::optional<Node> read_node(ByteView page, const PageHeader& header, size_t index);
+// Nothing when one of them leaves the page or is missing: LMDB leaves no space between nodes.
 std::optional<std::vector<Node>> read_nodes(ByteView page, const PageHeader& header);
 
 }  // namespace grey::lmdb

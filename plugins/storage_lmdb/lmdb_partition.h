@@ -56,6 +56,8 @@ struct Partition {
   std::mutex mutex;  // of all that follows; never held while a disk is waited for
   bool exists = false;
   PositionRecord position;
+  std::optional<PositionRecord> stored_position;  // as of the last commit
+  bool unwritable = false;          // a change falls into a gap, so its tables cannot be flushed
   std::vector<ClosedTable> closed;  // oldest first
   std::shared_ptr<MemTable> open;   // what is written to; null when there is nothing
 

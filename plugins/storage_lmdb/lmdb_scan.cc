@@ -14,8 +14,13 @@ constexpr size_t kMostChanges = 1024;
 // Merges parts of tables, newest first, and a space of the file into a page.
 class Merge {
  public:
-  Merge(const ScanRequest& request, std::vector<TablePart> parts, MDB_txn* txn, uint32_t space)
-      : request_(request), parts_(std::move(parts)), places_(parts_.size(), 0), tree_(txn, space) {}
+  Merge(const ScanRequest& request, std::vector<TablePart> parts, const FileState& state,
+        uint32_t space)
+      : request_(request),
+        parts_(std::move(parts)),
+        places_(parts_.size(), 0),
+        entries_(state, space),
+        tree_(entries_, space) {}
 
   // Ends where the page is full, the range is over, or a part is: then `next` is where it goes on.
   int fill(ScanPage& page, std::optional<std::string>* next) {
@@ -93,6 +98,7 @@ class Merge {
   const ScanRequest& request_;
   const std::vector<TablePart> parts_;
   std::vector<size_t> places_;
+  PageCursor entries_;
   TreeCursor tree_;
 };
 
@@ -113,7 +119,9 @@ ScanPage read_until_found(ScanRequest request, const Read& read) {
     if (page.empty()) continue;
     request.max_items = 1;
     request.keys_only = 1;
-    page.more = !read_until_found(request, read).empty();
+    const ScanPage rest = read_until_found(request, read);
+    page.status = rest.status;
+    page.more = !rest.empty();
     return page;
   }
 }
@@ -143,7 +151,7 @@ ScanPage LmdbEngine::scan(const ScanRequest& request) {
     const ReadNow reading(&file_);
     lock.unlock();
     if (reading.code() != 0) return to_status(reading.code());
-    return to_status(Merge(now, std::move(parts), reading.txn(), space).fill(page, next));
+    return to_status(Merge(now, std::move(parts), reading.state(), space).fill(page, next));
   });
 }
 
@@ -155,8 +163,8 @@ ScanPage LmdbEngine::scan_frozen(const ScanRequest& request, FrozenContent* froz
       parts.push_back(part_of(**it, now));
     }
     int code = 0;
-    const bool there = content.file->read([&](MDB_txn* txn) {
-      code = Merge(now, std::move(parts), txn, frozen->space()).fill(page, next);
+    const bool there = content.file->read([&](const FileState& state) {
+      code = Merge(now, std::move(parts), state, frozen->space()).fill(page, next);
     });
     return there ? to_status(code)
                  : make_status(StatusCode::expired, "nobody read the view for too long");

@@ -34,7 +34,7 @@ class TreePages {
     if (!found_ || found_->data.root == kNoPage) return 0;
     uint64_t number = found_->data.root;
     double place = 0, width = 1;
-    while (read(number)) {
+    for (uint16_t level = 0; level < found_->data.depth && read(number); ++level) {
       const PageHeader header = read_header(view());
       const std::optional<std::vector<Node>> nodes = read_nodes(view(), header);
       if (!nodes || nodes->empty()) return place;

@@ -15,7 +15,7 @@ namespace grey::lmdb {
 namespace {
 
 constexpr char kMark[] = "/fault";
-constexpr int kFaults[] = {SIGSEGV, SIGBUS, SIGABRT, SIGFPE, SIGILL};
+constexpr int kFaults[] = {SIGSEGV, SIGABRT, SIGFPE, SIGILL};
 
 // Made beforehand: a process that ends by a fault may ask for no memory.
 char mark_path[4096];

@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_STORAGE_LMDB_LMDB_STORAGE_H_
 #define GREY_PLUGINS_STORAGE_LMDB_LMDB_STORAGE_H_
 
+#include "grey/draft/storage_integrity.h"
 #include "grey/draft/storage_sizes.h"
 #include "grey/draft/storage_space.h"
 #include "grey/glue/plugin.h"
@@ -74,9 +75,26 @@ class LmdbStorage final : public PluginBase {
     LmdbEngine* engine_;
   };
 
+  class Integrity final : public InterfaceOf<StorageIntegrity> {
+   public:
+    Integrity(Object* owner, Host* host, LmdbEngine* engine)
+        : InterfaceOf(owner), host_(host), engine_(engine) {}
+    void submit_verify_partition(Loop* loop, uint32_t partition,
+                                 Completion* done) noexcept override {
+      run_on_worker(host_->workers(), loop, done,
+                    [engine = engine_, partition] { return engine->verify_partition(partition); });
+    }
+    bool is_corrupt(uint32_t partition) noexcept override { return engine_->is_corrupt(partition); }
+
+   private:
+    Host* host_;
+    LmdbEngine* engine_;
+  };
+
   LmdbEngine engine_;
   Face face_;
   Sizes sizes_;
+  Integrity integrity_{this, host(), &engine_};
   Space space_{this, &engine_};
 };
 

@@ -12,9 +12,9 @@ std::string link_key(const std::string& prefix, std::string_view part) {
   return key;
 }
 
-int get_link(MDB_txn* txn, std::string_view stored_key, uint64_t parent, uint64_t* child) {
+int get_link(EntryCursor& cursor, std::string_view stored_key, uint64_t parent, uint64_t* child) {
   ByteView value{nullptr, 0};
-  const int code = get_checked(txn, stored_key, &value);
+  const int code = cursor.get(stored_key, &value);
   if (code != 0) return code;
   WireReader reader(value);
   *child = reader.number<uint64_t>();
@@ -23,69 +23,41 @@ int get_link(MDB_txn* txn, std::string_view stored_key, uint64_t parent, uint64_
 }
 
 // One above all there are.
-int new_node(MDB_txn* txn, uint32_t space, uint64_t parent, uint64_t* node) {
-  MDB_cursor* cursor = nullptr;
-  int code = mdb_cursor_open(txn, kMainDatabase, &cursor);
-  if (code != 0) return code;
-  const std::string first = node_prefix(space, 1);
-  const std::string behind = node_prefix(space + 1, 1).substr(0, 4);
-  MDB_val key = val_of(behind), value;
-  code = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
-  code = mdb_cursor_get(cursor, &key, &value, code == MDB_NOTFOUND ? MDB_LAST : MDB_PREV);
+int new_node(WriteTxn& txn, uint32_t space, uint64_t parent, uint64_t* node) {
+  int code = txn.seek(region_prefix(space + 1, false));
+  if (code != 0 && code != MDB_NOTFOUND) return code;
+  code = code == 0 ? txn.step(false) : txn.last();
   *node = parent + 1;
-  if (code == 0 && text_of(key).substr(0, 4) == first.substr(0, 4) && key.mv_size >= 12) {
-    *node = std::max(*node, big_endian_at(text_of(key), 4, 8) + 1);
+  if (code == 0 && txn.key().starts_with(region_prefix(space, false)) && txn.key().size() >= 12) {
+    *node = std::max(*node, big_endian_at(txn.key(), 4, 8) + 1);
   }
-  mdb_cursor_close(cursor);
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
-int has_entries(MDB_txn* txn, const std::string& prefix, bool* found) {
-  MDB_cursor* cursor = nullptr;
-  int code = mdb_cursor_open(txn, kMainDatabase, &cursor);
-  if (code != 0) return code;
-  MDB_val key = val_of(prefix), value;
-  code = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
-  *found = code == 0 && text_of(key).starts_with(prefix);
-  mdb_cursor_close(cursor);
+int has_entries(WriteTxn& txn, const std::string& prefix, bool* found) {
+  const int code = txn.seek(prefix);
+  *found = code == 0 && txn.key().starts_with(prefix);
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
 }  // namespace
 
-int put_checked(MDB_txn* txn, std::string_view stored_key, ByteView value, unsigned flags) {
-  MDB_val key = val_of(stored_key);
-  MDB_val room{checksum_bytes(value.size) + value.size, nullptr};
-  const int code = mdb_put(txn, kMainDatabase, &key, &room, flags | MDB_RESERVE);
-  if (code == 0) write_checked(stored_key, value, room.mv_data);
-  return code;
-}
-
-int erase_record(MDB_txn* txn, RecordTag tag, uint32_t partition) {
-  const std::string stored = record_key(tag, partition);
-  MDB_val key = val_of(stored);
-  const int code = mdb_del(txn, kMainDatabase, &key, nullptr);
+int erase_record(WriteTxn& txn, RecordTag tag, uint32_t partition) {
+  const int code = txn.erase(record_key(tag, partition));
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
-int get_checked(MDB_txn* txn, std::string_view stored_key, ByteView* value) {
-  MDB_val key = val_of(stored_key), found;
-  const int code = mdb_get(txn, kMainDatabase, &key, &found);
-  if (code != 0) return code;
-  return read_checked(stored_key, text_of(found), UINT64_MAX, value) ? 0 : MDB_CORRUPTED;
-}
-
-int tree_get(MDB_txn* txn, uint32_t space, std::string_view key, ByteView* value) {
+int tree_get(EntryCursor& cursor, uint32_t space, std::string_view key, ByteView* value) {
   uint64_t node = 0;
   while (key.size() > kPartBytes) {
     const std::string link = link_key(node_prefix(space, node), key.substr(0, kPartBytes));
-    if (const int code = get_link(txn, link, node, &node); code != 0) return code;
+    if (const int code = get_link(cursor, link, node, &node); code != 0) return code;
     key.remove_prefix(kPartBytes);
   }
-  return get_checked(txn, node_prefix(space, node).append(key), value);
+  return cursor.get(node_prefix(space, node).append(key), value);
 }
 
-int tree_put(MDB_txn* txn, uint32_t space, std::string_view key, ByteView value, bool ascending) {
+int tree_put(WriteTxn& txn, uint32_t space, std::string_view key, ByteView value, bool ascending) {
   uint64_t node = 0;
   while (key.size() > kPartBytes) {
     const std::string link = link_key(node_prefix(space, node), key.substr(0, kPartBytes));
@@ -93,7 +65,7 @@ int tree_put(MDB_txn* txn, uint32_t space, std::string_view key, ByteView value,
     int code = get_link(txn, link, node, &child);
     if (code == MDB_NOTFOUND) {
       code = new_node(txn, space, node, &child);
-      if (code == 0) code = put_checked(txn, link, {reinterpret_cast<const uint8_t*>(&child), 8});
+      if (code == 0) code = txn.put(link, {reinterpret_cast<const uint8_t*>(&child), 8});
     }
     if (code != 0) return code;
     node = child;
@@ -102,13 +74,13 @@ int tree_put(MDB_txn* txn, uint32_t space, std::string_view key, ByteView value,
   const std::string stored = node_prefix(space, node).append(key);
   if (ascending && node == 0) {
     // Refused where there is a key behind it, be it of another space.
-    const int code = put_checked(txn, stored, value, MDB_APPEND);
+    const int code = txn.put(stored, value, MDB_APPEND);
     if (code != MDB_KEYEXIST) return code;
   }
-  return put_checked(txn, stored, value);
+  return txn.put(stored, value);
 }
 
-int tree_erase(MDB_txn* txn, uint32_t space, std::string_view key) {
+int tree_erase(WriteTxn& txn, uint32_t space, std::string_view key) {
   std::vector<std::string> links;
   std::vector<uint64_t> nodes{0};
   while (key.size() > kPartBytes) {
@@ -120,22 +92,20 @@ int tree_erase(MDB_txn* txn, uint32_t space, std::string_view key) {
     key.remove_prefix(kPartBytes);
   }
   const std::string stored = node_prefix(space, nodes.back()).append(key);
-  MDB_val at = val_of(stored);
-  int code = mdb_del(txn, kMainDatabase, &at, nullptr);
+  int code = txn.erase(stored);
   // What leads to an empty node goes, too.
   while (code == 0 && !links.empty()) {
     bool found = false;
     code = has_entries(txn, node_prefix(space, nodes.back()), &found);
     if (code != 0 || found) break;
-    at = val_of(links.back());
-    code = mdb_del(txn, kMainDatabase, &at, nullptr);
+    code = txn.erase(links.back());
     links.pop_back();
     nodes.pop_back();
   }
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
-int tree_erase_range(MDB_txn* txn, uint32_t space, std::string_view from, std::string_view to) {
+int tree_erase_range(WriteTxn& txn, uint32_t space, std::string_view from, std::string_view to) {
   constexpr size_t kAtOnce = 1000;
   std::vector<std::string> keys;
   do {
@@ -156,37 +126,21 @@ int tree_erase_range(MDB_txn* txn, uint32_t space, std::string_view from, std::s
   return 0;
 }
 
-int tree_clear(MDB_txn* txn, uint32_t space, uint64_t most, bool* left) {
-  MDB_cursor* cursor = nullptr;
-  int code = mdb_cursor_open(txn, kMainDatabase, &cursor);
-  if (code != 0) return code;
+int tree_clear(WriteTxn& txn, uint32_t space, uint64_t most, bool* left) {
   *left = false;
   for (const bool top : {false, true}) {
-    const std::string prefix = node_prefix(space, top ? 0 : 1).substr(0, 4);
-    while (code == 0) {
-      MDB_val key = val_of(prefix), value;
-      code = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
-      if (code != 0 || !text_of(key).starts_with(prefix)) break;
+    const std::string prefix = region_prefix(space, top);
+    for (std::string key = prefix;; --most) {
+      int code = txn.seek(key);
+      if (code == MDB_NOTFOUND || (code == 0 && !txn.key().starts_with(prefix))) break;
       *left = most == 0;
-      if (*left) break;
-      --most;
-      code = mdb_cursor_del(cursor, 0);
+      if (code != 0 || *left) return code;
+      key = txn.key();
+      code = txn.erase(key);
+      if (code != 0) return code;
     }
-    if (code == MDB_NOTFOUND) code = 0;
   }
-  mdb_cursor_close(cursor);
-  return code;
-}
-
-TreeCursor::TreeCursor(MDB_txn* txn, uint32_t space)
-    : space_(space), opened_(mdb_cursor_open(txn, kMainDatabase, &cursor_)) {}
-
-TreeCursor::~TreeCursor() {
-  if (cursor_) mdb_cursor_close(cursor_);
-}
-
-int TreeCursor::value(uint64_t wanted, ByteView* value) const {
-  return read_checked(text_of(at_), text_of(found_), wanted, value) ? 0 : MDB_CORRUPTED;
+  return 0;
 }
 
 void TreeCursor::begin() {
@@ -197,25 +151,17 @@ void TreeCursor::begin() {
 }
 
 bool TreeCursor::in_node() const {
-  return text_of(at_).starts_with(prefix_);
+  return entries_.key().starts_with(prefix_);
 }
 
 bool TreeCursor::at_link() const {
-  return at_.mv_size == prefix_.size() + kPartBytes + 1;
-}
-
-int TreeCursor::move(MDB_cursor_op operation) {
-  return mdb_cursor_get(cursor_, &at_, &found_, operation);
-}
-
-int TreeCursor::move_to(const std::string& stored_key) {
-  at_ = val_of(stored_key);
-  return move(MDB_SET_RANGE);
+  return entries_.key().size() == prefix_.size() + kPartBytes + 1;
 }
 
 int TreeCursor::seek_end_of_node() {
-  const int code = move_to(behind_node(space_, nodes_.back()));
-  return code != 0 && code != MDB_NOTFOUND ? code : move(code == 0 ? MDB_PREV : MDB_LAST);
+  const int code = entries_.seek(behind_node(space_, nodes_.back()));
+  if (code == MDB_NOTFOUND) return entries_.last();
+  return code != 0 ? code : entries_.step(false);
 }
 
 // Into the node that the link at hand leads to.
@@ -225,12 +171,12 @@ int TreeCursor::enter(bool forward) {
   WireReader reader(link);
   const uint64_t child = reader.number<uint64_t>();
   if (!reader.done() || child <= nodes_.back()) return MDB_CORRUPTED;
-  path_.append(text_of(at_).substr(prefix_.size(), kPartBytes));
+  path_.append(entries_.key().substr(prefix_.size(), kPartBytes));
   nodes_.push_back(child);
   prefix_ = node_prefix(space_, child);
   if (!forward) return seek_end_of_node();
   const std::string first = prefix_;
-  return move_to(first);
+  return entries_.seek(first);
 }
 
 // Out of a node that is over, to what stands beside the link to it.
@@ -240,9 +186,9 @@ int TreeCursor::leave(bool forward) {
   const std::string link =
       link_key(prefix_, std::string_view(path_).substr(path_.size() - kPartBytes));
   path_.resize(path_.size() - kPartBytes);
-  const int code = move_to(link);
-  if (code == MDB_NOTFOUND || (code == 0 && text_of(at_) != link)) return MDB_CORRUPTED;
-  return code != 0 ? code : move(forward ? MDB_NEXT : MDB_PREV);
+  const int code = entries_.seek(link);
+  if (code == MDB_NOTFOUND || (code == 0 && entries_.key() != link)) return MDB_CORRUPTED;
+  return code != 0 ? code : entries_.step(forward);
 }
 
 // Goes on until it stands at a key, or the space is over.
@@ -255,7 +201,7 @@ int TreeCursor::settle(bool forward, int code) {
     } else if (at_link()) {
       code = enter(forward);
     } else {
-      key_.assign(path_).append(text_of(at_).substr(prefix_.size()));
+      key_.assign(path_).append(entries_.key().substr(prefix_.size()));
       valid_ = true;
       return 0;
     }
@@ -264,17 +210,16 @@ int TreeCursor::settle(bool forward, int code) {
 }
 
 int TreeCursor::seek(std::string_view key) {
-  if (opened_ != 0) return opened_;
   begin();
   while (key.size() > kPartBytes) {
     const std::string link = link_key(prefix_, key.substr(0, kPartBytes));
-    int code = move_to(link);
-    if (code != 0 || text_of(at_) != link) return settle(true, code);
+    int code = entries_.seek(link);
+    if (code != 0 || entries_.key() != link) return settle(true, code);
     code = enter(true);
     if (code != 0) return code == MDB_NOTFOUND ? MDB_CORRUPTED : code;
     key.remove_prefix(kPartBytes);
   }
-  return settle(true, move_to(prefix_ + std::string(key)));
+  return settle(true, entries_.seek(prefix_ + std::string(key)));
 }
 
 int TreeCursor::seek_before(std::string_view end) {
@@ -283,17 +228,16 @@ int TreeCursor::seek_before(std::string_view end) {
     if (code != 0) return code;
     if (valid_) return previous();
   }
-  if (opened_ != 0) return opened_;
   begin();
   return settle(false, seek_end_of_node());
 }
 
 int TreeCursor::next() {
-  return settle(true, move(MDB_NEXT));
+  return settle(true, entries_.step(true));
 }
 
 int TreeCursor::previous() {
-  return settle(false, move(MDB_PREV));
+  return settle(false, entries_.step(false));
 }
 
 }  // namespace grey::lmdb
