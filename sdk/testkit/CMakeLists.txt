@@ -26,7 +26,7 @@ grey_add_test(fake_host_test SOURCES fake_host_test.cc ../template/api/plugin.cc
 if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
   add_executable(greyd-plugin-check
     check/acquaintances.cc check/apart.cc check/chance.cc check/checks.cc check/command_line.cc
-    check/contents.cc check/crashes.cc check/edges.cc check/engine.cc check/full_disk.cc check/greyd_run.cc
+    check/contents.cc check/corruption.cc check/crashes.cc check/edges.cc check/engine.cc check/full_disk.cc check/greyd_run.cc
     check/kills.cc
     check/lent.cc check/lives.cc check/main.cc check/meeting.cc check/memberships.cc check/model.cc check/notes.cc
     check/report.cc check/servers.cc check/stage.cc check/starts.cc check/stream_end.cc check/sync_watch.cc check/transports.cc

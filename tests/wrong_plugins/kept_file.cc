@@ -69,12 +69,34 @@ class Collecting final : private ScanDone {
   const Done done_;
 };
 
-}  // namespace
-
-bool KeptStorage::take_in(ByteView image) {
+bool has_valid_checksum(ByteView image) {
   if (image.size < 4) return false;
   const ByteView body{image.data, image.size - 4};
-  if (WireReader({body.data + body.size, 4}).number<uint32_t>() != crc32c(body)) return false;
+  return WireReader({body.data + body.size, 4}).number<uint32_t>() == crc32c(body);
+}
+
+}  // namespace
+
+Status KeptStorage::read_file(std::string* image) {
+  File* raw = nullptr;
+  Status status = host()->files()->open(path().c_str(), kFileReadOnly, &raw);
+  if (!status.ok()) return status;
+  const Ref<File> file = Ref<File>::adopt(raw);
+  uint64_t size = 0;
+  status = file->size(&size);
+  image->resize(size);
+  return status.ok() ? file->read(0, reinterpret_cast<uint8_t*>(image->data()), size, &size)
+                     : status;
+}
+
+bool KeptStorage::file_is_corrupt() {
+  std::string image;
+  return read_file(&image).ok() && !has_valid_checksum(view_of(image));
+}
+
+bool KeptStorage::take_in(ByteView image) {
+  if (!has_valid_checksum(image)) return false;
+  const ByteView body{image.data, image.size - 4};
   for (WireReader reader(body); reader.remaining() != 0;) {
     const uint32_t partition = reader.number<uint32_t>();
     Part& part = parts_[partition];
@@ -108,16 +130,10 @@ Status KeptStorage::start(ErrorText* error) noexcept {
   const auto offline = query_interface<OfflineHost>(host());
   const bool may_write = !offline || !offline->read_only() || has("ignores-read-only");
   Status status = may_write ? host()->files()->make_directory(home_.c_str()) : ok_status();
-  File* raw = nullptr;
-  if (status.ok()) status = host()->files()->open(path().c_str(), kFileReadOnly, &raw);
-  if (status.code == StatusCode::not_found && may_write) return ok_status();
-  if (!status.ok()) return status;
-  const Ref<File> file = Ref<File>::adopt(raw);
-  uint64_t size = 0;
-  status = file->size(&size);
-  std::vector<uint8_t> image(size);
-  if (status.ok()) status = file->read(0, image.data(), size, &size);
-  if (status.ok() && !take_in({image.data(), size})) status = make_status(StatusCode::corruption);
+  std::string image;
+  if (status.ok()) status = read_file(&image);
+  if (status.code == StatusCode::not_found) return may_write ? ok_status() : status;
+  if (status.ok() && !take_in(view_of(image))) status = make_status(StatusCode::corruption);
   if (!status.ok()) set_error(error, "the file " + path() + " cannot be read");
   started_ = status.ok();
   return status;

@@ -34,6 +34,7 @@ class Spoiled final : public ScanDone {
         text_of(items[count - 1].key) == start_) {
       changed.pop_back();
     }
+    if (all_->has("hides-corruption") && all_->file_is_corrupt()) changed.resize(count / 2);
     if (all_->has("skips-large")) {
       uint64_t bytes = 0;
       std::erase_if(changed, [&](const ScanItem& item) {

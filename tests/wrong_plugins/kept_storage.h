@@ -36,6 +36,7 @@ class KeptStorage final : public PluginBase {
   void set_label(uint32_t partition, ByteView label) { parts_[partition].label = string_of(label); }
   // The key that the partition's last batch of several ends with.
   const std::string& last_of_batch(uint32_t partition) { return parts_[partition].last_of_batch; }
+  bool file_is_corrupt();
   // Writes all partitions into the file, and tells `done`.
   void save(std::function<void(Status)> done);
 
@@ -77,6 +78,7 @@ class KeptStorage final : public PluginBase {
   };
 
   std::string path() const { return home_ + "/all"; }
+  Status read_file(std::string* image);
   bool take_in(ByteView image);
   Status write_file(const std::string& image);
   Status make_room();

@@ -32,6 +32,7 @@ WRONG_STORAGE = [
     ("wrong-home", "homes", r'the engine keeps "books" in the data directory; .* look for its files in "kept"'),
     ("ignores-read-only", "readers", r"where nothing is, a start\(\) that may only read ended with ok instead of not_found"),
     ("trusts-start", "damage", r"stop\(\) behind a start\(\) that failed, .* ended the process there, by signal 6"),
+    ("hides-corruption", "corruption", r"with byte \d+ of all corrupt, a scan returned 4 of 8 keys and no error"),
     ("never-syncs", "syncs", r"submit_flush was answered with ok, and since .* no file was synced"),
     ("cuts-keys", "limits", r"allows keys of 5000 .* a key of 5001 .* ended with ok instead of too_large"),
     ("keeps-half", "limits", r'"beside" is there, and was never written'),

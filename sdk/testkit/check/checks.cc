@@ -27,6 +27,7 @@ std::vector<Check> storage_checks() {
       {"homes", "all is kept in the folder that has the plugin's name", check_homes},
       {"readers", "greyctl fsck changes nothing", check_readers},
       {"damage", "damaged files are refused with a sentence, or served", check_damage},
+      {"corruption", "a read of corrupt data fails, and never skips keys", check_corruption},
       {"limits", "what is too large for the engine is known before", check_limits},
       {"queues", "where the workers are busy nothing is lost", check_queues},
       {"sizes", "callers of an older SDK have less room in their structs", check_sizes},

@@ -57,6 +57,8 @@ void check_syncs(const Job& job);
 void check_homes(const Job& job);
 void check_readers(const Job& job);
 void check_damage(const Job& job);
+// corruption.cc
+void check_corruption(const Job& job);
 // kills.cc
 void check_kills(const Job& job);
 // full_disk.cc

@@ -4,7 +4,7 @@
 #define GREY_DRAFT_STORAGE_INTEGRITY_H_
 
 #include "grey/loop.h"
-#include "grey/object.h"
+#include "grey/plugin.h"
 
 namespace grey {
 
