@@ -13,6 +13,14 @@ add_test(NAME damage_kills_test
 set_tests_properties(damage_offline_test damage_campaign damage_kills_test PROPERTIES TIMEOUT 660 RUN_SERIAL ON
                      LABELS "cluster;serial")
 
+foreach(engine rocksdb lmdb)
+  add_test(NAME live_corruption_${engine}
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/live_corruption_test.py
+                   --build-dir ${CMAKE_BINARY_DIR} --engine ${engine} --rounds 5)
+  set_tests_properties(live_corruption_${engine} PROPERTIES TIMEOUT 960 RUN_SERIAL ON
+                       LABELS "cluster;serial;long-sample")
+endforeach()
+
 # The whole campaign: ninja damage_500
 add_custom_target(damage_500
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/campaign.py
