@@ -1,0 +1,198 @@
+#!/usr/bin/env python3
+"""Recovery from a permanently lost quorum, with the commands of docs/disaster-recovery.md."""
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import time
+
+from harness import SOURCE_DIR, ClusterTest, Settings, main, shard_tags, wait_until
+
+SHARDS = 5
+KEYS = [f"{{{tag}}}key" for tag in shard_tags(SHARDS)]
+SMALL_LOGS = "\nplugins:\n  options:\n    raft:\n      log_budget: 16MiB\n      segment_size: 1MiB\n"
+PATIENCE_S = 90
+
+
+def documented_commands(heading):
+    with open(os.path.join(SOURCE_DIR, "docs/disaster-recovery.md"), encoding="utf-8") as file:
+        section = re.search(rf"(?ms)^##+ {heading}$(.*?)(?=^##|\Z)", file.read()).group(1)
+    commands = re.findall(r"(?m)^greyctl (.*)$", section)
+    assert commands, heading
+    return commands
+
+
+def served(node, method, *arguments):
+    """The first response that is not a temporary failure."""
+    def attempt():
+        with node.client(30) as client:
+            response = getattr(client, method)(*arguments)
+        return response if response.status not in (429, 503, 504) else None
+    return wait_until(attempt, PATIENCE_S, f"{method} {arguments[0]} on {node.id}", 0.1)
+
+
+def write_all(node, value):
+    """Writes one key in each shard and returns the revisions."""
+    return [int(served(node, "put", key, value).etag.strip('"')) for key in KEYS]
+
+
+def read_all(node):
+    responses = [served(node, "get", key) for key in KEYS]
+    return [response.body.decode() if response.status == 200 else response.status for response in responses]
+
+
+def restart(node):
+    if node.running():
+        node.kill()
+    starts = node.log().count("] serving ")
+    node.start()
+    wait_until(lambda: node.has_started() and node.log().count("] serving ") > starts, PATIENCE_S, "a start")
+
+
+def problems(node):
+    return " ".join(node.document("/v1/cluster/status")["problems"])
+
+
+class Recover(ClusterTest):
+    def start(self, count, more=""):
+        self.cluster = self.make_cluster(count, replace={"shards: 32": f"shards: {SHARDS}"}, more=more).start()
+        self.cluster.wait_healthy(PATIENCE_S)
+        self.greyctl(self.cluster.nodes[0], "cluster finalize")
+        self.revisions = write_all(self.cluster.nodes[0], "kept")
+        self.cluster.wait_caught_up(PATIENCE_S)
+        return self.cluster.nodes
+
+    def greyctl(self, node, command, status=0):
+        done = subprocess.run(
+            [Settings.greyctl(), "--endpoint", f"http://{node.host}:{node.api_port}", *shlex.split(command)],
+            cwd=self.cluster.directory, capture_output=True, text=True, timeout=2 * PATIENCE_S, check=False)
+        self.assertEqual(done.returncode, status, f"greyctl {command}: {done.stdout}{done.stderr}")
+        return done.stderr if status else done.stdout
+
+    def follow(self, heading, node, digest=""):
+        """Runs the commands of a section of the page and returns their output."""
+        names = {f"{each.id}.grey.internal:9080": f"{each.host}:{each.raft_port}" for each in self.cluster.nodes}
+        names.update({"DIGEST": digest, "/etc/grey/grey.yaml": node.config_file})
+        return "".join(self.greyctl(node, re.sub("|".join(names), lambda name: names[name.group()], command))
+                       for command in documented_commands(heading))
+
+    def plan(self, node, lost):
+        names = ",".join(each.id for each in lost)
+        return json.loads(self.greyctl(node, f"recover plan --lost {names} --output plan.json -o json --timeout 30s"))
+
+    def assert_new_revisions(self, node):
+        before, self.revisions = self.revisions, write_all(node, "new")
+        for old, new in zip(before, self.revisions):
+            self.assertGreater(new, old)
+
+    def test_the_documented_recovery_with_truncated_logs(self):
+        survivor, *lost = self.start(3, SMALL_LOGS)
+        for number in range(400):
+            served(survivor, "put", f"bulk/{number}", os.urandom(200_000))
+        self.cluster.wait_caught_up(PATIENCE_S)
+        for node in lost:
+            node.kill()
+        output = self.follow("Make a plan", survivor)
+        self.assertEqual(output.count("complete up to"), SHARDS + 1, output)
+        for command in ("kv get key", "kv put key value"):
+            self.assertRegex(self.greyctl(survivor, command, 1), "greyctl recover.*--consistency stale")
+        self.assertIn("does not match", self.greyctl(survivor, "recover apply plan.json --confirm 0", 1))
+        self.follow("Apply the plan", survivor, re.search(r"--confirm (\w+)", output).group(1))
+        self.assertEqual(read_all(survivor), ["kept"] * SHARDS)
+        self.assert_new_revisions(survivor)
+
+        for node in lost:
+            node.start()
+            wait_until(lambda: "empty its data directory" in node.log(), PATIENCE_S, f"{node.id} is expelled")
+            node.kill()
+            shutil.rmtree(node.data_dir)
+            node.start()
+        self.follow("Restore redundancy", survivor)
+        self.assertIn("may be missing", self.follow("Acknowledge the report", survivor))
+        self.assertNotIn("may be missing", problems(survivor))
+
+        # A second disaster, survived by a node that was built from snapshots.
+        self.assertRegex(lost[1].log(), "control group: .*snapshot")
+        self.cluster.wait_caught_up(PATIENCE_S)
+        survivor.kill()
+        lost[0].kill()
+        self.follow("Apply the plan", lost[1], self.plan(lost[1], [survivor, lost[0]])["digest"])
+        self.assertEqual(read_all(lost[1]), ["new"] * SHARDS)
+        self.assert_new_revisions(lost[1])
+        with lost[1].client(30) as client:
+            self.assertEqual(len(client.scan_all(prefix="bulk/", keys_only="true")[0]), 400)
+
+    def test_a_survivor_that_lacks_writes_and_crashes_after_each_step(self):
+        *lost, survivor = self.start(3)
+        survivor.kill()
+        for _ in range(10):
+            self.revisions = write_all(lost[0], "lost")
+        for node in lost:
+            node.kill()
+        restart(survivor)
+        plan = self.plan(survivor, lost)
+        self.assertEqual({group["complete_until_ms"] for group in plan["groups"]}, {None})
+        body = json.dumps({"plan": plan, "confirm": plan["digest"]})
+        for step in ("recovering the control group", "may be missing", "recovering shard"):
+            def reached():
+                with survivor.client() as client:
+                    client.request("POST", "/v1/cluster/recover/apply?timeout=50ms", body)
+                time.sleep(0.2)
+                return step in survivor.log() + problems(survivor)
+            wait_until(reached, PATIENCE_S, step)
+            restart(survivor)
+        self.follow("Apply the plan", survivor, plan["digest"])
+        self.assertEqual(read_all(survivor), ["kept"] * SHARDS)
+        self.assert_new_revisions(survivor)
+        self.assertIn("unknown period", problems(survivor))
+
+    def test_needless_and_outdated_plans_are_refused(self):
+        survivor, second, third = self.start(3)
+        third.kill()
+        self.assertIn("remove-member --force", self.greyctl(survivor, "recover plan --lost node-3", 1))
+        self.assertIn("reachable", self.greyctl(survivor, "recover plan --lost node-1,node-3", 1))
+        self.assertIn("no member named x", self.greyctl(survivor, "recover plan --lost x", 1))
+        second.kill()
+        digest = self.plan(survivor, [second, third])["digest"]
+        restart(second)
+        write_all(survivor, "later")
+        second.kill()
+        self.assertIn("outdated", self.greyctl(survivor, f"recover apply plan.json --confirm {digest}", 1))
+        restart(third)
+        self.assertEqual(read_all(survivor), ["later"] * SHARDS)
+
+    def test_a_shard_without_replicas_needs_accept_empty(self):
+        nodes = self.start(5)
+        replicas = nodes[0].document("/v1/cluster/replication")["shards"][0]["replicas"]
+        lost = [self.cluster.node_named(replica["node"]) for replica in replicas]
+        for node in lost:
+            node.kill()
+        first, second = self.cluster.running()
+        digest = self.plan(first, lost)["digest"]
+        self.assertIn("Shards [0] stay unavailable", self.follow("Apply the plan", second, digest))
+        self.assertEqual({served(first, "get", key).body for key in KEYS[1:]}, {b"kept"})
+        self.greyctl(first, f"kv get {KEYS[0]}", 1)
+        self.follow("Shards without a replica", first, digest)
+        self.assertEqual(read_all(second), [404] + ["kept"] * (SHARDS - 1))
+        self.assert_new_revisions(second)
+        self.greyctl(first, "cluster set replication_factor=2")
+        self.cluster.wait_healthy(PATIENCE_S, [first, second])
+        self.greyctl(first, "cluster verify")
+
+    def test_the_documented_stale_backup_and_restore(self):
+        survivor, *lost = self.start(3)
+        for node in lost:
+            node.kill()
+        self.follow("Take a stale backup", survivor)
+        survivor.kill()
+        for node in self.cluster.nodes:
+            shutil.rmtree(node.data_dir)
+            self.follow("Restore into a new cluster", node)
+        self.cluster.start().wait_healthy(PATIENCE_S)
+        self.assertEqual(read_all(survivor), ["kept"] * SHARDS)
+
+
+if __name__ == "__main__":
+    main()
