@@ -114,12 +114,16 @@ struct grey_probe_done;
 struct grey_peers;
 struct grey_foreign_peer_observer;
 struct grey_foreign_peers;
+struct grey_log_entries_done;
+struct grey_group_log;
+struct grey_group_rebuild;
 struct grey_recovery_status;
 struct grey_force_options;
 struct grey_group_recovery;
 struct grey_kv_backup_sink;
 struct grey_kv_backup;
 struct grey_kv_backups;
+struct grey_kv_stale_backups;
 struct grey_kv_compare;
 struct grey_kv_txn_operation;
 struct grey_kv_txn_result;
@@ -1511,6 +1515,48 @@ struct grey_foreign_peers {
   const struct grey_foreign_peers_functions *functions;
 };
 
+struct grey_log_entries_done_functions {
+  void (*entries)(struct grey_log_entries_done *self, struct grey_status status, const struct
+      grey_committed_entry *entries, uint32_t count);
+};
+struct grey_log_entries_done {
+  const struct grey_log_entries_done_functions *functions;
+};
+
+#define GREY_GROUP_LOG_ID "grey.group.log/1"
+struct grey_group_log_functions {
+  struct grey_object *(*query)(struct grey_group_log *self, const char *interface_id);
+  void (*retain)(struct grey_group_log *self);
+  void (*release)(struct grey_group_log *self);
+  void (*read_after)(struct grey_group_log *self, uint64_t index, uint64_t term, struct
+      grey_log_entries_done *done);
+  uint64_t (*last_timestamp_ms)(struct grey_group_log *self);
+};
+struct grey_group_log {
+  const struct grey_group_log_functions *functions;
+};
+
+enum {
+  GREY_REBUILD_STATE_INTACT = 0,
+  GREY_REBUILD_STATE_REBUILDING = 1,
+  GREY_REBUILD_STATE_NO_SOURCE = 2,
+  GREY_REBUILD_STATE_STALLED = 3
+};
+typedef uint32_t grey_rebuild_state;
+
+#define GREY_GROUP_REBUILD_ID "grey.group.rebuild/1"
+struct grey_group_rebuild_functions {
+  struct grey_object *(*query)(struct grey_group_rebuild *self, const char *interface_id);
+  void (*retain)(struct grey_group_rebuild *self);
+  void (*release)(struct grey_group_rebuild *self);
+  void (*mark_corrupt)(struct grey_group_rebuild *self);
+  void (*mark_intact)(struct grey_group_rebuild *self);
+  uint32_t (*state)(struct grey_group_rebuild *self);
+};
+struct grey_group_rebuild {
+  const struct grey_group_rebuild_functions *functions;
+};
+
 struct grey_recovery_status {
   uint32_t struct_size;
   uint32_t intact;
@@ -1574,6 +1620,18 @@ struct grey_kv_backups_functions {
 };
 struct grey_kv_backups {
   const struct grey_kv_backups_functions *functions;
+};
+
+#define GREY_KV_STALE_BACKUPS_ID "grey.kv_stale_backups/1"
+struct grey_kv_stale_backups_functions {
+  struct grey_object *(*query)(struct grey_kv_stale_backups *self, const char *interface_id);
+  void (*retain)(struct grey_kv_stale_backups *self);
+  void (*release)(struct grey_kv_stale_backups *self);
+  struct grey_kv_backup *(*open)(struct grey_kv_stale_backups *self, struct grey_loop *loop, struct
+      grey_kv_backup_sink *sink);
+};
+struct grey_kv_stale_backups {
+  const struct grey_kv_stale_backups_functions *functions;
 };
 
 #define GREY_MAX_TXN_PARTS 1024
