@@ -117,7 +117,7 @@ class RocksEngine {
  private:
   // Every write to the memtables goes through here.
   rocksdb::Status apply(rocksdb::WriteBatch* ops, bool may_wait);
-  // Deletes the range and sets `had_keys`, unless it is known to be empty.
+  // Deletes the range unless it is known to be empty. Sets `had_keys` if any were visible.
   rocksdb::Status clear_range(const KeyRange& keys, bool* had_keys);
   rocksdb::Status load_records();
   Status write_now(const WriteBatch& batch, bool may_wait);

@@ -26,7 +26,11 @@ rocksdb::Status RocksEngine::clear_range(const KeyRange& keys, bool* had_keys) {
   entry->Seek(from);
   if (!entry->Valid() && entry->status().ok()) return rocksdb::Status::OK();
   quarantine_.report(entry->status());
-  *had_keys = true;
+  // Keys that are already deleted do not count: a view may still read their tables.
+  options.ignore_range_deletions = false;
+  const std::unique_ptr<rocksdb::Iterator> visible(db_->NewIterator(options));
+  visible->Seek(from);
+  if (visible->Valid()) *had_keys = true;
   rocksdb::WriteBatch ops;
   const rocksdb::Status status = ops.DeleteRange(from, to);
   return status.ok() ? apply(&ops, true) : status;

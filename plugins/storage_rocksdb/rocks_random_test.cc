@@ -55,6 +55,8 @@ struct RandomRun {
   }
   uint64_t pick(uint64_t n) { return random() % n; }
   void open() {
+    // As in a real start. A reused manager counts files twice and then refuses all compactions.
+    options.sst_file_manager = rocks::make_options(host.config()).sst_file_manager;
     engine = std::make_unique<rocks::RocksEngine>();
     ErrorText error = empty_error_text();
     ASSERT_TRUE(engine->open(folder, options, &error).ok()) << error.text;
