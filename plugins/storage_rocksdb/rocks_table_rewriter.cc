@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <random>
 
 #include "rocks_keys.h"
 
@@ -119,9 +120,14 @@ std::optional<uint64_t> TableRewriter::garbage_bytes(const rocksdb::SstFileMetaD
   const std::unique_ptr<rocksdb::Iterator> entry(reader.NewIterator(options));
   uint64_t garbage = 0;
   uint64_t unsampled = 0;
+  // A fixed stride would miss deletes that follow a regular pattern.
+  std::mt19937_64 random(table.file_number);
+  std::uniform_int_distribution<uint64_t> strides(0, 2 * raw_bytes / kSamplesPerTable);
+  uint64_t stride = strides(random);
   for (entry->SeekToFirst(); entry->Valid(); entry->Next()) {
     unsampled += entry->key().size() + sizeof(rocksdb::SequenceNumber) + entry->value().size();
-    if (unsampled < raw_bytes / kSamplesPerTable) continue;
+    if (unsampled < stride) continue;
+    stride = strides(random);
     if (is_obsolete(entry->key(), entry->value())) garbage += unsampled;
     unsampled = 0;
   }
