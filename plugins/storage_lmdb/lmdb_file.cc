@@ -9,10 +9,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <optional>
 #include <utility>
 
 #include "grey/glue/plugin.h"
 #include "lmdb_holes.h"
+#include "lmdb_memory_lock.h"
 #include "lmdb_tree.h"
 
 namespace grey::lmdb {
@@ -137,8 +139,6 @@ Status LmdbFile::open(const std::string& folder, Host* host, const Settings& set
   std::error_code missing;
   int code = std::filesystem::exists(path_, missing) ? 0 : make_first();
   if (code == 0) {
-    // Whoever has the data directory is alone with it.
-    if (!settings.read_only) std::filesystem::remove(folder + "/lock.mdb", missing);
     if (!settings.read_only) std::filesystem::remove_all(folder + kStagingName, missing);
     const uint64_t disk = std::clamp(disk_bytes(false), kLeastMapBytes, kMostMapBytes);
     code =
@@ -170,6 +170,8 @@ Status LmdbFile::open(const std::string& folder, Host* host, const Settings& set
 int LmdbFile::open_environment(const std::string& folder, uint64_t map_bytes) {
   faulted_ = false;
   const MappedRead guard(&faulted_);
+  std::optional<MemoryLockFile> lock_file;
+  if (!settings_.read_only) lock_file.emplace(folder);
   // A process may be allowed less address space than its disk has room.
   for (uint64_t bytes = map_bytes;; bytes /= 2) {
     int code = mdb_env_create(&env_);

@@ -35,5 +35,7 @@ grey_add_fault_test(faults_disk_full_lmdb 300
 # What the contract promises of requests while disks are full.
 grey_add_fault_test(faults_disk_full_answers 300
   ${CMAKE_CURRENT_SOURCE_DIR}/disk_full_test.py Answers)
+grey_add_fault_test(faults_disk_reclaim 600
+  ${CMAKE_CURRENT_SOURCE_DIR}/disk_reclaim_test.py OneNode OneNodeLmdb)
 grey_add_fault_test(faults_strangers 300
   ${CMAKE_CURRENT_SOURCE_DIR}/strangers_run.py --seconds 15)

@@ -92,7 +92,7 @@ TEST_F(DriverTest, NearlyFullDiskIsToldUntilThereIsAQuarterMore) {
   EXPECT_EQ(std::string(nodes_[leader]->status(1).problem), "");
 }
 
-// Who has room leads, wherever that is, and nobody is refused for long.
+// Who has room leads, wherever that is.
 TEST_F(DriverTest, LeaderWithoutRoomHandsOverToOneThatHasIt) {
   start_all();
   put("a");
@@ -108,13 +108,36 @@ TEST_F(DriverTest, LeaderWithoutRoomHandsOverToOneThatHasIt) {
     ASSERT_TRUE(world_.run_until([&] { return leader_of(1) == roomy; }, 20 * kSecond))
         << "from " << before << " to " << roomy;
     put("b");
-    EXPECT_EQ(nodes_[roomy]->status(1).no_space, 0u);
+    world_.run_for(kSecond);
+    EXPECT_THAT(nodes_[roomy]->status(1).problem, ::testing::HasSubstr("too few replicas"));
     // Neither does it give back what the first replica would lead otherwise.
     world_.run_for(60 * kSecond);
     EXPECT_EQ(leader_of(1), roomy);
   }
   states_[1].disk.free_bytes = 1 << 30;
   ASSERT_TRUE(world_.run_until([&] { return leader_of(1) == 1; }, 60 * kSecond));
+}
+
+TEST_F(DriverTest, LeaderRefusesWritesThatItsQuorumHasNoSpaceFor) {
+  start_all();
+  put("a");
+  ASSERT_EQ(leader_of(1), 1u);
+  const auto refuses = [&] {
+    world_.run_for(2 * kSecond);
+    return nodes_[1]->status(1).no_space != 0;
+  };
+  states_[2].disk.free_bytes = 1 << 20;
+  EXPECT_FALSE(refuses());
+  states_[1].disk.free_bytes = 300 << 20;
+  EXPECT_TRUE(refuses()) << "the disks fill up together";
+  states_[1].disk.free_bytes = 1 << 30;
+  states_[3].disk.free_bytes = 1 << 20;
+  EXPECT_TRUE(refuses());
+  put("a delete");
+  states_[3].disk.free_bytes = 1 << 30;
+  EXPECT_FALSE(refuses());
+  crash(3);
+  EXPECT_TRUE(refuses());
 }
 
 TEST_F(DiskFaultsTest, LeaderStaysWhereNobodyHasRoom) {

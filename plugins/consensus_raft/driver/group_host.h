@@ -41,6 +41,8 @@ class GroupHost {
   virtual uint64_t lane_heard_ns(uint32_t node, uint32_t group) = 0;
   // The disk of the data directory has less room left than is to be kept.
   virtual bool disk_nearly_full() = 0;
+  // See SpaceWatch::filling_up.
+  virtual bool disk_filling_up() = 0;
   virtual ApplyShare& apply_share() = 0;
   // The process is about to stop: leadership is being handed over.
   virtual bool draining() = 0;

@@ -134,6 +134,12 @@ bool GroupReplica::quorum_short_of_space() const {
            host_->connected(node_of(other.id()));
   };
   if (std::ranges::none_of(core_.peers(), is_full)) return false;
+  // Disks of equal size fill up together. Going on without the first would gain little, and leave
+  // it unable to receive the deletes.
+  const auto would_overflow = [&](const Progress& other) {
+    return is_full(other) && other.state() == ProgressState::replicate;
+  };
+  if (host_->disk_filling_up() && std::ranges::any_of(core_.peers(), would_overflow)) return true;
   const auto accepts_data = [this](ReplicaId id) -> uint64_t {
     const Progress* other = peer(id);
     return !other || (!other->reported_full() && host_->connected(node_of(id)));

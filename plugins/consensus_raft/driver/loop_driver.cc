@@ -10,6 +10,8 @@ namespace grey::raft {
 namespace {
 
 constexpr uint64_t kSlowTickNs = 250'000'000;
+// What clients write between two measurements of the disk must fit into min_free.
+constexpr uint64_t kFillingDiskTickNs = 50'000'000;
 constexpr uint64_t kShortestNs = 500'000;
 constexpr uint64_t kDrainLimitNs = 2'000'000'000;
 constexpr uint64_t kFrameLimit = 4 << 20;  // a frame that has grown so large goes out at once
@@ -195,7 +197,7 @@ void LoopDriver::on_timer() {
 }
 
 void LoopDriver::slow_tick() {
-  slow_at_ns_ = loop_->now_ns() + kSlowTickNs;
+  slow_at_ns_ = loop_->now_ns() + (space_->filling_up() ? kFillingDiskTickNs : kSlowTickNs);
   uint64_t lag = 0;
   uint64_t asleep = 0;
   uint64_t leaderless = 0;

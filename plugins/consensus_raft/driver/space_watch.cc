@@ -55,6 +55,7 @@ void SpaceWatch::answered(const Measurement& space) {
   const uint64_t now_ns = host_->clock()->monotonic_ns();
   if (!before) full_since_ns_ = now_ns;
   nearly_full_ = now;
+  filling_up_ = space.below(8 * min_free_);
   if (now && now_ns - full_since_ns_ >= kCatchUpGraceNs) {
     retention_ = LogRetention::none;
   } else {

@@ -26,6 +26,8 @@ class SpaceWatch {
   void look();
   // Any loop.
   bool nearly_full() const { return nearly_full_.load(std::memory_order_relaxed); }
+  // Below eight times `min_free`: a fast writer could fill the disk within seconds.
+  bool filling_up() const { return filling_up_.load(std::memory_order_relaxed); }
   LogRetention retention() const { return retention_.load(std::memory_order_relaxed); }
   // Calls `done` when nothing is under way any more; no look() after it.
   void close(std::function<void()> done);
@@ -45,6 +47,7 @@ class SpaceWatch {
   Host* host_;
   const uint64_t min_free_;
   std::atomic<bool> nearly_full_{false};
+  std::atomic<bool> filling_up_{false};
   std::atomic<LogRetention> retention_{LogRetention::budget};
   uint64_t full_since_ns_ = 0;
   bool asking_ = false;

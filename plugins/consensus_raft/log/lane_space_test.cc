@@ -60,6 +60,77 @@ TEST_F(LaneSpaceTest, B27_WhatPinsTheLogTakesNoRoomFromVotes) {
   }
 }
 
+TEST_F(LaneSpaceTest, LowDiskSpaceShrinksTheLogToWhatIsNeeded) {
+  open();
+  Client client;
+  LaneGroup* group = add(1, &client);
+  for (uint64_t index = 1; index <= 800; index += 4)
+    write(group, &client, entries(1, index, 4, 1000));
+  const auto truncated_to = [&](LogRetention retention) {
+    for (int i = 0; i < 3; ++i) {
+      lane_->retain(retention);
+      settle();
+    }
+    return client.compacted.position.index.value();
+  };
+  client.durable = LogIndex(600);
+  client.on_followers = LogIndex(300);
+  EXPECT_EQ(truncated_to(LogRetention::budget), 0u);
+  EXPECT_NEAR(static_cast<double>(truncated_to(LogRetention::unreplicated)), 265, 35);
+  EXPECT_NEAR(static_cast<double>(truncated_to(LogRetention::none)), 565, 35);
+  client.durable = LogIndex(800);
+  truncated_to(LogRetention::none);
+  const auto is_segment = [](const auto& file) { return file.first.starts_with("lane/segment-"); };
+  EXPECT_EQ(std::ranges::count_if(disk_.files, is_segment), 2) << "the current one and the next";
+  power_cut();
+  open();
+  EXPECT_EQ(last_of(1), 800u);
+}
+
+// On a copy-on-write file system even a write into a preallocated file needs space.
+TEST_F(LaneSpaceTest, AnOverwriteRefusedForSpaceIsRetried) {
+  open();
+  Client client;
+  LaneGroup* group = add(1, &client);
+  uint64_t index = 0;
+  for (const DiskOp refused : {DiskOp::write, DiskOp::sync}) {
+    write(group, &client, entries(1, ++index, 1));
+    disk_.on_operation = [=](DiskOp op, const std::string&, FileContent*, uint64_t, ByteView) {
+      return op == refused ? make_status(StatusCode::no_space) : ok_status();
+    };
+    const Effects waiting = entries(1, ++index, 1);
+    lane_->append(group, waiting);
+    world_.run_for(5 * kSecond);
+    ASSERT_FALSE(lane_->failed());
+    EXPECT_LT(client.persisted, waiting.sequence);
+    EXPECT_FALSE(lane_->has_room(1, AppendFor::proposals));
+    EXPECT_FALSE(lane_->hangs(kSecond));
+    disk_.on_operation = nullptr;
+    settle();
+    EXPECT_EQ(client.persisted, waiting.sequence);
+    EXPECT_FALSE(lane_->short_of_space());
+  }
+  power_cut();
+  open();
+  EXPECT_EQ(last_of(1), index);
+  EXPECT_EQ(lane_->damage(), "");
+}
+
+TEST_F(LaneSpaceTest, ClosingDoesNotWaitForARefusedOverwrite) {
+  open();
+  Client client;
+  LaneGroup* group = add(1, &client);
+  write(group, &client, entries(1, 1, 1));
+  disk_.on_operation = [](DiskOp op, const std::string&, FileContent*, uint64_t, ByteView) {
+    return op == DiskOp::write ? make_status(StatusCode::no_space) : ok_status();
+  };
+  lane_->append(group, entries(1, 2, 1));
+  settle();
+  bool closed = false;
+  lane_->close([&] { closed = true; });
+  EXPECT_TRUE(world_.run_until([&] { return closed; }, kSecond));
+}
+
 // Little of it does fit, and gives a whole segment back.
 TEST_F(LaneSpaceTest, LittleThatPinsTheLogIsCarriedForwardOnAFullDiskToo) {
   open();

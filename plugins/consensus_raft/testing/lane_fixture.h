@@ -22,6 +22,7 @@ struct Client final : public LaneClient {
   uint64_t persisted = 0;
   bool failed = false;
   LogIndex durable;
+  LogIndex on_followers;
   uint32_t asked_durable = 0;
   uint64_t asked_compactable = 0;
   SnapshotMeta compacted;
@@ -31,6 +32,7 @@ struct Client final : public LaneClient {
     ++asked_compactable;
     return durable;
   }
+  LogIndex replicated() override { return on_followers; }
   SnapshotMeta compact(LogIndex index) override {
     compacted.position = {Term(1), index};
     return compacted;

@@ -52,6 +52,15 @@ TEST_F(ServiceTest, WhatAllReplicasOfANodeHaveInCommonIsSaidOnce) {
             "its engine is new");
 }
 
+TEST_F(ServiceTest, AFullDiskIsReadOnlyAndReady) {
+  make(3);
+  decree.no_space = true;
+  for (const uint32_t node : {1, 2}) {
+    EXPECT_EQ(document(node, "cluster/status").document.at("state"), "read_only");
+    EXPECT_EQ(document(node, "readyz").status, 200u);
+  }
+}
+
 TEST_F(ServiceTest, DocumentsWithADeadNodeAndWithoutQuorum) {
   make(3);
   servers[2]->kill();

@@ -114,6 +114,15 @@ TEST_F(StateMachineTest, SaysThatTheEngineIsFullUntilItHasRoom) {
   EXPECT_EQ(value_of("a"), "2");
 }
 
+TEST_F(StateMachineTest, AStopDoesNotWaitForAFullEngine) {
+  storage.write_faults.assign(10'000, StatusCode::no_space);
+  machine->limit_retries();
+  add(CommandType::put, "a", "1");
+  apply();
+  EXPECT_EQ(last.code, StatusCode::cancelled);
+  EXPECT_EQ(machine->applied().index, 0u);
+}
+
 TEST_F(StateMachineTest, AColdReadIsWaitedFor) {
   add(CommandType::put, "a", "1");
   apply();
