@@ -64,6 +64,11 @@ class Recover(ClusterTest):
         self.cluster.wait_caught_up(PATIENCE_S)
         return self.cluster.nodes
 
+    def truncate_logs(self):
+        for number in range(400):
+            served(self.cluster.nodes[0], "put", f"bulk/{number}", os.urandom(200_000))
+        self.cluster.wait_caught_up(PATIENCE_S)
+
     def greyctl(self, node, command, status=0):
         done = subprocess.run(
             [Settings.greyctl(), "--endpoint", f"http://{node.host}:{node.api_port}", *shlex.split(command)],
@@ -89,9 +94,7 @@ class Recover(ClusterTest):
 
     def test_the_documented_recovery_with_truncated_logs(self):
         survivor, *lost = self.start(3, SMALL_LOGS)
-        for number in range(400):
-            served(survivor, "put", f"bulk/{number}", os.urandom(200_000))
-        self.cluster.wait_caught_up(PATIENCE_S)
+        self.truncate_logs()
         for node in lost:
             node.kill()
         output = self.follow("Make a plan", survivor)
@@ -180,6 +183,21 @@ class Recover(ClusterTest):
         self.greyctl(first, "cluster set replication_factor=2")
         self.cluster.wait_healthy(PATIENCE_S, [first, second])
         self.greyctl(first, "cluster verify")
+
+    def test_a_survivor_with_unusable_replicas_is_rebuilt(self):
+        emptied, intact, lost = self.start(3, SMALL_LOGS)
+        self.truncate_logs()
+        lost.kill()
+        emptied.kill()
+        shutil.rmtree(os.path.join(emptied.data_dir, "rocksdb"))
+        restart(intact)
+        restart(emptied)
+        plan = self.plan(emptied, [lost])
+        self.assertRegex(plan["warnings"][0], "control.* on node-1, unusable")
+        self.follow("Apply the plan", emptied, plan["digest"])
+        self.greyctl(intact, "cluster set replication_factor=2")
+        self.cluster.wait_healthy(PATIENCE_S, [emptied, intact])
+        self.assertEqual(read_all(emptied), ["kept"] * SHARDS)
 
     def test_the_documented_stale_backup_and_restore(self):
         survivor, *lost = self.start(3)

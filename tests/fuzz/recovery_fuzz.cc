@@ -28,8 +28,8 @@ std::vector<std::string> valid_encodings() {
   SurveyReply reply;
   reply.node.replicas.emplace_back().configuration = replicas;
   const RecoveryPlan plan{"id", 1, {{2, "b"}}, {{1, false, "a", {2, 3}, 4, 5, 6}}, {}};
-  return {encode_survey_request({1, {{1, 2, {3, 4}, 5, replicas}}}), encode_survey_reply(reply),
-          boost::json::serialize(plan_to_json(plan))};
+  return {encode_survey_request({1, {{{1, 2, {3, 4}, 5, replicas}}, 6}}),
+          encode_survey_reply(reply), boost::json::serialize(plan_to_json(plan))};
 }
 
 }  // namespace

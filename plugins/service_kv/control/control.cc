@@ -208,6 +208,13 @@ void Control::meet(const std::vector<ClusterMember>& members) {
   }
 }
 
+void Control::replace_control_replica(uint64_t replica_id) {
+  if (!following_ || stopped_) return;
+  post(control_loop(), [local = &locals_[control_loop()->index()], replica_id] {
+    (*local)->resident.replace_control_replica(replica_id);
+  });
+}
+
 void Control::ask_leader(std::function<void(const ControlLeader&)> done) {
   Router* router = shared_->routers[control_loop()->index()].get();
   post(control_loop(), [this, router, done = std::move(done)] {

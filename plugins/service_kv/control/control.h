@@ -45,6 +45,10 @@ class Control final : private ControlObserver {
   // does not know yet; that they are members it has to say itself.
   void meet(const std::vector<ClusterMember>& members);
 
+  // A committed configuration of the control group has a newer replica on this node. The removed
+  // one cannot learn that from the control state. Takes one step; repeat until the new one is open.
+  void replace_control_replica(uint64_t replica_id);
+
   ControlWriter* writer() { return writer_.get(); }
   void ask_leader(std::function<void(const ControlLeader&)> done);
   // This node belongs to the cluster no more: it knows no members.

@@ -100,6 +100,15 @@ void Resident::look_at(GroupRoute* route) {
   if (wanted && wanted->replica_id > known) open(route, wanted->replica_id);
 }
 
+void Resident::replace_control_replica(uint64_t replica_id) {
+  if (stopped_ || !router_->serving() || busy_.contains(kControlGroup)) return;
+  GroupRoute* route = router_->route(kControlGroup);
+  ReplicaLog left = ReplicaLog::none;
+  if (shared_->consensus->replica_of(kControlGroup, &left) >= replica_id) return;
+  if (route->group()) return make_room(route);
+  if (left != ReplicaLog::kept || emptied_.contains(kControlGroup)) open(route, replica_id);
+}
+
 void Resident::open(GroupRoute* route, uint64_t replica_id) {
   const uint32_t group = route->group_number();
   const bool queued = submit(shared_->host->workers(), [this, route, group, replica_id] {

@@ -27,6 +27,8 @@ class Resident final : private Task {
 
   // The topology has changed.
   void look();
+  // See Control::replace_control_replica.
+  void replace_control_replica(uint64_t replica_id);
   // `stopped` once nothing calls any more; perhaps inside the call.
   void stop(std::function<void()> stopped);
 

@@ -30,6 +30,7 @@ class StepFinder {
     step_.objection = check();
     if (step_.objection) return std::move(step_);
     if (plan_.groups.front().group == kControlGroup) recover(plan_.groups.front());
+    replace_discarded_control_replicas();
     if (step_.blockers.empty()) expel_lost_members();
     if (step_.blockers.empty()) recover_shards(accept_empty);
     return std::move(step_);
@@ -67,6 +68,7 @@ class StepFinder {
   Objection check_unchanged(const PlannedGroup& planned) const {
     const Survivors& survivors = survivors_[planned.group];
     const std::string name = group_name(planned.group);
+    if (Objection unknown = check_members_known(topology_, survivors)) return unknown;
     if (survivors.have_quorum()) return outdated_plan(name + " has a quorum again");
     const Member* source = state_.member_named(planned.source);
     if (!source) return outdated_plan(planned.source + " is no longer a member");
@@ -75,6 +77,18 @@ class StepFinder {
                           ? !best
                           : best && best->node == source->number && best->last == planned.last;
     return same ? Objection{} : outdated_plan("the replicas of " + name + " have changed");
+  }
+
+  void replace_discarded_control_replicas() {
+    const Survivors& survivors = survivors_[kControlGroup];
+    const SurveyedReplica* best = survivors.best();
+    if (!best || !best->configuration_committed) return;
+    for (const ReplicaPlacement& member : best->configuration) {
+      const SurveyedReplica* old = survivors.on(member.node_number);
+      if (old && old->id < member.replica_id && old->id <= best->retired) {
+        step_.orders[member.node_number].control_replica = member.replica_id;
+      }
+    }
   }
 
   void expel_lost_members() {
@@ -145,7 +159,7 @@ class StepFinder {
     for (const SurveyedReplica* each : survivors.followers_of(source)) {
       order.replicas.push_back({each->id, each->node, ReplicaRole::learner});
     }
-    step_.orders[source.node].push_back(std::move(order));
+    step_.orders[source.node].forces.push_back(std::move(order));
   }
 
   // It has a leader that requests can find: other nodes route them by the group's target.

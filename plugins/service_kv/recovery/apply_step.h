@@ -18,7 +18,7 @@ namespace grey::kv {
 
 struct ApplyStep {
   Objection objection;  // if set, the other fields are empty
-  ForceOrders orders;
+  RecoveryOrders orders;
   std::function<bool(ControlState*)> edit;  // a ControlWriter::Edit, or null
   std::vector<std::string> blockers;        // empty: the plan is applied
   std::vector<uint32_t> skipped;            // groups that need accept_empty

@@ -34,21 +34,6 @@ Objection resolve_lost(const ControlState& state, const Survey& survey,
   return {};
 }
 
-// A node that joined after this node's last control state could be running and hold a quorum.
-Objection check_members_known(const Topology& topology, const Survivors& survivors) {
-  for (const SurveyedReplica* replica : survivors.replicas) {
-    for (const ReplicaPlacement& member : replica->configuration) {
-      if (topology.control->member(member.node_number)) continue;
-      return {group_name(replica->group) + " has a replica on member " +
-                  std::to_string(member.node_number) +
-                  ", which this node does not know; run the command on another survivor, or " +
-                  kRestoreInstead,
-              true};
-    }
-  }
-  return {};
-}
-
 PlannedGroup plan_takeover(const Topology& topology, const Survivors& survivors,
                            uint64_t surveyed_ms) {
   const SurveyedReplica& source = *survivors.best();
@@ -137,6 +122,12 @@ Objection check_attendance(const Topology& topology, const Survey& survey,
                    "does not name it in --lost",
               number != lost_number};
     }
+    for (const uint32_t peer : node.linked) {
+      if (topology.control->member(peer)) continue;
+      return {std::string("this node's member list is outdated; run the command on ") +
+                  topology.node_id(number),
+              true};
+    }
     // A node that is still joining has no data yet, and raises its level before it stores any.
     if (topology.control->member(number)->state == MemberPhase::joining) continue;
     if (Objection level = check_recovery_level(topology.node_id(number), node.level)) return level;
@@ -147,6 +138,20 @@ Objection check_attendance(const Topology& topology, const Survey& survey,
                 " does not respond and may have newer data; start it, or make a "
                 "plan that names it in --lost",
             true};
+  }
+  return {};
+}
+
+Objection check_members_known(const Topology& topology, const Survivors& survivors) {
+  for (const SurveyedReplica* replica : survivors.replicas) {
+    for (const ReplicaPlacement& member : replica->configuration) {
+      if (topology.control->member(member.node_number)) continue;
+      return {group_name(replica->group) + " has a replica on member " +
+                  std::to_string(member.node_number) +
+                  ", which this node does not know; run the command on another survivor, or " +
+                  kRestoreInstead,
+              true};
+    }
   }
   return {};
 }

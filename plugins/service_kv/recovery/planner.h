@@ -7,6 +7,7 @@
 
 #include "layout/topology.h"
 #include "recovery/plan.h"
+#include "recovery/survivors.h"
 
 namespace grey::kv {
 
@@ -24,6 +25,9 @@ Objection check_recovery_level(const std::string& node_id, uint32_t level);
 
 // Every member must either be lost and unreachable, or have responded.
 Objection check_attendance(const Topology& topology, const Survey& survey, const LostMembers& lost);
+
+// A node that joined after this node's last control state could be running and hold a quorum.
+Objection check_members_known(const Topology& topology, const Survivors& survivors);
 
 Objection make_recovery_plan(const Topology& topology, const Survey& survey,
                              const std::vector<std::string>& lost_ids, RecoveryPlan* out);

@@ -54,7 +54,7 @@ Recovery::Recovery(RouterShared* shared, Control* control)
     : shared_(shared),
       control_(control),
       loop_(shared->host->loop(0)),
-      surveyor_(shared),
+      surveyor_(shared, control),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
 bool Recovery::knows(std::string_view name) {

@@ -60,9 +60,9 @@ class Recovery final : private Task {
   std::shared_ptr<const Topology> topology_;
   Surveyor surveyor_;
   std::list<Pending> pending_;
-  ForceOrders orders_;    // sent with the next survey
-  bool editing_ = false;  // a change of the control state is in flight
-  Ref<Timer> timer_;      // null after stop()
+  RecoveryOrders orders_;  // sent with the next survey
+  bool editing_ = false;   // a change of the control state is in flight
+  Ref<Timer> timer_;       // null after stop()
 };
 
 }  // namespace grey::kv

@@ -45,8 +45,9 @@ struct RecoveryTest : ::testing::Test {
     return make_recovery_plan(*topology(), survey, {"node-3", "node-4", "node-5"}, &plan).message;
   }
   ApplyStep step() { return next_apply_step(*topology(), survey, plan, false); }
-  void carry_out(const ForceOrders& orders) {
-    for (const auto& [node, list] : orders) {
+  void carry_out(const RecoveryOrders& orders) {
+    for (const auto& [node, each] : orders) {
+      const std::vector<ForceOrder>& list = each.forces;
       SurveyedReplica& replica = survey.nodes[node].replicas[list.at(0).group];
       replica.last = {list[0].term, replica.last.index + 1};
       replica.configuration = list[0].replicas;
@@ -107,6 +108,14 @@ TEST_F(RecoveryTest, AChangeInAnyLogStopsThePlanBeforeItsFirstStep) {
   EXPECT_TRUE(step().orders.empty());
 }
 
+TEST_F(RecoveryTest, ANodeWithAnOutdatedMemberListAppliesNothing) {
+  ASSERT_EQ(make_plan(), "");
+  shard_on(2).configuration.push_back({6, 6, ReplicaRole::learner});
+  EXPECT_THAT(step().objection.message, HasSubstr("which this node does not know"));
+  survey.nodes[2].linked = {6};
+  EXPECT_THAT(step().objection.message, HasSubstr("run the command on node-2"));
+}
+
 TEST_F(RecoveryTest, ShardsAreForcedOnceAndOnlyAfterAllSurvivorsRejectTheLostNodes) {
   shard_on(2).retired = 9;
   recover_control_group();
@@ -115,7 +124,7 @@ TEST_F(RecoveryTest, ShardsAreForcedOnceAndOnlyAfterAllSurvivorsRejectTheLostNod
   survey.nodes[2].epoch = 0;
   EXPECT_TRUE(step().orders.empty());
   survey.nodes[2].epoch = plan.epoch;
-  EXPECT_EQ(step().orders.at(1).at(0).replicas.size(), 2u);
+  EXPECT_EQ(step().orders.at(1).forces.at(0).replicas.size(), 2u);
   carry_out(step().orders);
   const ApplyStep last = step();
   EXPECT_TRUE(!last.objection && !last.edit && last.orders.empty() && last.blockers.empty());
@@ -125,7 +134,7 @@ TEST_F(RecoveryTest, ADamagedReplicaNeitherLeadsNorFollows) {
   shard_on(1).intact = false;
   shard_on(1).last.index = 20;
   recover_control_group();
-  EXPECT_EQ(step().orders.at(2).at(0).replicas.size(), 1u);
+  EXPECT_EQ(step().orders.at(2).forces.at(0).replicas.size(), 1u);
 }
 
 TEST_F(RecoveryTest, AReplicaThatMayHaveAppliedOtherEntriesIsRebuilt) {
@@ -133,7 +142,7 @@ TEST_F(RecoveryTest, AReplicaThatMayHaveAppliedOtherEntriesIsRebuilt) {
   shard_on(2).term = 4;
   shard_on(2).commit_index = 10;
   recover_control_group();
-  EXPECT_EQ(step().orders.at(1).at(0).replicas.size(), 1u);
+  EXPECT_EQ(step().orders.at(1).forces.at(0).replicas.size(), 1u);
 }
 
 TEST_F(RecoveryTest, ARecreatedShardOfARestoredClusterGetsHigherRevisions) {

@@ -73,8 +73,8 @@ void placement_fields(auto& codec, auto& replicas) {
 
 void survey_request_fields(auto& codec, auto& request) {
   codec.header(MessageType::survey_request);
-  codec(request.round);
-  codec.list(request.orders, [&](auto& order) {
+  codec(request.round, request.orders.control_replica);
+  codec.list(request.orders.forces, [&](auto& order) {
     codec(order.group, order.term, order.last.term, order.last.index, order.retired);
     placement_fields(codec, order.replicas);
   });

@@ -62,12 +62,17 @@ struct ForceOrder {
   uint64_t retired = 0;
   std::vector<ReplicaPlacement> replicas;
 };
-using ForceOrders = std::map<uint32_t, std::vector<ForceOrder>>;  // by node
+
+struct NodeOrders {
+  std::vector<ForceOrder> forces;
+  uint64_t control_replica = 0;  // if not 0, for Control::replace_control_replica
+};
+using RecoveryOrders = std::map<uint32_t, NodeOrders>;  // by node
 
 // The receiver carries out the orders, if any, and then reports.
 struct SurveyRequest {
   uint64_t round = 0;
-  std::vector<ForceOrder> orders;
+  NodeOrders orders;
 };
 
 struct SurveyReply {

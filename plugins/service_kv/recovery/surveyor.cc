@@ -11,8 +11,9 @@ constexpr uint64_t kSurveyRoundNs = 2'000'000'000;
 
 }  // namespace
 
-Surveyor::Surveyor(RouterShared* shared)
+Surveyor::Surveyor(RouterShared* shared, Control* control)
     : shared_(shared),
+      control_(control),
       loop_(shared->host->loop(0)),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))),
       round_(shared->host->random()->next()) {}
@@ -24,7 +25,7 @@ uint32_t Surveyor::level() const {
   return identity.level;
 }
 
-void Surveyor::survey(ForceOrders orders, Done done) {
+void Surveyor::survey(RecoveryOrders orders, Done done) {
   const uint32_t own = topology_->own_number;
   done_ = std::move(done);
   survey_ = {shared_->host->clock()->wall_ms(), {}};
@@ -42,13 +43,14 @@ void Surveyor::survey(ForceOrders orders, Done done) {
   });
 }
 
-void Surveyor::survey_here(std::vector<ForceOrder> orders, std::function<void(NodeSurvey)> done) {
+void Surveyor::survey_here(NodeOrders orders, std::function<void(NodeSurvey)> done) {
   struct Collection {
-    std::vector<ForceOrder> orders;
+    NodeOrders orders;
     std::function<void(NodeSurvey)> done;
     size_t loops_left;
     NodeSurvey node;
   };
+  if (orders.control_replica != 0) control_->replace_control_replica(orders.control_replica);
   auto all = std::make_shared<Collection>(
       Collection{std::move(orders), std::move(done), shared_->routers.size(), {}});
   all->node.level = level();
@@ -58,7 +60,7 @@ void Surveyor::survey_here(std::vector<ForceOrder> orders, std::function<void(No
   }
   for (const auto& each : shared_->routers) {
     post(each->own_loop(), [this, all, router = each.get()] {
-      post(loop_, [this, all, part = survey_loop(router, shared_->consensus, all->orders)] {
+      post(loop_, [this, all, part = survey_loop(router, shared_->consensus, all->orders.forces)] {
         all->node.replicas.insert(all->node.replicas.end(), part.begin(), part.end());
         if (--all->loops_left == 0 && timer_) all->done(std::move(all->node));
       });

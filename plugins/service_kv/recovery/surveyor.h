@@ -7,6 +7,7 @@
 #include <memory>
 #include <set>
 
+#include "control/control.h"
 #include "recovery/survey.h"
 #include "request/router.h"
 
@@ -17,7 +18,7 @@ class Surveyor final : private Task {
  public:
   using Done = std::function<void(const Survey&)>;
 
-  explicit Surveyor(RouterShared* shared);
+  Surveyor(RouterShared* shared, Control* control);
 
   void set_topology(std::shared_ptr<const Topology> topology) { topology_ = std::move(topology); }
   // The feature level of this node's data directory.
@@ -25,18 +26,19 @@ class Surveyor final : private Task {
   bool busy() const { return done_ != nullptr; }
   // Requires a topology and !busy(). Calls `done` once, later, unless stop() comes first. Orders
   // may be dropped; the survey shows whether they took effect.
-  void survey(ForceOrders orders, Done done);
+  void survey(RecoveryOrders orders, Done done);
   // Returns false for a malformed message.
   bool on_message(uint32_t from, ByteView payload);
   void stop();
 
  private:
   void run() noexcept override;  // ends the round
-  void survey_here(std::vector<ForceOrder> orders, std::function<void(NodeSurvey)> done);
+  void survey_here(NodeOrders orders, std::function<void(NodeSurvey)> done);
   void receive(uint32_t from, SurveyReply reply);
   bool send(uint32_t node, const std::string& message);
 
   RouterShared* shared_;
+  Control* control_;
   Loop* loop_;
   std::shared_ptr<const Topology> topology_;
   Ref<Timer> timer_;  // null after stop()
