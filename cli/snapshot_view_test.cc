@@ -4,6 +4,7 @@
 
 #include "grey/backup/part.h"
 #include "grey/backup/writer.h"
+#include "grey/glue/bytes.h"
 
 namespace greyctl {
 namespace {
