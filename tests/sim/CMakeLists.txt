@@ -9,11 +9,13 @@ foreach(plugin ${GREY_SIM_PLUGINS})
     grey_plugin_create=${plugin}_plugin_create grey_plugin_descriptor=${plugin}_plugin_descriptor)
 endforeach()
 
-add_library(greysim_checkers STATIC linearizability.cc raft_judge.cc)
+add_library(greysim_checkers STATIC linearizability.cc pipeline_order.cc raft_judge.cc)
 target_link_libraries(greysim_checkers PUBLIC grey::sdk)
 
 add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc coverage.cc members_judge.cc membership_control.cc nemesis.cc nemesis_kinds.cc nemesis_certificates.cc plugin_set.cc
-  register_machine.cc sim_client.cc sim_cluster.cc sim_daemon.cc sim_daemon_serve.cc sim_run.cc sim_tls.cc sim_variety.cc spy_consensus.cc)
+  register_machine.cc sim_client.cc sim_cluster.cc sim_daemon.cc sim_daemon_serve.cc sim_run.cc sim_tls.cc sim_variety.cc spy_consensus.cc
+  careless_operator.cc ledger_client.cc misreading_storage.cc nemesis_engine.cc operations_checker.cc pipeline_client.cc
+  recovery_operator.cc sim_cluster_operations.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing)
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
@@ -76,9 +78,18 @@ grey_add_sim_mutant(lets_empty_replicas_vote service_kv/control/keeper.cc
   "if (true) {")
 grey_add_sim_mutant(removes_too_early service_kv/control/membership.cc
   "&& holds_nothing(*state, seen, number)" "")
+# A node does not read a control state that arrives as a snapshot.
+grey_add_sim_mutant(ignores_snapshots service_kv/shard/state_machine.cc
+  "observer_->machine_applied(0);" "")
+# Membership commands expel nodes that a quorum needs.
+grey_add_sim_mutant(expels_needed_nodes service_kv/control/quorum_check.cc
+  "if (check.safe()) return check;" "return {};")
+# A retried write can overtake a later write to the same key.
+grey_add_sim_mutant(reorders_pipelines service_kv/request/write_order.cc
+  "bool WriteOrder::add(Operation* operation) {" "bool WriteOrder::add(Operation* operation) { return true;")
 
 grey_add_test(greysim_checkers_test
-  SOURCES linearizability_test.cc raft_judge_test.cc
+  SOURCES linearizability_test.cc pipeline_order_test.cc raft_judge_test.cc
   LIBRARIES greysim_checkers)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
@@ -90,6 +101,10 @@ endfunction()
 
 grey_add_sim_test(sim_smoke 180 greysim --seeds 1..8 --nodes both)
 grey_add_sim_test(sim_smoke_kv 180 greysim --seeds 1..4 --nodes both --target kv)
+foreach(scenario careless recovery)
+  grey_add_sim_test(sim_smoke_${scenario} 180
+    greysim --seeds 1..4 --nodes both --target kv --scenario ${scenario})
+endforeach()
 # Of a seed whose clients hardly came to anything nothing is known.
 grey_add_sim_test(sim_fails_below_its_minima 180
   greysim --seed 1 --min-operations 100000 --expect "operations came to an end")
@@ -124,6 +139,15 @@ grey_add_sim_test(sim_finds_lets_empty_replicas_vote 300
   greysim_lets_empty_replicas_vote --seeds 1..2000 --nodes both --target kv --expect "votes and has no data")
 grey_add_sim_test(sim_finds_removes_too_early 300
   greysim_removes_too_early --seeds 1..2000 --nodes both --target kv --expect "was called removed and still has")
+grey_add_sim_test(sim_finds_ignores_snapshots 300
+  greysim_ignores_snapshots --seeds 1..1000 --nodes both --target kv --scenario careful
+  --expect "stale control state" --expect "does not end")
+grey_add_sim_test(sim_finds_expels_needed_nodes 300
+  greysim_expels_needed_nodes --seeds 1..1000 --nodes 5 --target kv --scenario careless
+  --expect "a command destroyed a quorum")
+grey_add_sim_test(sim_finds_reorders_pipelines 300
+  greysim_reorders_pipelines --seeds 1..1000 --nodes both --target kv --scenario fixed
+  --expect "pipeline out of order")
 # The same seed gives the same run to the last byte, twice, and with the plugins as shipped.
 grey_add_sim_test(sim_determinism 180 ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/determinism_test.py $<TARGET_FILE:greysim> ${GREY_SIM_PLUGIN_FILES})

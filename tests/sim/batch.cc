@@ -180,6 +180,9 @@ std::string replay_command(const SimOptions& options, const std::string& program
   if (options.min_operations != SimOptions().min_operations) {
     command += " --min-operations " + std::to_string(options.min_operations);
   }
+  if (options.scenario != Scenario::by_seed) {
+    command += std::string(" --scenario ") + kScenarioNames[static_cast<size_t>(options.scenario)];
+  }
   if (options.lying_disk) command += " --lying-disk";
   if (options.tls) command += " --tls";
   return command;

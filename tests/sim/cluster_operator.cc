@@ -10,13 +10,8 @@ namespace grey::sim {
 namespace {
 
 using testkit::kMillisecondNs;
-using testkit::kSecondNs;
 
 constexpr uint32_t kUsualFactor = 3;
-
-std::string address_of(uint32_t machine) {
-  return "10.0.0." + std::to_string(machine) + ":9080";
-}
 
 }  // namespace
 
@@ -53,19 +48,11 @@ void ClusterOperator::ask(const std::string& verb, const std::string& arguments,
                           uint32_t attempts) {
   const uint32_t asked = any_machine([this](uint32_t number) { return cluster_->daemon(number); });
   if (asked == 0 || finished_) return;
-  testkit::SimWorld& world = cluster_->world();
-  const std::string what = "operator: " + verb + " " + arguments;
-  world.trace().line(world.now_ns(), what + " at node-" + std::to_string(asked));
-  const uint64_t timeout_ns = random_.between(1, 10) * kSecondNs;
-  cluster_->daemon(asked)->act(
-      verb, arguments, timeout_ns,
-      [this, what, verb, arguments, attempts](uint32_t http_status, const std::string& json) {
-        testkit::SimWorld& answered = cluster_->world();
-        answered.trace().line(answered.now_ns(),
-                              what + ": " + std::to_string(http_status) + " " + json);
-        if (http_status < 500 || attempts == 0) return;
-        later(200, 2000, [=, this] { ask(verb, arguments, attempts - 1); });
-      });
+  cluster_->command(cluster_->daemon(asked), verb, arguments,
+                    [=, this](uint32_t http_status, const std::string&) {
+                      if (http_status < 500 || attempts == 0) return;
+                      later(200, 2000, [=, this] { ask(verb, arguments, attempts - 1); });
+                    });
 }
 
 void ClusterOperator::restart(uint32_t machine) {
@@ -91,9 +78,7 @@ void ClusterOperator::add() {
     } else {
       former_machine_ = machine;
       former_ = cluster_->image_of(machine);
-      cluster_->kill(machine);
-      cluster_->wipe(machine);
-      cluster_->start(machine);
+      cluster_->reinstall(machine);
       GREY_MARK("sim: a node that was removed is emptied, to come back");
     }
   }

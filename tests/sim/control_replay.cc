@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "grey/glue/status.h"
+#include "shard/revision.h"
 #include "shard/txn.h"
 
 namespace grey::sim {
 
-bool ControlReplay::apply(uint64_t index, ByteView command) {
+bool ControlReplay::apply(AppliedState position, ByteView command) {
   kv::Txn txn;
   if (!kv::is_txn(command)) return false;
   if (!kv::decode_txn(command, &txn).ok()) {
@@ -28,11 +29,22 @@ bool ControlReplay::apply(uint64_t index, ByteView command) {
     if (operation.verb == kv::TxnVerb::erase) {
       records_.erase(string_of(operation.key));
     } else {
-      records_[string_of(operation.key)] = {index, string_of(operation.value)};
+      records_[string_of(operation.key)] = {kv::revision_at(position.term, position.index),
+                                            string_of(operation.value)};
     }
   }
-  if (changed) decode();
-  return changed;
+  if (!changed) return false;
+  log_.emplace_back(position, string_of(command));
+  decode();
+  return true;
+}
+
+void ControlReplay::rewind(uint64_t index) {
+  records_.clear();
+  state_ = {};
+  for (const auto& [position, command] : std::exchange(log_, {})) {
+    if (position.index <= index) apply(position, view_of(command));
+  }
 }
 
 void ControlReplay::decode() {

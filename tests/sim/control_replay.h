@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "layout/control_state.h"
 
@@ -14,7 +16,9 @@ namespace grey::sim {
 class ControlReplay {
  public:
   // The next entry of the control group. True: the state has changed.
-  bool apply(uint64_t index, ByteView command);
+  bool apply(AppliedState position, ByteView command);
+  // Undoes the entries after `index`.
+  void rewind(uint64_t index);
   // Of revision 0 until the cluster is founded.
   const kv::ControlState& state() const { return state_; }
   // Why what was written cannot be read, or "".
@@ -28,7 +32,8 @@ class ControlReplay {
 
   void decode();
 
-  std::map<std::string, Record> records_;  // by key
+  std::map<std::string, Record> records_;                  // by key
+  std::vector<std::pair<AppliedState, std::string>> log_;  // the entries that changed a record
   kv::ControlState state_;
   std::string problem_;
 };

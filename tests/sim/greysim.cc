@@ -1,4 +1,5 @@
 // Simulates whole clusters: see docs/testing.md.
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -12,11 +13,13 @@ namespace {
 constexpr char kUsage[] =
     "greysim [--seed N | --seeds A..B | --minutes M [--seed N]] [--nodes 3|5|both]\n"
     "        [--target registers|kv|both] [--plugins static|DIR] [--storage FILE.so]\n"
-    "        [--sim-seconds S] [--trace] [--debug]\n"
+    "        [--sim-seconds S] [--trace] [--debug] [--scenario NAME]\n"
     "        [--min-operations N] [--require-marks] [--lying-disk] [--tls] [--expect TEXT]...\n"
     "\n"
     "Runs clusters under faults, each from one seed, and judges what they did. --lying-disk\n"
     "makes a known bug; --expect ends with success once a seed fails with this text.\n"
+    "--scenario sets the operator of the kv target: fixed (no commands), careful, careless,\n"
+    "recovery (from a lost majority) or any (the default: chosen by the seed).\n"
     "--tls encrypts what nodes say, and lets certificates and years go wrong, too.\n"
     "--storage runs them with an engine of yours; a power cut takes what it has not synced.\n"
     "--require-marks fails when some mark or kind of fault was never reached: for long runs with\n"
@@ -33,6 +36,13 @@ bool parse_seeds(const char* text, grey::sim::Batch* batch) {
   if (std::strncmp(end, "..", 2) != 0) return false;
   batch->last_seed = std::strtoull(end + 2, &end, 10);
   return *end == '\0' && batch->first_seed <= batch->last_seed;
+}
+
+bool parse_scenario(const std::string& name, grey::sim::Scenario* scenario) {
+  const auto& names = grey::sim::kScenarioNames;
+  const auto* found = std::find(std::begin(names), std::end(names), name);
+  *scenario = static_cast<grey::sim::Scenario>(found - std::begin(names));
+  return found != std::end(names);
 }
 
 bool parse_value(const std::string& name, const char* value, CommandLine* line) {
@@ -52,6 +62,8 @@ bool parse_value(const std::string& name, const char* value, CommandLine* line) 
     line->batch.both_targets = text == "both";
     line->options.target = text == "kv" ? grey::sim::Target::kv : grey::sim::Target::registers;
     return text == "kv" || text == "registers" || text == "both";
+  } else if (name == "--scenario") {
+    return parse_scenario(text, &line->options.scenario);
   } else if (name == "--expect") {
     line->batch.expected.push_back(text);
   } else if (name == "--plugins") {

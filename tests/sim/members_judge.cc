@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "grey/glue/mark.h"
+#include "shard/revision.h"
 
 namespace grey::sim {
 namespace {
@@ -30,11 +31,12 @@ void MembersJudge::fail(std::string sentence) {
   if (verdict_.empty()) verdict_ = std::move(sentence);
 }
 
-void MembersJudge::control_applied(uint64_t index, ByteView command, uint64_t now_ns) {
+void MembersJudge::control_applied(AppliedState position, ByteView command, uint64_t now_ns) {
+  const uint64_t index = position.index;
   if (index <= control_index_) return;
   control_index_ = index;
   const kv::ControlState before = replay_.state();
-  if (!replay_.apply(index, command)) return;
+  if (!replay_.apply(position, command)) return;
   changed_ns_ = now_ns;
   if (!replay_.problem().empty()) return fail(replay_.problem());
   if (state().revision == 0) return;
@@ -43,6 +45,20 @@ void MembersJudge::control_applied(uint64_t index, ByteView command, uint64_t no
   for (const auto& [number, member] : state().members) {
     if (member.belongs()) belonging.insert(number);
   }
+}
+
+void MembersJudge::accept_loss(uint32_t group, uint64_t index) {
+  Watched& forced = groups_[group];
+  forced.recovered = forced.may_force = true;
+  if (group != 0) return;
+  replay_.rewind(index);
+  control_index_ = std::min(control_index_, index);
+  belonging_.erase(belonging_.upper_bound(index), belonging_.end());
+  for (auto& [number, watched] : groups_) {
+    watched.recovered = true;
+    watched.targets.clear();
+  }
+  if (state().revision != 0) check_change(state());
 }
 
 bool MembersJudge::strands(uint32_t number, const std::set<uint32_t>& leaving) const {
@@ -104,6 +120,7 @@ void MembersJudge::check_target(uint32_t group, const kv::GroupTarget& before,
   if (now.generation == before.generation && !(now == before)) {
     fail(name + ": its target changed without another generation");
   }
+  if (groups_[group].recovered) return;
   for (const ReplicaPlacement& replica : now.replicas) {
     const auto known = groups_[group].nodes.find(replica.replica_id);
     if (known != groups_[group].nodes.end() && known->second != replica.node_number) {
@@ -124,6 +141,15 @@ void MembersJudge::observed(uint32_t group, uint64_t replica_id, const GroupStat
   }
   if (group == 0) control_applied_[replica_id] = status.applied_index;
   Watched& watched = groups_[group];
+  if (status.term >= kv::kTermsPerEpoch && !watched.may_force) {
+    fail(name_of(group, replica_id) + " was forced without a confirmed recovery plan");
+  }
+  // After a recovery, indexes are comparable only within the latest leader's log.
+  if (watched.may_force) {
+    if (status.role != GroupRole::leader || status.term < watched.leader_term) return;
+    watched.leader_term = status.term;
+    watched.index = watched.seen = 0;
+  }
   uint64_t& filled = watched.filled[replica_id];
   filled = std::max(filled, status.last_index);
   if (status.role == GroupRole::leader) {
@@ -167,6 +193,10 @@ void MembersJudge::take(uint32_t group, uint64_t index, Places places) {
   Watched& watched = groups_[group];
   watched.index = index;
   if (watched.places == places) return;
+  if (watched.recovered) {
+    watched.places = std::move(places);
+    return;
+  }
   const bool first = watched.places.empty();
   uint64_t acted = watched.acted;
   const auto judge = [&](uint64_t id, const Place* was, const Place* becomes) {
@@ -203,6 +233,7 @@ void MembersJudge::take(uint32_t group, uint64_t index, Places places) {
 
 void MembersJudge::opened(const GroupOptions& options, uint64_t known, ReplicaLog left) {
   const Watched& watched = groups_[options.group];
+  if (watched.recovered) return;
   const bool replaces = left == ReplicaLog::kept && known != options.replica_id;
   if (replaces && (options.replica_id < known || watched.places.contains(known))) {
     fail(name_of(options.group, options.replica_id) + " is opened in place of " +
@@ -219,7 +250,7 @@ void MembersJudge::opened(const GroupOptions& options, uint64_t known, ReplicaLo
 
 void MembersJudge::dropped(uint32_t group, uint64_t replica_id, ReplicaLog left) {
   const Watched& watched = groups_[group];
-  if (watched.gone.contains(replica_id)) return;
+  if (watched.recovered || watched.gone.contains(replica_id)) return;
   const auto filled = watched.filled.find(replica_id);
   const bool holds = filled != watched.filled.end() && filled->second != 0;
   if (left == ReplicaLog::kept && holds) {
@@ -231,7 +262,7 @@ void MembersJudge::dropped(uint32_t group, uint64_t replica_id, ReplicaLog left)
 void MembersJudge::check_members() {
   for (const auto& [group, watched] : groups_) {
     // Amid a change the latest committed configuration may be one that was never seen.
-    if (group == 0 || watched.seen > watched.index) continue;
+    if (group == 0 || watched.recovered || watched.seen > watched.index) continue;
     for (const auto& [id, place] : watched.places) {
       const kv::Member* member = state().member(place.node);
       if (member && member->state == kv::MemberPhase::removed) {
@@ -248,6 +279,16 @@ std::map<uint64_t, uint32_t> MembersJudge::replicas_of(uint32_t group) const {
   if (found == groups_.end()) return nodes;
   for (const auto& [id, place] : found->second.places) nodes[id] = place.node;
   return nodes;
+}
+
+std::set<uint32_t> MembersJudge::voters_of(uint32_t group) const {
+  std::set<uint32_t> voters;
+  const auto found = groups_.find(group);
+  if (found == groups_.end()) return voters;
+  for (const auto& [id, place] : found->second.places) {
+    if (place.role == ReplicaRole::voter) voters.insert(place.node);
+  }
+  return voters;
 }
 
 std::string MembersJudge::unrest_of(uint32_t group) const {

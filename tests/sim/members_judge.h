@@ -19,7 +19,7 @@ class MembersJudge {
  public:
   // Some replica of the control group applies this entry; those that others applied before are
   // ignored.
-  void control_applied(uint64_t index, ByteView command, uint64_t now_ns);
+  void control_applied(AppliedState position, ByteView command, uint64_t now_ns);
   // What a replica says of its group.
   void observed(uint32_t group, uint64_t replica_id, const GroupStatus& status,
                 const std::vector<ReplicaStatus>& replicas);
@@ -29,6 +29,8 @@ class MembersJudge {
   void dropped(uint32_t group, uint64_t replica_id, ReplicaLog left);
   // When all replicas have been observed.
   void check_members();
+  // The operator confirmed a recovery, which may replace the group's entries after `index`.
+  void accept_loss(uint32_t group, uint64_t index);
 
   // What was wrong first, or "".
   const std::string& verdict() const { return verdict_; }
@@ -45,6 +47,8 @@ class MembersJudge {
   std::set<uint32_t> known_to(uint32_t number) const;
   // The replicas of the group's latest configuration that is known to be committed: node by id.
   std::map<uint64_t, uint32_t> replicas_of(uint32_t group) const;
+  // The members that vote in that configuration.
+  std::set<uint32_t> voters_of(uint32_t group) const;
 
  private:
   struct Place {
@@ -63,6 +67,10 @@ class MembersJudge {
     std::map<uint64_t, uint32_t> nodes;   // of every replica id that ever was
     std::set<uint64_t> gone;              // ids that have left
     std::map<uint64_t, uint64_t> filled;  // the last index that a replica had, by id
+    // Recovery may have rolled back its configurations or targets, so their order is not checked.
+    bool recovered = false;
+    bool may_force = false;    // a confirmed recovery plan names it
+    uint64_t leader_term = 0;  // the latest since then
   };
 
   static std::string text_of(const Places& places);

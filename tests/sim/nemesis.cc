@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <iterator>
+#include <utility>
 
 #include "grey/glue/mark.h"
 #include "sim_variety.h"
@@ -23,6 +24,9 @@ Nemesis::Nemesis(SimCluster* cluster)
       random_(cluster->world().random().branch()),
       membership_(cluster, random_.branch()),
       operator_(cluster, random_.branch()) {
+  if (scenario_of(cluster->options()) == Scenario::careless) {
+    careless_.emplace(cluster, random_.branch());
+  }
   for (const Kind& kind : kinds()) {
     if (cluster->tls() || !needs_tls(kind.cause)) counts_[kind.name] = 0;
   }
@@ -30,13 +34,15 @@ Nemesis::Nemesis(SimCluster* cluster)
     allowed_.clear();
     for (const Kind& kind : kinds()) {
       if (needs_tls(kind.cause) && !cluster->tls()) continue;
-      const bool always = kind.cause == &Nemesis::change_members;
+      if (needs_kv(kind.cause) && cluster->options().target != Target::kv) continue;
+      const bool always =
+          kind.cause == &Nemesis::change_members || kind.cause == &Nemesis::long_outage;
       if ((random_.chance(45) || always) && is_possible(kind.cause)) allowed_.push_back(kind);
     }
   }
   // One replica of a group may rot, so one must not be all that it has. Nor all that it had when an
   // image was made: set back to that it would find nobody who remembers more.
-  if (allows(&Nemesis::flip_bit) || allows(&Nemesis::take_image)) {
+  if (std::ranges::any_of(allowed_, destroys_data, &Kind::cause)) {
     membership_.keep_voters(kVotersUnderRot);
     operator_.keep_copies();
   }
@@ -92,10 +98,10 @@ void Nemesis::later(uint64_t low_ms, uint64_t high_ms, std::function<void()> act
 }
 
 void Nemesis::heal() {
-  healed_ = true;
+  if (std::exchange(healed_, true)) return;
   testkit::SimWorld& world = cluster_->world();
   world.trace().line(world.now_ns(), "all faults end");
-  operator_.finish();
+  dismiss_operator();
   cluster_->network().unblock_all();
   cluster_->network().clear_extra_delays();
   for (uint32_t number = 1; number <= cluster_->size(); ++number) {
@@ -104,6 +110,7 @@ void Nemesis::heal() {
     node.disk().faults().slow_factor = 1;
     node.disk().resume();
     end_disk_faults(number);
+    end_transient_read_faults(number);
     node.set_clock_rate_ppm(1'000'000);
     if (cluster_->tls()) {
       correct_the_year(number);
@@ -278,9 +285,23 @@ void Nemesis::change_membership() {
 
 // Several, so that one is asked for while another one is under way.
 void Nemesis::change_members() {
-  for (int i = 0; i < 6; ++i) {
-    later(0, 12000, [this] { operator_.change(); });
+  for (int i = 0; i < (careless_ ? 16 : 6); ++i) {
+    later(0, 12000, [this] { issue_command(); });
   }
+}
+
+void Nemesis::issue_command() {
+  if (careless_) return careless_->issue_command();
+  operator_.change();
+}
+
+void Nemesis::long_outage() {
+  careless_->mishandle_outage();
+}
+
+void Nemesis::dismiss_operator() {
+  operator_.finish();
+  if (careless_) careless_->finish();
 }
 
 // Whoever leads the control group does so alone for a while, and is asked for changes, too.
@@ -294,7 +315,7 @@ void Nemesis::part_control_leader() {
     if (random_.chance(70)) cluster_->network().block(other, leader);
   }
   for (int i = 0; i < 3; ++i) {
-    later(0, 3000, [this] { operator_.change(); });
+    later(0, 3000, [this] { issue_command(); });
   }
   later(500, 8000, [this] { cluster_->network().unblock_all(); });
 }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "careless_operator.h"
 #include "cluster_operator.h"
 #include "membership_control.h"
 #include "sim_cluster.h"
@@ -25,6 +26,8 @@ class Nemesis {
   void start(std::function<bool()> starving);
   // Ends all faults, starts all nodes and makes no more trouble.
   void heal();
+  // Ends membership changes; other faults continue.
+  void dismiss_operator();
 
   uint64_t total() const;
   const std::map<std::string, uint64_t>& counts() const { return counts_; }
@@ -49,6 +52,8 @@ class Nemesis {
   void strike(const Kind& kind);
   bool allows(Fault fault) const;
   static bool needs_tls(Fault fault);
+  static bool needs_kv(Fault fault);
+  static bool destroys_data(Fault fault);
   bool is_possible(Fault fault) const;
   bool changes_membership() const;
   uint32_t any_node();
@@ -74,6 +79,9 @@ class Nemesis {
   void fill_disk();
   void flip_bit();
   void take_image();
+  void fail_engine_reads();
+  void corrupt_engine();
+  void long_outage();
   void change_certificate();
   void spoil_certificate();
   void pose();
@@ -84,6 +92,9 @@ class Nemesis {
   void correct_the_year(uint32_t number);
   void restart_broken(uint32_t number);
   void end_disk_faults(uint32_t number);
+  void inject_read_fault(uint32_t victim, StatusCode code);
+  void end_transient_read_faults(uint32_t number);
+  void issue_command();
   void watch();
   uint32_t choose_rotten();
   void put_image_back(uint32_t attempts);
@@ -96,8 +107,9 @@ class Nemesis {
 
   SimCluster* cluster_;
   testkit::SimRandom random_;
-  MembershipControl membership_;  // of register groups
-  ClusterOperator operator_;      // of the kv target
+  MembershipControl membership_;              // of register groups
+  ClusterOperator operator_;                  // of the kv target
+  std::optional<CarelessOperator> careless_;  // replaces operator_ in its scenario
   std::vector<Kind> allowed_;
   std::map<std::string, uint64_t> counts_;
   std::map<uint32_t, Rotten> rotten_;

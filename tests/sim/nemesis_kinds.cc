@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "nemesis.h"
+#include "sim_variety.h"
 
 namespace grey::sim {
 
@@ -25,6 +26,9 @@ const std::vector<Nemesis::Kind>& Nemesis::kinds() {
                                           {"full disk", &Nemesis::fill_disk},
                                           {"bit flip", &Nemesis::flip_bit},
                                           {"older copy", &Nemesis::take_image},
+                                          {"engine read error", &Nemesis::fail_engine_reads},
+                                          {"engine corruption", &Nemesis::corrupt_engine},
+                                          {"long outage", &Nemesis::long_outage},
                                           {"membership", &Nemesis::change_membership},
                                           {"parted halves", &Nemesis::part_halves},
                                           {"members", &Nemesis::change_members},
@@ -41,9 +45,28 @@ bool Nemesis::needs_tls(Fault fault) {
          fault == &Nemesis::pose || fault == &Nemesis::mistake_the_year;
 }
 
+bool Nemesis::needs_kv(Fault fault) {
+  return fault == &Nemesis::fail_engine_reads || fault == &Nemesis::corrupt_engine ||
+         fault == &Nemesis::long_outage;
+}
+
+bool Nemesis::destroys_data(Fault fault) {
+  return fault == &Nemesis::flip_bit || fault == &Nemesis::take_image ||
+         fault == &Nemesis::corrupt_engine;
+}
+
 // Of the kv target the service decides who belongs to its groups, and an operator who belongs to
 // the cluster.
 bool Nemesis::is_possible(Fault fault) const {
+  const Scenario scenario = scenario_of(cluster_->options());
+  const bool recovers = scenario == Scenario::recovery;
+  // These scenarios can leave a group with a single copy.
+  if (destroys_data(fault) && (careless_ || recovers)) return false;
+  // A recovery plan reports wall-clock times, which are only as exact as the clocks.
+  if (fault == &Nemesis::jump || fault == &Nemesis::drift || fault == &Nemesis::mistake_the_year) {
+    return !recovers;
+  }
+  if (fault == &Nemesis::long_outage) return careless_.has_value();
   if (fault == &Nemesis::change_membership || fault == &Nemesis::part_halves) {
     return cluster_->options().target == Target::registers;
   }

@@ -1,5 +1,7 @@
 #include "raft_judge.h"
 
+#include <algorithm>
+
 #include "grey/glue/mark.h"
 
 namespace grey::sim {
@@ -64,6 +66,26 @@ void RaftJudge::applied(uint32_t node, uint32_t group, uint64_t index, uint64_t 
   replica.applied = index;
   replica.term = term;
   committed(node, group, index, term, payload_hash);
+}
+
+void RaftJudge::resumed(uint32_t node, uint32_t group, AppliedState applied) {
+  Replica& replica = replicas_[{node, group}];
+  replica.applied = std::min(replica.applied, applied.index);
+  replica.term = std::min(replica.term, applied.term);
+}
+
+uint64_t RaftJudge::highest_applied(uint32_t group, const std::set<uint32_t>& excluded) const {
+  uint64_t highest = 0;
+  for (const auto& [place, replica] : replicas_) {
+    if (place.second != group || excluded.contains(place.first)) continue;
+    highest = std::max(highest, replica.applied);
+  }
+  return highest;
+}
+
+void RaftJudge::accept_loss(uint32_t group, uint64_t index) {
+  committed_.erase(committed_.upper_bound({group, index}),
+                   committed_.upper_bound({group, UINT64_MAX}));
 }
 
 void RaftJudge::committed(uint32_t node, uint32_t group, uint64_t index, uint64_t term,

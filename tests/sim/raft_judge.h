@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,6 +29,13 @@ class RaftJudge {
   void observed(uint32_t node, uint32_t group, const GroupStatus& status);
   // A proposer was told that its command is committed there.
   void acknowledged(uint32_t group, uint64_t index, uint64_t payload_hash);
+  // The state machine is at `applied`. Later entries failed to apply and may be delivered again.
+  void resumed(uint32_t node, uint32_t group, AppliedState applied);
+
+  // The highest index that a node outside `excluded` has applied.
+  uint64_t highest_applied(uint32_t group, const std::set<uint32_t>& excluded) const;
+  // The operator confirmed a recovery, which may replace the group's entries after `index`.
+  void accept_loss(uint32_t group, uint64_t index);
 
   // What was wrong first, or "".
   const std::string& verdict() const { return verdict_; }

@@ -1,5 +1,7 @@
 #include "sim_client.h"
 
+#include "sim_variety.h"
+
 namespace grey::sim {
 
 using testkit::kMillisecondNs;
@@ -41,7 +43,7 @@ void SimClient::begin() {
   // Else nobody would come to a node that has stood still for a while.
   if (random_.chance(20)) node_ = any_node();
   request_ = {};
-  request_.key = "key-" + std::to_string(random_.below(workload_->keys));
+  request_.key = workload_->key_prefix + std::to_string(random_.below(workload_->keys));
   const uint64_t dice = random_.below(100);
   request_.kind = dice < 40   ? OpKind::get
                   : dice < 70 ? OpKind::put
@@ -53,6 +55,10 @@ void SimClient::begin() {
   if (request_.kind == OpKind::put_if) {
     request_.expected = known_[request_.key].value;
     request_.expected_revision = known_[request_.key].revision;
+  }
+  if (const uint64_t most = max_value_padding(cluster_->options().seed);
+      most != 0 && cluster_->options().target == Target::kv) {
+    request_.padding = random_.below(most);
   }
   const bool timed = request_.value != 0 && cluster_->options().target == Target::kv;
   if (timed && random_.chance(20)) request_.ttl_ms = random_.between(100, kMostTtlMs);

@@ -20,6 +20,7 @@ struct Workload {
   uint64_t unknown = 0;
   uint64_t given_up = 0;  // surely not done
   uint64_t settled = 0;   // writes whose outcome was unknown, until a retry in the session told it
+  std::string key_prefix = "key-";
   uint32_t keys = 24;
   uint64_t mean_pause_ns = 220 * testkit::kMillisecondNs;
   bool stopped = false;

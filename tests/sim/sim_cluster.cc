@@ -11,7 +11,7 @@ namespace grey::sim {
 namespace {
 
 uint32_t machines_of(const SimOptions& options) {
-  const bool more = options.target == Target::kv && changes_members(options.seed);
+  const bool more = scenario_of(options) != Scenario::fixed;
   return options.nodes + (more ? kNewcomers : 0);
 }
 
@@ -55,24 +55,27 @@ SimCluster::~SimCluster() {
 
 SimDaemon* SimCluster::daemon(uint32_t number) {
   SimDaemon* daemon = daemons_[number - 1];
-  return daemon && daemon->process()->alive() ? daemon : nullptr;
+  return daemon && daemon->process()->alive() && !lost_.contains(number) ? daemon : nullptr;
 }
 
 void SimCluster::start(uint32_t number) {
+  if (lost_.contains(number)) return;
   testkit::SimNode& machine = node(number);
   if (!held_[number - 1]) machine.power_on();
   if (machine.process() || held_[number - 1] || (tls_ && tls_->is_unfit(number))) return;
+  boot(number, {&judge_, options_.target == Target::kv ? &members_judge_ : nullptr});
+}
+
+void SimCluster::boot(uint32_t number, const Judges& judges) {
+  testkit::SimNode& machine = node(number);
   ++starts_[number - 1];
   errors_before_[number - 1] = machine.disk().errors_answered();
   testkit::SimProcess* process = machine.boot(1 + static_cast<uint32_t>(options_.seed % 2));
-  const Judges judges = {&judge_, options_.target == Target::kv ? &members_judge_ : nullptr};
   daemons_[number - 1] =
-      new SimDaemon(process, plugins_, options_, judges, &register_disks_[number - 1], tls_.get(),
-                    bootstrap_peers(number));
+      new SimDaemon(process, plugins_, options_, judges, &register_disks_[number - 1],
+                    &read_faults(number), tls_.get(), bootstrap_peers(number));
   process->on_shutdown = [this, number](const std::string& reason) {
-    if (start_problem_.empty() && !disk_has_failed(number)) {
-      start_problem_ = node(number).name() + " gave up: " + reason;
-    }
+    if (!disk_has_failed(number)) fail(node(number).name() + " gave up: " + reason);
   };
   daemons_[number - 1]->start();
 }
@@ -147,6 +150,7 @@ void SimCluster::replace_directory(uint32_t number, const NodeImage& image) {
   disk.set_capacity_bytes(testkit::SimDisk::kUsualCapacity);
   node(number).identity() = image.identity;
   most_groups_[number - 1] = 0;
+  read_faults(number).clear();
 }
 
 bool SimCluster::disk_has_failed(uint32_t number) {
@@ -163,6 +167,7 @@ std::map<uint32_t, Group*> SimCluster::groups_of(uint32_t number) {
 bool SimCluster::is_whole(uint32_t number) {
   SimDaemon* running = daemon(number);
   if (!running || !running->serving() || running->consensus()->refused()) return false;
+  if (!read_faults(number).empty()) return false;
   // The service opens its groups some time after it has started.
   const std::map<uint32_t, Group*> groups = groups_of(number);
   if (members_change() ? !should_serve(number) : groups.size() < most_groups_[number - 1]) {
@@ -284,7 +289,7 @@ std::string SimCluster::verdict() {
   }
   if (options_.target == Target::kv) members_judge_.check_members();
   if (!members_judge_.verdict().empty()) return members_judge_.verdict();
-  return judge_.verdict().empty() ? start_problem_ : judge_.verdict();
+  return judge_.verdict().empty() ? violation_ : judge_.verdict();
 }
 
 std::vector<ReplicaPlacement> SimCluster::first_replicas(uint32_t group) const {

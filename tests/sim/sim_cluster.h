@@ -22,6 +22,9 @@ struct NodeImage {
   std::map<uint32_t, uint64_t> replicas;  // ids of those that were open, by group
 };
 
+// The Raft address of a machine.
+std::string address_of(uint32_t machine);
+
 class SimCluster {
  public:
   SimCluster(const SimOptions& options, const PluginSet& plugins);
@@ -74,6 +77,27 @@ class SimCluster {
   // Stops the daemon in good order, then starts a new one.
   void restart_orderly(uint32_t number);
 
+  // Restarts the machine with an empty data directory.
+  void reinstall(uint32_t number);
+  // Powers the machine off. Until reinstall(), start() ignores it and daemon() returns null.
+  void lose(uint32_t number);
+  // Starts a lost machine with its old data. Only other nodes can reach it.
+  void start_lost(uint32_t number);
+  bool has_lost_machines() const { return !lost_.empty(); }
+  ReadFaults& read_faults(uint32_t number) { return read_faults_[number]; }
+
+  // A random running daemon, or null.
+  SimDaemon* any_daemon(testkit::SimRandom* random);
+  // Sends and traces an operator's command. No response comes if `daemon` is null or crashes.
+  using Response = std::function<void(uint32_t http_status, const std::string& body)>;
+  void command(SimDaemon* daemon, const std::string& verb, const std::string& arguments,
+               const Response& done = {});
+
+  void after_ms(uint64_t delay_ms, std::function<void()> action);
+  void trace(const std::string& line) { world_.trace().line(world_.now_ns(), line); }
+  // Fails the run; verdict() returns the first violation.
+  void fail(const std::string& violation);
+
   const SimOptions& options() const { return options_; }
 
   // --- Register groups: who is where. Queries are safe between turns.
@@ -103,6 +127,7 @@ class SimCluster {
   std::string compare_states();
 
  private:
+  void boot(uint32_t number, const Judges& judges);
   // Of the node's configuration: the machines of the cluster that it knows of.
   std::vector<uint32_t> bootstrap_peers(uint32_t number);
   // That are open anywhere.
@@ -127,7 +152,10 @@ class SimCluster {
   std::vector<size_t> most_groups_;      // that have been open there at one time
   std::vector<uint64_t> errors_before_;  // of each disk, when its daemon was started
   bool disk_has_failed(uint32_t number);
-  std::string start_problem_;
+  std::map<uint32_t, ReadFaults> read_faults_;  // by machine
+  std::set<uint32_t> lost_;
+  RaftJudge lost_judge_;
+  std::string violation_;
 };
 
 }  // namespace grey::sim

@@ -16,12 +16,14 @@ using testkit::SimLoop;
 
 SimDaemon::SimDaemon(testkit::SimProcess* process, const PluginSet& plugins,
                      const SimOptions& options, const Judges& judges, RegisterDisk* register_disk,
-                     const SimTls* tls, const std::vector<uint32_t>& bootstrap_peers)
+                     ReadFaults* read_faults, const SimTls* tls,
+                     const std::vector<uint32_t>& bootstrap_peers)
     : process_(process),
       plugins_(plugins),
       options_(options),
       judges_(judges),
       register_disk_(register_disk),
+      read_faults_(read_faults),
       tls_(tls) {
   write_settings(bootstrap_peers);
 }
@@ -101,7 +103,8 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
 
   if (!start_plugin(plugins.storage)) return false;
   storage_ = query_interface<Storage>(loaded_.back().plugin.get());
-  process_->interfaces[Storage::kInterfaceId] = storage_.get();
+  misreading_storage_ = std::make_unique<MisreadingStorage>(storage_.get(), read_faults_);
+  process_->interfaces[Storage::kInterfaceId] = misreading_storage_.get();
 
   if (!start_plugin(plugins.consensus, raft_options(options_.seed))) return false;
   consensus_ = query_interface<Consensus>(loaded_.back().plugin.get());

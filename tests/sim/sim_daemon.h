@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "grey/kv.h"
 #include "grey/storage.h"
 #include "grey/testkit/sim_process.h"
+#include "misreading_storage.h"
 #include "peers/peer_links.h"
 #include "plugin_set.h"
 #include "register_machine.h"
@@ -43,8 +45,10 @@ struct ClientRequest {
   uint64_t expected = 0;           // put_if
   uint64_t expected_revision = 0;  // put_if of the kv target
   uint64_t ttl_ms = 0;             // of a write of the kv target; 0: the value stays
+  uint64_t padding = 0;            // bytes appended to a value of the kv target
   uint32_t client = 0;
   uint64_t serial = 0;  // of the client's session, of the kv target; 0: without one
+  std::optional<uint32_t> pipeline_loop;  // the event loop of a pipelining connection
 };
 
 struct ClientAnswer {
@@ -60,8 +64,8 @@ class SimDaemon final : private PeerObserver {
  public:
   // `bootstrap_peers`: the numbers of their machines. `tls`: null without.
   SimDaemon(testkit::SimProcess* process, const PluginSet& plugins, const SimOptions& options,
-            const Judges& judges, RegisterDisk* register_disk, const SimTls* tls,
-            const std::vector<uint32_t>& bootstrap_peers);
+            const Judges& judges, RegisterDisk* register_disk, ReadFaults* read_faults,
+            const SimTls* tls, const std::vector<uint32_t>& bootstrap_peers);
 
   // Starts everything in the next turn of loop 0.
   void start();
@@ -75,6 +79,11 @@ class SimDaemon final : private PeerObserver {
   // status and the document, if the process lives to send it.
   void act(const std::string& verb, const std::string& arguments, uint64_t timeout_ns,
            std::function<void(uint32_t, std::string)> done);
+  // Fetches a document such as "cluster/members".
+  void document(const std::string& name, std::function<void(uint32_t, std::string)> done);
+  // Lists the keys in [start, end). Calls `done` only if the service reports a complete result.
+  using ListDone = std::function<void(const std::set<std::string>&)>;
+  void list(const std::string& start, const std::string& end, ListDone done);
 
   testkit::SimProcess* process() { return process_; }
   SpyConsensus* consensus() { return spy_.get(); }
@@ -122,11 +131,13 @@ class SimDaemon final : private PeerObserver {
   const SimOptions& options_;
   const Judges judges_;
   RegisterDisk* register_disk_;
+  ReadFaults* read_faults_;
   const SimTls* tls_;
   std::vector<Loaded> loaded_;
   Ref<Transport> transport_;
   Ref<greyd::PeerLinks> peers_;
   Ref<Storage> storage_;
+  std::unique_ptr<MisreadingStorage> misreading_storage_;
   Ref<Consensus> consensus_;
   Ref<KvService> kv_;
   std::unique_ptr<SpyConsensus> spy_;

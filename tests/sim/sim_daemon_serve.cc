@@ -169,6 +169,38 @@ class Acting final : public KvDocumentDone {
   std::function<void(uint32_t, std::string)> done_;
 };
 
+// Deletes itself.
+class Listing final : public KvRangeDone {
+ public:
+  Listing(std::string start, std::string end, SimDaemon::ListDone done)
+      : start_(std::move(start)), end_(std::move(end)), done_(std::move(done)) {}
+
+  void submit(KvService* service, Loop* loop) {
+    KvRangeRequest request{};
+    request.struct_size = sizeof(request);
+    request.start = view_of(start_);
+    request.end = view_of(end_);
+    request.limit = 10'000;
+    request.keys_only = 1;
+    request.max_bytes = 1 << 20;
+    request.deadline_ns = loop->now_ns() + kServeTimeoutNs;
+    service->submit_range(loop, &request, this);
+  }
+
+  void done(KvCode code, const char*, const KvItem* items, uint32_t count, bool more,
+            uint64_t) noexcept override {
+    std::set<std::string> keys;
+    for (uint32_t i = 0; i < count; ++i) keys.insert(string_of(items[i].key));
+    if (code == KvCode::ok && !more) done_(keys);
+    delete this;
+  }
+
+ private:
+  const std::string start_;
+  const std::string end_;
+  SimDaemon::ListDone done_;
+};
+
 class Hashing final : public ScanDone {
  public:
   explicit Hashing(SimDaemon::StateDone done) : done_(std::move(done)) {}
@@ -233,11 +265,13 @@ void SimDaemon::serve_registers(const ClientRequest& request, Answer answer) {
 void SimDaemon::serve_kv(const ClientRequest& request, Answer answer) {
   const auto index =
       static_cast<uint32_t>(process_->world()->random().below(process_->loop_count()));
-  testkit::SimLoop* loop = process_->loop(index);
+  testkit::SimLoop* loop = process_->loop(request.pipeline_loop.value_or(index));
   loop->enqueue([this, loop, request, answer] {
     if (stopping_) return answer({ClientAnswer::Kind::not_done, 0, 0});
     const Buffer key = Buffer::copy_of(request.key);
-    const Buffer value = Buffer::copy_of(text_of_value(request.value));
+    testkit::SimRandom& random = process_->world()->random();
+    const Buffer value =
+        Buffer::copy_of(text_of_value(request.value) + std::string(request.padding, 'x'));
     KvRequest out = {};
     out.struct_size = sizeof(out);
     out.operation = request.kind == OpKind::get     ? KvOperation::get
@@ -261,8 +295,7 @@ void SimDaemon::serve_kv(const ClientRequest& request, Answer answer) {
     const bool may_transact = out.operation == KvOperation::put && request.serial == 0 &&
                               out.condition != KvCondition::revision_is &&
                               !(conditional && request.ttl_ms != 0);
-    testkit::SimRandom& random = process_->world()->random();
-    if (may_transact && random.chance(20)) {
+    if (may_transact && !request.pipeline_loop && random.chance(20)) {
       const Ref<KvTxns> txns = query_interface<KvTxns>(kv_.get());
       return (new Transacting(answer))
           ->submit(txns.get(), loop, out, !conditional && random.chance(50));
@@ -281,6 +314,24 @@ void SimDaemon::act(const std::string& verb, const std::string& arguments, uint6
     if (stopping_ || !kv_) return guarded(503, "not serving");
     kv_->act(loop, verb.c_str(), view_of(arguments), loop->now_ns() + timeout_ns,
              new Acting(guarded));
+  });
+}
+
+void SimDaemon::document(const std::string& name, std::function<void(uint32_t, std::string)> done) {
+  testkit::SimLoop* loop = process_->loop(0);
+  loop->enqueue([this, loop, name, done = std::move(done)] {
+    if (stopping_ || !kv_) return done(503, "not serving");
+    kv_->document(loop, name.c_str(), new Acting(done));
+  });
+}
+
+void SimDaemon::list(const std::string& start, const std::string& end, ListDone done) {
+  testkit::SimLoop* loop = process_->loop(0);
+  loop->enqueue([this, loop, start, end, done = std::move(done)] {
+    const auto guarded = [this, done](const std::set<std::string>& keys) {
+      if (!process_->doomed()) done(keys);
+    };
+    if (serving_) (new Listing(start, end, guarded))->submit(kv_.get(), loop);
   });
 }
 

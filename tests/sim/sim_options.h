@@ -12,10 +12,21 @@ enum class Target {
   kv,         // consensus, service_kv and storage_memory, through grey.kv/1
 };
 
+// What the operator of the kv target does.
+enum class Scenario {
+  by_seed,
+  fixed,     // nothing
+  careful,   // changes the membership when that is safe
+  careless,  // issues any command at any time
+  recovery,  // like careful; then a majority is lost and the operator runs recovery
+};
+inline constexpr const char* kScenarioNames[] = {"any", "fixed", "careful", "careless", "recovery"};
+
 struct SimOptions {
   uint64_t seed = 1;
   uint32_t nodes = 3;
   Target target = Target::registers;
+  Scenario scenario = Scenario::by_seed;
   std::string plugins = "static";  // or the directory of the .so files
   std::string storage;             // the .so of an engine in place of theirs
   uint64_t sim_seconds = 60;       // of the safety phase, at least

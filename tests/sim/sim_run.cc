@@ -4,8 +4,12 @@
 #include <cstdio>
 #include <memory>
 
+#include "ledger_client.h"
 #include "linearizability.h"
 #include "nemesis.h"
+#include "operations_checker.h"
+#include "pipeline_client.h"
+#include "recovery_operator.h"
 #include "sim_client.h"
 #include "sim_variety.h"
 
@@ -26,6 +30,7 @@ constexpr uint64_t kRecoverNs = 40 * kSecondNs;  // for it to be whole again aft
 // For members to come and go that were asked to, and for their replicas to be evened out. A shard
 // is moved for that once in ten minutes at most.
 constexpr uint64_t kSettleNs = 1500 * kSecondNs;
+constexpr uint64_t kDrainNs = 4 * kSecondNs;  // for requests in flight to time out
 constexpr uint64_t kStillNs = 30 * kSecondNs;
 constexpr uint64_t kLongestNs = 300 * kSecondNs;  // for the minima to be reached
 // Clients starve that have not come to the minimum by then, or to as large a part of it; less this
@@ -59,6 +64,17 @@ void print_story(const testkit::SimTrace& trace) {
   }
 }
 
+// The clients, checkers and operators that only the kv target has.
+struct KvActors {
+  explicit KvActors(SimCluster* cluster)
+      : pipelines(cluster), ledger(cluster), operations(cluster), recovery(cluster, &ledger) {}
+
+  PipelineClient pipelines;
+  LedgerClient ledger;
+  OperationsChecker operations;
+  RecoveryOperator recovery;
+};
+
 // A run's parts, in the order of their making.
 class Run {
  public:
@@ -68,6 +84,7 @@ class Run {
       const bool with_session = options.target == Target::kv && i % 2 == 1;
       clients_.push_back(std::make_unique<SimClient>(&cluster_, &workload_, i, with_session));
     }
+    if (options.target == Target::kv) kv_ = std::make_unique<KvActors>(&cluster_);
   }
 
   RunResult run() {
@@ -99,6 +116,7 @@ class Run {
   std::string course() {
     std::string failure = form();
     if (failure.empty()) failure = make_trouble();
+    if (failure.empty() && scenario_of(options_) == Scenario::recovery) failure = lose_majority();
     if (failure.empty()) failure = recover();
     if (failure.empty()) failure = judge_histories();
     return failure;
@@ -135,6 +153,11 @@ class Run {
   std::string make_trouble() {
     const uint64_t begin = cluster_.world().now_ns();
     for (auto& client : clients_) client->start();
+    if (kv_) {
+      kv_->pipelines.start();
+      kv_->ledger.start();
+      kv_->operations.start();
+    }
     nemesis_.start([this, begin] { return starving(cluster_.world().now_ns() - begin); });
     cluster_.world().trace().line(cluster_.world().now_ns(),
                                   "faults of this seed: " + nemesis_.allowed());
@@ -162,6 +185,30 @@ class Run {
     return "";
   }
 
+  // Recovery may lose writes, so only the ledger spans it. The other clients end their histories
+  // before it, and use new keys afterwards.
+  std::string lose_majority() {
+    const auto in = [this](uint64_t delay_ns) { return cluster_.world().now_ns() + delay_ns; };
+    const auto recovered = [this] { return kv_->recovery.pending().empty(); };
+    workload_.stopped = true;
+    kv_->pipelines.stop();
+    std::string verdict = advance(in(kDrainNs), [] { return false; });
+    if (!verdict.empty()) return verdict;
+    nemesis_.dismiss_operator();
+    kv_->recovery.start();
+    verdict = advance(in(kRecoverNs), recovered);
+    if (!verdict.empty()) return verdict;
+    nemesis_.heal();
+    kv_->recovery.end_faults();
+    verdict = advance(in(kLongestNs), recovered);
+    if (!verdict.empty()) return verdict;
+    if (!recovered()) return "recovery does not complete: " + kv_->recovery.pending();
+    workload_.key_prefix = "recovered-";
+    workload_.stopped = false;
+    for (auto& client : clients_) client->start();
+    return "";
+  }
+
   // The clients go on for a while, so that it is a cluster at work that must become whole.
   std::string recover() {
     nemesis_.heal();
@@ -174,13 +221,29 @@ class Run {
     if (!verdict.empty()) return verdict;
     if (workload_.done == before) return "not live: no operation succeeds without faults";
     workload_.stopped = true;
+    if (kv_) {
+      kv_->pipelines.stop();
+      kv_->ledger.stop();
+    }
     verdict = advance(deadline, [this] { return at_rest(); });
     if (!verdict.empty()) return verdict;
     const std::string unrest = cluster_.unrest();
     if (!unrest.empty() && !cluster_.members_change()) return "not live: " + unrest;
     if (cluster_.members_change()) verdict = settle();
+    if (verdict.empty() && kv_) verdict = audit();
     if (verdict.empty() && options_.target == Target::kv) verdict = let_expire();
     return verdict.empty() ? cluster_.compare_states() : verdict;
+  }
+
+  std::string audit() {
+    kv_->operations.check_member_lists();
+    const uint64_t before = kv_->ledger.completed_audits();
+    const auto listed = [this, before] { return kv_->ledger.completed_audits() > before; };
+    const std::string verdict = advance(cluster_.world().now_ns() + kRecoverNs, [&] {
+      kv_->ledger.audit();
+      return listed();
+    });
+    return verdict.empty() && !listed() ? "not live: no listing succeeds" : verdict;
   }
 
   // All that has a time to live goes by itself, and then the cluster is at rest.
@@ -233,6 +296,7 @@ class Run {
   const SimOptions& options_;
   SimCluster cluster_;
   Nemesis nemesis_;
+  std::unique_ptr<KvActors> kv_;  // null for other targets
   Workload workload_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   uint64_t asleep_ = 0;

@@ -62,8 +62,16 @@ uint64_t first_slowness(uint64_t seed, uint32_t number) {
   return random.between(100, 900);
 }
 
-bool changes_members(uint64_t seed) {
-  return has(seed, 14, 70);
+uint64_t max_value_padding(uint64_t seed) {
+  return has(seed, 15, 60) ? 1200 : 0;
+}
+
+Scenario scenario_of(const SimOptions& options) {
+  if (options.target != Target::kv) return Scenario::fixed;
+  if (options.scenario != Scenario::by_seed) return options.scenario;
+  if (!has(options.seed, 14, 80)) return Scenario::fixed;
+  if (has(options.seed, 30, 40)) return Scenario::careless;
+  return has(options.seed, 31, 45) ? Scenario::recovery : Scenario::careful;
 }
 
 // Short, so that sessions are forgotten while clients are at work, but not within the time for

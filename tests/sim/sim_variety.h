@@ -7,6 +7,8 @@
 #include <map>
 #include <string>
 
+#include "sim_options.h"
+
 namespace grey::sim {
 
 // How the register machine behaves as an engine.
@@ -29,9 +31,13 @@ bool has_plain_node(uint64_t seed);
 // sync takes up to half a second then, on average more than 100 ms.
 uint64_t first_slowness(uint64_t seed, uint32_t number);
 
-// Whether members come and go in a run of the kv target, and how many nodes begin without a
-// cluster.
-bool changes_members(uint64_t seed);
+// The most bytes added to a value of the kv target. Large values fill the log, so that every group,
+// the control group included, truncates it and sends snapshots.
+uint64_t max_value_padding(uint64_t seed);
+
+// Never `by_seed`.
+Scenario scenario_of(const SimOptions& options);
+// Machines that start outside the cluster, unless the scenario is `fixed`.
 inline constexpr uint32_t kNewcomers = 2;
 
 }  // namespace grey::sim

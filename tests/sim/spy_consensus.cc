@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "grey/glue/bytes.h"
+#include "grey/glue/mark.h"
 
 namespace grey::sim {
 
@@ -15,11 +16,12 @@ class SpyConsensus::SpyMachine final : public StateMachine {
 
   Status apply(const CommittedEntry* entries, uint32_t count, Completion* later) noexcept override {
     if (!spy_->process_->doomed()) {
+      report_position();
       for (uint32_t i = 0; i < count; ++i) {
         spy_->judges_.raft->applied(node(), group_number_, entries[i].index, entries[i].term,
                                     hash_of(view_of(entries[i].payload)));
         if (MembersJudge* members = spy_->judges_.members; members && group_number_ == 0) {
-          members->control_applied(entries[i].index, view_of(entries[i].payload),
+          members->control_applied({entries[i].index, entries[i].term}, view_of(entries[i].payload),
                                    spy_->process_->world()->now_ns());
         }
       }
@@ -61,6 +63,11 @@ class SpyConsensus::SpyMachine final : public StateMachine {
 
  private:
   class SpyWriter;
+
+  // Only the kv target's engine has read errors, which interrupt apply().
+  void report_position() {
+    if (spy_->judges_.members) spy_->judges_.raft->resumed(node(), group_number_, real_->applied());
+  }
 
   void show_members(const GroupStatus& status) {
     std::vector<ReplicaStatus> replicas(status.replica_count);
@@ -105,6 +112,7 @@ class SpyConsensus::SpyMachine::SpyWriter final : public Implements<SnapshotWrit
   }
   void commit(Completion* done) noexcept override {
     done_ = done;
+    machine_->report_position();
     real_->commit(this);
   }
 
@@ -112,6 +120,9 @@ class SpyConsensus::SpyMachine::SpyWriter final : public Implements<SnapshotWrit
   void complete(Status status) noexcept override {
     if (status.ok() && !machine_->spy_->process_->doomed()) {
       machine_->spy_->judges_.raft->installed(machine_->node(), machine_->group_number_, state_);
+      if (machine_->spy_->judges_.members && machine_->group_number_ == 0) {
+        GREY_MARK("sim: the control state arrives as a snapshot");
+      }
     }
     done_->complete(status);
   }

@@ -1,0 +1,182 @@
+#include "recovery_operator.h"
+
+#include <algorithm>
+
+#include "cluster/expulsion.h"
+#include "cluster/verb_fields.h"
+#include "grey/glue/mark.h"
+
+namespace grey::sim {
+
+namespace json = boost::json;
+
+RecoveryOperator::RecoveryOperator(SimCluster* cluster, LedgerClient* ledger)
+    : cluster_(cluster), ledger_(ledger), random_(cluster->world().random().branch()) {}
+
+void RecoveryOperator::start() {
+  choose_victims();
+  // While the survivors are cut off, the victims acknowledge writes that recovery cannot find.
+  const bool isolate = random_.chance(50);
+  for (uint32_t machine = 1; isolate && machine <= cluster_->size(); ++machine) {
+    if (lost_.contains(machine)) continue;
+    for (const uint32_t victim : lost_) cluster_->network().block(victim, machine);
+  }
+  cluster_->after_ms(isolate ? random_.below(6000) : 0, [this] {
+    for (const uint32_t victim : lost_) cluster_->lose(victim);
+    step();
+  });
+}
+
+// One active member always survives.
+void RecoveryOperator::choose_victims() {
+  std::vector<uint32_t> active;
+  for (uint32_t machine = 1; machine <= cluster_->size(); ++machine) {
+    const kv::Member* member = cluster_->member_at(machine);
+    if (member && member->state == kv::MemberPhase::active) active.push_back(machine);
+  }
+  if (active.empty()) return;
+  const uint32_t survivor = active[random_.below(active.size())];
+  const auto group = static_cast<uint32_t>(random_.below(kShards + 1));
+  for (int attempt = 0; attempt < 100 && has_surviving_quorum(group); ++attempt) {
+    const auto machine = static_cast<uint32_t>(random_.between(1, cluster_->size()));
+    const kv::Member* member = cluster_->member_at(machine);
+    if (machine != survivor && member && member->belongs()) lost_.insert(machine);
+  }
+}
+
+bool RecoveryOperator::is_lost(uint32_t member) {
+  const uint32_t machine = cluster_->machine_of(member);
+  return machine == 0 || lost_.contains(machine) || !cluster_->member_at(machine)->belongs();
+}
+
+bool RecoveryOperator::has_surviving_quorum(uint32_t group) {
+  const std::set<uint32_t> voters = cluster_->members_judge().voters_of(group);
+  const auto lost = std::ranges::count_if(voters, [this](uint32_t each) { return is_lost(each); });
+  return 2 * static_cast<size_t>(lost) < voters.size();
+}
+
+std::string RecoveryOperator::pending() const {
+  if (phase_ == Phase::done) return "";
+  if (phase_ != Phase::returning || lost_.empty()) return "last response: " + last_response_;
+  return cluster_->node(*lost_.begin()).name() + " returned and was not told that it is removed";
+}
+
+void RecoveryOperator::step() {
+  if (lost_.empty()) {
+    phase_ = Phase::done;
+    return cluster_->command(cluster_->any_daemon(&random_), "recover/acknowledge", "{}");
+  }
+  cluster_->after_ms(random_.between(500, 3000), [this] { step(); });
+  if (phase_ == Phase::applying) return apply();
+  if (phase_ == Phase::expelling) return expel();
+  if (phase_ == Phase::returning) return return_next_machine();
+  SimDaemon* daemon = cluster_->any_daemon(&random_);
+  if (!daemon) return;
+  daemon->document("cluster/members", [this, daemon](uint32_t status, const std::string& body) {
+    if (status == 200) request_plan(daemon, body);
+  });
+}
+
+// The coordinator's member list may be outdated, and only its names are valid in the request.
+void RecoveryOperator::request_plan(SimDaemon* daemon, const std::string& members) {
+  const json::object listing = kv::fields_of(members);
+  json::array names;
+  for (const json::value& member : listing.at("members").as_array()) {
+    if (is_lost(member.at("number").to_number<uint32_t>())) names.push_back(member.at("id"));
+  }
+  if (listing.at("members").as_array().empty()) return;
+  if (names.empty()) names.emplace_back(cluster_->node(*lost_.begin()).name());
+  const auto planned = [this, daemon, plans = plans_](uint32_t status, const std::string& body) {
+    if (phase_ != Phase::planning || plans != plans_) return;
+    last_response_ = body;
+    if (status == 200) return confirm(daemon->process()->node()->number(), kv::fields_of(body));
+    if (body.find("remove-member --force") != std::string::npos) phase_ = Phase::expelling;
+  };
+  cluster_->command(daemon, "recover/plan", serialize(json::object{{"lost", names}}), planned);
+}
+
+// The checkers excuse exactly the loss that the plan reports.
+void RecoveryOperator::confirm(uint32_t coordinator, const json::object& plan) {
+  for (const json::value& step : plan.at("groups").as_array()) {
+    const auto group = step.at("group").to_number<uint32_t>();
+    const uint32_t leader = cluster_->leader_of(group);
+    if (plans_ == 0 && leader != 0 && cluster_->status_of(leader, group)->writable != 0) {
+      cluster_->fail("recovery would force group " + std::to_string(group) +
+                     ", which has a quorum");
+    }
+    const json::value& complete_until = step.at("complete_until_ms");
+    if (!complete_until.is_null()) GREY_MARK("sim: recovery proves a group complete up to a time");
+    if (step.at("action") == "recreate") GREY_MARK("sim: recovery recreates a shard");
+    ledger_->accept_loss(group, coordinator,
+                         complete_until.is_null() ? 0 : complete_until.to_number<uint64_t>());
+    const uint64_t kept = std::min(step.at("last_index").to_number<uint64_t>(),
+                                   cluster_->judge().highest_applied(group, lost_));
+    cluster_->judge().accept_loss(group, kept);
+    cluster_->members_judge().accept_loss(group, kept);
+  }
+  plan_ = plan;
+  ++plans_;
+  phase_ = Phase::applying;
+}
+
+void RecoveryOperator::apply() {
+  if (faults_ && random_.chance(50)) {
+    // The steps take from milliseconds to seconds.
+    cluster_->after_ms(random_.below(uint64_t{4} << random_.below(10)),
+                       [this] { crash_survivor(); });
+  }
+  const auto applied = [this, plans = plans_](uint32_t status, const std::string& body) {
+    if (phase_ != Phase::applying || plans != plans_) return;
+    last_response_ = body;
+    if (status == 409) {
+      GREY_MARK("sim: a recovery plan is refused");
+      phase_ = Phase::planning;
+    } else if (status == 200 && kv::flag_at(kv::fields_of(body), "done")) {
+      GREY_MARK("sim: a recovery completes");
+      phase_ = Phase::expelling;
+    }
+  };
+  const json::object arguments = {
+      {"plan", plan_}, {"confirm", plan_.at("digest")}, {"accept_empty", true}};
+  cluster_->command(cluster_->any_daemon(&random_), "recover/apply", serialize(arguments), applied);
+}
+
+void RecoveryOperator::crash_survivor() {
+  SimDaemon* daemon = cluster_->any_daemon(&random_);
+  if (!daemon) return;
+  const uint32_t machine = daemon->process()->node()->number();
+  cluster_->cut_power(machine);
+  cluster_->after_ms(random_.below(2000), [this, machine] { cluster_->start(machine); });
+}
+
+// Removes the lost members that no plan covered, for example because every group kept its quorum.
+void RecoveryOperator::expel() {
+  bool expelled = true;
+  for (const auto& [number, member] : cluster_->members_judge().state().members) {
+    if (!member.belongs() || !is_lost(number)) continue;
+    expelled = false;
+    cluster_->command(cluster_->any_daemon(&random_), "members/remove",
+                      serialize(json::object{{"member", member.node_id}, {"force", true}}),
+                      [this](uint32_t status, const std::string& body) {
+                        last_response_ = body;
+                        if (status != 200 && phase_ == Phase::expelling) phase_ = Phase::planning;
+                      });
+  }
+  if (expelled && !faults_) phase_ = Phase::returning;
+}
+
+// One at a time: two lost nodes that meet can elect a leader, which no protocol can prevent.
+void RecoveryOperator::return_next_machine() {
+  const uint32_t machine = *lost_.begin();
+  testkit::SimNode& node = cluster_->node(machine);
+  if (!node.process()) return cluster_->start_lost(machine);
+  const bool told = !node.disk().paths_with(kv::kExpulsionPath).empty();
+  if (!told && !cluster_->is_blank(machine)) return;
+  if (told) GREY_MARK("sim: a lost node returns and learns that it is removed");
+  lost_.erase(machine);
+  cluster_->reinstall(machine);
+  cluster_->command(cluster_->any_daemon(&random_), "members/add",
+                    serialize(json::object{{"address", address_of(machine)}}));
+}
+
+}  // namespace grey::sim

@@ -1,0 +1,54 @@
+// Destroys a majority of some group, runs recovery, and checks its plans against the true state.
+#ifndef GREY_TESTS_SIM_RECOVERY_OPERATOR_H_
+#define GREY_TESTS_SIM_RECOVERY_OPERATOR_H_
+
+#include <boost/json/object.hpp>
+
+#include <set>
+#include <string>
+
+#include "ledger_client.h"
+#include "sim_cluster.h"
+
+namespace grey::sim {
+
+class RecoveryOperator {
+ public:
+  RecoveryOperator(SimCluster* cluster, LedgerClient* ledger);
+
+  // Loses the machines, then plans and applies until that succeeds, crashing survivors in between.
+  // Finally each lost machine returns once, is reinstalled and is added again.
+  void start();
+  // From now on no survivor is crashed, and lost machines may return.
+  void end_faults() { faults_ = false; }
+  // What is still to be done, or "".
+  std::string pending() const;
+
+ private:
+  enum class Phase { planning, applying, expelling, returning, done };
+
+  void choose_victims();
+  void step();
+  void request_plan(SimDaemon* daemon, const std::string& members);
+  void confirm(uint32_t coordinator, const boost::json::object& plan);
+  void apply();
+  void crash_survivor();
+  void expel();
+  void return_next_machine();
+  bool is_lost(uint32_t member);
+  bool has_surviving_quorum(uint32_t group);
+
+  SimCluster* cluster_;
+  LedgerClient* ledger_;
+  testkit::SimRandom random_;
+  Phase phase_ = Phase::planning;
+  bool faults_ = true;
+  std::set<uint32_t> lost_;  // machines
+  boost::json::object plan_;
+  uint64_t plans_ = 0;  // confirmed so far; identifies late responses
+  std::string last_response_;
+};
+
+}  // namespace grey::sim
+
+#endif  // GREY_TESTS_SIM_RECOVERY_OPERATOR_H_

@@ -1,0 +1,60 @@
+// What operators and clients do to a simulated cluster.
+#include <utility>
+
+#include "sim_cluster.h"
+
+namespace grey::sim {
+
+std::string address_of(uint32_t machine) {
+  return "10.0.0." + std::to_string(machine) + ":9080";
+}
+
+void SimCluster::after_ms(uint64_t delay_ms, std::function<void()> action) {
+  world_.after(delay_ms * testkit::kMillisecondNs, nullptr, std::move(action));
+}
+
+void SimCluster::fail(const std::string& violation) {
+  if (violation_.empty()) violation_ = violation;
+}
+
+SimDaemon* SimCluster::any_daemon(testkit::SimRandom* random) {
+  std::vector<SimDaemon*> running;
+  for (uint32_t number = 1; number <= size(); ++number) {
+    if (daemon(number)) running.push_back(daemon(number));
+  }
+  return running.empty() ? nullptr : running[random->below(running.size())];
+}
+
+void SimCluster::command(SimDaemon* daemon, const std::string& verb, const std::string& arguments,
+                         const Response& done) {
+  if (!daemon) return;
+  const std::string line =
+      "operator: " + verb + " " + arguments + " at " + daemon->process()->node()->name();
+  trace(line);
+  daemon->act(verb, arguments, world_.random().between(1, 10) * testkit::kSecondNs,
+              [this, line, done](uint32_t status, const std::string& body) {
+                trace(line + ": " + std::to_string(status) + " " + body);
+                if (done) done(status, body);
+              });
+}
+
+void SimCluster::reinstall(uint32_t number) {
+  kill(number);
+  wipe(number);
+  lost_.erase(number);
+  start(number);
+}
+
+void SimCluster::lose(uint32_t number) {
+  cut_power(number);
+  lost_.insert(number);
+  trace(node(number).name() + " is lost permanently");
+}
+
+// Recovery discarded the end of its logs, so they are not compared with the cluster's.
+void SimCluster::start_lost(uint32_t number) {
+  node(number).power_on();
+  boot(number, {&lost_judge_, nullptr});
+}
+
+}  // namespace grey::sim
