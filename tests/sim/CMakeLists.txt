@@ -15,7 +15,7 @@ target_link_libraries(greysim_checkers PUBLIC grey::sdk)
 add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc coverage.cc members_judge.cc membership_control.cc nemesis.cc nemesis_kinds.cc nemesis_certificates.cc plugin_set.cc
   register_machine.cc sim_client.cc sim_cluster.cc sim_daemon.cc sim_daemon_serve.cc sim_run.cc sim_tls.cc sim_variety.cc spy_consensus.cc
   careless_operator.cc ledger_client.cc misreading_storage.cc nemesis_engine.cc operations_checker.cc pipeline_client.cc
-  recovery_operator.cc sim_cluster_operations.cc)
+  durable_engine.cc recovery_operator.cc sim_cluster_operations.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing)
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
@@ -141,7 +141,7 @@ grey_add_sim_test(sim_finds_removes_too_early 300
   greysim_removes_too_early --seeds 1..2000 --nodes both --target kv --expect "was called removed and still has")
 grey_add_sim_test(sim_finds_ignores_snapshots 300
   greysim_ignores_snapshots --seeds 1..1000 --nodes both --target kv --scenario careful
-  --expect "stale control state" --expect "does not end")
+  --expect "stale control state" --expect "does not end" --expect "does not join")
 grey_add_sim_test(sim_finds_expels_needed_nodes 300
   greysim_expels_needed_nodes --seeds 1..1000 --nodes 5 --target kv --scenario careless
   --expect "a command destroyed a quorum")

@@ -41,10 +41,12 @@ void CarelessOperator::issue_command() {
 }
 
 void CarelessOperator::send(const std::string& verb, const std::string& arguments) {
-  cluster_->command(cluster_->any_daemon(&random_), verb, arguments,
-                    [](uint32_t status, const std::string&) {
-                      if (status == 409) GREY_MARK("sim: an unsafe command is refused");
-                    });
+  // Many machines are not members, and only reject the command.
+  const uint32_t leader = random_.chance(50) ? cluster_->leader_of(0) : 0;
+  SimDaemon* daemon = leader != 0 ? cluster_->daemon(leader) : cluster_->any_daemon(&random_);
+  cluster_->command(daemon, verb, arguments, [](uint32_t status, const std::string&) {
+    if (status == 409) GREY_MARK("sim: an unsafe command is refused");
+  });
 }
 
 uint32_t CarelessOperator::any_machine() {
@@ -100,11 +102,26 @@ void CarelessOperator::recover_without_confirmation() {
                     apply);
 }
 
-void CarelessOperator::mishandle_outage() {
-  if (!powered_off_.empty()) return;
-  for (uint64_t left = random_.between(1, 4); left > 0; --left) {
+// Often the smallest set that stops one shard, so that the control group still takes commands.
+void CarelessOperator::choose_outage() {
+  if (random_.chance(60)) {
+    const auto group = static_cast<uint32_t>(random_.between(1, kShards));
+    const std::set<uint32_t> voters = cluster_->members_judge().voters_of(group);
+    for (const uint32_t voter : voters) {
+      const uint32_t machine = cluster_->machine_of(voter);
+      if (machine != 0 && 2 * powered_off_.size() < voters.size()) powered_off_.insert(machine);
+    }
+    return;
+  }
+  for (uint64_t left = random_.between(1, 3); left > 0; --left) {
     powered_off_.insert(static_cast<uint32_t>(random_.between(1, cluster_->size())));
   }
+}
+
+void CarelessOperator::mishandle_outage() {
+  if (!powered_off_.empty()) return;
+  choose_outage();
+  if (powered_off_.empty()) return;
   for (const uint32_t machine : powered_off_) {
     // A staggered outage makes a command unsafe after it was accepted.
     const uint64_t off_ms = random_.chance(70) ? 0 : random_.below(35'000);
@@ -113,7 +130,7 @@ void CarelessOperator::mishandle_outage() {
       cluster_->cut_power(machine);
       cluster_->hold_down(machine, true);
     });
-    for (int attempt = 0; attempt < 4; ++attempt) {
+    for (int attempt = 0; attempt < 6; ++attempt) {
       cluster_->after_ms(off_ms + random_.below(15'000), [this, machine] {
         if (finished_) return;
         if (random_.chance(35)) return replace(machine);
@@ -121,7 +138,7 @@ void CarelessOperator::mishandle_outage() {
       });
     }
   }
-  cluster_->after_ms(random_.between(36'000, 60'000), [this] { end_outage(); });
+  cluster_->after_ms(random_.between(40'000, 70'000), [this] { end_outage(); });
 }
 
 void CarelessOperator::end_outage() {

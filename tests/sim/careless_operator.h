@@ -32,6 +32,7 @@ class CarelessOperator {
   void change_setting();
   void transfer_leadership();
   void recover_without_confirmation();
+  void choose_outage();
   void end_outage();
   void cancel_hopeless_jobs();
   void send(const std::string& verb, const std::string& arguments);

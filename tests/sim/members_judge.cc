@@ -235,7 +235,9 @@ void MembersJudge::opened(const GroupOptions& options, uint64_t known, ReplicaLo
   const Watched& watched = groups_[options.group];
   if (watched.recovered) return;
   const bool replaces = left == ReplicaLog::kept && known != options.replica_id;
-  if (replaces && (options.replica_id < known || watched.places.contains(known))) {
+  // During a change, the configuration that removed it may have committed unobserved.
+  const bool is_member = watched.seen <= watched.index && watched.places.contains(known);
+  if (replaces && (options.replica_id < known || is_member)) {
     fail(name_of(options.group, options.replica_id) + " is opened in place of " +
          std::to_string(known) + ", which its group has not removed");
   }

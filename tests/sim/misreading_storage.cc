@@ -1,6 +1,7 @@
 #include "misreading_storage.h"
 
 #include <cstring>
+#include <memory>
 
 #include "grey/glue/mark.h"
 #include "grey/glue/plugin.h"

@@ -56,6 +56,8 @@ uint64_t Nemesis::total() const {
 
 void Nemesis::start(std::function<bool()> starving) {
   starving_ = std::move(starving);
+  // Before other commands shrink the cluster until every outage stops the control group too.
+  if (careless_ && random_.chance(50)) later(500, 2000, [this] { long_outage(); });
   plan();
 }
 

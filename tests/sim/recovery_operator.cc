@@ -22,6 +22,7 @@ void RecoveryOperator::start() {
     for (const uint32_t victim : lost_) cluster_->network().block(victim, machine);
   }
   cluster_->after_ms(isolate ? random_.below(6000) : 0, [this] {
+    add_stranded_members();
     for (const uint32_t victim : lost_) cluster_->lose(victim);
     step();
   });
@@ -41,6 +42,22 @@ void RecoveryOperator::choose_victims() {
     const auto machine = static_cast<uint32_t>(random_.between(1, cluster_->size()));
     const kv::Member* member = cluster_->member_at(machine);
     if (machine != survivor && member && member->belongs()) lost_.insert(machine);
+  }
+}
+
+// A member that missed the admission of every other survivor refuses their connections, and cannot
+// rejoin. The operator has to treat it as lost.
+void RecoveryOperator::add_stranded_members() {
+  const MembersJudge& judge = cluster_->members_judge();
+  std::set<uint32_t> survivors;
+  for (const auto& [number, member] : judge.state().members) {
+    if (!is_lost(number) && !judge.known_to(number).empty()) survivors.insert(number);
+  }
+  const auto survives = [&survivors](uint32_t member) { return survivors.contains(member); };
+  for (const uint32_t member : std::set(survivors)) {
+    if (survivors.size() == 1 || std::ranges::any_of(judge.known_to(member), survives)) continue;
+    lost_.insert(cluster_->machine_of(member));
+    survivors.erase(member);
   }
 }
 
@@ -171,7 +188,8 @@ void RecoveryOperator::return_next_machine() {
   testkit::SimNode& node = cluster_->node(machine);
   if (!node.process()) return cluster_->start_lost(machine);
   const bool told = !node.disk().paths_with(kv::kExpulsionPath).empty();
-  if (!told && !cluster_->is_blank(machine)) return;
+  // If its admission was lost too, the cluster refuses it as an unknown node instead.
+  if (!told && cluster_->member_at(machine) && !cluster_->is_blank(machine)) return;
   if (told) GREY_MARK("sim: a lost node returns and learns that it is removed");
   lost_.erase(machine);
   cluster_->reinstall(machine);

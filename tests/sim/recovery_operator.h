@@ -28,6 +28,7 @@ class RecoveryOperator {
   enum class Phase { planning, applying, expelling, returning, done };
 
   void choose_victims();
+  void add_stranded_members();
   void step();
   void request_plan(SimDaemon* daemon, const std::string& members);
   void confirm(uint32_t coordinator, const boost::json::object& plan);

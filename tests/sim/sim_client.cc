@@ -12,6 +12,7 @@ namespace {
 constexpr uint64_t kAnswerTimeoutNs = 3 * kSecondNs;
 constexpr uint64_t kOperationTimeoutNs = 6 * kSecondNs;
 constexpr uint64_t kSessionTimeoutNs = 20 * kSecondNs;
+constexpr uint64_t kMaxPaddingBytes = 1200;
 constexpr uint32_t kClientNumbers = 1000;  // more than there are clients
 
 }  // namespace
@@ -56,10 +57,7 @@ void SimClient::begin() {
     request_.expected = known_[request_.key].value;
     request_.expected_revision = known_[request_.key].revision;
   }
-  if (const uint64_t most = max_value_padding(cluster_->options().seed);
-      most != 0 && cluster_->options().target == Target::kv) {
-    request_.padding = random_.below(most);
-  }
+  if (truncates_logs(cluster_->options())) request_.padding = random_.below(kMaxPaddingBytes);
   const bool timed = request_.value != 0 && cluster_->options().target == Target::kv;
   if (timed && random_.chance(20)) request_.ttl_ms = random_.between(100, kMostTtlMs);
   op_ = {request_.kind,    OpOutcome::unknown, request_.value, request_.expected,

@@ -73,7 +73,7 @@ void SimCluster::boot(uint32_t number, const Judges& judges) {
   testkit::SimProcess* process = machine.boot(1 + static_cast<uint32_t>(options_.seed % 2));
   daemons_[number - 1] =
       new SimDaemon(process, plugins_, options_, judges, &register_disks_[number - 1],
-                    &read_faults(number), tls_.get(), bootstrap_peers(number));
+                    &engine_disks_[number], tls_.get(), bootstrap_peers(number));
   process->on_shutdown = [this, number](const std::string& reason) {
     if (!disk_has_failed(number)) fail(node(number).name() + " gave up: " + reason);
   };
@@ -128,6 +128,7 @@ NodeImage SimCluster::image_of(uint32_t number) {
   NodeImage image = {node(number).disk(), register_disks_[number - 1], node(number).identity(), {}};
   SimDaemon* running = daemon(number);
   if (running && running->consensus()) image.replicas = running->consensus()->replica_ids();
+  image.engine = engine_disks_[number].flushed;
   return image;
 }
 
@@ -150,7 +151,7 @@ void SimCluster::replace_directory(uint32_t number, const NodeImage& image) {
   disk.set_capacity_bytes(testkit::SimDisk::kUsualCapacity);
   node(number).identity() = image.identity;
   most_groups_[number - 1] = 0;
-  read_faults(number).clear();
+  engine_disks_[number] = {image.engine, {}};
 }
 
 bool SimCluster::disk_has_failed(uint32_t number) {

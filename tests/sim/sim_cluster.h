@@ -20,6 +20,7 @@ struct NodeImage {
   RegisterDisk registers;
   Identity identity{};
   std::map<uint32_t, uint64_t> replicas;  // ids of those that were open, by group
+  EnginePartitions engine{};
 };
 
 // The Raft address of a machine.
@@ -84,7 +85,7 @@ class SimCluster {
   // Starts a lost machine with its old data. Only other nodes can reach it.
   void start_lost(uint32_t number);
   bool has_lost_machines() const { return !lost_.empty(); }
-  ReadFaults& read_faults(uint32_t number) { return read_faults_[number]; }
+  ReadFaults& read_faults(uint32_t number) { return engine_disks_[number].read_faults; }
 
   // A random running daemon, or null.
   SimDaemon* any_daemon(testkit::SimRandom* random);
@@ -152,7 +153,7 @@ class SimCluster {
   std::vector<size_t> most_groups_;      // that have been open there at one time
   std::vector<uint64_t> errors_before_;  // of each disk, when its daemon was started
   bool disk_has_failed(uint32_t number);
-  std::map<uint32_t, ReadFaults> read_faults_;  // by machine
+  std::map<uint32_t, EngineDisk> engine_disks_;  // by machine
   std::set<uint32_t> lost_;
   RaftJudge lost_judge_;
   std::string violation_;

@@ -16,14 +16,14 @@ using testkit::SimLoop;
 
 SimDaemon::SimDaemon(testkit::SimProcess* process, const PluginSet& plugins,
                      const SimOptions& options, const Judges& judges, RegisterDisk* register_disk,
-                     ReadFaults* read_faults, const SimTls* tls,
+                     EngineDisk* engine_disk, const SimTls* tls,
                      const std::vector<uint32_t>& bootstrap_peers)
     : process_(process),
       plugins_(plugins),
       options_(options),
       judges_(judges),
       register_disk_(register_disk),
-      read_faults_(read_faults),
+      engine_disk_(engine_disk),
       tls_(tls) {
   write_settings(bootstrap_peers);
 }
@@ -101,9 +101,15 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
   peers_ = make_ref<greyd::PeerLinks>(std::move(world), std::move(links));
   process_->peers = peers_.get();
 
-  if (!start_plugin(plugins.storage)) return false;
-  storage_ = query_interface<Storage>(loaded_.back().plugin.get());
-  misreading_storage_ = std::make_unique<MisreadingStorage>(storage_.get(), read_faults_);
+  if (truncates_logs(options_) && options_.storage.empty()) {
+    durable_engine_ = std::make_unique<DurableEngine>(process_, &engine_disk_->flushed);
+    storage_ = Ref<Storage>::share(durable_engine_.get());
+  } else {
+    if (!start_plugin(plugins.storage)) return false;
+    storage_ = query_interface<Storage>(loaded_.back().plugin.get());
+  }
+  misreading_storage_ =
+      std::make_unique<MisreadingStorage>(storage_.get(), &engine_disk_->read_faults);
   process_->interfaces[Storage::kInterfaceId] = misreading_storage_.get();
 
   if (!start_plugin(plugins.consensus, raft_options(options_.seed))) return false;

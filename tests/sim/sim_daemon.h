@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "durable_engine.h"
 #include "grey/draft/peers.h"
 #include "grey/kv.h"
 #include "grey/storage.h"
@@ -38,6 +39,12 @@ struct RegisterReplica {
 };
 using RegisterDisk = std::map<uint32_t, RegisterReplica>;  // by group
 
+// The state of a machine's storage engine that survives a restart.
+struct EngineDisk {
+  EnginePartitions flushed;
+  ReadFaults read_faults;
+};
+
 struct ClientRequest {
   OpKind kind = OpKind::get;
   std::string key;
@@ -64,7 +71,7 @@ class SimDaemon final : private PeerObserver {
  public:
   // `bootstrap_peers`: the numbers of their machines. `tls`: null without.
   SimDaemon(testkit::SimProcess* process, const PluginSet& plugins, const SimOptions& options,
-            const Judges& judges, RegisterDisk* register_disk, ReadFaults* read_faults,
+            const Judges& judges, RegisterDisk* register_disk, EngineDisk* engine_disk,
             const SimTls* tls, const std::vector<uint32_t>& bootstrap_peers);
 
   // Starts everything in the next turn of loop 0.
@@ -131,11 +138,12 @@ class SimDaemon final : private PeerObserver {
   const SimOptions& options_;
   const Judges judges_;
   RegisterDisk* register_disk_;
-  ReadFaults* read_faults_;
+  EngineDisk* engine_disk_;
   const SimTls* tls_;
   std::vector<Loaded> loaded_;
   Ref<Transport> transport_;
   Ref<greyd::PeerLinks> peers_;
+  std::unique_ptr<DurableEngine> durable_engine_;
   Ref<Storage> storage_;
   std::unique_ptr<MisreadingStorage> misreading_storage_;
   Ref<Consensus> consensus_;

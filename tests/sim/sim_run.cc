@@ -161,7 +161,10 @@ class Run {
     nemesis_.start([this, begin] { return starving(cluster_.world().now_ns() - begin); });
     cluster_.world().trace().line(cluster_.world().now_ns(),
                                   "faults of this seed: " + nemesis_.allowed());
-    const uint64_t earliest = cluster_.world().now_ns() + options_.sim_seconds * kSecondNs;
+    // One outage of the careless operator takes about a minute.
+    const uint64_t stretch = scenario_of(options_) == Scenario::careless ? 2 : 1;
+    const uint64_t earliest =
+        cluster_.world().now_ns() + options_.sim_seconds * stretch * kSecondNs;
     const std::string verdict = advance(kLongestNs, [this, earliest] {
       return cluster_.world().now_ns() >= earliest && minima_missing().empty();
     });
@@ -230,9 +233,34 @@ class Run {
     const std::string unrest = cluster_.unrest();
     if (!unrest.empty() && !cluster_.members_change()) return "not live: " + unrest;
     if (cluster_.members_change()) verdict = settle();
+    if (verdict.empty() && cluster_.members_change()) verdict = join_idle_cluster();
     if (verdict.empty() && kv_) verdict = audit();
     if (verdict.empty() && options_.target == Target::kv) verdict = let_expire();
     return verdict.empty() ? cluster_.compare_states() : verdict;
+  }
+
+  // Adds a spare machine or, if there is none, wipes a member. The logs may be truncated by now,
+  // and no later command hides what the node fails to learn from a snapshot.
+  std::string join_idle_cluster() {
+    const auto is_member = [this](uint32_t machine) {
+      const kv::Member* member = cluster_.member_at(machine);
+      return member && member->belongs() && member->state != kv::MemberPhase::joining;
+    };
+    uint32_t machine = cluster_.size();
+    while (machine > 1 && is_member(machine)) --machine;
+    const bool spare = !is_member(machine);
+    const kv::ClusterWish settings = cluster_.members_judge().state().cluster;
+    const uint32_t needed = std::max({2u, settings.write_quorum, settings.read_quorum});
+    if (!spare && settings.replication_factor <= needed) return "";
+    cluster_.reinstall(machine);
+    if (spare) {
+      cluster_.command(cluster_.daemon(cluster_.leader_of(0)), "members/add",
+                       R"({"address":")" + address_of(machine) + R"("})");
+    }
+    std::string verdict =
+        advance(cluster_.world().now_ns() + kLongestNs, [&] { return is_member(machine); });
+    if (!verdict.empty()) return verdict;
+    return is_member(machine) ? settle() : cluster_.node(machine).name() + " does not join";
   }
 
   std::string audit() {

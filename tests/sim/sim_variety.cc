@@ -62,8 +62,8 @@ uint64_t first_slowness(uint64_t seed, uint32_t number) {
   return random.between(100, 900);
 }
 
-uint64_t max_value_padding(uint64_t seed) {
-  return has(seed, 15, 60) ? 1200 : 0;
+bool truncates_logs(const SimOptions& options) {
+  return options.target == Target::kv && has(options.seed, 15, 70);
 }
 
 Scenario scenario_of(const SimOptions& options) {

@@ -31,9 +31,9 @@ bool has_plain_node(uint64_t seed);
 // sync takes up to half a second then, on average more than 100 ms.
 uint64_t first_slowness(uint64_t seed, uint32_t number);
 
-// The most bytes added to a value of the kv target. Large values fill the log, so that every group,
-// the control group included, truncates it and sends snapshots.
-uint64_t max_value_padding(uint64_t seed);
+// Whether the kv target uses a durable engine and large values. Every group, the control group
+// included, then truncates its log and sends snapshots.
+bool truncates_logs(const SimOptions& options);
 
 // Never `by_seed`.
 Scenario scenario_of(const SimOptions& options);

@@ -1,0 +1,63 @@
+// A storage engine whose flushed state survives a crash. The memory plugin never reports anything
+// as durable, so a cluster that uses it never truncates a log.
+#ifndef GREY_TESTS_SIM_DURABLE_ENGINE_H_
+#define GREY_TESTS_SIM_DURABLE_ENGINE_H_
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "grey/storage.h"
+#include "grey/testkit/service.h"
+#include "grey/testkit/sim_process.h"
+
+namespace grey::sim {
+
+struct EnginePartition {
+  using Records = std::map<std::string, std::string>;
+
+  std::shared_ptr<Records> records = std::make_shared<Records>();  // copied on write
+  uint64_t applied_index = 0;
+  uint64_t applied_term = 0;
+  uint64_t generation = 0;
+  std::string label;
+};
+using EnginePartitions = std::map<uint32_t, EnginePartition>;
+
+class DurableEngine final : public testkit::Service<Storage> {
+ public:
+  // `flushed` belongs to the machine and outlives the process.
+  DurableEngine(testkit::SimProcess* process, EnginePartitions* flushed)
+      : process_(process), flushed_(flushed), current_(*flushed) {}
+
+  void limits(StorageLimits* out) noexcept override;
+  Status open_partition(uint32_t partition, PartitionState* state) noexcept override;
+  Status try_write(const WriteBatch* batch) noexcept override;
+  void submit_write(Loop* loop, const WriteBatch* batch, Completion* done) noexcept override;
+  Status try_get(uint32_t partition, ByteView key, ValueSink* sink) noexcept override;
+  void submit_get(Loop* loop, uint32_t partition, ByteView key, ValueDone* done) noexcept override;
+  void submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept override;
+  Status open_view(uint32_t partition, StorageView** out) noexcept override;
+  Status begin_import(uint32_t partition, uint64_t applied_index, uint64_t applied_term,
+                      ByteView label, StorageImport** out) noexcept override;
+  ByteView import_label(uint32_t partition) noexcept override;
+  void submit_flush(Loop* loop, Completion* done) noexcept override;
+  uint64_t durable_index(uint32_t partition) noexcept override;
+  void submit_drop(Loop* loop, uint32_t partition, Completion* done) noexcept override;
+  void statistics(StorageStatistics* out) noexcept override;
+  void submit_verify(Loop* loop, ErrorText* error, Completion* done) noexcept override;
+
+ private:
+  class Import;
+
+  // Switches the partition to a new generation, durably.
+  void replace(uint32_t partition, EnginePartition content);
+
+  testkit::SimProcess* process_;
+  EnginePartitions* flushed_;
+  EnginePartitions current_;
+};
+
+}  // namespace grey::sim
+
+#endif  // GREY_TESTS_SIM_DURABLE_ENGINE_H_
