@@ -311,7 +311,8 @@ void SegmentKeeper::job_done(const std::shared_ptr<Job>& job) {
   const bool freed = job->stored && !job->leaving.empty();
   std::vector<SegmentInfo>& left = job->stored ? free_ : leaving_;
   left.insert(left.end(), job->leaving.begin(), job->leaving.end());
-  drop_wanted_ = !leaving_.empty();
+  // If the next segment exists, only repeating the failed job tells the lane that space is back.
+  drop_wanted_ = !leaving_.empty() || (next_ && !job->stored);
   if (job->status.ok()) {
     if (job->prepares) {
       next_ = std::make_unique<Segment>(Segment{job->next, std::move(job->file)});
