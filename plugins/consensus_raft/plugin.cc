@@ -48,12 +48,10 @@ GREY_PLUGIN_DESCRIPTOR({
              .type = "size",
              .default_text = "64MiB",
              .allowed = "0..1TiB",
-             .documentation =
-                 "Below so many free bytes of the data directory's disk the shards led here "
-                 "refuse writes as no_space (507), deletes pass, and are handed over after a "
-                 "second "
-                 "to a replica whose disk has room, if there is one; with a quarter more they take "
-                 "writes again. 0: never."},
+             .documentation = "Disk space to keep free beyond the storage engine's reserve. Below "
+                              "it, shards led here refuse writes (507) but not deletes, and move "
+                              "to a leader with space. Writes resume at a quarter more. Below "
+                              "twice this value the node reclaims log and engine space. 0: off."},
             {.name = "entry_cache",
              .type = "size",
              .default_text = "4MiB",

@@ -32,12 +32,12 @@ class SmallDisks(ClusterTest):
     def mount(self, directory, size_mib):
         command("mount", "-t", "tmpfs", "-o", f"size={size_mib}m", "tmpfs", directory)
 
-    def start(self, *sizes_mib):
+    def start(self, *sizes_mib, more=""):
         replace = {"engine: rocksdb": f"engine: {self.engine}"}
         if len(sizes_mib) == 1:
             replace.update({rf"{name}: \d": f"{name}: 1"
                             for name in ("replication_factor", "write_quorum", "read_quorum")})
-        self.cluster = self.make_cluster(len(sizes_mib), replace=replace)
+        self.cluster = self.make_cluster(len(sizes_mib), replace=replace, more=more)
         for node, size_mib in zip(self.cluster.nodes, sizes_mib):
             os.makedirs(node.data_dir)
             self.mount(node.data_dir, size_mib)
@@ -109,6 +109,20 @@ class OneNode(SmallDisks):
 
 class OneNodeLmdb(OneNode):
     engine = "lmdb"
+
+
+class LongStop(SmallDisks):
+    engine = "lmdb"
+
+    def test_stop_with_a_full_engine(self):
+        self.start(250, more="\nplugins: {options: {raft: {min_free: 0}, lmdb: {write_buffer: 4MiB}}}\n")
+        keys = self.fill("key")
+        self.assertIn("storage engine has no space", str(self.node.document("/v1/cluster/status")["problems"]))
+        self.node.stop(60)
+        command("mount", "-o", "remount,size=1g", self.node.data_dir)
+        self.cluster.start().wait_healthy(PATIENCE_S)
+        self.client.close()
+        self.check_kept(keys)
 
 
 class LongCluster(SmallDisks):
