@@ -94,8 +94,8 @@ class QuotaFileSystem final : public rocksdb::FileSystemWrapper {
 }  // namespace
 
 std::shared_ptr<rocksdb::FileSystem> with_quota_as_no_space(
-    std::shared_ptr<rocksdb::FileSystem> target) {
-  return std::make_shared<QuotaFileSystem>(std::move(target));
+    const std::shared_ptr<rocksdb::FileSystem>& target) {
+  return std::make_shared<QuotaFileSystem>(target);
 }
 
 }  // namespace grey::rocks

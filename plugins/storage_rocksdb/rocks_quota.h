@@ -11,7 +11,7 @@ namespace grey::rocks {
 
 // Wraps `target`: every operation that allocates disk space returns NoSpace for EDQUOT.
 std::shared_ptr<rocksdb::FileSystem> with_quota_as_no_space(
-    std::shared_ptr<rocksdb::FileSystem> target);
+    const std::shared_ptr<rocksdb::FileSystem>& target);
 
 }  // namespace grey::rocks
 

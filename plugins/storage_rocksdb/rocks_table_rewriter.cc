@@ -17,6 +17,8 @@ namespace {
 // RocksDB admits a compaction if tables + input + compaction buffer fit into the space limit.
 // Reaching the limit itself would fail flushes, so it is out of reach and the buffer is varied.
 constexpr uint64_t kSpaceLimit = uint64_t{1} << 60;
+// Admits everything. Not 0: RocksDB's unsigned sum goes negative if a table is registered twice.
+constexpr uint64_t kAdmitAllBuffer = kSpaceLimit / 2;
 constexpr uint64_t kSamplesPerTable = 512;
 
 // CompactFiles runs on the calling thread. Background compactions get no filter.
@@ -70,6 +72,7 @@ void TableRewriter::configure(rocksdb::Options* options) {
   options->compaction_filter_factory = std::make_shared<ObsoleteValueFilters>();
   options->listeners.push_back(std::make_shared<FullDiskListener>());
   options->sst_file_manager->SetMaxAllowedSpaceUsage(kSpaceLimit);
+  options->sst_file_manager->SetCompactionBufferSize(kAdmitAllBuffer);
 }
 
 TableRewriter::TableRewriter(rocksdb::DB* db) : db_(db), options_(db->GetOptions()) {}
@@ -82,7 +85,8 @@ uint64_t TableRewriter::property(const std::string& name) const {
 // A disk that cannot report its free space counts as empty.
 uint64_t TableRewriter::free_bytes() const {
   uint64_t free = 0;
-  if (!db_->GetEnv()->GetFreeSpace(db_->GetName(), &free).ok()) return kSpaceLimit;
+  if (!db_->GetEnv()->GetFreeSpace(db_->GetName(), &free).ok())
+    return kSpaceLimit - kAdmitAllBuffer;
   return free - std::min(free, property(rocksdb::DB::Properties::kCurSizeAllMemTables));
 }
 
@@ -142,7 +146,7 @@ rocksdb::Status TableRewriter::rewrite(const std::vector<std::string>& tables, i
   options.compression = rocksdb::kDisableCompressionOption;  // as configured for the level
   options.max_subcompactions = 1;
   // The limit goes by input size, but the caller knows that the output fits.
-  options_.sst_file_manager->SetCompactionBufferSize(0);
+  options_.sst_file_manager->SetCompactionBufferSize(kAdmitAllBuffer);
   active_rewriter = this;
   rocksdb::Status status = db_->CompactFiles(options, tables, level);
   active_rewriter = nullptr;
