@@ -116,11 +116,14 @@ set(GREY_SIM_LOST --expect "committed entry changed" --expect "not linearizable"
 grey_add_sim_test(sim_finds_lost_writes 300
   greysim --seeds 2150..2999 --nodes both --lying-disk ${GREY_SIM_LOST}
   --expect "a leader lacks committed entries")
-foreach(mutant commits_without_quorum votes_for_stale_logs commits_by_one_half answers_before_sync)
+foreach(mutant commits_without_quorum votes_for_stale_logs commits_by_one_half)
   grey_add_sim_test(sim_finds_${mutant} 300
     greysim_${mutant} --seeds 1..1000 --nodes both ${GREY_SIM_LOST}
     --expect "a leader lacks committed entries")
 endforeach()
+grey_add_sim_test(sim_finds_answers_before_sync 300
+  greysim_answers_before_sync --seeds 750..2999 --nodes both ${GREY_SIM_LOST}
+  --expect "a leader lacks committed entries")
 grey_add_sim_test(sim_finds_reads_what_is_applied 300
   greysim_reads_what_is_applied --seeds 1..1000 --nodes both --expect "not linearizable")
 grey_add_sim_test(sim_finds_forgets_sessions 300

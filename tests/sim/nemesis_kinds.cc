@@ -67,6 +67,10 @@ bool Nemesis::is_possible(Fault fault) const {
     return !recovers;
   }
   if (fault == &Nemesis::long_outage) return careless_.has_value();
+  // The memory engine loses a rebuilt replica at the next restart.
+  if (fault == &Nemesis::fail_engine_reads || fault == &Nemesis::corrupt_engine) {
+    return truncates_logs(cluster_->options());
+  }
   if (fault == &Nemesis::change_membership || fault == &Nemesis::part_halves) {
     return cluster_->options().target == Target::registers;
   }

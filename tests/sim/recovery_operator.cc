@@ -23,7 +23,11 @@ void RecoveryOperator::start() {
   }
   cluster_->after_ms(isolate ? random_.below(6000) : 0, [this] {
     add_stranded_members();
-    for (const uint32_t victim : lost_) cluster_->lose(victim);
+    for (const uint32_t victim : lost_) {
+      known_members_[victim] =
+          cluster_->members_judge().known_to(cluster_->member_at(victim)->number);
+      cluster_->lose(victim);
+    }
     step();
   });
 }
@@ -182,14 +186,20 @@ void RecoveryOperator::expel() {
   if (expelled && !faults_) phase_ = Phase::returning;
 }
 
+// A node whose admission was lost too, or that knows no current member, is only refused.
+bool RecoveryOperator::can_be_told(uint32_t machine) {
+  return cluster_->member_at(machine) && !cluster_->is_blank(machine) &&
+         std::ranges::any_of(known_members_[machine],
+                             [this](uint32_t each) { return !is_lost(each); });
+}
+
 // One at a time: two lost nodes that meet can elect a leader, which no protocol can prevent.
 void RecoveryOperator::return_next_machine() {
   const uint32_t machine = *lost_.begin();
   testkit::SimNode& node = cluster_->node(machine);
   if (!node.process()) return cluster_->start_lost(machine);
   const bool told = !node.disk().paths_with(kv::kExpulsionPath).empty();
-  // If its admission was lost too, the cluster refuses it as an unknown node instead.
-  if (!told && cluster_->member_at(machine) && !cluster_->is_blank(machine)) return;
+  if (!told && can_be_told(machine)) return;
   if (told) GREY_MARK("sim: a lost node returns and learns that it is removed");
   lost_.erase(machine);
   cluster_->reinstall(machine);

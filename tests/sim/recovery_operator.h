@@ -4,6 +4,7 @@
 
 #include <boost/json/object.hpp>
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -36,6 +37,7 @@ class RecoveryOperator {
   void crash_survivor();
   void expel();
   void return_next_machine();
+  bool can_be_told(uint32_t machine);
   bool is_lost(uint32_t member);
   bool has_surviving_quorum(uint32_t group);
 
@@ -44,7 +46,8 @@ class RecoveryOperator {
   testkit::SimRandom random_;
   Phase phase_ = Phase::planning;
   bool faults_ = true;
-  std::set<uint32_t> lost_;  // machines
+  std::set<uint32_t> lost_;                               // machines
+  std::map<uint32_t, std::set<uint32_t>> known_members_;  // by lost machine
   boost::json::object plan_;
   uint64_t plans_ = 0;  // confirmed so far; identifies late responses
   std::string last_response_;
