@@ -81,8 +81,9 @@ void OperationsChecker::check_member_lists() {
         reported += ":" + kv::text_at(member.as_object(), "state");
       }
       if (reported == committed) return;
-      cluster_->fail("stale control state: " + cluster_->node(machine).name() + " reports" +
-                     reported + " instead of" + committed);
+      std::string violation = "stale control state: " + cluster_->node(machine).name();
+      cluster_->fail(
+          violation.append(" reports").append(reported).append(" instead of").append(committed));
     });
   }
 }

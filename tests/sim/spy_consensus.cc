@@ -4,6 +4,7 @@
 
 #include "grey/glue/bytes.h"
 #include "grey/glue/mark.h"
+#include "grey/glue/plugin.h"
 
 namespace grey::sim {
 
@@ -179,7 +180,12 @@ void SpyConsensus::drop_group(uint32_t group, uint64_t replica_id, Completion* d
       machines_.erase(found);
     }
   }
-  real_->drop_group(group, replica_id, done);
+  real_->drop_group(group, replica_id, completion([this, done](Status status) {
+                      // The log is unusable, so the service opens no replica until the node is
+                      // restarted.
+                      if (judges_.members && status.code == StatusCode::failed) refused_ = true;
+                      done->complete(status);
+                    }));
 }
 
 std::map<uint32_t, uint64_t> SpyConsensus::replica_ids() const {

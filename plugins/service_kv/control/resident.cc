@@ -118,13 +118,7 @@ void Resident::open(GroupRoute* route, uint64_t replica_id) {
     post(loop_, [this, route, opened] {
       const uint32_t number = route->group_number();
       const bool holds_something = opened.status.ok() && opened.replica.applied.index != 0;
-      if (holds_something && !stopped_) {
-        // Of an earlier replica here, whose log has gone first.
-        shared_->storage->submit_drop(loop_, number, completion([this, number](Status status) {
-                                        ended(number, "emptied for another one", 0, status);
-                                      }));
-        return;
-      }
+      if (holds_something && !stopped_) return erase_leftovers(route, opened.replica.id);
       if (!stopped_) {
         log_line(router_->host(), LogLevel::info, "group ", number, ": replica ", opened.replica.id,
                  " begins here, empty");
@@ -135,6 +129,26 @@ void Resident::open(GroupRoute* route, uint64_t replica_id) {
     });
   });
   if (queued) busy_.insert(group);
+}
+
+// Erases the data of an earlier replica, whose log is already gone, before `replica_id` is opened.
+void Resident::erase_leftovers(GroupRoute* route, uint64_t replica_id) {
+  const uint32_t group = route->group_number();
+  const auto erase = [this, group] {
+    const auto erased = [this, group](Status status) { ended(group, nullptr, 0, status); };
+    shared_->storage->submit_drop(loop_, group, completion(erased));
+  };
+  ReplicaLog left = ReplicaLog::none;
+  if (shared_->consensus->replica_of(group, &left) != 0) return erase();
+  // replica_of() also returns 0 if the log is unreadable, and then the data may be the last copy.
+  // drop_group() distinguishes the two cases, and changes nothing in either.
+  const auto probed = [this, route, group, erase](Status status) {
+    if (status.code == StatusCode::not_found) return erase();
+    route->set_problem(
+        "the Raft log cannot be read; check the disk and restart this node, or run greyctl repair");
+    ended(group, nullptr, 0, status);
+  };
+  shared_->consensus->drop_group(group, replica_id, completion(probed));
 }
 
 void Resident::drop(GroupRoute* route, uint64_t replica_id) {
