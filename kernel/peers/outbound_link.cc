@@ -292,6 +292,7 @@ void OutboundLink::on_outside(const grey::PeerInfo& info, const grey::PeerInfo& 
   if (spare_ || is_in_cluster(own) || !is_in_cluster(info)) return;
   grey::PeerInfo told = info;
   told.number = number_;
+  told_down_ = false;
   links_->tell_up(told);
 }
 
