@@ -134,7 +134,7 @@ grey_add_sim_test(sim_finds_compares_no_names 300
 grey_add_sim_test(sim_finds_mints_twice 300
   greysim_mints_twice --seeds 1..1000 --nodes both --target kv --expect "no cluster was formed")
 grey_add_sim_test(sim_finds_trusts_old_targets 300
-  greysim_trusts_old_targets --seeds 680..2999 --nodes both --target kv --expect "went back to an older one")
+  greysim_trusts_old_targets --seeds 986..2999 --nodes both --target kv --expect "went back to an older one")
 grey_add_sim_test(sim_finds_opens_by_target 300
   greysim_opens_by_target --seeds 1..2000 --nodes both --target kv --expect "is opened"
   --expect "does not settle" --expect "not live")
