@@ -339,8 +339,10 @@ std::string MembersJudge::unrest() const {
     }
   }
   for (const auto& [id, job] : state().jobs) {
-    if (job.state != kv::JobState::running || (blocked && job.kind == kv::JobKind::remove))
-      continue;
+    const kv::Member* replaced = state().member(job.replaces);
+    const bool drains = job.kind == kv::JobKind::remove ||
+                        (replaced && replaced->state == kv::MemberPhase::draining);
+    if (job.state != kv::JobState::running || (blocked && drains)) continue;
     return "job " + std::to_string(id) + " about " + job.subject + " does not end; " + job.note;
   }
   return blocked ? "" : uneven();
