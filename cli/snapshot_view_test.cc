@@ -4,7 +4,6 @@
 
 #include "grey/backup/part.h"
 #include "grey/backup/writer.h"
-#include "grey/glue/bytes.h"
 
 namespace greyctl {
 namespace {
@@ -20,7 +19,8 @@ TEST(SnapshotViewTest, APartThatCannotBeDecompressedIsCorruptDespiteItsChecksum)
   packed.pop_back();
   SnapshotView view;
   ASSERT_TRUE(view.feed(writer.begin(heading)));
-  EXPECT_FALSE(view.feed(writer.part(grey::view_of(packed)) + packed));
+  const grey::ByteView bytes{reinterpret_cast<const uint8_t*>(packed.data()), packed.size()};
+  EXPECT_FALSE(view.feed(writer.part(bytes) + packed));
   EXPECT_NE(view.error().find("cannot be decompressed"), std::string::npos);
 }
 
