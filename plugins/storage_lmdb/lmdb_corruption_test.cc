@@ -169,6 +169,25 @@ TEST_F(CorruptFile, AStartRefusesItOrReadsItSafely) {
   }
 }
 
+TEST_F(CorruptFile, AnImportThatLostAValueInARewriteDoesNotReplaceThePartition) {
+  restore();
+  ASSERT_TRUE(restart().ok());
+  ImportRecord record{0, 5, 1, "label", ""};
+  uint64_t ticket = 0;
+  const std::string value = std::string(20000, 'i') + "end of the value";
+  std::vector<Change> items;
+  items.emplace_back("imported", view_of(value), false);
+  ASSERT_TRUE(engine_->begin_import(1, &record, &ticket).ok());
+  ASSERT_TRUE(engine_->add_to_import(1, ticket, record, items).ok());
+  std::ifstream file(path_);
+  image_.assign(std::istreambuf_iterator<char>(file), {});
+  overwrite(image_.find("end of the value"), "x");
+  overwrite(image_state()->meta.free.root * kPage, std::string(kPage, '\0'));  // forces the rewrite
+  EXPECT_EQ(engine_->commit_import(1, ticket, record).code, StatusCode::corruption);
+  EXPECT_TRUE(collect(engine_->scan(whole(1))).content == original_[1]);
+  replace(1);
+}
+
 TEST_F(CorruptFile, LostKeysRemainErrorsAfterARewriteAndARestart) {
   restore();
   ASSERT_TRUE(restart().ok());

@@ -134,6 +134,7 @@ Status LmdbEngine::commit_import(uint32_t number, uint64_t ticket, const ImportR
             record.applied_term, record.label};
   }
   const Status status = commit([&](WriteTxn& txn) {
+    if (is_marked_corrupt(record.space)) return kLostKeys;
     const std::string bytes = encode(next);
     const int code = txn.put(record_key(RecordTag::position, number), view_of(bytes));
     return code != 0 ? code : erase_record(txn, RecordTag::import, number);

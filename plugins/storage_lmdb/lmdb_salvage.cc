@@ -103,9 +103,10 @@ class EntryCopier {
     const std::string key(node.key);
     if (!stored || key <= previous_ || key.size() < kRegionBytes) return false;
     ByteView ignored{nullptr, 0};
-    if (!read_checked(key, *stored, 0, &ignored) && *stored != gap_marker(key)) return false;
+    const std::string copy(*stored);  // mapped bytes can change after the check
+    if (!read_checked(key, copy, UINT64_MAX, &ignored) && copy != gap_marker(key)) return false;
     close_gap(key);
-    if (spaces_.contains(space_of(key))) out_->put(key, *stored, MDB_APPEND);
+    if (spaces_.contains(space_of(key))) out_->put(key, copy, MDB_APPEND);
     if (is_top_link(key)) linked_.insert(space_of(key));
     previous_ = key;
     return true;
