@@ -92,10 +92,17 @@ class CorruptReplica(ClusterTest):
     def test_a_backup_is_complete(self):
         cluster = self.corrupt_majority()
         first = cluster.nodes[0]
-        status, output = greyctl(first, "snapshot", "create", "--output", f"{first.data_dir}.backup")
-        self.assertEqual(status, 0, output)
-        self.assertRegex(output, rf"(?i)\b{len(VALUES)} keys|keys:? +{len(VALUES)}\b")
-        self.assertIn("corrupt", first.log())
+        backup = pathlib.Path(f"{first.data_dir}.backup")
+
+        def backup_hits_corruption():
+            status, output = greyctl(first, "snapshot", "create", "--output", backup)
+            self.assertEqual(status, 0, output)
+            self.assertRegex(output, rf"(?i)\b{len(VALUES)} keys|keys:? +{len(VALUES)}\b")
+            backup.unlink()
+            return any("corrupt" in node.log() for node in cluster.nodes[:2])
+
+        # A backup skips replicas that have not applied its fence yet, so it may read only the intact one.
+        wait_until(backup_hits_corruption, 60, "a backup that reads a corrupt replica")
         greyctl(first, "cluster", "verify")
         self.check_rebuilt(cluster, cluster.nodes[:2])
 
