@@ -7,6 +7,14 @@
 #include "grey/glue/plugin.h"
 
 namespace grey::sim {
+namespace {
+
+// A mark in an inline function conflicts with the other marks of a unity build.
+void mark_control_snapshot() {
+  GREY_MARK("sim: the control state arrives as a snapshot");
+}
+
+}  // namespace
 
 class SpyConsensus::SpyMachine final : public StateMachine {
  public:
@@ -122,7 +130,7 @@ class SpyConsensus::SpyMachine::SpyWriter final : public Implements<SnapshotWrit
     if (status.ok() && !machine_->spy_->process_->doomed()) {
       machine_->spy_->judges_.raft->installed(machine_->node(), machine_->group_number_, state_);
       if (machine_->spy_->judges_.members && machine_->group_number_ == 0) {
-        GREY_MARK("sim: the control state arrives as a snapshot");
+        mark_control_snapshot();
       }
     }
     done_->complete(status);
