@@ -32,6 +32,7 @@ void OverlayStorage::submit_write(Loop* loop, const WriteBatch* batch, Completio
 }
 
 void OverlayStorage::submit_get(Loop* loop, uint32_t, ByteView key, ValueDone* done) noexcept {
+  // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
   auto* scan = new PointScan(key, done);
   ScanRequest request{};
   request.struct_size = sizeof(request);

@@ -104,6 +104,7 @@ void OverlayView::submit_scan(Loop* loop, const ScanRequest* request, ScanDone* 
     return post(
         loop, [done] { done->page(make_status(StatusCode::invalid_argument), nullptr, 0, false); });
   }
+  // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
   (new Scan(this, loop, *request, done))->read_from(string_of(request->start));
 }
 
