@@ -16,7 +16,7 @@ build=(
 tests=(
   libgtest-dev libgmock-dev libsqlite3-dev python3 curl git openssl abigail-tools
   clang libc++-14-dev libc++abi-14-dev prometheus redis-tools python3-redis
-  iproute2 iptables libnetfilter-queue-dev
+  iproute2 iptables libnetfilter-queue-dev btrfs-progs
   clang-format clang-tidy flake8 mypy shellcheck
   debootstrap dpkg-dev lintian rpmlint systemd-container
 )

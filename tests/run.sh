@@ -2,6 +2,7 @@
 # Dependencies, build, all tests.
 #   tests/run.sh                  everything that a change must pass
 #   tests/run.sh --soak MINUTES   besides, simulate this many minutes of seeds
+#   tests/run.sh --long           also the campaigns of tests/long.sh, which take hours
 #   tests/run.sh --no-asan        without the sanitizer build of SDK and consensus core
 #   tests/run.sh --no-machines    without packages and the deployment guide, on booted machines
 set -euo pipefail
@@ -12,15 +13,17 @@ sim_minutes=2
 marks_minutes=60  # so long a run must come to every mark
 asan=1
 machines=1
+long=0
 while [ $# -gt 0 ]; do
   case "$1" in
     --soak)
       sim_minutes=${2:-}
       [[ $sim_minutes =~ ^[0-9]+$ ]] || { echo "${0##*/}: --soak needs a number of minutes" >&2; exit 2; }
       shift 2 ;;
+    --long) long=1; shift ;;
     --no-asan) asan=0; shift ;;
     --no-machines) machines=0; shift ;;
-    -h | --help) sed -n '2,6p' "${BASH_SOURCE[0]}" | cut -c3-; exit 0 ;;
+    -h | --help) sed -n '2,7p' "${BASH_SOURCE[0]}" | cut -c3-; exit 0 ;;
     *) echo "${0##*/}: unknown argument $1; see --help" >&2; exit 2 ;;
   esac
 done
@@ -72,6 +75,12 @@ else
   kv_minutes=$((sim_minutes * 2 / 5))
   "$greysim" --minutes $((sim_minutes - kv_minutes)) --nodes both
   [ "$kv_minutes" = 0 ] || "$greysim" --minutes "$kv_minutes" --nodes both --target kv
+fi
+
+if [ "$long" = 1 ]; then
+  step "long campaigns"
+  tests/long.sh aged corruption disks simulation
+  [ "$machines" = 0 ] || tests/long.sh guide
 fi
 
 step "done"

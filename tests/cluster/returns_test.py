@@ -17,6 +17,10 @@ def is_healthy_with(node, count):
             node.state() == "healthy")
 
 
+def next_member_number(node):
+    return max(member["number"] for member in members_of(node).values()) + 1
+
+
 def why_not_ready(node):
     """What /readyz says against the node; "" if it serves."""
     try:
@@ -43,11 +47,12 @@ class Returns(ClusterTest):
         cluster = self.make_cluster(3, more=WIPED_AFTER).start()
         cluster.wait_healthy()
         first, wiped, _ = cluster.nodes
+        number = next_member_number(first)
         with InsertLoad([first], "wiped") as load:
             wiped.stop()
             shutil.rmtree(wiped.data_dir)
             wiped.start()
-            wait_until(lambda: members_of(first).get("node-2", {}).get("number") == 4, 30, "it is let in")
+            wait_until(lambda: members_of(first).get("node-2", {}).get("number") == number, 30, "it is let in")
             self.wait_members(first, 3)
         report(f"{load.total()} writes acknowledged, others {load.failures()}")
         self.assertEqual(check_kept(load.expected(), cluster.nodes, load.prefix), [])
@@ -93,13 +98,14 @@ class Returns(ClusterTest):
         cluster = self.make_cluster(3).start()
         cluster.wait_healthy()
         first, dead, _ = cluster.nodes
+        number = next_member_number(first)
         dead.kill()
         heir = self.one_more(cluster, dead.id)
         heir.data_dir += "-new"
         heir.write_config()
         cluster.nodes.append(heir.start())
         as_documented("Replacing a node", first, {"node-5.grey.internal:9080": f"{heir.host}:{heir.raft_port}"})
-        self.assertEqual(members_of(first)["node-2"]["number"], 4)
+        self.assertEqual(members_of(first)["node-2"]["number"], number)
         self.wait_members(first, 3)
 
     def move(self, nodes):

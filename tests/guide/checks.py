@@ -29,6 +29,7 @@ class Checks:
         self._members = NODES
         self.encrypted = False  # the nodes speak TLS
         self._writes = 0
+        self._preloaded_keys = 0
         self._alert_wanted = False
         self._by_heading = {
             "1. Prepare Nodes": self._prepared,
@@ -65,6 +66,17 @@ class Checks:
                 value = self._node.check(f"greyctl --endpoint {self._url(reader)} kv get guide").strip()
                 assert value == str(self._writes), \
                     f"{reader} reads {value}, not {self._writes}, which {writer} wrote"
+        if self._preloaded_keys:
+            kept = int(self._node.check("greyctl kv scan --prefix greyctl-bench/ --keys-only | wc -l"))
+            assert kept == self._preloaded_keys, f"{kept} of {self._preloaded_keys} preloaded keys are listed"
+
+    def preload(self, mib):
+        """Writes `mib` MiB of random text in values of 16 KiB."""
+        self._preloaded_keys = mib * 64
+        status, text = self._node.run(f"greyctl bench get --keep --keys {self._preloaded_keys} --size 16384 "
+                                      "--connections 16 --duration 1s", 900)
+        assert status == 0, text
+        self.cluster()
 
     def _url(self, name):
         return f"{'https' if self.encrypted else 'http'}://{name}.grey.internal:8080"

@@ -36,10 +36,11 @@ TLS_HEADINGS = {"TLS Configuration", "Generate Certificates"}
 
 
 class Guide:
-    def __init__(self, machines, repository, verbose):
+    def __init__(self, machines, repository, verbose, preload_mib):
         self._machines, self._repository, self._verbose = machines, repository, verbose
         self._checks = checks.Checks(machines)
         self._headings = set()
+        self._preload_mib = preload_mib
 
     def carry_out(self, block):
         """Raises AssertionError when something is not as the guide says."""
@@ -62,6 +63,8 @@ class Guide:
         if heading == "Rolling Upgrades":
             publish_next(self._repository)
         if heading == "Adding Nodes":
+            if self._preload_mib:
+                self._checks.preload(self._preload_mib)
             self._checks.begin_load()
         for added in differences.ADDED:
             if added.heading == heading:
@@ -187,6 +190,8 @@ def main():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--keep", action="store_true", help="leave the machines running at the end")
     parser.add_argument("--verbose", action="store_true", help="show what each command wrote")
+    parser.add_argument("--preload-mib", type=int, default=0, metavar="N",
+                        help="write N MiB before the Operations section, and check that no key is lost")
     parser.add_argument("file", nargs="+", help="one after the other, on the same machines")
     options = parser.parse_args()
     found = []
@@ -203,7 +208,7 @@ def main():
         names = differences.NODES + differences.BESIDE + differences.LATER
         with machine.Machines(names, packages=PACKAGES, folders=[repository]) as machines:
             started = time.monotonic()
-            guide = Guide(machines, repository, options.verbose)
+            guide = Guide(machines, repository, options.verbose, options.preload_mib)
             results = run(guide, found, started)
             failed = any(outcome == "FAILED" for outcome, *_ in results)
             print(f"{time.monotonic() - started:6.1f} s  what takes longer: alerts", flush=True)

@@ -1,0 +1,8 @@
+# A sample of the tests on aged clusters; tests/long.sh runs them all.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+add_test(NAME aged_sample
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/aged_test.py
+                 --build-dir ${CMAKE_BINARY_DIR} EngineChange Repair.test_rocksdb
+                 Returns.test_a_wiped_node_is_let_in_again Backups.test_onto_another_number_of_nodes)
+set_tests_properties(aged_sample PROPERTIES TIMEOUT 660 RUN_SERIAL ON
+                     LABELS "cluster;serial;long-sample")

@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""The cluster tests of membership, backup, repair, engine change and upgrade, on aged clusters."""
+import glob
+import os
+import sys
+import unittest
+
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path += [os.path.join(TESTS, "cluster"), os.path.join(TESTS, "damage")]
+import backup_test  # noqa: E402
+import engines_test  # noqa: E402
+import levels_test  # noqa: E402
+import members_test  # noqa: E402
+import offline_test  # noqa: E402
+import returns_test  # noqa: E402
+from aged_cluster import AgedCluster  # noqa: E402
+from harness import ClusterTest, Settings, main, wait_until  # noqa: E402
+from members_test import greyctl  # noqa: E402
+from workload import InsertLoad, check_kept  # noqa: E402
+
+
+class Aged(ClusterTest):
+    """Gives a test aged clusters, and checks afterwards that they still have their old keys."""
+
+    def make_cluster(self, *arguments, **named):
+        cluster = AgedCluster(*arguments, **named)
+        self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
+        self.addCleanup(self.check_old_keys, cluster)
+        return cluster
+
+    def check_old_keys(self, cluster):
+        if cluster.keys and cluster.running() and not self._has_failed():
+            serving = wait_until(lambda: [node for node in cluster.running() if node.state() == "healthy"],
+                                 60, "a healthy node")
+            cluster.check_old_keys(serving[-1])
+
+
+class Members(Aged, members_test.Members):
+    pass
+
+
+class Returns(Aged, returns_test.Returns):
+    def make_cluster(self, *arguments, **named):
+        """A wiped node rejoins through bootstrap_peers, so they must name current members."""
+        cluster = super().make_cluster(*arguments, **named).start()
+        for node in cluster.nodes:
+            self.assertEqual(node.stop(60), 0)
+            node.write_config()
+        return cluster
+
+
+class EngineChange(Aged, engines_test.Change):
+    def check_all_there(self, cluster, load):
+        super().check_all_there(cluster, load)
+        for node in cluster.nodes:
+            with node.client() as client:
+                self.assertEqual(client.put("expiring", "value", "?ttl=1h").status, 200)
+
+
+class Levels(Aged, levels_test.Levels):
+    pass
+
+
+class Backups(Aged, backup_test.Backups):
+    def start(self, **named):
+        self.source = super().start(**named)
+        return self.source
+
+    def new_cluster(self, path, **named):
+        restored = super().new_cluster(path, **named)
+        self.source.check_old_keys(restored.nodes[0])
+        return restored
+
+
+class Repair(Aged):
+    def repair_each_node(self, engine, data_files):
+        cluster = self.make_cluster(replace={"engine: rocksdb": f"engine: {engine}", "shards: 32": "shards: 8"}).start()
+        for node, pattern in zip(cluster.nodes, (data_files, "raft/lane-0/segment-*", "raft/lane-1/manifest")):
+            self.assertEqual(node.stop(60), 0)
+            for path in glob.glob(os.path.join(node.data_dir, pattern)):
+                os.truncate(path, os.path.getsize(path) // 3)
+            for command, expected in (("fsck", 1), ("repair", 0), ("fsck", 0)):
+                status, out, err = offline_test.run(Settings.greyctl(), command, "--data-dir", node.data_dir)
+                self.assertEqual(status, expected, f"{command} after truncating {pattern}: {out}{err}")
+            node.start()
+            cluster.wait_healthy(60)
+        status, output = greyctl(cluster.nodes[0], "cluster", "verify")
+        self.assertEqual(status, 0, output)
+
+    def test_rocksdb(self):
+        self.repair_each_node("rocksdb", "rocksdb/*.sst")
+
+    def test_lmdb(self):
+        self.repair_each_node("lmdb", "lmdb/data.mdb")
+
+
+@unittest.skipUnless("GREY_RELEASED_GREYD" in os.environ, "set GREY_RELEASED_GREYD to greyd of the last release")
+class ReleaseUpgrade(Aged):
+    def upgrade(self, engine):
+        released = os.environ["GREY_RELEASED_GREYD"]
+        cluster = self.make_cluster(greyd=released, replace={"engine: rocksdb": f"engine: {engine}"})
+        # The release cannot add a node once its logs are truncated, so this cluster keeps its founders.
+        first, second, third = nodes = [node.start() for node in cluster.nodes]
+        cluster.fill()
+        current = Settings.greyd()
+        with InsertLoad(nodes, "upgrade") as load:
+            for node, greyd in ((first, current), (first, released), (first, current), (second, current),
+                                (third, current)):
+                self.assertEqual(node.stop(60), 0)
+                node.greyd = greyd
+                node.start()
+                cluster.fill()
+                for asked in (first, third):
+                    self.succeeds(asked, "cluster", "verify")
+                    backup = os.path.join(cluster.directory, "backup.snap")
+                    self.succeeds(asked, "snapshot", "create", "--output", backup)
+                    os.remove(backup)
+            self.succeeds(first, "cluster", "finalize")
+            cluster.fill()
+        self.assertEqual(check_kept(load.expected(), nodes, load.prefix), [])
+        self.succeeds(second, "cluster", "verify")
+
+    def succeeds(self, node, *command):
+        status, output = greyctl(node, *command)
+        self.assertEqual(status, 0, f"{command} on {node.id}: {output}")
+
+    def test_rocksdb(self):
+        self.upgrade("rocksdb")
+
+    def test_lmdb(self):
+        self.upgrade("lmdb")
+
+
+if __name__ == "__main__":
+    main()

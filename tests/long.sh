@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# Runs long test campaigns on build/release; see docs/testing.md.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+release=c485336
+
+build_release() {
+  mkdir -p "build/$release"
+  git archive "$release" | tar -x -C "build/$release"
+  (cd "build/$release" && cmake --preset package >/dev/null && cmake --build --preset package)
+}
+
+campaign_aged() {
+  build_release
+  # One process per class, so that each has the harness's whole time limit.
+  for class in Members Returns Backups Repair EngineChange Levels ReleaseUpgrade; do
+    GREY_RELEASED_GREYD=$PWD/build/$release/build/package/bin/greyd python3 tests/aged/aged_test.py "$class"
+  done
+}
+
+campaign_corruption() {
+  for engine in rocksdb lmdb; do
+    python3 tests/damage/live_corruption_test.py --engine "$engine" --rounds 200
+  done
+}
+
+campaign_disks() {
+  for class in LongStop LongCluster LongClusterLmdb LongBtrfs LongBtrfsLmdb; do
+    python3 tests/faults/disk_reclaim_test.py "$class"
+  done
+}
+
+campaign_simulation() {
+  seq 0 9 | xargs -P "$(nproc)" -I {} \
+    build/release/bin/greysim --seeds "1{}000..1{}999" --nodes both --target both
+}
+
+campaign_guide() {
+  python3 tests/guide/run.py --preload-mib 1024 docs/deployment.md
+}
+
+for name in "${@:-}"; do
+  declare -F "campaign_$name" >/dev/null || {
+    echo "usage: ${0##*/} aged|corruption|disks|simulation|guide ..." >&2
+    exit 2
+  }
+done
+for name in "$@"; do
+  echo "== $name"
+  "campaign_$name"
+done
