@@ -70,6 +70,8 @@ def clang_tidy_commands(files: list[str], build_dir: Path) -> list[Command]:
         entry["command"] = re.sub(r' -include ("[^"]*cmake_pch\.hxx"|\S*cmake_pch\.hxx)', "", entry["command"])
     (build_dir / "lint").mkdir(exist_ok=True)
     (build_dir / "lint" / database.name).write_text(json.dumps(list(entries.values())))
+    # A header has no entry and borrows the flags of a similar file, which may not use the SDK.
+    includes = [f"--extra-arg=-I{path}" for path in sorted(Path.cwd().glob("sdk/**/include"))]
     commands = []
     for path in files:
         stem = os.path.splitext(path)[0]
@@ -77,7 +79,7 @@ def clang_tidy_commands(files: list[str], build_dir: Path) -> list[Command]:
             continue  # checked with its source file
         own_header = re.escape(stem + ".h") + "$" if stem + ".h" in files else "^$"
         commands.append(["clang-tidy", "--quiet", "--warnings-as-errors=*", f"--header-filter={own_header}",
-                         "--extra-arg=-w", "-p", str(build_dir / "lint"), path])
+                         "--extra-arg=-w", *includes, "-p", str(build_dir / "lint"), path])
     return commands
 
 
