@@ -6,7 +6,7 @@ grey_add_plugin(consensus_raft
   SOURCES
     log/batch.cc log/batch_writer.cc log/entry_carrier.cc log/entry_reader.cc log/entry_runs.cc
     log/lane.cc log/lane_metrics.cc log/lane_open.cc log/lane_recovery.cc log/lane_set.cc
-    log/log_format.cc log/manifest.cc log/record.cc log/recovered_group.cc log/segment_keeper.cc
+    log/log_format.cc log/manifest.cc log/names.cc log/record.cc log/recovered_group.cc log/segment_keeper.cc
     log/segment_reclaimer.cc log/segment_scan.cc log/tail_record.cc log/tail_writer.cc
     driver/applier.cc driver/driver_metrics.cc driver/driver_options.cc driver/election_policy.cc
     driver/group_leadership.cc driver/group_membership.cc driver/group_replica.cc
@@ -24,7 +24,7 @@ if(GREY_BUILD_TESTS)
 
   grey_add_test(consensus_raft_log_test
     SOURCES log/lane_faults_test.cc log/lane_life_test.cc log/lane_set_test.cc log/lane_space_test.cc log/lane_test.cc
-            log/recovered_group_test.cc log/replica_change_test.cc upkeep/lane_survey_test.cc
+            log/names_test.cc log/recovered_group_test.cc log/replica_change_test.cc upkeep/lane_survey_test.cc
     LIBRARIES consensus_raft_testing LABELS unit asan)
   grey_add_test(consensus_raft_driver_test
     SOURCES driver/applier_test.cc driver/disk_faults_test.cc driver/driver_test.cc

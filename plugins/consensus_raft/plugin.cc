@@ -8,7 +8,7 @@ GREY_PLUGIN_DESCRIPTOR({
     .name = "raft",
     .version = "0.1.0",
     .license = "Apache-2.0",
-    .summary = "Replicated logs by Raft: many groups over shared, group-committed log lanes",
+    .summary = "Multi-group Raft consensus over shared write-ahead logs with group commit",
     .kind = "consensus",
     .provides = {"grey.consensus/1", "grey.maintenance/1", "grey.log_record/1",
                  "grey.log_remains/1"},
@@ -18,32 +18,29 @@ GREY_PLUGIN_DESCRIPTOR({
              .type = "integer",
              .default_text = "0",
              .allowed = "0..64",
-             .documentation =
-                 "Log lanes of a new data directory: each is one stream of synced writes. "
-                 "0: as many as loops, at most 4. Fixed once the directory is made."},
+             .documentation = "Number of log lanes (WAL streams), fixed when the data directory is "
+                              "created. 0: one per event loop, at most 4."},
             {.name = "segment_size",
              .type = "size",
              .default_text = "16MiB",
              .allowed = "1MiB..1GiB",
-             .documentation =
-                 "Size of a log segment. Segments are written out in advance and recycled; "
-                 "the first ones of a lane are smaller."},
+             .documentation = "Size of a log segment. Segments are preallocated and recycled; a "
+                              "lane's first segments are smaller."},
             {.name = "commit_delay",
              .type = "duration",
              .default_text = "2ms",
              .allowed = "0..100ms",
              .documentation =
-                 "Group commit under load: after a log write of 16 entries or more the lane's "
-                 "next one begins no earlier than this after that one began, so that more calls "
-                 "share a sync. After a smaller one none waits. 0: off."},
+                 "Group commit delay: minimum time from the start of a log write of 16 or more "
+                 "entries to the lane's next write. Smaller writes cause no delay. 0: off."},
             {.name = "log_budget",
              .type = "size",
              .default_text = "512MiB",
              .allowed = "16MiB..1TiB",
              .documentation =
-                 "Bytes of all log lanes together. Half of it is kept for followers that "
-                 "come back; what engines have made durable goes when there is more. A snapshot "
-                 "transfer may hold twice the budget; one that takes longer begins anew."},
+                 "Size budget for all log lanes. Half is retained for lagging followers; beyond "
+                 "that, entries durable in the storage engine are compacted. A snapshot transfer "
+                 "restarts if the log exceeds twice the budget."},
             {.name = "min_free",
              .type = "size",
              .default_text = "64MiB",
@@ -56,71 +53,65 @@ GREY_PLUGIN_DESCRIPTOR({
              .type = "size",
              .default_text = "4MiB",
              .allowed = "64KiB..1GiB",
-             .documentation = "Applied entries that one group keeps in memory for its followers; "
-                              "twice as much with those that wait to be applied."},
+             .documentation = "Per-group cache of applied entries for followers. Up to twice this "
+                              "size including unapplied entries."},
             {.name = "max_inflight",
              .type = "size",
              .default_text = "8MiB",
              .allowed = "64KiB..1GiB",
-             .documentation = "Bytes of one group on their way to one follower before it answers."},
+             .documentation = "Maximum unacknowledged bytes per group and follower."},
             {.name = "max_append",
              .type = "size",
              .default_text = "1MiB",
              .allowed = "4KiB..16MiB",
-             .documentation = "Bytes of one message with entries; one entry may come on top."},
+             .documentation = "Maximum size of an append message; may be exceeded by one entry."},
             {.name = "max_uncommitted",
              .type = "size",
              .default_text = "64MiB",
              .allowed = "1MiB..4GiB",
              .documentation =
-                 "Bytes of one group that wait for a quorum before proposals are busy."},
+                 "Maximum uncommitted bytes per group; further proposals fail as busy."},
             {.name = "max_queued_proposals",
              .type = "integer",
              .default_text = "16384",
              .allowed = "1..1000000",
              .documentation =
-                 "Proposals of one group in one turn of its loop before they are busy."},
+                 "Maximum proposals per group and event-loop iteration; more fail as busy."},
             {.name = "snapshot_rate",
              .type = "size",
              .default_text = "56MiB",
              .allowed = "64KiB..64GiB",
-             .documentation = "Bytes a second of snapshots that this node sends at most, and that "
-                              "it takes in at most, all transfers together."},
+             .documentation =
+                 "Snapshot bandwidth limit per node and direction, in bytes per second."},
             {.name = "snapshot_transfers",
              .type = "integer",
              .default_text = "4",
              .allowed = "1..256",
-             .documentation =
-                 "Snapshots that this node sends at once, and that it takes in at once. Others "
-                 "wait for their turn."},
+             .documentation = "Maximum concurrent snapshot transfers per node and direction. "
+                              "Others are queued."},
             {.name = "snapshot_window",
              .type = "size",
              .default_text = "4MiB",
              .allowed = "256KiB..256MiB",
-             .documentation =
-                 "Bytes of one snapshot that may be on their way to this node, or wait there to be "
-                 "written. A link needs its bandwidth times its round trip."},
+             .documentation = "Receive window per snapshot: bytes in flight or not yet written. "
+                              "Set to at least the link's bandwidth-delay product."},
             {.name = "quiesce_after",
              .type = "duration",
              .default_text = "3s",
              .allowed = "0s..1h",
-             .documentation =
-                 "A group with nothing to do for so long, and with all its replicas connected and "
-                 "complete, falls asleep: it sends no heartbeats until something happens. 0s: "
-                 "never."},
+             .documentation = "Idle time after which a group stops sending heartbeats, if all its "
+                              "replicas are connected and caught up. 0s: never."},
             {.name = "lease_reads",
              .type = "boolean",
              .default_text = "false",
-             .documentation =
-                 "Serve reads without asking a quorum while a lease holds. Needs clocks of which "
-                 "none runs a tenth faster than another, also while a machine is suspended or "
-                 "migrated, and makes failover slower."},
+             .documentation = "Serve reads under a leader lease, without a quorum round trip. "
+                              "Clock rates must differ by less than 10%, even during VM suspension "
+                              "or migration. Slows failover."},
             {.name = "rebalance",
              .type = "boolean",
              .default_text = "true",
-             .documentation =
-                 "Hand leadership back to a group's first replica once it has caught up, so "
-                 "that leaders stay spread over the nodes."},
+             .documentation = "Transfer leadership back to a group's preferred replica once it has "
+                              "caught up, to keep leaders balanced across nodes."},
         },
 });
 

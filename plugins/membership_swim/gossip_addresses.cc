@@ -68,9 +68,9 @@ void GossipAddresses::answered(Lookup* lookup, Status status, std::vector<NetAdd
     lookup->wait_ns = kFirstWaitNs;
   } else {
     wait_ns = std::exchange(lookup->wait_ns, std::min(lookup->wait_ns * 2, kLastWaitNs));
-    log_line(host_, LogLevel::warning, "the gossip address of ", lookup->info.node_id, ", ",
-             lookup->info.gossip_address, ", cannot be looked up: ", describe(status),
-             "; the next attempt is in ", wait_ns / 1'000'000'000, " s");
+    log_line(host_, LogLevel::warning, "cannot resolve the gossip address of ",
+             lookup->info.node_id, " (", lookup->info.gossip_address, "): ", describe(status),
+             "; retrying in ", wait_ns / 1'000'000'000, " s");
   }
   lookup->due_ns = host_->loop(0)->now_ns() + wait_ns;
   arm();

@@ -26,7 +26,7 @@ MemberHealth health_of(State state) {
 }
 
 const char* name_of(State state) {
-  constexpr const char* kNames[] = {"alive", "suspect", "dead", "gone: it has left"};
+  constexpr const char* kNames[] = {"alive", "suspect", "dead", "gone (left gracefully)"};
   return kNames[static_cast<uint8_t>(state)];
 }
 
@@ -120,9 +120,9 @@ void SwimMembership::use(const MembershipKeyRing& ring) {
 void SwimMembership::say_what_is_open() {
   const auto notices = query_interface<Notices>(host());
   if (!notices || !encrypts_) return;
-  notices->set("gossip.plain", NoticeKind::notice,
-               takes_plain_ ? "gossip without encryption is taken until all members encrypt theirs"
-                            : nullptr);
+  notices->set(
+      "gossip.plain", NoticeKind::notice,
+      takes_plain_ ? "unencrypted gossip is accepted until all members use encryption" : nullptr);
 }
 
 std::optional<ByteView> SwimMembership::unsealed(ByteView bytes, std::string* opened) {
@@ -142,7 +142,7 @@ std::string SwimMembership::sealed(const std::string& receiver, std::string byte
 
 Status SwimMembership::open(const char* address, ErrorText* error) {
   const auto failed = [&](const char* protocol, Status status, const ErrorText& reason) {
-    set_error(error, "network.gossip_addr: cannot receive on " + std::string(protocol) + " " +
+    set_error(error, "network.gossip_addr: cannot listen on " + std::string(protocol) + " " +
                          address + ": " +
                          (*reason.text ? std::string(reason.text) : describe(status)));
     return status;
@@ -176,26 +176,23 @@ void SwimMembership::make_instruments() {
   constexpr const char* kStates[] = {"state=\"alive\"", "state=\"suspect\"", "state=\"dead\""};
   for (int i = 0; i < 3; ++i) {
     members_[i] = make(MetricKind::gauge, "grey_gossip_members",
-                       "Members by how they seem to this node, itself included.", kStates[i]);
+                       "Members by state as seen by this node, including itself.", kStates[i]);
   }
-  health_score_ =
-      make(MetricKind::gauge, "grey_gossip_health_score",
-           "How far this node doubts itself: 0 (well) to 8; its time-outs are this plus "
-           "one times as long.");
+  health_score_ = make(MetricKind::gauge, "grey_gossip_health_score",
+                       "Local health score, 0 (healthy) to 8. Probe timeouts scale by score + 1.");
   probe_failures_ = make(MetricKind::counter, "grey_gossip_probe_failures_total",
-                         "Probes that neither the member nor any helper answered in time.");
+                         "Probes with no direct or indirect acknowledgement in time.");
   bad_datagrams_ = make(MetricKind::counter, "grey_gossip_bad_datagrams_total",
-                        "Datagrams dropped because they are no gossip message of this version.");
-  foreign_datagrams_ = make(MetricKind::counter, "grey_gossip_foreign_datagrams_total",
-                            "Datagrams dropped because they belong to another cluster, or to "
-                            "nobody to whom this node has a link.");
+                        "Datagrams dropped as malformed or of an unsupported version.");
+  foreign_datagrams_ =
+      make(MetricKind::counter, "grey_gossip_foreign_datagrams_total",
+           "Datagrams dropped because they came from another cluster or an unknown peer.");
   refused_seals_ = make(MetricKind::counter, "grey_gossip_refused_seals_total",
-                        "Messages dropped because they were not sealed for this node by a member, "
-                        "or came a second time.");
+                        "Messages dropped as unauthenticated or replayed.");
   stream_acks_ = make(MetricKind::counter, "grey_gossip_tcp_acks_total",
-                      "Probes that were answered over TCP but not over UDP in time.");
+                      "Probes acknowledged in time over TCP but not over UDP.");
   refutations_ = make(MetricKind::counter, "grey_gossip_refutations_total",
-                      "How often this node had to refute that it is suspect or dead.");
+                      "Times this node refuted a report that it is suspect or dead.");
 }
 
 void SwimMembership::drain(Completion* done) noexcept {

@@ -97,7 +97,7 @@ TEST(BugClassTest, B6_B7_CommittedEntriesAreNeverCutOff) {
   lone.step(2, 1, AppendRequest{at(1, 2), LogIndex(2), {}});
   ASSERT_EQ(lone.core->commit_index(), LogIndex(2));
   lone.step(3, 2, AppendRequest{at(1, 1), LogIndex(1), {entry_of(2, 2)}});
-  EXPECT_EQ(lone.failed, "a leader asks to cut off a committed entry");
+  EXPECT_EQ(lone.failed, "the leader tried to truncate a committed entry");
   EXPECT_EQ(lone.core->log().last(), at(1, 2));
 }
 

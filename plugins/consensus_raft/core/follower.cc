@@ -32,7 +32,7 @@ void RaftState::on_message(ReplicaId from, AppendRequest& request) {
   const bool overlaps_committed = request.previous.index < commit_;
   if (!overlaps_committed && !log_.matches(request.previous)) {
     if (request.previous.index <= commit_ && !damaged_until_) {
-      return fail("a leader contradicts a committed entry");
+      return fail("the leader's log conflicts with a committed entry");
     }
     GREY_MARK("replication: append refused, the logs differ before it");
     return send_durable(from, AppendResponse{true, request.previous.index,
@@ -52,7 +52,7 @@ void RaftState::on_message(ReplicaId from, AppendRequest& request) {
 bool RaftState::store(LogPosition previous, std::vector<Entry>& entries) {
   const auto known = log_.term_at(previous.index);
   if (known && *known != previous.term) {
-    fail("a leader contradicts a committed entry");
+    fail("the leader's log conflicts with a committed entry");
     return false;
   }
   for (Entry& entry : entries) {
@@ -64,7 +64,7 @@ bool RaftState::store(LogPosition previous, std::vector<Entry>& entries) {
     if (term == entry.term) continue;
     if (term) {
       if (entry.index <= commit_) {
-        fail("a leader asks to cut off a committed entry");
+        fail("the leader tried to truncate a committed entry");
         return false;
       }
       GREY_MARK("replication: a suffix in conflict cut off");

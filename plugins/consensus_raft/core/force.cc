@@ -13,7 +13,7 @@ Status RaftState::force(LogPosition last, Term term, Configuration forced) {
   }
   if (failed_ || removed_ || damaged_until_ || log_.last() != last ||
       configurations_.at(commit_).tombstone(self_)) {
-    return make_status(StatusCode::failed_precondition, "the log is not the expected one");
+    return make_status(StatusCode::failed_precondition, "the log is not at the expected position");
   }
   if (follows_live_leader() || recalling() || installing_ || !log_progress_) {
     return make_status(StatusCode::busy, "the replica has a leader or is not ready");

@@ -30,7 +30,7 @@ Status RaftState::begin_snapshot_install(LogPosition snapshot) {
     return make_status(StatusCode::failed_precondition, "the snapshot is not ahead of the log");
   }
   if (role() == Role::leader) {
-    return make_status(StatusCode::failed_precondition, "a leader installs no snapshot");
+    return make_status(StatusCode::failed_precondition, "a leader cannot install a snapshot");
   }
   installing_ = snapshot;
   dirty_ = true;
@@ -43,7 +43,7 @@ void RaftState::snapshot_installed(const SnapshotMeta& snapshot) {
   dirty_ = true;
   installing_.reset();
   const LogPosition at = snapshot.position;
-  if (at.term > term_) return fail("a snapshot is of a later term than any leader");
+  if (at.term > term_) return fail("the snapshot's term exceeds the current term");
   log_ = LogView(at, std::max(snapshot.timestamp_ms, log_.last_timestamp_ms()));
   writes_.truncated(at.index + 1);
   out_.append.clear();

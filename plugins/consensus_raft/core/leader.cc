@@ -47,14 +47,14 @@ void RaftState::append_own(EntryType type, Buffer payload, uint64_t opaque) {
 
 Status RaftState::propose(std::span<Proposal> proposals) {
   auto* leader = std::get_if<Leader>(&role_);
-  if (!leader || failed_) return make_status(StatusCode::not_leader, "this replica does not lead");
+  if (!leader || failed_) return make_status(StatusCode::not_leader, "replica is not the leader");
   if (leader->transfer) {
     // As good as gone: whoever asks looks for the next leader, and no request fails.
-    return make_status(StatusCode::not_leader, "the leadership is being handed over");
+    return make_status(StatusCode::not_leader, "leadership transfer in progress");
   }
   if (leader->uncommitted_bytes >= options_.max_uncommitted_bytes) {
     GREY_MARK("leader: too much is proposed and not committed");
-    return make_status(StatusCode::busy, "too much is proposed and not committed");
+    return make_status(StatusCode::busy, "too many uncommitted proposals");
   }
   if (!configuration().is_voter(self_)) {
     GREY_MARK("membership: a leader on its way out refuses proposals");

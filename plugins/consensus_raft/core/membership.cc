@@ -6,20 +6,20 @@ namespace grey::raft {
 
 Status RaftState::propose_configuration(uint64_t id, const ConfigurationTarget& target) {
   const auto* leader = std::get_if<Leader>(&role_);
-  if (!leader || failed_) return make_status(StatusCode::not_leader, "this replica does not lead");
+  if (!leader || failed_) return make_status(StatusCode::not_leader, "replica is not the leader");
   // Without an own entry committed, an earlier leader's change may still be open somewhere, and two
   // changes at once need not have a voter in common.
   if (!ready_to_serve()) {
     GREY_MARK("membership: refused before an entry of the own term");
-    return make_status(StatusCode::busy, "this term has not begun yet");
+    return make_status(StatusCode::busy, "the leader has not committed in its term yet");
   }
   if (leader->transfer || configuration().joint() || configurations_.latest_index() > commit_) {
     GREY_MARK("membership: refused, another change is under way");
-    return make_status(StatusCode::busy, "another change is under way");
+    return make_status(StatusCode::busy, "membership change in progress");
   }
   const auto next = first_step(configuration(), target);
   if (!next) {
-    return make_status(StatusCode::invalid_argument, "the configuration cannot become this one");
+    return make_status(StatusCode::invalid_argument, "invalid configuration change");
   }
   dirty_ = true;
   wake();
@@ -92,11 +92,11 @@ void RaftState::continue_membership(Leader& leader) {
 
 Status RaftState::transfer_leadership(ReplicaId target) {
   auto* leader = std::get_if<Leader>(&role_);
-  if (!leader || failed_) return make_status(StatusCode::not_leader, "this replica does not lead");
-  if (leader->transfer) return make_status(StatusCode::busy, "the leadership is being handed over");
+  if (!leader || failed_) return make_status(StatusCode::not_leader, "replica is not the leader");
+  if (leader->transfer) return make_status(StatusCode::busy, "leadership transfer in progress");
   const Progress* peer = peer_of(*leader, target);
   if (!peer || peer->damaged() || !configuration().is_voter(target)) {
-    return make_status(StatusCode::invalid_argument, "the target is no other voter");
+    return make_status(StatusCode::invalid_argument, "the target must be another voter");
   }
   dirty_ = true;
   wake();

@@ -41,9 +41,9 @@ RaftState::RaftState(const RaftOptions& options, RestoredState restored, Now now
   if (log_.last().term > term_) {
     fail("the log holds an entry of a later term than the hard state");
   } else if (term_.value() > kHighestNumber || log_.last_index().value() > kHighestNumber) {
-    fail("the log holds a term or an index that no group comes to");
+    fail("the log holds a term or index that is out of range");
   } else if (applied_ > log_.last_index() || applied_ < log_.boundary().index) {
-    fail("the applied state lies outside of the log");
+    fail("the applied index is outside the log");
   }
   if (options_.recall && !failed_ && !removed_) begin_recall();
 }
@@ -109,7 +109,7 @@ Status RaftState::check(const Message& message) const {
     }
   }
   if (valid) return ok_status();
-  return make_status(StatusCode::invalid_argument, "a raft message contradicts itself");
+  return make_status(StatusCode::invalid_argument, "inconsistent Raft message");
 }
 
 Status RaftState::step(Message message) {

@@ -12,7 +12,7 @@ RestoredState::RestoredState(SnapshotMeta boundary)
 Status RestoredState::add(Entry entry, uint64_t recent_bytes) {
   const LogPosition last = log.last();
   if (entry.index != last.index + 1 || entry.term < last.term) {
-    return make_status(StatusCode::corruption, "a log entry does not follow the one before it");
+    return make_status(StatusCode::corruption, "a log entry is out of sequence");
   }
   if (entry.type == EntryType::configuration) {
     auto configuration = decode_configuration(entry.payload.view());

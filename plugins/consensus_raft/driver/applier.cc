@@ -158,7 +158,7 @@ void Applier::fetch() {
     if (!good) {
       stopped_ = true;
       return target_->apply_failed(
-          status.ok() ? make_status(StatusCode::corruption, "the log has lost an entry") : status);
+          status.ok() ? make_status(StatusCode::corruption, "a log entry is missing") : status);
     }
     fetched_ = std::move(entries);
     target_->apply_again();

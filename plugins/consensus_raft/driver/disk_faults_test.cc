@@ -30,7 +30,7 @@ TEST_F(DriverTest, B27_LeaderWithHungDiskIsReplacedWithinTwoElectionTimeoutsAndS
   ASSERT_TRUE(world_.run_until([&] { return leader_of(1) != 0 && leader_of(1) != leader; },
                                2 * defaults.election_timeout_ns));
   EXPECT_NE(nodes_[leader]->status(1).role, GroupRole::leader);
-  EXPECT_THAT(nodes_[leader]->status(1).problem, ::testing::HasSubstr("hangs"));
+  EXPECT_THAT(nodes_[leader]->status(1).problem, ::testing::HasSubstr("stalled"));
   states_[leader].disk.hang = false;
   ASSERT_TRUE(
       world_.run_until([&] { return *nodes_[leader]->status(1).problem == '\0'; }, 5 * kSecond));

@@ -33,7 +33,7 @@ Status GroupReplica::start_transfer(ReplicaId target) {
 }
 
 void GroupReplica::transfer(uint32_t node, Completion* done) noexcept {
-  Status status = make_status(StatusCode::busy, "a transfer is under way");
+  Status status = make_status(StatusCode::busy, "leadership transfer in progress");
   if (!transfer_done_) {
     if (!leads()) {
       const bool there = node != 0 && node_of(core_.leader()) == node;
@@ -69,7 +69,7 @@ void GroupReplica::finish_hand_over() {
   const bool another = core_.leader() != self_;
   if (another) observe(host_->metrics().transfers, 1);
   finish_transfer(another ? ok_status()
-                          : make_status(StatusCode::timed_out, "this replica was elected again"));
+                          : make_status(StatusCode::timed_out, "this replica was re-elected"));
 }
 
 // Would take over soon, and take writes then.
@@ -119,7 +119,7 @@ void GroupReplica::watch_space() {
   if (!next || !ready_to_lead(*next) || !start_transfer(next->id()).ok()) return;
   yield_not_before_ns_ = now + kYieldAgainNs;
   log_line(host_->host(), LogLevel::warning, group_name(),
-           ": this node's disk has no room, so node ", node_of(next->id()), " is to lead");
+           ": low on disk space; transferring leadership to ", peer_name(next->id()));
 }
 
 bool GroupReplica::short_of_space() const {

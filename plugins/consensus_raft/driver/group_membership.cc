@@ -4,16 +4,17 @@
 #include <utility>
 
 #include "driver/group_replica.h"
+#include "log/names.h"
 
 namespace grey::raft {
 namespace {
 
-std::string text_of(const Configuration& configuration) {
+std::string text_of(Host* host, const Configuration& configuration) {
   std::string text;
   for (const ReplicaId id : configuration.members()) {
     const bool learner = configuration.is_learner(id);
-    text += (text.empty() ? "" : ", ") + std::to_string(id.value()) + " on node " +
-            std::to_string(configuration.node_of(id)) + (learner ? " (learner)" : "");
+    text += (text.empty() ? "" : ", ") + std::to_string(id.value()) + " on " +
+            name_of_node(host, configuration.node_of(id)) + (learner ? " (learner)" : "");
   }
   return text + (configuration.joint() ? "; joint" : "");
 }
@@ -47,9 +48,8 @@ Status GroupReplica::start_change(const ReplicaPlacement* replicas, uint32_t cou
   if (stopping_ || core_.failed())
     return make_status(StatusCode::failed, "the replica has stopped");
   const std::optional<ConfigurationTarget> target = target_of(replicas, count);
-  if (!target)
-    return make_status(StatusCode::invalid_argument, "the replicas contradict each other");
-  if (change_.under_way()) return make_status(StatusCode::busy, "another change is under way");
+  if (!target) return make_status(StatusCode::invalid_argument, "the replica list is invalid");
+  if (change_.under_way()) return make_status(StatusCode::busy, "membership change in progress");
   const ConfigurationHistory& known = core_.configurations();
   const bool settled = core_.ready_to_serve() && known.latest_index() <= core_.commit_index();
   if (settled && arrived(known.latest(), *target)) return ok_status();
@@ -67,7 +67,8 @@ void GroupReplica::reconfigure(const ReplicaPlacement* replicas, uint32_t count,
 // Another configuration is in force, perhaps not committed, perhaps an earlier one again.
 void GroupReplica::on_configuration() {
   elections_.set_rank(configuration().rank_of(self_));
-  log_line(host_->host(), LogLevel::info, group_name(), ": replicas ", text_of(configuration()));
+  log_line(host_->host(), LogLevel::info, group_name(), ": replicas ",
+           text_of(host_->host(), configuration()));
   for (const auto& sender : std::vector(senders_)) {
     const ReplicaId peer = sender->peer();
     if (configuration().contains(peer)) continue;
@@ -80,7 +81,7 @@ void GroupReplica::on_configuration() {
 
 void GroupReplica::on_removal() {
   log_line(host_->host(), LogLevel::info, group_name(), ": replica ", self_.value(),
-           " belongs to the group no more");
+           " on this node was removed from the group");
   change_.check(core_.configurations(), core_.commit_index());
   change_.give_up();
   // Nobody sends the rest of a snapshot any more.

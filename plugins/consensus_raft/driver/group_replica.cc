@@ -157,9 +157,9 @@ void GroupReplica::submit_proposals() {
 Status GroupReplica::room_for(uint64_t bytes, AppendFor purpose) const {
   if (!lane_->has_room(bytes, purpose)) {
     GREY_MARK("space: a log without room");
-    return make_status(StatusCode::no_space, "the log has no room to grow");
+    return make_status(StatusCode::no_space, "no disk space for the Raft log");
   }
-  if (engine_behind_) return make_status(StatusCode::busy, "the engine is far behind the log");
+  if (engine_behind_) return make_status(StatusCode::busy, "the apply backlog is too large");
   return ok_status();
 }
 
@@ -195,7 +195,7 @@ void GroupReplica::carry_out() {
   if (effects_.transfer == TransferOutcome::done) {
     handed_over_ = true;  // complete once it is known who leads
   } else if (effects_.transfer) {
-    finish_transfer(make_status(StatusCode::timed_out, "the other replica did not take over"));
+    finish_transfer(make_status(StatusCode::timed_out, "the target did not become leader"));
   }
   if (effects_.failed) fail(effects_.failed, make_status(StatusCode::failed, effects_.failed));
   change_.check(core_.configurations(), core_.commit_index());
@@ -236,7 +236,8 @@ void GroupReplica::on_role_change(const RoleChange& change) {
   leader_lost_ns_ = change.leader != kNobody ? 0 : core_.last_contact_ns();
   if (change.role == Role::candidate) observe(host_->metrics().elections, 1);
   if (change.role == Role::leader) {
-    log_line(host_->host(), LogLevel::info, group_name(), ": leads in term ", change.term.value());
+    log_line(host_->host(), LogLevel::info, group_name(), ": became leader in term ",
+             change.term.value());
   } else {
     stop_senders();
   }
@@ -256,7 +257,7 @@ void GroupReplica::propose(const BufferRef* payload, grey::Proposal* proposal) n
   if (stopping_ || core_.failed()) {
     refused_.emplace_back(proposal, make_status(StatusCode::failed, "the replica has stopped"));
   } else if (waiting_.size() >= host_->options().max_queued_proposals) {
-    refused_.emplace_back(proposal, make_status(StatusCode::busy, "too many proposals at once"));
+    refused_.emplace_back(proposal, make_status(StatusCode::busy, "too many queued proposals"));
   } else {
     waiting_.push_back({Buffer(*payload), proposal});
   }
@@ -350,11 +351,10 @@ void GroupReplica::on_slow_tick() {
     core().set_log_progress(log_progress_);
     log_line(
         host_->host(), LogLevel::warning, group_name(),
-        !hangs ? ": the log's disk answers again"
+        !hangs ? ": log writes have resumed"
         : lane_->short_of_space()
-            ? ": the log's disk has no room for what must be written, so this node does not lead"
-            : ": the log's disk has written nothing for consensus.election_timeout, so this node "
-              "does not lead");
+            ? ": the log disk is full; this node cannot be leader"
+            : ": log writes stalled for consensus.election_timeout; this node cannot be leader");
   }
   if (core_.removed() && !receiver_ && applier_->caught_up()) drop_log();
   if (rebuild_.corrupt()) host_->wake(this);
@@ -372,8 +372,8 @@ void GroupReplica::watch_engine() {
   const bool behind = waiting > lane_->budget_bytes();
   if (std::exchange(engine_behind_, behind) == behind) return;
   log_line(host_->host(), LogLevel::warning, group_name(),
-           behind ? ": the engine is so far behind that the log takes no more entries"
-                  : ": the engine has come closer, the log takes entries again");
+           behind ? ": apply backlog is too large; rejecting new log entries"
+                  : ": apply backlog has shrunk; accepting log entries again");
 }
 
 // --- LaneClient
@@ -419,7 +419,7 @@ void GroupReplica::make_durable() {
     keep->durable_not_before_ns_ = keep->host_->now().monotonic_ns + kDurableAgainNs;
     if (status.ok()) return;
     log_line(keep->host_->host(), LogLevel::warning, keep->group_name(),
-             ": the engine cannot make durable what the log is to let go of: ", describe(status));
+             ": cannot flush the storage engine before log compaction: ", describe(status));
   }));
 }
 
@@ -447,7 +447,7 @@ void GroupReplica::read_log(LogIndex first, LogIndex last, uint64_t max_bytes, E
                 --keep->log_reads_;
                 if (!status.ok()) {
                   log_line(keep->host_->host(), LogLevel::warning, keep->group_name(),
-                           ": cannot read entries back: ", describe(status));
+                           ": cannot read log entries: ", describe(status));
                 }
                 done(status, std::move(entries));
                 keep->host_->wake(keep.get());

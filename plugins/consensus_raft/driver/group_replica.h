@@ -128,6 +128,7 @@ class GroupReplica final : public Implements<Group>,
   const Configuration& configuration() const { return core_.configurations().latest(); }
   bool has_quorum() const;
   std::string group_name() const override;
+  std::string peer_name(ReplicaId peer) override;
   void proposal_ended(const ProposalResult& result);
   void give_up_committed();
   bool is_active(const Progress& peer) const;
@@ -173,7 +174,7 @@ class GroupReplica final : public Implements<Group>,
   void sender_ended(SnapshotSender* sender, bool installed) override;
   bool may_install(LogPosition snapshot) override;
   void installed(const SnapshotMeta& meta) override;
-  void install_failed(Status status) override { fail("a snapshot was not installed", status); }
+  void install_failed(Status status) override { fail("cannot install a snapshot", status); }
   void receiver_ended(bool begun) override;
   void finish_install(LogPosition snapshot);
   void apply_after(LogIndex index);

@@ -185,8 +185,8 @@ void GroupReplica::finish_install(LogPosition snapshot) {
   const ReplicaId leader = std::exchange(receiver_, nullptr)->leader();
   (void)send_snapshot_message(leader, snapshot, SnapshotEnd{SnapshotOutcome::installed});
   observe(host_->metrics().snapshots_installed, 1);
-  log_line(host_->host(), LogLevel::info, group_name(), ": a snapshot up to ",
-           snapshot.index.value(), " is installed");
+  log_line(host_->host(), LogLevel::info, group_name(), ": installed a snapshot at index ",
+           snapshot.index.value());
   machine_->group_changed();
 }
 

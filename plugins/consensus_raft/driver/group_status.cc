@@ -5,6 +5,7 @@
 #include "driver/group_replica.h"
 #include "grey/glue/mark.h"
 #include "grey/glue/sized.h"
+#include "log/names.h"
 
 namespace grey::raft {
 
@@ -39,13 +40,18 @@ ReplicaRole role_of(const Configuration& configuration, ReplicaId id) {
 }  // namespace
 
 std::string GroupReplica::group_name() const {
-  return number_ == kControlGroup ? "control group" : "shard " + std::to_string(number_ - 1);
+  return name_of_group(number_);
+}
+
+std::string GroupReplica::peer_name(ReplicaId peer) {
+  return name_of_node(host_->host(), node_of(peer));
 }
 
 void GroupReplica::fail(const char* reason, Status status) {
   if (!problem_.empty()) return;
   problem_ = std::string(reason) + ": " + describe(status);
-  log_line(host_->host(), LogLevel::error, group_name(), " has failed here: ", problem_);
+  log_line(host_->host(), LogLevel::error, group_name(),
+           ": the local replica has failed: ", problem_);
   if (!core_.failed()) core().fail(reason);
   applier_->stop();
   give_up_committed();
@@ -64,15 +70,14 @@ void GroupReplica::on_damage() {
   if (!core_.damaged()) {
     readable_from_ = core_.commit_index();
     return log_line(host_->host(), LogLevel::info, group_name(),
-                    " has again what it had acknowledged");
+                    ": the replica has recovered all acknowledged entries");
   }
   older_copy_ = true;
   observe(host_->metrics().older_copies, 1);
-  log_line(
-      host_->host(), LogLevel::warning, group_name(),
-      ": an older copy of this replica's data has come back. The others remember entries up to ",
-      core_.damaged_until()->index.value(), " and term ", core_.damaged_until()->term.value(),
-      ", so it neither votes nor counts until a leader has filled it again");
+  log_line(host_->host(), LogLevel::warning, group_name(),
+           ": the replica's data was rolled back to an older copy. Peers recorded index ",
+           core_.damaged_until()->index.value(), " and term ", core_.damaged_until()->term.value(),
+           "; it does not vote or count toward a quorum until it catches up");
 }
 
 // What it had acknowledged is gone for good. Behind a reset of the log.
@@ -104,15 +109,13 @@ void GroupReplica::status(GroupStatus* out) noexcept {
   } else if (core_.damaged()) {
     status.problem =
         refills_engine_
-            ? "its storage engine is new, or its disk is not there: the other replicas fill it"
-        : older_copy_
-            ? "an older copy of its data has come back: it neither votes nor counts until a "
-              "leader has filled it again"
-            : "the end of its log was lost: it waits for a leader to bring it up to date";
+            ? "storage engine is new or its disk is missing; rebuilding from other replicas"
+        : older_copy_ ? "data was rolled back to an older copy; not voting until caught up"
+                      : "the end of the log was lost; waiting to catch up from a leader";
   } else if (!log_progress_ && !lane_->short_of_space()) {
-    status.problem = "the disk of its log hangs";
+    status.problem = "log writes are stalled; check the disk";
   } else if (lane_->short_of_space()) {
-    status.problem = "the disk is full: its log cannot go on, and takes no more writes";
+    status.problem = "the disk is full: the Raft log cannot accept writes";
   } else if (host_->disk_nearly_full()) {
     status.problem = "the disk is nearly full: writes are refused, deletes pass";
   } else if (quorum_short_of_space()) {

@@ -26,7 +26,7 @@ void LogDrops::drop(Lane* lane, uint32_t number, uint64_t replica_id, Completion
   LaneGroup* group = lane->find(number);
   const uint64_t known = group ? group->state.replica.value() : 0;
   if (replica_id > known) {
-    return refuse(done, make_status(StatusCode::not_found, "the log knows no such replica"));
+    return refuse(done, make_status(StatusCode::not_found, "no such replica in the log"));
   }
   if (replica_id < known) return refuse(done, ok_status());  // another took its place
   if (!may_go(*group)) {

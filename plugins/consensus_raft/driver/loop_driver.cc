@@ -5,6 +5,7 @@
 
 #include "driver/restoration.h"
 #include "grey/glue/mark.h"
+#include "log/names.h"
 
 namespace grey::raft {
 namespace {
@@ -70,9 +71,9 @@ uint32_t LoopDriver::own_node() {
 
 Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Lane* lane, Group** out,
                         ErrorText* error) {
-  const std::string name = "group " + std::to_string(options.group);
+  const std::string name = name_of_group(options.group);
   if (stopping_ || groups_.count(options.group) != 0) {
-    set_error(error, name + (stopping_ ? ": the plugin stops" : " is open already"));
+    set_error(error, name + (stopping_ ? ": the plugin is stopping" : " is already open"));
     return make_status(StatusCode::already_exists);
   }
   if (lane->failed()) {
@@ -89,13 +90,13 @@ Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Lane
   }
   if (group && !another && group->state.dropped()) {
     set_error(error, name + ": replica " + std::to_string(options.replica_id) +
-                         " was dropped for good; another one needs a greater id");
+                         " was permanently dropped; a new replica needs a higher id");
     return make_status(StatusCode::failed_precondition);
   }
   if (!group || another) {
     const std::optional<GroupState> state = first_state(options);
     if (!state) {
-      set_error(error, name + ": the placement contradicts itself");
+      set_error(error, name + ": invalid replica placement");
       return make_status(StatusCode::invalid_argument);
     }
     if (another) {
@@ -106,7 +107,7 @@ Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Lane
   }
   if (!group->restored) {
     // Opened before in this process: what the core knew then is gone with it.
-    set_error(error, name + " was stopped; it opens again after a restart");
+    set_error(error, name + " was stopped; restart the node to reopen it");
     return make_status(StatusCode::unsupported);
   }
   auto replica =
@@ -124,7 +125,7 @@ Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Lane
 void LoopDriver::drop(uint32_t group, uint64_t replica_id, Lane* lane, Completion* done) {
   if (!stopping_ && groups_.count(group) == 0) return drops_.drop(lane, group, replica_id, done);
   const Status status = stopping_
-                            ? make_status(StatusCode::cancelled, "the plugin stops")
+                            ? make_status(StatusCode::cancelled, "the plugin is stopping")
                             : make_status(StatusCode::failed_precondition, "the replica is open");
   post(loop_, [done, status] { done->complete(status); });
 }
@@ -222,9 +223,9 @@ void LoopDriver::slow_tick() {
 
 void LoopDriver::tell_of_leaders(uint64_t missing) {
   leaders_missing_ = missing != 0;
-  if (!leaders_missing_) return log_line(host_, LogLevel::info, "all shards here have a leader");
+  if (!leaders_missing_) return log_line(host_, LogLevel::info, "all local shards have a leader");
   log_line(host_, LogLevel::warning, missing, " of ", groups_.size(),
-           " groups here have no leader and take no writes: too few of their nodes can be reached");
+           " local Raft groups have no leader and reject writes: too few replicas are reachable");
 }
 
 // --- Instead of heartbeats of groups that sleep.

@@ -33,7 +33,7 @@ TEST_F(LostEngineTest, NothingIsGivenUpWhileNobodyCanFillIt) {
   world_.run_for(10 * kSecond);
   EXPECT_EQ(leader_of(1), 0u);
   for (uint32_t number = 1; number <= 3; ++number) {
-    EXPECT_THAT(nodes_[number]->status(1).problem, HasSubstr("its disk is not there"));
+    EXPECT_THAT(nodes_[number]->status(1).problem, HasSubstr("its disk is missing"));
     crash(number);
     states_[number].engines[1] = engines_[number];
   }

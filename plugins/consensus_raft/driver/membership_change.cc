@@ -48,7 +48,7 @@ void MembershipChange::first_step(const ProposalResult& result) {
       return;
     case ProposalOutcome::lost:
       GREY_MARK("membership: a change lost to another leader");
-      return finish(make_status(StatusCode::lost, "another leader's entry took its place"));
+      return finish(make_status(StatusCode::lost, "overwritten by another leader's entry"));
     case ProposalOutcome::unknown:
       return give_up();
   }
@@ -60,7 +60,7 @@ void MembershipChange::check(const ConfigurationHistory& configurations, LogInde
 }
 
 void MembershipChange::give_up() {
-  finish(make_status(StatusCode::unknown_outcome, "this replica does not learn how it ends"));
+  finish(make_status(StatusCode::unknown_outcome, "the change may or may not have committed"));
 }
 
 void MembershipChange::finish(Status status) {

@@ -308,7 +308,7 @@ TEST_F(MembershipDriverTest, DroppedReplicaLeavesItsIdAndItsPlace) {
   EXPECT_EQ(left(victim, id), ReplicaLog::dropped);
   states_[victim].engines[1] = {};
   EXPECT_FALSE(open(victim, id).ok());
-  EXPECT_THAT(nodes_[victim]->open_error, HasSubstr("was dropped for good"));
+  EXPECT_THAT(nodes_[victim]->open_error, HasSubstr("was permanently dropped"));
 
   crash(victim);
   start(victim);

@@ -79,7 +79,7 @@ TEST_F(PeerProcessTest, WhatNoReplicaSendsIsDroppedAndEndsNoLink) {
   const uint32_t follower = leader % 3 + 1;
   const uint64_t term = nodes_[leader]->status(1).term;
   deliver(leader, process_of(follower), term, AppendResponse{false, LogIndex(1'000'000)});
-  expect_refused(leader, "a message that no replica sends");
+  expect_refused(leader, "invalid Raft message");
   put("b");
 }
 
@@ -98,7 +98,7 @@ TEST_F(PeerProcessTest, ALoopWithoutLanesCannotVouchForAny) {
     if (route == 2) {
       EXPECT_TRUE(nodes_[1]->host.log_lines.empty());
     } else {
-      expect_refused(1, "a malformed word about its lanes");
+      expect_refused(1, "a malformed lane liveness message");
     }
   }
   put("b");
@@ -117,7 +117,7 @@ TEST_F(PeerProcessTest, B35_FramesOfAnotherVersionAreRefusedWithAWord) {
     const TestHost& host = nodes_[leader_of(1)]->host;
     EXPECT_EQ(host.resets, 0u);
     ASSERT_FALSE(host.log_lines.empty());
-    EXPECT_NE(host.log_lines.back().find("of another version"), std::string::npos)
+    EXPECT_NE(host.log_lines.back().find("of unknown version"), std::string::npos)
         << host.log_lines.back();
     world_.tamper = nullptr;
     const std::vector<std::string>& applied = nodes_[odd]->machines[1]->commands();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "log/lane_set.h"
+#include "log/names.h"
 
 namespace grey::raft {
 
@@ -16,13 +17,13 @@ class GaugeRefresher final : public MetricRefresher {
         count_(count),
         snapshots_(snapshots),
         lag_(gauge(meter, "grey_replication_lag",
-                   "Entries that the slowest replica of any shard led here is behind.")),
+                   "Largest replica lag, in entries, among shards led by this node.")),
         asleep_(gauge(meter, "grey_raft_quiescent_groups",
-                      "Groups of this node that are idle and send no heartbeats.")),
+                      "Quiesced groups on this node (idle, no heartbeats).")),
         sending_(gauge(meter, "grey_raft_snapshots_sending",
-                       "Snapshot transfers from this node that hold a view now.")),
+                       "Outgoing snapshot transfers in progress.")),
         receiving_(gauge(meter, "grey_raft_snapshots_receiving",
-                         "Snapshot transfers that this node takes in now.")) {}
+                         "Incoming snapshot transfers in progress.")) {}
 
   void refresh() noexcept override {
     uint64_t greatest = 0;
@@ -69,9 +70,9 @@ Status RaftConsensus::start(ErrorText* error) {
   refresher_ = std::make_unique<GaugeRefresher>(host_->meter(), gauges_.get(), loops,
                                                 snapshot_limits_.get());
   if (MetricsHub* hub = host_->metrics_hub()) hub->add_refresher(refresher_.get());
-  refused_frames_ = Ref<Instrument>::adopt(host_->meter()->instrument(
-      MetricKind::counter, "grey_raft_refused_frames_total",
-      "Messages from other nodes that no replica sends; they were dropped.", "", nullptr, 0));
+  refused_frames_ = Ref<Instrument>::adopt(
+      host_->meter()->instrument(MetricKind::counter, "grey_raft_refused_frames_total",
+                                 "Invalid Raft messages received and dropped.", "", nullptr, 0));
   for (uint32_t i = 0; i < loops; ++i) {
     drivers_.push_back(std::make_unique<LoopDriver>(host_, i, options_, snapshot_limits_.get(),
                                                     space_.get(), &known_, &gauges_[i]));
@@ -112,7 +113,7 @@ void RaftConsensus::refuse_frame(uint32_t from, const char* what) {
   refused_frames_->add(1);
   const uint64_t second = host_->clock()->monotonic_ns() / 1'000'000'000;
   if (refused_second_.exchange(second) == second) return;
-  log_line(host_, LogLevel::warning, "node ", from, " sent ", what, "; it is dropped");
+  log_line(host_, LogLevel::warning, "dropped ", what, " from ", name_of_node(host_, from));
 }
 
 void RaftConsensus::MessageHandler::on_message(uint32_t from, uint32_t route,
@@ -124,7 +125,7 @@ void RaftConsensus::MessageHandler::on_message(uint32_t from, uint32_t route,
   WireReader reader(view_of(*payload));
   const std::optional<FrameKind> kind = get_frame_header(&reader);
   if (kind == FrameKind::liveness) return owner.receive_liveness(from, route, &reader);
-  if (!kind) return owner.refuse_frame(from, "a frame of another version, or of an unknown kind");
+  if (!kind) return owner.refuse_frame(from, "a frame of unknown version or type");
   bool good = true;
   std::vector<std::vector<GroupMessage>> elsewhere;
   while (good) {
@@ -146,12 +147,12 @@ void RaftConsensus::MessageHandler::on_message(uint32_t from, uint32_t route,
       if (driver.is_over(from, nonce)) return;
       for (GroupMessage& message : messages) {
         if (driver.receive(from, message.group, std::move(message.message))) continue;
-        return owner.refuse_frame(from, "a message that no replica sends");
+        return owner.refuse_frame(from, "an invalid Raft message");
       }
     });
   }
   if (!good || !reader.done())
-    owner.refuse_frame(from, "a malformed frame, or a message that no replica sends");
+    owner.refuse_frame(from, "a malformed frame or invalid Raft message");
 }
 
 // Any loop may have groups that sleep relying on it.
@@ -159,7 +160,7 @@ void RaftConsensus::receive_liveness(uint32_t from, uint32_t route, WireReader* 
   std::optional<LivenessMessage> message = get_liveness(reader);
   // Lane i is on loop i mod loops, so the first lane of a loop that has any has the loop's number.
   if (!message || route >= message->lanes) {
-    return refuse_frame(from, "a malformed word about its lanes");
+    return refuse_frame(from, "a malformed lane liveness message");
   }
   const uint32_t here = route_loop(route);
   for (uint32_t loop = 0; loop < drivers_.size(); ++loop) {

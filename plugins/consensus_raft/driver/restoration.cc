@@ -6,6 +6,7 @@
 #include "driver/membership_change.h"
 #include "driver/wire.h"
 #include "grey/glue/mark.h"
+#include "log/names.h"
 
 namespace grey::raft {
 namespace {
@@ -91,10 +92,10 @@ Restoration restore_replica(Host* host, Lane* lane, LaneGroup* group, StateMachi
     group->state.hard_state = restored.hard_state;
   } else if (engine.index < boundary.index) {
     GREY_MARK("recovery: the engine is behind the log's beginning");
-    log_line(host, LogLevel::warning, "group ", group->number,
-             ": the storage engine holds entries up to ", engine.index.value(),
-             ", the log was cut to ", boundary.index.value(),
-             ": it waits for its peers to fill it, or for its engine's disk");
+    log_line(
+        host, LogLevel::warning, name_of_group(group->number), ": the storage engine is at index ",
+        engine.index.value(), " but the log is compacted up to ", boundary.index.value(),
+        "; waiting for a rebuild from other replicas. Check that the engine's disk is mounted");
     // The configuration at the boundary is committed. If it is of a later entry than the engine's,
     // that entry comes again.
     new_log = SnapshotMeta{engine, restored.log.last_timestamp_ms(),
@@ -104,8 +105,8 @@ Restoration restore_replica(Host* host, Lane* lane, LaneGroup* group, StateMachi
     mark_damaged(last, group->state.replica, &restored);
   } else {
     GREY_MARK("recovery: the engine is ahead of the log");
-    log_line(host, LogLevel::warning, "group ", group->number,
-             ": the log has lost entries that the engine has applied; its peers bring them back");
+    log_line(host, LogLevel::warning, name_of_group(group->number),
+             ": the log is missing applied entries; recovering from other replicas");
     if (engine.index <= last.index) {
       // Another entry stands there: only what lies before the boundary is certain.
       restored = begin_at(

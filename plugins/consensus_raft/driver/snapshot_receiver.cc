@@ -89,7 +89,7 @@ void SnapshotReceiver::begin() {
   if (received_ != 0) {
     GREY_MARK("snapshot: resumed where the receiver stood");
     log_line(owner_->group_host()->host(), LogLevel::info, owner_->group_name(),
-             ": goes on with a snapshot up to ", state.index, " at byte ", received_);
+             ": resuming the snapshot of index ", state.index, " at byte ", received_);
   }
   ask();
 }
@@ -111,7 +111,7 @@ void SnapshotReceiver::on_chunk(const SnapshotChunk& chunk, const Buffer& frame)
   if (!chunks_.empty() && received_ - written_ + chunk.bytes.size > room) return;
   if (crc32c(chunk.bytes, checksum_) != chunk.checksum) {
     log_line(owner_->group_host()->host(), LogLevel::warning, owner_->group_name(),
-             ": a snapshot's checksum does not agree at byte ", received_);
+             ": snapshot checksum mismatch at byte ", received_);
     return stop();
   }
   assert(chunk.bytes.data >= frame.data() &&

@@ -62,8 +62,8 @@ void SnapshotSender::open_view() {
   view_ = owner_->group_host()->host()->random()->next() | 1;
   marks_.assign(1, {0, 0});
   if (first) {
-    log_line(owner_->group_host()->host(), LogLevel::info, owner_->group_name(), ": replica ",
-             peer_.value(), " needs a snapshot, offered up to ", state.index);
+    log_line(owner_->group_host()->host(), LogLevel::info, owner_->group_name(), ": ",
+             owner_->peer_name(peer_), " needs a snapshot; offering index ", state.index);
   }
   offer();
 }
@@ -267,8 +267,8 @@ void SnapshotSender::on_time() {
   if (state_ == State::leaving) return;
   if (state_ == State::overtaken) {
     log_line(owner_->group_host()->host(), LogLevel::warning, owner_->group_name(),
-             ": the log has outgrown twice its budget during a snapshot transfer, which begins "
-             "anew; raise raft.log_budget or raft.snapshot_rate");
+             ": restarting a snapshot transfer because the log exceeded twice its budget; raise "
+             "raft.log_budget or raft.snapshot_rate");
     return give_up();
   }
   if (now() - heard_ns_ >= owner_->group_host()->snapshot_limits().silence_ns()) {

@@ -15,9 +15,9 @@ constexpr uint64_t kCatchUpGraceNs = 3'000'000'000;
 
 SpaceWatch::SpaceWatch(Host* host, uint64_t min_free) : host_(host), min_free_(min_free) {
   Meter* meter = host->meter();
-  free_bytes_ = Ref<Instrument>::adopt(meter->instrument(
-      MetricKind::gauge, "grey_raft_disk_free_bytes",
-      "Bytes that may still be written below the data directory.", "", nullptr, 0));
+  free_bytes_ = Ref<Instrument>::adopt(
+      meter->instrument(MetricKind::gauge, "grey_raft_disk_free_bytes",
+                        "Free disk space for the data directory, in bytes.", "", nullptr, 0));
   nearly_full_shown_ = Ref<Instrument>::adopt(meter->instrument(
       MetricKind::gauge, "grey_raft_disk_nearly_full",
       "1 while less than min_free bytes are free: shards led here refuse writes, not deletes.", "",
@@ -65,7 +65,7 @@ void SpaceWatch::answered(const Measurement& space) {
   nearly_full_shown_->set(now ? 1 : 0);
   if (before == now) return;
   log_line(host_, LogLevel::warning,
-           now ? "the disk is nearly full, writes are refused: " : "the disk has room again: ",
+           now ? "the disk is nearly full, writes are refused: " : "disk space has recovered: ",
            space.free >> 20, " MiB are free, the storage engine reserves ", space.reserved >> 20,
            " MiB");
 }

@@ -59,7 +59,7 @@ TEST_F(StatusTest, TheLogSaysOnceThatThereIsNoLeader) {
   const auto told = [&] {
     return std::count_if(
         nodes_[3]->host.log_lines.begin(), nodes_[3]->host.log_lines.end(), [](const auto& line) {
-          return line.find("2 of 2 groups here have no leader") != std::string::npos;
+          return line.find("2 of 2 local Raft groups have no leader") != std::string::npos;
         });
   };
   start_all(2);

@@ -178,7 +178,7 @@ void BatchWriter::write_batch() {
 void BatchWriter::wait_for_space(Status status) {
   if (!std::exchange(write_refused_, true)) {
     log_line(lane_->host, LogLevel::warning, "log lane ", lane_->options.lane,
-             " waits for disk space: ", describe(status));
+             " is waiting for disk space: ", describe(status));
   }
   rewrite_timer_->arm(lane_->loop->now_ns() + kRewriteNs);
 }
@@ -254,7 +254,8 @@ void BatchWriter::segment_ready(Status status) {
     retry_at_ns_ = 0;
     if (std::exchange(short_of_space_, false)) {
       GREY_MARK("space: a lane has room again");
-      log_line(lane_->host, LogLevel::info, "log lane ", lane_->options.lane, " has room again");
+      log_line(lane_->host, LogLevel::info, "log lane ", lane_->options.lane,
+               " has disk space again");
     }
     return look_again();
   }
@@ -267,7 +268,7 @@ void BatchWriter::segment_ready(Status status) {
   const bool passes = status.code == StatusCode::busy && status.os_error == 0;
   if (!passes && !std::exchange(short_of_space_, true)) {
     log_line(lane_->host, LogLevel::warning, "log lane ", lane_->options.lane,
-             " has no room for the next segment: ", describe(status));
+             " cannot allocate the next segment: ", describe(status));
   }
   if (give_up_at_close()) return lane_->ended();
   retry_at_ns_ = lane_->loop->now_ns() + kWriteAgainNs;

@@ -52,11 +52,11 @@ struct EntryReader::Read final : public Completion {
     for (; at < until; ++at) {
       const auto& [run, last_of_run] = runs[at];
       if (run.offset - base + run.size > got) {
-        return make_status(StatusCode::corruption, "a log segment has become shorter");
+        return make_status(StatusCode::corruption, "a log segment is truncated");
       }
       const ByteView records{bytes.data() + (run.offset - base), run.size};
       if (!parse_run(run, records, first, last_of_run, &entries)) {
-        return make_status(StatusCode::corruption, "entries of the log have changed on disk");
+        return make_status(StatusCode::corruption, "log entries are corrupt on disk");
       }
     }
     return ok_status();
@@ -124,7 +124,7 @@ void EntryReader::part_read(const std::shared_ptr<Read>& read, uint64_t generati
   if (status.ok()) status = read->parse();
   if (status.ok() && read->at < read->runs.size()) return read_part(read);
   if (status.ok() && read->entries.empty()) {
-    status = make_status(StatusCode::corruption, "entries of the log are missing");
+    status = make_status(StatusCode::corruption, "log entries are missing");
   }
   // What was acknowledged is not there any more, or cannot be told from what is.
   if (!status.ok()) {

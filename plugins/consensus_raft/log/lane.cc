@@ -189,7 +189,7 @@ void Lane::fail(Status status) {
   failure_ = describe(status);
   observe(context_.metrics.failures, 1);
   log_line(context_.host, LogLevel::error, "log lane ", context_.options.lane,
-           " has failed and takes no more writes: ", failure_);
+           " has failed and rejects writes: ", failure_);
   writer_.stop();
   for (const auto& [number, group] : context_.groups) {
     if (group->client) group->client->log_failed(status);

@@ -16,7 +16,7 @@ LaneMetrics LaneMetrics::make(Meter* meter, uint32_t lane) {
   };
   LaneMetrics metrics;
   metrics.sync_seconds = make(MetricKind::histogram, "grey_raft_log_sync_seconds",
-                              "Time from handing a batch to the disk until it was durable.");
+                              "Time to write and sync one log batch.");
   metrics.batch_bytes = make(MetricKind::histogram, "grey_raft_log_batch_bytes",
                              "Bytes in one write of a log lane.", kBytes, std::size(kBytes));
   metrics.batch_entries =
@@ -29,13 +29,12 @@ LaneMetrics LaneMetrics::make(Meter* meter, uint32_t lane) {
   metrics.failed = make(MetricKind::gauge, "grey_raft_log_failed",
                         "1 once a log lane has failed: its replicas are down until a restart.");
   metrics.hung = make(MetricKind::gauge, "grey_raft_log_hung",
-                      "1 while writes of a log lane hang: no group of it is led here.");
+                      "1 while a log lane is stalled; this node leads none of its groups.");
   metrics.short_of_space =
       make(MetricKind::gauge, "grey_raft_log_no_space",
-           "1 while the next segment of a log lane cannot be made: the disk is "
-           "full, or no file can be opened.");
+           "1 while a log lane cannot allocate a segment (out of disk space or file descriptors).");
   metrics.damaged = make(MetricKind::gauge, "grey_raft_log_damaged",
-                         "1 when a log lane was found damaged at the start of this process.");
+                         "1 if corruption was found in a log lane at startup.");
   return metrics;
 }
 

@@ -82,7 +82,7 @@ class Recovery {
       if (!result.ok()) return result.status();
       SegmentScan& scan = result.value();
       if (!scan.batches.empty() && !scan.start) {
-        return make_status(StatusCode::incompatible, "a log segment begins in an unknown way");
+        return make_status(StatusCode::incompatible, "unknown log segment header format");
       }
       if (i > 0) {
         if (scan.batches.empty()) {
@@ -90,7 +90,7 @@ class Recovery {
           if (!is_lost(scan, i)) break;
           GREY_MARK("recovery: a segment's beginning is lost");
           damaged(i - 1, previous->end(),
-                  scan.bytes.empty() ? "a segment is missing" : "a segment's beginning is lost", i);
+                  scan.bytes.empty() ? "a segment is missing" : "a segment header is invalid", i);
           break;
         }
         check_joint(i - 1, &*previous, *scan.start);
@@ -119,7 +119,7 @@ class Recovery {
     }
     if (!scan->cut(start.previous_end, start.previous_crc)) {
       GREY_MARK("recovery: a segment ends before it did");
-      return damaged(segment, found, "a segment ends before it did");
+      return damaged(segment, found, "a segment is truncated");
     }
     if (scan->end().offset < found.offset)
       GREY_MARK("recovery: a segment cut by the next one's word");
@@ -164,13 +164,13 @@ class Recovery {
     const bool here = tail && tail->generation == scan.key.generation && tail->end == end.offset;
     if (ahead || (here && tail->crc != end.crc)) {
       GREY_MARK("recovery: the log ends before what was synced");
-      return damaged(lane_.current, end, "the log ends before what was synced");
+      return damaged(lane_.current, end, "the log ends before the last synced position");
     }
     // What the other slot said may have been that there is more.
     const bool begun = !scan.batches.empty();
     if (tail_.slot_lost && begun && (!tail || here)) {
       GREY_MARK("recovery: the record of what was synced is damaged");
-      damaged(lane_.current, end, "the record of what was synced is damaged");
+      damaged(lane_.current, end, "the record of the last synced position is corrupt");
     }
   }
 
@@ -212,7 +212,7 @@ class Recovery {
       run_group_ = kNoGroup;
       while (const std::optional<RecordView> record = next_record(&reader)) {
         if (!build_record(segment, scan, *record)) {
-          return make_status(StatusCode::incompatible, "a record of the log cannot be read");
+          return make_status(StatusCode::incompatible, "cannot decode a log record");
         }
       }
     }

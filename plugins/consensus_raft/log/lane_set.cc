@@ -4,6 +4,7 @@
 #include <string>
 
 #include "log/log_format.h"
+#include "log/names.h"
 
 namespace grey::raft {
 namespace {
@@ -32,18 +33,18 @@ std::unique_ptr<Lane> open_lane(Host* host, const LaneOptions& options, uint32_t
   if (status->ok()) {
     std::unique_ptr<Lane> lane = std::move(result).value();
     if (!lane->damage().empty()) {
-      log_line(host, LogLevel::error, "log lane ", options.lane, " is damaged: ", lane->damage(),
-               "; its replicas do not vote until a leader has brought them up to date");
+      log_line(host, LogLevel::error, "log lane ", options.lane, " is corrupt: ", lane->damage(),
+               "; its replicas do not vote until they catch up");
     }
     for (const auto& [number, group] : lane->groups()) {
       if (group->problem.empty()) continue;
-      log_line(host, LogLevel::error, "the log of group ", number, " is damaged: ", group->problem,
-               "; its replica does not vote until a leader has brought it up to date");
+      log_line(host, LogLevel::error, "the log of ", name_of_group(number),
+               " is corrupt: ", group->problem, "; the replica does not vote until it catches up");
     }
     return lane;
   }
   log_line(host, LogLevel::error, "log lane ", options.lane,
-           " cannot be opened, its replicas stay down until greyctl repair has been run: ",
+           " cannot be opened; its replicas stay down until you run greyctl repair: ",
            describe(*status));
   return Lane::unusable(host, options, *status);
 }
@@ -60,9 +61,8 @@ bool has_joined(Host* host) {
 // A node whose whole log is gone goes on without it: it forwards what others can answer, but its
 // replicas have forgotten their votes and are not to be seen again.
 std::vector<std::unique_ptr<Lane>> without_log(Host* host, uint32_t lanes, Status why) {
-  log_line(
-      host, LogLevel::error, "the consensus log of this node is lost: ", describe(why),
-      "; its replicas stay down until greyctl repair has been run, or the folder raft is back");
+  log_line(host, LogLevel::error, "the consensus log of this node is lost: ", describe(why),
+           "; its replicas stay down until you run greyctl repair or restore the raft directory");
   std::vector<std::unique_ptr<Lane>> opened;
   for (uint32_t i = 0; i < lanes; ++i) {
     LaneOptions lane;

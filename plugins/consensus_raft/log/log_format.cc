@@ -23,7 +23,7 @@ Result<uint32_t> decode_format(ByteView bytes) {
   }
   const bool good = reader.ok() && magic == kFormatMagic && crc == crc32c({bytes.data, 12}) &&
                     lanes >= 1 && lanes <= kMaxLanes;
-  if (!good) return make_status(StatusCode::corruption, "raft/FORMAT is damaged");
+  if (!good) return make_status(StatusCode::corruption, "raft/FORMAT is corrupt");
   return lanes;
 }
 

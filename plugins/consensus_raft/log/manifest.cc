@@ -70,7 +70,7 @@ Result<std::vector<uint8_t>> read_whole_file(Files* files, const std::string& pa
   if (!file.ok()) return file.status();
   uint64_t size = 0;
   if (const Status status = file.value()->size(&size); !status.ok()) return status;
-  if (size > limit) return make_status(StatusCode::corruption, "a small file has become large");
+  if (size > limit) return make_status(StatusCode::corruption, "log metadata file is too large");
   std::vector<uint8_t> bytes(size);
   uint64_t got = 0;
   if (const Status status = file.value()->read(0, bytes.data(), size, &got); !status.ok()) {

@@ -40,12 +40,12 @@ void RecoveredGroup::add(Entry entry, const EntryRun& run) {
   if (to_be_dropped) truncate(entry.index);
   const LogPosition position{entry.term, entry.index};
   if (to_be_dropped || entry.index > restored_.log.last_index() + 1) {
-    return pass_over(position, "entries of the log are missing");
+    return pass_over(position, "log entries are missing");
   }
   if (entry.index <= restored_.log.last_index()) truncate(entry.index);
   const LogIndex index = entry.index;
   if (!restored_.add(std::move(entry), kept_bytes_).ok()) {
-    return pass_over(position, "entries of the log contradict each other");
+    return pass_over(position, "log entries are inconsistent");
   }
   problem_.clear();
   // A run that begins at or below the boundary counts from the first entry that is kept.

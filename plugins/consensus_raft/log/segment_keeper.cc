@@ -270,7 +270,7 @@ void SegmentKeeper::carry_out(Job* job) {
     job->status = files->free_bytes(&free);
     if (job->status.ok() && job->new_bytes != 0 && job->new_bytes + kLeftFree > free &&
         !job->take_as_it_is()) {
-      job->status = make_status(StatusCode::no_space, "for the next log segment", ENOSPC);
+      job->status = make_status(StatusCode::no_space, "cannot allocate a log segment", ENOSPC);
     }
     if (job->status.ok()) {
       job->status =

@@ -201,7 +201,17 @@ void TestHost::identity(Identity* out) noexcept {
   Identity identity{};
   identity.number = joined ? number_ : 0;
   identity.boot_nonce = boot_nonce_;
+  node_ids[number_].copy(identity.node_id, sizeof(identity.node_id) - 1);
   fill_struct(out, identity);
+}
+
+bool TestHost::info(uint32_t number, PeerInfo* out) noexcept {
+  if (number == number_ || !node_ids.contains(number)) return false;
+  PeerInfo peer{};
+  peer.number = number;
+  node_ids[number].copy(peer.node_id, sizeof(peer.node_id) - 1);
+  fill_struct(out, peer);
+  return true;
 }
 
 bool TestHost::submit(Task* task) noexcept {

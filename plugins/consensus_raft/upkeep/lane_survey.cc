@@ -24,7 +24,7 @@ class Survey {
     if (!loaded.ok()) {
       const StatusCode code = loaded.status().code;
       if (code != StatusCode::not_found && code != StatusCode::corruption) return loaded.status();
-      return put_together(nullptr, code == StatusCode::not_found ? "is missing" : "is damaged");
+      return put_together(nullptr, code == StatusCode::not_found ? "is missing" : "is corrupt");
     }
     Manifest& stored = loaded.value();
     if (stored.lane != result_.lane || stored.segments.empty()) {
@@ -33,7 +33,7 @@ class Survey {
     if (const Status status = read(stored, ""); !status.ok()) return status;
     if (result_.found.damage.empty()) {
       result_.list_lost = !whole;
-      if (!whole) result_.list_problem = "is damaged in one of its two copies";
+      if (!whole) result_.list_problem = "is corrupt in one of its two copies";
       return ok_status();
     }
     return try_another_list(stored);
@@ -84,7 +84,7 @@ class Survey {
     const Status status = read(manifest, "");
     if (status.ok() && !result_.gone && result_.found.damage.empty()) {
       result_.list_lost = true;
-      result_.list_problem = "does not list the segments that are there";
+      result_.list_problem = "does not match the segments on disk";
     } else {
       result_ = std::move(as_stored);
     }

@@ -101,7 +101,7 @@ Status RemainingLog::begin_lane_anew(uint32_t number,
     lane->attach(host_->loop(0), {});
     for (const GroupOptions* each : groups) {
       std::optional<GroupState> state = first_state(*each);
-      if (!state) status = make_status(StatusCode::invalid_argument, "an impossible placement");
+      if (!state) status = make_status(StatusCode::invalid_argument, "invalid replica placement");
       if (!state) continue;
       LaneGroup* group = lane->find(each->group);
       if (!group) group = lane->add(each->group, *state);

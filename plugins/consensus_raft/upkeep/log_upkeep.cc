@@ -13,9 +13,7 @@ namespace grey::raft {
 namespace {
 
 constexpr char kFilled[] =
-    "repair keeps what can be read; the lane's replicas neither vote nor lead until the others "
-    "have "
-    "brought them up to date";
+    "repair keeps the readable entries; the lane's replicas do not vote until they catch up";
 
 Status explain(ErrorText* error, const std::string& what, Status status) {
   set_error(error, what + ": " + describe(status));
@@ -84,9 +82,9 @@ Status LogUpkeep::survey(Examiner* examiner, ErrorText* error) {
   is_new_ = code == StatusCode::not_found && identity.number == 0;
   if (is_new_) return ok_status();
   if (!whole) {
-    format_problem_ = lanes.ok()                      ? "is damaged in one of its two copies"
+    format_problem_ = lanes.ok()                      ? "is corrupt in one of its two copies"
                       : code == StatusCode::not_found ? "is missing"
-                                                      : "is damaged";
+                                                      : "is corrupt";
   }
   uint32_t count = lanes.ok() ? lanes.value() : count_lanes();
   if (count == 0) count = std::max(DriverOptions::from(host_).lanes, 4u);
@@ -109,28 +107,27 @@ Status LogUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
 
 void LogUpkeep::tell_of_format(Examiner* examiner) {
   if (format_problem_.empty()) return;
-  tell(examiner, Damage::mendable, kLogFormatPath, "the number of log lanes " + format_problem_,
-       "repair writes it anew: " + std::to_string(lanes_.size()) + " lanes");
+  tell(examiner, Damage::mendable, kLogFormatPath, "the log lane count " + format_problem_,
+       "repair rewrites it: " + std::to_string(lanes_.size()) + " lanes");
 }
 
 void LogUpkeep::tell_of_lane(const LaneSurvey& lane, Examiner* examiner) {
   const std::string manifest = manifest_path(lane.folder);
   if (lane.gone) {
-    return tell(
-        examiner, Damage::lost, lane.folder,
-        "nothing of this log lane can be read" +
-            (lane.list_problem.empty() ? "" : ": its manifest " + lane.list_problem),
-        "repair makes a new one; the lane's replicas neither vote nor lead until the others "
-        "have filled them");
+    return tell(examiner, Damage::lost, lane.folder,
+                "the log lane is unreadable" +
+                    (lane.list_problem.empty() ? "" : ": its manifest " + lane.list_problem),
+                "repair recreates the lane; its replicas do not vote until they catch up");
   }
   if (lane.list_lost) {
     const bool certain = lane.doubt.empty();
-    tell(examiner, certain ? Damage::mendable : Damage::lost, manifest,
-         "the list of the lane's log segments " + lane.list_problem,
-         std::string("repair puts it together from the segments") +
-             (certain ? ""
-                      : "; since one may be missing, the lane's replicas neither vote nor lead "
-                        "until the others have brought them up to date"));
+    tell(
+        examiner, certain ? Damage::mendable : Damage::lost, manifest,
+        "the log lane's manifest " + lane.list_problem,
+        std::string("repair rebuilds it from the segments") +
+            (certain
+                 ? ""
+                 : "; one may be missing, so the lane's replicas do not vote until they catch up"));
   }
   if (!lane.found.damage.empty() && lane.doubt.empty()) {
     const std::string& damage = lane.found.damage;  // ends with the place
@@ -143,8 +140,8 @@ void LogUpkeep::tell_of_lane(const LaneSurvey& lane, Examiner* examiner) {
       [](const auto& each) { return each.second.restored().damaged_until.has_value(); });
   if (marked == 0) return;
   tell(examiner, Damage::marked, lane.folder,
-       "the log lacks entries that it had, for " + std::to_string(marked) + " replicas",
-       "none is needed: they neither vote nor lead until the others have brought them up to date");
+       "log entries were lost for " + std::to_string(marked) + " replicas",
+       "no repair is needed; the replicas do not vote until they catch up");
 }
 
 // --- Mending
