@@ -13,7 +13,7 @@ namespace {
 
 // By KvTxnVerb.
 constexpr std::string_view kVerbNames[] = {"get", "put", "delete", "add", "append", "touch"};
-constexpr char kVerbs[] = "put, get, delete, and in transactions add, append and touch";
+constexpr char kVerbs[] = "put, get, delete (transactions also allow add, append and touch)";
 constexpr size_t kMaxUnderWay = 1024;
 // What an operation takes in memory beside key and value.
 constexpr uint64_t kOperationBytes = 256;
@@ -44,7 +44,7 @@ void parse_field(std::string_view name, const boost::json::value& value, BatchOp
     if (!ttl || *ttl == 0) *error = kBadTtl;
     op->ttl_ms = ttl.value_or(0);
   } else if (name == "by" && verb == KvTxnVerb::add) {
-    if (!value.is_int64()) *error = "by must be a whole number of 64 bits";
+    if (!value.is_int64()) *error = "by must be a 64-bit integer";
     const int64_t by = value.is_int64() ? value.get_int64() : 0;
     op->value = Buffer::copy_of(ByteView{reinterpret_cast<const uint8_t*>(&by), sizeof(by)});
   } else {
@@ -67,7 +67,7 @@ bool parse_fields(const boost::json::object& fields, BatchOperation* op, std::st
   }
   if (op->verb == KvTxnVerb::add && !fields.contains("by")) *error = "by is missing";
   if (op->verb == KvTxnVerb::touch && !fields.contains("ttl")) {
-    *error = "ttl is missing: a time to live, or null for a key that stays";
+    *error = "ttl is missing: use a duration, or null to remove the TTL";
   }
   for (const auto& field : fields) {
     if (!error->empty()) return false;
@@ -83,7 +83,7 @@ bool parse_fields(const boost::json::object& fields, BatchOperation* op, std::st
 
 bool parse_operation(const boost::json::value& value, BatchOperation* op, std::string* error) {
   if (!value.is_object() || value.get_object().size() != 1) {
-    *error = std::string("an operation is an object with one member: ") + kVerbs;
+    *error = std::string("an operation must be an object with exactly one of: ") + kVerbs;
     return false;
   }
   const auto& [name, fields] = *value.get_object().begin();
@@ -91,12 +91,12 @@ bool parse_operation(const boost::json::value& value, BatchOperation* op, std::s
                                std::string_view(name.data(), name.size()));
   if (known == std::end(kVerbNames)) {
     *error =
-        "unknown operation \"" + std::string(name.data(), name.size()) + "\"; known are " + kVerbs;
+        "unknown operation \"" + std::string(name.data(), name.size()) + "\"; expected " + kVerbs;
     return false;
   }
   op->verb = static_cast<KvTxnVerb>(known - std::begin(kVerbNames));
   if (!fields.is_object()) {
-    *error = "an operation's fields are an object";
+    *error = "an operation's fields must be an object";
     return false;
   }
   return parse_fields(fields.get_object(), op, error);
@@ -121,7 +121,7 @@ std::optional<std::vector<BatchOperation>> parse_batch(ByteView body, std::strin
   for (const auto& value : list->get_array()) {
     BatchOperation op;
     if (parse_operation(value, &op, error) && op.verb > KvTxnVerb::erase) {
-      *error = "add, append and touch are for POST /v1/txn";
+      *error = "add, append and touch require POST /v1/txn";
     }
     if (!error->empty()) {
       *error = "ops[" + std::to_string(operations.size()) + "]: " + *error;
@@ -143,7 +143,7 @@ void BatchExchange::run() {
   if (too_many) {
     return finish(error_response(
         413, "too_large",
-        "a batch has at most " + std::to_string(kMaxBatchOperations) + " operations"));
+        "the batch exceeds the limit of " + std::to_string(kMaxBatchOperations) + " operations"));
   }
   if (!operations) return finish(error_response(400, "bad_request", error));
   operations_ = std::move(*operations);
@@ -182,10 +182,8 @@ void BatchExchange::give_up_rest() {
   const bool in_time = now_ns < deadline_ns_;
   if (in_time && may_begin_more(now_ns)) return;
   const std::string result =
-      in_time ? error_text(503, "starting", "this node is stopping: the operation was not done")
-              : error_text(429, "busy",
-                           "the time of the batch was over before the operation began: it was not "
-                           "done");
+      in_time ? error_text(503, "starting", "this node is stopping; the operation was not run")
+              : error_text(429, "busy", "the batch timed out; the operation was not run");
   const size_t count = operations_.size() - next_;
   while (next_ < operations_.size()) results_[next_++] = result;
   result_bytes_ += count * result.size();
@@ -235,7 +233,7 @@ std::string BatchExchange::result_of(const BatchOperation& op, const KvResponse&
     return boost::json::serialize(result);
   }
   if (!has_room(response.value.size)) {
-    return error_text(429, "busy", "too many answers wait for slow clients");
+    return error_text(429, "busy", "response buffers are full; retry later");
   }
   std::string text;
   if (result_bytes_ + response.value.size <= context_->max_batch_bytes) {
@@ -246,7 +244,7 @@ std::string BatchExchange::result_of(const BatchOperation& op, const KvResponse&
   }
   if (text.empty() || result_bytes_ + text.size() > context_->max_batch_bytes) {
     return error_text(413, "too_large",
-                      "with this value the answer would be larger than " +
+                      "this value would make the response exceed " +
                           std::to_string(context_->max_batch_bytes) + " bytes");
   }
   return text;

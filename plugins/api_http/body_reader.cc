@@ -58,7 +58,7 @@ uint64_t BodyReader::take_line(std::string_view input) {
   const std::string_view piece = input.substr(0, end == input.npos ? end : end + 1);
   line_.append(piece);
   if (extra_ + line_.size() > max_extra_) {
-    fault_ = {431, "too_large", "the extensions and trailer fields of the chunks are too large"};
+    fault_ = {431, "too_large", "chunk extensions and trailers are too large"};
   } else if (end != input.npos) {
     end_line();
     line_.clear();
@@ -77,12 +77,12 @@ void BodyReader::end_line() {
   } else if (line_.empty()) {
     step_ = step_ == Step::chunk_end ? Step::size : Step::complete;
   } else if (step_ == Step::chunk_end) {
-    malformed("a chunk is longer than its size says");
+    malformed("a chunk is longer than its declared size");
   } else {
     extra_ += line_.size();
     const size_t colon = line_.find(':');
     if (colon == line_.npos || !is_token(std::string_view(line_).substr(0, colon))) {
-      malformed("behind the last chunk stands what is no field");
+      malformed("malformed trailer after the last chunk");
     }
   }
 }

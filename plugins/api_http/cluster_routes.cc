@@ -76,7 +76,7 @@ ExchangePtr route_job(Call& call) {
   uint64_t id = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
   if (error != std::errc() || end != text.data() + text.size()) {
-    return bad_request("the path must end with the number of a job");
+    return bad_request("the path must end with a job number");
   }
   return action(call, call.reads() ? "jobs/get" : "jobs/cancel",
                 boost::json::serialize(boost::json::value{{"job", id}}));

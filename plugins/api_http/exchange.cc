@@ -35,7 +35,7 @@ void Exchange::finish_read(Response response) {
   made(response.body_size());
   const bool room = !owner_ || has_room(response.body_size());
   finish(room ? std::move(response)
-              : error_response(429, "busy", "too many answers wait for slow clients"));
+              : error_response(429, "busy", "response buffers are full; retry later"));
 }
 
 bool Exchange::conflicts_with(const Exchange& earlier) const {

@@ -74,8 +74,7 @@ void HeadReader::on_field_impl(beast::field field, Text name, Text value, ErrorC
     } else if (known.is_list) {
       kept->append(", ").append(value.data(), value.size());
     } else {
-      refuse(400, "bad_request", std::string("the field ") + known.name + " is given twice",
-             &error);
+      refuse(400, "bad_request", std::string("header ") + known.name + " is given twice", &error);
     }
     return;
   }
@@ -88,11 +87,10 @@ void HeadReader::on_header_impl(ErrorCode& error) {
   request_.keep_alive = keep_alive();
   if (codings_ == 0) return;
   if (old_version_ || has_length_) {
-    refuse(400, "bad_request",
-           "Transfer-Encoding may not stand in HTTP/1.0 or beside Content-Length", &error);
-  } else if (!only_chunked_) {
-    refuse(501, "not_implemented", "the only Transfer-Encoding that is understood is chunked",
+    refuse(400, "bad_request", "Transfer-Encoding is not allowed with HTTP/1.0 or Content-Length",
            &error);
+  } else if (!only_chunked_) {
+    refuse(501, "not_implemented", "only chunked Transfer-Encoding is supported", &error);
   }
 }
 

@@ -1,6 +1,9 @@
 #include "json_body.h"
 
+#include <boost/json/parse.hpp>
 #include <boost/json/parser.hpp>
+#include <string_view>
+#include <vector>
 
 namespace grey::http {
 namespace {
@@ -41,6 +44,27 @@ size_t members_of(const boost::json::value& value) {
   return members;
 }
 
+// Returns the offset of the first member name that its object already has. `json` must be valid.
+size_t duplicate_offset(std::string_view json) {
+  std::vector<boost::json::object> names;  // one set per open object
+  size_t start = 0;                        // of the latest string
+  for (size_t i = 0; i < json.size(); ++i) {
+    if (json[i] == '"') {
+      for (start = i++; json[i] != '"'; ++i) {
+        if (json[i] == '\\') ++i;
+      }
+    } else if (json[i] == '{') {
+      names.emplace_back();
+    } else if (json[i] == '}') {
+      names.pop_back();
+    } else if (json[i] == ':') {
+      const boost::json::value name = boost::json::parse(json.substr(start, i - start));
+      if (!names.back().emplace(name.get_string(), nullptr).second) break;
+    }
+  }
+  return start;
+}
+
 }  // namespace
 
 std::optional<boost::json::value> parse_body(ByteView body, size_t max_parts, std::string* error,
@@ -60,7 +84,8 @@ std::optional<boost::json::value> parse_body(ByteView body, size_t max_parts, st
   boost::json::value document = parser.release();
   // Of two members with one name the parser keeps the last.
   if (members_of(document) == outline.members) return document;
-  *error = "a member is given twice";
+  *error =
+      "a member is given twice at byte offset " + std::to_string(duplicate_offset(text_of(body)));
   return std::nullopt;
 }
 

@@ -14,37 +14,37 @@ GREY_PLUGIN_DESCRIPTOR(
           .default_text = "10000",
           .allowed = "1..1000000",
           .documentation =
-              "Client connections held open at once. One more ends the one of its event "
-              "loop that has waited longest for nothing, or is answered 429."},
+              "Maximum client connections. At the limit, a new connection evicts the longest-idle "
+              "connection on its event loop, or gets 429 if none is idle."},
          {.name = "max_pipelined",
           .type = "integer",
           .default_text = "128",
           .allowed = "1..10000",
-          .documentation = "Requests of one connection under way at once; more wait unread."},
+          .documentation = "Maximum requests in flight per connection; further requests wait."},
          {.name = "buffer_limit",
           .type = "size",
           .default_text = "512MiB",
           .allowed = "64MiB..1TiB",
-          .documentation = "Requests and answers held in memory for all clients together, shared "
-                           "out among the loops (at least four bodies each). Above it no more is "
-                           "read from clients that wait for answers; reads, and requests above 16 "
-                           "KiB, are answered 429."},
+          .documentation =
+              "Memory for the requests and responses of all clients, divided among the event loops "
+              "(at least four bodies each). At the limit, the node stops reading from clients with "
+              "pending responses; reads, and requests over 16 KiB, get 429."},
          {.name = "request_timeout",
           .type = "duration",
           .default_text = "30s",
           .allowed = "100ms..1h",
-          .documentation = "From a request's first byte to its last; slower clients get 408."},
+          .documentation = "Timeout for receiving a complete request; slower clients get 408."},
          {.name = "idle_timeout",
           .type = "duration",
           .default_text = "5m",
           .allowed = "1s..24h",
-          .documentation = "How long a connection without requests is kept."},
+          .documentation = "How long an idle connection stays open."},
          {.name = "hosts",
           .type = "list",
           .documentation =
-              "Names by which clients ask for this node or its load balancer. Others are "
-              "answered 421, and web pages of these may use the API; IP addresses and "
-              "localhost always pass. Empty: any name, and no web pages."},
+              "Allowed host names of this node or its load balancer; others get 421. Same-origin "
+              "web pages on these hosts may use the API. IP addresses and localhost are always "
+              "allowed. Empty: allow any name, but no web pages from named hosts."},
      }});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {

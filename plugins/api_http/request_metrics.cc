@@ -8,8 +8,7 @@ RequestMetrics::RequestMetrics(Host* host, MetricsHub* hub) : host_(host), hub_(
   for (uint32_t i = 0; i < host->loop_count(); ++i) loops_.push_back(std::make_unique<PerLoop>());
   p99_ = Ref<Instrument>::adopt(host->meter()->instrument(
       MetricKind::gauge, "grey_request_latency_p99",
-      "99th percentile of the time to answer a client request, over the last minute, in seconds; 0 "
-      "when idle.",
+      "99th percentile of client request latency over the last minute, in seconds; 0 when idle.",
       "", nullptr, 0));
   connections_ = Ref<Instrument>::adopt(host->meter()->instrument(
       MetricKind::gauge, "grey_http_connections", "Open client connections.", "", nullptr, 0));
@@ -33,14 +32,14 @@ void RequestMetrics::answered(uint32_t loop_index, const char* operation, int st
     const std::string labels = "op=\"" + std::string(operation) + "\"";
     histogram = Ref<Instrument>::adopt(host_->meter()->instrument(
         MetricKind::histogram, "grey_http_request_duration_seconds",
-        "Time from a whole request to its answer, by operation.", labels.c_str(), nullptr, 0));
+        "Time from complete request to response, by operation.", labels.c_str(), nullptr, 0));
   }
   histogram->add(static_cast<double>(latency_ns) / 1e9);
   Ref<Instrument>& counter = loop.statuses[status];
   if (!counter) {
     const std::string labels = "status=\"" + std::to_string(status) + "\"";
     counter = Ref<Instrument>::adopt(host_->meter()->instrument(
-        MetricKind::counter, "grey_http_requests_total", "Answered requests by HTTP status.",
+        MetricKind::counter, "grey_http_requests_total", "Completed requests by HTTP status.",
         labels.c_str(), nullptr, 0));
   }
   counter->add(1);

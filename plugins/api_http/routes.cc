@@ -31,7 +31,7 @@ bool read_conditions(Call& call) {
   auto if_none_match = states_of_if_none_match(call.request->if_none_match);
   if (!if_match || !if_none_match) {
     call.error = std::string(if_match ? "If-None-Match" : "If-Match") +
-                 " must be * or ETags as they were received, such as \"12\", \"15\"";
+                 " must be * or a list of quoted ETags, such as \"12\", \"15\"";
     return false;
   }
   call.if_match = std::move(*if_match);
@@ -44,8 +44,8 @@ bool read_session(Call& call, KvRequest* request) {
   const Request& sent = *call.request;
   if (!sent.client_id && !sent.serial) return true;
   if (!sent.client_id || !sent.serial) {
-    call.error = sent.serial ? "Grey-Serial needs Grey-Client-Id beside it"
-                             : "Grey-Client-Id needs Grey-Serial beside it";
+    call.error =
+        sent.serial ? "Grey-Serial requires Grey-Client-Id" : "Grey-Client-Id requires Grey-Serial";
     return false;
   }
   if (sent.client_id->size() != 32 ||
@@ -106,7 +106,7 @@ ExchangePtr route_key(Call& call) {
       request.operation = KvOperation::put;
       // RFC 9110, 14.5: who cannot write a part must not take it for the whole.
       if (call.request->content_range) {
-        return bad_request("Content-Range: a value is written whole, not in parts");
+        return bad_request("Content-Range is not supported; send the whole value");
       }
       if (!call.check_query({"ttl", "timeout"}) || !read_conditions(call) ||
           !read_session(call, &request)) {
@@ -152,7 +152,7 @@ bool read_bounds(Call& call, RangeParameters* range) {
   if (!cursor) return true;
   const auto last = decode_cursor(range->fingerprint, *cursor);
   if (!last) {
-    call.error = "the cursor is not one of this listing: it needs the same other parameters";
+    call.error = "invalid cursor; use the same parameters as for the previous page";
     return false;
   }
   // It narrows the range and never leaves it, whoever made it.
@@ -202,7 +202,7 @@ ExchangePtr route_batch(Call& call) {
   if (call.request->client_id || call.request->serial)
     return not_implemented("a batch in a session");
   if (call.request->if_match || call.request->if_none_match) {
-    return bad_request("a batch takes its conditions as if_match of its operations");
+    return bad_request("a batch cannot use conditional headers; set if_match per operation");
   }
   if (call.request->body.size() > call.context->max_batch_bytes) return too_large(call, "batch");
   auto exchange =
@@ -222,7 +222,7 @@ ExchangePtr route_txn(Call& call) {
     return not_implemented("a transaction in a session");
   }
   if (call.request->if_match || call.request->if_none_match) {
-    return bad_request("a transaction takes its conditions in \"if\"");
+    return bad_request("transaction conditions must be in \"if\"");
   }
   if (call.request->body.size() > call.context->max_batch_bytes) {
     return too_large(call, "transaction");
@@ -307,7 +307,7 @@ ExchangePtr route_call(Call& call) {
   }
   if (request.method == Method::post && request.content_type && !is_json(*request.content_type)) {
     return fixed(error_response(
-        415, "not_json", "a POST needs Content-Type: application/json; a value is written by PUT"));
+        415, "not_json", "POST requires Content-Type: application/json; use PUT to write a value"));
   }
   return route_path(call);
 }
@@ -320,8 +320,8 @@ ExchangePtr route(const ApiContext* context, Loop* loop, Request request) {
   ExchangePtr exchange;
   if (!target) {
     exchange = bad_request(
-        "the request target is malformed: it is a path or http://HOST/PATH; percent-encode what is "
-        "not a letter, digit or one of -._~/");
+        "malformed request target: expected a path or http://HOST/PATH; percent-encode all "
+        "characters except letters, digits and -._~/");
   } else {
     Call call{context, loop, &request, &*target, {}, 5000, {}, {}};
     exchange = route_call(call);

@@ -429,6 +429,11 @@ TEST_F(Routes, AJsonSyntaxErrorHasAPosition) {
   EXPECT_NE(response.text.find("at byte offset 8"), std::string::npos) << response.text;
 }
 
+TEST_F(Routes, ADuplicateJsonMemberHasAPosition) {
+  const Response response = ask(Method::post, "/v1/batch", R"({"a":{"a":"\"}:"},"\u0061" :1})");
+  EXPECT_NE(response.text.find("twice at byte offset 18"), std::string::npos) << response.text;
+}
+
 TEST_F(Routes, AnActionHasItsTime) {
   constexpr uint64_t kTimeoutNs = 7'000'000'000;
   const uint64_t before_ns = host_.loop(0)->now_ns();

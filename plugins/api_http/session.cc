@@ -81,7 +81,7 @@ void Session::read(ByteView bytes) {
     if (outcome == RequestParser::Outcome::need_more) {
       if (request_began_ns_ == 0 && parser_.in_request()) request_began_ns_ = loop()->now_ns();
       if (budget_->full() && parser_.buffered() > kSmallRequest) {
-        fail(429, "busy", "this node has no memory for the request now");
+        fail(429, "busy", "request buffers are full; retry later");
         return;
       }
       allow_body();

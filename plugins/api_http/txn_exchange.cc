@@ -16,7 +16,7 @@ constexpr char kForms[] = "revision, exists or value";
 bool parse_compare(const boost::json::value& value, TxnCompare* out, std::string* error) {
   const auto* fields = value.if_object();
   if (!fields || fields->size() != 2) {
-    *error = std::string("a compare is an object with a key and one of ") + kForms;
+    *error = std::string("a condition must be an object with a key and one of ") + kForms;
     return false;
   }
   std::string bytes;
@@ -38,11 +38,11 @@ bool parse_compare(const boost::json::value& value, TxnCompare* out, std::string
   } else if (const auto* revision = fields->if_contains("revision")) {
     const auto* text = revision->if_string();
     const auto number = text ? parse_number({text->data(), text->size()}) : std::nullopt;
-    if (!number) *error = "revision must be one, as a string";
+    if (!number) *error = "revision must be a decimal string";
     out->kind = KvCompareKind::revision_is;
     out->revision = number.value_or(0);
   } else {
-    *error = std::string("a key is compared by one of ") + kForms;
+    *error = std::string("a condition requires one of ") + kForms;
   }
   return error->empty();
 }
@@ -54,7 +54,7 @@ bool parse_part(const boost::json::value& value, TxnCompare* out, std::string* e
 bool parse_part(const boost::json::value& value, BatchOperation* out, std::string* error) {
   if (!parse_operation(value, out, error)) return false;
   if (out->condition == KvCondition::none) return true;
-  *error = "a transaction takes its conditions in \"if\"";
+  *error = "transaction conditions must be in \"if\"";
   return false;
 }
 
@@ -88,15 +88,15 @@ std::vector<KvTxnOperation> operations_of(const std::vector<BatchOperation>& par
 // Not to be tried again: what the transaction writes is written.
 std::string left_out_text() {
   return error_text(413, "too_large",
-                    "the transaction is done, and there is no room for this value in its answer");
+                    "the transaction was applied, but this value does not fit in the response");
 }
 
 // Of an operation that could not be done, while the others were.
 const char* reason_of(KvTxnVerb verb, KvCode code) {
   if (code == KvCode::not_found) return "no such key";
-  if (verb != KvTxnVerb::add) return "with this the value would be too large to be written again";
-  return code == KvCode::too_large ? "the sum has more than 64 bits"
-                                   : "the key's value is not a whole number of 64 bits";
+  if (verb != KvTxnVerb::add) return "the resulting value would exceed the size limit";
+  return code == KvCode::too_large ? "the sum overflows a 64-bit integer"
+                                   : "the key's value is not a 64-bit integer";
 }
 
 std::string result_text(KvTxnVerb verb, const KvTxnResult& result) {
@@ -130,7 +130,7 @@ std::optional<TxnDocument> parse_txn(ByteView body, std::string* error, bool* to
   for (const auto& member : *object) {
     const std::string_view name(member.key().data(), member.key().size());
     if (name == "if" || name == "then" || name == "else") continue;
-    *error = "unknown member \"" + std::string(name) + "\"; known are if, then and else";
+    *error = "unknown member \"" + std::string(name) + "\"; expected if, then or else";
     return std::nullopt;
   }
   TxnDocument txn;
@@ -152,7 +152,7 @@ void TxnExchange::run() {
   if (too_many) {
     return finish(error_response(
         413, "too_large",
-        "a transaction has at most " + std::to_string(kMaxTxnParts) + " compares and operations"));
+        "the transaction exceeds " + std::to_string(kMaxTxnParts) + " conditions and operations"));
   }
   if (!txn) return finish(error_response(400, "bad_request", error));
   txn_ = std::move(*txn);

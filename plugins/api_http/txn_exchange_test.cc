@@ -77,7 +77,7 @@ TEST_F(Txn, WhatDependsOnTheValueIsDoneByTheService) {
                              "\nthen 4 c xyz\nthen 5 d \nthen 5 e \n");
   EXPECT_TRUE(response.text.starts_with(
       R"({"succeeded":true,"results":[{"value":"-3","revision":"12","ttl":"5000ms"},)"
-      R"({"error":{"code":"bad_request","message":"the key's value is not a whole number)"))
+      R"({"error":{"code":"bad_request","message":"the key's value is not a 64-bit integer)"))
       << response.text;
   EXPECT_NE(response.text.find(R"({"size":9,"revision":"13"},{"revision":"7","ttl":"1000ms"})"),
             std::string::npos)
@@ -89,18 +89,18 @@ TEST_F(Txn, AWrongDocumentIsRefusedWithTheReason) {
       {"[]", "the body must be"},
       {R"({"iff":[]})", "unknown member \\\"iff\\\""},
       {R"({"if":{}})", "if must be a list"},
-      {R"({"if":[{"key":"a"}]})", "if[0]: a compare is"},
+      {R"({"if":[{"key":"a"}]})", "if[0]: a condition must be"},
       {R"({"if":[{"key":"a","exists":"yes"}]})", "exists must be true or false"},
-      {R"({"if":[{"key":"a","revision":5}]})", "revision must be one, as a string"},
+      {R"({"if":[{"key":"a","revision":5}]})", "revision must be a decimal string"},
       {R"({"if":[{"key":"a","value":5}]})", "value must be a string"},
-      {R"({"if":[{"key":"a","ttl":"5s"}]})", "a key is compared by one of"},
+      {R"({"if":[{"key":"a","ttl":"5s"}]})", "a condition requires one of"},
       {R"({"if":[{"key":"","exists":true}]})", "key is empty"},
       {R"({"if":[{"kay":"","exists":true}]})", "key is missing"},
       {R"({"then":[{"put":{"key":"a"}}]})", "then[0]: value is missing"},
-      {R"({"else":[{"delete":{"key":"a","if_match":"3"}}]})", "its conditions in"},
+      {R"({"else":[{"delete":{"key":"a","if_match":"3"}}]})", "conditions must be in"},
       {R"({"then":[{"get":{"key":"a"}}],"then":[]})", "twice"},
       {R"({"then":[{"add":{"key":"a"}}]})", "then[0]: by is missing"},
-      {R"({"then":[{"add":{"key":"a","by":0.5}}]})", "by must be a whole number"},
+      {R"({"then":[{"add":{"key":"a","by":0.5}}]})", "by must be a 64-bit integer"},
       {R"({"then":[{"touch":{"key":"a"}}]})", "ttl is missing"},
       {R"({"then":[{"append":{"key":"a","value":"b","by":1}}]})", "unknown member \\\"by\\\""},
       {R"({"then":[{"ad":{"key":"a"}}]})", "unknown operation"},

@@ -41,18 +41,18 @@ std::optional<Response> refuse_by_origin(const Request& request,
   const std::string host = lower_case(request.host.value_or(""));
   const auto parsed = boost::urls::parse_authority(host);
   if (!parsed || parsed->has_userinfo()) {
-    return error_response(400, "bad_request", "the field Host is malformed");
+    return error_response(400, "bad_request", "the Host header is malformed");
   }
   if (hosts.empty() && !request.origin && !request.fetch_site) return std::nullopt;  // most clients
   const bool ours = is_ours(*parsed, hosts);
   if (!ours && !hosts.empty() && request.host) {
     return error_response(421, "unknown_host",
-                          "\"" + host + "\" is none of the hosts that this node answers for");
+                          "\"" + host + "\" is not listed in plugins.options.http.hosts");
   }
   if (!is_foreign(request, host, ours)) return std::nullopt;
-  return error_response(403, "forbidden",
-                        "web pages may not use this API, but for those of its own hosts "
-                        "(option hosts of the plugin http)");
+  return error_response(
+      403, "forbidden",
+      "browser requests must be same-origin and use a host allowed by plugins.options.http.hosts");
 }
 
 }  // namespace grey::http

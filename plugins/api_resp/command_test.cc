@@ -131,8 +131,7 @@ TEST(Commands, AreRefusedWithTheWordsOfRedis) {
       {"EXPIRE k 1 NX GT", "-ERR NX and XX, GT or LT options at the same time are not compatible|"},
       {"EXPIRE k 1 SOON", "-ERR Unsupported option SOON|"},
       {"EXPIRE k 9223372036854775807", "-ERR invalid expire time in 'expire' command|"},
-      {"CONFIG SET a b",
-       "-ERR only CONFIG GET is known here: the configuration is a file, grey.yaml|"},
+      {"CONFIG SET a b", "-ERR only CONFIG GET is supported; change settings in grey.yaml|"},
   };
   for (const auto& [line, error] : cases) {
     EXPECT_EQ(told(line, {}), error) << line;

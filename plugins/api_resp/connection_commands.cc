@@ -12,10 +12,10 @@ namespace {
 // Clients look at it to learn what they may use.
 constexpr std::string_view kRedisVersion = "7.2.4";
 constexpr std::string_view kNoPasswords =
-    "ERR AUTH <password> called without any password configured: there are none here, leave it out";
+    "ERR AUTH <password> called without any password configured: connect without a password";
 constexpr std::string_view kNoScripts =
-    "ERR scripts do not run here, but for those of locks; DELIFEQ key value gives a lock back, and "
-    "MULTI with WATCH changes several keys";
+    "ERR only known lock scripts are supported; use DELIFEQ key value to release a lock, or MULTI "
+    "with WATCH to change several keys";
 
 constexpr std::string_view kBadName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
@@ -114,7 +114,7 @@ void Dialog::evalsha(const Arguments& words) {
 // SCRIPT LOAD text
 void Dialog::script(const Arguments& words) {
   if (lower_case(words[1].text()) != "load" || words.size() != 3) {
-    return refuse("ERR only SCRIPT LOAD is known here");
+    return refuse("ERR only SCRIPT LOAD is supported");
   }
   if (!context_->scripts.learn(words[2].text())) return refuse(kNoScripts);
   answer(saying([sha1 = sha1_of(words[2].text())](Reply* reply) { reply->bulk(sha1); }));
@@ -166,8 +166,7 @@ void Dialog::scan(const Arguments& words) {
     const auto place = context_->places.find(static_cast<uint64_t>(*cursor));
     if (!place) {
       return refuse(
-          "ERR this node does not know the cursor: it is another node's, or too old; begin again "
-          "with SCAN 0");
+          "ERR unknown cursor: it has expired or belongs to another node; restart with SCAN 0");
     }
     options.start = *place;
   }
@@ -200,7 +199,7 @@ void Dialog::keys(const Arguments& words) {
 
 void Dialog::walk(KeyWalk::Options options) {
   if (options.pattern.size() > kMostPattern) {
-    return refuse("ERR a pattern has at most " + std::to_string(kMostPattern) + " bytes");
+    return refuse("ERR pattern exceeds " + std::to_string(kMostPattern) + " bytes");
   }
   options.stale = stale_;
   call_.work = std::make_shared<KeyWalk>(context_, loop_, protocol_, std::move(options));

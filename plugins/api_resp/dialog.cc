@@ -35,7 +35,7 @@ Call Dialog::next(const Arguments& words) {
   } else if (!command->takes(words.size())) {
     refuse("ERR wrong number of arguments for '" + name + "' command");
   } else if (in_multi_ && command->say && !command->is_about_transactions) {
-    refuse("ERR '" + name + "' is not possible in a transaction here");
+    refuse("ERR '" + name + "' is not supported in a transaction");
   } else if (command->say) {
     (this->*command->say)(words);
   } else {
@@ -55,8 +55,7 @@ Call Dialog::end(std::string_view error) {
 void Dialog::answer(Plan plan, PlanWork::Before before) {
   const size_t keys = plan.steps.size() + plan.conditions.size();
   if (plan.together && keys > kMaxTxnParts) {
-    plan = refusal("ERR a command that changes several keys at once has at most " +
-                   std::to_string(kMaxTxnParts) + " here");
+    plan = refusal("ERR a multi-key write is limited to " + std::to_string(kMaxTxnParts) + " keys");
   }
   call_.is_alone = keys > kMostCompared;
   for (const Step& step : plan.steps) {
@@ -94,7 +93,7 @@ void Dialog::queue(const Command& command, Plan plan) {
   if (!fault_.empty()) return say("QUEUED");  // for nothing: EXEC will say so
   if (!plan.conditions.empty()) {
     return refuse("ERR '" + std::string(command.name) +
-                  "' has a condition of its own, which a transaction cannot have here: use WATCH");
+                  "' is conditional and is not supported in a transaction; use WATCH");
   }
   kept_bytes_ += call_.held_bytes;
   queued_steps_ += plan.steps.size();
@@ -102,7 +101,7 @@ void Dialog::queue(const Command& command, Plan plan) {
       queued_.size() >= kMaxTxnParts) {
     queued_.clear();
     kept_bytes_ = 0;
-    return refuse("ERR a transaction has at most " + std::to_string(kMaxTxnParts) +
+    return refuse("ERR a transaction is limited to " + std::to_string(kMaxTxnParts) +
                   " operations and " + std::to_string(context_->most_bytes) + " bytes");
   }
   queued_.push_back(std::move(plan));
@@ -137,7 +136,7 @@ void Dialog::watch(const Arguments& words) {
   if (watched_->size() > kMaxTxnParts / 2 || kept_bytes_ > context_->most_bytes) {
     forget_transaction();
     watches_too_much_ = true;
-    return refuse("ERR too many keys are watched: the next transaction will not be done");
+    return refuse("ERR too many keys are watched; the next transaction will be aborted");
   }
   plan.tell = [words, watched = watched_](std::span<const Outcome> outcomes, Reply* reply) {
     for (size_t i = 0; i < outcomes.size(); ++i) {

@@ -46,7 +46,7 @@ Plan plan_delifeq(const Arguments& words, uint64_t) {
 Plan plan_lock_script(LockScript script, const Arguments& words) {
   const size_t wanted = script == LockScript::release ? 5 : script == LockScript::extend_ms ? 7 : 6;
   if (words.size() < wanted || words[2].text() != "1") {
-    return refusal("ERR the script of a lock takes one key, and more arguments than these");
+    return refusal("ERR wrong number of keys or arguments for a lock script");
   }
   Step step{KvTxnVerb::erase, words[3]};
   if (script != LockScript::release) {

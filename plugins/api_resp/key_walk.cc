@@ -60,9 +60,8 @@ void KeyWalk::page(KvCode code, const char* message, std::span<const KvItem> ite
   if (!items.empty()) options_.start = string_of(items.back().key) + '\0';
   if (!options_.whole || !more) return finish(more);
   if (found_.size() > kMostKeys || bytes_ > context_->most_bytes) {
-    reply.error("ERR there are more than " + std::to_string(kMostKeys) +
-                " such keys, or more than " + std::to_string(context_->most_bytes) +
-                " bytes of them: use SCAN");
+    reply.error("ERR result exceeds " + std::to_string(kMostKeys) + " keys or " +
+                std::to_string(context_->most_bytes) + " bytes; use SCAN");
     return std::exchange(done_, nullptr)();
   }
   ask();

@@ -8,13 +8,13 @@ namespace {
 
 // For a step that could not be done though its transaction was.
 std::string_view error_of(const Step& step, KvCode code) {
-  if (code == KvCode::busy) return "TRYAGAIN this node has no memory for the answer now";
+  if (code == KvCode::busy) return "TRYAGAIN response buffers are full";
   if (step.verb == KvTxnVerb::add) {
     return code == KvCode::too_large ? "ERR increment or decrement would overflow" : kNotWhole;
   }
   if (step.verb == KvTxnVerb::append) return "ERR string exceeds maximum allowed size";
-  return code == KvCode::too_large ? "ERR the value is too large to be worked on beside the others"
-                                   : "ERR the operation could not be done";
+  return code == KvCode::too_large ? "ERR value exceeds the transaction size limit"
+                                   : "ERR operation failed";
 }
 
 }  // namespace
@@ -37,7 +37,7 @@ std::string error_text(KvCode code, const char* message, bool of_several) {
   if (code == KvCode::no_space) word = "OOM";
   if (code == KvCode::unknown_outcome) word = "UNCERTAIN";
   if (code == KvCode::not_implemented && of_several) word = "CROSSSLOT";
-  const char* hint = code == KvCode::no_quorum ? " (READONLY asks for those)" : "";
+  const char* hint = code == KvCode::no_quorum ? " (READONLY enables stale reads)" : "";
   return std::string(word) + " " + message + hint;
 }
 
@@ -50,7 +50,8 @@ void Plan::answer(std::span<const Outcome> outcomes, Reply* reply) const {
   const bool lost = steps.size() > 1 && !tells_faults && !outcomes.empty() &&
                     steps[0].verb == KvTxnVerb::get && steps[1].verb != KvTxnVerb::get &&
                     !is_expected(outcomes[0].code);
-  if (lost) return reply->error("UNCERTAIN it was done, and there was no room for the old value");
+  if (lost)
+    return reply->error("UNCERTAIN write applied, but the old value did not fit in the reply");
   for (size_t i = 0; i < outcomes.size() && !tells_faults; ++i) {
     if (!is_expected(outcomes[i].code)) return reply->error(error_of(steps[i], outcomes[i].code));
   }

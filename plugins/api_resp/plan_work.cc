@@ -59,7 +59,7 @@ void PlanWork::read_first() {
       loop_, request, [this, self = shared_from_this()](const KvResponse& response) {
         const bool found = response.code == KvCode::ok;
         if (!is_expected(response.code)) fail(response.code, response.message);
-        if (++tries_ > kMostTries) fail(KvCode::busy, "others change the key all the time");
+        if (++tries_ > kMostTries) fail(KvCode::busy, "too much contention on the key");
         if (!error_.empty() || is_cancelled) return finish();
         outcomes_[0] = {response.code, response.revision, response.expires_ms,
                         Buffer(response.value)};
@@ -148,8 +148,8 @@ void PlanWork::step_done(size_t index, const KvResponse& response) {
   if (!is_expected(response.code)) {
     fail(response.code, response.message);
   } else if (plan_.steps.size() > 1 && bytes_ > context_->most_bytes) {
-    fail(KvCode::too_large, ("the answer has more than " + std::to_string(context_->most_bytes) +
-                             " bytes: ask for fewer keys")
+    fail(KvCode::too_large, ("the response exceeds " + std::to_string(context_->most_bytes) +
+                             " bytes; request fewer keys")
                                 .c_str());
   } else {
     outcomes_[index] = {response.code, response.revision, response.expires_ms,

@@ -4,7 +4,7 @@ GREY_PLUGIN_DESCRIPTOR(
     {.name = "resp",
      .version = "0.1.0",
      .license = "Apache-2.0",
-     .summary = "Serves Redis clients: strings, counters, times to live and transactions",
+     .summary = "Serves Redis clients: strings, counters, TTLs and transactions",
      .kind = "api",
      .provides = {"grey.api/1"},
      .needs = {"grey.transport/1", "grey.kv/1"},
@@ -12,21 +12,21 @@ GREY_PLUGIN_DESCRIPTOR(
          {.name = "address",
           .type = "address",
           .default_text = "0.0.0.0:6379",
-          .documentation = "Where Redis clients connect."},
+          .documentation = "Listen address for Redis clients."},
          {.name = "max_connections",
           .type = "integer",
           .default_text = "10000",
           .allowed = "1..1000000",
-          .documentation = "Connections held open at once. One more ends the one of its event loop "
-                           "that has waited longest for nothing, or is refused."},
+          .documentation =
+              "Maximum client connections. At the limit, a new connection evicts the longest-idle "
+              "connection on its event loop, or is refused if none is idle."},
          {.name = "buffer_limit",
           .type = "size",
           .default_text = "512MiB",
           .allowed = "64MiB..1TiB",
           .documentation =
-              "Commands and answers held in memory for all these clients together, shared out "
-              "among "
-              "the loops. Above it no more is read from clients that wait for answers."},
+              "Memory for the commands and responses of all Redis clients, divided among the event "
+              "loops. At the limit, the node stops reading from clients with pending responses."},
      }});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {

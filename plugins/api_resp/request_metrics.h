@@ -18,12 +18,11 @@ class RequestMetrics {
           host->meter()->instrument(kind, name, help, labels, nullptr, 0));
     };
     connections_ =
-        make(MetricKind::gauge, "grey_resp_connections", "Open connections of Redis clients.", "");
+        make(MetricKind::gauge, "grey_resp_connections", "Open Redis client connections.", "");
     latency_ = make(MetricKind::histogram, "grey_resp_command_duration_seconds",
-                    "Time from a whole command of a Redis client to its answer.", "");
+                    "Time from complete Redis command to response.", "");
     constexpr char kName[] = "grey_resp_commands_total";
-    constexpr char kHelp[] =
-        "Answered commands of Redis clients, by whether the answer is an error.";
+    constexpr char kHelp[] = "Completed Redis commands, by success or error.";
     done_ = make(MetricKind::counter, kName, kHelp, "result=\"done\"");
     errors_ = make(MetricKind::counter, kName, kHelp, "result=\"error\"");
   }

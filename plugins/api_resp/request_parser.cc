@@ -35,7 +35,7 @@ RequestParser::Outcome RequestParser::read_line(ByteView bytes, uint64_t* taken)
   const size_t end = text.find('\n');
   *taken = end == std::string_view::npos ? text.size() : end + 1;
   line_.append(text.substr(0, *taken));
-  if (line_.size() > kMostLine) return fail("a line has more than 64 KiB");
+  if (line_.size() > kMostLine) return fail("line exceeds 64 KiB");
   if (end == std::string_view::npos) return Outcome::need_more;
   std::string line = std::exchange(line_, {});
   line.pop_back();
@@ -60,7 +60,7 @@ RequestParser::Outcome RequestParser::begin_value(std::string_view line) {
   if (!size || *size < 0) return fail("invalid bulk length");
   value_size_ = static_cast<uint64_t>(*size);
   if (value_size_ > most_bytes_ || bytes_ + value_size_ + kArgumentBytes > most_bytes_) {
-    return fail("a command has at most " + std::to_string(most_bytes_) + " bytes here");
+    return fail("command exceeds " + std::to_string(most_bytes_) + " bytes");
   }
   bytes_ += value_size_ + kArgumentBytes;
   in_value_ = true;
@@ -78,7 +78,7 @@ RequestParser::Outcome RequestParser::read_value(ByteView bytes, uint64_t* taken
   }
   in_value_ = false;
   const std::string_view text = at_once ? text_of(ByteView{bytes.data, whole}) : value_;
-  if (text.substr(value_size_) != kEnd) return fail("a value is longer than was announced");
+  if (text.substr(value_size_) != kEnd) return fail("value exceeds its declared length");
   if (at_once) return add(Buffer::copy_of(text.substr(0, value_size_)));
   value_.resize(value_size_);
   return add(StringOwner::wrap(std::exchange(value_, {})));

@@ -44,11 +44,11 @@ TEST(RequestParser, WhatIsNoCommandIsSaid) {
       {"*1\r\n:1\r\n", "expected '$', got ':'"},
       {"*1\r\n$-1\r\n", "invalid bulk length"},
       {"*1\r\n$1x\r\n", "invalid bulk length"},
-      {"*1\r\n$1\r\nabc", "longer than was announced"},
-      {"*1\r\n$1048577\r\n", "at most 1048576 bytes"},
-      {"*1\r\n$9223372036854775807\r\n", "at most 1048576 bytes"},
+      {"*1\r\n$1\r\nabc", "exceeds its declared length"},
+      {"*1\r\n$1048577\r\n", "exceeds 1048576 bytes"},
+      {"*1\r\n$9223372036854775807\r\n", "exceeds 1048576 bytes"},
       {"get \"a\r\n", "unbalanced quotes"},
-      {std::string(70'000, 'a'), "more than 64 KiB"},
+      {std::string(70'000, 'a'), "exceeds 64 KiB"},
   };
   for (const auto& [bytes, reason] : cases) {
     for (const size_t piece : {size_t{1}, bytes.size()}) {

@@ -43,7 +43,7 @@ Plan plan_echo(const Arguments& words, uint64_t) {
 
 // Also in transactions, where some clients put it first.
 Plan plan_select(const Arguments& words, uint64_t) {
-  if (words[1].text() != "0") return refusal("ERR DB index is out of range: there is only 0");
+  if (words[1].text() != "0") return refusal("ERR DB index is out of range: use DB 0");
   return saying([](Reply* reply) { reply->simple("OK"); });
 }
 
@@ -65,7 +65,7 @@ Plan plan_command(const Arguments& words, uint64_t) {
   if (what == "docs") return saying([](Reply* reply) { reply->map(0); });
   if (!what.empty() && what != "info") {
     return refusal("ERR unknown subcommand '" + printable(words[1].text()) +
-                   "': there are COUNT, INFO and DOCS");
+                   "'; use COUNT, INFO or DOCS");
   }
   if (words.size() <= 2) {
     return saying([](Reply* reply) {
@@ -84,7 +84,7 @@ Plan plan_command(const Arguments& words, uint64_t) {
 
 Plan plan_config(const Arguments& words, uint64_t) {
   if (lower_case(words[1].text()) != "get" || words.size() < 3) {
-    return refusal("ERR only CONFIG GET is known here: the configuration is a file, grey.yaml");
+    return refusal("ERR only CONFIG GET is supported; change settings in grey.yaml");
   }
   if (std::any_of(words.begin(), words.end(),
                   [](const Buffer& word) { return word.size() > kMostPattern; })) {

@@ -69,7 +69,7 @@ void Session::read(ByteView bytes) {
     } else if (outcome == RequestParser::Outcome::fault) {
       call = dialog_.end(parser_.fault());
     } else if (budget_->full() && parser_.held_bytes() > kSmallCommand) {
-      call = dialog_.end("TRYAGAIN this node has no memory for the command now");
+      call = dialog_.end("TRYAGAIN request buffers are full");
     } else {
       return;
     }
@@ -155,7 +155,7 @@ void Session::answered(Pending* pending) {
   std::string& bytes = pending->call.work->reply.bytes();
   const bool may_be_left_out = pending->call.reads && !pending->call.changes;
   if (may_be_left_out && bytes.size() > kCopyLimit && !budget_->has_room(bytes.size())) {
-    bytes = "-TRYAGAIN too many answers wait for slow clients\r\n";
+    bytes = "-TRYAGAIN response buffers are full\r\n";
   }
   const uint64_t size = bytes.size();
   if (pending->call.reads) {

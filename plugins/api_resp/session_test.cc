@@ -129,8 +129,8 @@ TEST_F(RespSessionTest, ScriptsOfLocksAreKnownByWhatTheyDo) {
   EXPECT_EQ(txns_.asked, "if 4 lock 0 me\nthen 2 lock \n");
   txns_.held = false;
   EXPECT_EQ(say("EVAL " + release + " 1 lock me\n"), ":0|");
-  EXPECT_TRUE(say("EVAL 'return 1' 0\n").starts_with("-ERR scripts do not run here"));
-  EXPECT_TRUE(say("EVAL " + release + " 2 lock me\n").starts_with("-ERR the script of a lock"));
+  EXPECT_TRUE(say("EVAL 'return 1' 0\n").starts_with("-ERR only known lock scripts"));
+  EXPECT_TRUE(say("EVAL " + release + " 2 lock me\n").starts_with("-ERR wrong number of keys"));
 }
 
 // A value is here before it goes, and what came between makes it try again.
@@ -151,7 +151,7 @@ TEST_F(RespSessionTest, WhatIsReadAndChangedIsReadFirst) {
   kv_.value = std::string(100'000, 'v');
   EXPECT_EQ(say("GETSET a b\n"), "");
   EXPECT_TRUE(host_.fake_loop().run_until([&] { return !stream_.sent.empty(); }));
-  EXPECT_TRUE(stream_.sent.starts_with("-TRYAGAIN others change the key")) << stream_.sent;
+  EXPECT_TRUE(stream_.sent.starts_with("-TRYAGAIN too much contention")) << stream_.sent;
   EXPECT_GE(kv_.requests.size(), 100u);
   kv_.code = KvCode::not_found;
   txns_.asked.clear();
@@ -173,7 +173,7 @@ TEST_F(RespSessionTest, ATransactionIsOneMoment) {
   txns_.asked.clear();
   kv_.code = KvCode::no_quorum;
   EXPECT_EQ(say("WATCH w\nMULTI\nPING\nEXEC\n"),
-            "-CLUSTERDOWN because (READONLY asks for those)|+OK|+QUEUED|*-1|");
+            "-CLUSTERDOWN because (READONLY enables stale reads)|+OK|+QUEUED|*-1|");
   EXPECT_TRUE(txns_.asked.starts_with("if 1 w 18446744073709551615 ")) << "which never holds";
   kv_.code = KvCode::ok;
   txns_.asked.clear();
@@ -224,7 +224,7 @@ TEST_F(RespSessionTest, AWrongTransactionIsNotDone) {
 TEST_F(RespSessionTest, ErrorsSayWhetherToTryAgain) {
   const std::pair<KvCode, const char*> cases[] = {
       {KvCode::busy, "-TRYAGAIN because|"},
-      {KvCode::no_quorum, "-CLUSTERDOWN because (READONLY asks for those)|"},
+      {KvCode::no_quorum, "-CLUSTERDOWN because (READONLY enables stale reads)|"},
       {KvCode::read_only, "-CLUSTERDOWN because|"},
       {KvCode::starting, "-LOADING because|"},
       {KvCode::no_space, "-OOM because|"},
@@ -259,7 +259,7 @@ TEST_F(RespSessionTest, KeysAreWalkedByNumbers) {
   EXPECT_EQ(kv_.ends.back(), "b");
   say("SCAN " + cursor + " MATCH a*\n");
   EXPECT_EQ(kv_.starts.back(), std::string("a\xff\0", 3));
-  EXPECT_TRUE(say("SCAN 12345\n").starts_with("-ERR this node does not know the cursor"));
+  EXPECT_TRUE(say("SCAN 12345\n").starts_with("-ERR unknown cursor"));
   EXPECT_EQ(say("SCAN 0 TYPE hash\n"), "*2|$1|0|*0|");
 }
 
@@ -309,14 +309,14 @@ TEST_F(RespSessionTest, AnAnswerThatWouldBeTooLargeIsNone) {
   kv_.value = std::string(kMiB, 'v');
   std::string line = "MGET";
   for (int i = 0; i < 40; ++i) line += " k" + std::to_string(i);
-  EXPECT_TRUE(say(line + "\n").starts_with("-ERR the answer has more than"));
+  EXPECT_TRUE(say(line + "\n").starts_with("-ERR the response exceeds"));
   EXPECT_LT(kv_.requests.size(), 40u);
 }
 
 TEST_F(RespSessionTest, ACommandThatChangesTooManyKeysAtOnceIsNotTried) {
   std::string line = "MSET";
   for (uint32_t i = 0; i <= kMaxTxnParts; ++i) line += " k" + std::to_string(i) + " v";
-  EXPECT_TRUE(say(line + "\n").starts_with("-ERR a command that changes several keys at once"));
+  EXPECT_TRUE(say(line + "\n").starts_with("-ERR a multi-key write is limited"));
   EXPECT_EQ(txns_.asked, "");
 }
 

@@ -84,28 +84,28 @@ std::vector<MetricFamily> process_figures() {
   const auto ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
   if (const auto stat = parse_process_stat(content_of("/proc/self/stat"))) {
     families.push_back(single(MetricType::Counter, "process_cpu_seconds_total",
-                              "Processor time of the process, user and system.",
+                              "Total user and system CPU time in seconds.",
                               static_cast<double>(stat->cpu_ticks) / ticks));
     families.push_back(single(
-        MetricType::Gauge, "process_resident_memory_bytes", "Memory of the process that is in RAM.",
+        MetricType::Gauge, "process_resident_memory_bytes", "Resident memory size in bytes.",
         static_cast<double>(stat->resident_pages) * static_cast<double>(sysconf(_SC_PAGESIZE))));
     families.push_back(single(MetricType::Gauge, "process_virtual_memory_bytes",
-                              "Address space of the process.",
+                              "Virtual memory size in bytes.",
                               static_cast<double>(stat->virtual_bytes)));
     if (const auto boot = machine_start()) {
       families.push_back(single(MetricType::Gauge, "process_start_time_seconds",
-                                "When the process started, in seconds since 1970.",
+                                "Process start time in seconds since the Unix epoch.",
                                 *boot + static_cast<double>(stat->start_ticks) / ticks));
     }
   }
   if (const auto count = open_files()) {
-    families.push_back(single(MetricType::Gauge, "process_open_fds",
-                              "File descriptors that the process has open.", *count));
+    families.push_back(
+        single(MetricType::Gauge, "process_open_fds", "Number of open file descriptors.", *count));
   }
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
     families.push_back(single(MetricType::Gauge, "process_max_fds",
-                              "File descriptors that the process may have open.",
+                              "Maximum number of open file descriptors.",
                               static_cast<double>(limit.rlim_cur)));
   }
   return families;

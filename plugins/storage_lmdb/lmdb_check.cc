@@ -61,7 +61,7 @@ class Walk {
 
   std::string run() {
     if (meta_.last_page > file_pages_ + (1 << 20)) {
-      return "the first pages speak of more than the file has";
+      return "the meta page points past the end of the file";
     }
     seen_.resize(meta_.last_page + 1);
     seen_[0] = seen_[1] = true;
@@ -89,9 +89,9 @@ class Walk {
   bool claim(uint64_t page, uint64_t count, uint64_t from) {
     for (uint64_t i = 0; i < count && damage_.empty(); ++i) {
       if (page + i < 2 || page + i > meta_.last_page) {
-        fail(from, "it names page " + std::to_string(page + i) + ", which there is not");
+        fail(from, "refers to page " + std::to_string(page + i) + ", which is out of range");
       } else if (seen_[page + i]) {
-        fail(from, "it names page " + std::to_string(page + i) + ", which has another use");
+        fail(from, "refers to page " + std::to_string(page + i) + ", which is already in use");
       } else {
         seen_[page + i] = true;
       }
@@ -109,7 +109,7 @@ class Walk {
     if (found_.branch_pages != root.branch_pages || found_.leaf_pages != root.leaf_pages ||
         (all && found_.entries != root.entries) ||
         (all && found_.overflow_pages != root.overflow_pages)) {
-      fail(meta_.transaction % 2, "it counts other pages and entries than there are");
+      fail(meta_.transaction % 2, "page or entry counts do not match the tree");
     }
   }
 
@@ -122,16 +122,16 @@ class Walk {
     }
     std::vector<uint8_t> bytes;
     if (!file_.read(number * meta_.page_bytes, meta_.page_bytes, &bytes)) {
-      return fail(number, "it cannot be read");
+      return fail(number, "read failed");
     }
     const PageHeader header = read_header(view_of_bytes(bytes));
     const PageFlag kind = levels == 1 ? kLeafPage : kBranchPage;
     if (header.number != number || header.flags != kind) {
-      return fail(number, "it is not the page that belongs there");
+      return fail(number, "unexpected page number or type");
     }
     const auto nodes = read_nodes(view_of_bytes(bytes), header);
-    if (!nodes || nodes->empty()) return fail(number, "its entries leave the page");
-    if (!check_order(*nodes, kind, bounds)) return fail(number, "its keys are out of order");
+    if (!nodes || nodes->empty()) return fail(number, "entries are missing or out of bounds");
+    if (!check_order(*nodes, kind, bounds)) return fail(number, "keys are out of order");
     ++(kind == kLeafPage ? found_.leaf_pages : found_.branch_pages);
     for (size_t i = 0; i < nodes->size() && damage_.empty(); ++i) {
       const Node& node = (*nodes)[i];
@@ -177,7 +177,7 @@ class Walk {
     if (is_free_list_) return check_free_pages(page, value);
     ByteView checked{nullptr, 0};
     if (!read_checked(node.key, value, UINT64_MAX, &checked)) {
-      fail(node.is_large ? node.child : page, "a value's checksum is wrong");
+      fail(node.is_large ? node.child : page, "value checksum mismatch");
     }
   }
 
@@ -186,14 +186,14 @@ class Walk {
     const uint64_t bytes = kPageHeaderBytes + node.value_bytes;
     const uint64_t least = (bytes + meta_.page_bytes - 1) / meta_.page_bytes;
     if (node.child > meta_.last_page || !claim(node.child, least, from)) {
-      fail(from, "it names page " + std::to_string(node.child) + ", which there is not");
+      fail(from, "refers to page " + std::to_string(node.child) + ", which is out of range");
     } else if (!file_.read(node.child * meta_.page_bytes, bytes, large)) {
-      fail(node.child, "it cannot be read");
+      fail(node.child, "read failed");
     } else {
       const PageHeader header = read_header(view_of_bytes(*large));
       const bool is_it = header.number == node.child && header.flags == kOverflowPage;
       if (!is_it || header.overflow_pages < least) {
-        fail(node.child, "it is not the value that belongs there");
+        fail(node.child, "invalid overflow page header");
       } else if (claim(node.child + least, header.overflow_pages - least, node.child)) {
         found_.overflow_pages += header.overflow_pages;
       }
@@ -206,7 +206,7 @@ class Walk {
     WireReader reader(view_of(list));
     const uint64_t count = reader.number<uint64_t>();
     if (!reader.ok() || reader.remaining() / 8 < count) {
-      return fail(page, "a list of free pages is cut off");
+      return fail(page, "the free page list is truncated");
     }
     for (uint64_t i = 0; i < count && damage_.empty(); ++i) {
       const uint64_t free = reader.number<uint64_t>();
@@ -248,7 +248,7 @@ std::string check_path(const std::string& path, Depth depth) {
   const DataFile file(path);
   if (!file.is_open()) return path + " cannot be opened: " + std::strerror(errno);
   const std::optional<MetaPage> meta = find_meta(file, std::nullopt);
-  if (!meta) return path + ": its first two pages are not those of a database";
+  if (!meta) return path + ": no valid LMDB meta page";
   const std::string damage = Walk(file, *meta, depth, [] {}).run();
   return damage.empty() ? damage : path + ": " + damage;
 }
@@ -276,7 +276,7 @@ std::string check_file(LmdbFile* file) {
     if (!touch() || !there) continue;
     return damage.empty() ? damage : file->path() + ": " + damage;
   }
-  return file->path() + ": no state of it could be held long enough to be read";
+  return file->path() + ": the read snapshot expired before the check finished";
 }
 
 }  // namespace grey::lmdb

@@ -21,20 +21,20 @@ Status LmdbEngine::open(const std::string& folder, Host* host, const EngineOptio
   const std::string path = folder + kDataName;
   std::error_code unknown;
   if (options.read_only && !std::filesystem::exists(path, unknown)) {
-    set_error(error, "there is no " + path);
+    set_error(error, "cannot find " + path);
     return make_status(StatusCode::not_found, "no database");
   }
   // What another user owns is not damaged.
   if (::access(path.c_str(), R_OK) != 0 && errno != ENOENT) {
     const int why = errno;
     set_error(error, path + " cannot be read: " + std::strerror(why));
-    return make_status(StatusCode::io_error, "the engine's file cannot be read", why);
+    return make_status(StatusCode::io_error, "cannot read the LMDB file", why);
   }
   const std::string damage =
       options.read_only ? check_path(path, Depth::structure) : check_before_start(folder, host);
   if (!damage.empty()) {
     set_error(error, damage);
-    return make_status(StatusCode::corruption, "the engine's file is damaged");
+    return make_status(StatusCode::corruption, "the LMDB file is corrupt");
   }
   if (!options.read_only) fault_mark_.emplace(folder);
   Status status = file_.open(
@@ -138,7 +138,7 @@ Status LmdbEngine::open_partition(uint32_t number, PartitionState* state) {
     partition = stored ? stored.mapped() : std::make_shared<Partition>(number);
     if (partition->position.space == 0) partition->position.space = next_space_++;
     if (partition->position.space >= kMostSpaces) {
-      return make_status(StatusCode::failed, "the engine's file has had too many partitions");
+      return make_status(StatusCode::failed, "the LMDB file has run out of partition ids");
     }
     partitions_[number] = partition;
   }
@@ -171,7 +171,7 @@ Status LmdbEngine::make_room(bool may_wait) {
   if (may_wait) room_.wait(lock, [&] { return stopping_ || has_room() || !last_flush_.ok(); });
   if (has_room()) return ok_status();
   if (!last_flush_.ok()) return last_flush_;
-  return make_status(StatusCode::busy, "the engine's file is behind");
+  return make_status(StatusCode::busy, "the LMDB write buffer is full");
 }
 
 Status LmdbEngine::write(const WriteBatch& batch, bool may_wait) {
@@ -301,7 +301,7 @@ Status LmdbEngine::verify(ErrorText* error) {
   const std::string damage = check_file(&file_);
   if (damage.empty()) return ok_status();
   set_error(error, damage);
-  return make_status(StatusCode::corruption, "the engine's file is damaged");
+  return make_status(StatusCode::corruption, "the LMDB file is corrupt");
 }
 
 }  // namespace grey::lmdb

@@ -63,24 +63,24 @@ Status to_status(int code) {
     case ENOSPC:
     case EDQUOT:
     case EFBIG:
-      return make_status(StatusCode::no_space, "the engine's disk is full", code);
+      return make_status(StatusCode::no_space, "the data disk is full", code);
     case MDB_READERS_FULL:
     case ENOMEM:
     case EAGAIN:
     case EMFILE:
     case ENFILE:
-      return make_status(StatusCode::busy, "no room for one more reader of the engine's file");
+      return make_status(StatusCode::busy, "too many LMDB readers or open files");
     case MDB_VERSION_MISMATCH:
-      return make_status(StatusCode::incompatible, "the engine's file is of another version");
+      return make_status(StatusCode::incompatible, "incompatible LMDB file version");
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
     case MDB_BAD_TXN:
     case MDB_MAP_RESIZED:  // no other process writes, so the meta page is wrong
     case kLostKeys:
-      return make_status(StatusCode::corruption, "the engine's file is damaged");
+      return make_status(StatusCode::corruption, "the LMDB file is corrupt");
     default:
-      return code > 0 ? make_status(StatusCode::io_error, "the engine's file", code)
+      return code > 0 ? make_status(StatusCode::io_error, "cannot access the LMDB file", code)
                       : make_status(StatusCode::failed, mdb_strerror(code));
   }
 }
@@ -255,7 +255,7 @@ int LmdbFile::reopen(uint64_t map_bytes) {
   const std::unique_lock alone(map_);
   give_up(true);
   close_environment();
-  log_line(host_, LogLevel::info, path_, " is mapped anew, with ", map_bytes >> 20, " MiB");
+  log_line(host_, LogLevel::info, path_, " was remapped to ", map_bytes >> 20, " MiB");
   return open_environment(folder_, map_bytes);
 }
 
@@ -360,7 +360,7 @@ void LmdbFile::cut_tail() {
   if (!env_ || mdb_env_info(env_, &info) != 0) return;
   const uint64_t bytes = (info.me_last_pgno + 1) * page_bytes_;
   if (::truncate(path_.c_str(), static_cast<off_t>(bytes)) != 0) {
-    log_line(host_, LogLevel::warning, path_, " cannot be cut to its length");
+    log_line(host_, LogLevel::warning, path_, " could not be truncated");
   }
 }
 

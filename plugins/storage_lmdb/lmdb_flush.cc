@@ -115,7 +115,7 @@ Status LmdbEngine::flush_once(bool* more) {
   std::vector<Taken> all = take_tables(more);
   if (all.empty()) return ok_status();
   if (!file_.has_room(waiting_bytes())) {
-    return make_status(StatusCode::no_space, "the engine's disk has no room for a flush");
+    return make_status(StatusCode::no_space, "not enough disk space for a flush");
   }
   Partition* unwritable = nullptr;
   const Status status = commit([&](WriteTxn& txn) {

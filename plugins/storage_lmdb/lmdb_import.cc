@@ -25,7 +25,7 @@ int put_record(WriteTxn& txn, uint32_t partition, const ImportRecord& record) {
 }
 
 Status ended() {
-  return make_status(StatusCode::failed, "another import has begun, or the partition is past it");
+  return make_status(StatusCode::failed, "the import was superseded");
 }
 
 }  // namespace
@@ -105,7 +105,7 @@ Status LmdbEngine::add_to_import(uint32_t number, uint64_t ticket, const ImportR
   uint64_t bytes = 2 * options_.write_buffer;  // for flushes, which must go on
   for (const Change& item : items) bytes += item.bytes();
   if (!file_.has_room(bytes)) {
-    return make_status(StatusCode::no_space, "the engine's disk has no room for an import");
+    return make_status(StatusCode::no_space, "not enough disk space for an import");
   }
   const Status status = commit([&](WriteTxn& txn) {
     const int code = put_items(txn, record.space, items);

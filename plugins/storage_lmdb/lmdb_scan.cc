@@ -167,7 +167,7 @@ ScanPage LmdbEngine::scan_frozen(const ScanRequest& request, FrozenContent* froz
       code = Merge(now, std::move(parts), state, frozen->space()).fill(page, next);
     });
     return there ? to_status(code)
-                 : make_status(StatusCode::expired, "nobody read the view for too long");
+                 : make_status(StatusCode::expired, "the view was idle for too long");
   });
 }
 

@@ -38,11 +38,11 @@ std::string check_before_start(const std::string& folder, Host* host) {
   if (!std::filesystem::exists(path, unknown)) return {};
   const bool all = std::filesystem::exists(mark, unknown);
   if (all) {
-    log_line(host, LogLevel::warning, "the process has ended by a fault: all of ", path,
-             " is read before it is used");
+    log_line(host, LogLevel::warning, "the previous run crashed; verifying all of ", path,
+             " before use");
   }
   const std::string damage = check_path(path, all ? Depth::values : Depth::structure);
-  if (!damage.empty()) return damage + "; greyctl repair says what can be done";
+  if (!damage.empty()) return damage + "; run greyctl repair";
   if (all) std::filesystem::remove(mark, unknown);  // it was something else
   return {};
 }

@@ -5,7 +5,7 @@ GREY_PLUGIN_DESCRIPTOR(
      .name = "lmdb",
      .version = "0.1.0",
      .license = "Apache-2.0",
-     .summary = "LMDB: one file in the page cache, behind a buffer of writes",
+     .summary = "LMDB: one memory-mapped file with a write buffer",
      .kind = "storage",
      .provides = {"grey.storage/1"},
      .options = {
@@ -13,16 +13,14 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "size",
           .default_text = "64MiB",
           .allowed = "1MiB..256MiB",
-          .documentation =
-              "How much gathers in memory before it is written to the file. While it is written as "
-              "much again may gather, and the pages that change take as much once more."},
+          .documentation = "Data buffered in memory before a flush. During a flush, a second "
+                           "buffer and the dirty pages can each use the same amount again."},
          {.name = "view_timeout",
           .type = "duration",
           .default_text = "15m",
           .allowed = "1s..24h",
-          .documentation =
-              "How long a snapshot for another node that nobody reads on may keep old pages from "
-              "being used again; then it is given up, and begun anew."},
+          .documentation = "How long an idle snapshot transfer may prevent the reuse of old pages "
+                           "before it is aborted and restarted."},
      }});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {

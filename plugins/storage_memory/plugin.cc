@@ -3,7 +3,7 @@
 GREY_PLUGIN_DESCRIPTOR({.name = "memory",
                         .version = "0.1.0",
                         .license = "Apache-2.0",
-                        .summary = "Ordered maps in memory; nothing survives the process",
+                        .summary = "In-memory ordered maps; not persistent",
                         .kind = "storage",
                         .provides = {"grey.storage/1"}});
 

@@ -23,7 +23,7 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "integer",
           .default_text = "4",
           .allowed = "2..64",
-          .documentation = "How many memtables may wait for their flush before writes are slowed."},
+          .documentation = "Memtables that may await a flush before writes are throttled."},
          {.name = "background_jobs",
           .type = "integer",
           .default_text = "2",
@@ -33,27 +33,24 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "size",
           .default_text = "32MiB",
           .allowed = "1MiB..1TiB",
-          .documentation = "What compactions write in a second while they have time; the further "
-                           "they are behind, the faster they go."},
+          .documentation = "Base compaction write rate per second; rises with the backlog."},
          {.name = "compression",
           .type = "enum",
           .default_text = "lz4",
           .allowed = "none|lz4|zstd",
-          .documentation =
-              "Compression of data blocks; the two youngest levels are never compressed."},
+          .documentation = "Compression of data blocks; levels 0 and 1 are never compressed."},
          {.name = "bloom_bits",
           .type = "integer",
           .default_text = "10",
           .allowed = "0..32",
           .documentation =
-              "Bloom filter bits a key, for reads of keys that are not there; 0: none."},
+              "Bloom filter bits per key, to speed up reads of missing keys; 0 disables."},
          {.name = "max_open_files",
           .type = "integer",
           .default_text = "4096",
           .allowed = "64..1000000",
-          .documentation = "Table files held open at once, at most an eighth of what the process "
-                           "may open. Those that a snapshot is read from are open twice where the "
-                           "system can read past its page cache."},
+          .documentation = "Maximum open table files, capped at one eighth of the file descriptor "
+                           "limit. With direct I/O, files read for a snapshot are opened twice."},
      }});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {

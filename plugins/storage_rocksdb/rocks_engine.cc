@@ -60,10 +60,10 @@ Status RocksEngine::open(const std::string& path, const rocksdb::Options& option
   if (status.ok()) status = load_records();
   if (!status.ok()) {
     db_.reset();
-    set_error(error, "cannot open the RocksDB in " + path + ": " + status.ToString());
+    set_error(error, "cannot open RocksDB in " + path + ": " + status.ToString());
     // A file that is missing is an error of the disk to RocksDB. It will not come back.
     const bool missing = status.ToString().find(std::strerror(ENOENT)) != std::string::npos;
-    if (missing) return make_status(StatusCode::corruption, "a file of the database is missing");
+    if (missing) return make_status(StatusCode::corruption, "a database file is missing");
     return to_status(status);
   }
   options_ = options;
@@ -77,20 +77,20 @@ Status RocksEngine::open(const std::string& path, const rocksdb::Options& option
     (void)links();  // a warning belongs to the start
     return ok_status();
   }
-  set_error(error, "cannot make an empty folder " + table_folder_ + ": " + fault.message());
-  return make_status(StatusCode::io_error, "the folder for imports");
+  set_error(error, "cannot create empty directory " + table_folder_ + ": " + fault.message());
+  return make_status(StatusCode::io_error, "cannot create the import directory");
 }
 
 Status RocksEngine::open_to_read(const std::string& path, const rocksdb::Options& options,
                                  ErrorText* error) {
   if (const rocksdb::Status there = options.env->FileExists(path + "/CURRENT"); !there.ok()) {
-    set_error(error, path + " holds no RocksDB: its file CURRENT cannot be found");
+    set_error(error, path + " is not a RocksDB database: CURRENT is missing");
     return make_status(StatusCode::not_found, "no database");
   }
   rocksdb::DB* db = nullptr;
   const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, path, &db);
   if (!status.ok()) {
-    set_error(error, "cannot open the RocksDB in " + path + ": " + status.ToString());
+    set_error(error, "cannot open RocksDB in " + path + ": " + status.ToString());
     return to_status(status);
   }
   db_.reset(db);
@@ -144,7 +144,7 @@ Status RocksEngine::open_partition(uint32_t partition, PartitionState* state) {
     if (!status.ok() && !status.IsNotFound()) return to_status(status);
     entry.exists = status.ok();
     if (entry.exists && !decode_position(bytes_of(stored), &entry.position)) {
-      return make_status(StatusCode::corruption, "a position record of an unknown form");
+      return make_status(StatusCode::corruption, "unknown position record format");
     }
     // What a freshly opened database shows stands in its tables.
     entry.durable_index = entry.position.applied_index;
@@ -176,7 +176,7 @@ Status RocksEngine::find_imports(uint32_t partition, PartitionEntry* entry) {
     if (!status.ok()) return to_status(status);
     ImportRecord record;
     if (!decode_import(bytes_of(stored), &record)) {
-      return make_status(StatusCode::corruption, "an import record of an unknown form");
+      return make_status(StatusCode::corruption, "unknown import record format");
     }
     std::lock_guard lock(mutex_);
     if (!unfinished) {
@@ -332,7 +332,7 @@ Status RocksEngine::get(uint32_t partition, ByteView key, bool from_memory, Valu
 
 Status RocksEngine::flush() {
   if (!has_room_to_flush()) {
-    return make_status(StatusCode::no_space, "the engine's disk has no room for a flush");
+    return make_status(StatusCode::no_space, "not enough disk space for a flush");
   }
   return flush_now();
 }
@@ -419,7 +419,7 @@ Status RocksEngine::ingest(uint32_t partition, uint64_t generation, const Import
   const std::shared_lock changing(records_);
   PartitionEntry entry;
   if (!find(partition, &entry) || entry.position.generation + 1 != generation) {
-    return make_status(StatusCode::failed, "the partition has got another generation");
+    return make_status(StatusCode::failed, "the partition's generation has changed");
   }
   const std::unique_ptr<RocksTable> note = new_table();
   rocksdb::Status status = note->put(import_key(partition, generation), encode_import(record));
@@ -463,7 +463,8 @@ Status RocksEngine::switch_generation(uint32_t partition, ImportRecord record) {
   const std::shared_lock changing(records_);
   PartitionEntry old;
   if (!find(partition, &old)) return make_status(StatusCode::not_found, "no such partition");
-  if (!has_room_to_flush()) return make_status(StatusCode::busy, "no room for the flush behind it");
+  if (!has_room_to_flush())
+    return make_status(StatusCode::busy, "not enough disk space for a flush");
   const uint64_t generation = old.position.generation + 1;
   const Position position{generation, record.applied_index, record.applied_term};
   record.progress.clear();
@@ -475,7 +476,7 @@ Status RocksEngine::switch_generation(uint32_t partition, ImportRecord record) {
   if (status.ok()) status = apply(&ops, true);
   if (!status.ok()) set_flag(partition, &PartitionEntry::switching, false);
   // The engine has stopped since a flush found no room, and says so before it does anything.
-  if (status.IsNoSpace()) return make_status(StatusCode::busy, "the engine's disk is full");
+  if (status.IsNoSpace()) return make_status(StatusCode::busy, "the data disk is full");
   if (!status.ok()) return to_status(status);
   {
     std::lock_guard lock(mutex_);

@@ -37,7 +37,8 @@ void RocksImport::submit_commit(Loop* loop, Completion* done) noexcept {
 }
 
 Status RocksImport::commit() {
-  Status status = failed_ ? make_status(StatusCode::failed, "an add has failed") : clear_once();
+  Status status =
+      failed_ ? make_status(StatusCode::failed, "an import write failed") : clear_once();
   if (status.ok() && table_) {
     status = ingest();
     failed_ = !status.ok();  // the table at hand is gone
@@ -55,7 +56,7 @@ Status RocksImport::clear_once() {
 }
 
 Status RocksImport::add(const ScanItem* items, uint32_t count, ByteView progress) {
-  if (failed_) return make_status(StatusCode::failed, "an earlier add has failed");
+  if (failed_) return make_status(StatusCode::failed, "an earlier import write failed");
   if (!fits(kLimits, items, count)) return too_large();
   Status status = clear_once();
   if (status.ok()) status = find_room(items, count);
@@ -80,7 +81,7 @@ Status RocksImport::find_room(const ScanItem* items, uint32_t count) {
   if (!engine_->links()) bytes += bytes + (table_ ? table_->size() : 0);
   return engine_->has_room_to_import(bytes)
              ? ok_status()
-             : make_status(StatusCode::no_space, "the engine's disk has no room for an import");
+             : make_status(StatusCode::no_space, "not enough disk space for an import");
 }
 
 Status RocksImport::put(const ScanItem* items, uint32_t count) {

@@ -119,15 +119,16 @@ Status to_status(const rocksdb::Status& status) {
   if (status.ok()) return ok_status();
   if (status.IsNotFound()) return make_status(StatusCode::not_found);
   if (status.IsIncomplete() || status.IsBusy() || status.IsTryAgain()) {
-    return make_status(StatusCode::busy, "the engine is behind with its compactions");
+    return make_status(StatusCode::busy, "writes are stalled by a compaction backlog");
   }
-  if (lacks_descriptor(status)) return make_status(StatusCode::busy, "no file can be opened now");
-  if (status.IsNoSpace()) return make_status(StatusCode::no_space, "the engine's disk is full");
-  if (status.IsCorruption()) return make_status(StatusCode::corruption, "a damaged table file");
-  if (status.IsIOError()) return make_status(StatusCode::io_error, "the engine's files");
+  if (lacks_descriptor(status)) return make_status(StatusCode::busy, "too many open files");
+  if (status.IsNoSpace()) return make_status(StatusCode::no_space, "the data disk is full");
+  if (status.IsCorruption()) return make_status(StatusCode::corruption, "corrupt table file");
+  if (status.IsIOError())
+    return make_status(StatusCode::io_error, "cannot access the RocksDB files");
   if (status.IsShutdownInProgress() || status.IsAborted())
     return make_status(StatusCode::cancelled);
-  return make_status(StatusCode::failed, "the engine refused");
+  return make_status(StatusCode::failed, "RocksDB operation failed");
 }
 
 }  // namespace grey::rocks

@@ -78,8 +78,7 @@ bool RocksEngine::has_room_to_import(uint64_t bytes) {
   const uint64_t now_us = db_->GetEnv()->NowMicros();
   uint64_t last_us = refusal_us_.load();
   if (now_us - last_us >= kComplaintUs && refusal_us_.compare_exchange_strong(last_us, now_us)) {
-    rocksdb::Warn(options_.info_log,
-                  "a snapshot is refused: the disk has room for little more than a write buffer");
+    rocksdb::Warn(options_.info_log, "rejected an incoming snapshot: not enough disk space");
   }
   return false;
 }

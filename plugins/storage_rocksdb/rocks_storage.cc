@@ -27,7 +27,7 @@ Status RocksStorage::start(ErrorText* error) noexcept {
   if (status.ok() && !read_only) status = host()->files()->sync_directory("");
   if (status.ok()) status = host()->files()->absolute_path(kDatabaseFolder, path, sizeof(path));
   if (!status.ok()) {
-    set_error(error, "cannot make the folder rocksdb in the data directory: " + describe(status));
+    set_error(error, "cannot create rocksdb/ in the data directory: " + describe(status));
     return status;
   }
   rocksdb::Options options = make_options(host()->config());

@@ -21,8 +21,8 @@ namespace grey::rocks {
 namespace {
 
 constexpr char kRemedy[] =
-    "repair moves the database away; what stood there comes again from the consensus log and from "
-    "the other replicas";
+    "repair moves the database aside; its data is rebuilt from the consensus log and the other "
+    "replicas";
 
 // RocksDB names file and place in its words, if it knows them: "... in FOLDER/000012.sst offset 77
 // size 8192".
@@ -64,7 +64,7 @@ Status RocksUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
   const std::unique_ptr<rocksdb::DB> db(raw);
   if (!opened.ok()) {
     if (is_passing(opened)) {
-      set_error(error, "the RocksDB in " + std::string(path) + ": " + opened.ToString());
+      set_error(error, "cannot open RocksDB in " + std::string(path) + ": " + opened.ToString());
       return to_status(opened);
     }
     tell_of(opened, path, kDatabaseFolder, examiner);

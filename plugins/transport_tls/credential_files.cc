@@ -47,8 +47,7 @@ CredentialFiles::CredentialFiles(Host* host)
       secrets_(query_interface<Secrets>(host)),
       notices_(query_interface<Notices>(host)),
       failures_(instrument(host, MetricKind::counter, "grey_tls_reload_failures_total",
-                           "Changed keys or certificates that could not be used: those before them "
-                           "stay in force.",
+                           "Failed reloads of keys or certificates; the previous ones stay active.",
                            "")) {}
 
 std::shared_ptr<const Credentials> CredentialFiles::read(std::string* error) {
@@ -73,7 +72,8 @@ std::shared_ptr<const Credentials> CredentialFiles::read(std::string* error) {
   credentials::CredentialError wrong;
   auto made = Credentials::make(texts, roles, moment, &wrong);
   if (made && made->trust() && !is_for_this_node(*made)) {
-    wrong = {"security.tls.cert_file", "is for " + made->info().subject + " and not for this node"};
+    wrong = {"security.tls.cert_file",
+             "is issued to " + made->info().subject + ", not to this node"};
     made = nullptr;
   }
   if (!made) {
@@ -135,16 +135,16 @@ void CredentialFiles::reloaded(std::shared_ptr<const Credentials> credentials,
     return;
   }
   if (credentials) {
-    log_line(host_, LogLevel::info, "keys and certificates were read again; this node's is for ",
+    log_line(host_, LogLevel::info, "reloaded TLS files; the node certificate is issued to ",
              credentials->info().subject, " and expires on ",
              credentials::date_text(credentials->info().expires_ms));
     show(*credentials);
     changed_(std::move(credentials));
   } else {
     failures_->add(1);
-    log_line(host_, LogLevel::error, error, "; the keys and certificates before it stay in force");
+    log_line(host_, LogLevel::error, error, "; keeping the previous keys and certificates");
   }
-  say("tls.reload", error.empty() ? "" : "changed certificates are not in use: " + error);
+  say("tls.reload", error.empty() ? "" : "certificate reload failed: " + error);
   if (std::exchange(again_, false)) return reload();
   reading_ = false;
 }
@@ -187,7 +187,7 @@ void CredentialFiles::show(const Credentials& credentials) {
 
 void CredentialFiles::show_expiry(const char* file, uint64_t expires_ms) {
   instrument(host_, MetricKind::gauge, "grey_tls_expiry_timestamp_seconds",
-             "When the first certificate, or list, in a file of security.tls expires.",
+             "Earliest expiry time of the certificates or CRLs in a security.tls file.",
              std::string("file=\"") + file + "\"")
       ->set(static_cast<double>(expires_ms / 1000));
 }
@@ -196,16 +196,15 @@ void CredentialFiles::look_at_expiry() {
   const uint64_t now_ms = host_->clock()->wall_ms();
   std::string text;
   if (leaf_expires_ms_ < now_ms + kSoonMs) {
-    text = std::string("its certificate ") +
-           (leaf_expires_ms_ <= now_ms ? "has expired" : "expires") + ", on " +
-           credentials::date_text(leaf_expires_ms_) +
-           ": put a new one in place of security.tls.cert_file; no restart is needed";
+    text = std::string("its certificate ") + (leaf_expires_ms_ <= now_ms ? "expired" : "expires") +
+           " on " + credentials::date_text(leaf_expires_ms_) +
+           "; replace security.tls.cert_file (no restart needed)";
   }
   say("tls.expiry", text);
   const bool stale = revocations_expire_ms_ != 0 && revocations_expire_ms_ <= now_ms;
-  say("tls.revocations", stale ? "security.tls.crl_file should have been replaced by " +
+  say("tls.revocations", stale ? "security.tls.crl_file expired on " +
                                      credentials::date_text(revocations_expire_ms_) +
-                                     "; it is still applied"
+                                     "; it is still enforced, but should be replaced"
                                : "");
   timer_->arm(host_->loop(0)->now_ns() + kLookNs);
 }

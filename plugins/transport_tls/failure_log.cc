@@ -18,10 +18,10 @@ void FailureLog::say(const char* what, const std::string& address, const std::st
       return;
     }
     said_[machine + why] = now;
-    if (left_out_ != 0) more = " (" + std::to_string(left_out_) + " such lines were left out)";
+    if (left_out_ != 0) more = " (" + std::to_string(left_out_) + " similar messages suppressed)";
     left_out_ = 0;
   }
-  log_line(host_, LogLevel::warning, what, address, ", which ", why, more);
+  log_line(host_, LogLevel::warning, what, address, ": the peer ", why, more);
 }
 
 }  // namespace grey::tls

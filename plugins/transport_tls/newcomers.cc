@@ -18,7 +18,7 @@ Newcomers::Newcomers(Host* host, Loop* loop, FailureLog* log, HandshakeQueue* ha
   const auto counter = [host](const char* labels) {
     return Ref<Instrument>::adopt(host->meter()->instrument(
         MetricKind::counter, "grey_tls_handshakes_total",
-        "TLS handshakes that came to an end, of both directions.", labels, nullptr, 0));
+        "Finished TLS handshakes, inbound and outbound.", labels, nullptr, 0));
   };
   succeeded_ = counter("result=\"ok\"");
   failed_ = counter("result=\"failed\"");
@@ -41,7 +41,7 @@ void Newcomers::make_room() {
   if (static_cast<size_t>(there) < kMostAtNodesPort) return;
   const auto oldest = std::find_if(newcomers_.begin(), newcomers_.end(), is_there);
   turn_away(std::move(newcomers_.extract(oldest).mapped()),
-            make_status(StatusCode::busy, "too many shake hands"));
+            make_status(StatusCode::busy, "too many concurrent TLS handshakes"));
 }
 
 void Newcomers::make_room_in_crowd() {
@@ -53,7 +53,9 @@ void Newcomers::make_room_in_crowd() {
   }
   for (const uint64_t number : leaving) {
     auto found = newcomers_.extract(number);
-    if (found) turn_away(std::move(found.mapped()), make_status(StatusCode::busy, "a crowd"));
+    if (found)
+      turn_away(std::move(found.mapped()),
+                make_status(StatusCode::busy, "connection limit reached"));
   }
 }
 
@@ -69,14 +71,14 @@ void Newcomers::ready(uint64_t number, Status status) {
   const std::string problem = status.ok() ? verified_->judge(*stream) : "";
   if (!problem.empty()) {
     failed_->add(1);
-    log_->say("no TLS with ", stream->remote_address(), problem);
+    log_->say("TLS handshake failed with ", stream->remote_address(), problem);
     return turn_away(std::move(newcomer),
-                     make_status(StatusCode::permission_denied, "its certificate is not believed"));
+                     make_status(StatusCode::permission_denied, "untrusted peer certificate"));
   }
   if (status.ok()) {
     if (stream->is_encrypted()) succeeded_->add(1);
     if (!stream->remark().empty()) {
-      log_->say("TLS with ", stream->remote_address(), stream->remark());
+      log_->say("TLS established with ", stream->remote_address(), stream->remark());
     }
     stream->enlist(verified_);
     return newcomer.done(status, std::move(newcomer.stream));
@@ -84,7 +86,7 @@ void Newcomers::ready(uint64_t number, Status status) {
   // A health check of a load balancer connects and hangs up.
   if (stream->was_addressed()) {
     failed_->add(1);
-    log_->say("no TLS with ", stream->remote_address(), stream->failure());
+    log_->say("TLS handshake failed with ", stream->remote_address(), stream->failure());
   }
   newcomer.done(status, {});
 }

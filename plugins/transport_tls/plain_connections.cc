@@ -20,9 +20,9 @@ void PlainConnections::add(bool is_peer, int64_t count) {
   const std::lock_guard lock(mutex_);
   (is_peer ? peers_ : clients_) += count;
   if (!shown_ || !notices_) return;
-  const std::string text = "security.tls.plaintext is \"accept\"; connections without TLS now: " +
-                           std::to_string(peers_) + " of nodes, " + std::to_string(clients_) +
-                           " of clients";
+  const std::string text = "security.tls.plaintext is \"accept\"; open plaintext connections: " +
+                           std::to_string(peers_) + " peer, " + std::to_string(clients_) +
+                           " client";
   notices_->set("tls.plaintext", NoticeKind::notice, text.c_str());
 }
 

@@ -4,7 +4,7 @@ GREY_PLUGIN_DESCRIPTOR(
     {.name = "tls",
      .version = "0.1.0",
      .license = "Apache-2.0",
-     .summary = "TLS between nodes and for clients, with the files of security.tls",
+     .summary = "TLS for peer and client connections, configured in security.tls",
      .kind = "transport",
      .provides = {"grey.transport/1"}});
 

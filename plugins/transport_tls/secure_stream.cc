@@ -15,7 +15,7 @@ constexpr size_t kNotGathered = 16 << 10;  // larger pieces are sealed where the
 constexpr size_t kCopied = 32 << 10;       // up to here the stream below gathers, too
 // A handshake's messages are some KiB; more is held back in the network.
 constexpr size_t kMaxAhead = 16 << 10;
-constexpr char kHungUp[] = "hung up during the handshake";
+constexpr char kHungUp[] = "disconnected during the handshake";
 
 // TLS begins with a handshake record: its type, and the version that all say they speak. Neither a
 // line of HTTP does, nor a first frame between nodes, which would be longer than those may be.
@@ -30,7 +30,7 @@ Greeting greeting_of(const std::string& first) {
 }
 
 Status ended() {
-  return make_status(StatusCode::closed, "the connection has ended");
+  return make_status(StatusCode::closed, "the connection is closed");
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ SecureStream::SecureStream(Ref<Stream> raw, const PortRules& rules, HandshakeQue
         const Hold hold(this);
         if (state_ != State::refusing) {
           failure_ = "did not finish the handshake in time";
-          failure_status_ = make_status(StatusCode::timed_out, "the TLS handshake took too long");
+          failure_status_ = make_status(StatusCode::timed_out, "the TLS handshake timed out");
         }
         if (raw_) raw_->abort();
         tell_ready(failure_status_);
@@ -131,7 +131,8 @@ void SecureStream::shake() {
   if (handshakes_->submit(this, rank)) return;
   stepping_ = false;
   drop_hold();  // the caller has one, too
-  fail(make_status(StatusCode::busy, "too many shake hands"), "came while too many shook hands");
+  fail(make_status(StatusCode::busy, "too many concurrent TLS handshakes"),
+       "was rejected (too many concurrent handshakes)");
 }
 
 void SecureStream::run() noexcept {
@@ -196,9 +197,9 @@ void SecureStream::tell_ready(Status status) {
 
 std::string SecureStream::remark() const {
   if (!certificate_ || certificate_->expires_ms() > context_->now_ms()) return {};
-  return "shows a certificate that has expired, on " +
+  return "presented a certificate that expired on " +
          credentials::date_text(certificate_->expires_ms()) +
-         "; security.tls.expired_grace lets it through for some time";
+         "; accepted within security.tls.expired_grace";
 }
 
 void SecureStream::enlist(std::shared_ptr<VerifiedStreams> list) {
@@ -220,7 +221,7 @@ void SecureStream::ask_for_renewal() {
 void SecureStream::disown() {
   if (state_ != State::open) return;
   raw_->abort();
-  on_closed(nullptr, make_status(StatusCode::permission_denied, "its certificate is not believed"));
+  on_closed(nullptr, make_status(StatusCode::permission_denied, "untrusted peer certificate"));
 }
 
 Object* SecureStream::query(const char* interface_id) noexcept {
@@ -287,9 +288,10 @@ bool SecureStream::open_records(ByteView* bytes) {
   }
   if (!answers.empty() && state_ == State::open) send(std::move(answers));
   if (reading == TlsSession::Reading::failed && state_ == State::open) {
-    broken_ = session_->is_refused()
-                  ? make_status(StatusCode::permission_denied, "the other side refuses TLS")
-                  : make_status(StatusCode::corruption, "what arrives is no TLS");
+    broken_ =
+        session_->is_refused()
+            ? make_status(StatusCode::permission_denied, "the peer rejected the TLS connection")
+            : make_status(StatusCode::corruption, "received invalid TLS data");
     finish();
   }
   return reading == TlsSession::Reading::more;
@@ -329,9 +331,9 @@ void SecureStream::on_closed(Stream*, Status status) noexcept {
   leave_list();
   if (before == State::greeting || before == State::shaking) {
     failure_ = kHungUp;
-    failure_status_ =
-        addressed_ ? make_status(StatusCode::permission_denied, "it hung up during the handshake")
-                   : ended();
+    failure_status_ = addressed_ ? make_status(StatusCode::permission_denied,
+                                               "peer disconnected in the handshake")
+                                 : ended();
   }
   if (ready_) return tell_ready(failure_status_);
   if (StreamHandler* const handler = std::exchange(handler_, nullptr)) {
@@ -375,7 +377,7 @@ Status SecureStream::write_buffer(const BufferRef* buffer) noexcept {
 Status SecureStream::after_writing() {
   if (!blocked_) return ok_status();
   told_busy_ = true;
-  return make_status(StatusCode::busy, "the other side takes data too slowly");
+  return make_status(StatusCode::busy, "the peer is reading too slowly");
 }
 
 uint64_t SecureStream::unsent_bytes() noexcept {

@@ -76,7 +76,7 @@ TlsContext::TlsContext(const TlsPolicy& policy, std::shared_ptr<const Credential
 std::string TlsContext::judge(const Credentials& by, X509* shown, STACK_OF(X509) * chain) const {
   // Asked of servers also where nobody is to be verified.
   if (policy_.verify == Verify::nobody) return {};
-  if (!by.trust()) return "nobody can judge: there is no ca_file";
+  if (!by.trust()) return "cannot be verified without security.tls.ca_file";
   const auto role = policy_.is_server ? credentials::Role::client : credentials::Role::server;
   return by.trust()->verify(shown, chain, role, {now_ms(), policy_.expired_grace_ms});
 }

@@ -103,11 +103,11 @@ TlsSession::Progress TlsSession::handshake(ByteView* received, std::string* out)
   const int result = SSL_do_handshake(ssl_.get());
   *received = received_;
   if (result == 1 && has_expired_since()) {
-    failure_ = "resumes a connection with a certificate that has expired";
+    failure_ = "resumed a session with an expired certificate";
     return Progress::failed;
   }
   if (result == 1 && !speaks_as_expected()) {
-    failure_ = "is no node";
+    failure_ = "did not negotiate the node protocol";
     return Progress::failed;
   }
   shaken_ = result == 1;
@@ -140,28 +140,29 @@ std::string TlsSession::explain(int error) const {
   if (!failure_.empty()) return failure_;  // by verify()
   const unsigned long code = ERR_peek_error();
   ERR_clear_error();
-  if (error != SSL_ERROR_SSL || ERR_GET_LIB(code) != ERR_LIB_SSL) return "broke the handshake off";
+  if (error != SSL_ERROR_SSL || ERR_GET_LIB(code) != ERR_LIB_SSL) return "aborted the handshake";
   const int reason = ERR_GET_REASON(code);
   switch (reason) {
     case SSL_R_HTTP_REQUEST:
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_PACKET_LENGTH_TOO_LONG:
     case SSL_R_RECORD_LENGTH_MISMATCH:
-      return "does not speak TLS";
+      return "is not using TLS";
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_NO_PROTOCOLS_AVAILABLE:
-      return "speaks no version of TLS that is accepted here";
+      return "offered no supported TLS version";
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return "shows no certificate, and needs one here";
+      return "did not present the required certificate";
     case SSL_R_NO_APPLICATION_PROTOCOL:
-      return context_->policy().is_peer ? "is no node" : "wants another protocol than HTTP/1.1";
+      return context_->policy().is_peer ? "did not negotiate the node protocol"
+                                        : "did not offer HTTP/1.1";
     default:
       break;
   }
   // Above this number reasons are alerts: the other side says what it does not like.
   const char* text = ERR_reason_error_string(code);
   const std::string what = text ? text : "error " + std::to_string(reason);
-  return (reason > SSL_AD_REASON_OFFSET ? "refuses: " : "broke the rules of TLS: ") + what;
+  return (reason > SSL_AD_REASON_OFFSET ? "sent an alert: " : "caused a TLS error: ") + what;
 }
 
 int TlsSession::verify(X509_STORE_CTX* question, void*) {
@@ -175,7 +176,7 @@ int TlsSession::verify(X509_STORE_CTX* question, void*) {
   const std::string why = context.judge(context.credentials(), X509_STORE_CTX_get0_cert(question),
                                         X509_STORE_CTX_get0_untrusted(question));
   if (why.empty()) return 1;
-  session->failure_ = "shows a certificate that " + why;
+  session->failure_ = "presented a certificate that " + why;
   // What the other side is told: not everything, but enough to look at the right file.
   const auto says = [&why](const char* word) { return why.find(word) != std::string::npos; };
   X509_STORE_CTX_set_error(question, says("expired") ? X509_V_ERR_CERT_HAS_EXPIRED
@@ -233,7 +234,7 @@ std::string TlsSession::review(const Credentials& by) const {
   X509* shown = SSL_get0_peer_certificate(ssl_.get());
   const std::string why =
       shown ? context_->judge(by, shown, SSL_get_peer_cert_chain(ssl_.get())) : "";
-  return why.empty() ? "" : "shows a certificate that " + why;
+  return why.empty() ? "" : "presented a certificate that " + why;
 }
 
 }  // namespace grey::tls

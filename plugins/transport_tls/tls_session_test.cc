@@ -75,7 +75,7 @@ TEST_F(TlsSessionTest, AClientIsNoNode) {
   TlsSession client(context({.is_server = false, .verify = Verify::everybody}, "node-2"));
   connect(&client, &server);
   EXPECT_EQ(server_, Progress::failed);
-  EXPECT_EQ(server.failure(), "is no node");
+  EXPECT_EQ(server.failure(), "did not negotiate the node protocol");
 }
 
 // A new key costs more than the record that asks for it.

@@ -18,7 +18,7 @@ Status TlsTransport::start(ErrorText* error) noexcept {
   const auto credentials = files_.read(&why);
   if (!credentials) {
     set_error(error, why);
-    return make_status(StatusCode::invalid_argument, "a file of security.tls");
+    return make_status(StatusCode::invalid_argument, "cannot load the security.tls files");
   }
   use(credentials);
   const uint32_t loops = host()->loop_count();
@@ -101,10 +101,10 @@ void TlsTransport::say_what_is_open() {
     notices->set(topic, NoticeKind::notice, text);
   };
   if (says("security.tls.client_auth", "none")) {
-    notice("tls.clients", "clients need no certificate (security.tls.client_auth)");
+    notice("tls.clients", "clients are not authenticated (security.tls.client_auth)");
   }
   if (!says("security.mtls.verify_client", "true")) {
-    notice("tls.nodes", "whoever speaks TLS may speak as a node (security.mtls)");
+    notice("tls.nodes", "nodes are not authenticated (security.mtls)");
   }
 }
 

@@ -40,7 +40,7 @@ void VerifiedStreams::review_some() {
     const auto stream = Ref<SecureStream>::share(next->second);
     const std::string problem = judge(*stream);
     if (problem.empty()) continue;
-    log_->say("ends the connection with ", stream->remote_address(), problem);
+    log_->say("closing the connection to ", stream->remote_address(), problem);
     stream->disown();
   }
   timer_->arm(loop_->now_ns() + kBetweenNs);

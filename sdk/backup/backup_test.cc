@@ -101,12 +101,12 @@ TEST(BackupTest, WhatIsCutShortOrTooLongIsFound) {
     ASSERT_FALSE(kept.complete);
   }
   Kept kept;
-  EXPECT_NE(read(good + "x", 100'000, &kept).find("behind its end"), std::string::npos);
+  EXPECT_NE(read(good + "x", 100'000, &kept).find("trailing data"), std::string::npos);
 }
 
 TEST(BackupTest, ForeignFilesAndNewerOnesAreToldApart) {
   Kept kept;
-  EXPECT_EQ(read("PK\3\4 something else", 100, &kept), "is no backup of Grey Distributed");
+  EXPECT_EQ(read("PK\3\4 something else", 100, &kept), "is not a Grey Distributed backup");
   std::string newer = example();
   newer[8] = 3;
   EXPECT_NE(read(newer, 100, &kept).find("has format 3"), std::string::npos);

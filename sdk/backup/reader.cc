@@ -49,7 +49,7 @@ Reader::Reader(ReaderHandler* handler) : handler_(handler), wanted_(kPreambleByt
 
 bool Reader::feed(ByteView bytes) {
   while (bytes.size != 0 && !failed_) {
-    if (ended_) return fail("goes on behind its end, at byte " + std::to_string(position_));
+    if (ended_) return fail("has trailing data at byte " + std::to_string(position_));
     const uint64_t taken = std::min(bytes.size, wanted_ - held_.size());
     held_.append(text_of(ByteView{bytes.data, taken}));
     bytes = {bytes.data + taken, bytes.size - taken};
@@ -62,8 +62,8 @@ bool Reader::finish() {
   if (failed_ || ended_) return !failed_;
   const std::string at = std::to_string(position_ + held_.size());
   return fail(stage_ == Stage::preamble
-                  ? "is no backup of Grey Distributed: it has only " + at + " bytes"
-                  : "ends too early, at byte " + at + ": it is cut short");
+                  ? "is not a Grey Distributed backup: it has only " + at + " bytes"
+                  : "is truncated at byte " + at);
 }
 
 void Reader::want(Stage stage, uint64_t bytes) {
@@ -87,14 +87,14 @@ bool Reader::advance() {
 
 bool Reader::read_preamble() {
   if (std::memcmp(held_.data(), kMagic, sizeof(kMagic)) != 0) {
-    return fail("is no backup of Grey Distributed");
+    return fail("is not a Grey Distributed backup");
   }
   WireReader reader(view_of(std::string_view(held_).substr(sizeof(kMagic))));
   const auto version = reader.number<uint32_t>();
   stale_ = version == kStaleBackupVersion;
   if (version != kBackupVersion && !stale_) {
     return fail("has format " + std::to_string(version) + "; this version reads up to format " +
-                std::to_string(kStaleBackupVersion) + ": a newer greyctl may read it");
+                std::to_string(kStaleBackupVersion) + "; use a newer greyctl");
   }
   checksum_ = crc32c(view_of(held_));
   want(Stage::head, kBlockHeadBytes);
@@ -106,7 +106,7 @@ bool Reader::read_head() {
   type_ = reader.number<uint8_t>();
   const auto size = reader.number<uint32_t>();
   expected_ = reader.number<uint32_t>();
-  if (size > kMaxBodyBytes) return damaged("a block has an impossible size");
+  if (size > kMaxBodyBytes) return damaged("invalid block size");
   checksum_ = crc32c(view_of(std::string_view(held_).substr(0, kBlockHeadBytes - 4)), checksum_);
   want(Stage::body, size);
   return size != 0 || read_body();
@@ -115,9 +115,9 @@ bool Reader::read_head() {
 bool Reader::read_body() {
   const ByteView body = view_of(held_);
   checksum_ = crc32c(body, checksum_);
-  if (checksum_ != expected_) return damaged("a checksum does not fit");
+  if (checksum_ != expected_) return damaged("checksum mismatch");
   const bool is_heading = type_ == static_cast<uint8_t>(BlockType::heading);
-  if (is_heading == begun_) return damaged("a heading is not where it belongs");
+  if (is_heading == begun_) return damaged("missing or duplicate header");
   bool good = false;
   switch (static_cast<BlockType>(type_)) {
     case BlockType::heading:
@@ -133,7 +133,7 @@ bool Reader::read_body() {
       good = read_end(body);
       break;
     default:
-      return damaged("a block has an unknown type");
+      return damaged("unknown block type");
   }
   if (good) want(Stage::head, kBlockHeadBytes);
   return good;
@@ -154,7 +154,7 @@ bool Reader::read_heading(ByteView body) {
   heading.held_us = reader.number<uint64_t>();
   if (stale_) heading.stale = read_staleness(&reader, std::min(heading.shards, kMaxShards));
   if (!reader.done() || heading.shards == 0 || heading.shards > kMaxShards) {
-    return damaged("the heading contradicts itself");
+    return damaged("invalid header");
   }
   for (uint32_t shard = 0; shard < heading.shards; ++shard) shards_[shard];
   begun_ = true;
@@ -164,10 +164,10 @@ bool Reader::read_heading(ByteView body) {
 bool Reader::read_part(ByteView body) {
   uint32_t number = 0;
   Totals totals;
-  if (!read_part_head(body, &number, &totals)) return damaged("a part is cut short");
+  if (!read_part_head(body, &number, &totals)) return damaged("truncated data block");
   const auto shard = shards_.find(number);
   if (shard == shards_.end() || shard->second.ended) {
-    return damaged("a part belongs to no open shard");
+    return damaged("data block for an unknown or finished shard");
   }
   add(&shard->second.totals, totals);
   add(&totals_, totals);
@@ -180,7 +180,7 @@ bool Reader::read_end_of_shard(ByteView body) {
   const Totals totals = read_totals(&reader);
   const bool fits = reader.done() && shard != shards_.end() && !shard->second.ended &&
                     shard->second.totals == totals;
-  if (!fits) return damaged("a shard does not hold what it should");
+  if (!fits) return damaged("shard totals do not match its data");
   shard->second.ended = true;
   return handler_->end_of_shard(shard->first, totals);
 }
@@ -202,7 +202,7 @@ bool Reader::fail(std::string error) {
 }
 
 bool Reader::damaged(const char* what) {
-  return fail("is damaged in the block at byte " + std::to_string(position_) + ": " + what);
+  return fail("is corrupt in the block at byte " + std::to_string(position_) + ": " + what);
 }
 
 }  // namespace grey::backup

@@ -107,11 +107,10 @@ std::vector<X509Ptr> parse_certificates(const std::string& pem, std::string* err
   const bool at_end =
       ERR_GET_LIB(reason) == ERR_LIB_PEM && ERR_GET_REASON(reason) == PEM_R_NO_START_LINE;
   if (at_end) ERR_clear_error();
-  if (at_end && certificates.empty()) *error = "has no certificate in PEM form";
+  if (at_end && certificates.empty()) *error = "contains no PEM certificate";
   if (!at_end) {
-    *error = "has a certificate that cannot be read, number " +
-             std::to_string(certificates.size() + 1) +
-             " in it: " + last_openssl_error("it is damaged");
+    *error = "contains an invalid certificate at position " +
+             std::to_string(certificates.size() + 1) + ": " + last_openssl_error("corrupt data");
     certificates.clear();
   }
   return certificates;

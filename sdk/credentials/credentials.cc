@@ -32,8 +32,8 @@ KeyPtr parse_key(const std::string& pem, std::string* error) {
   bool asked = false;
   KeyPtr key(PEM_read_bio_PrivateKey(text.get(), nullptr, no_passphrase, &asked));
   if (!key) {
-    *error = asked ? "is protected by a passphrase: give the key without one"
-                   : "has no private key in PEM form";
+    *error = asked ? "is protected by a passphrase; provide an unencrypted key"
+                   : "contains no PEM private key";
   }
   ERR_clear_error();
   return key;
@@ -73,13 +73,12 @@ bool Credentials::read(const CredentialTexts& texts, CredentialError* error) {
 bool Credentials::check(const std::vector<Role>& roles, Moment moment, CredentialError* error) {
   if (X509_check_private_key(certificate(), key()) != 1) {
     ERR_clear_error();
-    return fail(error, kKeyFile, "is not the key of the certificate for " + info_.subject);
+    return fail(error, kKeyFile, "does not match the certificate for " + info_.subject);
   }
   if (info_.expires_ms + moment.expired_grace_ms <= moment.now_ms) {
     return fail(error, kCertFile,
-                "has expired, on " + date_text(info_.expires_ms) +
-                    ": put a new certificate in its place, or let the nodes accept it for longer "
-                    "with security.tls.expired_grace");
+                "has expired (valid until " + date_text(info_.expires_ms) +
+                    "); replace the certificate or increase security.tls.expired_grace");
   }
   if (!trust_) return true;
   const std::unique_ptr<STACK_OF(X509), FreeWith<free_stack>> between(sk_X509_new_null());

@@ -45,8 +45,7 @@ TEST_F(CredentialsTest, TwoAuthoritiesOfOneNameAreBothBelieved) {
   const std::string both = authority_.certificate() + second.certificate();
   EXPECT_EQ(verify(both, node_.certificate), "");
   EXPECT_EQ(verify(both, second.issue({.common_name = "node-2"}).certificate), "");
-  EXPECT_THAT(verify(second.certificate(), node_.certificate),
-              HasSubstr("none of the authorities"));
+  EXPECT_THAT(verify(second.certificate(), node_.certificate), HasSubstr("not signed by a CA"));
 }
 
 TEST_F(CredentialsTest, EachFaultIsToldByItsFile) {
@@ -54,28 +53,28 @@ TEST_F(CredentialsTest, EachFaultIsToldByItsFile) {
   const TestPair other = authority_.issue({.common_name = "node-2"});
   const TestPair expired = authority_.issue({.common_name = "old", .expires_ms = kNow - kDay});
   const TestPair early = authority_.issue({.common_name = "new", .begins_ms = kNow + kDay});
-  EXPECT_EQ(fault({"", node_.key, ca, {}}),
-            "security.tls.cert_file has no certificate in PEM form");
+  EXPECT_EQ(fault({"", node_.key, ca, {}}), "security.tls.cert_file contains no PEM certificate");
   EXPECT_EQ(fault({node_.certificate, "x", ca, {}}),
-            "security.tls.key_file has no private key in PEM form");
+            "security.tls.key_file contains no PEM private key");
   EXPECT_EQ(fault({node_.certificate, node_.key, "x", {}}),
-            "security.tls.ca_file has no certificate in PEM form");
+            "security.tls.ca_file contains no PEM certificate");
   EXPECT_EQ(fault({node_.certificate, node_.key, "", {}}),
-            "security.tls.ca_file has no certificate in PEM form");
+            "security.tls.ca_file contains no PEM certificate");
   EXPECT_EQ(fault({node_.certificate, node_.key, ca, ""}),
-            "security.tls.crl_file has no revocation list in PEM form");
+            "security.tls.crl_file contains no PEM revocation list");
   EXPECT_EQ(fault({node_.certificate, node_.key, ca, "x"}),
-            "security.tls.crl_file has no revocation list in PEM form");
+            "security.tls.crl_file contains no PEM revocation list");
   EXPECT_THAT(fault({node_.certificate, other.key, ca, {}}),
-              HasSubstr("security.tls.key_file is not the key of the certificate"));
+              HasSubstr("security.tls.key_file does not match the certificate"));
   EXPECT_THAT(fault({expired.certificate, expired.key, ca, {}}),
-              HasSubstr("security.tls.cert_file has expired, on 2023-11-13"));
-  EXPECT_THAT(fault({early.certificate, early.key, ca, {}}), HasSubstr("is valid from 2023-11-15"));
+              HasSubstr("security.tls.cert_file has expired (valid until 2023-11-13"));
+  EXPECT_THAT(fault({early.certificate, early.key, ca, {}}),
+              HasSubstr("is not valid before 2023-11-15"));
   EXPECT_THAT(fault({node_.certificate, node_.key, TestAuthority("Other").certificate(), {}}),
-              HasSubstr("security.tls.cert_file is signed by none of the authorities"));
+              HasSubstr("security.tls.cert_file is not signed by a CA"));
   std::string damaged = node_.certificate;
   damaged[damaged.size() / 2] = '!';
-  EXPECT_THAT(fault({damaged, node_.key, ca, {}}), HasSubstr("cannot be read, number 1 in it"));
+  EXPECT_THAT(fault({damaged, node_.key, ca, {}}), HasSubstr("invalid certificate at position 1"));
 }
 
 TEST_F(CredentialsTest, AnExpiredCertificateCountsAsLongAsItIsAllowed) {
@@ -92,7 +91,7 @@ TEST_F(CredentialsTest, AnotherUseThanTheCertificatesIsRefused) {
       authority_.issue({.common_name = "node-1", .extended_key_usage = "serverAuth"});
   const CredentialTexts texts = {server.certificate, server.key, authority_.certificate(), {}};
   EXPECT_EQ(fault(texts, {Role::server}), "");
-  EXPECT_THAT(fault(texts), HasSubstr("not made for this use"));
+  EXPECT_THAT(fault(texts), HasSubstr("not valid for this purpose"));
 }
 
 // A list is applied after its time, too, and whatever other authority has the same name.

@@ -17,20 +17,20 @@ using StoreContextPtr = std::unique_ptr<X509_STORE_CTX, FreeWith<X509_STORE_CTX_
 std::string why(int error, const CertificateInfo& leaf) {
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return "has expired, on " + date_text(leaf.expires_ms) + ", or its authority's has";
+      return "has expired (valid until " + date_text(leaf.expires_ms) + ") or has an expired CA";
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return "is valid from " + date_text(leaf.begins_ms) + " only; is the clock right?";
+      return "is not valid before " + date_text(leaf.begins_ms) + "; check the system clock";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-      return "is signed by none of the authorities in ca_file; it names " + leaf.issuer;
+      return "is not signed by a CA in ca_file; its issuer is " + leaf.issuer;
     case X509_V_ERR_INVALID_PURPOSE:
-      return "is not made for this use (its extendedKeyUsage or keyUsage forbids it)";
+      return "is not valid for this purpose (check extendedKeyUsage and keyUsage)";
     default:
-      return std::string("is refused: ") + X509_verify_cert_error_string(error);
+      return std::string("failed verification: ") + X509_verify_cert_error_string(error);
   }
 }
 
@@ -146,11 +146,10 @@ std::vector<CrlPtr> parse_revocations(const std::string& pem, std::string* error
   const bool at_the_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ERR_clear_error();
   if (!at_the_end) {
-    *error = "has a revocation list that cannot be read, number " +
-             std::to_string(lists.size() + 1) + " in it";
+    *error = "contains an invalid revocation list at position " + std::to_string(lists.size() + 1);
     return {};
   }
-  if (lists.empty()) *error = "has no revocation list in PEM form";
+  if (lists.empty()) *error = "contains no PEM revocation list";
   return lists;
 }
 
