@@ -19,13 +19,13 @@ groups:
           summary: "High request latency"
 
       - alert: GreyTermRising
-        # Of all nodes the highest: one that was away learns many terms at once, and all is well.
+        # Uses the maximum over all nodes, because a node's term jumps harmlessly after downtime.
         expr: delta(max by (job, group) (grey_raft_term)[5m:]) > 25
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "Elections follow one another"
+          summary: "Repeated leader elections"
 
       - alert: GreyReplicationLag
         expr: grey_replication_lag > 1000
@@ -36,13 +36,13 @@ groups:
           summary: "A replica is far behind its leader"
 
       - alert: GreyCertificateExpires
-        # grey_tls_expiry_timestamp_seconds is there on nodes with TLS only.
+        # grey_tls_expiry_timestamp_seconds exists only on nodes with TLS.
         expr: grey_tls_expiry_timestamp_seconds - time() < 30 * 86400
         for: 1h
         labels:
           severity: warning
         annotations:
-          summary: "A file of security.tls expires within 30 days"
+          summary: "A file in security.tls expires within 30 days"
 
       - alert: GreyCertificateExpiresSoon
         expr: grey_tls_expiry_timestamp_seconds - time() < 7 * 86400
@@ -50,11 +50,11 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "A file of security.tls expires within 7 days: then nodes refuse one another"
+          summary: "A file in security.tls expires within 7 days; nodes will then reject each other"
 
       - alert: GreyCertificateNotUsed
         expr: increase(grey_tls_reload_failures_total[15m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "A changed certificate or key cannot be used; the one before it stays in force"
+          summary: "TLS reload failed; the previous certificate and key remain active"

@@ -1,8 +1,8 @@
 #cloud-config
-# The first boot of one node on a cloud's machine with Debian 12: installs the package, writes its
-# configuration, starts the service. Give it as user data; docs/cloud.md says what else is needed.
+# Provisions one node on a Debian 12 cloud instance: installs the package, writes the configuration
+# and starts the service. Pass this file as user data. See docs/cloud.md for prerequisites.
 #
-# To change: `id` on each node, the names of the nodes, the package's address, and the data's disk.
+# Before use, set `id`, the peer host names, the package URL and the data disk.
 
 package_update: true
 packages: [ca-certificates, curl]
@@ -11,7 +11,7 @@ write_files:
   - path: /etc/grey/grey.yaml
     content: |
       node:
-        id: node-1  # on each node its own; the rest is the same on all
+        id: node-1  # unique per node; all other settings are identical
         data_dir: /var/lib/grey
 
       network:
@@ -27,19 +27,19 @@ write_files:
         bootstrap_expect: 3
 
 runcmd:
-  # `cloud-init status --long` tells when a line of it failed, /var/log/cloud-init-output.log why.
+  # `cloud-init status --long` reports failures; details are in /var/log/cloud-init-output.log.
   - |
     set -eu
     package=https://packages.example.com/grey-distributed.deb
-    disk=  # for the data alone, such as /dev/disk/by-id/google-grey; empty: the system's disk
+    disk=  # dedicated data disk, such as /dev/disk/by-id/google-grey; empty: use the boot disk
 
     if [ -n "$disk" ]; then
-      # Only an empty one is formatted. One with data comes from an earlier machine of this node.
+      # Format only an empty disk. Existing data may be from a previous instance of this node.
       if cmp -s -n 1048576 "$disk" /dev/zero; then
         mkfs.ext4 -L grey "$disk"
       elif [ "$(blkid -p -s LABEL -o value "$disk")" != grey ]; then
-        echo "$disk: missing, or neither empty nor with a sound file system 'grey': left as it is." >&2
-        echo "If nobody needs what is on it: mkfs.ext4 -L grey $disk" >&2
+        echo "$disk: missing, or neither empty nor a valid file system labeled 'grey'; left unchanged." >&2
+        echo "To erase all data on it: mkfs.ext4 -L grey $disk" >&2
         exit 1
       fi
       echo 'LABEL=grey /var/lib/grey ext4 defaults,noatime,nofail 0 2' >> /etc/fstab
@@ -49,10 +49,10 @@ runcmd:
     fi
 
     curl -fsS --retry 5 -o /var/tmp/grey-distributed.deb "$package"
-    # force-confold: the configuration is there already and stays as it is.
+    # force-confold keeps the configuration written above.
     DEBIAN_FRONTEND=noninteractive apt-get install -y -o Dpkg::Options::=--force-confold \
       /var/tmp/grey-distributed.deb
-    # On an earlier machine the user may have had another number.
+    # The user may have had a different UID on a previous instance.
     chown -R grey:grey /var/lib/grey
     greyd --config /etc/grey/grey.yaml --check
     systemctl start greyd

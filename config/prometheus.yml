@@ -1,6 +1,6 @@
 # Scrapes the nodes of a cluster; each serves /metrics on network.metrics_addr.
 global:
-  # The windows of the alert rules want several samples: keep this at 15 s or less.
+  # The alert rules need several samples per window: keep this at 15 s or less.
   scrape_interval: 15s
   evaluation_interval: 15s
 

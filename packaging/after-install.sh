@@ -14,13 +14,13 @@ systemd-tmpfiles --create grey.conf
 if booted; then systemctl daemon-reload; fi
 # The new build judges the configuration now, not at some later start.
 if ! problems=$(runuser -u grey -- "$greyd" --config $config --check 2>&1); then
-  echo "WARNING: greyd will not start with $config as it is:"
+  echo "WARNING: greyd will not start with the current $config:"
   echo "$problems"
 fi
 if [ $# -eq 0 ]; then
-  if systemctl -q is-enabled greyd; then echo "greyd starts by itself from the next boot on."; fi
+  if systemctl -q is-enabled greyd; then echo "greyd will start automatically at boot."; fi
   echo "Now edit $config, then: systemctl start greyd"
 elif booted && systemctl -q is-active greyd; then
-  echo "greyd still runs the build before this one. A restart is due, one node after the other:" \
+  echo "greyd is still running the previous build. Restart one node at a time:" \
     "systemctl restart greyd"
 fi

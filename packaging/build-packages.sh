@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Compiles this tree and makes its packages, in dist/: grey-distributed, and grey-distributed-dev for
-# authors of plugins; debug symbols apart.
+# Builds the packages in dist/: grey-distributed, grey-distributed-dev (for plugin authors)
+# and separate debug symbols.
 #   packaging/build-packages.sh                  .deb and .rpm
 #   packaging/build-packages.sh --deb            .deb only
 #   packaging/build-packages.sh --rpm            .rpm only
-#   packaging/build-packages.sh --version X      packages that say they are version X
-#   packaging/build-packages.sh --output DIR     into another folder than dist/
-# Who publishes them says who answers for them: GREY_MAINTAINER='Name <mail address>'.
+#   packaging/build-packages.sh --version X      set the package version
+#   packaging/build-packages.sh --output DIR     output directory (default: dist/)
+# If you publish the packages, set GREY_MAINTAINER='Name <mail address>'.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -16,7 +16,7 @@ while [ $# -gt 0 ]; do
     --deb) formats=(deb); shift ;;
     --rpm) formats=(rpm); shift ;;
     --version) version=${2:?--version needs a version, such as 0.1.1}; shift 2 ;;
-    --output) output=${2:?--output needs a folder}; shift 2 ;;
+    --output) output=${2:?--output needs a directory}; shift 2 ;;
     -h | --help) sed -n '2,9p' "${BASH_SOURCE[0]}" | cut -c3-; exit 0 ;;
     *) echo "${0##*/}: unknown argument $1; see --help" >&2; exit 2 ;;
   esac
@@ -25,7 +25,7 @@ version=${version:-$(sed -n 's/^ *set(GREY_VERSION \([^)]*\)).*/\1/p' CMakeLists
 # The project has no address of its own; this one is reserved for leading nowhere.
 maintainer=${GREY_MAINTAINER:-The authors of Grey Distributed <authors@grey-distributed.invalid>}
 [[ $maintainer =~ ^[^\<\>]+\ \<[^\<\>@\ ]+@[^\<\>@\ ]+\>$ ]] || {
-  echo "${0##*/}: GREY_MAINTAINER is '$maintainer'; it must be like 'Name <mail@example.org>'" >&2
+  echo "${0##*/}: GREY_MAINTAINER is '$maintainer'; expected 'Name <mail@example.org>'" >&2
   exit 2
 }
 build=$PWD/build/packages

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# From a fresh machine to a running three-node cluster on this machine's loopback:
-# dependencies, build, three nodes from config/grey.yaml, a write through one node and a read through
-# another, and the cluster's status.
-#   packaging/quickstart.sh          do all that; the cluster keeps running
-#   packaging/quickstart.sh stop     stop the cluster (its data stays)
+# Starts a three-node cluster on loopback. Installs dependencies, builds Grey, starts the nodes
+# from config/grey.yaml, writes a key through one node, reads it through another and prints
+# the cluster status.
+#   packaging/quickstart.sh          start the cluster and leave it running
+#   packaging/quickstart.sh stop     stop the cluster and keep its data
 #   packaging/quickstart.sh clean    stop it and remove its data
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -75,7 +75,7 @@ for _ in $(seq 100); do
 done
 [ "$ready" = 3 ] || { echo "only $ready of 3 nodes became ready; see $home/node-*.log" >&2; exit 1; }
 
-echo "== a write through node-1, which prints the key's revision, read through node-3"
+echo "== write through node-1 (prints the revision), read through node-3"
 "$build/bin/greyctl" --endpoint "$(api 1)" kv put greeting "hello from node-1"
 "$build/bin/greyctl" --endpoint "$(api 3)" kv get greeting
 echo
@@ -84,10 +84,10 @@ echo "== greyctl cluster status"
 
 cat <<TEXT
 
-The cluster runs. Try:
+The cluster is running. Try:
   $build/bin/greyctl --endpoint $(api 1) cluster members
   curl -X PUT --data-binary 'a value' http://$(api 1)/v1/kv/my-key
   curl http://$(api 2)/v1/kv/my-key
 Logs: $home/node-*.log
-packaging/quickstart.sh stop ends it; packaging/quickstart.sh clean removes its data, too.
+To stop it: packaging/quickstart.sh stop. To also delete its data: packaging/quickstart.sh clean
 TEXT

@@ -56,12 +56,12 @@ std::string flags_with_values() {
 }  // namespace
 
 std::string greyctl_page() {
-  Roff page("greyctl", 8, GREY_VERSION, "look at and work with a Grey Distributed cluster");
+  Roff page("greyctl", 8, GREY_VERSION, "administer and query a Grey Distributed cluster");
   page.section("SYNOPSIS");
   page.literal("greyctl COMMAND [ARGUMENTS] [FLAGS]");
   page.section("COMMANDS");
   for (const greyctl::Command& command : greyctl::all_commands()) add_command(&page, command);
-  page.section("FLAGS OF EVERY COMMAND");
+  page.section("GLOBAL FLAGS");
   add_flags(&page, greyctl::common_flags());
   page.section("EXIT STATUS");
   page.paragraph(greyctl::kExitCodes);

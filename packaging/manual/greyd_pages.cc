@@ -29,9 +29,8 @@ std::string greyd_page() {
   page.literal(greyd::kUsage);
   page.section("DESCRIPTION");
   page.paragraph(
-      "greyd reads its configuration, loads the plugins that it asks for, and runs them as one "
-      "node "
-      "of a strongly consistent, sharded key-value store. The service greyd.service runs it.");
+      "greyd reads its configuration, loads the configured plugins, and runs them as one node of a "
+      "strongly consistent, sharded key-value store. It normally runs as greyd.service.");
   page.section("OPTIONS");
   for (const greyd::CommandOption& option : greyd::command_options()) {
     page.item(std::string("--") + option.name + (option.value ? " " : "") +
@@ -51,8 +50,8 @@ std::string grey_yaml_page() {
   Roff page("grey.yaml", 5, GREY_VERSION, "the configuration of a Grey Distributed node");
   page.section("DESCRIPTION");
   page.paragraph(
-      "greyd reads this file when it starts; `greyd --config FILE --check` says what is wrong with "
-      "it. ${NAME} in a value is the environment variable NAME, and $${ a literal ${.");
+      "greyd reads this file at startup. Validate it with `greyd --config FILE --check`. In a "
+      "value, ${NAME} expands to the environment variable NAME; write $${ for a literal ${.");
   for (const greyd::SectionSpec& section : greyd::config_sections()) {
     page.section(section.name);
     page.paragraph(section.doc);

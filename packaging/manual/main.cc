@@ -7,7 +7,7 @@
 
 int main(int argc, char** argv) {
   if (argc != 2) {
-    std::cerr << "usage: grey-manual FOLDER\n";
+    std::cerr << "usage: grey-manual DIR\n";
     return 2;
   }
   const std::pair<const char*, std::string> files[] = {

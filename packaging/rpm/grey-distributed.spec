@@ -24,23 +24,22 @@ Requires(preun): systemd
 %global __requires_exclude ^lib(boost|bz2|fmt|gflags|lmdb|mimalloc|prometheus|rocksdb|snappy|spdlog|yaml).*
 
 %description
-greyd keeps keys in shards, each of them a Raft group of its own over several
-machines: a write that was acknowledged is on the disks of a majority, and any
-node takes any request. Transport, consensus, storage, membership, metrics and
+greyd stores keys in shards, each replicated by its own Raft group. An
+acknowledged write is on disk on a majority of the shard's replicas, and any
+node serves any request. Transport, consensus, storage, membership, metrics and
 the HTTP API are plugins.
 
-This package has the daemon with its service, the administration tool greyctl,
+This package contains the daemon, its systemd service, the greyctl tool,
 and examples for Prometheus, HAProxy and nginx.
 
 %package dev
 Summary:        Write and test plugins for Grey Distributed
 
 %description dev
-The headers that plugins are built with, a CMake package whose function
-grey_add_plugin() links them as greyd wants them, and a plugin to copy. For
-testing there are a host for unit tests, a simulated one, greysim, which runs
-whole clusters under faults from one seed, and what greyctl plugin test needs
-to judge a plugin.
+This package contains the SDK headers, a CMake package that provides
+grey_add_plugin(), and plugin templates. For testing, it includes fake and
+simulated hosts, the deterministic cluster simulator greysim, and the
+conformance suite that greyctl plugin test runs.
 
 %install
 DESTDIR=%{buildroot} cmake --install %{grey_build} --prefix %{_prefix} --component runtime

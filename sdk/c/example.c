@@ -48,7 +48,7 @@ static struct grey_status plugin_start(struct grey_plugin *self, struct grey_err
   (void)error;
   struct grey_meter *meter = host->functions->meter(host);
   gauge = meter->functions->instrument(meter, GREY_METRIC_KIND_GAUGE, "grey_example_answer",
-                                       "What a plugin in C has to say.", "", NULL, 0);
+                                       "Example gauge of a C plugin.", "", NULL, 0);
   struct grey_config_view *config = host->functions->config(host);
   gauge->functions->set(gauge, (double)config->functions->integer(config, "answer", 42));
   static const char hello[] = "hello from C";
@@ -87,7 +87,7 @@ const struct grey_plugin_descriptor grey_plugin_descriptor = {
     .name = "example",
     .version = "1.0.0",
     .license = "Apache-2.0",
-    .summary = "Shows that C is enough",
+    .summary = "Example plugin in C",
     .kind = "metrics",
     .provides = {GREY_METRICS_EXPORTER_ID},
     .option_count = 1,
@@ -95,7 +95,7 @@ const struct grey_plugin_descriptor grey_plugin_descriptor = {
                  .type = "integer",
                  .default_text = "42",
                  .allowed = "0..1000",
-                 .documentation = "What the gauge shows."}},
+                 .documentation = "Value of the gauge."}},
 };
 
 struct grey_plugin *grey_plugin_create(struct grey_host *own_host, struct grey_error_text *error) {

@@ -16,14 +16,16 @@ constexpr char kUsage[] =
     "        [--sim-seconds S] [--trace] [--debug] [--scenario NAME]\n"
     "        [--min-operations N] [--require-marks] [--lying-disk] [--tls] [--expect TEXT]...\n"
     "\n"
-    "Runs clusters under faults, each from one seed, and judges what they did. --lying-disk\n"
-    "makes a known bug; --expect ends with success once a seed fails with this text.\n"
-    "--scenario sets the operator of the kv target: fixed (no commands), careful, careless,\n"
-    "recovery (from a lost majority) or any (the default: chosen by the seed).\n"
-    "--tls encrypts what nodes say, and lets certificates and years go wrong, too.\n"
-    "--storage runs them with an engine of yours; a power cut takes what it has not synced.\n"
-    "--require-marks fails when some mark or kind of fault was never reached: for long runs with\n"
-    "--nodes both --target both.\n";
+    "Simulates clusters with injected faults, one run per seed, and checks the results.\n"
+    "\n"
+    "  --scenario       operator behavior for the kv target: fixed (no commands), careful,\n"
+    "                   careless, recovery (from a lost majority) or any (default: by seed)\n"
+    "  --tls            use TLS between nodes; also inject certificate and date faults\n"
+    "  --storage        use your storage engine; a power failure discards unsynced data\n"
+    "  --lying-disk     inject a known disk bug to test the checkers\n"
+    "  --expect         exit successfully once a seed fails with this text\n"
+    "  --require-marks  fail if a coverage mark or fault type was never reached; for long\n"
+    "                   runs with --nodes both --target both\n";
 
 struct CommandLine {
   grey::sim::SimOptions options;

@@ -7,10 +7,9 @@ GREY_PLUGIN_DESCRIPTOR(
      .summary = "For the tests of greyd-plugin-check",
      .kind = "storage",
      .provides = {"grey.storage/1"},
-     .options = {
-         {.name = "fault",
-          .type = "text",
-          .documentation = "What is wrong with it; see kept_storage.cc. Nothing by default."}}});
+     .options = {{.name = "fault",
+                  .type = "text",
+                  .documentation = "Fault to inject; see kept_storage.cc. None by default."}}});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {
   return new grey::kept::KeptStorage(host);

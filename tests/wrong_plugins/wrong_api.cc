@@ -64,10 +64,9 @@ GREY_PLUGIN_DESCRIPTOR({.name = "wrong",
                         .kind = "api",
                         .provides = {"grey.api/1"},
                         .needs = {"grey.transport/1"},
-                        .options = {
-                            {.name = "fault",
-                             .type = "text",
-                             .documentation = "What is wrong with it. Nothing by default."}}});
+                        .options = {{.name = "fault",
+                                     .type = "text",
+                                     .documentation = "Fault to inject. None by default."}}});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {
   return new WrongApi(host);

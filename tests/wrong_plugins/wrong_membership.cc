@@ -76,10 +76,9 @@ GREY_PLUGIN_DESCRIPTOR({.name = "wrong",
                         .summary = "For the tests of greyd-plugin-check",
                         .kind = "membership",
                         .provides = {"grey.membership/1"},
-                        .options = {
-                            {.name = "fault",
-                             .type = "text",
-                             .documentation = "What is wrong with it. Nothing by default."}}});
+                        .options = {{.name = "fault",
+                                     .type = "text",
+                                     .documentation = "Fault to inject. None by default."}}});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {
   return new WrongMembership(host);

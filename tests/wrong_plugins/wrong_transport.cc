@@ -168,10 +168,9 @@ GREY_PLUGIN_DESCRIPTOR({.name = "wrong",
                         .summary = "For the tests of greyd-plugin-check",
                         .kind = "transport",
                         .provides = {"grey.transport/1"},
-                        .options = {
-                            {.name = "fault",
-                             .type = "text",
-                             .documentation = "What is wrong with it. Nothing by default."}}});
+                        .options = {{.name = "fault",
+                                     .type = "text",
+                                     .documentation = "Fault to inject. None by default."}}});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {
   return new WrongTransport(host);

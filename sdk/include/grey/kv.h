@@ -1,4 +1,4 @@
-// The key-value service as client APIs see it (HTTP now, others later): requests in, answers out.
+// The key-value service as client APIs see it (such as HTTP and RESP): requests in, answers out.
 // Which node does the work is the service's business.
 //
 // Every request is answered once, soon after its deadline at the latest, also when its plugin
@@ -146,9 +146,9 @@ class KvService : public Object {
   // "cluster/replication", "readyz". Answers within a second whatever the cluster's condition.
   virtual void document(Loop* loop, const char* name, KvDocumentDone* done) noexcept = 0;
 
-  // A change to the cluster by name: "members/add", "members/remove", "transfer", with its
-  // arguments as a JSON object (copied). Answers at `deadline_ns` of the caller's loop clock at the
-  // latest, whether it is done or not. What is not built answers 501.
+  // A cluster operation by name, such as "members/add", "settings" or "jobs/cancel", with its
+  // arguments as a JSON object (copied). Responds by `deadline_ns` of the caller's loop clock,
+  // whether or not the operation has finished. An unimplemented operation gets 501.
   virtual void act(Loop* loop, const char* name, ByteView arguments, uint64_t deadline_ns,
                    KvDocumentDone* done) noexcept = 0;
 

@@ -1,4 +1,4 @@
-# What a node's configuration says of this plugin.
+# Node settings that enable this plugin.
 plugins:
   path: [FOLDER]
   api: [http, my_plugin]

@@ -51,7 +51,7 @@ class Client final : public grey::ServerSession {
     if (busy_ || !stream()) return;
     if (draining_) return close();
     if (unread_.size() <= kLongestLine) return stream()->resume_reading();
-    say("ERROR a line is longer than a MiB");
+    say("ERROR line exceeds 1 MiB");
     close();
   }
 
@@ -72,7 +72,7 @@ class Client final : public grey::ServerSession {
     if (verb == "SET" && behind_key < rest.size()) {
       return calls_->put(loop(), key, rest.substr(behind_key + 1), answer);
     }
-    say("ERROR there are GET key, SET key value and DELETE key");
+    say("ERROR expected GET key, SET key value or DELETE key");
   }
 
   void told(const KvResponse& response, bool reads) {
@@ -133,14 +133,14 @@ class ApiPlugin final : public grey::PluginBase {
 GREY_PLUGIN_DESCRIPTOR({.name = "my_plugin",
                         .version = "1.0.0",
                         .license = "Apache-2.0",
-                        .summary = "Serves keys and values by lines of text",
+                        .summary = "Line-based text protocol",
                         .kind = "api",
                         .provides = {"grey.api/1"},
                         .needs = {"grey.transport/1", "grey.kv/1"},
                         .options = {{.name = "address",
                                      .type = "address",
                                      .default_text = "127.0.0.1:7070",
-                                     .documentation = "Where it listens."}}});
+                                     .documentation = "Listen address."}}});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {
   return new ApiPlugin(host);

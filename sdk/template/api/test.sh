@@ -13,4 +13,4 @@ ask "SET greeting hello, world" "OK"
 ask "GET greeting" "VALUE hello, world"
 [ "$(greyctl kv get greeting)" = "hello, world" ]
 ask "DELETE greeting" "OK"
-ask "SING" "ERROR there are GET key, SET key value and DELETE key"
+ask "SING" "ERROR expected GET key, SET key value or DELETE key"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Three nodes on this machine with the plugin that was built in build/, until Ctrl-C; or until a
-# command has ended that is run once they are ready:
+# Runs a local three-node cluster with the plugin in build/ until Ctrl-C. Given a command, runs it
+# once the nodes are ready and then stops them:
 #   ./cluster.sh
 #   ./cluster.sh 'greyctl kv put a b && greyctl kv get a'
 # The command finds their data and logs in $DATA.

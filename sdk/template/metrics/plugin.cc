@@ -37,7 +37,7 @@ class MetricsPlugin final : public grey::PluginBase, private grey::Task {
 
   grey::Status start(grey::ErrorText* error) noexcept override {
     const grey::Status status = host()->files()->make_directory("my_plugin");
-    if (!status.ok()) set_error(error, "the folder my_plugin cannot be made in the data directory");
+    if (!status.ok()) set_error(error, "cannot create my_plugin in the data directory");
     loop_ = host()->loop(0);
     period_ns_ = host()->config()->duration_ns("period", 10'000'000'000);
     timer_ = grey::Ref<grey::Timer>::adopt(loop_->make_timer(this));
@@ -98,7 +98,7 @@ class MetricsPlugin final : public grey::PluginBase, private grey::Task {
 GREY_PLUGIN_DESCRIPTOR({.name = "my_plugin",
                         .version = "1.0.0",
                         .license = "Apache-2.0",
-                        .summary = "Writes all metrics into a file",
+                        .summary = "Writes all metrics to a file",
                         .kind = "metrics",
                         .provides = {"grey.metrics/1"},
                         .options = {{.name = "period",

@@ -17,7 +17,7 @@ grey::Status to_status(int code) {
       return grey::make_status(StatusCode::busy, "the database is locked", code);
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
-      return grey::make_status(StatusCode::corruption, "the database is damaged", code);
+      return grey::make_status(StatusCode::corruption, "the database is corrupt", code);
     default:
       return grey::make_status(StatusCode::io_error, sqlite3_errstr(code), code);
   }

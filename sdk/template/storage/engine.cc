@@ -61,8 +61,8 @@ Status Engine::open_copy(grey::ErrorText* error) {
     fs::copy_file(file_ + part, copy_ + "/items.db" + part, failed);
   }
   if (failed) {
-    grey::set_error(error, "no copy of " + file_ + " can be made in " + copy_ + ": " +
-                               failed.message() + " (TMPDIR names another place)");
+    grey::set_error(error, "cannot copy " + file_ + " to " + copy_ + ": " + failed.message() +
+                               " (set TMPDIR to use another directory)");
     return grey::make_status(StatusCode::io_error);
   }
   file_ = copy_ + "/items.db";
@@ -259,7 +259,7 @@ Status Engine::verify(grey::ErrorText* error) {
   Statement check(*connection, "PRAGMA integrity_check(1)");
   if (check.step() == SQLITE_ROW && grey::text_of(check.bytes(0)) == "ok") return grey::ok_status();
   grey::set_error(error, file_ + ": " + grey::string_of(check.bytes(0)));
-  return grey::make_status(StatusCode::corruption, "the database is damaged");
+  return grey::make_status(StatusCode::corruption, "the database is corrupt");
 }
 
 std::shared_ptr<Connection> Engine::reader() {

@@ -214,7 +214,7 @@ GREY_PLUGIN_DESCRIPTOR({.flags = grey::kOwnsIo,
                         .name = "my_plugin",
                         .version = "1.0.0",
                         .license = "Apache-2.0",
-                        .summary = "Keeps everything in one SQLite file",
+                        .summary = "Stores all data in one SQLite file",
                         .kind = "storage",
                         .provides = {"grey.storage/1"}});
 

@@ -29,7 +29,7 @@ class Acquaintances::Face final : public Service<Peers> {
   void assign(uint32_t, const char*, const char*, const uint8_t*) noexcept override {}
   void probe(const char*, ProbeDone* done) noexcept override {
     post(process_->loop(0), [done] {
-      done->probed(make_status(StatusCode::unreachable), nullptr, "there are no links here");
+      done->probed(make_status(StatusCode::unreachable), nullptr, "peer links are not simulated");
     });
   }
   void set_handler(uint32_t, PeerHandler*) noexcept override {}

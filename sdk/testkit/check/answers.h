@@ -24,9 +24,9 @@ class Answer {
 
  protected:
   void come(Status result) {
-    if (asking) fault = "was answered inside of the call";
-    if (std::this_thread::get_id() != asker_) fault = "was answered on another thread";
-    if (++times > 1) fault = "was answered twice";
+    if (asking) fault = "completed synchronously";
+    if (std::this_thread::get_id() != asker_) fault = "completed on another thread";
+    if (++times > 1) fault = "completed twice";
     status = result;
   }
 

@@ -39,9 +39,9 @@ Ending run_apart(Notes& notes, const std::function<void()>& work, uint64_t limit
                  bool on_purpose, const std::function<bool()>& on_wait) {
   notes.clear();
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return {Ending::Kind::wrong, "no pipe"};
+  if (::pipe2(ends, O_CLOEXEC) != 0) return {Ending::Kind::wrong, "cannot create a pipe"};
   const pid_t child = ::fork();
-  if (child < 0) return {Ending::Kind::wrong, std::string("no process: ") + std::strerror(errno)};
+  if (child < 0) return {Ending::Kind::wrong, std::string("cannot fork: ") + std::strerror(errno)};
   if (child == 0) {
     ::close(ends[0]);
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -55,14 +55,14 @@ Ending run_apart(Notes& notes, const std::function<void()>& work, uint64_t limit
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
 
-  const std::string asked = notes.asked().empty() ? "a start" : notes.asked();
+  const std::string asked = notes.asked().empty() ? "startup" : notes.asked();
   if (!ended && on_purpose) return {Ending::Kind::killed, ""};
   if (!ended) {
-    return {Ending::Kind::wrong, asked + ": the engine has not come back from it within " +
-                                     std::to_string(limit_ms / 1000) + " s"};
+    return {Ending::Kind::wrong,
+            asked + ": the plugin did not return within " + std::to_string(limit_ms / 1000) + " s"};
   }
   if (WIFSIGNALED(status)) {
-    return {Ending::Kind::wrong, asked + ": the engine ended the process there, by signal " +
+    return {Ending::Kind::wrong, asked + ": the process was terminated by signal " +
                                      std::to_string(WTERMSIG(status)) + " (" +
                                      ::strsignal(WTERMSIG(status)) + ")"};
   }
@@ -74,8 +74,8 @@ Ending run_apart(Notes& notes, const std::function<void()>& work, uint64_t limit
     case Notes::kSkipStatus:
       return {Ending::Kind::skipped, notes.said()};
     default:
-      return {Ending::Kind::wrong, asked + ": the engine ended the process there, with status " +
-                                       std::to_string(WEXITSTATUS(status))};
+      return {Ending::Kind::wrong,
+              asked + ": the process exited with status " + std::to_string(WEXITSTATUS(status))};
   }
 }
 

@@ -27,8 +27,8 @@ std::string find_check(const Suite& suite, const std::string& name) {
     if (check.name == name) return {};
     names.append(names.empty() ? "" : ", ").append(check.name);
   }
-  return "there is no check \"" + name + "\" for the kind \"" + suite.kind + "\"; there are " +
-         names;
+  return "unknown check \"" + name + "\" for plugin kind \"" + suite.kind +
+         "\"; available: " + names;
 }
 
 std::string names_of_kinds() {
@@ -60,11 +60,11 @@ std::string read_flag(const std::string& flag, const std::string& value, Wish* w
   }
   if (flag == "--folder") {
     wish->job.folder = value;
-    return std::filesystem::is_directory(value) ? "" : "--folder: there is no folder " + value;
+    return std::filesystem::is_directory(value) ? "" : "--folder: no such directory: " + value;
   }
   uint64_t number = 0;
   if (!read_number(value, &number))
-    return flag + " wants a number from 1 on, not \"" + value + "\"";
+    return flag + " must be a positive integer, not \"" + value + "\"";
   if (flag == "--seed") wish->job.seed = number;
   if (flag == "--times") wish->job.times = number;
   if (flag == "--patience") wish->job.patience_ms = 1000 * number;
@@ -93,7 +93,7 @@ bool fits(const OptionDescriptor& option, const std::string& value) {
 
 std::string names_of_options(const PluginDescriptor& descriptor) {
   if (descriptor.option_count == 0) return "it has none";
-  std::string names = "it has";
+  std::string names = "available:";
   for (uint32_t i = 0; i < descriptor.option_count; ++i) {
     names.append(i == 0 ? " " : ", ").append(descriptor.options[i].name);
   }
@@ -121,9 +121,9 @@ std::string read_words(int argc, char** argv, Wish* wish) {
     } else if (word.starts_with("-")) {
       const std::string flag = word.substr(0, equals);
       if (std::find(std::begin(kWithValue), std::end(kWithValue), flag) == std::end(kWithValue)) {
-        return "there is no flag " + flag + "; see greyctl plugin test --help";
+        return "unknown flag " + flag + "; see greyctl plugin test --help";
       }
-      if (equals == std::string::npos && ++i == argc) return flag + " wants a value";
+      if (equals == std::string::npos && ++i == argc) return flag + " requires a value";
       const std::string value = equals == std::string::npos ? argv[i] : word.substr(equals + 1);
       const std::string problem = read_flag(flag, value, wish);
       if (!problem.empty()) return problem;
@@ -133,24 +133,23 @@ std::string read_words(int argc, char** argv, Wish* wish) {
     } else if (equals != std::string::npos) {
       wish->job.settings[word.substr(0, equals)] = word.substr(equals + 1);
     } else {
-      return "\"" + word +
-             "\" is no option of the plugin's, as cache=1MiB would be; see greyctl plugin test "
-             "--help";
+      return "\"" + word + "\" is not a NAME=VALUE option; see greyctl plugin test --help";
     }
   }
-  if (wish->job.file.empty() && !wish->list) return "which plugin? see greyctl plugin test --help";
+  if (wish->job.file.empty() && !wish->list)
+    return "missing plugin file; see greyctl plugin test --help";
   return {};
 }
 
 std::string load(Wish* wish) {
   std::string error;
-  if (!std::filesystem::exists(wish->job.file)) return "there is no file " + wish->job.file;
+  if (!std::filesystem::exists(wish->job.file)) return "no such file: " + wish->job.file;
   if (!load_plugin(wish->job.file, &wish->job.plugin, &error)) return error;
   const PluginDescriptor& descriptor = *wish->job.plugin.descriptor;
   wish->suite = suite_of(descriptor.kind);
   if (!wish->suite) {
-    return wish->job.file + " is a plugin of the kind \"" + descriptor.kind +
-           "\"; what can be judged are " + names_of_kinds();
+    return wish->job.file + " has plugin kind \"" + descriptor.kind +
+           "\"; testable kinds: " + names_of_kinds();
   }
   if (wish->job.request.empty()) wish->job.request = wish->suite->usual_request;
   for (const std::string& name : wish->only) {
@@ -159,8 +158,8 @@ std::string load(Wish* wish) {
   }
   if (wish->suite->simulated && (descriptor.flags & (kOwnsThreads | kOwnsIo)) != 0) {
     return wish->job.file +
-           " has threads or files of its own (see its descriptor's flags), and its kind is judged "
-           "on simulated machines, where those cannot be followed";
+           " cannot be tested: its kind runs in the simulator, which does not support kOwnsThreads "
+           "or kOwnsIo";
   }
   for (const auto& [name, value] : wish->job.settings) {
     const auto* end = descriptor.options + descriptor.option_count;
@@ -170,7 +169,7 @@ std::string load(Wish* wish) {
       return "the plugin has no option \"" + name + "\"; " + names_of_options(descriptor);
     }
     if (!fits(*option, value)) {
-      return "\"" + value + "\" is no " + option->type + ", which the option " + name + " is";
+      return "\"" + value + "\" is not a valid " + option->type + " for option " + name;
     }
   }
   return {};

@@ -75,9 +75,9 @@ void check_partitions(const Job& job) {
                             [&] { return trial.engine().storage().open_view(99, &view); })
           .code;
   if (written != StatusCode::not_found || viewed != StatusCode::not_found) {
-    trial.wrong(std::string("partition 99 was never opened: a write ended with ") +
-                status_name(written) + " and open_view with " + status_name(viewed) +
-                ", and both must be not_found");
+    trial.wrong(std::string("partition 99 was never opened: a write returned ") +
+                status_name(written) + " and open_view returned " + status_name(viewed) +
+                "; both must be not_found");
   }
 }
 

@@ -30,7 +30,7 @@ void import_values(const Job& job, uint32_t count) {
   Engine engine(job);
   engine.open(kCorruptedPartition);
   const auto require = [&](Status status) {
-    if (!status.ok()) job.notes->wrong(job.notes->asked() + " ended with " + describe(status));
+    if (!status.ok()) job.notes->wrong(job.notes->asked() + " returned " + describe(status));
   };
   StorageImport* begun = nullptr;
   require(engine.call_until_ready("begin_import", [&] {
@@ -127,7 +127,7 @@ class CorruptReads {
   bool has_failed(const std::string& what, Status status) {
     if (status.ok()) return false;
     if (status.code == StatusCode::corruption || status.code == StatusCode::io_error) return true;
-    engine_->notes().wrong(context_ + what + " ended with " + describe(status) +
+    engine_->notes().wrong(context_ + what + " returned " + describe(status) +
                            " instead of `corruption`");
   }
 

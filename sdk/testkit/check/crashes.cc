@@ -35,7 +35,7 @@ class Lives {
   static void expect(Trial& trial, uint64_t index, const Ops& puts) {
     const PartitionState state = trial.engine().open(kPartition);
     if (state.applied_index != index) {
-      trial.wrong("the partition stands at index " + std::to_string(state.applied_index) +
+      trial.wrong("the partition is at index " + std::to_string(state.applied_index) +
                   " instead of " + std::to_string(index));
     }
     Content content;
@@ -54,7 +54,7 @@ class Lives {
 }  // namespace
 
 void check_crashes(const Job& job) {
-  if (!job.keeps) job.notes->skip("the engine is one that forgets");
+  if (!job.keeps) job.notes->skip("the engine is volatile");
   Lives lives(job);
   const Ops first = numbered(0, 100, "first"), second = numbered(0, 50, "second");
   lives.live("", [&](Trial& trial) {
@@ -62,24 +62,24 @@ void check_crashes(const Job& job) {
     trial.write(kPartition, first, 10);
     trial.flush();
   });
-  lives.live("killed behind the answer of a flush: ", [&](Trial& trial) {
+  lives.live("killed right after a flush: ", [&](Trial& trial) {
     Lives::expect(trial, 10, first);
     Trial::Import import = trial.begin_import(kPartition, 20, "label");
     trial.add(import, second);
   });
-  lives.live("killed while an import was not committed: ", [&](Trial& trial) {
+  lives.live("killed during an uncommitted import: ", [&](Trial& trial) {
     Lives::expect(trial, 10, first);
     Trial::Import import = trial.begin_import(kPartition, 30, "other");
     trial.add(import, second);
     trial.commit(import);
   });
-  lives.live("killed behind the answer of an import's commit: ", [&](Trial& trial) {
+  lives.live("killed right after an import's commit: ", [&](Trial& trial) {
     Lives::expect(trial, 30, second);
     const std::string label = string_of(trial.engine().storage().import_label(kPartition));
     if (label != "other") trial.wrong("import_label is " + quote(label) + " instead of \"other\"");
     trial.drop(kPartition);
   });
-  lives.live("killed behind the answer of a drop: ", [&](Trial& trial) {
+  lives.live("killed right after a drop: ", [&](Trial& trial) {
     trial.open(kPartition);  // which is new again
     trial.scan(kPartition);
   });
@@ -87,13 +87,14 @@ void check_crashes(const Job& job) {
 
 // Each life flushes a partition while it writes to it, and ends with the answer.
 void check_flushes(const Job& job) {
-  if (!job.keeps) job.notes->skip("the engine is one that forgets");
+  if (!job.keeps) job.notes->skip("the engine is volatile");
   struct Last final : Completion {
     void complete(Status status) noexcept override {
       if (status.code == StatusCode::busy) {
         return trial->engine().storage().submit_flush(trial->engine().loop(), this);
       }
-      if (!status.ok()) trial->wrong("a flush beside writes ended with " + grey::describe(status));
+      if (!status.ok())
+        trial->wrong("a flush with concurrent writes returned " + grey::describe(status));
       *told = trial->engine().storage().durable_index(partition);
       ::_exit(0);
     }
@@ -105,17 +106,17 @@ void check_flushes(const Job& job) {
   const uint32_t rounds = static_cast<uint32_t>(20 * job.times);
   for (uint32_t round = 1; round <= rounds; ++round) {
     job.notes->progress(round, rounds);
-    lives.live("killed behind the answer of a flush beside writes: ", [&](Trial& trial) {
+    lives.live("killed right after a flush with concurrent writes: ", [&](Trial& trial) {
       Last last;
       last.told = &trial.engine().notes().mark(0);
       if (round > 1) {
         const uint64_t index = trial.engine().open(round - 1).applied_index;
         if (index < *last.told) {
-          trial.wrong("partition " + std::to_string(round - 1) + " stands at index " +
-                      std::to_string(index) + ", and durable_index was " +
+          trial.wrong("partition " + std::to_string(round - 1) + " is at index " +
+                      std::to_string(index) + ", but durable_index was " +
                       std::to_string(*last.told) +
-                      ": greyd has cut its log up to there. What is written while a flush runs "
-                      "is not part of it");
+                      ": greyd has truncated its log to that index. A flush does not cover "
+                      "concurrent writes");
         }
       }
       last.trial = &trial;
@@ -127,8 +128,8 @@ void check_flushes(const Job& job) {
           trial.engine().host().clock()->monotonic_ns() + job.patience_ms * 1'000'000;
       while (true) {
         if (trial.engine().host().clock()->monotonic_ns() > end_ns) {
-          trial.wrong("a flush was not answered within " + std::to_string(job.patience_ms / 1000) +
-                      " s, while the partition was written");
+          trial.wrong("a flush did not complete within " + std::to_string(job.patience_ms / 1000) +
+                      " s under concurrent writes");
         }
         trial.write(round, {put("beside", std::to_string(round))});
         (void)trial.engine().host().fake_loop().run_until([] { return true; });  // one turn
@@ -139,16 +140,16 @@ void check_flushes(const Job& job) {
 
 // A kill leaves the kernel's cache, a power cut does not.
 void check_syncs(const Job& job) {
-  if (!job.keeps) job.notes->skip("the engine is one that forgets");
+  if (!job.keeps) job.notes->skip("the engine is volatile");
   const SyncWatch watch;
-  if (!watch.works()) job.notes->skip("the system calls of a process cannot be watched here");
+  if (!watch.works()) job.notes->skip("cannot trace system calls on this machine");
   Trial trial(job);
   trial.open(kPartition);
   const auto expect_syncs = [&](uint64_t before, const std::string& what) {
     if (watch.seen() != before) return;
     trial.wrong(what +
-                " was answered with ok, and since what it makes durable was written no file "
-                "was synced (fsync, fdatasync, msync, O_DSYNC): a power cut takes it");
+                " succeeded, but no file was synced after the write (fsync, fdatasync, msync, "
+                "O_DSYNC): a power failure would lose the data");
   };
   uint64_t before = watch.seen();
   trial.write(kPartition, numbered(0, 100, "1"));

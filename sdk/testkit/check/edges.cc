@@ -20,7 +20,7 @@ void expect_too_large(Trial& trial, const Op& op) {
     trial.wrong("limits() allows keys of " + std::to_string(trial.engine().limits().longest_key) +
                 " and values of " + std::to_string(trial.engine().limits().longest_value) +
                 " bytes; a batch with a key of " + std::to_string(op.key.size()) +
-                " and a value of " + std::to_string(op.value.size()) + " ended with " +
+                " and a value of " + std::to_string(op.value.size()) + " returned " +
                 grey::describe(status) + " instead of too_large");
   }
   trial.scan(kPartition);  // nothing of it is there
@@ -35,8 +35,8 @@ void check_limits(const Job& job) {
   trial.open(kPartition);
   const StorageLimits limits = trial.engine().limits();
   if (limits.longest_key < kLeastKey || limits.longest_value < 1024) {
-    trial.wrong("limits() says " + std::to_string(limits.longest_key) + " bytes for a key and " +
-                std::to_string(limits.longest_value) + " for a value: nothing could be stored");
+    trial.wrong("limits() reports " + std::to_string(limits.longest_key) + " bytes for a key and " +
+                std::to_string(limits.longest_value) + " for a value: too small to be usable");
   }
   const uint64_t key = std::min(limits.longest_key, kMostTried / 4);
   const uint64_t value = std::min(limits.longest_value, kMostTried);
@@ -68,7 +68,7 @@ void check_queues(const Job& job) {
   Engine& engine = trial.engine();
   const auto accept = [&](const char* what, const Answer& answer) {
     if (answer.status.ok() || answer.status.code == StatusCode::busy) return;
-    trial.wrong(std::string(what) + " while the workers' queue was full ended with " +
+    trial.wrong(std::string(what) + " while the worker queue was full returned " +
                 grey::describe(answer.status) + " instead of ok or busy");
   };
   engine.host().fake_workers().full = true;
@@ -97,15 +97,15 @@ void check_sizes(const Job& job) {
   trial.open(kPartition);
   trial.write(kPartition, {put("a", "1")}, 5);
   const auto complain = [&](const char* what) {
-    trial.wrong(std::string(what) +
-                " wrote behind the struct_size of its caller: fill it by grey::fill_struct");
+    trial.wrong(std::string(what) + " wrote past the caller's struct_size; use grey::fill_struct");
   };
   PartitionState state;
   std::memset(static_cast<void*>(&state), 0x55, sizeof(state));
   state.struct_size = offsetof(PartitionState, applied_index);
   const PartitionState before = state;
   (void)trial.engine().storage().open_partition(kPartition, &state);
-  if (state.exists != 1) trial.wrong("open_partition left out `exists`, which the caller knows");
+  if (state.exists != 1)
+    trial.wrong("open_partition did not set `exists`, which is within struct_size");
   if (state.applied_index != before.applied_index) complain("open_partition");
   StorageStatistics statistics;
   std::memset(static_cast<void*>(&statistics), 0x55, sizeof(statistics));

@@ -42,16 +42,16 @@ Engine::Engine(const Job& job) : job_(job), host_(job.folder) {
   notes().asks("grey_plugin_create");
   ErrorText error = empty_error_text();
   plugin_ = Ref<Plugin>::adopt(job.plugin.create(&host_, &error));
-  if (!plugin_) notes().wrong("the plugin was not made: " + std::string(error.text));
+  if (!plugin_) notes().wrong("cannot create the plugin: " + std::string(error.text));
   notes().asks("start()");
   const Status status = plugin_->start(&error);
   if (!status.ok()) {
-    notes().wrong("start() ended with " + describe(status) + ": " +
-                  (error.text[0] != '\0' ? error.text : "and says nothing in its ErrorText"));
+    notes().wrong("start() returned " + describe(status) + ": " +
+                  (error.text[0] != '\0' ? error.text : "ErrorText is empty"));
   }
   storage_ = query_interface<Storage>(plugin_.get());
   if (!storage_) {
-    notes().wrong(std::string("query() of the plugin does not answer ") + Storage::kInterfaceId +
+    notes().wrong(std::string("the plugin's query() does not return ") + Storage::kInterfaceId +
                   ": expose() it in the constructor");
   }
 }
@@ -67,11 +67,11 @@ Engine::~Engine() {
 
 void Engine::wait(const std::string& what, Answer& answer) {
   if (!host_.fake_loop().run_until([&] { return answer.times != 0; }, job_.patience_ms)) {
-    notes().wrong(what + ": no answer came within " + std::to_string(job_.patience_ms / 1000) +
+    notes().wrong(what + ": did not complete within " + std::to_string(job_.patience_ms / 1000) +
                   " s");
   }
   for (const auto& earlier : answers_) {
-    if (earlier->fault) notes().wrong(what + ": a call up to here " + earlier->fault);
+    if (earlier->fault) notes().wrong(what + ": this or an earlier call " + earlier->fault);
   }
   while (answers_.size() > kRemembered) answers_.pop_front();
 }
@@ -82,7 +82,7 @@ PartitionState Engine::open(uint32_t partition) {
   PartitionState state{};
   state.struct_size = sizeof(state);
   const Status status = storage_->open_partition(partition, &state);
-  if (!status.ok()) notes().wrong(what + " ended with " + describe(status));
+  if (!status.ok()) notes().wrong(what + " returned " + describe(status));
   return state;
 }
 
@@ -128,11 +128,11 @@ std::optional<std::string> Engine::get(uint32_t partition, const std::string& ke
   const Status status = storage_->try_get(partition, wanted, &sink);
   if (status.code != StatusCode::would_block) {
     if (sink.times != (status.ok() ? 1 : 0)) {
-      notes().wrong(what + ": try_get ended with " + describe(status) + " and gave " +
+      notes().wrong(what + ": try_get returned " + describe(status) + " and delivered " +
                     std::to_string(sink.times) + " values");
     }
     if (!status.ok() && status.code != StatusCode::not_found) {
-      notes().wrong(what + " ended with " + describe(status));
+      notes().wrong(what + " returned " + describe(status));
     }
     return sink.found;
   }
@@ -141,7 +141,7 @@ std::optional<std::string> Engine::get(uint32_t partition, const std::string& ke
   });
   if (value.status.ok()) return value.value;
   if (value.status.code == StatusCode::not_found) return std::nullopt;
-  notes().wrong(what + " ended with " + describe(value.status));
+  notes().wrong(what + " returned " + describe(value.status));
 }
 
 Status Engine::flush() {

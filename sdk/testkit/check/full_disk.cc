@@ -114,8 +114,7 @@ class Filling {
       }
     }
     engine_.notes().wrong(
-        "the engine has taken 2 GiB with a full disk of 384 MiB below it: what "
-        "waits in memory has no bound");
+        "the engine accepted 2 GiB on a full 384 MiB disk: its write buffer is unbounded");
   }
   Status flush() {
     const Status status = engine_.flush();
@@ -128,8 +127,8 @@ class Filling {
     for (bool written = false; !written || !flush().ok(); pause()) {
       written = written || write() == StatusCode::ok;
       if (engine_.host().clock()->monotonic_ns() < end_ns) continue;
-      engine_.notes().wrong("there has been room again for " +
-                            std::to_string(job_.patience_ms / 1000) + " s, and a " +
+      engine_.notes().wrong("disk space has been available for " +
+                            std::to_string(job_.patience_ms / 1000) + " s, but a " +
                             (written ? "flush" : "write") + " is still refused");
     }
   }
@@ -138,7 +137,7 @@ class Filling {
       const std::optional<std::string> found = engine_.get(kPartition, key_of(index));
       if (found == value_of(index)) continue;
       engine_.notes().wrong("the value written at index " + std::to_string(index) + " is " +
-                            (found ? "another one" : "missing") + ", and the partition stands at " +
+                            (found ? "wrong" : "missing") + ", and the partition is at " +
                             std::to_string(index_));
     }
   }
@@ -149,10 +148,9 @@ class Filling {
   void accept(const char* what, Status status) {
     if (status.ok() || status.code == StatusCode::busy || status.code == StatusCode::no_space)
       return;
-    engine_.notes().wrong(std::string(what) + " on a full disk ended with " +
-                          grey::describe(status) +
-                          ": greyd takes that for a broken disk and gives the replica up; say "
-                          "no_space, and nothing is lost");
+    engine_.notes().wrong(
+        std::string(what) + " on a full disk returned " + grey::describe(status) +
+        ": greyd treats that as a disk failure and stops the replica; return no_space instead");
   }
   void pause() {
     (void)engine_.host().fake_loop().run_until([] { return false; }, 1);
@@ -173,9 +171,9 @@ void expect_fine(const Job& job, Notes& notes, const std::function<void()>& work
 }  // namespace
 
 void check_full_disk(const Job& job) {
-  if (!job.keeps) job.notes->skip("the engine is one that forgets");
+  if (!job.keeps) job.notes->skip("the engine is volatile");
   if (!mount_disk(job.folder)) {
-    job.notes->skip(std::string("a small disk cannot be mounted here (") + std::strerror(errno) +
+    job.notes->skip(std::string("cannot mount a tmpfs (") + std::strerror(errno) +
                     "): run this check as root");
   }
   Notes notes;
@@ -198,7 +196,7 @@ void check_full_disk(const Job& job) {
     Filling filling(inner);
     if (filling.index() < durable) {
       notes.wrong("on a full disk index " + std::to_string(durable) +
-                  " was said to be durable, and after a restart the partition stands at " +
+                  " was reported durable, but after a restart the partition is at " +
                   std::to_string(filling.index()));
     }
     filling.compare();
@@ -208,7 +206,7 @@ void check_full_disk(const Job& job) {
   });
   expect_fine(job, notes, [&] {
     Filling filling(inner);
-    if (filling.index() < durable) notes.wrong("what was flushed once there was room is missing");
+    if (filling.index() < durable) notes.wrong("data flushed after freeing space is missing");
     filling.compare();
   });
 }

@@ -61,7 +61,7 @@ std::string quoted(const std::string& text) {
 }  // namespace
 
 GreydRun::GreydRun(const Job& job) : job_(job), log_file_(job.folder + "/greyd.log") {
-  job_.notes->asks("a start of greyd with the plugin");
+  job_.notes->asks("starting greyd with the plugin");
   std::filesystem::remove(log_file_);  // of the run before
   start(write_config());
   const std::string kind = job_.plugin.descriptor->kind;
@@ -71,7 +71,7 @@ GreydRun::GreydRun(const Job& job) : job_(job), log_file_(job.folder + "/greyd.l
         return !said("] started").empty() && !said("] serving ").empty();
       },
       job_.patience_ms);
-  if (!ready) job_.notes->wrong("greyd has not begun to serve; its last words: " + last_words());
+  if (!ready) job_.notes->wrong("greyd did not become ready; last log line: " + last_words());
   const std::string words = kind == "api" ? "clients are served on " : "metrics are served on ";
   const std::string line = said(words);
   if (line.size() > words.size()) address_ = line.substr(words.size());
@@ -130,7 +130,7 @@ void GreydRun::start(const std::string& config) {
   ::dup2(log, STDERR_FILENO);
   ::dup2(log, STDOUT_FILENO);
   ::execlp(program.c_str(), "greyd", "--config", config.c_str(), "--check-plugins", nullptr);
-  ::dprintf(log, "greyd cannot be run: %s; is the package grey-distributed there?\n",
+  ::dprintf(log, "cannot run greyd: %s; is the grey-distributed package installed?\n",
             std::strerror(errno));
   ::_exit(127);
 }
@@ -166,24 +166,24 @@ void GreydRun::expect_alive() {
   // greyd names whoever is to blame. That a loop was held proves nothing on a busy machine.
   const std::string blamed = said("the plugin " + std::string(job_.plugin.descriptor->name) + " ");
   if (!blamed.empty() && blamed.find(" has held ") == std::string::npos) {
-    job_.notes->wrong("greyd says: " + blamed);
+    job_.notes->wrong("greyd logged: " + blamed);
   }
-  if (ended) job_.notes->wrong("greyd has ended; its last words: " + last_words());
+  if (ended) job_.notes->wrong("greyd exited; last log line: " + last_words());
 }
 
 void GreydRun::end() {
   expect_alive();
-  job_.notes->asks("greyd's end");
+  job_.notes->asks("stopping greyd");
   ::kill(process_, SIGTERM);
   int status = 0;
   if (!wait_until([&] { return has_ended(&status); }, job_.patience_ms)) {
-    job_.notes->wrong("greyd has not ended by SIGTERM; its last words: " + last_words());
+    job_.notes->wrong("greyd did not exit on SIGTERM; last log line: " + last_words());
   }
   const std::string late =
       said("plugin " + std::string(job_.plugin.descriptor->name) + " did not drain in time");
-  if (!late.empty()) job_.notes->wrong("greyd says: " + late);
+  if (!late.empty()) job_.notes->wrong("greyd logged: " + late);
   if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-    job_.notes->wrong("greyd did not end in good order; its last words: " + last_words());
+    job_.notes->wrong("greyd did not exit cleanly; last log line: " + last_words());
   }
 }
 

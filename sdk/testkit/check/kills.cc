@@ -100,14 +100,14 @@ class Life {
   void judge(uint32_t partition) {
     const PartitionState state = trial_.engine().open(partition);
     const std::string found = "after a kill partition " + std::to_string(partition) +
-                              " stands at index " + std::to_string(state.applied_index);
+                              " is at index " + std::to_string(state.applied_index);
     if (state.applied_index < durable(partition)) {
-      trial_.wrong(found + ", and " + std::to_string(durable(partition)) +
-                   " was said to be durable: greyd has cut its log up to there, so this is lost");
+      trial_.wrong(found + ", but " + std::to_string(durable(partition)) +
+                   " was reported durable: greyd has truncated its log, so data is lost");
     }
     if (state.applied_index > begun(partition)) {
-      trial_.wrong(found + ", and nothing behind " + std::to_string(begun(partition)) +
-                   " was ever written: is the position in one write with the data?");
+      trial_.wrong(found + ", but nothing after " + std::to_string(begun(partition)) +
+                   " was ever written; store the position atomically with the data");
     }
     Story story;
     const Content content = histories_[partition].at(state.applied_index, &story);
@@ -134,7 +134,7 @@ class Life {
 }  // namespace
 
 void check_kills(const Job& job) {
-  if (!job.keeps) job.notes->skip("the engine is one that forgets");
+  if (!job.keeps) job.notes->skip("the engine is volatile");
   const uint64_t rounds = 30 * job.times;
   Notes notes;
   Job inner = job;
@@ -153,7 +153,7 @@ void check_kills(const Job& job) {
     const Ending ending = run_apart(notes, live, limit_ms, !last);
     if (ending.kind != Ending::Kind::wrong) continue;
     job.notes->log(notes.last_log());
-    job.notes->wrong("life " + std::to_string(round + 1) + ": " + ending.text);
+    job.notes->wrong("run " + std::to_string(round + 1) + ": " + ending.text);
   }
 }
 

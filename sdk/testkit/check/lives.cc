@@ -27,8 +27,8 @@ void check_views(const Job& job) {
   }
   if (revoked == 20) {
     trial.wrong(
-        "each of 20 views has `expired` before 200 keys were read: no other node could be "
-        "filled from this one");
+        "all 20 views returned `expired` before 200 keys were read: this node could never send a "
+        "snapshot");
   }
 }
 
@@ -44,12 +44,12 @@ void check_instants(const Job& job) {
                               given.data(),       1,          0};
     StorageView* raw = nullptr;
     Status opened = ok_status();
-    (void)engine.ask<Told>("a write, and open_view meanwhile", [&](Told* done) {
+    (void)engine.ask<Told>("open_view during a write", [&](Told* done) {
       engine.storage().submit_write(engine.loop(), &batch, done);
       opened = engine.storage().open_view(kPartition, &raw);
     });
     if (opened.code == StatusCode::busy) continue;
-    if (!opened.ok()) engine.notes().wrong("open_view ended with " + grey::describe(opened));
+    if (!opened.ok()) engine.notes().wrong("open_view returned " + grey::describe(opened));
     const auto view = Ref<StorageView>::adopt(raw);
     uint64_t told = 0, term = 0;
     view->position(&told, &term);
@@ -64,9 +64,9 @@ void check_instants(const Job& job) {
     const std::string shown = page.items.empty() ? "0" : page.items[0].second;
     if (shown == std::to_string(told)) continue;
     engine.notes().wrong("a view opened while index " + std::to_string(index) +
-                         " was written says that it shows index " + std::to_string(told) +
-                         ", and has what index " + shown +
-                         " wrote: a replica filled from it would lack a batch, or get one twice");
+                         " was written reports index " + std::to_string(told) +
+                         " but contains the data of index " + shown +
+                         ": a replica rebuilt from it would skip or repeat a batch");
   }
 }
 
@@ -162,7 +162,7 @@ void check_restarts(const Job& job) {
   statistics.struct_size = sizeof(statistics);
   trial.engine().storage().statistics(&statistics);
   if (statistics.used_bytes == 0) {
-    trial.wrong("statistics() says that nothing is used, and there are 100 keys on the disk");
+    trial.wrong("statistics() reports used_bytes = 0 with 100 keys on disk");
   }
 }
 

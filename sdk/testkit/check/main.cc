@@ -61,7 +61,7 @@ int run(int argc, char** argv) {
   if (problem.empty()) problem = load(&wish);
   if (!problem.empty()) return fail(problem);
   std::string folder = wish.job.folder + "/greyd-plugin-check-XXXXXX";
-  if (!::mkdtemp(folder.data())) return fail("nothing can be written in " + wish.job.folder);
+  if (!::mkdtemp(folder.data())) return fail("cannot write to " + wish.job.folder);
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
     const auto before = std::signal(signal, [](int number) { interrupted = number; });
     if (before == SIG_IGN) std::signal(signal, SIG_IGN);  // as nohup has it

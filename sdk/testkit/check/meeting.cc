@@ -18,7 +18,7 @@ Dial::Dial(Stage* stage, uint32_t from, const char* purpose, const std::string& 
             std::to_string(timeout_ms) + " ms)"),
       latest_ms_(stage->now_ms() + timeout_ms + kGraceMs),
       loop_(stage->loop(from, loop)),
-      end_(std::make_unique<StreamEnd>(stage, from, "the end that connected")) {
+      end_(std::make_unique<StreamEnd>(stage, from, "the client side")) {
   stage->notes().asks(what_);
   const Ref<Transport> transport = stage->get<Transport>(from);
   stage->on_loop(
@@ -33,11 +33,11 @@ Dial::Dial(Stage* stage, uint32_t from, const char* purpose, const std::string& 
 void Dial::connected(Status status, Stream* stream) noexcept {
   Notes& notes = stage_->notes();
   status_ = status;
-  if (asking_) notes.wrong(what_ + " was answered inside of the call");
-  if (++times_ > 1) notes.wrong(what_ + " was answered twice");
-  if (!loop_->is_current()) notes.wrong(what_ + " was answered on another loop than the one given");
+  if (asking_) notes.wrong(what_ + " completed synchronously");
+  if (++times_ > 1) notes.wrong(what_ + " completed twice");
+  if (!loop_->is_current()) notes.wrong(what_ + " completed on the wrong loop");
   if (status.ok() != (stream != nullptr)) {
-    notes.wrong(what_ + " was answered with " + describe(status) + " and " + (stream ? "a" : "no") +
+    notes.wrong(what_ + " completed with " + describe(status) + " and " + (stream ? "a" : "no") +
                 " stream");
   }
   if (stream) end_->take(stream);
@@ -46,7 +46,7 @@ void Dial::connected(Status status, Stream* stream) noexcept {
 StatusCode Dial::wait() {
   const uint64_t left_ms = latest_ms_ - std::min(latest_ms_, stage_->now_ms());
   if (!stage_->run_until([this] { return answered(); }, left_ms / 1000 + 1)) {
-    stage_->notes().wrong(what_ + ": no answer came within its time");
+    stage_->notes().wrong(what_ + ": did not complete within its timeout");
   }
   return status_.code;
 }
@@ -58,7 +58,7 @@ Door::Door(Stage* stage, const char* purpose) : stage_(stage) {
     ErrorText error = empty_error_text();
     const Status status = stage->get<Transport>(1)->listen(purpose, kAddress, this, &made, &error);
     if (!status.ok() || !made) {
-      stage->notes().wrong("listen() on a free address ended with " + describe(status) + ": " +
+      stage->notes().wrong("listen() on a free address returned " + describe(status) + ": " +
                            error.text);
     }
     listener_ = Ref<Listener>::adopt(made);
@@ -79,8 +79,9 @@ void Door::close() {
 }
 
 void Door::on_accept(Stream* stream) noexcept {
-  if (closed_) stage_->notes().wrong("on_accept came after the listener's close() had returned");
-  ends_.push_back(std::make_unique<StreamEnd>(stage_, 1, "the end that was accepted"));
+  if (closed_)
+    stage_->notes().wrong("on_accept was called after the listener's close() had returned");
+  ends_.push_back(std::make_unique<StreamEnd>(stage_, 1, "the server side"));
   if (strangers_) ends_.back()->take_any_text();
   ends_.back()->take(stream);
 }
@@ -102,14 +103,13 @@ Pair::Pair(Stage* stage, Door* door, const char* purpose, uint32_t loop)
   const size_t before = door->count();
   const StatusCode code = dial_.wait();
   if (code != StatusCode::ok) {
-    stage->notes().wrong(std::string("connect() to one that listens ended with ") +
-                         status_name(code));
+    stage->notes().wrong(std::string("connect() to a listener returned ") + status_name(code));
   }
   // Who dialled may have to say something first.
   here().write(1, false);
   stage->run_until([&] { return door->count() != before && door->last().read() == 1; }, 10);
   if (door->count() == before) {
-    stage->notes().wrong("connect() was answered with ok, and the other side got no on_accept");
+    stage->notes().wrong("connect() succeeded, but the listener got no on_accept");
   }
   there_ = &door->last();
 }

@@ -31,7 +31,7 @@ class Society {
     struct Reader final : MemberVisitor {
       void member(const MemberState* state) noexcept override {
         const std::string id = state->node_id;
-        if (!last.empty() && id <= last) unordered = "\"" + id + "\" behind \"" + last + "\"";
+        if (!last.empty() && id <= last) unordered = "\"" + id + "\" after \"" + last + "\"";
         last = id;
         if (id == wanted) found = word_for(state->health);
       }
@@ -42,8 +42,8 @@ class Society {
     stage_.notes().asks("visit()");
     stage_.get<Membership>(by)->visit(&reader);
     if (!reader.unordered.empty()) {
-      stage_.notes().wrong("visit() names " + reader.unordered +
-                           ", and members come in the order of their ids, each once");
+      stage_.notes().wrong("visit() lists " + reader.unordered +
+                           "; members must be unique and sorted by id");
     }
     return reader.found;
   }
@@ -69,8 +69,8 @@ class Society {
     if (agreed()) return;
     stage_.notes().wrong(
         when + ", " + std::to_string(kSeconds) + " s later, " + stage_.machine(who).name() +
-        (instead ? " says " : " does not know ") + stage_.machine(of).name() +
-        (instead ? std::string(" is ") + instead : std::string()) + " instead of " + health);
+        (instead ? " reports " : " does not list ") + stage_.machine(of).name() +
+        (instead ? std::string(" is ") + instead : std::string()) + "; expected " + health);
   }
   void expect_all_alive(const std::string& when) {
     for (uint32_t of = 1; of <= kMachines; ++of) expect(of, "alive", when);
@@ -85,14 +85,14 @@ class Society {
 
 void check_meetings(const Job& job) {
   Society society(job);
-  society.expect_all_alive("when all have heard of one another");
+  society.expect_all_alive("after discovery");
   society.stage().run_ms(300'000);
   for (uint32_t by = 1; by <= kMachines; ++by) {
     for (uint32_t of = 1; of <= kMachines; ++of) {
       const char* said = society.said(by, of);
       if (said && std::string(said) == "alive") continue;
-      society.stage().notes().wrong("in a quiet network " + society.stage().machine(by).name() +
-                                    " does not say any more that " +
+      society.stage().notes().wrong("on a healthy network " + society.stage().machine(by).name() +
+                                    " no longer reports that " +
                                     society.stage().machine(of).name() + " is alive");
     }
   }
@@ -101,24 +101,23 @@ void check_meetings(const Job& job) {
 void check_deaths(const Job& job) {
   Society society(job);
   Stage& stage = society.stage();
-  society.expect_all_alive("when all have heard of one another");
+  society.expect_all_alive("after discovery");
   for (const bool power_loss : {true, false}) {
     const uint32_t victim = 1 + static_cast<uint32_t>(stage.random().below(kMachines));
     const std::string name = stage.machine(victim).name();
     stage.crash(victim, power_loss);
-    society.expect(victim, "dead",
-                   "when " + name + (power_loss ? " lost its power" : " was killed"));
+    society.expect(victim, "dead", "after " + name + (power_loss ? " lost power" : " was killed"));
     stage.start(victim);
-    society.expect_all_alive("when " + name + " was started again");
+    society.expect_all_alive("after " + name + " restarted");
   }
   stage.stop(2);
-  society.expect(2, "dead", "when node-2 has stopped in good order", true);
+  society.expect(2, "dead", "after node-2 shut down cleanly", true);
 }
 
 void check_losses(const Job& job) {
   Society society(job);
   Stage& stage = society.stage();
-  society.expect_all_alive("when all have heard of one another");
+  society.expect_all_alive("after discovery");
   stage.network().options().datagram_loss_percent = 20;
   stage.network().options().datagram_duplicate_percent = 20;
   for (uint64_t second = 0; second < 600 * job.times; ++second) {
@@ -127,20 +126,20 @@ void check_losses(const Job& job) {
       for (uint32_t of = 1; of <= kMachines; ++of) {
         const char* said = society.said(by, of);
         if (said && std::string(said) != "dead") continue;
-        stage.notes().wrong("while a fifth of the datagrams is lost, " + stage.machine(by).name() +
-                            (said ? " says that " : " forgets ") + stage.machine(of).name() +
-                            (said ? " is dead" : ""));
+        stage.notes().wrong("with 20% packet loss, " + stage.machine(by).name() +
+                            (said ? " reports that " : " no longer lists ") +
+                            stage.machine(of).name() + (said ? " is dead" : ""));
       }
     }
   }
   stage.network().options().datagram_loss_percent = 0;
-  society.expect_all_alive("when the network loses nothing any more");
+  society.expect_all_alive("after packet loss ended");
 }
 
 void check_splits(const Job& job) {
   Society society(job);
   Stage& stage = society.stage();
-  society.expect_all_alive("when all have heard of one another");
+  society.expect_all_alive("after discovery");
   const auto between = [&](void (SimNetwork::*change)(uint32_t, uint32_t)) {
     for (const uint32_t one : {1u, 2u}) {
       for (const uint32_t other : {3u, 4u, 5u}) {
@@ -152,10 +151,10 @@ void check_splits(const Job& job) {
   between(&SimNetwork::block);
   stage.run_ms(300'000);
   if (const char* said = society.said(1, 3); said && std::string(said) == "alive") {
-    stage.notes().wrong("node-1 has not heard node-3 for 300 s, and says that it is alive");
+    stage.notes().wrong("node-1 reports node-3 alive after 300 s without contact");
   }
   between(&SimNetwork::unblock);
-  society.expect_all_alive("when a network that was split is whole again");
+  society.expect_all_alive("after the network partition healed");
 }
 
 // Ports face whoever finds them.
@@ -165,7 +164,7 @@ void check_datagrams(const Job& job) {
   } deaf;
   Society society(job);
   Stage& stage = society.stage();
-  society.expect_all_alive("when all have heard of one another");
+  society.expect_all_alive("after discovery");
   Ref<Datagram> socket;
   stage.on_loop(5, [&] {
     Datagram* made = nullptr;
@@ -180,11 +179,11 @@ void check_datagrams(const Job& job) {
     to.ip[3] = static_cast<uint8_t>(1 + stage.random().below(kMachines));
     std::string text(stage.random().below(200), '\0');
     for (char& c : text) c = static_cast<char>(stage.random().next());
-    stage.notes().asks("a datagram of a stranger: " + quote(text));
+    stage.notes().asks("a random datagram: " + quote(text));
     stage.on_loop(5, [&] { socket->send(&to, view_of(text)); });
     stage.run_ms(3);
   }
-  society.expect_all_alive("when strangers have sent anything");
+  society.expect_all_alive("after random datagrams");
   stage.on_loop(5, [&] { socket = {}; });
 }
 

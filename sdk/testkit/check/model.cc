@@ -66,7 +66,7 @@ void Story::note_import(const Ops& puts) {
 
 std::string Story::of(std::string_view key) const {
   std::string text = "never written";
-  if (imported_.contains(key)) text = "only given to an import that is not committed";
+  if (imported_.contains(key)) text = "only added to an uncommitted import";
   uint64_t last = 0;
   if (const auto found = events_.find(key); found != events_.end()) {
     last = found->second.index;
@@ -95,7 +95,7 @@ Items expected_items(const Content& content, const Range& range) {
 }
 
 std::string missing(const std::string& key, const Story& story) {
-  return quote(key) + " is missing, and was " + story.of(key);
+  return quote(key) + " is missing but was " + story.of(key);
 }
 
 // What is wrong with an item that is not the one that belongs there; empty when that one is
@@ -105,11 +105,11 @@ std::string why_unexpected(const Content& content, const Items& wanted, const It
   const std::string& key = found[at].first;
   const auto is_it = [&](const auto& item) { return item.first == key; };
   if (std::any_of(found.begin(), found.begin() + static_cast<ptrdiff_t>(at), is_it)) {
-    return quote(key) + " comes twice";
+    return quote(key) + " appears twice";
   }
   if (std::any_of(wanted.begin(), wanted.end(), is_it)) return {};
-  if (content.contains(key)) return quote(key) + " is there, and is outside of the range";
-  return quote(key) + " is there, and was " + story.of(key);
+  if (content.contains(key)) return quote(key) + " is outside the range";
+  return quote(key) + " is present but was " + story.of(key);
 }
 
 }  // namespace
@@ -129,7 +129,7 @@ std::string find_difference(const Content& expected, const Range& range, const I
     const auto is_it = [&](const auto& item) { return item.first == wanted[i].first; };
     if (std::none_of(found.begin(), found.end(), is_it)) return missing(wanted[i].first, story);
     return quote(found[i].first) + " comes before " + quote(wanted[i].first) +
-           ": keys are ordered as unsigned bytes, the shorter of two that begin alike first";
+           ": keys are ordered as unsigned bytes, and a prefix sorts first";
   }
   return found.size() < wanted.size() ? missing(wanted[found.size()].first, story) : "";
 }

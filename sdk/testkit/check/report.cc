@@ -69,7 +69,7 @@ void Report::end(const Check& check, const Ending& ending, const std::string& lo
     return ending.kind == Ending::Kind::wrong && line.ending.text == ending.text;
   });
   const std::string text =
-      same == lines_.end() ? ending.text : std::string("the same as in ") + same->check->name;
+      same == lines_.end() ? ending.text : std::string("same failure as in ") + same->check->name;
   lines_.push_back({&check, ending, seconds});
   if (wish_.json) return;
   std::printf("%s%-7s %-11s %s (%.1f s)\n", is_terminal_ ? "\r\033[K" : "", word_for(ending.kind),
@@ -77,8 +77,8 @@ void Report::end(const Check& check, const Ending& ending, const std::string& lo
   std::fflush(stdout);
   if (!text.empty()) std::cout << folded(text, "        ") << std::endl;
   if (ending.kind != Ending::Kind::wrong) return;
-  if (!log.empty()) std::cout << "        The plugin's last words in the log:\n" << log;
-  std::cout << "        Again: " << command_again(check) << std::endl;
+  if (!log.empty()) std::cout << "        Last log lines of the plugin:\n" << log;
+  std::cout << "        Rerun: " << command_again(check) << std::endl;
 }
 
 std::string Report::command_again(const Check& check) const {
@@ -104,8 +104,8 @@ int Report::finish() {
   if (wish_.json) {
     std::cout << json() << std::endl;
   } else {
-    std::cout << lines_.size() << " checks, " << wrong << " wrong, " << count(Ending::Kind::skipped)
-              << " skipped" << std::endl;
+    std::cout << lines_.size() << " checks, " << wrong << " wrong, "
+              << count(Ending::Kind::skipped) << " skipped" << std::endl;
   }
   return wrong == 0 ? 0 : 1;
 }

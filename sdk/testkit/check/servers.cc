@@ -56,13 +56,12 @@ class Client {
 };
 
 std::unique_ptr<Client> connect(const Job& job, GreydRun& greyd, const std::string& when) {
-  if (greyd.address().empty()) job.notes->skip("it says no address() to connect to");
+  if (greyd.address().empty()) job.notes->skip("the plugin's address() is empty");
   job.notes->asks("a connection to " + greyd.address() + " " + when);
   auto client = std::make_unique<Client>(greyd.address());
   greyd.expect_alive();
   if (!client->is_connected()) {
-    job.notes->wrong("address() says " + greyd.address() + ", and nobody can connect there " +
-                     when);
+    job.notes->wrong("address() returns " + greyd.address() + ", but connecting failed " + when);
   }
   return client;
 }
@@ -85,26 +84,26 @@ std::string spoiled(const std::string& request, SimRandom& random) {
 void check_serving(const Job& job) {
   for (int round = 0; round < 2; ++round) {
     GreydRun greyd(job);
-    if (!greyd.address().empty()) connect(job, greyd, "when greyd has started");
+    if (!greyd.address().empty()) connect(job, greyd, "after startup");
     greyd.end();
   }
 }
 
 void check_answers(const Job& job) {
   if (job.request.empty()) {
-    job.notes->skip("it needs what a client says: --say 'GET key\\n', for instance");
+    job.notes->skip("needs a sample request, such as --say 'GET key\\n'");
   }
   GreydRun greyd(job);
   std::vector<std::unique_ptr<Client>> clients;
   for (int i = 0; i < 8; ++i) {  // an exporter may allow a few only
-    clients.push_back(connect(job, greyd, "beside others"));
+    clients.push_back(connect(job, greyd, "with other clients connected"));
     clients.back()->say(job.request);
   }
-  job.notes->asks("an answer to " + quote(job.request));
+  job.notes->asks("a response to " + quote(job.request));
   for (const auto& client : clients) {
     if (client->hears(job.patience_ms)) continue;
     greyd.expect_alive();
-    job.notes->wrong("no answer came to " + quote(job.request));
+    job.notes->wrong("no response to " + quote(job.request));
   }
   greyd.end();
 }
@@ -116,19 +115,19 @@ void check_clients(const Job& job) {
   const uint64_t rounds = 1000 * job.times;
   for (uint64_t i = 0; i < rounds; ++i) {
     job.notes->progress(i, rounds);
-    auto client = connect(job, greyd, "beside strangers");
+    auto client = connect(job, greyd, "during fuzzing");
     const std::string text = spoiled(job.request, random);
-    job.notes->asks("a stranger that says " + quote(text));
+    job.notes->asks("a client that sends " + quote(text));
     client->say(text);
     if (random.chance(30)) client->end();
     if (random.chance(30)) open.push_back(std::move(client));
     if (open.size() > 50) open.clear();
   }
   open.clear();
-  const auto last = connect(job, greyd, "after strangers");
+  const auto last = connect(job, greyd, "after fuzzing");
   if (!job.request.empty()) {
     last->say(job.request);
-    if (!last->hears(job.patience_ms)) job.notes->wrong("after strangers no answer came");
+    if (!last->hears(job.patience_ms)) job.notes->wrong("no response after fuzzing");
   }
   greyd.end();
 }
@@ -137,7 +136,7 @@ void check_idle_clients(const Job& job) {
   GreydRun greyd(job);
   std::vector<std::unique_ptr<Client>> idle;
   for (int i = 0; i < 100; ++i) {
-    idle.push_back(connect(job, greyd, "beside idle ones"));
+    idle.push_back(connect(job, greyd, "with idle clients connected"));
     if (i % 2 == 0) idle.back()->say(job.request);
   }
   greyd.end();

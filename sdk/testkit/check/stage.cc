@@ -41,12 +41,12 @@ void Stage::start(uint32_t number) {
     notes().asks("grey_plugin_create");
     SimHost* host = process->make_host(name, job_.plugin.options(job_.settings));
     machine.plugin = Ref<Plugin>::adopt(job_.plugin.create(host, &error));
-    if (!machine.plugin) notes().wrong("the plugin was not made: " + std::string(error.text));
+    if (!machine.plugin) notes().wrong("cannot create the plugin: " + std::string(error.text));
     notes().asks("start()");
     const Status status = machine.plugin->start(&error);
     if (status.ok()) return;
-    notes().wrong("start() ended with " + describe(status) + ": " +
-                  (error.text[0] != '\0' ? error.text : "and says nothing in its ErrorText"));
+    notes().wrong("start() returned " + describe(status) + ": " +
+                  (error.text[0] != '\0' ? error.text : "ErrorText is empty"));
   });
 }
 
@@ -57,7 +57,7 @@ void Stage::end_stage_of_life(uint32_t number, const char* what,
   notes().asks(what);
   on_loop(number, [&] { (machines_[number - 1].plugin.get()->*call)(&told); });
   if (!run_until([&] { return told.times != 0; }, kLimitSeconds)) {
-    notes().wrong(std::string(what) + " was not answered within " + std::to_string(kLimitSeconds) +
+    notes().wrong(std::string(what) + " did not complete within " + std::to_string(kLimitSeconds) +
                   " simulated seconds");
   }
 }
@@ -65,7 +65,7 @@ void Stage::end_stage_of_life(uint32_t number, const char* what,
 void Stage::stop(uint32_t number) {
   end_stage_of_life(number, "drain()", &Plugin::drain);
   end_stage_of_life(number, "stop()", &Plugin::stop);
-  notes().asks("the end of the plugin");
+  notes().asks("destroying the plugin");
   run_ms(kAfterEndMs);
   on_loop(number, [&] { machines_[number - 1].plugin = {}; });
   run_ms(kAfterEndMs);

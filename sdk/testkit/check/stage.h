@@ -44,8 +44,8 @@ class Stage {
   Ref<Interface> get(uint32_t number) {
     Ref<Interface> found = query_interface<Interface>(machines_[number - 1].plugin.get());
     if (!found) {
-      notes().wrong(std::string("query() of the plugin does not answer ") +
-                    Interface::kInterfaceId + ": expose() it in the constructor");
+      notes().wrong(std::string("the plugin's query() does not return ") + Interface::kInterfaceId +
+                    ": expose() it in the constructor");
     }
     return found;
   }

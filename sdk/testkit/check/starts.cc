@@ -43,18 +43,17 @@ class Attempt {
     job_.notes->asks("grey_plugin_create");
     ErrorText error = empty_error_text();
     plugin_ = Ref<Plugin>::adopt(job.plugin.create(&host_, &error));
-    if (!plugin_) job_.notes->wrong("the plugin was not made: " + std::string(error.text));
+    if (!plugin_) job_.notes->wrong("cannot create the plugin: " + std::string(error.text));
     job_.notes->asks("start()");
     status = plugin_->start(&error);
     reason = error.text;
   }
   ~Attempt() {
-    job_.notes->asks(status.ok() ? "stop()"
-                                 : "stop() behind a start() that failed, which comes, too");
+    job_.notes->asks(status.ok() ? "stop()" : "stop() after a failed start()");
     Told told;
     plugin_->stop(&told);
     if (host_.fake_loop().run_until([&] { return told.times != 0; }, job_.patience_ms)) return;
-    job_.notes->wrong("stop() was not answered");
+    job_.notes->wrong("stop() did not complete");
   }
   Attempt(const Attempt&) = delete;
   Attempt& operator=(const Attempt&) = delete;
@@ -78,22 +77,19 @@ void check_homes(const Job& job) {
   for (const auto& entry : fs::directory_iterator(job.folder)) {
     const std::string name = entry.path().filename();
     if (name == home) continue;
-    job.notes->wrong("the engine keeps \"" + name +
-                     "\" in the data directory; greyd, greyctl fsck "
-                     "and repair look for its files in \"" +
-                     home +
-                     "\", which is the plugin's name, "
-                     "and nowhere else");
+    job.notes->wrong(
+        "the engine stores \"" + name +
+        "\" in the data directory; greyd, greyctl fsck and repair look for its files only in \"" +
+        home + "\" (the plugin's name)");
   }
   if (job.keeps && !fs::exists(job.folder + "/" + home)) {
-    job.notes->wrong("the engine keeps nothing in \"" + home +
-                     "\", the folder of the data directory "
-                     "that has the plugin's name");
+    job.notes->wrong("the engine stores nothing in \"" + home +
+                     "\", its subdirectory of the data directory");
   }
 }
 
 void check_readers(const Job& job) {
-  if (!job.keeps) job.notes->skip("the engine is one that forgets");
+  if (!job.keeps) job.notes->skip("the engine is volatile");
   struct Offline final : Service<OfflineHost> {
     bool read_only() noexcept override { return true; }
     Status read_input(uint8_t*, uint64_t, uint64_t* got) noexcept override {
@@ -108,49 +104,49 @@ void check_readers(const Job& job) {
       if (now != after.end() && now->second == bytes) continue;
       job.notes->wrong(std::string(when) + " \"" + name + "\" was " +
                        (now == after.end() ? "deleted" : "changed") +
-                       ", though the host's OfflineHost says read_only()");
+                       ", though OfflineHost::read_only() is true");
     }
     for (const auto& [name, bytes] : after) {
       if (before.contains(name)) continue;
       job.notes->wrong(std::string(when) + " \"" + name +
-                       "\" was made, though the host's OfflineHost says read_only()");
+                       "\" was created, though OfflineHost::read_only() is true");
     }
   };
   const auto nothing = files_in(job.folder);
   {
     const Attempt attempt(job, &offline);
     if (attempt.status.code != StatusCode::not_found) {
-      job.notes->wrong("where nothing is, a start() that may only read ended with " +
+      job.notes->wrong("in an empty directory, a read-only start() returned " +
                        describe(attempt.status) + " instead of not_found");
     }
   }
-  compare(nothing, "where nothing was,");
+  compare(nothing, "in an empty directory,");
   fill(job);
   const auto before = files_in(job.folder);
   {
     Attempt attempt(job, &offline);
     if (!attempt.status.ok()) {
-      job.notes->wrong("a start() that may only read ended with " + describe(attempt.status) +
-                       ": " + attempt.reason);
+      job.notes->wrong("a read-only start() returned " + describe(attempt.status) + ": " +
+                       attempt.reason);
     }
     const Ref<Storage> storage = query_interface<Storage>(attempt.plugin());
     PartitionState state{};
     state.struct_size = sizeof(state);
     const Status status = storage->open_partition(kPartition, &state);
     if (!status.ok() || state.exists == 0) {
-      job.notes->wrong("a start() that may only read does not find the partition that is there");
+      job.notes->wrong("a read-only start() did not find an existing partition");
     }
   }
-  compare(before, "by a start");
+  compare(before, "during start(),");
 }
 
 // Whether a read finds it is for `verify`; here nothing may crash, and who is refused must know
 // why.
 void check_damage(const Job& job) {
-  if (!job.keeps) job.notes->skip("the engine is one that forgets");
+  if (!job.keeps) job.notes->skip("the engine is volatile");
   fill(job);
   const std::string home = job.folder + "/" + job.plugin.descriptor->name;
-  if (!fs::exists(home)) job.notes->skip("there is no folder " + home);
+  if (!fs::exists(home)) job.notes->skip("no such directory: " + home);
   const auto whole = files_in(home);
   const auto restore = [&] {
     for (const auto& entry : fs::directory_iterator(home)) fs::remove_all(entry.path());
@@ -174,8 +170,8 @@ void check_damage(const Job& job) {
       std::ofstream(home + "/" + name, std::ios::trunc) << damaged;
       const Attempt attempt(job);
       if (attempt.status.ok() || !attempt.reason.empty()) continue;
-      job.notes->wrong("with a damaged \"" + name + "\" start() ended with " +
-                       describe(attempt.status) + " and says nothing in its ErrorText");
+      job.notes->wrong("with a corrupt \"" + name + "\" start() returned " +
+                       describe(attempt.status) + " and left ErrorText empty");
     }
   }
 }

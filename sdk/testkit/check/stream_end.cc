@@ -22,7 +22,7 @@ void StreamEnd::take(Stream* stream) {
   stream_ = Ref<Stream>::adopt(stream);
   known_ = stream;
   if (!stream->loop() || !stream->loop()->is_current()) {
-    stage_->notes().wrong(name_ + ": the stream came on another loop than its loop() says");
+    stage_->notes().wrong(name_ + ": the stream was not delivered on its loop()");
   }
   loop_ = stream->loop()->index();
   if (!stream->remote_address() || stream->remote_address()[0] == '\0') {
@@ -45,8 +45,8 @@ StatusCode StreamEnd::write(uint64_t size, bool as_buffer) {
   if (status.ok() || status.code == StatusCode::busy) {
     written_ += size;
   } else if (status.code != StatusCode::closed) {
-    stage_->notes().wrong(name_ + ": a write ended with " + describe(status) +
-                          ", which is none of ok, busy and closed");
+    stage_->notes().wrong(name_ + ": a write returned " + describe(status) +
+                          " instead of ok, busy or closed");
   }
   return status.code;
 }
@@ -88,23 +88,22 @@ void StreamEnd::release() {
 
 void StreamEnd::check_call(const char* what, Stream* stream) {
   Notes& notes = stage_->notes();
-  if (over_) notes.wrong(name_ + ": " + what + " came after the stream's end");
-  if (writing_) notes.wrong(name_ + ": " + what + " came inside of a write");
-  if (stream != known_) notes.wrong(name_ + ": " + what + " came with another stream");
+  if (over_) notes.wrong(name_ + ": " + what + " was called after the stream ended");
+  if (writing_) notes.wrong(name_ + ": " + what + " was called from inside a write");
+  if (stream != known_) notes.wrong(name_ + ": " + what + " was called with the wrong stream");
   if (!stream->loop()->is_current())
-    notes.wrong(name_ + ": " + what + " came on another loop than the stream's");
+    notes.wrong(name_ + ": " + what + " was called on the wrong loop");
 }
 
 void StreamEnd::on_data(Stream* stream, ByteView bytes) noexcept {
   check_call("on_data", stream);
   if (!listens_) {
-    stage_->notes().wrong(name_ +
-                          ": on_data came, though reading was paused or the stream was closed");
+    stage_->notes().wrong(name_ + ": on_data was called on a paused or closed stream");
   }
   for (uint64_t i = 0; i < bytes.size; ++i, ++read_) {
     if (any_text_ || bytes.data[i] == text_at(read_)) continue;
     stage_->notes().wrong(name_ + ": byte " + std::to_string(read_) +
-                          " is not the one that the other end wrote there");
+                          " differs from what the peer wrote");
   }
 }
 
@@ -115,7 +114,7 @@ void StreamEnd::on_writable(Stream* stream) noexcept {
 
 void StreamEnd::on_closed(Stream* stream, Status status) noexcept {
   check_call("on_closed", stream);
-  if (status.ok()) stage_->notes().wrong(name_ + ": on_closed says ok instead of why it is over");
+  if (status.ok()) stage_->notes().wrong(name_ + ": on_closed reported ok instead of a reason");
   over_ = closed_ = true;
   why_ = status.code;
 }

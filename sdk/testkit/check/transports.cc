@@ -16,17 +16,18 @@ std::string count_of(uint64_t bytes) {
 
 void expect_all(Stage& stage, StreamEnd& from, StreamEnd& to, const char* when) {
   if (stage.run_until([&] { return to.read() == from.written(); }, kPatienceS)) return;
-  stage.notes().wrong(std::string(when) + ": " + count_of(from.written()) + " were written, and " +
+  stage.notes().wrong(std::string(when) + ": " + count_of(from.written()) + " were written, but " +
                       count_of(to.read()) + " arrived");
 }
 
 void expect_closed(Stage& stage, StreamEnd& end, const char* when, bool orderly) {
   if (!stage.run_until([&] { return end.closed(); }, kPatienceS)) {
-    stage.notes().wrong(std::string(when) + ": on_closed has not come");
+    stage.notes().wrong(std::string(when) + ": on_closed was not called");
   }
   if (orderly != (end.why_closed() == StatusCode::closed)) {
-    stage.notes().wrong(std::string(when) + ": on_closed says " + status_name(end.why_closed()) +
-                        (orderly ? " instead of closed" : ", as after an orderly end"));
+    stage.notes().wrong(std::string(when) + ": on_closed reported " +
+                        status_name(end.why_closed()) +
+                        (orderly ? " instead of closed" : " instead of an error"));
   }
 }
 
@@ -44,17 +45,17 @@ void check_streams(const Job& job) {
       end.write(1 + stage.random().below(most), stage.random().chance(50));
       if (!end.writable()) stage.run_until([&] { return end.writable(); }, kPatienceS);
     }
-    expect_all(stage, pair.there(), pair.here(), "bytes of the end that was accepted");
+    expect_all(stage, pair.there(), pair.here(), "data from the server side");
     // What is queued still goes.
     StreamEnd& first = round % 2 == 0 ? pair.here() : pair.there();
     StreamEnd& second = round % 2 == 0 ? pair.there() : pair.here();
     first.write(5000, true);
     first.close();
     expect_all(stage, first, second, "bytes written before close()");
-    expect_closed(stage, second, "close() by the other end", true);
-    expect_closed(stage, first, "its own close()", true);
+    expect_closed(stage, second, "close() by the peer", true);
+    expect_closed(stage, first, "local close()", true);
     if (first.write(1, false) != StatusCode::closed) {
-      stage.notes().wrong("a write to a stream that is over did not end with closed");
+      stage.notes().wrong("a write to a closed stream did not return closed");
     }
   }
 }
@@ -73,17 +74,17 @@ void check_pressure(const Job& job) {
     while (writer.write(kPiece, true) == StatusCode::ok) {
       stage.run_ms(1);
       if (writer.written() - before < kMost) continue;
-      stage.notes().wrong("the other end does not read, and " + count_of(kMost) +
-                          " were taken without `busy`: a slow client fills the memory");
+      stage.notes().wrong("the peer is not reading, but " + count_of(kMost) +
+                          " were accepted without `busy`: a slow client can exhaust memory");
     }
     stage.run_ms(1000);
     if (writer.writable()) {
-      stage.notes().wrong("on_writable came while the other end did not read");
+      stage.notes().wrong("on_writable was called while the peer was not reading");
     }
     reader.resume();
     expect_all(stage, writer, reader, "after resume_reading()");
     if (!stage.run_until([&] { return writer.writable(); }, kPatienceS)) {
-      stage.notes().wrong("a write was `busy`, all has been sent, and on_writable has not come");
+      stage.notes().wrong("on_writable was not called after a `busy` stream drained");
     }
   }
 }
@@ -94,8 +95,8 @@ void check_ends(const Job& job) {
   const struct {
     const char* what;
     std::function<void(StreamEnd&)> end;
-  } ways[] = {{"abort() by the other end", [](StreamEnd& end) { end.abort(); }},
-              {"the release of the other end's stream", [](StreamEnd& end) { end.release(); }}};
+  } ways[] = {{"abort() by the peer", [](StreamEnd& end) { end.abort(); }},
+              {"the release of the peer's stream", [](StreamEnd& end) { end.release(); }}};
   for (const auto& way : ways) {
     for (const bool by_dialler : {true, false}) {
       Pair pair(&stage, &door, kPurpose);
@@ -120,14 +121,15 @@ void check_connects(const Job& job) {
     for (const StatusCode one : allowed) {
       if (code == one) return;
     }
-    stage.notes().wrong(std::string("connect() to ") + where + " ended with " + status_name(code) +
+    stage.notes().wrong(std::string("connect() to ") + where + " returned " + status_name(code) +
                         " instead of " + status_name(*allowed.begin()));
   };
   for (const uint32_t loop : {0u, 1u}) {
     Dial nobody(&stage, 2, kPurpose, Door::kAddress, kDialTimeoutMs, loop);
-    expect("an address where nobody listens", nobody, {StatusCode::refused});
+    expect("an address with no listener", nobody, {StatusCode::refused});
     Dial nonsense(&stage, 2, kPurpose, "no address", kDialTimeoutMs, loop);
-    if (nonsense.wait() == StatusCode::ok) stage.notes().wrong("connect() to \"no address\" is ok");
+    if (nonsense.wait() == StatusCode::ok)
+      stage.notes().wrong("connect() to \"no address\" succeeded");
   }
   // It takes connections and says nothing.
   struct Silent final : Acceptor {
@@ -143,10 +145,10 @@ void check_connects(const Job& job) {
     listener = Ref<Listener>::adopt(made);
   });
   Dial unheard(&stage, 2, kPurpose, "10.0.0.3:7000", kDialTimeoutMs);
-  expect("one that says nothing", unheard, {StatusCode::timed_out, StatusCode::ok});
+  expect("an unresponsive peer", unheard, {StatusCode::timed_out, StatusCode::ok});
   stage.crash(1, true);
   Dial dark(&stage, 2, kPurpose, Door::kAddress, kDialTimeoutMs);
-  expect("a machine without power", dark, {StatusCode::timed_out});
+  expect("a powered-off machine", dark, {StatusCode::timed_out});
   stage.on_loop(3, [&] {
     silent.streams.clear();
     listener = {};
@@ -164,11 +166,11 @@ void check_listeners(const Job& job) {
       const Status status =
           stage.get<Transport>(1)->listen("api", Door::kAddress, &door, &second, &error);
       if (status.code != StatusCode::already_exists) {
-        stage.notes().wrong("listen() on an address in use ended with " + describe(status) +
+        stage.notes().wrong("listen() on an address in use returned " + describe(status) +
                             " instead of already_exists");
       }
       if (error.text[0] == '\0') {
-        stage.notes().wrong("listen() on an address in use says nothing in its ErrorText");
+        stage.notes().wrong("listen() on an address in use left ErrorText empty");
       }
     });
     Pair pair(&stage, &door, kPurpose);
@@ -177,7 +179,7 @@ void check_listeners(const Job& job) {
     expect_all(stage, pair.here(), pair.there(), "after the listener's close()");
     Dial late(&stage, 2, kPurpose, Door::kAddress, kDialTimeoutMs);
     if (late.wait() != StatusCode::refused) {
-      stage.notes().wrong(std::string("connect() to a listener that was closed ended with ") +
+      stage.notes().wrong(std::string("connect() to a listener that was closed returned ") +
                           status_name(late.status().code) + " instead of refused");
     }
     stage.run_ms(1000);
@@ -212,7 +214,7 @@ void check_strangers(const Job& job) {
       if (stage.random().chance(50))
         text.insert(0, "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11);
       const bool goes = stage.random().chance(50);
-      stage.notes().asks("a stranger that says " + quote(text) + (goes ? " and goes" : ""));
+      stage.notes().asks("a client that sends " + quote(text) + (goes ? " and disconnects" : ""));
       stage.on_loop(3, [&] {
         Ref<Stream>& stream = strangers.back()->stream;
         if (!stream) return;
@@ -222,10 +224,10 @@ void check_strangers(const Job& job) {
       stage.run_ms(5);
     }
     door.expect_strangers(false);
-    stage.notes().asks("a connection beside strangers");
+    stage.notes().asks("a connection during fuzzing");
     Pair pair(&stage, &door, kPurpose);
     pair.there().write(1000, false);
-    expect_all(stage, pair.there(), pair.here(), "beside strangers");
+    expect_all(stage, pair.there(), pair.here(), "during fuzzing");
   }
   stage.on_loop(3, [&] { strangers.clear(); });
 }

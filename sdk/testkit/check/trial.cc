@@ -27,15 +27,15 @@ void Trial::open(uint32_t partition) {
   if (found != parts_.end() && found->second.exists) {
     const Part& part = found->second;
     if (state.exists == 1 && state.applied_index == part.index) return;
-    wrong("open_partition of an open partition tells another position than its last batch");
+    wrong("open_partition of an open partition did not return the position of its last batch");
   }
   if (state.exists != 0 && dropped_.contains(partition)) {
-    wrong("partition " + std::to_string(partition) + " was dropped, and stands at index " +
+    wrong("partition " + std::to_string(partition) + " was dropped but is at index " +
           std::to_string(state.applied_index) + " again");
   }
   if (state.exists != 0 || state.applied_index != 0) {
     wrong("open_partition" + in(partition) +
-          ", which is new: `exists` and all else must be 0 until something is written");
+          ", which is new: `exists` and the position must be 0 until the first write");
   }
   parts_[partition] = Part{};
 }
@@ -53,7 +53,7 @@ void Trial::write(uint32_t partition, const Ops& ops, uint64_t steps) {
   const Status status = engine_->write(batch);
   if (!status.ok()) {
     wrong("a batch" + in(partition) + " at index " + std::to_string(batch.applied_index) +
-          " ended with " + grey::describe(status));
+          " returned " + grey::describe(status));
   }
   part.index = batch.applied_index;
   part.exists = true;
@@ -79,7 +79,7 @@ void Trial::get(uint32_t partition, const std::string& key) {
 }
 
 void Trial::check_page(const std::string& what, const Range& range, const Page& page) {
-  if (!page.status.ok()) wrong(what + " ended with " + grey::describe(page.status));
+  if (!page.status.ok()) wrong(what + " returned " + grey::describe(page.status));
   uint64_t bytes = 0;
   for (const auto& [key, value] : page.items) bytes += key.size() + value.size();
   if (page.items.size() > range.max_items) {
@@ -89,7 +89,7 @@ void Trial::check_page(const std::string& what, const Range& range, const Page& 
     wrong(what + ": a page of several items has " + std::to_string(bytes) + " bytes");
   }
   if (page.more && page.items.empty()) {
-    wrong(what + ": a page is empty and says that there is `more`, so nobody could go on");
+    wrong(what + ": an empty page has `more` set, so the scan cannot continue");
   }
 }
 
@@ -118,7 +118,7 @@ bool Trial::read_all(const std::string& what, const Range& range, const Submit& 
     if (page.status.code == StatusCode::expired) return false;
     check_page(what, range, page);
     if (found->size() != 0 && page.items.empty()) {
-      wrong(what + ": the page before the last one said that there is `more`, and there was not");
+      wrong(what + ": a page had `more` set, but the next page was empty");
     }
     found->insert(found->end(), page.items.begin(), page.items.end());
     if (!page.more) return true;
@@ -138,7 +138,7 @@ void Trial::scan(uint32_t partition, const Range& range) {
         engine_->storage().submit_scan(engine_->loop(), request, done);
       },
       &found);
-  if (!there) wrong(what + " has `expired`: only views may");
+  if (!there) wrong(what + " returned `expired`, which only views may return");
   const std::string difference = find_difference(part.content, range, found, part.story);
   if (!difference.empty()) wrong(what + ": " + difference);
 }
@@ -148,14 +148,14 @@ Trial::Frozen Trial::freeze(uint32_t partition) {
   StorageView* view = nullptr;
   const Status status = engine_->call_until_ready(
       "open_view", [&] { return engine_->storage().open_view(partition, &view); });
-  if (!status.ok()) wrong("open_view" + in(partition) + " ended with " + grey::describe(status));
+  if (!status.ok()) wrong("open_view" + in(partition) + " returned " + grey::describe(status));
   Frozen frozen{partition, part.index, Ref<StorageView>::adopt(view), part.content};
   uint64_t index = 0, term = 0;
   view->position(&index, &term);
   if (index != part.index || (index != 0 && term != kTerm)) {
     wrong("a view opened" + in(partition) + " at index " + std::to_string(part.index) + ", term " +
-          std::to_string(kTerm) + ", says that it shows index " + std::to_string(index) +
-          ", term " + std::to_string(term));
+          std::to_string(kTerm) + ", reports index " + std::to_string(index) + ", term " +
+          std::to_string(term));
   }
   return frozen;
 }
@@ -180,13 +180,13 @@ bool Trial::scan(Frozen& frozen, const Range& range) {
 
 void Trial::flush() {
   const Status status = engine_->flush();
-  if (!status.ok()) wrong("submit_flush ended with " + grey::describe(status));
+  if (!status.ok()) wrong("submit_flush returned " + grey::describe(status));
   for (auto& [partition, part] : parts_) {
     if (!part.exists) continue;
     if (!job_.keeps) {
       if (engine_->storage().durable_index(partition) == 0) continue;
       wrong("the durable_index" + in(partition) +
-            " is not 0, though the engine forgets all: greyd would cut the log that has it");
+            " must be 0 for a volatile engine, or greyd truncates the log and loses data");
       continue;
     }
     part.durable = part.index;
@@ -201,9 +201,9 @@ void Trial::check_durable(uint32_t partition, const std::string& when) {
   if (told == wanted) return;
   wrong(when + " the durable_index" + in(partition) + " is " + std::to_string(told) +
         " instead of " + std::to_string(wanted) +
-        (told == 0 ? ": greyd could never cut its log (an engine that is meant to forget is judged "
-                     "with --volatile)"
-                   : ""));
+        (told == 0
+             ? ": greyd could never truncate its log (use --volatile for a non-persistent engine)"
+             : ""));
 }
 
 void Trial::verify() {
@@ -212,8 +212,8 @@ void Trial::verify() {
     engine_->storage().submit_verify(engine_->loop(), &error, done);
   });
   if (!told.status.ok()) {
-    wrong("submit_verify ended with " + grey::describe(told.status) + " (" + error.text +
-          "), and nothing was damaged");
+    wrong("submit_verify returned " + grey::describe(told.status) + " (" + error.text +
+          ") on intact data");
   }
 }
 
@@ -240,23 +240,23 @@ void Trial::expect(uint32_t partition, uint64_t index, const Content& content, c
 void Trial::compare_after_start(uint32_t partition, const PartitionState& state) {
   Part& part = parts_[partition];
   const std::string at = "after a restart partition " + std::to_string(partition) +
-                         " stands at index " + std::to_string(state.applied_index);
+                         " is at index " + std::to_string(state.applied_index);
   if (!job_.keeps || !part.exists) {
-    if (state.exists != 0) wrong(at + ", and nothing of it should be there");
+    if (state.exists != 0) wrong(at + ", but should not exist");
     part = Part{};
     return;
   }
   if (state.applied_index < part.durable) {
-    wrong(at + ", and " + std::to_string(part.durable) + " was said to be durable");
+    wrong(at + ", but " + std::to_string(part.durable) + " was reported durable");
   }
   const auto there = part.past.find(state.applied_index);
-  if (there == part.past.end() && state.exists != 0) wrong(at + ", where no batch has ended");
+  if (there == part.past.end() && state.exists != 0) wrong(at + ", which is not a batch boundary");
   if (state.durable_index != state.applied_index) {
-    wrong(at + ", and says that only " + std::to_string(state.durable_index) + " is durable");
+    wrong(at + ", but reports that only " + std::to_string(state.durable_index) + " is durable");
   }
   if (state.exists != 0 && state.applied_term != kTerm) {
     wrong(at + " and term " + std::to_string(state.applied_term) +
-          ", and that index was written in term " + std::to_string(kTerm));
+          ", but that index was written in term " + std::to_string(kTerm));
   }
   part.exists = state.exists != 0;
   part.index = part.durable = state.applied_index;

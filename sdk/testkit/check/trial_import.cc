@@ -6,7 +6,7 @@ namespace grey::testkit {
 namespace {
 
 std::string about(const Trial::Import& import) {
-  return "an import into partition " + std::to_string(import.partition) + " that leads to index " +
+  return "an import into partition " + std::to_string(import.partition) + " at index " +
          std::to_string(import.index);
 }
 
@@ -20,18 +20,20 @@ Trial::Import Trial::begin_import(uint32_t partition, uint64_t index, const std:
     return engine_->storage().begin_import(partition, index, kTerm, lent.bytes(view_of(label)),
                                            &handle);
   });
-  if (!status.ok()) wrong("begin_import ended with " + grey::describe(status));
+  if (!status.ok()) wrong("begin_import returned " + grey::describe(status));
   import.handle = Ref<StorageImport>::adopt(handle);
   const std::string kept = string_of(handle->progress());
   const auto earlier = unfinished_.find(label);
   if (kept.empty()) return import;
-  const std::string begins = about(import) + " begins with the progress " + quote(kept);
+  const std::string begins = about(import) + " resumes with progress " + quote(kept);
   const size_t adds = std::strtoull(kept.c_str(), nullptr, 10);
   if (earlier == unfinished_.end() || adds >= earlier->second.states.size()) {
-    wrong(begins + ", which nothing was added with under its position and label");
+    wrong(begins + ", which was never recorded for this position and label");
   }
   if (earlier->second.passed) {
-    wrong(begins + ": the partition was written there or behind since, so it must begin anew");
+    wrong(
+        begins +
+        ": the partition has since reached that index or was dropped, so the import must restart");
   }
   const auto first = earlier->second.states.begin();
   import.states.assign(first, first + static_cast<ptrdiff_t>(adds) + 1);
@@ -52,8 +54,7 @@ void Trial::add(Import& import, const Ops& puts) {
     import.handle->submit_add(engine_->loop(), items.data(), static_cast<uint32_t>(items.size()),
                               lent.bytes(view_of(progress)), done);
   });
-  if (!told.status.ok())
-    wrong(about(import) + ": an add ended with " + grey::describe(told.status));
+  if (!told.status.ok()) wrong(about(import) + ": an add returned " + grey::describe(told.status));
   import.states.push_back(import.states.back());
   apply(puts, &import.states.back());
   parts_[import.partition].story.note_import(puts);
@@ -64,7 +65,7 @@ void Trial::commit(Import& import) {
   const Told& told = engine_->ask_until_ready<Told>(
       "submit_commit", [&](Told* done) { import.handle->submit_commit(engine_->loop(), done); });
   if (!told.status.ok())
-    wrong(about(import) + ": the commit ended with " + grey::describe(told.status));
+    wrong(about(import) + ": the commit returned " + grey::describe(told.status));
   import.handle = {};
   unfinished_.erase(import.label);
   Part& part = parts_[import.partition];
@@ -84,11 +85,11 @@ void Trial::commit(Import& import) {
   }
   const PartitionState state = engine_->open(import.partition);
   if (state.applied_index != import.index || state.applied_term != kTerm) {
-    wrong(about(import) + ": after the commit the partition stands at index " +
+    wrong(about(import) + ": after the commit the partition is at index " +
           std::to_string(state.applied_index) + ", term " + std::to_string(state.applied_term));
   }
   if (state.generation <= generation) {
-    wrong(about(import) + ": the commit has not switched to a higher generation");
+    wrong(about(import) + ": the commit did not increase the generation");
   }
   part.generation = state.generation;
   const std::string label = string_of(engine_->storage().import_label(import.partition));
@@ -102,7 +103,7 @@ void Trial::drop(uint32_t partition) {
   const Told& told = engine_->ask_until_ready<Told>("submit_drop", [&](Told* done) {
     engine_->storage().submit_drop(engine_->loop(), partition, done);
   });
-  if (!told.status.ok()) wrong("submit_drop ended with " + grey::describe(told.status));
+  if (!told.status.ok()) wrong("submit_drop returned " + grey::describe(told.status));
   parts_.erase(partition);
   dropped_.insert(partition);
   for (auto& [label, unfinished] : unfinished_) {

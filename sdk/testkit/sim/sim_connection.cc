@@ -68,7 +68,7 @@ void SimConnection::deliver(int side) {
     if (segment.kind == Kind::data) {
       other.stream->arrived(std::move(segment.bytes));
     } else if (segment.kind == Kind::end) {
-      other.stream->ended(make_status(StatusCode::closed, "the other side closed"));
+      other.stream->ended(make_status(StatusCode::closed, "connection closed by peer"));
     } else {
       other.stream->ended(make_status(StatusCode::io_error, "connection reset", 104));
     }
@@ -91,7 +91,7 @@ void SimConnection::stall(int side) {
     End& waiting = self->ends_[side];
     if (!waiting.stalled || waiting.stall_number != number) return;
     if (waiting.stream) {
-      waiting.stream->ended(make_status(StatusCode::timed_out, "the other side is silent", 110));
+      waiting.stream->ended(make_status(StatusCode::timed_out, "connection timed out", 110));
     }
     waiting.sent.clear();
   });

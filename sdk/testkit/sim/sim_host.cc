@@ -74,7 +74,7 @@ Status SimHost::join_cluster(const uint8_t cluster_id[16], uint32_t number) noex
   const uint8_t zero[16] = {};
   const bool same = std::memcmp(identity.cluster_id, cluster_id, 16) == 0;
   if (std::memcmp(identity.cluster_id, zero, 16) != 0 && (!same || identity.number != number)) {
-    return make_status(StatusCode::failed_precondition, "the node belongs to a cluster already");
+    return make_status(StatusCode::failed_precondition, "the node already belongs to a cluster");
   }
   if (process_->doomed()) return make_status(StatusCode::io_error, "power loss");
   std::memcpy(identity.cluster_id, cluster_id, 16);
@@ -94,8 +94,7 @@ Status SimHost::raise_level(uint32_t level) noexcept {
 }
 
 void SimHost::request_shutdown(const char* reason) noexcept {
-  process_->log(plugin_, LogLevel::error,
-                std::string("requests the end of the process: ") + reason);
+  process_->log(plugin_, LogLevel::error, std::string("requests process exit: ") + reason);
   if (process_->on_shutdown) process_->on_shutdown(plugin_ + ": " + reason);
 }
 

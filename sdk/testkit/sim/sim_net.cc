@@ -131,7 +131,7 @@ void SimNet::connect(Loop* loop, const char* address, uint64_t timeout_ns,
   const uint32_t own = process_->node()->number();
   SimWorld* world = process_->world();
   world->after(timeout_ns, process_,
-               [fail] { fail(make_status(StatusCode::timed_out, "no answer", 110)); });
+               [fail] { fail(make_status(StatusCode::timed_out, "connection timed out", 110)); });
   if (process_->doomed()) return;
   const SimNetwork::Port port = {node->number(), target.port};
   world->after(network()->latency_ns(own, port.first), process_,

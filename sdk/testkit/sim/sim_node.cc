@@ -57,7 +57,7 @@ SimProcess* SimNode::boot(uint32_t loop_count) {
 }
 
 void SimNode::crash(bool power_loss) {
-  world_->trace().line(world_->now_ns(), name_ + (power_loss ? " loses its power" : " is killed"));
+  world_->trace().line(world_->now_ns(), name_ + (power_loss ? " loses power" : " is killed"));
   if (power_loss) powered_ = false;
   if (process_) {
     SimProcess* ended = std::exchange(process_, nullptr);

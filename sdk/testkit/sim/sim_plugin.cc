@@ -27,7 +27,7 @@ bool load_plugin(const std::string& path, SimPlugin* out, std::string* error) {
     return false;
   }
   if (out->descriptor->sdk_major != kSdkMajor || out->descriptor->sdk_minor > kSdkMinor) {
-    *error = path + " was made for another version of the SDK";
+    *error = path + " was built for another SDK version";
     return false;
   }
   return true;
@@ -36,7 +36,7 @@ bool load_plugin(const std::string& path, SimPlugin* out, std::string* error) {
 bool load_sim_plugin(const std::string& path, SimPlugin* out, std::string* error) {
   if (!load_plugin(path, out, error)) return false;
   if (out->descriptor->flags & (kOwnsThreads | kOwnsIo)) {
-    *error = path + " has threads or files of its own and cannot be simulated";
+    *error = path + " uses its own threads or I/O and cannot be simulated";
     return false;
   }
   return true;

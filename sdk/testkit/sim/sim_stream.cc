@@ -46,7 +46,7 @@ Status SimStream::queue(Buffer bytes) {
   plan_flush();
   if (queued_bytes_ <= kHighWaterBytes) return ok_status();
   writable_below_ = queued_bytes_ / 2;
-  return make_status(StatusCode::busy, "more waits than the high-water mark");
+  return make_status(StatusCode::busy, "send queue is above the high-water mark");
 }
 
 void SimStream::plan_flush() {

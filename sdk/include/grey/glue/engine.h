@@ -35,7 +35,7 @@ inline bool fits(const StorageLimits& limits, const ScanItem* items, uint32_t co
                      [&](const ScanItem& item) { return fits(limits, item.key, item.value); });
 }
 inline Status too_large() {
-  return make_status(StatusCode::too_large, "a key or a value is larger than the engine takes");
+  return make_status(StatusCode::too_large, "key or value exceeds the engine's size limit");
 }
 
 // Runs `work`, which gives a status, on a worker, and tells `done` on `loop`; `busy` where the
@@ -47,8 +47,7 @@ void run_on_worker(Workers* workers, Loop* loop, Completion* done, Work work) {
     post(loop, [done, status] { done->complete(status); });
   };
   if (submit(workers, std::move(task))) return;
-  post(loop,
-       [done] { done->complete(make_status(StatusCode::busy, "the workers' queue is full")); });
+  post(loop, [done] { done->complete(make_status(StatusCode::busy, "the worker queue is full")); });
 }
 
 // A page of a scan while it is filled. Its bytes are copies in one arena: an iterator's do not
@@ -114,7 +113,7 @@ void scan_on_worker(Workers* workers, Loop* loop, ScanDone* done, Work work) {
   };
   if (submit(workers, std::move(task))) return;
   post(loop, [done] {
-    done->page(make_status(StatusCode::busy, "the workers' queue is full"), nullptr, 0, false);
+    done->page(make_status(StatusCode::busy, "the worker queue is full"), nullptr, 0, false);
   });
 }
 
@@ -132,7 +131,7 @@ void get_on_worker(Workers* workers, Loop* loop, ValueDone* done, Work work) {
   };
   if (submit(workers, std::move(task))) return;
   post(loop, [done] {
-    done->got(make_status(StatusCode::busy, "the workers' queue is full"), {nullptr, 0});
+    done->got(make_status(StatusCode::busy, "the worker queue is full"), {nullptr, 0});
   });
 }
 

@@ -27,7 +27,7 @@ struct SilentExaminer final : Examiner {
   void progress(const char*, uint64_t, uint64_t) noexcept override {}
   void found(const Finding*) noexcept override {}
   Status set_aside(const char*) noexcept override {
-    return make_status(StatusCode::failed_precondition, "a check changes nothing");
+    return make_status(StatusCode::failed_precondition, "cannot write during a read-only check");
   }
   Status keep_copy(const char* path) noexcept override { return set_aside(path); }
 };

@@ -16,7 +16,7 @@
 namespace grey {
 
 static_assert(std::endian::native == std::endian::little,
-              "numbers are written as they stand in memory");
+              "the wire format requires a little-endian host");
 
 // Appends to bytes that the caller keeps: a std::string, a std::vector<uint8_t> or WireMemory.
 template <typename Bytes = std::string>
