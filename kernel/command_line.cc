@@ -11,18 +11,18 @@ namespace options = boost::program_options;
 constexpr char kArgument[] = "argument";  // what stands without a name; no option of its own
 
 constexpr CommandOption kOptions[] = {
-    {"config", "FILE", "the configuration"},
+    {"config", "FILE", "configuration file"},
     {"check", nullptr,
-     "check the configuration and the plugins it asks for, run and touch nothing"},
+     "validate the configuration and its plugins, then exit without changing anything"},
     {"check-plugins", nullptr,
-     "run, and log which plugin holds an event loop; for those who write one"},
+     "run the node and log plugins that block an event loop (for plugin authors)"},
     {"offline", "VERB",
-     "work on the data directory of a node that does not run; greyctl fsck, repair and snapshot "
-     "restore use it"},
-    {"data-dir", "DIR", "with --offline, instead of --config: the directory alone"},
-    {"config-reference", nullptr, "print every key of the configuration, as Markdown"},
+     "operate on a stopped node's data directory; used by greyctl fsck, repair and snapshot "
+     "restore"},
+    {"data-dir", "DIR", "data directory for --offline, instead of --config"},
+    {"config-reference", nullptr, "print the configuration reference as Markdown"},
     {"version", nullptr, "print the version"},
-    {"help", nullptr, "print this"}};
+    {"help", nullptr, "print this help"}};
 
 options::options_description known_options() {
   options::options_description known("Options", 100);
@@ -54,10 +54,10 @@ const char kUsage[] =
 const char kExample[] =
     "greyd --config /etc/grey/grey.yaml --check && greyd --config /etc/grey/grey.yaml";
 const char kEnding[] =
-    "SIGTERM and SIGINT end it in an orderly way; a second one ends it at once.\n"
-    "Exit status: 0 stopped as asked, 1 failed, 64 wrong usage, 65 damaged data directory, 78 "
-    "wrong\n"
-    "configuration. After the last two starting it again is in vain. With --offline as greyctl.\n";
+    "SIGTERM or SIGINT starts a graceful shutdown; a second signal exits immediately.\n"
+    "Exit status: 0 clean shutdown, 1 failure, 64 usage error, 65 corrupt data directory, 78 "
+    "invalid\n"
+    "configuration. Restarting does not fix 65 or 78. --offline uses greyctl's exit statuses.\n";
 
 std::span<const CommandOption> command_options() {
   return kOptions;
@@ -95,9 +95,9 @@ CommandLine read_command_line(int argc, const char* const* argv) {
   } else if (given.count("offline")) {
     command.action = Action::offline;
   } else if (!command.offline.arguments.empty()) {
-    command.error = "\"" + command.offline.arguments[0] + "\" is no option";
+    command.error = "\"" + command.offline.arguments[0] + "\" is not an option";
   } else if (!command.offline.data_dir.empty()) {
-    command.error = "--data-dir goes with --offline only; a node has node.data_dir";
+    command.error = "--data-dir requires --offline; to run a node, set node.data_dir";
   } else if (command.config_file.empty()) {
     command.error = "--config FILE is missing";
   } else {

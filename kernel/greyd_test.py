@@ -113,7 +113,7 @@ runtime: {{loops: 2}}
             command = ["prlimit", f"--nofile={limit}:{limit}", self.greyd]
             process = Process([*command, "--config", config, "--check"])
             self.assertEqual(process.wait(), 0, process.output)
-            self.assertEqual(f"may have only {limit} files open" in process.output, few)
+            self.assertEqual(f"open file limit is only {limit}:" in process.output, few)
 
     def test_more_loops_than_there_are_files_for_are_refused(self):
         config = self.write_config()
@@ -189,8 +189,8 @@ runtime: {{loops: 2}}
 plugins: {options: {raft: {workers: 99}}}""")
         status, output = self.run_to_end("--config", config, "--check")
         self.assertEqual(status, 78)
-        self.assertRegex(output, r"grey\.yaml:11:\d+: security\.tls\.enabled: asks for the "
-                                 r"transport plugin \"tls\", which is not in " + self.plugins)
+        self.assertRegex(output, r"grey\.yaml:11:\d+: security\.tls\.enabled: the "
+                                 r"transport plugin \"tls\" was not found in " + self.plugins)
         self.assertIn("plugins.options.raft.workers", output)
 
     def test_a_plugin_of_another_sdk_is_refused_before_it_runs(self):
@@ -208,7 +208,7 @@ plugins: {options: {raft: {workers: 99}}}""")
         os.chmod(os.path.join(self.plugins, "api_http.so"), 0o777)
         status, output = self.run_to_end("--config", self.write_config(), "--check")
         self.assertEqual(status, 78)
-        self.assertIn("may be written to by others", output)
+        self.assertIn("is writable by other users", output)
 
     # --offline
 
@@ -226,7 +226,7 @@ plugins: {options: {raft: {workers: 99}}}""")
     def test_arguments_belong_to_offline_work(self):
         status, output = self.run_to_end("--config", self.write_config(), "fsck")
         self.assertEqual(status, 64)
-        self.assertIn('"fsck" is no option', output)
+        self.assertIn('"fsck" is not an option', output)
 
     # Running
 
@@ -309,7 +309,7 @@ plugins: {{options: {{http: {{behaviour: dump}}}}}}""")
         config = self.write_config("plugins: {options: {kv: {behaviour: quit}}}")
         status, output = self.run_to_end("--config", config)
         self.assertEqual(status, 1)
-        self.assertIn("plugin kv ends this process: was told to quit", output)
+        self.assertIn("plugin kv requested shutdown: was told to quit", output)
         self.assertIn("[raft] test: stop", output)
 
     def test_a_second_signal_ends_it_at_once(self):
@@ -393,7 +393,7 @@ plugins: {{options: {{http: {{behaviour: dump}}}}}}""")
     def test_sighup_without_tls_changes_nothing_and_says_so(self):
         process = self.start(self.write_config())
         process.signal(signal.SIGHUP)
-        process.wait_for("nothing to reload: the configuration is read at the start only")
+        process.wait_for("nothing to reload: configuration changes require a restart")
         process.signal(signal.SIGTERM)
         self.assertEqual(process.wait(), 0)
 

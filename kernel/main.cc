@@ -129,10 +129,9 @@ int run(const CommandLine& command) {
   const std::string too_few =
       descriptors.problem(loop_count(config), config.cluster.bootstrap_peers.size());
   if (!too_few.empty()) {
-    return refuse(
-        {config.source.error_at("runtime.loops", too_few, "",
-                                "a higher limit (LimitNOFILE= of the service, ulimit -Hn), or "
-                                "fewer loops")});
+    return refuse({config.source.error_at(
+        "runtime.loops", too_few, "",
+        "a higher open file limit (systemd LimitNOFILE=, ulimit -Hn), or fewer loops")});
   }
   const CredentialCheck credentials = check_credentials(config, SystemClock().wall_ms());
   if (!credentials.errors.empty()) return refuse(credentials.errors);

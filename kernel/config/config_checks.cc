@@ -60,10 +60,9 @@ class Checker {
 void Checker::check_cluster() {
   if (!usable({"cluster.bootstrap_peers"})) return;
   if (given("cluster.bootstrap_peers") && config_.cluster.bootstrap_peers.empty()) {
-    report(
-        "cluster.bootstrap_peers",
-        "without peers there is nothing to form; leave the section out for a cluster of one node",
-        "an empty list", "at least one address");
+    report("cluster.bootstrap_peers",
+           "must not be empty; omit the section for a single-node cluster", "an empty list",
+           "at least one address");
   }
   if (!given("cluster.bootstrap_expect")) config_.cluster.bootstrap_expect = peers();
   if (!usable({"cluster.bootstrap_expect"})) return;
@@ -71,8 +70,8 @@ void Checker::check_cluster() {
     const std::string length = std::to_string(peers());
     report("cluster.bootstrap_expect",
            given("cluster.bootstrap_peers")
-               ? "a cluster forms when all bootstrap_peers have answered, and there are " + length
-               : "without bootstrap_peers the node is a cluster of its own",
+               ? "must equal the number of bootstrap_peers, which is " + length
+               : "without bootstrap_peers the cluster has a single node",
            std::to_string(config_.cluster.bootstrap_expect), length);
   }
 }
@@ -86,8 +85,8 @@ void Checker::check_replication() {
       storage.replication_factor > peers()) {
     report(factor_key,
            config_.cluster.bootstrap_peers.empty()
-               ? "without bootstrap_peers the node is a cluster of its own and keeps one replica"
-               : "each replica is on a node of its own, and bootstrap_peers lists " +
+               ? "without bootstrap_peers the cluster has a single node and one replica"
+               : "each replica needs a separate node, and bootstrap_peers lists " +
                      std::to_string(peers()),
            std::to_string(storage.replication_factor),
            peers() == 1 ? "1" : "1 to " + std::to_string(peers()));
@@ -97,7 +96,7 @@ void Checker::check_replication() {
   check_quorum("storage.write_quorum", storage.write_quorum,
                "two sides of a partition could each accept writes that the other never sees");
   check_quorum("storage.read_quorum", storage.read_quorum,
-               "a leader that was replaced could go on answering old values");
+               "a deposed leader could serve stale reads");
 }
 
 void Checker::check_quorum(std::string_view key, std::int64_t& quorum, const std::string& danger) {
@@ -127,8 +126,8 @@ void Checker::check_consensus() {
   if (consensus.heartbeat_interval_ms * 2 <= consensus.election_timeout_ms) return;
   const auto ms = [](std::int64_t value) { return std::to_string(value) + "ms"; };
   const std::string why =
-      "heartbeat_interval must be at most half of election_timeout: one lost heartbeat must not "
-      "call an election";
+      "heartbeat_interval must be at most half of election_timeout, so that one lost heartbeat "
+      "does not trigger an election";
   if (first_given(config_, {heartbeat, election}) == heartbeat) {
     report(heartbeat, why, ms(consensus.heartbeat_interval_ms),
            "up to " + ms(consensus.election_timeout_ms / 2));
@@ -160,9 +159,9 @@ void Checker::check_addresses() {
       const Address& other = blamed == a.key ? b : a;
       const Address& own = blamed == a.key ? a : b;
       report(blamed,
-             "clashes with " + std::string(other.key) + " " +
-                 in_quotes(other.endpoint.to_string()) + ": one port serves one purpose",
-             in_quotes(own.endpoint.to_string()), "a port of its own");
+             "conflicts with " + std::string(other.key) + " " +
+                 in_quotes(other.endpoint.to_string()) + ": listeners cannot share a port",
+             in_quotes(own.endpoint.to_string()), "a different port");
     }
   }
 }
@@ -180,9 +179,9 @@ void Checker::check_tls_files() {
   require("security.tls.cert_file", tls.cert_file, "TLS needs this node's certificate");
   require("security.tls.key_file", tls.key_file, "TLS needs the key of this node's certificate");
   if (usable({"security.tls.client_auth"}) && tls.client_auth != "none") {
-    require("security.tls.ca_file", tls.ca_file, "client_auth needs authorities to verify by");
+    require("security.tls.ca_file", tls.ca_file, "client_auth requires a CA bundle");
   } else if (usable({"security.mtls.enabled"}) && config_.security.mtls.enabled) {
-    require("security.tls.ca_file", tls.ca_file, "mTLS needs authorities to verify by");
+    require("security.tls.ca_file", tls.ca_file, "mTLS requires a CA bundle");
   }
 }
 
@@ -209,20 +208,20 @@ void Checker::check_security() {
   } else {
     check_tls_files();
     if (config_.plugins.transport == "tcp") {
-      report("plugins.transport",
-             "security.tls.enabled asks for encryption, and tcp would send plaintext", "\"tcp\"",
-             "tls, or another transport that encrypts");
+      report("plugins.transport", "tcp would send plaintext, but security.tls.enabled is true",
+             "\"tcp\"", "tls, or another transport that encrypts");
     }
   }
   if (usable({"security.mtls.enabled"}) && mtls.verify_client && !mtls.enabled) {
-    report("security.mtls.verify_client", "nodes show no certificates without mtls.enabled", "true",
+    report("security.mtls.verify_client",
+           "nodes present no client certificates without mtls.enabled", "true",
            "only with security.mtls.enabled: true");
   }
   for (std::string_view key :
        {"security.tls.cert_file", "security.tls.key_file", "security.tls.ca_file"}) {
     if (!given(key) || given("security.tls.enabled")) continue;
-    report(key, "a certificate is named, and security.tls.enabled is not said: " + plaintext, "",
-           "security.tls.enabled: true, or false to keep the files for later");
+    report(key, "a certificate is configured, but security.tls.enabled is not set: " + plaintext,
+           "", "security.tls.enabled: true, or false to keep the files for later");
     break;
   }
 }

@@ -110,7 +110,7 @@ TEST(ConfigChecksTest, QuorumBelowTheMajorityIsRefusedWithTheReason) {
       "found 1; allowed: 2 to 3\n");
   EXPECT_THAT(errors_of(kFive + "storage: {replication_factor: 4, read_quorum: 2}\n"),
               HasSubstr("storage.read_quorum: below the majority of replication_factor 4, which is "
-                        "3: a leader that was replaced could go on answering old values"));
+                        "3: a deposed leader could serve stale reads"));
 }
 
 TEST(ConfigChecksTest, QuorumAboveTheFactorIsRefused) {
@@ -126,20 +126,19 @@ TEST(ConfigChecksTest, QuorumsMayBeRaised) {
 
 TEST(ConfigChecksTest, FactorAboveThePeersIsRefused) {
   EXPECT_EQ(errors_of(kThree + "storage:\n  replication_factor: 4\n"),
-            "grey.yaml:5:23: storage.replication_factor: each replica is on a node of its own, and "
+            "grey.yaml:5:23: storage.replication_factor: each replica needs a separate node, and "
             "bootstrap_peers lists 3; found 4; allowed: 1 to 3\n");
   EXPECT_EQ(errors_of(kNode + "storage: {replication_factor: 3}\n"),
-            "grey.yaml:3:31: storage.replication_factor: without bootstrap_peers the node is a "
-            "cluster of its own and keeps one replica; found 3; allowed: 1\n");
+            "grey.yaml:3:31: storage.replication_factor: without bootstrap_peers the cluster has a "
+            "single node and one replica; found 3; allowed: 1\n");
 }
 
 TEST(ConfigChecksTest, ExpectMustBeTheLengthOfTheList) {
-  EXPECT_EQ(
-      errors_of(kNode + "cluster:\n  bootstrap_peers: [a:1, b:1]\n  bootstrap_expect: 3\n"),
-      "grey.yaml:5:21: cluster.bootstrap_expect: a cluster forms when all bootstrap_peers have "
-      "answered, and there are 2; found 3; allowed: 2\n");
+  EXPECT_EQ(errors_of(kNode + "cluster:\n  bootstrap_peers: [a:1, b:1]\n  bootstrap_expect: 3\n"),
+            "grey.yaml:5:21: cluster.bootstrap_expect: must equal the number of bootstrap_peers, "
+            "which is 2; found 3; allowed: 2\n");
   EXPECT_THAT(errors_of(kNode + "cluster: {bootstrap_expect: 3}\n"),
-              HasSubstr("without bootstrap_peers the node is a cluster of its own; found 3"));
+              HasSubstr("without bootstrap_peers the cluster has a single node; found 3"));
   EXPECT_EQ(errors_of(kNode + "cluster: {bootstrap_expect: 1}\n"), "");
   EXPECT_THAT(errors_of(kNode + "cluster: {bootstrap_peers: []}\n"), HasSubstr("an empty list"));
 }
@@ -161,19 +160,18 @@ TEST(ConfigChecksTest, HeartbeatsMustFitTwiceIntoTheElectionTimeout) {
       500);
   EXPECT_EQ(errors_of(kNode + "consensus:\n  heartbeat_interval: 501ms\n"),
             "grey.yaml:4:23: consensus.heartbeat_interval: heartbeat_interval must be at most half "
-            "of election_timeout: one lost heartbeat must not call an election; found 501ms; "
-            "allowed: up to 500ms\n");
+            "of election_timeout, so that one lost heartbeat does not trigger an election; found "
+            "501ms; allowed: up to 500ms\n");
   EXPECT_THAT(errors_of(kNode + "consensus:\n  election_timeout: 200ms\n"),
               StartsWith("grey.yaml:4:21: consensus.election_timeout: "));
 }
 
 TEST(ConfigChecksTest, OwnPortsMustNotClash) {
-  EXPECT_EQ(
-      errors_of(kNode + "network:\n  raft_addr: 127.0.0.1:8080\n"),
-      "grey.yaml:4:14: network.raft_addr: clashes with network.api_addr \"0.0.0.0:8080\": one "
-      "port serves one purpose; found \"127.0.0.1:8080\"; allowed: a port of its own\n");
+  EXPECT_EQ(errors_of(kNode + "network:\n  raft_addr: 127.0.0.1:8080\n"),
+            "grey.yaml:4:14: network.raft_addr: conflicts with network.api_addr \"0.0.0.0:8080\": "
+            "listeners cannot share a port; found \"127.0.0.1:8080\"; allowed: a different port\n");
   EXPECT_THAT(errors_of(kNode + "network:\n  api_addr: 0.0.0.0:10080\n"),
-              StartsWith("grey.yaml:4:13: network.api_addr: clashes with network.metrics_addr"));
+              StartsWith("grey.yaml:4:13: network.api_addr: conflicts with network.metrics_addr"));
   EXPECT_EQ(errors_of(kNode + "network: {api_addr: 127.0.0.1:1, raft_addr: 127.0.0.2:1}\n"), "");
 }
 
@@ -197,7 +195,8 @@ TEST(ConfigChecksTest, TlsNeedsItsFiles) {
             "grey.yaml:3:27: security.tls.cert_file: missing: TLS needs this node's certificate; "
             "allowed: a PEM file\n");
   EXPECT_THAT(errors_of(kTls + "    client_auth: require\n"), HasSubstr("security.tls.ca_file"));
-  EXPECT_THAT(errors_of(kTls + "  mtls: {enabled: true}\n"), HasSubstr("mTLS needs authorities"));
+  EXPECT_THAT(errors_of(kTls + "  mtls: {enabled: true}\n"),
+              HasSubstr("mTLS requires a CA bundle"));
 }
 
 TEST(ConfigChecksTest, NeverASilentPlaintext) {
@@ -209,9 +208,9 @@ TEST(ConfigChecksTest, NeverASilentPlaintext) {
             "encrypted or verified; found true; allowed: only with security.tls.enabled: true\n");
   EXPECT_THAT(security("tls: {client_auth: require}"), HasSubstr("3:31: security.tls.client_auth"));
   EXPECT_THAT(security("tls: {enabled: false, client_auth: request}"), HasSubstr("client_auth"));
-  EXPECT_THAT(security("mtls: {verify_client: true}"), HasSubstr("show no certificates"));
+  EXPECT_THAT(security("mtls: {verify_client: true}"), HasSubstr("present no client certificates"));
   EXPECT_THAT(security("tls: {cert_file: /c, key_file: /k}"),
-              HasSubstr("security.tls.enabled is not said"));
+              HasSubstr("security.tls.enabled is not set"));
   EXPECT_EQ(security("tls: {enabled: false, cert_file: /c, key_file: /k}"), "");
   EXPECT_THAT(errors_of(kTls + "plugins: {transport: tcp}\n"), HasSubstr("would send plaintext"));
   EXPECT_THAT(errors_of(kNode + "plugins: {transport: tls}\n"),

@@ -23,7 +23,7 @@ std::string ConfigError::text() const {
       suggestion.empty() ? "" : "did you mean " + in_quotes(suggestion) + "?";
   if (kind == ConfigErrorKind::unknown_key) {
     if (!question.empty()) append_part(sentence, question);
-    if (!allowed.empty()) sentence += " (known here: " + allowed + ")";
+    if (!allowed.empty()) sentence += " (expected one of: " + allowed + ")";
   } else {
     if (!allowed.empty()) append_part(sentence, "allowed: " + allowed);
     if (!question.empty()) append_part(sentence, question);

@@ -157,7 +157,7 @@ bool ConfigReader::take_name(const std::string& section, const YamlNode::Entry& 
   const YamlNode& name = *entry.key;
   if (name.kind != YamlNode::Kind::scalar) {
     ConfigError& error = report(ConfigErrorKind::syntax, place_of(*entry.value, name), section,
-                                "a key is a plain name");
+                                "a key must be a plain name");
     error.found = found_words(name);
     return false;
   }
@@ -196,7 +196,7 @@ void ConfigReader::read_key(const KeySpec& key, const YamlNode& name, const Yaml
   if (value.kind != wanted) {
     const bool unlisted = key.is_list && value.kind == YamlNode::Kind::scalar;
     ConfigError& error = report(ConfigErrorKind::wrong_value, mark, dotted,
-                                unlisted ? "a list is written [a, b]" : "");
+                                unlisted ? "expected a list such as [a, b]" : "");
     error.found = found_words(value);
     error.allowed = describe_allowed(key);
     unusable_.insert(dotted);
@@ -234,7 +234,7 @@ void ConfigReader::read_list(const KeySpec& key, const YamlNode& list) {
                                     [&](const Value& other) { return same_value(other, value); });
     if (good && first != values.end()) {
       report(ConfigErrorKind::conflict, item.mark, dotted,
-             in_quotes(item.text) + " stands in the list twice");
+             in_quotes(item.text) + " is listed twice");
       good = false;
     }
     if (!good) {
@@ -289,7 +289,7 @@ void ConfigReader::read_plugin_options(const YamlNode& node) {
     const std::string& plugin = entry.key->text;
     if (!read_value(ValueType::name, "", plugin).value) {
       ConfigError& error = report(ConfigErrorKind::wrong_value, entry.key->mark, section,
-                                  "options stand under the name of their plugin");
+                                  "options must be nested under a plugin name");
       error.found = in_quotes(plugin);
       error.allowed = describe_allowed(ValueType::name, "");
       continue;

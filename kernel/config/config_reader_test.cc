@@ -19,13 +19,14 @@ const std::string kNode = "node:\n  id: n\n";  // the least that is valid; two l
 
 TEST(ConfigReaderTest, UnknownKeyIsNamedWithItsPlaceAndTheNearestKey) {
   EXPECT_EQ(errors_of(kNode + "storage:\n  shard: 3\n"),
-            "grey.yaml:4:3: storage.shard: unknown key; did you mean \"shards\"? (known here: "
+            "grey.yaml:4:3: storage.shard: unknown key; did you mean \"shards\"? (expected one of: "
             "engine, shards, replication_factor, write_quorum, read_quorum)\n");
   EXPECT_THAT(errors_of(kNode + "storge: {}\n"),
-              StartsWith("grey.yaml:3:1: storge: unknown key; did you mean \"storage\"? (known "
-                         "here: node, network, "));
-  EXPECT_THAT(errors_of(kNode + "security:\n  tls: {cert: x}\n"),
-              StartsWith("grey.yaml:4:9: security.tls.cert: unknown key (known here: enabled, "));
+              StartsWith("grey.yaml:3:1: storge: unknown key; did you mean \"storage\"? (expected "
+                         "one of: node, network, "));
+  EXPECT_THAT(
+      errors_of(kNode + "security:\n  tls: {cert: x}\n"),
+      StartsWith("grey.yaml:4:9: security.tls.cert: unknown key (expected one of: enabled, "));
 }
 
 TEST(ConfigReaderTest, RightNameInTheWrongSectionIsSuggestedInFull) {
@@ -84,11 +85,12 @@ TEST(ConfigReaderTest, ValueOfTheWrongShape) {
   EXPECT_EQ(errors_of(kNode + "storage:\n  shards:\n"),
             "grey.yaml:4:3: storage.shards: found nothing; allowed: an integer from 1 to 16384\n");
   EXPECT_THAT(errors_of(kNode + "plugins: {api: http}\n"),
-              StartsWith("grey.yaml:3:16: plugins.api: a list is written [a, b]; found \"http\"; "
-                         "allowed: a list, each a plugin's name"));
+              StartsWith("grey.yaml:3:16: plugins.api: expected a list such as [a, b]; found "
+                         "\"http\"; allowed: a list, each a plugin's name"));
   EXPECT_THAT(errors_of("just text\n"), StartsWith("grey.yaml:1:1: found \"just text\"; allowed: a "
                                                    "section with the keys node, network"));
-  EXPECT_THAT(errors_of(kNode + "? [a]\n: 1\n"), HasSubstr("a key is a plain name; found a list"));
+  EXPECT_THAT(errors_of(kNode + "? [a]\n: 1\n"),
+              HasSubstr("a key must be a plain name; found a list"));
 }
 
 TEST(ConfigReaderTest, ListElementsAreNumbered) {
@@ -98,8 +100,8 @@ TEST(ConfigReaderTest, ListElementsAreNumbered) {
             "grey.yaml:7:7: cluster.bootstrap_peers[2]: found a section; allowed: host:port or "
             "[v6]:port, port 1 to 65535\n");
   EXPECT_EQ(errors_of(kNode + "cluster:\n  bootstrap_peers: [a:1, b:1, A:1]\n"),
-            "grey.yaml:4:31: cluster.bootstrap_peers[2]: \"A:1\" stands in the list twice\n");
-  EXPECT_THAT(errors_of(kNode + "plugins: {metrics: [a, a]}\n"), HasSubstr("in the list twice"));
+            "grey.yaml:4:31: cluster.bootstrap_peers[2]: \"A:1\" is listed twice\n");
+  EXPECT_THAT(errors_of(kNode + "plugins: {metrics: [a, a]}\n"), HasSubstr("is listed twice"));
 }
 
 TEST(ConfigReaderTest, MissingRequiredKeyStandsAtItsSection) {
@@ -193,7 +195,7 @@ TEST(ConfigReaderTest, PluginOptionsOfTheWrongShape) {
     return errors_of(kNode + "plugins:\n  options: " + options + "\n");
   };
   EXPECT_THAT(errors("5"), StartsWith("grey.yaml:4:12: plugins.options: found \"5\"; allowed: a "));
-  EXPECT_THAT(errors("{../x: {a: 1}}"), HasSubstr("options stand under the name of their plugin"));
+  EXPECT_THAT(errors("{../x: {a: 1}}"), HasSubstr("options must be nested under a plugin name"));
   EXPECT_THAT(errors("{raft: 5}"), HasSubstr(":4:19: plugins.options.raft: found \"5\""));
   EXPECT_THAT(errors("{raft: {a: [[1]]}}"),
               HasSubstr(":4:24: plugins.options.raft.a: found a list; allowed: a list of single"));

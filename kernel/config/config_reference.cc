@@ -108,12 +108,10 @@ std::string annotated_config_yaml() {
   std::string out;
   add_comment(
       out, "",
-      "The configuration of a Grey Distributed node. `greyd --config FILE --check` says what "
-      "is wrong with it.");
+      "Grey Distributed node configuration. Validate it with `greyd --config FILE --check`.");
   add_comment(out, "",
-              "Every key is named here; those that begin with `#` directly before the name are "
-              "optional. `${NAME}` in a value is the environment variable NAME, and `$${` a "
-              "literal `${`.");
+              "This file lists every key; commented-out keys are optional. `${NAME}` in a value "
+              "expands to the environment variable NAME. Write `$${` for a literal `${`.");
   for (const SectionSpec& section : config_sections()) {
     const std::string indent = indent_of(section.name);
     out += "\n";

@@ -60,10 +60,10 @@ std::optional<Numeric> numeric_of(std::string_view host) {
 std::string use_problem(const Numeric& numeric) {
   const auto& bytes = numeric.bytes;
   const bool multicast = numeric.is_v4() ? bytes[12] >= 224 : bytes[0] == 0xff;
-  if (multicast) return "a multicast or broadcast address, which no machine has as its own";
+  if (multicast) return "a multicast or broadcast address is not allowed";
   const bool link_local = bytes[0] == 0xfe && (bytes[1] & 0xc0) == 0x80;
   if (link_local && numeric.scope.empty()) {
-    return "a link-local address is of no use without its interface, as in fe80::1%eth0";
+    return "a link-local address requires an interface, as in fe80::1%eth0";
   }
   return "";
 }
@@ -77,7 +77,7 @@ std::string name_problem(std::string_view host) {
       label = 0;
       continue;
     }
-    if (!is_label_char(c)) return "the host name has a character that host names do not have";
+    if (!is_label_char(c)) return "the host name contains an invalid character";
     if (++label > kMaxLabelLength) return "a part of the host name is longer than 63 characters";
   }
   return label == 0 ? "the host name has an empty part between dots" : "";
@@ -94,19 +94,20 @@ std::string split(std::string_view text, std::string_view& host, std::string_vie
     if (close == std::string_view::npos)
       return "the closing bracket of the IPv6 address is missing";
     host = text.substr(1, close - 1);
-    if (host.find(':') == std::string_view::npos) return "only IPv6 addresses stand in brackets";
+    if (host.find(':') == std::string_view::npos)
+      return "brackets are only valid around IPv6 addresses";
     text.remove_prefix(close + 1);
     if (!text.starts_with(':')) return "the port is missing";
     port = text.substr(1);
     return "";
   }
   if (text.find("://") != std::string_view::npos) {
-    return "it is a URL: leave out what stands before the host";
+    return "expected an address, not a URL: remove the scheme";
   }
   const auto colon = text.find(':');
   if (colon == std::string_view::npos) return "the port is missing";
   if (text.find(':', colon + 1) != std::string_view::npos) {
-    return "an IPv6 address stands in brackets";
+    return "an IPv6 address must be in brackets";
   }
   host = text.substr(0, colon);
   port = text.substr(colon + 1);

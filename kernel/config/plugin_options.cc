@@ -34,7 +34,8 @@ std::optional<ConfigError> value_error(const PluginOption& option, const OptionS
   error.allowed = describe_allowed(spec);
   error.found = in_quotes(option.items ? list_of(*option.items) : option.text);
   if (spec.is_list != option.items.has_value()) {
-    error.problem = spec.is_list ? "a list is written [a, b]" : "a single value, not a list";
+    error.problem =
+        spec.is_list ? "expected a list such as [a, b]" : "expected a single value, not a list";
     return error;
   }
   for (const std::string& text : option.items.value_or(std::vector{option.text})) {

@@ -51,11 +51,11 @@ TEST(PluginOptionsTest, EveryTypeIsAccepted) {
 TEST(PluginOptionsTest, UnknownOption) {
   EXPECT_EQ(
       errors_of("blok_cache", "1GiB"),
-      "grey.yaml:7:20: plugins.options.rocksdb.blok_cache: the plugin has no such option; did "
-      "you mean \"block_cache\"? (known here: block_cache, compaction.threads, compression, "
+      "grey.yaml:7:20: plugins.options.rocksdb.blok_cache: the plugin has no such option; did you "
+      "mean \"block_cache\"? (expected one of: block_cache, compaction.threads, compression, "
       "sync_bytes, flush_after, paranoid, label, broken, upstream, spool, origins, modes)\n");
   const PluginOptions options{"raft", "grey.yaml", {}, {{"a", "1", {1, 1}}}};
-  EXPECT_THAT(errors_text(check_plugin_options(options, {})), HasSubstr("(known here: none)"));
+  EXPECT_THAT(errors_text(check_plugin_options(options, {})), HasSubstr("(expected one of: none)"));
 }
 
 TEST(PluginOptionsTest, WrongValues) {
@@ -68,16 +68,16 @@ TEST(PluginOptionsTest, WrongValues) {
 }
 
 TEST(PluginOptionsTest, WrongAddressesPathsAndLists) {
-  EXPECT_THAT(errors_of("upstream", "::1:80"), HasSubstr("stands in brackets"));
+  EXPECT_THAT(errors_of("upstream", "::1:80"), HasSubstr("must be in brackets"));
   EXPECT_THAT(errors_of("spool", ""), HasSubstr("allowed: the path of a file or directory"));
-  EXPECT_THAT(errors_of("origins", "https://a"), HasSubstr("a list is written [a, b]"));
+  EXPECT_THAT(errors_of("origins", "https://a"), HasSubstr("expected a list such as [a, b]"));
   EXPECT_THAT(errors_of_list("label", {"a", "b"}), HasSubstr("found \"[a, b]\""));
   EXPECT_THAT(errors_of_list("modes", {"a", "c"}),
               HasSubstr("found \"c\"; allowed: a list, each a, b"));
 }
 
 TEST(PluginOptionsTest, AMalformedSpecIsASentence) {
-  EXPECT_THAT(errors_of("broken", "1"), HasSubstr("malformed where the option is defined"));
+  EXPECT_THAT(errors_of("broken", "1"), HasSubstr("definition has a malformed range"));
 }
 
 TEST(PluginOptionsTest, AllErrorsAtOnce) {

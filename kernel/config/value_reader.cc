@@ -45,7 +45,7 @@ Number read_number(ValueType type, std::string_view text) {
   const std::string_view rest(parsed.ptr, static_cast<std::size_t>(end - parsed.ptr));
   const auto units = units_of(type);
   if (units.empty()) return rest.empty() ? number : Number{0, "not an integer"};
-  if (number.value < 0) return {0, "below zero"};
+  if (number.value < 0) return {0, "must not be negative"};
   if (rest.empty()) return number.value == 0 ? number : Number{0, "the unit is missing"};
   const auto unit = std::find_if(units.begin(), units.end(),
                                  [&](const Unit& candidate) { return candidate.name == rest; });
@@ -90,7 +90,7 @@ ValueReading problem(std::string text) {
 
 ValueReading read_ranged(ValueType type, std::string_view allowed, std::string_view text) {
   const Range range = read_range(type, allowed);
-  if (!range.valid) return problem("the range is malformed where the option is defined");
+  if (!range.valid) return problem("the option's definition has a malformed range");
   Number number = read_number(type, text);
   if (!number.problem.empty()) return problem(std::move(number.problem));
   if (number.value < range.min || number.value > range.max) return problem("");
@@ -119,7 +119,7 @@ ValueReading accept_if(bool good, std::string_view text) {
   return {Value(std::string(text)), "", ""};
 }
 
-constexpr std::string_view kNotDialable = "stands for every interface, and nobody can dial it";
+constexpr std::string_view kNotDialable = "a wildcard address cannot be dialled";
 
 ValueReading read_host(std::string_view text) {
   if (auto wrong = host_problem(text); !wrong.empty()) return problem(std::move(wrong));

@@ -32,7 +32,7 @@ TEST(ValueReaderTest, Durations) {
   EXPECT_EQ(problem(ValueType::duration, "", "150"), "the unit is missing");
   EXPECT_EQ(problem(ValueType::duration, "", "1.5s"), "not an integer followed by a known unit");
   EXPECT_EQ(problem(ValueType::duration, "", "150 ms"), "not an integer followed by a known unit");
-  EXPECT_EQ(problem(ValueType::duration, "", "-1s"), "below zero");
+  EXPECT_EQ(problem(ValueType::duration, "", "-1s"), "must not be negative");
   EXPECT_EQ(problem(ValueType::duration, "", ""), "not a number");
   EXPECT_EQ(problem(ValueType::duration, "", "9223372036854775807d"), "the number is too large");
 }
@@ -89,8 +89,9 @@ TEST(ValueReaderTest, NamesAndIds) {
 
 TEST(ValueReaderTest, PeersAndHostsMustBeDialable) {
   EXPECT_FALSE(refused(ValueType::endpoint, "", "0.0.0.0:80"));
-  EXPECT_NE(problem(ValueType::peer, "", "0.0.0.0:80").find("nobody can dial"), std::string::npos);
-  EXPECT_NE(problem(ValueType::host, "", "::").find("nobody can dial"), std::string::npos);
+  EXPECT_NE(problem(ValueType::peer, "", "0.0.0.0:80").find("cannot be dialled"),
+            std::string::npos);
+  EXPECT_NE(problem(ValueType::host, "", "::").find("cannot be dialled"), std::string::npos);
   EXPECT_TRUE(refused(ValueType::host, "", "host:80"));
   EXPECT_FALSE(refused(ValueType::host, "", "fe80::1%eth0"));
 }

@@ -52,10 +52,10 @@ class YamlTreeBuilder : public YAML::EventHandler {
                                              " aliases in one file");
     }
     const auto found = anchors_.find(anchor);
-    if (found == anchors_.end()) throw DocumentFault(to_mark(mark), "an alias of nothing");
+    if (found == anchors_.end()) throw DocumentFault(to_mark(mark), "an undefined alias");
     for (const Frame& frame : open_) {
       if (frame.node == found->second) {
-        throw DocumentFault(to_mark(mark), "an alias of a value that contains the alias itself");
+        throw DocumentFault(to_mark(mark), "a recursive alias");
       }
     }
     count_expansion(*found->second, to_mark(mark));
@@ -92,7 +92,7 @@ class YamlTreeBuilder : public YAML::EventHandler {
 
   YamlNode* add(YamlNode::Kind kind, Mark mark, const std::string& tag, YAML::anchor_t anchor) {
     if (!is_plain_tag(tag))
-      throw DocumentFault(mark, "the tag " + in_quotes(tag) + " has no meaning");
+      throw DocumentFault(mark, "the tag " + in_quotes(tag) + " is not supported");
     if (tree_.nodes_.size() >= YamlTree::kMaxNodes) {
       throw DocumentFault(
           mark, "more than " + std::to_string(YamlTree::kMaxNodes) + " values in one file");
@@ -149,7 +149,7 @@ class YamlTreeBuilder : public YAML::EventHandler {
   }
 
   void close() {
-    if (open_.empty()) throw DocumentFault({}, "an end without a beginning");
+    if (open_.empty()) throw DocumentFault({}, "an unexpected end of a list or section");
     open_.pop_back();
   }
 
@@ -224,7 +224,7 @@ std::optional<YamlTree> YamlTree::parse(std::string_view text, ConfigError& erro
   }
   if (auto bad = find_text_fault(text)) {
     error =
-        fault(ConfigErrorKind::syntax, bad->mark, bad->problem + "; a configuration is UTF-8 text");
+        fault(ConfigErrorKind::syntax, bad->mark, bad->problem + "; the file must be UTF-8 text");
     return std::nullopt;
   }
   if (auto directive = find_directive(text)) {

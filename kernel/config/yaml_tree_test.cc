@@ -56,7 +56,7 @@ TEST(YamlTreeTest, NothingIsSkipped) {
 TEST(YamlTreeTest, AliasesAreFollowedAndBounded) {
   EXPECT_EQ(fault_of("a: &x {k: 1}\nb: *x\n"), "");
   EXPECT_EQ(fault_of("a: *nothing\n").substr(0, 4), "1:4 ");
-  EXPECT_NE(fault_of("a: &x {k: *x}\n").find("contains the alias itself"), std::string::npos);
+  EXPECT_NE(fault_of("a: &x {k: *x}\n").find("a recursive alias"), std::string::npos);
   std::string many = "a: &x 1\nb: [";
   for (std::size_t i = 0; i <= YamlTree::kMaxAliases; ++i) many += "*x, ";
   EXPECT_NE(fault_of(many + "]\n").find("more than 1000 aliases"), std::string::npos);
@@ -91,12 +91,13 @@ TEST(YamlTreeTest, DepthAndSizeAreBounded) {
 
 TEST(YamlTreeTest, OneDocumentOfPlainTypes) {
   EXPECT_NE(fault_of("a: 1\n---\nb: 2\n").find("content after the end"), std::string::npos);
-  EXPECT_NE(fault_of("a: !vault x\n").find("the tag \"!vault\" has no meaning"), std::string::npos);
+  EXPECT_NE(fault_of("a: !vault x\n").find("the tag \"!vault\" is not supported"),
+            std::string::npos);
   EXPECT_EQ(fault_of("a: !!str x\n"), "");
 }
 
 TEST(YamlTreeTest, OnlyUtf8) {
-  EXPECT_EQ(fault_of("a: \xff\n"), "1:4 a byte that is not UTF-8; a configuration is UTF-8 text");
+  EXPECT_EQ(fault_of("a: \xff\n"), "1:4 a byte that is not UTF-8; the file must be UTF-8 text");
   EXPECT_EQ(fault_of(std::string("\xff\xfe"
                                  "a\0",
                                  4))

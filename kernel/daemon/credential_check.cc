@@ -19,7 +19,7 @@ constexpr uint64_t kSoonMs = 30ull * 86'400'000;
 std::string list_of(const std::vector<std::string>& names) {
   std::string text;
   for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text.empty() ? "nobody" : text;
+  return text.empty() ? "(no names)" : text;
 }
 
 }  // namespace
@@ -63,13 +63,13 @@ CredentialCheck check_credentials(const Config& config, uint64_t now_ms) {
   if (!alone && credentials->trust() &&
       !grey::credentials::stands_for_any(info.names, config.node.id, hosts, tls.peer_names)) {
     report("security.tls.cert_file", "the certificate is for " + list_of(info.names) +
-                                         ", so the other nodes would not take this one for " +
-                                         config.node.id + " at " + config.network.advertise_host);
+                                         ", so other nodes would reject it for " + config.node.id +
+                                         " at " + config.network.advertise_host);
   }
   struct stat key = {};
   if (::stat(tls.key_file.c_str(), &key) == 0 && (key.st_mode & (S_IROTH | S_IWOTH)) != 0) {
     check.warnings.push_back(tls.key_file +
-                             " is open to everybody on this machine: chmod 640, group grey");
+                             " is accessible to all users: use chmod 640 and group grey");
   }
   // Root may read everything; the service is not root.
   const passwd* const service = ::geteuid() == 0 ? ::getpwnam("grey") : nullptr;
@@ -77,13 +77,13 @@ CredentialCheck check_credentials(const Config& config, uint64_t now_ms) {
                              (key.st_gid == service->pw_gid && (key.st_mode & S_IRGRP) != 0) ||
                              (key.st_uid == service->pw_uid && (key.st_mode & S_IRUSR) != 0);
   if (!service_reads) {
-    check.warnings.push_back("the service runs as user grey, which may not read " + tls.key_file +
+    check.warnings.push_back("the service runs as user grey, which cannot read " + tls.key_file +
                              ": chown root:grey and chmod 640");
   }
   if (info.expires_ms < now_ms + kSoonMs) {
     check.warnings.push_back(
-        tls.cert_file + (info.expires_ms <= now_ms ? " has expired, on " : " expires on ") +
-        grey::credentials::date_text(info.expires_ms) + ": put a new one in its place");
+        tls.cert_file + (info.expires_ms <= now_ms ? " has expired as of " : " expires on ") +
+        grey::credentials::date_text(info.expires_ms) + ": renew the certificate");
   }
   return check;
 }

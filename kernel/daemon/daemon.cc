@@ -64,14 +64,14 @@ SignalWatch::Calls Daemon::signal_calls() {
   calls.stop = [this](int signal_number) {
     grey::post(loops_.loop(0), [this, signal_number] {
       log(grey::LogLevel::info, std::string("stopping: ") + ::strsignal(signal_number) +
-                                    "; a second signal ends it at once");
+                                    "; send a second signal to exit immediately");
       begin_stop();
     });
   };
   calls.reload = [this] {
     grey::post(loops_.loop(0), [this] {
       if (secrets_.reload()) return;
-      log(grey::LogLevel::info, "nothing to reload: the configuration is read at the start only");
+      log(grey::LogLevel::info, "nothing to reload: configuration changes require a restart");
     });
   };
   calls.forced = [this](const std::string& why) {
@@ -138,15 +138,14 @@ void Daemon::start() {
       "greyd " + parts_.version + " (SDK " + version_text() + "), node " + parts_.config.node.id +
           ", data in " + parts_.data_dir.path() +
           ", event loops: " + std::to_string(loops_.count()) +
-          (loops_.plain_because().empty()
-               ? ", sockets by io_uring"
-               : ", sockets by single calls: no io_uring, since " + loops_.plain_because()));
+          (loops_.plain_because().empty() ? ", io_uring enabled"
+                                          : ", io_uring disabled: " + loops_.plain_because()));
   freed_memory_.start();
   const std::string few = parts_.descriptors.warning();
   if (!few.empty()) log(grey::LogLevel::warning, few);
   if (const uint64_t given = reserve_.use_for_start()) {
     log(grey::LogLevel::warning,
-        "the disk is full: this start gets " + std::to_string(given >> 20) + " MiB of the reserve");
+        "the disk is full: starting with " + std::to_string(given >> 20) + " MiB of the reserve");
   }
   std::string error;
   bool ok = true;
@@ -156,7 +155,7 @@ void Daemon::start() {
   ok = ok && lifecycle_.start(&error) && start_peers(&error);
   if (!ok) {
     const bool damaged = lifecycle_.failure() == grey::StatusCode::corruption;
-    if (damaged) error += "; greyctl fsck says more, greyctl repair makes it fit to start";
+    if (damaged) error += "; run greyctl fsck for details and greyctl repair to fix it";
     shut_down("start", with_config_key(error, parts_.config));
     if (damaged) exit_status_ = kDamaged;
     return;
@@ -187,8 +186,8 @@ bool Daemon::load_plugin_at(size_t index, std::string* error) {
   }
   for (const std::string& promised : provides_of(file.descriptor)) {
     if (provided_by(file, plugin.get(), promised.c_str())) continue;
-    *error = "plugin " + name + ": its descriptor promises " + promised +
-             ", and its query() does not answer that: expose() it in the constructor";
+    *error = "plugin " + name + ": its descriptor declares " + promised +
+             ", but query() does not return it: expose() it in the constructor";
     return false;
   }
   plugins_.push_back(plugin.get());
@@ -197,7 +196,7 @@ bool Daemon::load_plugin_at(size_t index, std::string* error) {
   if (peers_) return true;
   transport_ = grey::query_interface<grey::Transport>(plugins_.back());
   if (!transport_) {
-    *error = "plugin " + name + ": does not answer " + grey::Transport::kInterfaceId;
+    *error = "plugin " + name + ": does not implement " + grey::Transport::kInterfaceId;
     return false;
   }
   // All further plugins find the links in their host, and the transport below them running.
@@ -231,7 +230,7 @@ bool Daemon::start_peers(std::string* error) {
   grey::ErrorText text = grey::empty_error_text();
   const grey::Status status = peers_->start(&text);
   if (status.ok()) return true;
-  *error = std::string("links to other nodes: ") +
+  *error = std::string("peer listener: ") +
            (text.text[0] != '\0' ? std::string(text.text) : grey::describe(status));
   return false;
 }
@@ -248,7 +247,7 @@ void Daemon::log_addresses() {
     }
   }
   log(grey::LogLevel::info,
-      "other nodes reach this one on " + network.raft_addr.to_string() + ", advertised as " +
+      "listening for peers on " + network.raft_addr.to_string() + ", advertised as " +
           Endpoint{network.advertise_host, network.raft_addr.port}.to_string());
   const auto& peers = parts_.config.cluster.bootstrap_peers;
   const bool named = std::any_of(peers.begin(), peers.end(), [&](const Endpoint& peer) {
@@ -256,10 +255,10 @@ void Daemon::log_addresses() {
   });
   if (peers.empty() || named || parts_.config.source.has("network.advertise_host")) return;
   log(grey::LogLevel::warning,
-      "no entry of cluster.bootstrap_peers is known to lead to this node, so " +
+      "no entry of cluster.bootstrap_peers matches this node yet; advertising " +
           network.advertise_host +
-          " is what clients and gossip of the others are told until one is; if they cannot reach "
-          "that, say network.advertise_host");
+          " until one does. If clients or peers cannot reach that host, set "
+          "network.advertise_host");
   own_entry_.start();
 }
 
@@ -273,7 +272,7 @@ void Daemon::own_entry_found(const std::string& host) {
 void Daemon::shut_down(const std::string& who, const std::string& reason) {
   exit_status_ = 1;
   log(grey::LogLevel::error,
-      who == "start" ? "cannot start: " + reason : who + " ends this process: " + reason);
+      who == "start" ? "cannot start: " + reason : who + " requested shutdown: " + reason);
   grey::post(loops_.loop(0), [this] { begin_stop(); });
 }
 

@@ -99,7 +99,7 @@ int take_lock(const std::string& path, bool to_read, std::string* error) {
     pid.erase(std::min(pid.find('\n'), pid.size()));
     *error = "node.data_dir " + path + " is in use by the process with pid " +
              (pid.empty() ? "(not written yet)" : pid) +
-             ": stop it first, or give this node a data directory of its own";
+             ": stop it first, or use a different data directory";
   } else {
     *error = failure(name, "be locked");
   }
@@ -120,11 +120,11 @@ std::string foreign_problem(const std::string& path, const SmallFile& format) {
   if (foreign.empty()) return {};
   if (exists(path, kHalfRestoredName)) {
     return "node.data_dir " + path +
-           " holds a snapshot that was not restored to its end: run greyctl snapshot restore again";
+           " contains an incomplete restore: run greyctl snapshot restore again";
   }
-  return "node.data_dir " + path + " holds files (such as " + foreign +
-         ") but no FORMAT, so it is not a data directory of greyd: choose an empty one, or, if it "
-         "was one, let greyctl repair look at it";
+  return "node.data_dir " + path + " contains files (such as " + foreign +
+         ") but no FORMAT, so it is not a greyd data directory: use an empty directory, or run "
+         "greyctl repair if FORMAT was lost";
 }
 
 }  // namespace
@@ -139,8 +139,8 @@ std::string space_warning(const std::string& path) {
   const uint64_t mib = facts.f_blocks * facts.f_frsize >> 20;
   if (mib == 0 || mib >= kLeastMiB) return {};
   return "the disk of node.data_dir has only " + std::to_string(mib) +
-         " MiB: when it is full, deletes may not free it; " + std::to_string(kLeastMiB) +
-         " MiB are the least";
+         " MiB: deletes may not free space once it is full; use at least " +
+         std::to_string(kLeastMiB) + " MiB";
 }
 
 std::string format_text(uint32_t level, const std::string& version, const DataEngines& engines) {
@@ -157,11 +157,11 @@ bool read_level(std::string_view content, uint32_t* level, std::string* problem)
   const size_t last = content.rfind("\ncrc32c ");
   if (last != std::string_view::npos &&
       content.substr(last + 1) != checksum_line(content.substr(0, last + 1))) {
-    *problem = "is damaged: its checksum does not fit; greyctl repair makes it good";
+    *problem = "is corrupt: checksum mismatch; run greyctl repair";
     return false;
   }
   if (content.empty() || content.back() != '\n') {
-    *problem = "is damaged: it is cut short; greyctl repair makes it good";
+    *problem = "is corrupt: the file is truncated; run greyctl repair";
     return false;
   }
   const char* begin = content.data() + std::min(content.size(), kFormatWord.size());
@@ -170,14 +170,14 @@ bool read_level(std::string_view content, uint32_t* level, std::string* problem)
   if (!content.starts_with(kFormatWord) || code != std::errc() || stop == end || *stop != '\n' ||
       *level == 0) {
     *level = 0;
-    *problem = "is damaged: it must begin with a line such as \"grey-data 1\"";
+    *problem = "is corrupt: it must begin with a line such as \"grey-data 1\"";
     return false;
   }
   if (kLevels.has(*level)) return true;
   const bool newer = *level > kLevels.highest;
-  *problem = "says that the data has level " + std::to_string(*level) +
-             ", and this greyd reads levels " + std::to_string(kLevels.lowest) + " to " +
-             std::to_string(kLevels.highest) + ": install the version of greyd that wrote it, or " +
+  *problem = "has feature level " + std::to_string(*level) + ", but this greyd reads levels " +
+             std::to_string(kLevels.lowest) + " to " + std::to_string(kLevels.highest) +
+             ": install the version of greyd that wrote it, or " +
              (newer ? "a newer one" : "the one after it");
   return false;
 }
@@ -188,7 +188,7 @@ std::unique_ptr<DataDir> DataDir::open(const std::string& path, const std::strin
   std::string absolute;
   if (in_vain) *in_vain = false;
   if (!make_directories(path) || !resolve(path, &absolute)) {
-    *error = failure(path, "be made");
+    *error = failure(path, "be created");
     return nullptr;
   }
   const std::string format_path = absolute + "/" + kFormatName;

@@ -61,7 +61,7 @@ TEST_F(DataDirTest, ATurnedBitInFormatIsSeen) {
     turned[turned.find(word)] ^= 2;
     dir_.write("deep/data/FORMAT", turned);
     EXPECT_FALSE(open()) << turned;
-    EXPECT_THAT(error_, HasSubstr("FORMAT is damaged")) << turned;
+    EXPECT_THAT(error_, HasSubstr("FORMAT is corrupt")) << turned;
   }
 }
 
@@ -96,8 +96,7 @@ TEST_F(DataDirTest, AHigherLevelIsRefused) {
   std::filesystem::create_directories(path_);
   dir_.write("deep/data/FORMAT", "grey-data 99\n");
   EXPECT_FALSE(open());
-  EXPECT_THAT(error_, HasSubstr("FORMAT says that the data has level 99, and this greyd reads "
-                                "levels 1 to " +
+  EXPECT_THAT(error_, HasSubstr("FORMAT has feature level 99, but this greyd reads levels 1 to " +
                                 std::to_string(kLevels.highest) +
                                 ": install the version of greyd that wrote it, or a newer one"));
 }
@@ -110,7 +109,7 @@ TEST_F(DataDirTest, ADamagedFormatIsRefused) {
         "grey-data 1\nsdk 0.4\nconsensus "}) {
     dir_.write("deep/data/FORMAT", content);
     EXPECT_FALSE(open()) << content;
-    EXPECT_THAT(error_, HasSubstr("FORMAT is damaged")) << content;
+    EXPECT_THAT(error_, HasSubstr("FORMAT is corrupt")) << content;
   }
 }
 
@@ -118,7 +117,7 @@ TEST_F(DataDirTest, SomebodyElsesFolderIsNotTouched) {
   std::filesystem::create_directories(path_);
   dir_.write("deep/data/thesis.txt", "");
   EXPECT_FALSE(open());
-  EXPECT_THAT(error_, HasSubstr("holds files (such as thesis.txt) but no FORMAT"));
+  EXPECT_THAT(error_, HasSubstr("contains files (such as thesis.txt) but no FORMAT"));
   EXPECT_FALSE(std::filesystem::exists(path_ + "/LOCK"));
 }
 
@@ -130,7 +129,7 @@ TEST_F(DataDirTest, AnEmptyFileSystemIsFine) {
 TEST_F(DataDirTest, AFileInTheWayIsRefused) {
   dir_.write("deep", "");
   EXPECT_FALSE(open());
-  EXPECT_THAT(error_, HasSubstr("node.data_dir " + path_ + ": cannot be made"));
+  EXPECT_THAT(error_, HasSubstr("node.data_dir " + path_ + ": cannot be created"));
 }
 
 }  // namespace

@@ -79,14 +79,14 @@ std::vector<ConfigError> data_conflicts(const Config& config) {
     errors.push_back(config.source.error_at(
         key,
         "the data in " + config.node.data_dir + " was written with the engine \"" + before +
-            "\", which no other can read: put that name back, or " + otherwise,
+            "\", and other engines cannot read it: revert this setting, or " + otherwise,
         in_quotes(now)));
   };
   compare("consensus.engine", wrote.consensus, wanted.consensus,
           "give the node an empty data directory");
   compare("storage.engine", wrote.storage, wanted.storage,
-          "remove the folder " + config.node.data_dir + "/" + wrote.storage +
-              " while the other nodes run, which then fill this one");
+          "remove the directory " + config.node.data_dir + "/" + wrote.storage +
+              " while the other nodes are running, to rebuild this node from them");
   return errors;
 }
 

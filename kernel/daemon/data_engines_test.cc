@@ -76,7 +76,7 @@ TEST_F(DataEnginesTest, ALevelThatThisBuildDoesNotReadIsAnErrorOfTheConfiguratio
   const std::vector<ConfigError> errors = data_conflicts(config_);
   ASSERT_EQ(errors.size(), 1u);
   EXPECT_THAT(errors[0].text(), HasSubstr("node.data_dir"));
-  EXPECT_THAT(errors[0].text(), HasSubstr("FORMAT says that the data has level 99"));
+  EXPECT_THAT(errors[0].text(), HasSubstr("FORMAT has feature level 99"));
 }
 
 }  // namespace

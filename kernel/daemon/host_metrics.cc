@@ -26,21 +26,19 @@ bool program_replaced(const char* link) {
 
 HostMetrics::HostMetrics(MetricRegistry& metrics, const HostParts& parts)
     : metrics_(metrics), parts_(parts) {
-  worker_queue_ = gauge(metrics, "grey_worker_queue_tasks",
-                        "Blocking tasks that wait for one of the node's worker threads.");
+  worker_queue_ =
+      gauge(metrics, "grey_worker_queue_tasks", "Blocking tasks waiting for a worker thread.");
   file_operations_ = gauge(metrics, "grey_file_pending_operations",
-                           "Reads, writes and syncs of files that were submitted and not carried "
-                           "out so far.");
-  restart_pending_ = gauge(metrics, "grey_restart_pending",
-                           "1 when another build of greyd was installed since this one started: it "
-                           "runs after a restart.");
-  dropped_lines_.counter = counter(metrics, "grey_log_dropped_lines_total",
-                                   "Log lines that were lost: nobody took them, or their disk was "
-                                   "full.");
+                           "File reads, writes and syncs submitted but not yet completed.");
+  restart_pending_ =
+      gauge(metrics, "grey_restart_pending",
+            "1 if a different greyd build has been installed and needs a restart to take effect.");
+  dropped_lines_.counter =
+      counter(metrics, "grey_log_dropped_lines_total",
+              "Log lines dropped because the log output was blocked or its disk was full.");
   refused_connections_.counter =
       counter(metrics, "grey_connections_refused_total",
-              "Connections that were closed at once: clients had all the descriptors that they may "
-              "have.");
+              "Connections refused because the file descriptor limit for clients was reached.");
   metrics_.hub()->add_refresher(this);
 }
 

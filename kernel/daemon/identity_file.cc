@@ -87,7 +87,7 @@ std::optional<StoredIdentity> decode_identity(std::string_view content, std::str
   std::string_view value;
   int version = 0;
   if (!take_line(&rest, "grey-identity", &value) || !read_number(value, &version) || version < 1) {
-    *problem = "is damaged: it does not begin as an identity file";
+    *problem = "is corrupt: invalid identity file header";
     return std::nullopt;
   }
   if (version > kIdentityVersion) {
@@ -100,12 +100,12 @@ std::optional<StoredIdentity> decode_identity(std::string_view content, std::str
   const size_t lines_size = content.size() - std::min(content.size(), kCrcLineSize);
   StoredIdentity identity;
   if (content.substr(lines_size) != checksum_line(content.substr(0, lines_size))) {
-    *problem = "is damaged: its checksum does not fit; greyctl repair makes it good";
+    *problem = "is corrupt: checksum mismatch; run greyctl repair";
     return std::nullopt;
   }
   rest.remove_suffix(kCrcLineSize);
   if (!read_fields(rest, &identity)) {
-    *problem = "holds fields that make no sense";
+    *problem = "contains invalid fields";
     return std::nullopt;
   }
   return identity;

@@ -78,7 +78,7 @@ void LoopWatch::ask(const std::shared_ptr<Beat>& beat) {
     const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(held).count();
     const std::string text = "the plugin " + beat->held_by + " has held event loop " +
                              std::to_string(beat->loop->index()) + " for " + std::to_string(ms) +
-                             " ms: what may block belongs on the host's workers";
+                             " ms: run blocking work on the host's worker threads";
     log_->write(grey::LogLevel::warning, grey::view_of(text));
   }
   beat->held_by.clear();

@@ -68,14 +68,14 @@ std::unique_ptr<NodeIdentity> NodeIdentity::load(const DataDir& data_dir, const 
     } else if (found->node_id != config.node.id) {
       *error = "node.data_dir " + data_dir.path() + " belongs to the node \"" + found->node_id +
                "\", but node.id is \"" + config.node.id +
-               "\": correct node.id, or give this node a data directory of its own. One that has "
-               "never belonged to a cluster may be emptied";
+               "\": correct node.id, or use a different data directory. A directory that never "
+               "belonged to a cluster can be emptied";
     } else {
       stored = *found;
     }
   } else if (data_dir.has_data()) {
     *error = "node.data_dir " + data_dir.path() + " has data but no file " + kIdentityName +
-             ": greyctl repair makes it good";
+             ": run greyctl repair";
   } else {
     stored.node_id = config.node.id;
     stored.instance_uuid = make_uuid();
@@ -112,7 +112,7 @@ uint32_t NodeIdentity::number() const {
 grey::Status NodeIdentity::join(const Uuid& cluster_id, uint32_t number) {
   if (cluster_id == Uuid{} || number == 0) {
     return grey::make_status(grey::StatusCode::invalid_argument,
-                             "a cluster id and a node number are not zero");
+                             "cluster id and member number must not be zero");
   }
   StoredIdentity joined;
   {
@@ -120,7 +120,7 @@ grey::Status NodeIdentity::join(const Uuid& cluster_id, uint32_t number) {
     if (stored_.cluster_id == cluster_id && stored_.number == number) return grey::ok_status();
     if (stored_.cluster_id != Uuid{} || stored_.number != 0) {
       return grey::make_status(grey::StatusCode::failed_precondition,
-                               "this node belongs to a cluster already");
+                               "this node already belongs to a cluster");
     }
     joined = stored_;
   }
@@ -143,7 +143,7 @@ grey::Status NodeIdentity::raise_level(uint32_t level) {
   }
   if (level > kLevels.highest) {
     return grey::make_status(grey::StatusCode::incompatible,
-                             "this build of greyd cannot write that level: install a newer one");
+                             "this greyd cannot write that feature level: upgrade it");
   }
   if (!data_dir_.raise_level(level).empty()) {
     return grey::make_status(grey::StatusCode::io_error, "the file FORMAT cannot be written");

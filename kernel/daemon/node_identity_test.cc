@@ -102,7 +102,7 @@ TEST_F(NodeIdentityTest, DamageIsRefused) {
   content[30] ^= 1;
   dir_.write("data/identity", content);
   EXPECT_FALSE(load());
-  EXPECT_THAT(error_, HasSubstr("identity is damaged"));
+  EXPECT_THAT(error_, HasSubstr("identity is corrupt"));
 }
 
 TEST_F(NodeIdentityTest, DataWithoutAnIdentityIsRefused) {

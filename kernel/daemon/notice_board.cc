@@ -16,8 +16,8 @@ void NoticeBoard::set(const char* topic, grey::NoticeKind kind, const char* text
 void NoticeBoard::visit(grey::NoticeVisitor* visitor) noexcept {
   if (program_replaced(program_)) {
     visitor->notice(grey::NoticeKind::problem, "restart",
-                    "another build of greyd was installed than the one that runs; restart one node "
-                    "after the other: systemctl restart greyd");
+                    "a different greyd build is installed; restart the nodes one at a time: "
+                    "systemctl restart greyd");
   }
   const std::lock_guard lock(mutex_);
   for (const auto& [topic, notice] : notices_)

@@ -27,8 +27,8 @@ SecretFile read_secret_file(const std::string& path) {
   SmallFile file = read_small_file(path, kLargest);
   if (!file.exists && file.error.empty()) file.error = path + " does not exist";
   if (::access(path.c_str(), F_OK) == 0 && ::access(path.c_str(), R_OK) != 0) {
-    file.error += "; greyd runs as user " + std::to_string(::geteuid()) +
-                  ", which has to be allowed to read it";
+    file.error +=
+        "; greyd runs as user " + std::to_string(::geteuid()) + ", which needs read permission";
   }
   return {std::move(file.content), std::move(file.error)};
 }
@@ -51,7 +51,7 @@ grey::Status SecretFiles::read(const char* key, grey::SecretReader* reader,
   }
   if (!file.error.empty()) {
     grey::set_error(error, std::string(key) + ": " + file.error);
-    return grey::make_status(grey::StatusCode::io_error, "a configured file");
+    return grey::make_status(grey::StatusCode::io_error, "cannot read a configured file");
   }
   reader->content(grey::view_of(file.content));
   return grey::ok_status();

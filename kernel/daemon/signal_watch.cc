@@ -70,7 +70,7 @@ void SignalWatch::watch() {
     }
     pollfd fds[2] = {{signal_fd_, POLLIN, 0}, {wake_fd_, POLLIN, 0}};
     const int ready = ::poll(fds, 2, timeout);
-    if (ready == 0 && !ending_) force("did not stop in time", 1);
+    if (ready == 0 && !ending_) force("shutdown timed out", 1);
     uint64_t count;
     [[maybe_unused]] const ssize_t drained = ::read(wake_fd_, &count, sizeof(count));
     signalfd_siginfo info;
@@ -82,7 +82,8 @@ void SignalWatch::watch() {
 
 void SignalWatch::on_signal(int signal_number) {
   if (asked_to_stop_ && signal_number != SIGHUP) {
-    force("a second signal (" + std::string(::strsignal(signal_number)) + ") ends it at once",
+    force("a second signal (" + std::string(::strsignal(signal_number)) +
+              ") forced an immediate exit",
           128 + signal_number);
   }
   const std::lock_guard lock(mutex_);

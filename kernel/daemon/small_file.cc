@@ -52,7 +52,7 @@ std::string write_small_file(const std::string& folder, const std::string& name,
   const std::string path = folder + "/" + name;
   const std::string temporary = path + ".tmp";
   const int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
-  if (fd < 0) return error_of(temporary, "be made");
+  if (fd < 0) return error_of(temporary, "be created");
   const bool written = write_all(fd, content) && ::fsync(fd) == 0;
   std::string error = written ? "" : error_of(temporary, "be written");
   ::close(fd);

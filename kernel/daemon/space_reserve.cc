@@ -73,10 +73,10 @@ SpaceReserveKeeper::SpaceReserveKeeper(SpaceReserve reserve, grey::Loop* loop,
     : reserve_(std::move(reserve)),
       loop_(loop),
       workers_(workers),
-      size_(grey::Ref<grey::Instrument>::adopt(
-          meter->instrument(grey::MetricKind::gauge, "grey_disk_reserve_bytes",
-                            "Bytes kept on the data directory's disk for a start when it is full.",
-                            "", nullptr, 0))) {}
+      size_(grey::Ref<grey::Instrument>::adopt(meter->instrument(
+          grey::MetricKind::gauge, "grey_disk_reserve_bytes",
+          "Disk space reserved so that the node can start when its data disk is full.", "", nullptr,
+          0))) {}
 
 void SpaceReserveKeeper::start() {
   timer_ = grey::Ref<grey::Timer>::adopt(loop_->make_timer(&look_task_));

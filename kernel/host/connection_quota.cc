@@ -16,10 +16,10 @@ void ConnectionQuota::complain(uint64_t now_ns) {
   const uint64_t refused = ++refused_;
   if (!log_ || now_ns < quiet_until_ns_) return;
   quiet_until_ns_ = now_ns + kComplaintNs;
-  const std::string line = "connections are refused (" + std::to_string(refused) +
-                           " so far): clients have nearly all of the " + std::to_string(most_) +
-                           " that this process can keep open for them; raise its limit of open "
-                           "files (LimitNOFILE= of the service, ulimit -Hn), or use fewer";
+  const std::string line = "refusing connections (" + std::to_string(refused) +
+                           " so far): clients are near the limit of " + std::to_string(most_) +
+                           " connections; raise the open file limit (systemd LimitNOFILE=, ulimit "
+                           "-Hn) or use fewer connections";
   log_->write(grey::LogLevel::warning, grey::view_of(line));
 }
 

@@ -128,8 +128,7 @@ void Connector::fail(grey::Status status) {
 }
 
 void Connector::run() noexcept {
-  const grey::Status late =
-      grey::make_status(grey::StatusCode::timed_out, "the other side did not answer in time");
+  const grey::Status late = grey::make_status(grey::StatusCode::timed_out, "connection timed out");
   watch_.reset();
   if (looking_up_) return fail(late);
   failed_at(late);

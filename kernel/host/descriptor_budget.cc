@@ -24,16 +24,16 @@ std::string DescriptorBudget::problem(uint64_t loops, uint64_t nodes) const {
   const uint64_t needed = 2 * loops * std::max<uint64_t>(nodes, 1);
   if (needed <= limit / 4) return {};
   return std::to_string(loops) + " loops in a cluster of this size need " + std::to_string(needed) +
-         " files, and of the " + std::to_string(limit) +
-         " that this process may open a quarter is for them";
+         " file descriptors, more than a quarter of the " + std::to_string(limit) +
+         " that this process may open";
 }
 
 std::string DescriptorBudget::warning() const {
   if (limit >= kEnough) return {};
-  return "the process may have only " + std::to_string(limit) + " files open: clients get " +
+  return "the open file limit is only " + std::to_string(limit) + ": clients are limited to " +
          std::to_string(clients) +
-         " connections, and the storage engine opens its tables again and again; raise the limit "
-         "(LimitNOFILE= of the service, ulimit -Hn) to " +
+         " connections and the storage engine must reopen files often; raise the limit (systemd "
+         "LimitNOFILE=, ulimit -Hn) to " +
          std::to_string(kEnough) + " or more";
 }
 

@@ -66,7 +66,7 @@ LocalFile::~LocalFile() {
 
 grey::Status LocalFile::size(uint64_t* size) noexcept {
   struct stat facts {};
-  if (::fstat(fd_, &facts) != 0) return status_of_errno(errno, "asking for a file's size failed");
+  if (::fstat(fd_, &facts) != 0) return status_of_errno(errno, "reading the file size failed");
   *size = static_cast<uint64_t>(facts.st_size);
   return grey::ok_status();
 }
@@ -123,7 +123,7 @@ grey::Status LocalFile::write_parts(uint64_t offset, const grey::ByteView* parts
 
 grey::Status LocalFile::truncate(uint64_t size) noexcept {
   if (::ftruncate(fd_, static_cast<off_t>(size)) != 0) {
-    return status_of_errno(errno, "cutting the file failed");
+    return status_of_errno(errno, "truncating the file failed");
   }
   return grey::ok_status();
 }

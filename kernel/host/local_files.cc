@@ -142,9 +142,9 @@ grey::Status LocalFiles::make_directory(const char* path) noexcept {
     const std::string part = target.substr(0, end);
     if (::mkdir(part.c_str(), kDirectoryMode) == 0) continue;
     struct stat facts {};
-    if (errno != EEXIST) return status_of_errno(errno, "making the directory failed");
+    if (errno != EEXIST) return status_of_errno(errno, "creating the directory failed");
     if (::stat(part.c_str(), &facts) != 0 || !S_ISDIR(facts.st_mode)) {
-      return status_of_errno(ENOTDIR, "a file stands where a directory should be made");
+      return status_of_errno(ENOTDIR, "cannot create the directory: a file has that name");
     }
   }
   return grey::ok_status();
@@ -180,7 +180,7 @@ grey::Status LocalFiles::list(const char* path, grey::FileVisitor* visitor) noex
 grey::Status LocalFiles::free_bytes(uint64_t* bytes) noexcept {
   struct statvfs facts {};
   if (::statvfs(data_dir_.c_str(), &facts) != 0) {
-    return status_of_errno(errno, "asking for free space failed");
+    return status_of_errno(errno, "reading free disk space failed");
   }
   *bytes = static_cast<uint64_t>(facts.f_bavail) * facts.f_frsize;
   return grey::ok_status();
@@ -195,7 +195,7 @@ grey::Status LocalFiles::absolute_path(const char* path, char* out, uint64_t siz
   out[room] = '\0';
   return room == whole.value().size()
              ? grey::ok_status()
-             : grey::make_status(grey::StatusCode::too_large, "the path does not fit");
+             : grey::make_status(grey::StatusCode::too_large, "the path is too long");
 }
 
 }  // namespace greyd

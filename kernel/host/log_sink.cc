@@ -57,9 +57,9 @@ std::string line_of(LogFormat format, grey::LogLevel level, std::string_view log
 
 LogWriterOptions writer_options(const LogOptions& options) {
   const auto dropped_line = [format = options.format](uint64_t count) {
-    return line_of(format, grey::LogLevel::warning, "log",
-                   std::to_string(count) +
-                       " lines are missing here: nobody took them, or their disk was full");
+    return line_of(
+        format, grey::LogLevel::warning, "log",
+        std::to_string(count) + " lines dropped: the log output was blocked or its disk was full");
   };
   return {options.fd, options.queue_lines, dropped_line};
 }

@@ -19,7 +19,7 @@ void PendingCall::look_up(const char* text, Resolver& resolver) {
     answer_ = resolve_blocking(text_);
     loop_->post(&answer_task_);
   } else if (!resolver.submit(text_, this)) {
-    answer_ = grey::make_status(grey::StatusCode::busy, "too many names are being looked up");
+    answer_ = grey::make_status(grey::StatusCode::busy, "too many DNS lookups in progress");
     loop_->post(&answer_task_);
   }
 }

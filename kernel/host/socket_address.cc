@@ -25,7 +25,7 @@ grey::Status status_of_lookup(int error) {
     case EAI_NODATA:
       return grey::make_status(grey::StatusCode::not_found, "the host name does not resolve");
     case EAI_AGAIN:
-      return grey::make_status(grey::StatusCode::not_found, "the name server does not answer");
+      return grey::make_status(grey::StatusCode::not_found, "the name server is not responding");
     case EAI_SYSTEM:
       return status_of_errno(errno, "looking up the host name failed");
     default:
@@ -69,16 +69,16 @@ grey::Result<std::vector<grey::NetAddress>> resolve_blocking(std::string_view te
   HostPort from;
   if (!parse_host_port(text, &from)) {
     return grey::make_status(grey::StatusCode::invalid_argument,
-                             "an address is host:port or [v6]:port");
+                             "the address must be host:port or [v6]:port");
   }
   grey::NetAddress numeric{};
   if (parse_numeric(from, &numeric)) return std::vector<grey::NetAddress>{numeric};
   if (from.host.empty()) {
-    return grey::make_status(grey::StatusCode::invalid_argument, "the address names no host");
+    return grey::make_status(grey::StatusCode::invalid_argument, "the address has no host");
   }
   if (from.host.find('%') != std::string::npos) {
     return grey::make_status(grey::StatusCode::failed_precondition,
-                             "this machine has no network interface of the name behind the %");
+                             "the network interface named after % does not exist");
   }
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;

@@ -40,7 +40,7 @@ grey::Status explain(grey::Status status, const std::string& doing, const char* 
 
 grey::Status bind_socket(const SocketAddress& target, int type, BoundSocket* out) {
   const int fd = ::socket(target.family(), type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd < 0) return status_of_errno(errno, "making a socket failed");
+  if (fd < 0) return status_of_errno(errno, "creating a socket failed");
   const int on = 1;
   // A restarted process must get its port back although old connections still linger.
   if (type == SOCK_STREAM) ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));

@@ -16,7 +16,7 @@ namespace {
 
 // One stream reads at most so many buffers before others have their turn.
 constexpr int kReadsPerTurn = 4;
-constexpr char kBroken[] = "the connection broke";
+constexpr char kBroken[] = "connection lost";
 
 std::string address_of_peer(int fd) {
   SocketAddress address;
@@ -26,7 +26,7 @@ std::string address_of_peer(int fd) {
 }
 
 grey::Status ended() {
-  return grey::make_status(grey::StatusCode::closed, "the connection has ended");
+  return grey::make_status(grey::StatusCode::closed, "connection closed");
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ grey::Status SocketStream::after_queueing() {
   schedule_flush();
   if (queue_.bytes() <= options_.high_water_bytes) return grey::ok_status();
   busy_level_ = queue_.bytes();
-  return grey::make_status(grey::StatusCode::busy, "the other side takes data too slowly");
+  return grey::make_status(grey::StatusCode::busy, "the peer is reading too slowly");
 }
 
 void SocketStream::schedule_flush() {
@@ -286,10 +286,9 @@ void SocketStream::start_timeout(uint64_t after_ns) {
 
 void SocketStream::on_timeout() {
   const Hold hold(this);
-  finish(state_ == State::lingering
-             ? ended()
-             : grey::make_status(grey::StatusCode::timed_out,
-                                 "the other side did not take the last data in time"));
+  finish(state_ == State::lingering ? ended()
+                                    : grey::make_status(grey::StatusCode::timed_out,
+                                                        "timed out sending the remaining data"));
 }
 
 void SocketStream::finish(grey::Status status) {

@@ -7,22 +7,23 @@ namespace greyd {
 namespace {
 
 std::string summary(int exit, const Survey& survey, const Examination& examination) {
-  if (exit == kOfflineDamaged) return "damaged: greyctl repair makes it fit to start";
+  if (exit == kOfflineDamaged) return "corrupt: run greyctl repair before starting the node";
   if (exit == kOfflineBeyondRepair) {
-    return survey.copies == 1 ? "damaged, and no other node has a copy: restore a backup, or go on "
-                                "without what is lost: greyctl repair --accept-loss"
-                              : "damaged beyond repair: see the remedies above";
+    return survey.copies == 1 ? "corrupt, and no other node has a replica: restore a backup, or "
+                                "accept the data loss with greyctl repair --accept-loss"
+                              : "corrupt beyond repair: see the remedies above";
   }
   return examination.count(grey::Damage::marked) == 0
              ? "clean"
-             : "nothing to repair; the other replicas bring this node up to date when it starts";
+             : "nothing to repair; the node catches up from other replicas when it starts";
 }
 
 }  // namespace
 
 int check_data_dir(const OfflineJob& job) {
   if (!job.request.arguments.empty()) {
-    return job.report.end(kOfflineUsage, "fsck takes no \"" + job.request.arguments[0] + "\"");
+    return job.report.end(kOfflineUsage,
+                          "fsck: unexpected argument \"" + job.request.arguments[0] + "\"");
   }
   std::string error = foreign_directory(job);
   if (!error.empty()) return job.report.end(kOfflineNotDone, error);

@@ -64,12 +64,13 @@ grey::Status Examination::put(std::string (Quarantine::*how)(const std::string&)
                               const char* path) {
   const std::lock_guard lock(mutex_);
   if (!mends_) {
-    return grey::make_status(grey::StatusCode::failed_precondition, "a check changes nothing");
+    return grey::make_status(grey::StatusCode::failed_precondition,
+                             "cannot modify files during a check");
   }
   const std::string error = (quarantine_.*how)(path);
   if (error.empty()) return grey::ok_status();
   problem_ = error;
-  return grey::make_status(grey::StatusCode::io_error, "the quarantine");
+  return grey::make_status(grey::StatusCode::io_error, "cannot quarantine the file");
 }
 
 std::string Examination::problem() const {

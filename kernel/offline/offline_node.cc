@@ -44,7 +44,7 @@ grey::Status OfflineNode::Terms::read_input(uint8_t* into, uint64_t size, uint64
     result = ::read(STDIN_FILENO, into, size);
   } while (result < 0 && errno == EINTR);
   if (result < 0) {
-    return grey::make_status(grey::StatusCode::io_error, "standard input", errno);
+    return grey::make_status(grey::StatusCode::io_error, "cannot read standard input", errno);
   }
   *got = static_cast<uint64_t>(result);
   return grey::ok_status();

@@ -29,9 +29,9 @@ int run_offline(const OfflineRequest& request, const std::string& plugin_dir,
   for (const Verb& known : kVerbs) {
     if (request.verb == known.name) verb = &known;
   }
-  if (!verb) return report.end(kOfflineUsage, "there is no offline work named " + request.verb);
+  if (!verb) return report.end(kOfflineUsage, "unknown offline operation: " + request.verb);
   if (request.config_file.empty() == request.data_dir.empty()) {
-    return report.end(kOfflineUsage, "say either --config FILE or --data-dir DIR");
+    return report.end(kOfflineUsage, "specify either --config FILE or --data-dir DIR");
   }
   std::string error;
   const std::optional<Config> config = offline_config(request, plugin_dir, &error);

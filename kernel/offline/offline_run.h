@@ -24,8 +24,7 @@ struct OfflineJob {
 };
 
 // What a verb says of a directory that is_half_restored().
-inline constexpr char kRestoreAgain[] =
-    "a snapshot was not restored there to its end: run greyctl snapshot restore again";
+inline constexpr char kRestoreAgain[] = "incomplete restore: run greyctl snapshot restore again";
 
 // Does what is asked and returns the exit status; results and the last word, an `end` line, go to
 // standard output, the log to standard error. On the main thread, before there are others.

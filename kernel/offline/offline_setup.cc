@@ -78,7 +78,7 @@ std::optional<Config> offline_config(const OfflineRequest& request, const std::s
     loaded = load_config(request.config_file, options);
   } else {
     if (!is_folder(request.data_dir)) {
-      *error = "there is no directory " + request.data_dir;
+      *error = "no such directory: " + request.data_dir;
       return std::nullopt;
     }
     loaded = parse_config("node: {id: unknown}", request.data_dir, options);
@@ -116,8 +116,8 @@ bool become_owner(const std::string& data_dir, std::string* error) {
   const bool groups =
       (user ? ::initgroups(user->pw_name, found.st_gid) : ::setgroups(0, nullptr)) == 0;
   if (groups && ::setgid(found.st_gid) == 0 && ::setuid(found.st_uid) == 0) return true;
-  *error = "cannot work as user " + std::to_string(found.st_uid) + ", whose " + data_dir +
-           " is: " + std::strerror(errno);
+  *error = "cannot switch to user " + std::to_string(found.st_uid) + ", the owner of " + data_dir +
+           ": " + std::strerror(errno);
   return false;
 }
 

@@ -49,8 +49,7 @@ std::string foreign_directory(const OfflineJob& job) {
   }
   if (has_engine_folder(path, engines_of(job.config))) return "";
   return path +
-         " is not a data directory of greyd: it has neither FORMAT nor identity, nor the folder of "
-         "an engine";
+         " is not a greyd data directory: it has no FORMAT file, identity file or engine directory";
 }
 
 std::string examine_format(const OfflineJob& job, const DataDir& data_dir, Examination* examination,
@@ -69,8 +68,8 @@ std::string examine_format(const OfflineJob& job, const DataDir& data_dir, Exami
   if (level != 0 && !kLevels.has(level)) return path + " " + problem;
   files->format = format_text(kLevels.highest, job.version, engines);
   examination->found(
-      grey::Damage::mendable, kFormatName, "the file that names the engines " + problem,
-      "repair writes it anew: consensus " + engines.consensus + ", storage " + engines.storage);
+      grey::Damage::mendable, kFormatName, "the FORMAT file " + problem,
+      "repair recreates it: consensus " + engines.consensus + ", storage " + engines.storage);
   return "";
 }
 
@@ -93,24 +92,23 @@ void examine_identity(const OfflineJob& job, const DataDir& data_dir, grey::Clus
                                                              : 0,
                                                  name);
   if (stored && (!right || *right == *stored)) return;
-  if (stored) problem = "is not that of the node whose log stands here";
+  if (stored) problem = "belongs to a different node than the consensus log";
   if (!right && number == 0 && !name.empty()) {
     // It has neither a log nor a record: nobody counts on it.
     right = StoredIdentity{name, make_uuid(), {}, 0};
   }
   if (!right) {
-    examination->found(grey::Damage::beyond_repair, kIdentityName,
-                       "the file that names the node " + problem,
-                       configured ? "nothing else says it either: put back a copy of the file"
-                                  : "say --config FILE instead of --data-dir: that names the node");
+    examination->found(grey::Damage::beyond_repair, kIdentityName, "the identity file " + problem,
+                       configured
+                           ? "it cannot be reconstructed: restore a copy of the file"
+                           : "use --config FILE instead of --data-dir to supply the node id");
     return;
   }
   files->owner = *right;
   files->identity = encode_identity(*right);
-  examination->found(grey::Damage::mendable, kIdentityName,
-                     "the file that names the node " + problem,
-                     "repair writes it anew: node " + right->node_id + ", number " +
-                         std::to_string(right->number));
+  examination->found(
+      grey::Damage::mendable, kIdentityName, "the identity file " + problem,
+      "repair recreates it: node " + right->node_id + ", member #" + std::to_string(right->number));
 }
 
 std::string mend_own_files(const DataDir& data_dir, const OwnFiles& files,

@@ -48,7 +48,7 @@ std::string Quarantine::place_for(const std::string& path, std::string* error) {
   std::error_code fault;
   fs::create_directories(fs::path(place).parent_path(), fault);
   if (fault) {
-    *error = "cannot make the folder of " + place + ": " + fault.message();
+    *error = "cannot create the parent directory of " + place + ": " + fault.message();
     return "";
   }
   used_ = true;
@@ -59,19 +59,21 @@ std::string Quarantine::move(const std::string& path) {
   const std::string from = data_dir_ + "/" + path;
   struct stat found {};
   if (::lstat(from.c_str(), &found) != 0) {
-    return errno == ENOENT ? "" : "cannot look at " + from + ": " + std::strerror(errno);
+    return errno == ENOENT ? "" : "cannot stat " + from + ": " + std::strerror(errno);
   }
   if (S_ISLNK(found.st_mode)) {
     // The next start would make a folder here, on another disk than the operator wants.
     return from +
-           " is a link: move what it leads to away yourself, and leave an empty folder there";
+           " is a symbolic link: move its target away manually and leave an empty directory in its "
+           "place";
   }
   std::string error;
   const std::string to = place_for(path, &error);
   if (!error.empty()) return error;
   if (::rename(from.c_str(), to.c_str()) != 0) {
     return "cannot move " + from + " to " + to + ": " + std::strerror(errno) +
-           (errno == EXDEV || errno == EBUSY ? "; it is a disk of its own: empty it yourself" : "");
+           (errno == EXDEV || errno == EBUSY ? "; it is a separate file system: empty it manually"
+                                             : "");
   }
   note("moved here: " + path);
   return "";

@@ -89,8 +89,8 @@ std::string refusal(const Survey& survey, const Examination& examination, Wish* 
   if (wish->accept_loss && !survey.loss_refusal.empty()) return survey.loss_refusal;
   if (examination.count(grey::Damage::beyond_repair) != 0) return "see the remedies above";
   if (beyond && !wish->accept_loss) {
-    return "what is lost here no other node has; restore a backup, or go on without it: "
-           "greyctl repair --accept-loss";
+    return "no other node has the lost data; restore a backup, or accept the loss with greyctl "
+           "repair --accept-loss";
   }
   wish->accept_loss = beyond;
   return "";
@@ -126,13 +126,13 @@ int repair_data_dir(const OfflineJob& job) {
   error = mend(job, *data_dir, survey, wish, &examination);
   const std::string unsaved = quarantine.finish();
   if (error.empty()) error = unsaved;
-  if (!error.empty()) return job.report.end(kOfflineDamaged, "not all was repaired: " + error);
+  if (!error.empty()) return job.report.end(kOfflineDamaged, "repair is incomplete: " + error);
   const std::string folder = quarantine.folder();
   return job.report.end(kOfflineDone,
                         std::string("repaired; the node may be started") +
-                            (wish.accept_loss ? " and serves what is left" : "") +
+                            (wish.accept_loss ? " and will serve the remaining data" : "") +
                             (folder.empty() ? ""
-                                            : "; what was taken out or changed is in " +
+                                            : "; the quarantine with the original files is in " +
                                                   data_dir->path() + "/" + folder));
 }
 

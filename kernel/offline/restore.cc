@@ -85,18 +85,18 @@ std::string refusal(const OfflineJob& job, const DataDir& data_dir) {
   if (unknown || owner.cluster_id != Uuid{} || exists(data_dir, "service_kv/genesis") ||
       exists(data_dir, "service_kv/genesis.copy")) {
     return place +
-           " holds data: a snapshot is restored into an empty directory; move the data away, and "
-           "keep it until the restored cluster works";
+           " contains data: restore requires an empty directory; move the data away and keep it "
+           "until the restored cluster works";
   }
   if (exists(data_dir, "service_kv/restored") && !data_dir.is_half_restored()) {
-    return place + " has a restored snapshot already; to restore another one, empty it first";
+    return place + " already contains a restored snapshot; empty it to restore another";
   }
   std::error_code error;
   for (const fs::directory_entry& entry : fs::directory_iterator(data_dir.path(), error)) {
     const std::string name = entry.path().filename();
     if (stays(name) || may_go(job, name)) continue;
-    return place + " holds something that is not greyd's, such as " + name +
-           ": a snapshot is restored into an empty directory";
+    return place + " contains unrelated files, such as " + name +
+           ": restore requires an empty directory";
   }
   return error ? place + " cannot be read: " + error.message() : "";
 }

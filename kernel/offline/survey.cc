@@ -48,7 +48,7 @@ class Surveyor {
     auto* acceptance = node_->of<grey::LossAcceptance>("service");
     grey::ErrorText error = grey::empty_error_text();
     if (!acceptance) {
-      result_->loss_refusal = "this service cannot go on without what it has lost";
+      result_->loss_refusal = "this service does not support --accept-loss";
     } else if (!acceptance->accept(true, examiner, &error).ok()) {
       result_->loss_refusal = error.text;
     }
@@ -107,8 +107,8 @@ class Surveyor {
     const std::string& engine = job_.config.storage.engine;
     result_->engine_folder = engine;
     examination_->found(grey::Damage::mendable, engine, how,
-                        "repair moves the folder away; what stood there comes again from the "
-                        "consensus log and from the other replicas");
+                        "repair quarantines the directory; its data is rebuilt from the consensus "
+                        "log and other replicas");
     return true;
   }
 

@@ -20,9 +20,9 @@ Refusal refusal_by_names(grey::Stream* stream, const std::string& node_id,
   const std::string host = grey::host_of(address);
   if (grey::credentials::stands_for(names, {node_id, host}, peer_names)) return {};
   return {RefusalCode::certificate,
-          "shows a certificate for " + (list.empty() ? "nobody" : list) +
-              ", which does not stand for " + node_id + " at " + host +
-              ": give it one with its name, or allow this one by security.tls.peer_names"};
+          "presented a certificate for " + (list.empty() ? "(no names)" : list) +
+              ", which is not valid for " + node_id + " at " + host +
+              ": reissue it with the node's name, or allow it in security.tls.peer_names"};
 }
 
 }  // namespace greyd

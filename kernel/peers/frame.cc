@@ -91,7 +91,7 @@ grey::Status FrameReader::read_header() {
   header_.route = reader.number<uint32_t>();
   if (version != kFrameVersion || reserved != 0) {
     return grey::make_status(grey::StatusCode::corruption,
-                             "bytes that are no frame of a version known here");
+                             "an invalid frame header or unknown frame version");
   }
   if (type < 1 || type > static_cast<uint8_t>(FrameType::vouch)) {
     return grey::make_status(grey::StatusCode::corruption, "a frame of an unknown type");
@@ -201,14 +201,14 @@ bool is_same_cluster(const grey::PeerInfo& one, const grey::PeerInfo& other) {
 Refusal refusal_by_level(const Hello& hello, const grey::PeerInfo& own) {
   if (own.level != 0 && !hello.levels.has(own.level)) {
     return {RefusalCode::level,
-            "reads levels " + levels_text(hello.levels) + ", and the other nodes write level " +
-                std::to_string(own.level) + ": install " +
+            "reads feature levels " + levels_text(hello.levels) +
+                ", but the other nodes write level " + std::to_string(own.level) + ": install " +
                 (hello.levels.highest < own.level ? "a newer" : "an older") + " greyd on it"};
   }
   if (hello.info.level != 0 && !kLevels.has(hello.info.level)) {
     return {RefusalCode::level,
-            "writes level " + std::to_string(hello.info.level) +
-                ", and the other node reads levels " + levels_text(kLevels) + ": install " +
+            "writes feature level " + std::to_string(hello.info.level) +
+                ", but the other node reads levels " + levels_text(kLevels) + ": install " +
                 (kLevels.highest < hello.info.level ? "a newer" : "an older") + " greyd there"};
   }
   return {};
@@ -221,8 +221,8 @@ Refusal refusal_of(const Hello& hello, const grey::PeerInfo& own) {
   }
   if (std::memcmp(hello.info.instance_uuid, own.instance_uuid, 16) == 0 &&
       hello.info.boot_nonce != own.boot_nonce) {
-    return {RefusalCode::copy, "has a data directory that is a copy of another node's: two " +
-                                   std::string("processes run with one identity")};
+    return {RefusalCode::copy, "uses a copy of another node's data directory: two " +
+                                   std::string("processes have the same identity")};
   }
   return {};
 }

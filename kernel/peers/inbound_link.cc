@@ -43,9 +43,10 @@ void InboundLink::run() noexcept {
   if (!stream_ || retired_) return;
   if (info_ || outsider_) return beat();
   links_->owner().count_refused();
-  close_because(grey::LogLevel::info, hello_.info.boot_nonce == 0
-                                          ? "it said no hello"
-                                          : "the node that it calls itself does not answer");
+  close_because(grey::LogLevel::info,
+                hello_.info.boot_nonce == 0
+                    ? "no handshake received"
+                    : "cannot verify its identity: the member it claims to be is not responding");
 }
 
 void InboundLink::beat() {
@@ -55,7 +56,7 @@ void InboundLink::beat() {
       frame_began_ns_ != 0 && links_->loop()->now_ns() > frame_began_ns_ + kFrameTimeoutNs;
   if (stuck || silent_beats_ > kIdleBeats) {
     return close_because(grey::LogLevel::info,
-                         stuck ? "a frame did not arrive whole in time" : "it has fallen silent");
+                         stuck ? "timed out receiving a frame" : "idle timeout");
   }
   if (outsider_ && !info_ && ++outsider_beats_ > kMaxOutsiderBeats) return end();
   if (!info_ && silent_beats_ == 0) report_if_foreign();
@@ -75,7 +76,7 @@ void InboundLink::on_data(grey::Stream*, grey::ByteView bytes) noexcept {
   if (!info_) outsider_bytes_ += bytes.size;
   if (outsider_bytes_ > kMaxOutsiderBytes) {
     links_->owner().count_refused();
-    return close_because(grey::LogLevel::info, "it sends much and is no node of this cluster");
+    return close_because(grey::LogLevel::info, "too much data from an unverified peer");
   }
   const grey::Status status =
       reader_.feed(bytes, [this](const FrameHeader& header, grey::Buffer payload) {
@@ -88,7 +89,7 @@ void InboundLink::on_data(grey::Stream*, grey::ByteView bytes) noexcept {
     return close_because(grey::LogLevel::warning, status.text);
   }
   if (!hold_frame()) {
-    return close_because(grey::LogLevel::warning, "too many large frames arrive at the same time");
+    return close_because(grey::LogLevel::warning, "too many large frames in flight");
   }
   answer_alive();
 }
@@ -116,7 +117,7 @@ void InboundLink::answer_alive() {
 void InboundLink::on_frame(const FrameHeader& header, grey::Buffer payload) {
   if (take(header, std::move(payload))) return;
   links_->owner().count_bad_frame();
-  close_because(grey::LogLevel::warning, "it sent a frame that does not belong there");
+  close_because(grey::LogLevel::warning, "unexpected frame");
 }
 
 bool InboundLink::take(const FrameHeader& header, grey::Buffer payload) {
@@ -173,7 +174,8 @@ void InboundLink::acknowledge() {
     return refuse(refusal);
   }
   if (!owner.may_be_member(stream_.get())) {
-    return refuse({RefusalCode::certificate, "shows the certificate of no member of this cluster"});
+    return refuse(
+        {RefusalCode::certificate, "presented a certificate that matches no cluster member"});
   }
   // It asks who is here, and wants no link: nothing has to be proven, and nobody's place is at
   // stake.
@@ -184,8 +186,8 @@ void InboundLink::acknowledge() {
   if (is_in_cluster(own) && is_in_cluster(hello_.info)) {
     return refuse({RefusalCode::number,
                    owner.may_be(hello_.info.number, hello_.info)
-                       ? "is not known under its number in this cluster"
-                       : "has another data directory than the node whose number it has"});
+                       ? "has a member number that is unknown in this cluster"
+                       : "has a different data directory than the member it claims to be"});
   }
   welcome_outsider(own);
 }
@@ -201,12 +203,12 @@ void InboundLink::judge(uint32_t number, const grey::PeerInfo& own) {
     case Standing::refuted:
       if (is_in_cluster(own) && !is_in_cluster(hello_.info)) return welcome_outsider(own);
       if (std::strcmp(hello_.info.node_id, own.node_id) == 0) {
-        return refuse({RefusalCode::address,
-                       "has the same node.id as this node: correct it on one of the two"});
+        return refuse(
+            {RefusalCode::address, "has the same node.id as this node: change one of them"});
       }
       return refuse({RefusalCode::address, "is not the process at " + owner.address_of(number) +
-                                               ", where node " + std::to_string(number) +
-                                               " is: its data directory is a copy, or " +
+                                               ", the address of " + owner.name_of(number) +
+                                               ": its data directory is a copy, or " +
                                                "cluster.bootstrap_peers differ"});
     case Standing::open:
       // The node has another address now: what is said in its name does not count meanwhile.

@@ -85,8 +85,8 @@ void LoopLinks::replace_by_spare(uint32_t number) {
 // The link that it was to replace stays, and is dialled again with what holds by then if it ends.
 void LoopLinks::drop_spare(uint32_t number) {
   auto spare = spares_.extract(number);
-  log(grey::LogLevel::warning, "a new link to the node at ", spare.mapped()->address(),
-      " cannot be opened; the one before it stays");
+  log(grey::LogLevel::warning, "cannot open a new link to the node at ", spare.mapped()->address(),
+      "; keeping the existing link");
   retire(std::move(spare.mapped()));
   link_ended();
   if (to_renew_again_.erase(number) != 0) renew(number);
@@ -141,7 +141,7 @@ void LoopLinks::make_room() {
   const auto is_stranger = [](const auto& link) { return !link->from_node(); };
   const auto strangers = std::count_if(inbound_.begin(), inbound_.end(), is_stranger);
   if (static_cast<uint64_t>(strangers) < owner_->options().max_strangers) return;
-  log(grey::LogLevel::warning, "closed a connection that no node has made: there are too many");
+  log(grey::LogLevel::warning, "too many unverified peer connections; closed the oldest");
   (*std::find_if(inbound_.begin(), inbound_.end(), is_stranger))->end();
 }
 

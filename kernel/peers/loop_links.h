@@ -70,7 +70,7 @@ class LoopLinks final : private grey::Task {
     if (!may_log()) return;
     std::string line;
     (grey::append_part(line, parts), ...);
-    if (unlogged_ != 0) line += " (" + std::to_string(unlogged_) + " such lines were left out)";
+    if (unlogged_ != 0) line += " (" + std::to_string(unlogged_) + " similar messages suppressed)";
     unlogged_ = 0;
     owner_->world().log->write(level, grey::view_of(line));
   }

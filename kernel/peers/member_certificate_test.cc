@@ -66,7 +66,7 @@ TEST_F(MemberCertificateTest, IsHeldAgainstTheRecordedMember) {
   EXPECT_FALSE(refusal("node-2", "client-7")) << "what it calls itself does not count";
   const Refusal impostor = refusal("client-7", "client-7");
   EXPECT_EQ(impostor.code, RefusalCode::certificate);
-  EXPECT_NE(impostor.text.find("does not stand for node-2 at 10.0.0.2"), std::string::npos)
+  EXPECT_NE(impostor.text.find("is not valid for node-2 at 10.0.0.2"), std::string::npos)
       << impostor.text;
 }
 

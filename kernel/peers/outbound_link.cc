@@ -30,8 +30,8 @@ OutboundLink::OutboundLink(LoopLinks* links, uint32_t number, std::string addres
   const std::string labels = "peer=\"" + std::to_string(number) + "\"";
   queue_bytes_ = grey::Ref<grey::Instrument>::adopt(links->owner().world().meter->instrument(
       grey::MetricKind::gauge, "grey_peer_send_queue_bytes",
-      "Bytes that wait to be sent to another node, looked at several times a second.",
-      labels.c_str(), nullptr, 0));
+      "Bytes queued for sending to a peer, sampled several times a second.", labels.c_str(),
+      nullptr, 0));
 }
 
 OutboundLink::~OutboundLink() {
@@ -119,8 +119,8 @@ void OutboundLink::beat() {
   silent_beats_ = heard_ ? 0 : silent_beats_ + 1;
   heard_ = false;
   if (silent_beats_ > kSilentBeats) {
-    links_->log(grey::LogLevel::warning, "nothing was heard from the node at ", address_,
-                " for too long; dialling it again");
+    links_->log(grey::LogLevel::warning, "the link to the node at ", address_,
+                " timed out; reconnecting");
     drop_stream();
     down(grey::PeerDown::unreachable, true);
     return;
@@ -134,8 +134,8 @@ void OutboundLink::beat() {
   if (left < std::exchange(left_to_send_, left)) held_beats_ = 0;
   if (holds_back_ && ++held_beats_ > kSilentBeats) {
     holds_back_ = false;
-    links_->log(grey::LogLevel::warning, "the former link to the node at ", address_,
-                " does not come to its end; dialling again");
+    links_->log(grey::LogLevel::warning, "the previous link to the node at ", address_,
+                " did not close in time; reconnecting");
     links_->cut_retired(number_);
     drop_stream();
     return down(grey::PeerDown::closed, true);
@@ -233,7 +233,7 @@ void OutboundLink::on_ack(const Hello& hello) {
     if (hello.refusal.code == RefusalCode::cluster) {
       links_->owner().foreign().report_callee(number_, address_);
     }
-    return reject("it refuses this node: " + why);
+    return reject("it rejected this node: " + why);
   }
   if (const Refusal refusal = refusal_of(hello, own)) {
     return reject(std::string(hello.info.node_id) + " " + refusal.text);
@@ -245,12 +245,12 @@ void OutboundLink::on_ack(const Hello& hello) {
   }
   if (!links_->owner().may_be(number_, hello.info)) {
     return reject(
-        "another data directory is in use there than that of node " + std::to_string(number_),
+        "its data directory differs from the one recorded for " + links_->owner().name_of(number_),
         grey::PeerDown::another);
   }
   if (is_in_cluster(own) && is_in_cluster(hello.info) && hello.info.number != number_) {
-    return reject("it is not node " + std::to_string(number_) + " but node " +
-                  std::to_string(hello.info.number));
+    return reject("expected " + links_->owner().name_of(number_) + ", found " + hello.info.node_id +
+                  " (member #" + std::to_string(hello.info.number) + ")");
   }
   const bool rebooted = info_.boot_nonce != 0 && info_.boot_nonce != hello.info.boot_nonce;
   const bool was_up = state_ == State::up;
@@ -276,7 +276,7 @@ void OutboundLink::reject(const std::string& why, grey::PeerDown reason) {
   // When members change, some hear of it a moment later than others.
   const bool again = std::exchange(rejected_, why) == why;
   if (again && !known)
-    links_->log(grey::LogLevel::error, "no link with the node at ", address_, ": ", why);
+    links_->log(grey::LogLevel::error, "cannot connect to the node at ", address_, ": ", why);
   reader_.stop();
   drop_stream();
   down(reason, false);
@@ -304,7 +304,7 @@ void OutboundLink::on_closed(grey::Stream*, grey::Status status) noexcept {
     return;
   }
   if (status.code == grey::StatusCode::permission_denied) {
-    return reject("it does not believe this node's certificate; its log says why");
+    return reject("it does not trust this node's certificate; see its log");
   }
   down(grey::PeerDown::closed, state_ == State::up && steady_);
 }

@@ -32,10 +32,10 @@ PeerLinks::PeerLinks(PeerLinksWorld world, PeerLinksOptions options)
   received_bytes_ = counter("grey_peer_received_bytes_total", "Bytes received from other nodes.");
   sent_bytes_ = counter("grey_peer_sent_bytes_total", "Bytes sent to other nodes.");
   bad_frames_ = counter("grey_peer_bad_frames_total",
-                        "Frames from other nodes that were malformed; each closed its link.");
-  refused_links_ = counter("grey_peer_refused_links_total",
-                           "Connections to the nodes' port that were turned away, since the other "
-                           "side did not prove to be a node that belongs here.");
+                        "Malformed frames received from peers; each closes its connection.");
+  refused_links_ = counter(
+      "grey_peer_refused_links_total",
+      "Peer connections rejected because the remote side was not verified as a cluster member.");
 }
 
 PeerLinks::~PeerLinks() = default;
@@ -116,9 +116,12 @@ grey::Status PeerLinks::send(uint32_t number, uint32_t channel, uint32_t route,
                              const grey::ByteView* parts, uint32_t count) noexcept {
   uint64_t size = 0;
   for (uint32_t i = 0; i < count; ++i) size += parts[i].size;
-  if (size > kMaxFrameBytes) return grey::make_status(grey::StatusCode::too_large, "a message");
+  if (size > kMaxFrameBytes)
+    return grey::make_status(grey::StatusCode::too_large,
+                             "the message exceeds the frame size limit");
   LoopLinks* links = current();
-  if (!links) return grey::make_status(grey::StatusCode::invalid_argument, "not on a loop");
+  if (!links)
+    return grey::make_status(grey::StatusCode::invalid_argument, "not called on an event loop");
   return links->send(number, channel, route, parts, count);
 }
 
@@ -257,9 +260,16 @@ void PeerLinks::move(uint32_t number, const std::string& address) {
     found->second.address = address;
     tokens_.erase(number);  // who is at the former address may know it
   }
-  const std::string line = "node " + std::to_string(number) + " has moved to " + address;
+  const std::string line = name_of(number) + " has moved to " + address;
   world_.log->write(grey::LogLevel::info, grey::view_of(line));
   on_each_loop([number, address](LoopLinks& links) { links.assign(number, address); });
+}
+
+std::string PeerLinks::name_of(uint32_t number) {
+  std::lock_guard lock(mutex_);
+  const auto found = directory_.find(number);
+  if (found != directory_.end() && !found->second.node_id.empty()) return found->second.node_id;
+  return "member #" + std::to_string(number);
 }
 
 std::string PeerLinks::address_of(uint32_t number) {

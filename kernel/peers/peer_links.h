@@ -92,6 +92,7 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   void learn_info(const grey::PeerInfo& info);
   void learn_self(uint32_t number);
   std::string address_of(uint32_t number);  // empty if there is none
+  std::string name_of(uint32_t number);     // for messages: the node id, or "member #N"
   // Whether the node with this number may be the one that says so of itself: it has the data
   // directory that the number stands for, or nobody knows that yet.
   bool may_be(uint32_t number, const grey::PeerInfo& hello);

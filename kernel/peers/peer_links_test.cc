@@ -254,13 +254,14 @@ TEST_F(PeerLinksLevelTest, B35_NodesThatDoNotReadOneAnotherHaveNoLinkAndSayWhatT
   const std::string text = std::to_string(own);
   const Refusal newer = refusal({next, next}, next);
   EXPECT_EQ(newer.code, RefusalCode::level);
-  EXPECT_EQ(newer.text, "reads levels " + std::to_string(next) + " to " + std::to_string(next) +
-                            ", and the other nodes write level " + text +
+  EXPECT_EQ(newer.text, "reads feature levels " + std::to_string(next) + " to " +
+                            std::to_string(next) + ", but the other nodes write level " + text +
                             ": install an older greyd on it");
-  EXPECT_EQ(refusal({0, 0}, own).text, "reads levels 0 to 0, and the other nodes write level " +
-                                           text + ": install a newer greyd on it");
-  EXPECT_EQ(refusal({1, next}, next).text, "writes level " + std::to_string(next) +
-                                               ", and the other node reads levels 1 to " + text +
+  EXPECT_EQ(refusal({0, 0}, own).text,
+            "reads feature levels 0 to 0, but the other nodes write level " + text +
+                ": install a newer greyd on it");
+  EXPECT_EQ(refusal({1, next}, next).text, "writes feature level " + std::to_string(next) +
+                                               ", but the other node reads levels 1 to " + text +
                                                ": install a newer greyd there");
   EXPECT_FALSE(refusal({1, next}, own)) << "an upgrade, node by node";
 }

@@ -32,7 +32,7 @@ void Probe::begin() {
 void Probe::end(std::unique_ptr<Probe> probe) {
   probe->links_ = nullptr;
   probe->timer_->cancel();
-  probe->tell(grey::StatusCode::cancelled, "this node stops");
+  probe->tell(grey::StatusCode::cancelled, "this node is shutting down");
   if (probe->connecting_) (void)probe.release();  // connected() follows
 }
 
@@ -44,7 +44,7 @@ void Probe::connected(grey::Status status, grey::Stream* stream) noexcept {
     return;
   }
   if (status.code == grey::StatusCode::refused) {
-    return finish(status.code, "nothing listens there");
+    return finish(status.code, "connection refused");
   }
   if (status.code == grey::StatusCode::permission_denied) return rejected(grey::describe(status));
   if (!status.ok()) return finish(grey::StatusCode::unreachable, grey::describe(status));
@@ -76,21 +76,20 @@ void Probe::on_data(grey::Stream*, grey::ByteView bytes) noexcept {
         if (header.type == FrameType::hello_ack && decode_hello(payload.view(), &answer)) {
           return on_answer(answer);
         }
-        finish(grey::StatusCode::unreachable, "the node there stops");
+        finish(grey::StatusCode::unreachable, "the remote node is shutting down");
       });
   if (!status.ok())
-    rejected("what answers there is no node's network.raft_addr: it sent " +
-             std::string(status.text));
+    rejected("the address is not a node's network.raft_addr: it sent " + std::string(status.text));
 }
 
 void Probe::on_answer(const Hello& answer) {
   const grey::PeerInfo own = links_->owner().own_info();
   if (answer.refusal) {
-    return rejected(std::string("it refuses this node: ") + own.node_id + " " +
+    return rejected(std::string("it rejected this node: ") + own.node_id + " " +
                     answer.refusal.text);
   }
   const bool is_named = *answer.info.node_id != '\0';
-  const std::string name = is_named ? answer.info.node_id : "the node there";
+  const std::string name = is_named ? answer.info.node_id : "the remote node";
   if (const Refusal refusal = refusal_by_level(answer, own)) {
     return rejected(name + " " + refusal.text);
   }
@@ -106,15 +105,15 @@ void Probe::rejected(const std::string& why) {
 }
 
 void Probe::run() noexcept {
-  finish(grey::StatusCode::unreachable, "what listens there does not say who it is");
+  finish(grey::StatusCode::unreachable, "handshake timed out");
 }
 
 void Probe::on_closed(grey::Stream*, grey::Status status) noexcept {
   stream_ = {};
   if (status.code == grey::StatusCode::permission_denied) {
-    return rejected("it does not believe this node's certificate; its log says why");
+    return rejected("it does not trust this node's certificate; see its log");
   }
-  finish(grey::StatusCode::unreachable, "what listens there hangs up without a word");
+  finish(grey::StatusCode::unreachable, "connection closed during the handshake");
 }
 
 void Probe::tell(grey::StatusCode code, const std::string& why, const grey::PeerInfo* info) {

@@ -81,13 +81,13 @@ TEST_F(ProbeTest, AMemberTellsItsClusterOnlyAndLosesNoLink) {
 TEST_F(ProbeTest, SaysWhyNobodyCanBeHad) {
   const Answer nobody = probe(2);
   EXPECT_EQ(nobody.status.code, grey::StatusCode::refused);
-  EXPECT_EQ(nobody.why, "nothing listens there");
+  EXPECT_EQ(nobody.why, "connection refused");
 
   HandMadeNode older(harness_, directory_[2]);
   older.level = kLevels.highest + 1;
   const Answer foreign = probe(2);
   EXPECT_EQ(foreign.status.code, grey::StatusCode::permission_denied);
-  EXPECT_NE(foreign.why.find("reads levels"), std::string::npos) << foreign.why;
+  EXPECT_NE(foreign.why.find("reads feature levels"), std::string::npos) << foreign.why;
 
   FunctionAcceptor web;
   web.accepted = [&](grey::Ref<grey::Stream> stream) {
@@ -98,7 +98,7 @@ TEST_F(ProbeTest, SaysWhyNobodyCanBeHad) {
   (void)harness_.listen(&web, directory_[3].c_str());
   const Answer stranger = probe(3);
   EXPECT_EQ(stranger.status.code, grey::StatusCode::permission_denied);
-  EXPECT_NE(stranger.why.find("is no node"), std::string::npos) << stranger.why;
+  EXPECT_NE(stranger.why.find("is not a node"), std::string::npos) << stranger.why;
 }
 
 // A disk was wiped: whoever answers at the address of node 2 is not node 2.

@@ -43,7 +43,7 @@ class Composer {
 
   void check_folders() {
     for (const std::string& reason : registry_.unreadable()) {
-      report("plugins.path", "a folder of plugins cannot be read: " + reason);
+      report("plugins.path", "cannot read a plugin directory: " + reason);
     }
   }
 
@@ -52,15 +52,15 @@ class Composer {
     if (found.empty()) return report_missing(request);
     if (found.size() > 1) {
       report(request.key, "the " + request.kind + " plugin \"" + request.name +
-                              "\" is there more than once, as " + found[0]->path + " and " +
+                              "\" is installed more than once, as " + found[0]->path + " and " +
                               found[1]->path + ": remove one of them");
       return;
     }
     for (const PluginFile& chosen : result_.plugins) {
       if (request.name != chosen.descriptor.name) continue;
-      report(request.key, "two plugins named \"" + request.name +
-                              "\" are chosen, and plugins.options cannot tell them apart: choose "
-                              "each only once");
+      report(request.key,
+             "two plugins named \"" + request.name +
+                 "\" are selected, and plugins.options cannot distinguish them: select only one");
       return;
     }
     if (request.kind == "transport" && !provides(*found[0], grey::Transport::kInterfaceId)) {
@@ -81,13 +81,13 @@ class Composer {
     for (const PluginFile& plugin : registry_.plugins()) {
       if (request.kind == plugin.descriptor.kind) of_kind.emplace_back(plugin.descriptor.name);
     }
-    std::string problem = "asks for the " + request.kind + " plugin \"" + request.name +
-                          "\", which is not in " + joined(config_.plugins.path, " or ");
+    std::string problem = "the " + request.kind + " plugin \"" + request.name +
+                          "\" was not found in " + joined(config_.plugins.path, " or ");
     problem += of_kind.empty()
-                   ? " (no " + request.kind + " plugin is there)"
-                   : " (" + request.kind + " plugins there: " + joined(of_kind, ", ") + ")";
+                   ? " (no " + request.kind + " plugin is installed)"
+                   : " (" + request.kind + " plugins available: " + joined(of_kind, ", ") + ")";
     if (!registry_.refusals().empty()) {
-      problem += "; refused there: " + joined(registry_.refusals(), "; ");
+      problem += "; refused: " + joined(registry_.refusals(), "; ");
     }
     report(request.key, problem);
     result_.errors.back().suggestion = nearest(request.name, of_kind);
@@ -104,7 +104,7 @@ class Composer {
       if (!plugin) plugin = registry_.find_name(name);
       if (plugin && !is_chosen && std::strcmp(plugin->descriptor.kind, "api") == 0) {
         result_.warnings.push_back("plugins.options." + name +
-                                   " has no effect: plugins.api does not name " + name);
+                                   " has no effect: plugins.api does not include " + name);
       }
       if (!plugin) {
         report_unknown_plugin(options);
@@ -121,7 +121,7 @@ class Composer {
     const auto& apis = config_.plugins.api;
     if (std::find(apis.begin(), apis.end(), "http") != apis.end()) return;
     result_.warnings.push_back(
-        "plugins.api does not name http: greyctl and the checks of load balancers will not work");
+        "plugins.api does not include http: greyctl and load balancer health checks will not work");
   }
 
   void report_unknown_plugin(const PluginOptions& options) {

@@ -63,17 +63,17 @@ TEST(Composition, OfTheDefaultsInOrderOfDependency) {
 
 TEST(Composition, NamesKeyLineAndFoldersOfWhatIsMissing) {
   const Composition result = compose(config("storage:\n  engine: lmdb\n"), Registry(node()));
-  EXPECT_THAT(errors_text(result.errors), HasSubstr("grey.yaml:3:11: storage.engine: asks for the "
-                                                    "storage plugin \"lmdb\", which is not in "
-                                                    "/plugins (storage plugins there: rocksdb)"));
+  EXPECT_THAT(errors_text(result.errors),
+              HasSubstr("grey.yaml:3:11: storage.engine: the storage plugin \"lmdb\" was not found "
+                        "in /plugins (storage plugins available: rocksdb)"));
 }
 
 TEST(Composition, NeverReplacesTlsByPlainText) {
   const Composition result = compose(
       config("security:\n  tls: {enabled: true, cert_file: /c, key_file: /k, ca_file: /a}\n"),
       Registry(node()));
-  EXPECT_THAT(errors_text(result.errors), HasSubstr("security.tls.enabled: asks for the transport "
-                                                    "plugin \"tls\""));
+  EXPECT_THAT(errors_text(result.errors),
+              HasSubstr("security.tls.enabled: the transport plugin \"tls\""));
 }
 
 TEST(Composition, ReportsAllThatIsMissingAtOnce) {
@@ -109,9 +109,9 @@ TEST(Composition, WarnsOfApisThatAreNotThere) {
     return compose(config("plugins: {" + text + "}\n"), Registry(plugins)).warnings;
   };
   EXPECT_THAT(warnings("options: {resp: {workers: 2}}"),
-              ElementsAre(HasSubstr("plugins.api does not name resp")));
+              ElementsAre(HasSubstr("plugins.api does not include resp")));
   EXPECT_THAT(warnings("api: [resp], options: {resp: {workers: 2}}"),
-              ElementsAre(HasSubstr("plugins.api does not name http")));
+              ElementsAre(HasSubstr("plugins.api does not include http")));
   EXPECT_THAT(warnings("api: [http, resp]"), IsEmpty());
 }
 
@@ -120,7 +120,7 @@ TEST(Composition, RefusesTwoFilesOfOnePlugin) {
   plugins.push_back(plugin("api", "http", "grey.api/1"));
   plugins.back().path = "/other/http.so";
   EXPECT_THAT(errors_text(compose(config(), Registry(plugins)).errors),
-              HasSubstr("plugins.api: the api plugin \"http\" is there more than once, as "
+              HasSubstr("plugins.api: the api plugin \"http\" is installed more than once, as "
                         "/plugins/http.so and /other/http.so"));
 }
 

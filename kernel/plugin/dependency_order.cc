@@ -28,7 +28,7 @@ std::vector<std::vector<size_t>> edges_of(const std::vector<DependencyNode>& nod
       }
       if (!found) {
         problems->push_back("plugin " + nodes[i].name + " needs the interface " + need +
-                            ", which none of the chosen plugins provides");
+                            ", which no selected plugin provides");
       }
     }
   }
@@ -74,9 +74,8 @@ DependencyOrder order_by_dependency(const std::vector<DependencyNode>& nodes) {
     }
     if (next == nodes.size()) {
       result.order.clear();
-      result.problems.push_back(
-          "plugins cannot be started in any order, since they need each other: " +
-          cycle_text(nodes, behind, placed, first_open));
+      result.problems.push_back("circular plugin dependency: " +
+                                cycle_text(nodes, behind, placed, first_open));
       return result;
     }
     placed[next] = true;

@@ -38,17 +38,14 @@ TEST(DependencyOrder, NamesWhatIsMissing) {
   EXPECT_TRUE(result.order.empty());
   EXPECT_THAT(
       result.problems,
-      ElementsAre(
-          "plugin api needs the interface kv/1, which none of the chosen plugins provides"));
+      ElementsAre("plugin api needs the interface kv/1, which no selected plugin provides"));
 }
 
 TEST(DependencyOrder, NamesTheCycleAndNotWhatHangsOnIt) {
   const DependencyOrder result =
       order_by_dependency({{"x", {}, {"a/1"}}, {"a", {"a/1"}, {"b/1"}}, {"b", {"b/1"}, {"a/1"}}});
   EXPECT_TRUE(result.order.empty());
-  EXPECT_THAT(result.problems,
-              ElementsAre("plugins cannot be started in any order, since they need each other: "
-                          "a needs b needs a"));
+  EXPECT_THAT(result.problems, ElementsAre("circular plugin dependency: a needs b needs a"));
 }
 
 }  // namespace

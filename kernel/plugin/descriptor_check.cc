@@ -64,7 +64,7 @@ bool default_is_allowed(const OptionSpec& spec) {
 std::string text_problem(const grey::PluginDescriptor& d) {
   const auto bad = [](const char* field) {
     return std::string("has a plugin descriptor whose ") + field +
-           " is not terminated printable text";
+           " is not NUL-terminated printable text";
   };
   if (!printable_text(d.name)) return bad("name");
   if (!printable_text(d.version)) return bad("version");
@@ -87,14 +87,14 @@ std::string text_problem(const grey::PluginDescriptor& d) {
 
 std::string option_problem(const grey::OptionDescriptor& option) {
   const std::string name = option.name;
-  if (!good_name(name)) return "has an option with the unusable name \"" + name + "\"";
+  if (!good_name(name)) return "has an option with the invalid name \"" + name + "\"";
   const std::optional<ValueType> type = option_type(option);
   if (!type) return "has an option " + name + " of the unknown type \"" + option.type + "\"";
   if (option.default_text[0] == '\0') return {};
   const OptionSpec spec = spec_of(option, *type);
   if (!default_is_allowed(spec)) {
     return "has an option " + name + " whose default " + option.default_text +
-           " is not allowed by itself (" + describe_allowed(spec) + ")";
+           " is not an allowed value (" + describe_allowed(spec) + ")";
   }
   return {};
 }
@@ -112,7 +112,7 @@ std::vector<std::string> filled(const char (&ids)[grey::kMaxInterfaces][40]) {
 std::string descriptor_problem(const grey::PluginDescriptor& descriptor) {
   if (std::string problem = text_problem(descriptor); !problem.empty()) return problem;
   if (!good_name(descriptor.name)) {
-    return std::string("has the unusable plugin name \"") + descriptor.name + "\"";
+    return std::string("has the invalid plugin name \"") + descriptor.name + "\"";
   }
   if (kind_rank(descriptor.kind) < 0) {
     return std::string("is a plugin of the unknown kind \"") + descriptor.kind + "\"";
@@ -123,7 +123,7 @@ std::string descriptor_problem(const grey::PluginDescriptor& descriptor) {
   }
   if (descriptor.option_count > grey::kMaxOptions) {
     return "has a plugin descriptor with " + std::to_string(descriptor.option_count) +
-           " options, at most " + std::to_string(grey::kMaxOptions) + " are possible";
+           " options, at most " + std::to_string(grey::kMaxOptions) + " are allowed";
   }
   std::set<std::string> names;
   for (uint32_t i = 0; i < descriptor.option_count; ++i) {

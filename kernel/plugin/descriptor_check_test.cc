@@ -51,7 +51,7 @@ TEST(DescriptorCheck, RefusesBadNamesAndTypes) {
   EXPECT_THAT(descriptor_problem(d), HasSubstr("unknown type"));
   d = good();
   d.option_count = 2;
-  EXPECT_THAT(descriptor_problem(d), HasSubstr("unusable name"));
+  EXPECT_THAT(descriptor_problem(d), HasSubstr("invalid name"));
   d.options[1] = d.options[0];
   EXPECT_THAT(descriptor_problem(d), HasSubstr("twice"));
 }
@@ -72,7 +72,7 @@ TEST(DescriptorCheck, KnowsAddressesPathsAndLists) {
   EXPECT_TRUE(specs[2].is_list);
   EXPECT_EQ(specs[3].type, ValueType::choice);
   d.options[3].default_text[1] = 'c';
-  EXPECT_THAT(descriptor_problem(d), HasSubstr("modes whose default [c] is not allowed"));
+  EXPECT_THAT(descriptor_problem(d), HasSubstr("modes whose default [c] is not an allowed value"));
   d.options[0].default_text[0] = ' ';
   EXPECT_THAT(descriptor_problem(d), HasSubstr("upstream whose default"));
 }
@@ -80,7 +80,7 @@ TEST(DescriptorCheck, KnowsAddressesPathsAndLists) {
 TEST(DescriptorCheck, RefusesADefaultThatIsNotAllowed) {
   auto d = good();
   d.options[0].default_text[0] = '0';
-  EXPECT_THAT(descriptor_problem(d), HasSubstr("cache whose default 0MiB is not allowed"));
+  EXPECT_THAT(descriptor_problem(d), HasSubstr("cache whose default 0MiB is not an allowed value"));
 }
 
 }  // namespace

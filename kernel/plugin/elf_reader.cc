@@ -47,7 +47,7 @@ std::string header_problem(const Elf64_Ehdr& header) {
     return "is not a 64-bit little-endian ELF file";
   }
   if (header.e_machine != kMachine) {
-    return std::string("is built for another machine (ELF machine ") +
+    return std::string("is built for another architecture (ELF machine ") +
            std::to_string(header.e_machine) + "), this greyd runs on " + kMachineName +
            ": install the plugin's build for " + kMachineName;
   }
@@ -56,7 +56,7 @@ std::string header_problem(const Elf64_Ehdr& header) {
     return "is an ELF file of an unknown version";
   }
   if (header.e_shoff == 0 || header.e_shnum == 0) {
-    return "has no table of sections (was it stripped of it?)";
+    return "has no section table (was it stripped?)";
   }
   if (header.e_shentsize != sizeof(Elf64_Shdr)) return "has sections of an unknown size";
   if (header.e_shnum > kMaxSections) return "has too many sections";
@@ -75,7 +75,7 @@ std::string ElfReader::open(ByteSource* source) {
     return "is not an ELF file";
   }
   Elf64_Ehdr header;
-  if (!read_struct(source, 0, &header)) return "is cut off within the ELF header";
+  if (!read_struct(source, 0, &header)) return "is truncated in the ELF header";
   if (std::string problem = header_problem(header); !problem.empty()) return problem;
   return read_sections(header.e_shoff, header.e_shnum, header.e_shstrndx);
 }
@@ -84,9 +84,9 @@ std::string ElfReader::read_sections(uint64_t table_offset, uint64_t count, uint
   std::vector<Elf64_Shdr> headers(count);
   if (!source_->read(table_offset, {reinterpret_cast<uint8_t*>(headers.data()),
                                     headers.size() * sizeof(Elf64_Shdr)})) {
-    return "is cut off within its table of sections";
+    return "is truncated in its section table";
   }
-  if (names_index >= count) return "has no names for its sections";
+  if (names_index >= count) return "has no section names";
   Section names_section;
   names_section.type = headers[names_index].sh_type;
   names_section.offset = headers[names_index].sh_offset;
@@ -94,7 +94,7 @@ std::string ElfReader::read_sections(uint64_t table_offset, uint64_t count, uint
   std::vector<uint8_t> names;
   if (names_section.type != SHT_STRTAB || names_section.size > kMaxNamesBytes ||
       !read_all(names_section, &names)) {
-    return "has damaged names of sections";
+    return "has corrupt section names";
   }
   sections_.reserve(count);
   for (const Elf64_Shdr& header : headers) {
@@ -126,7 +126,7 @@ std::vector<uint8_t> ElfReader::section(std::string_view name, uint64_t limit,
     part.size = std::min(part.size, limit);
     std::vector<uint8_t> bytes;
     if (read_all(part, &bytes)) return bytes;
-    *problem = "is cut off within its section " + std::string(name);
+    *problem = "is truncated in its section " + std::string(name);
     return {};
   }
   return {};
@@ -140,12 +140,12 @@ std::string ElfReader::load_symbols() {
   if (table->entry_size != sizeof(Elf64_Sym) || table->size > kMaxSymbolBytes ||
       table->link >= sections_.size() || sections_[table->link].type != SHT_STRTAB ||
       sections_[table->link].size > kMaxSymbolBytes) {
-    return "has a damaged table of exported symbols";
+    return "has a corrupt table of exported symbols";
   }
   std::vector<uint8_t> symbols;
   std::vector<uint8_t> names;
   if (!read_all(*table, &symbols) || !read_all(sections_[table->link], &names)) {
-    return "is cut off within its table of exported symbols";
+    return "is truncated in its table of exported symbols";
   }
   for (size_t at = 0; at + sizeof(Elf64_Sym) <= symbols.size(); at += sizeof(Elf64_Sym)) {
     Elf64_Sym symbol;

@@ -15,8 +15,7 @@ std::string trust_problem(const struct stat& what, uid_t uid) {
   if (folder && what.st_uid == 0 && (what.st_mode & S_ISVTX) != 0) return {};
   char mode[8];
   std::snprintf(mode, sizeof(mode), "%04o", static_cast<unsigned>(what.st_mode & 07777));
-  return std::string("may be written to by others (mode ") + mode +
-         "): take that right away with chmod go-w";
+  return std::string("is writable by other users (mode ") + mode + "): run chmod go-w";
 }
 
 }  // namespace greyd

@@ -45,7 +45,7 @@ grey::Ref<grey::Plugin> create_plugin(PluginEntry entry, grey::Host* host, std::
   auto plugin = grey::Ref<grey::Plugin>::adopt(entry(host, &text));
   if (!plugin) {
     text.text[sizeof(text.text) - 1] = '\0';
-    *error = text.text[0] != '\0' ? text.text : "refused without saying why";
+    *error = text.text[0] != '\0' ? text.text : "creation failed without an error message";
   }
   return plugin;
 }

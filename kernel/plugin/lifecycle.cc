@@ -98,7 +98,7 @@ class Lifecycle::Walk : public std::enable_shared_from_this<Walk> {
   void give_up() {
     if (over_) return;
     log(grey::LogLevel::warning,
-        "plugin " + owner_.waiting_for() + " did not " + verb_ + " in time; going on without it");
+        "plugin " + owner_.waiting_for() + " did not " + verb_ + " in time; continuing without it");
     finish();
   }
 

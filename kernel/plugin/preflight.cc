@@ -40,11 +40,11 @@ std::string read_descriptor(ElfReader& elf, grey::PluginDescriptor* descriptor) 
       elf.section(grey::kDescriptorSection, kMaxDescriptorBytes, &problem);
   if (!problem.empty()) return problem;
   if (bytes.empty()) {
-    return std::string("is a shared object but no Grey plugin: it has no section ") +
+    return std::string("is a shared object but not a Grey plugin: it has no section ") +
            grey::kDescriptorSection;
   }
   DescriptorHead head;
-  if (bytes.size() < sizeof(head)) return "has a plugin descriptor that is cut off";
+  if (bytes.size() < sizeof(head)) return "has a truncated plugin descriptor";
   std::memcpy(&head, bytes.data(), sizeof(head));
   if (std::memcmp(head.magic, grey::kDescriptorMagic, sizeof(head.magic)) != 0) {
     return "has a plugin descriptor that does not begin with GREYPLUG";
@@ -86,9 +86,9 @@ std::string folders_problem(const std::string& real, uid_t uid) {
     folder = folder_of(folder);
     struct stat info;
     if (::stat(folder.c_str(), &info) != 0)
-      return "its folder " + folder + ": " + std::strerror(errno);
+      return "its directory " + folder + ": " + std::strerror(errno);
     const std::string problem = trust_problem(info, uid);
-    if (!problem.empty()) return "its folder " + folder + " " + problem;
+    if (!problem.empty()) return "its directory " + folder + " " + problem;
   } while (folder != "/");
   return {};
 }

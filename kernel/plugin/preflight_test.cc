@@ -125,7 +125,7 @@ TEST(Preflight, RunsNoCodeOfThePlugin) {
 
 TEST(Preflight, RefusesSharedObjectsThatAreNoPlugins) {
   EXPECT_THAT(preflight_file(GREY_TEST_PLUGINS "/odd/no_descriptor.so", ::geteuid()).refusal,
-              HasSubstr("no Grey plugin"));
+              HasSubstr("not a Grey plugin"));
   EXPECT_THAT(preflight_file(GREY_TEST_PLUGINS "/odd/no_entry.so", ::geteuid()).refusal,
               HasSubstr("does not export grey_plugin_create"));
 }
@@ -137,7 +137,7 @@ TEST(Preflight, RefusesOtherFilesAndMachines) {
   Bytes bytes = read_bytes(kGood);
   Bytes changed = bytes;
   changed[offsetof(Elf64_Ehdr, e_machine)] ^= 0x41;
-  EXPECT_THAT(judge(changed).refusal, HasSubstr("another machine"));
+  EXPECT_THAT(judge(changed).refusal, HasSubstr("another architecture"));
   changed = bytes;
   changed[EI_CLASS] = ELFCLASS32;
   EXPECT_THAT(judge(changed).refusal, HasSubstr("64-bit"));
@@ -158,9 +158,9 @@ TEST(Preflight, RefusesImpossibleDescriptors) {
   EXPECT_THAT(judge_changed([](auto& d) { d.struct_size += 8; }).refusal, HasSubstr("bytes"));
   EXPECT_THAT(judge_changed([](auto& d) { d.struct_size -= 8; }).refusal, HasSubstr("bytes"));
   EXPECT_THAT(judge_changed([](auto& d) { std::memset(d.name, 'a', sizeof(d.name)); }).refusal,
-              HasSubstr("name is not terminated"));
+              HasSubstr("name is not NUL-terminated"));
   EXPECT_THAT(judge_changed([](auto& d) { d.summary[0] = '\x1b'; }).refusal,
-              HasSubstr("summary is not terminated printable"));
+              HasSubstr("summary is not NUL-terminated printable"));
   EXPECT_THAT(judge_changed([](auto& d) { d.kind[0] = 'X'; }).refusal, HasSubstr("unknown kind"));
   EXPECT_THAT(judge_changed([](auto& d) { d.option_count = 33; }).refusal, HasSubstr("33 options"));
   EXPECT_THAT(judge_changed([](auto& d) { d.flags = 0x80; }).refusal, HasSubstr("unknown flags"));
@@ -217,7 +217,7 @@ class PreflightFile : public testing::Test {
 TEST_F(PreflightFile, RefusesAFileThatOthersMayWrite) {
   EXPECT_TRUE(judge_it().descriptor) << judge_it().refusal;
   ::chmod(file_.c_str(), 0775);
-  EXPECT_THAT(judge_it().refusal, HasSubstr("may be written to by others (mode 0775)"));
+  EXPECT_THAT(judge_it().refusal, HasSubstr("is writable by other users (mode 0775)"));
   EXPECT_THAT(judge_it().refusal, HasSubstr("chmod go-w"));
   ::chmod(file_.c_str(), 0757);
   EXPECT_FALSE(judge_it().descriptor);
@@ -225,7 +225,7 @@ TEST_F(PreflightFile, RefusesAFileThatOthersMayWrite) {
 
 TEST_F(PreflightFile, RefusesAFolderThatOthersMayWrite) {
   ::chmod(folder_.c_str(), 0777);
-  EXPECT_THAT(judge_it().refusal, HasSubstr("its folder " + folder_));
+  EXPECT_THAT(judge_it().refusal, HasSubstr("its directory " + folder_));
 }
 
 // Who may write there could put another folder in the place of ours after we have looked.
@@ -236,7 +236,7 @@ TEST_F(PreflightFile, RefusesWhenOthersMayWriteAFolderFurtherUp) {
   ASSERT_TRUE(preflight_file(deep + "/p.so", ::geteuid()).descriptor);
   ::chmod(folder_.c_str(), 0777);
   EXPECT_THAT(preflight_file(deep + "/p.so", ::geteuid()).refusal,
-              HasSubstr("its folder " + folder_ + " may be written to by others"));
+              HasSubstr("its directory " + folder_ + " is writable by other users"));
 }
 
 TEST_F(PreflightFile, SaysWhereTheFileReallyIs) {
