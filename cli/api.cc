@@ -26,13 +26,13 @@ Failure failure_of(const HttpResponse& response, Missing on_404) {
   const json::value* inner =
       !error && document.is_object() ? document.get_object().if_contains("error") : nullptr;
   if (inner == nullptr || !inner->is_object()) {
-    const std::string answered = response.endpoint + " answered " + std::to_string(status);
+    const std::string answered = response.endpoint + " returned HTTP " + std::to_string(status);
     const auto location = response.headers.find("location");
     if (status / 100 == 3 && location != response.headers.end()) {
       return Failure(kFailed, answered + ": the API is at " + escape_for_display(location->second) +
-                                  "; greyctl goes where --endpoint says and nowhere else");
+                                  "; greyctl does not follow redirects, so set --endpoint");
     }
-    return Failure(kFailed, answered + " without saying why; is it a Grey API?");
+    return Failure(kFailed, answered + " without an error message; is it a Grey API?");
   }
   const json::object& fields = inner->get_object();
   std::string sentence = escape_for_display(text_at(fields, "message"));
@@ -41,7 +41,11 @@ Failure failure_of(const HttpResponse& response, Missing on_404) {
       " (" + std::to_string(status) + " " + escape_for_display(text_at(fields, "code")) + ")";
   const json::value* retryable = fields.if_contains("retryable");
   if (retryable != nullptr && retryable->is_bool() && retryable->get_bool()) {
-    return Failure(code, sentence + "; nothing was changed, try again later").passing();
+    // Waiting does not restore a lost quorum, and such a message has its own advice.
+    const bool suggests_recovery = sentence.find("greyctl recover") != std::string::npos;
+    sentence += "; nothing was changed";
+    if (!suggests_recovery) sentence += ", try again later";
+    return Failure(code, sentence).passing();
   }
   return status == 504 ? Failure(code, sentence).passing() : Failure(code, sentence);
 }
@@ -57,7 +61,7 @@ HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
   switch (outcome.kind) {
     case HttpOutcome::Kind::unreachable:
       throw Failure(kUnreachable,
-                    (outcome.is_anybody_there ? "" : "no endpoint answered: ") + outcome.error)
+                    (outcome.is_anybody_there ? "" : "no endpoint responded: ") + outcome.error)
           .passing();
     case HttpOutcome::Kind::unknown:
       throw Failure(
@@ -65,7 +69,7 @@ HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
           outcome.error + "; it is unknown whether the change was made, read before retrying")
           .passing();
     case HttpOutcome::Kind::broken:
-      throw Failure(kFailed, "the answer broke off: " + outcome.error);
+      throw Failure(kFailed, "the response was interrupted: " + outcome.error);
     case HttpOutcome::Kind::answered:
       break;
   }
@@ -92,7 +96,7 @@ std::string Api::timeout_parameter() const {
 json::value parse_document(const std::string& text) {
   json::error_code error;
   json::value document = json::parse(text, error);
-  if (error) throw Failure(kFailed, "the answer is not a JSON document: " + error.message());
+  if (error) throw Failure(kFailed, "the response is not valid JSON: " + error.message());
   return document;
 }
 

@@ -190,8 +190,9 @@ void parse_flags(const Command& command, const std::vector<std::string>& words, 
     }
   } catch (const po::unknown_option& error) {
     const std::string name = error.get_option_name();
-    const std::string hint = name.starts_with("--") ? did_you_mean(name, dashed_names(flags))
-                                                    : "; after -- it is an argument";
+    const std::string hint = name.starts_with("--")
+                                 ? did_you_mean(name, dashed_names(flags))
+                                 : "; to pass it as an argument, put -- before it";
     throw Failure(command.usage_exit_code,
                   "unknown flag " + quoted(name) + hint + help_hint(command));
   } catch (const po::error& error) {
@@ -209,11 +210,10 @@ void parse_flags(const Command& command, const std::vector<std::string>& words, 
 void check_count(const Command& command, const std::vector<std::string>& values) {
   if (values.size() >= command.min_arguments && values.size() <= command.max_arguments) return;
   const bool few = values.size() < command.min_arguments;
-  const std::string what =
-      few ? "an argument is missing"
-          : "there is no place for the argument " + quoted(values[command.max_arguments]);
+  const std::string what = few ? "an argument is missing"
+                               : "unexpected argument " + quoted(values[command.max_arguments]);
   throw Failure(command.usage_exit_code,
-                what + "; the command is: greyctl " + name_of(command) +
+                what + "; usage: greyctl " + name_of(command) +
                     (command.arguments.empty() ? "" : " " + command.arguments) +
                     help_hint(command));
 }

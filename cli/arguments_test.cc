@@ -91,10 +91,10 @@ TEST(Arguments, SuggestsTheNearestWord) {
 
 TEST(Arguments, RefusesWrongShapes) {
   EXPECT_THAT(refusal({"kv", "get"}), HasSubstr("an argument is missing"));
-  EXPECT_THAT(refusal({"kv", "get", "a", "b"}), HasSubstr("no place for the argument 'b'"));
+  EXPECT_THAT(refusal({"kv", "get", "a", "b"}), HasSubstr("unexpected argument 'b'"));
   EXPECT_THAT(refusal({"kv", "get", "a", "--force"}), HasSubstr("unknown flag '--force'"));
   EXPECT_THAT(refusal({"kv", "get", "a", "-z"}), HasSubstr("greyctl kv get --help"));
-  EXPECT_THAT(refusal({"kv", "put", "a", "-5"}), HasSubstr("after -- it is an argument"));
+  EXPECT_THAT(refusal({"kv", "put", "a", "-5"}), HasSubstr("put -- before it"));
   EXPECT_NE(refusal({"kv", "scan", "--prefix"}), "accepted");
   EXPECT_NE(refusal({"kv", "scan", "--keys-only=yes"}), "accepted");
   EXPECT_NE(refusal({"cluster", "status", "--end", "x"}), "accepted");

@@ -54,7 +54,7 @@ class CreateTest(CertsTest):
         openssl(self.folder, "verify", "-CAfile", "ca.crt", "node-1.crt")
         self.assertEqual(before.items() - self.contents().items(), set())
         # It is valid for a year, as the guide makes it, and nothing that it signs for longer.
-        self.assertIn("fewer --days", self.create("node-2", "--days", "366", code=1))
+        self.assertIn("reduce --days", self.create("node-2", "--days", "366", code=1))
 
     def test_keys_are_for_their_owner_alone(self):
         for umask, folder in ((0o077, "strict"), (0, "open")):
@@ -71,7 +71,8 @@ class CreateTest(CertsTest):
         self.create("node-2")
         os.remove(self.path("node-2.crt"))
         before = self.contents()
-        self.assertIn("node-2.key' exists already, and nothing was written", self.create("node-1", "node-2", code=1))
+        self.assertIn("node-2.key' already exists; move old files away first. Nothing was written",
+                      self.create("node-1", "node-2", code=1))
         self.assertEqual(self.contents(), before)
         os.remove(self.path("ca.key"))
         self.assertIn("ca.key' cannot be read", self.create("node-1", code=1))
@@ -108,7 +109,7 @@ class StatusTest(CertsTest):
 
     def test_judges_the_files_of_the_configuration_together(self):
         self.create("node-1", "node-2")
-        for key, expected in (("node-1", []), ("node-2", ["greyd would not take these files: security.tls.key_file is "
+        for key, expected in (("node-1", []), ("node-2", ["greyd would reject these files: security.tls.key_file is "
                                                           "not the key of the certificate for CN=node-1"])):
             with open(self.path("grey.yaml"), "w", encoding="utf-8") as file:
                 file.write("security: {tls: {cert_file: %s, key_file: %s, ca_file: %s}}" % tuple(

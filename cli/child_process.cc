@@ -103,7 +103,7 @@ int run_program(const std::string& program, const std::vector<std::string>& argu
 int run_program(const std::string& program, const std::vector<std::string>& arguments, int input,
                 const std::function<void(const std::string& line)>& on_line) {
   int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) throw Failure(kFailed, "no pipe can be made");
+  if (pipe2(ends, O_CLOEXEC) != 0) throw Failure(kFailed, "cannot create a pipe");
   const std::unique_ptr<FILE, int (*)(FILE*)> lines(fdopen(ends[0], "r"), fclose);
   Streams streams;
   if (input >= 0) {

@@ -14,7 +14,7 @@ Context::Context(const Arguments& arguments, const Environment& environment)
   const ExitCode usage = arguments.command->usage_exit_code;
   const std::string format = flag("format").value_or("table");
   if (format != "table" && format != "json") {
-    throw Failure(usage, "-o is table or json, not '" + escape_for_display(format) + "'");
+    throw Failure(usage, "-o must be table or json, not '" + escape_for_display(format) + "'");
   }
   json_ = format == "json";
   const char* no_colour = environment.variable("NO_COLOR");
@@ -22,7 +22,7 @@ Context::Context(const Arguments& arguments, const Environment& environment)
   if (const auto text = flag("timeout")) {
     const auto timeout = parse_duration(*text);
     if (!timeout || timeout->count() == 0) {
-      throw Failure(usage, "--timeout is a duration like 500ms, 5s or 2m, not '" +
+      throw Failure(usage, "--timeout must be a duration like 500ms, 5s or 2m, not '" +
                                escape_for_display(*text) + "'");
     }
     timeout_ = *timeout;
@@ -48,8 +48,8 @@ void Context::refuse_idle_certificates(const std::vector<Endpoint>& endpoints) c
   }
   for (const char* name : {"cacert", "cert", "key"}) {
     if (!has(name)) continue;
-    throw Failure(kUsage, std::string("--") + name + " is for https endpoints, and " +
-                              endpoints.front().url() + " is none");
+    throw Failure(kUsage, std::string("--") + name + " requires an https endpoint, but " +
+                              endpoints.front().url() + " is plain HTTP");
   }
 }
 

@@ -48,7 +48,7 @@ Found read_descriptor(std::string_view file) {
   const auto raw = std::make_unique<grey::PluginDescriptor>();
   std::memcpy(raw.get(), bytes.data(), std::min(bytes.size(), sizeof *raw));
   if (std::memcmp(raw->magic, grey::kDescriptorMagic, sizeof raw->magic) != 0) {
-    return ElfError{"its descriptor does not begin with the mark of a Grey plugin"};
+    return ElfError{"its plugin descriptor has a bad magic number"};
   }
   Descriptor result;
   result.sdk = version_text(raw->sdk_major, raw->sdk_minor);
@@ -56,10 +56,10 @@ Found read_descriptor(std::string_view file) {
   // Structs only grow at their end, but what another major version holds is unknown.
   if (raw->sdk_major != grey::kSdkMajor) {
     return ElfError{"it was built with SDK " + result.sdk + " and this greyctl reads SDK " + own +
-                    "; build it again, or use the greyctl of its version"};
+                    "; rebuild it or use a matching greyctl"};
   }
   if (raw->struct_size < sizeof *raw || raw->struct_size > bytes.size()) {
-    return ElfError{"its descriptor has an impossible size"};
+    return ElfError{"its descriptor has an invalid size"};
   }
   if (raw->option_count > grey::kMaxOptions) return ElfError{"its descriptor has too many options"};
   TextReader text;
@@ -79,7 +79,7 @@ Found read_descriptor(std::string_view file) {
     result.options.push_back({text(option.name), text(option.type), text(option.default_text),
                               text(option.allowed), text(option.documentation)});
   }
-  if (text.broken()) return ElfError{"its descriptor holds a text without an end"};
+  if (text.broken()) return ElfError{"its descriptor has an unterminated string"};
   return result;
 }
 

@@ -160,10 +160,10 @@ TEST(Descriptor, RefusesWhatIsNoPlugin) {
   EXPECT_THAT(error_of(""), HasSubstr("not an ELF file"));
   EXPECT_THAT(error_of("\x7F"
                        "ELF"),
-              HasSubstr("ends within"));
+              HasSubstr("header is truncated"));
   EXPECT_THAT(error_of("#!/bin/sh\n"), HasSubstr("not an ELF file"));
   EXPECT_THAT(error_of(make_elf("x", ".text")), HasSubstr("not a Grey plugin"));
-  EXPECT_THAT(error_of(make_elf("", ".grey.plugin")), HasSubstr("mark of a Grey plugin"));
+  EXPECT_THAT(error_of(make_elf("", ".grey.plugin")), HasSubstr("bad magic number"));
   EXPECT_THAT(error_of(make_elf("x", ".grey.plugin", SHT_NOBITS)), HasSubstr("no bytes"));
 }
 
@@ -174,29 +174,29 @@ TEST(Descriptor, RefusesABrokenElfFile) {
               HasSubstr("64-bit"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_type = ET_EXEC; })), HasSubstr("shared object"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_shoff = 0; })), HasSubstr("stripped"));
-  EXPECT_THAT(error_of(patched([](auto& h) { h.e_shoff = ~uint64_t{0}; })), HasSubstr("beyond"));
+  EXPECT_THAT(error_of(patched([](auto& h) { h.e_shoff = ~uint64_t{0}; })), HasSubstr("bounds"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_shoff = ~uint64_t{0} - 63; })),
-              HasSubstr("beyond"));
-  EXPECT_THAT(error_of(patched([](auto& h) { h.e_shnum = 0xFEFF; })), HasSubstr("beyond"));
+              HasSubstr("bounds"));
+  EXPECT_THAT(error_of(patched([](auto& h) { h.e_shnum = 0xFEFF; })), HasSubstr("bounds"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_shentsize = 1; })), HasSubstr("unknown size"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_shstrndx = 3; })), HasSubstr("no section names"));
 }
 
 TEST(Descriptor, RefusesABrokenDescriptor) {
-  EXPECT_THAT(error_of(altered([](auto& d) { d.magic[7] = 'X'; })), HasSubstr("mark"));
-  EXPECT_THAT(error_of(altered([](auto& d) { d.struct_size -= 1; })), HasSubstr("impossible size"));
-  EXPECT_THAT(error_of(altered([](auto& d) { d.struct_size += 1; })), HasSubstr("impossible size"));
+  EXPECT_THAT(error_of(altered([](auto& d) { d.magic[7] = 'X'; })), HasSubstr("magic"));
+  EXPECT_THAT(error_of(altered([](auto& d) { d.struct_size -= 1; })), HasSubstr("invalid size"));
+  EXPECT_THAT(error_of(altered([](auto& d) { d.struct_size += 1; })), HasSubstr("invalid size"));
   EXPECT_THAT(error_of(altered([](auto& d) { d.option_count = grey::kMaxOptions + 1; })),
               HasSubstr("too many options"));
   EXPECT_THAT(error_of(altered([](auto& d) { std::memset(d.name, 'a', sizeof d.name); })),
-              HasSubstr("without an end"));
+              HasSubstr("unterminated"));
   EXPECT_THAT(error_of(altered([](auto& d) {
                 std::memset(d.options[0].documentation, 'a', sizeof d.options[0].documentation);
               })),
-              HasSubstr("without an end"));
+              HasSubstr("unterminated"));
   EXPECT_THAT(error_of(altered([](auto& d) { d.sdk_major = 77; })), HasSubstr("SDK 77."));
   EXPECT_THAT(error_of(make_elf(bytes_of(*example()).substr(0, 100))),
-              HasSubstr("impossible size"));
+              HasSubstr("invalid size"));
 }
 
 TEST(Descriptor, EveryTruncationIsAnError) {

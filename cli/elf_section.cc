@@ -42,7 +42,7 @@ std::variant<std::string_view, ElfError> find_elf_section(std::string_view file,
   if (file.substr(0, SELFMAG) != std::string_view(ELFMAG, SELFMAG)) {
     return ElfError{"it is not an ELF file"};
   }
-  if (!header) return ElfError{"it ends within its ELF header"};
+  if (!header) return ElfError{"its ELF header is truncated"};
   if (header->e_ident[EI_CLASS] != ELFCLASS64 || header->e_ident[EI_DATA] != ELFDATA2LSB) {
     return ElfError{"it is not a 64-bit little-endian ELF file"};
   }
@@ -53,13 +53,13 @@ std::variant<std::string_view, ElfError> find_elf_section(std::string_view file,
   }
   // Files with very many sections keep both numbers in the first section instead.
   const auto first = read_at<Elf64_Shdr>(file, header->e_shoff);
-  if (!first) return ElfError{"its section table lies beyond its end"};
+  if (!first) return ElfError{"its section table is out of bounds"};
   const uint64_t count = header->e_shnum != 0 ? header->e_shnum : first->sh_size;
   const uint64_t names_index =
       header->e_shstrndx == SHN_XINDEX ? first->sh_link : header->e_shstrndx;
   // Division, since count comes from the file and the product may overflow.
   if (count > (file.size() - header->e_shoff) / sizeof(Elf64_Shdr)) {
-    return ElfError{"its section table lies beyond its end"};
+    return ElfError{"its section table is out of bounds"};
   }
   if (names_index >= count) return ElfError{"it has no section names"};
   const auto section = [&](uint64_t i) {
@@ -67,7 +67,7 @@ std::variant<std::string_view, ElfError> find_elf_section(std::string_view file,
   };
   const Elf64_Shdr names_section = section(names_index);
   const auto names = slice(file, names_section.sh_offset, names_section.sh_size);
-  if (!names) return ElfError{"its section names lie beyond its end"};
+  if (!names) return ElfError{"its section names are out of bounds"};
   for (uint64_t i = 1; i < count; ++i) {
     const Elf64_Shdr candidate = section(i);
     if (string_at(*names, candidate.sh_name) != name) continue;
@@ -75,7 +75,7 @@ std::variant<std::string_view, ElfError> find_elf_section(std::string_view file,
       return ElfError{"its section " + std::string(name) + " has no bytes in the file"};
     }
     const auto bytes = slice(file, candidate.sh_offset, candidate.sh_size);
-    if (!bytes) return ElfError{"its section " + std::string(name) + " lies beyond its end"};
+    if (!bytes) return ElfError{"its section " + std::string(name) + " is out of bounds"};
     return *bytes;
   }
   return ElfError{"it has no section " + std::string(name) + ", so it is not a Grey plugin"};

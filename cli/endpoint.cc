@@ -10,7 +10,7 @@ namespace {
 
 [[noreturn]] void refuse(std::string_view text, const std::string& why) {
   throw Failure(kUsage, "'" + escape_for_display(text) + "' is not an endpoint: " + why +
-                            "; write it like http://node-1.grey.internal:8080");
+                            "; example: http://node-1.grey.internal:8080");
 }
 
 uint16_t parse_port(std::string_view whole, std::string_view digits) {
@@ -24,12 +24,12 @@ uint16_t parse_port(std::string_view whole, std::string_view digits) {
 }
 
 void check_host(std::string_view whole, const std::string& host, bool bracketed) {
-  if (host.empty()) refuse(whole, "it names no host");
+  if (host.empty()) refuse(whole, "the host is missing");
   for (const char c : host) {
     const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                        c == '-' || c == '.' || c == '_';
     const bool address = bracketed && (c == ':' || c == '%');
-    if (!plain && !address) refuse(whole, "a host name cannot hold such a character");
+    if (!plain && !address) refuse(whole, "invalid character in the host name");
   }
 }
 
@@ -97,7 +97,7 @@ Endpoint parse_endpoint(std::string_view text) {
     endpoint.host = rest.substr(0, colon);
     port = colon == std::string_view::npos ? std::string_view() : rest.substr(colon);
     if (port.rfind(':') != std::string_view::npos && port.rfind(':') > 0) {
-      refuse(text, "an IPv6 address belongs in brackets");
+      refuse(text, "an IPv6 address must be in brackets");
     }
   }
   check_host(text, endpoint.host, bracketed);

@@ -152,7 +152,7 @@ class ClusterTest(NodeTest):
             "Version:          0.1.0",
             "Members:          3",
             "Fault tolerance:  0",
-            "Shards:           32 in all, 32 with a leader, 4 under-replicated",
+            "Shards:           32 total, 32 with a leader, 4 under-replicated",
             "Cluster id:       c-1",
             "As of:            2024-01-01T00:00:00Z",
             "Problem:          node-3 is dead",
@@ -175,7 +175,7 @@ class ClusterTest(NodeTest):
         lines = self.run_ok("cluster", "status").decode().splitlines()
         self.assertIn("Leader:           -", lines)
         self.assertIn("Problems:         -", lines)
-        self.assertIn("Shards:           32 in all, - with a leader, - under-replicated", lines)
+        self.assertIn("Shards:           32 total, - with a leader, - under-replicated", lines)
 
     def test_json_is_the_document_as_it_came(self):
         text = b'{ "state" :"healthy",\t"unheard_of": 1.50 }\n'
@@ -278,7 +278,7 @@ class ClusterTest(NodeTest):
         self.assertEqual(self.run_ok("-o", "json", "cluster", "transfer-leader"), text + b"\n")
         self.node.answers["POST", "/v1/cluster/transfer"] = (
             200, {}, b'{"done":true,"leader":"node-2","term":8,"moved":[]}')
-        self.assertIn(b"Moved:   nothing: it was so already\n",
+        self.assertIn(b"Moved:   nothing (no transfer needed)\n",
                       self.run_ok("cluster", "transfer-leader"))
         self.node.answers["POST", "/v1/cluster/transfer"] = error(
             504, "unknown_outcome", "the transfer has begun")
@@ -361,6 +361,12 @@ class KvTest(NodeTest):
         self.assertEqual(self.run_failing(1, "kv", "put", "k", "v"),
                          "greyctl: no quorum for writes (503 read_only); nothing was changed, "
                          "try again later\n")
+
+    def test_no_retry_hint_after_advice_to_recover(self):
+        message = "no quorum; see greyctl recover plan"
+        self.node.answers["PUT", "/v1/kv/k"] = error(503, "read_only", message, True)
+        self.assertEqual(self.run_failing(1, "kv", "put", "k", "v"),
+                         f"greyctl: {message} (503 read_only); nothing was changed\n")
 
     def test_unknown_outcome_is_1_and_never_retried(self):
         other = FakeNode()
@@ -461,7 +467,7 @@ class ReachabilityTest(NodeTest):
             url = "http://127.0.0.1:%d" % silent.getsockname()[1]
             result = run("cluster", "status", "--timeout", "200ms", "--endpoint", url)
             self.assertEqual(result.returncode, 3)
-            self.assertIn(b"no answer within the time limit", result.stderr)
+            self.assertIn(b"timed out waiting for a response", result.stderr)
             result = run("kv", "put", "k", "v", "--timeout", "200ms", "--endpoint", url)
             self.assertEqual(result.returncode, 1)
             self.assertIn(b"it is unknown whether", result.stderr)
@@ -512,7 +518,7 @@ class ReachabilityTest(NodeTest):
             self.node.answers["GET", "/v1/cluster/leader"] = (200, {}, text)
             result = run("cluster", "leader", "-o", "json", "--endpoint", self.node.url)
             self.assertEqual((result.returncode, result.stdout), (1, b""))
-            self.assertIn(b"not a JSON document", result.stderr)
+            self.assertIn(b"not valid JSON", result.stderr)
         self.node.answers["GET", "/v1/kv/k"] = (200, {"ETag": '"\xff"'}, b"value")
         json.loads(self.run_ok("kv", "get", "k", "-o", "json").decode())
 
@@ -523,7 +529,7 @@ class ReachabilityTest(NodeTest):
 
     def test_an_error_without_the_apis_form(self):
         self.node.answers["GET", "/v1/cluster/status"] = (502, {}, b"<html>bad gateway</html>")
-        self.assertIn("answered 502", self.run_failing(1, "cluster", "status"))
+        self.assertIn("returned HTTP 502", self.run_failing(1, "cluster", "status"))
 
 
 class PluginAndConfigTest(NodeTest):
@@ -596,7 +602,7 @@ class PluginAndConfigTest(NodeTest):
             os.remove(path)
             result = run("config", "check", greyctl=greyctl, env={"PATH": "/nonexistent"})
             self.assertEqual(result.returncode, 1)
-            self.assertIn(b"neither beside greyctl nor in PATH", result.stderr)
+            self.assertIn(b"cannot find greyd", result.stderr)
 
 
 class TerminalTest(NodeTest):

@@ -49,37 +49,37 @@ void print_summaries(std::ostream& out, const std::vector<const Command*>& comma
 }  // namespace
 
 const char kExitCodes[] =
-    "0 done, 1 failed (with a write: the sentence says if its outcome is unknown),\n"
-    "2 wrong usage, 3 no endpoint answered, 4 not found or condition failed.\n"
-    "fsck and repair have their own: see their help.\n";
+    "0 success, 1 failure (the error says if a write's outcome is unknown),\n"
+    "2 usage error, 3 no endpoint responded, 4 not found or condition failed.\n"
+    "fsck and repair use different codes; see their help.\n";
 
 const std::vector<Flag>& common_flags() {
   static const std::vector<Flag> flags = {
       {.name = "endpoint",
        .value = "URL",
-       .help = "a node's API, http://host:port or https://host:port; may be\n"
-               "repeated, tried in turn (default: GREY_ENDPOINTS, separated by\n"
-               "commas; else network.api_addr in /etc/grey/grey.yaml, or the\n"
-               "file that GREY_CONFIG names; else http://127.0.0.1:8080)",
+       .help = "node API URL, http://host:port or https://host:port; repeatable,\n"
+               "tried in order (default: comma-separated GREY_ENDPOINTS, then\n"
+               "network.api_addr in GREY_CONFIG or /etc/grey/grey.yaml, then\n"
+               "http://127.0.0.1:8080)",
        .repeatable = true},
       {.name = "cacert",
        .value = "FILE",
-       .help = "the authorities that https endpoints are believed by, PEM\n"
-               "(security.tls.ca_file of the configuration)"},
+       .help = "CA bundle (PEM) used to verify the server's certificate\n"
+               "(default: security.tls.ca_file)"},
       {.name = "cert",
        .value = "FILE",
-       .help = "what to show to nodes that ask for a certificate, PEM\n"
-               "(security.tls.cert_file)"},
+       .help = "client certificate (PEM) for mutual TLS\n"
+               "(default: security.tls.cert_file)"},
       {.name = "key",
        .value = "FILE",
-       .help = "the private key of --cert (security.tls.key_file; with --cert,\n"
-               "that file)"},
+       .help = "private key for --cert (default: the --cert file if given,\n"
+               "otherwise security.tls.key_file)"},
       {.name = "timeout",
        .value = "TIME",
-       .help = "limit for each endpoint tried, like 500ms (5s)"},
+       .help = "timeout per endpoint, such as 500ms (default: 5s)"},
       {.name = "format",
        .value = "FORMAT",
-       .help = "table, or json: the API's document as it came (table)",
+       .help = "table (default), or json for the API response",
        .letter = 'o'},
       {.name = "help", .value = "", .help = "print this help", .letter = 'h'},
       {.name = "version", .value = "", .help = "print the version"},
@@ -88,14 +88,15 @@ const std::vector<Flag>& common_flags() {
 }
 
 void print_overview(std::ostream& out, const std::vector<Command>& commands) {
-  out << "greyctl: look at and work with a Grey Distributed cluster\n\n"
-         "Usage: greyctl COMMAND [ARGUMENTS] [FLAGS]\n\nCommands:\n";
+  out << "greyctl: command-line client for Grey Distributed\n\n"
+         "Usage: greyctl COMMAND [ARGUMENTS] [FLAGS]\n\n"
+         "Commands:\n";
   std::vector<const Command*> all;
   for (const Command& command : commands) all.push_back(&command);
   print_summaries(out, all);
-  print_flags(out, "Flags of every command, before or after it", common_flags());
-  print_examples(out, {{"greyctl cluster status", "is the cluster well?"},
-                       {"greyctl kv put --help", "how to use one command"}});
+  print_flags(out, "Global flags (before or after the command)", common_flags());
+  print_examples(out, {{"greyctl cluster status", "check cluster health"},
+                       {"greyctl kv put --help", "show help for a command"}});
   out << "\nExit codes: " << kExitCodes;
 }
 
@@ -118,7 +119,7 @@ void print_command(std::ostream& out, const Command& command) {
       << (command.arguments.empty() ? "" : " " + command.arguments) << " [FLAGS]\n";
   if (!command.details.empty()) out << '\n' << command.details << '\n';
   print_flags(out, "Flags", command.flags);
-  print_flags(out, "Flags of every command", common_flags());
+  print_flags(out, "Global flags", common_flags());
   print_examples(out, command.examples);
 }
 

@@ -28,13 +28,13 @@ constexpr size_t kPiece = 16 * 1024;
 constexpr std::chrono::seconds kLongestProbe{1};
 
 std::string explain(const error_code& error) {
-  if (error == asio::error::timed_out) return "no answer within the time limit";
+  if (error == asio::error::timed_out) return "timed out waiting for a response";
   if (error == http::error::end_of_stream || error == http::error::partial_message ||
       error == asio::ssl::error::stream_truncated) {
-    return "the connection was closed before the answer was complete";
+    return "the connection was closed before the response was complete";
   }
   if (error.category() == http::make_error_code(http::error::end_of_stream).category()) {
-    return "the answer is not HTTP: " + error.message();
+    return "the response is not HTTP: " + error.message();
   }
   return error.message();
 }
@@ -83,7 +83,7 @@ class HttpClient::Connection {
         speaks_tls(endpoint_, std::min(deadline, Clock::now() + kLongestProbe))) {
       // Without a word of why, it may as well have read the request and ended.
       is_unread_ = !received || buffer_.size() != 0;
-      error = "this port speaks TLS: use https://" + endpoint_.authority();
+      error = "this port requires TLS: use https://" + endpoint_.authority();
       return std::nullopt;
     }
     if (received) {
@@ -234,7 +234,7 @@ HttpOutcome HttpClient::exchange(const HttpRequest& request) {
       return outcome;
     } else if (sent && !only_reads) {
       outcome.kind = HttpOutcome::Kind::unknown;
-      outcome.error = endpoint.url() + " took the request, but " + error;
+      outcome.error = endpoint.url() + ": request sent, but " + error;
       return outcome;
     } else if (reused) {
       continue;  // An idle connection may have been closed by the node: try once more with a new

@@ -27,7 +27,8 @@ std::string field(const json::value& object, const char* name) {
 const json::array& array_field(const json::value& object, const char* name) {
   const json::value* value = member(object, name);
   if (value == nullptr || !value->is_array()) {
-    throw Failure(kFailed, std::string("the answer has no list '") + name + "'; is it a Grey API?");
+    throw Failure(kFailed,
+                  std::string("the response has no list '") + name + "'; is it a Grey API?");
   }
   return value->get_array();
 }
@@ -40,7 +41,7 @@ std::string bytes_field(const json::value& object, const std::string& name) {
   if (encoded != nullptr && encoded->is_string()) {
     if (auto bytes = base64_decode(std::string(encoded->get_string()))) return *bytes;
   }
-  throw Failure(kFailed, "an item of the answer has no readable '" + name + "'");
+  throw Failure(kFailed, "a response item has no valid '" + name + "'");
 }
 
 }  // namespace greyctl

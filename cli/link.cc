@@ -31,7 +31,7 @@ std::string Link::open(Deadline deadline) {
   }
   const Error error = connect(targets, deadline);
   if (error) {
-    return error == asio::error::timed_out ? "connecting took too long" : error.message();
+    return error == asio::error::timed_out ? "connection timed out" : error.message();
   }
   is_connected_ = true;
   Error ignored;

@@ -48,8 +48,8 @@ void refuse_existing(const std::vector<std::string>& paths) {
     existing += (count++ == 0 ? "'" : "', '") + escape_for_display(path);
   }
   if (count == 0) return;
-  throw Failure(kFailed, existing + (count == 1 ? "' exists" : "' exist") +
-                             " already, and nothing was written: move away what is old");
+  throw Failure(kFailed, existing + (count == 1 ? "' already exists" : "' already exist") +
+                             "; move old files away first. Nothing was written");
 }
 
 void write_new_files(const std::vector<NewFile>& files) {

@@ -25,7 +25,7 @@ std::vector<std::string> words_for(Context& context, const OfflineWork& work) {
   const auto config = context.flag("config");
   const auto data_dir = context.flag("data-dir");
   if (config && data_dir) {
-    throw Failure(kOfflineUsage, "say either --config or --data-dir, not both");
+    throw Failure(kOfflineUsage, "specify either --config or --data-dir, not both");
   }
   std::vector<std::string> words = {"--offline", work.verb};
   if (data_dir) {
@@ -41,8 +41,8 @@ std::vector<std::string> words_for(Context& context, const OfflineWork& work) {
 }  // namespace
 
 std::vector<Flag> data_dir_flags() {
-  return {{.name = "config", .value = "FILE", .help = "configuration of the node"},
-          {.name = "data-dir", .value = "DIR", .help = "data directory of the node"}};
+  return {{.name = "config", .value = "FILE", .help = "node configuration file"},
+          {.name = "data-dir", .value = "DIR", .help = "node data directory"}};
 }
 
 OfflineEnd run_offline(Context& context, const OfflineWork& work,
@@ -50,8 +50,7 @@ OfflineEnd run_offline(Context& context, const OfflineWork& work,
   const std::vector<std::string> words = words_for(context, work);
   const auto greyd = find_program("greyd", context.variable("PATH"));
   if (!greyd) {
-    throw Failure(kCouldNotCheck,
-                  "greyd, which does the work, is neither beside greyctl nor in PATH");
+    throw Failure(kCouldNotCheck, "cannot find greyd next to greyctl or in PATH");
   }
   OfflineEnd end;
   bool ended = false;
@@ -71,7 +70,7 @@ OfflineEnd run_offline(Context& context, const OfflineWork& work,
   });
   if (!ended) {
     throw Failure(kCouldNotCheck,
-                  *greyd + " has not come to its end (exit status " + std::to_string(status) + ")");
+                  *greyd + " exited unexpectedly (exit status " + std::to_string(status) + ")");
   }
   end.exit = status;
   return end;

@@ -30,7 +30,7 @@ std::string place_of(const std::string& path) {
   if (::stat(path.c_str(), &found) != 0) return path;
   if (!S_ISREG(found.st_mode)) {
     throw Failure(kFailed, "'" + escape_for_display(path) +
-                               "' is no file; --output - writes to standard output");
+                               "' is not a regular file; use --output - for standard output");
   }
   std::error_code error;
   const std::filesystem::path real = std::filesystem::canonical(path, error);

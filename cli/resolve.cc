@@ -46,7 +46,7 @@ Resolution resolve(const std::string& host, std::chrono::steady_clock::time_poin
   std::future<Resolution> future = promise->get_future();
   std::thread([promise, host] { promise->set_value(look_up(host)); }).detach();
   if (future.wait_until(deadline) == std::future_status::ready) return future.get();
-  return Resolution{{}, "resolving the name took too long"};
+  return Resolution{{}, "name resolution timed out"};
 }
 
 }  // namespace greyctl

@@ -143,15 +143,15 @@ void SnapshotView::print(Context& context, const std::string& path) const {
   char held[40];
   std::snprintf(held, sizeof(held), "%.1f ms", held_ms);
   context.out() << "File       " << escape_for_display(path) << " (" << size_text(bytes_)
-                << ", complete and undamaged)\n"
+                << ", complete and verified)\n"
                 << "Taken      " << time_text(heading_.taken_ms) << " by version "
                 << escape_for_display(heading_.version) << '\n'
-                << "Holds      " << totals_.items << " keys, " << size_text(totals_.bytes)
+                << "Contains   " << totals_.items << " keys, " << size_text(totals_.bytes)
                 << " of keys and values\n"
                 << "Cluster    " << id_text(heading_.cluster_id) << ", " << heading_.shards
                 << " shards, " << heading_.replication_factor << " replicas\n"
                 << "Id         " << id_text(heading_.id) << '\n'
-                << "Writes     waited for " << held << " while it was begun\n";
+                << "Writes     paused for " << held << " at the start of the backup\n";
   if (heading_.stale) context.out() << "Logs end   " << log_ends_text(*heading_.stale) << '\n';
   print_warnings(context.out());
 }

@@ -104,15 +104,15 @@ class ClientTest(TlsTest):
     def test_tells_that_one_is_demanded(self):
         for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
             node = self.start("local", client_ca=path("ca.crt"), version=version)
-            self.assert_fails(self.ask(node.url), "demands a client certificate", "--cert FILE and --key FILE")
+            self.assert_fails(self.ask(node.url), "requires a client certificate", "--cert FILE and --key FILE")
             # Nobody has read the request, so there is no doubt about the change.
             self.assert_fails(run("kv", "put", "k", "v", "--endpoint", node.url, "--cacert", path("ca.crt")),
-                              "demands a client certificate")
+                              "requires a client certificate")
             self.assertEqual(node.requests, [])
 
     def test_tells_that_its_own_is_refused(self):
         node = self.start("local", client_ca=path("ca.crt"))
-        self.assert_fails(self.ask(node.url, *self.client("local-2")), "refuses the certificate",
+        self.assert_fails(self.ask(node.url, *self.client("local-2")), "rejected the certificate",
                           path("local-2.crt"))
 
     def test_refuses_files_that_do_not_fit(self):
@@ -149,7 +149,7 @@ class NodeTest(TlsTest):
             os.chmod(readable, 0o755)
             greyctl = shutil.copy2(GREYCTL, readable)
             nobody = ("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", greyctl)
-            self.assert_fails(run("cluster", "leader", env=env, greyctl=nobody), "demands a client certificate",
+            self.assert_fails(run("cluster", "leader", env=env, greyctl=nobody), "requires a client certificate",
                               "node-1.key", "Permission denied", "sudo", "--cert")
             os.chmod(path("ca.crt"), 0o600)
             self.addCleanup(os.chmod, path("ca.crt"), 0o644)
@@ -163,12 +163,12 @@ class WrongSchemeTest(TlsTest):
         for words in (("cluster", "leader"), ("kv", "put", "k", "v")):
             result = run(*words, "--endpoint", node.url.replace("https", "http"))
             # That one hangs up without a word, so it may have read the request; greyd says why.
-            self.assert_fails(result, "this port speaks TLS: use " + node.url, code=1 if "put" in words else 3)
+            self.assert_fails(result, "this port requires TLS: use " + node.url, code=1 if "put" in words else 3)
         self.assertEqual(node.requests, [])
 
     def test_tls_to_a_plain_port(self):
-        for answer, expected in ((b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n", "speaks no TLS: use http://"),
-                                 (b"", "if this port speaks no TLS, use http://")):
+        for answer, expected in ((b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n", "not use TLS: use http://"),
+                                 (b"", "if this port does not use TLS, use http://")):
             with socket.create_server(("127.0.0.1", 0)) as listener:
 
                 def serve():

@@ -128,15 +128,15 @@ Issuer::Issuer(const PemPair& files, uint64_t now_ms) {
   const bool is_key = error.key == "security.tls.key_file";
   if (!authority_) throw Failure(kFailed, (is_key ? "ca.key " : "ca.crt ") + error.message);
   if (X509_check_ca(authority_->certificate()) != 1) {
-    throw Failure(kFailed, "ca.crt is not an authority's certificate (CA:TRUE)");
+    throw Failure(kFailed, "ca.crt is not a CA certificate (CA:TRUE)");
   }
 }
 
 PemPair Issuer::issue(const Subject& subject, uint64_t days, uint64_t now_ms) const {
   if (now_ms + days * kDayMs > info().expires_ms) {
-    throw Failure(kFailed, "the authority in ca.crt expires on " + date_text(info().expires_ms) +
-                               ", before the new certificates: give fewer --days, or make a new "
-                               "authority in another directory");
+    throw Failure(kFailed, "the CA in ca.crt expires on " + date_text(info().expires_ms) +
+                               ", before the new certificates would; reduce --days or create a new "
+                               "CA in another directory");
   }
   const KeyPtr key = new_key();
   const X509Ptr certificate = blank(key.get(), common_name_of(subject.names.front()), days, now_ms);

@@ -17,14 +17,13 @@ using namespace grey::credentials;
 std::string CertificateReport::fault_of(const CertificateInfo& info) const {
   const std::string state = state_of(info, now_ms_);
   if (state == "expired") {
-    return "has expired, on " + date_text(info.expires_ms) + ": nobody believes it any more";
+    return "has expired (valid until " + date_text(info.expires_ms) + "); renew it";
   }
   if (state == "not_yet_valid") {
-    return "is valid from " + date_text(info.begins_ms) + " only; is the clock right?";
+    return "is not valid until " + date_text(info.begins_ms) + "; check the system clock";
   }
   if (state == "expiring") {
-    return "expires in " + std::to_string((info.expires_ms - now_ms_) / kDayMs) +
-           " days: put a new one in its place before";
+    return "expires in " + std::to_string((info.expires_ms - now_ms_) / kDayMs) + " days; renew it";
   }
   return "";
 }
@@ -68,7 +67,7 @@ void CertificateReport::add_node(const NodeConfig& config) {
   add(config.ca_file, texts.authorities.value_or(""));
   CredentialError error;
   if (all_read && !Credentials::make(texts, {Role::server}, {now_ms_}, &error)) {
-    problems_.push_back("greyd would not take these files: " + error.key + " " + error.message);
+    problems_.push_back("greyd would reject these files: " + error.key + " " + error.message);
   }
 }
 

@@ -61,11 +61,11 @@ std::string shown_authority(const ClusterCertificates& cluster, const std::strin
 
 std::string next_step(const ClusterCertificates& cluster) {
   if (!cluster.silent.empty()) {
-    return "change nothing before " + listed(cluster.silent) +
-           " can be seen: each node has to answer, and to have TLS";
+    return "change nothing yet: no certificate reported by " + listed(cluster.silent) +
+           "; every node must be reachable and use TLS";
   }
   if (cluster.authorities.size() < 2) {
-    return "none is due. For a new authority, append its certificate to ca_file on every node";
+    return "none. To rotate the CA, append the new CA certificate to ca_file on every node";
   }
   const auto newest = std::max_element(cluster.authorities.begin(), cluster.authorities.end(),
                                        [](const auto& a, const auto& b) {
@@ -77,17 +77,17 @@ std::string next_step(const ClusterCertificates& cluster) {
       nodes_where(cluster, [&](const auto& node) { return !contains(node.believed, newest); });
   if (!without.empty()) {
     return "append " + name + " to ca_file on " + listed(without) +
-           ". Use no certificate that it has signed before that";
+           " before using any certificate signed by it";
   }
   const auto old = nodes_where(cluster, [&](const auto& node) { return node.authority != newest; });
   if (!old.empty()) {
-    return "every node believes " + name +
-           ". Once clients do, too, put certificates that it has signed in place on " + listed(old);
+    return "every node trusts " + name +
+           ". Once clients do too, install certificates signed by it on " + listed(old);
   }
   const auto believing =
       nodes_where(cluster, [](const auto& node) { return node.believed.size() > 1; });
-  return "all nodes have certificates of " + name +
-         ": when clients have, too, take the other authorities out of ca_file on " +
+  return "all node certificates are signed by " + name +
+         ". Once client certificates are too, remove the other CAs from ca_file on " +
          listed(believing);
 }
 

@@ -27,18 +27,18 @@ std::string step(const std::string& first, const std::string& second) {
 TEST(Rotation, LeadsFromOneAuthorityToAnother) {
   const std::string both = std::string(kOld) + "," + kNew;
   const std::string old = "aaaaaaaaaa", next = "bbbbbbbbbb";
-  EXPECT_THAT(step(node("n1", old, kOld), node("n2", old, kOld)), HasSubstr("none is due"));
+  EXPECT_THAT(step(node("n1", old, kOld), node("n2", old, kOld)), HasSubstr("none. To rotate"));
   EXPECT_THAT(step(node("n1", old, both), node("n2", old, kOld)),
-              HasSubstr("append CN=Grey CA (bbbbbbbb) to ca_file on n2."));
-  EXPECT_THAT(step(node("n1", next, both), node("n2", old, both)), HasSubstr("in place on n2"));
+              HasSubstr("append CN=Grey CA (bbbbbbbb) to ca_file on n2 before"));
+  EXPECT_THAT(step(node("n1", next, both), node("n2", old, both)), HasSubstr("by it on n2"));
   EXPECT_THAT(step(node("n1", next, both), node("n2", next, both)),
-              HasSubstr("take the other authorities out of ca_file on n1, n2"));
+              HasSubstr("remove the other CAs from ca_file on n1, n2"));
   EXPECT_THAT(step(node("n1", next, kNew), node("n2", next, both)), HasSubstr("ca_file on n2"));
-  EXPECT_THAT(step(node("n1", next, kNew), node("n2", next, kNew)), HasSubstr("none is due"));
+  EXPECT_THAT(step(node("n1", next, kNew), node("n2", next, kNew)), HasSubstr("none. To rotate"));
 }
 
 TEST(Rotation, WaitsForANodeThatCannotBeSeen) {
-  EXPECT_THAT(step(node("n1", "", kOld), R"({"id":"n2"})"), HasSubstr("change nothing before n2"));
+  EXPECT_THAT(step(node("n1", "", kOld), R"({"id":"n2"})"), HasSubstr("reported by n2;"));
 }
 
 }  // namespace

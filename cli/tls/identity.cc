@@ -32,10 +32,11 @@ std::string cannot_read(const NamedFile& file, const FileText& read) {
 std::vector<X509Ptr> load_authorities(const NamedFile& file) {
   const FileText read = read_file(file.path);
   if (!read.error.empty()) {
-    throw Failure(kFailed, cannot_read(file, read) +
-                               (read.is_forbidden ? "; use sudo, or name files of your own by "
-                                                    "--cacert, --cert and --key"
-                                                  : ""));
+    throw Failure(kFailed,
+                  cannot_read(file, read) +
+                      (read.is_forbidden
+                           ? "; use sudo, or pass your own files with --cacert, --cert and --key"
+                           : ""));
   }
   std::string error;
   std::vector<X509Ptr> authorities = parse_certificates(read.text, &error);
@@ -51,7 +52,7 @@ void load_client(const NamedFile& certificate, const NamedFile& key, TlsIdentity
     if (read->error.empty()) continue;
     identity->why_no_client = cannot_read(*file, *read) + "; " +
                               (read->is_forbidden ? "use sudo, or " : "") +
-                              "give a certificate of your own by --cert and --key";
+                              "pass your own certificate with --cert and --key";
     return;
   }
   // Whether an authority vouches for it is for the node to judge.
@@ -88,7 +89,7 @@ std::shared_ptr<const TlsIdentity> TlsIdentity::load(const TlsFlags& flags,
       file_of(flags.cacert, "--cacert", node.ca_file, "security.tls.ca_file");
   const NamedFile own = {node.cert_file, "security.tls.cert_file"};
   if (flags.key && !flags.cert) {
-    throw Failure(kUsage, "--key is the key of a certificate: name that by --cert");
+    throw Failure(kUsage, "--key requires --cert");
   }
   auto identity = std::make_shared<TlsIdentity>();
   if (!authorities.path.empty()) {
@@ -98,9 +99,8 @@ std::shared_ptr<const TlsIdentity> TlsIdentity::load(const TlsFlags& flags,
   }
   if (!own.path.empty()) load_own_node(own, identity.get());
   if (!identity->trust) {
-    throw Failure(kUsage,
-                  "an https endpoint needs --cacert FILE, the authority that has signed the nodes' "
-                  "certificates");
+    throw Failure(
+        kUsage, "an https endpoint needs --cacert FILE, the CA that signed the node certificates");
   }
   if (flags.cert) {
     const NamedFile certificate = {*flags.cert, "--cert"};
@@ -110,7 +110,7 @@ std::shared_ptr<const TlsIdentity> TlsIdentity::load(const TlsFlags& flags,
   } else if (!own.path.empty() && !node.key_file.empty()) {
     load_client(own, {node.key_file, "security.tls.key_file"}, identity.get());
   } else {
-    identity->why_no_client = "name one by --cert FILE and --key FILE";
+    identity->why_no_client = "pass --cert FILE and --key FILE";
   }
   return identity;
 }

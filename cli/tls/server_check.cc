@@ -20,7 +20,7 @@ bool is_loopback(const std::string& host) {
 std::string list_of(const std::vector<std::string>& names) {
   std::string text;
   for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text.empty() ? "nobody" : text;
+  return text.empty() ? "no host" : text;
 }
 
 }  // namespace
@@ -40,19 +40,19 @@ bool names_host(const std::vector<std::string>& names, const std::string& host) 
 
 std::string fault_of_server(const TlsIdentity& identity, const Endpoint& endpoint,
                             X509* certificate, STACK_OF(X509) * chain, uint64_t now_ms) {
-  if (!identity.trust) return "nothing tells whether to believe its certificate";
+  if (!identity.trust) return "no CA to verify its certificate; pass --cacert";
   const std::string why =
       identity.trust->verify(certificate, chain, grey::credentials::Role::server, {now_ms});
-  if (!why.empty()) return "its certificate " + why + "; believed is " + identity.trust_file;
+  if (!why.empty()) return "its certificate " + why + "; trusted CAs: " + identity.trust_file;
   const auto shown = grey::credentials::describe_certificate(certificate);
   if (names_host(shown.names, endpoint.host)) return "";
   std::string fault =
       "its certificate is for " + list_of(shown.names) + ", not for " + endpoint.host;
   const bool is_own_node = endpoint.is_own_node || is_loopback(endpoint.host);
-  if (!is_own_node || !identity.own_node) return fault + ": use a name that it has";
+  if (!is_own_node || !identity.own_node) return fault + "; use a name listed in the certificate";
   if (shown.fingerprint == *identity.own_node) return "";
-  return fault + ", nor is it the one in " + identity.own_node_file +
-         ": if that file is new, greyd has not read it yet, or has refused it (greyctl config "
+  return fault + ", and differs from " + identity.own_node_file +
+         "; if that file is new, greyd has not loaded it yet or rejected it (run greyctl config "
          "check)";
 }
 

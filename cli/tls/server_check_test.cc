@@ -62,7 +62,7 @@ TEST_F(OwnNodeTest, NeedsNoNameAtThisMachinesAddresses) {
 TEST_F(OwnNodeTest, IsTheOneWithTheVeryCertificate) {
   const X509Ptr other =
       parse(authority_.issue({.common_name = "node-1.grey.internal"}).certificate);
-  EXPECT_THAT(fault({.host = "127.0.0.1"}, other), HasSubstr("nor is it the one in"));
+  EXPECT_THAT(fault({.host = "127.0.0.1"}, other), HasSubstr("and differs from"));
   EXPECT_EQ(fault({.host = "node-1.grey.internal"}, other), "");
 }
 

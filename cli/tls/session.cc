@@ -86,39 +86,39 @@ bool TlsSession::is_refusal(const error_code& error) const {
 std::string TlsSession::explain(const error_code& error) const {
   if (!fault_.empty()) return fault_;
   if (is_refusal(error)) return explain_refusal(alert_of(error), error.message());
-  if (alert_of(error) != 0) return "the other side broke TLS off: " + error.message();
+  if (alert_of(error) != 0) return "the server aborted the TLS connection: " + error.message();
   const std::string plain = "http://" + endpoint_.authority();
   switch (reason_of(error)) {
     case SSL_R_HTTP_REQUEST:
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_PACKET_LENGTH_TOO_LONG:
     case SSL_R_RECORD_LENGTH_MISMATCH:
-      return "this port speaks no TLS: use " + plain +
-             ", or restart greyd there if its configuration is new";
+      return "this port does not use TLS: use " + plain +
+             ", or restart greyd if TLS was just enabled";
     default:
       break;
   }
   if (!has_met_server_) {
-    return "there was no answer to the TLS handshake (" + error.message() +
-           "); if this port speaks no TLS, use " + plain;
+    return "no response to the TLS handshake (" + error.message() +
+           "); if this port does not use TLS, use " + plain;
   }
   return "";
 }
 
 std::string TlsSession::explain_refusal(int alert, const std::string& text) const {
   if (!identity_->client) {
-    return "the node demands a client certificate: " + identity_->why_no_client;
+    return "the node requires a client certificate: " + identity_->why_no_client;
   }
-  const std::string refused = "the node refuses the certificate in " + identity_->client_file;
+  const std::string refused = "the node rejected the certificate in " + identity_->client_file;
   switch (alert) {
     case SSL_AD_UNKNOWN_CA:
-      return refused + ": none of the authorities in its ca_file has signed it";
+      return refused + ": not signed by a CA in the node's ca_file";
     case SSL_AD_CERTIFICATE_EXPIRED:
-      return refused + ": it, or its authority's, has expired";
+      return refused + ": it or its CA has expired";
     case SSL_AD_UNSUPPORTED_CERTIFICATE:
-      return refused + ": it is not made for clients";
+      return refused + ": not valid for client authentication";
     default:
-      return refused + " (" + text + "); its log says why";
+      return refused + " (" + text + "); see the node's log";
   }
 }
 

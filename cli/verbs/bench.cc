@@ -48,9 +48,9 @@ uint64_t number(Context& context, const char* name, uint64_t usual, uint64_t lea
   const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), value);
   if (error == std::errc() && end == text->data() + text->size() && value >= least && value <= most)
     return value;
-  throw Failure(kUsage, std::string("--") + name + " is a number from " + std::to_string(least) +
-                            " to " + std::to_string(most) + ", not '" + escape_for_display(*text) +
-                            "'");
+  throw Failure(kUsage, std::string("--") + name + " must be a number from " +
+                            std::to_string(least) + " to " + std::to_string(most) + ", not '" +
+                            escape_for_display(*text) + "'");
 }
 
 std::vector<Operation> operations(Context& context) {
@@ -59,7 +59,7 @@ std::vector<Operation> operations(Context& context) {
     const auto found = std::find_if(std::begin(kOperations), std::end(kOperations),
                                     [&word](const auto& known) { return word == known.first; });
     if (found == std::end(kOperations)) {
-      throw Failure(kUsage, "what can be measured is put, get, stale-get and mixed, not '" +
+      throw Failure(kUsage, "the operation must be put, get, stale-get or mixed, not '" +
                                 escape_for_display(word) + "'");
     }
     chosen.push_back(found->second);
@@ -83,7 +83,7 @@ class Targets {
       if (!all.empty()) found = std::move(all);
     }
     for (const Endpoint& endpoint : found) add(context, endpoint);
-    if (endpoints_.empty()) throw Failure(kUnreachable, "there is no node to measure");
+    if (endpoints_.empty()) throw Failure(kUnreachable, "no reachable node to benchmark");
   }
 
   const std::vector<grey::bench::Endpoint>& endpoints() const { return endpoints_; }
@@ -95,9 +95,10 @@ class Targets {
     try {
       // For the sentence about what is wrong.
       Api({endpoint}, context.identity(), std::chrono::seconds(5)).get("/v1/cluster/status");
-      if (!target.resolve()) throw Failure(kUnreachable, endpoint.url() + " takes no connections");
+      if (!target.resolve())
+        throw Failure(kUnreachable, endpoint.url() + " does not accept connections");
     } catch (const Failure& failure) {
-      context.err() << "greyctl: no load for " << endpoint.url() << ": " << failure.what() << '\n';
+      context.err() << "greyctl: skipping " << endpoint.url() << ": " << failure.what() << '\n';
       return;
     }
     if (endpoint.tls) {
@@ -115,7 +116,7 @@ grey::bench::Options options_of(Context& context, const Targets& targets) {
   grey::bench::Options options;
   const auto duration = parse_duration(context.flag("duration").value_or("10s"));
   if (!duration || duration->count() == 0) {
-    throw Failure(kUsage, "--duration is a time like 10s or 5m");
+    throw Failure(kUsage, "--duration must be a duration like 10s or 5m");
   }
   options.endpoints = targets.endpoints();
   options.connections = static_cast<int>(number(context, "connections", 64, 1, 10'000));
@@ -176,13 +177,12 @@ bool has_unanswered(const grey::bench::Tally& tally) {
 
 // `unanswered`: some write had no answer, and a node that stands still may yet do it.
 bool erase(Context& context, const grey::bench::Options& options, bool unanswered) {
-  const auto erased = run(context, options, Operation::kErase, "Deleting the keys again");
+  const auto erased = run(context, options, Operation::kErase, "Deleting benchmark keys");
   const bool all = !erased.tally.errors_by_kind().contains("gave_up") && !interrupted;
   if (all && !unanswered) return true;
-  context.err() << "greyctl: keys that begin with greyctl-bench/ "
-                << (all ? "may come back, since some writes had no answer"
-                        : "are left, since the cluster did not delete them")
-                << ": run it once more when all is well, with --keys " << options.keys << '\n';
+  context.err() << "greyctl: keys with the prefix greyctl-bench/ "
+                << (all ? "may reappear because some writes timed out" : "could not all be deleted")
+                << "; once the cluster is healthy, rerun with --keys " << options.keys << '\n';
   return all;
 }
 
@@ -194,10 +194,10 @@ int bench(Context& context) {
   on_termination(interrupt);
   std::signal(SIGPIPE, SIG_IGN);  // a connection that breaks, of which TLS does not keep the signal
 
-  const auto prepared = run(context, options, Operation::kLoad, "Writing the keys that are read");
+  const auto prepared = run(context, options, Operation::kLoad, "Writing benchmark keys");
   if (prepared.tally.operations_total() == 0 && !interrupted) {
     throw Failure(kFailed, "no key could be written: " + errors_text(prepared.tally) +
-                               "; greyctl cluster status may say why");
+                               "; check greyctl cluster status");
   }
   Table table({"OPERATION", "PER SECOND", "P50", "P99", "P99.9", "GAP", "ERRORS"});
   std::string results;  // JSON
@@ -244,26 +244,28 @@ Command bench_command() {
       .max_arguments = 8,
       .summary = "Measure the cluster's throughput and latency",
       .details =
-          "Puts load on a cluster that runs: connections take turns among all members, or\n"
-          "those of --endpoint. Its keys begin with greyctl-bench/; they are written before\n"
-          "and deleted at the end, also after Ctrl-C. Without --rate each connection always\n"
-          "waits for an answer, which shows the most that is possible; with it requests are\n"
-          "due at fixed times, and what a slow answer holds up counts as slow. Latencies are\n"
-          "those of successes; GAP is the longest time without any. Mixed is nine gets to one\n"
-          "put. Measures put and get if nothing is named. -o json has more figures.",
-      .flags = {{.name = "connections", .value = "N", .help = "clients at once (64)"},
-                {.name = "rate", .value = "N", .help = "requests a second (as many as possible)"},
-                {.name = "duration", .value = "TIME", .help = "of each measurement (10s)"},
+          "Spreads connections over all members, or over the --endpoint nodes. Keys with\n"
+          "the prefix greyctl-bench/ are written first and deleted at the end, even after\n"
+          "Ctrl-C. Without --rate, each connection keeps one request in flight (closed\n"
+          "loop). With --rate, requests follow a fixed schedule and latency includes\n"
+          "queueing time (open loop). Latencies cover successful requests; GAP is the\n"
+          "longest time without one. The default operations are put and get; mixed is 90%\n"
+          "gets and 10% puts. -o json prints more statistics.",
+      .flags = {{.name = "connections", .value = "N", .help = "concurrent clients (default: 64)"},
+                {.name = "rate", .value = "N", .help = "requests per second (default: unlimited)"},
+                {.name = "duration", .value = "TIME", .help = "time per operation (default: 10s)"},
                 {.name = "keys",
                  .value = "N",
-                 .help = "how many keys are used (10000, or\nfewer with --rate)"},
-                {.name = "size", .value = "BYTES", .help = "of a value (256)"},
+                 .help = "number of keys (default: 10000, or\n"
+                         "fewer with --rate)"},
+                {.name = "size", .value = "BYTES", .help = "value size (default: 256)"},
                 {.name = "keep",
                  .value = "",
-                 .help = "do not delete the keys; the next run\nwithout it does"}},
-      .examples = {{"greyctl bench", "what the cluster can do"},
+                 .help = "keep the keys; the next run without\n"
+                         "--keep deletes them"}},
+      .examples = {{"greyctl bench", "measure maximum throughput"},
                    {"greyctl bench mixed --rate 2000 --duration 1m",
-                    "how it feels at a load that is known"}},
+                    "measure latency at a fixed rate"}},
       .run = bench};
 }
 

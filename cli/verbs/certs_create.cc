@@ -64,7 +64,7 @@ Subject node_of(const std::string& argument) {
 
 Subject client_of(const std::string& name) {
   if (!is_plain(name, ".-_@") || name.size() > 64) {
-    refuse(name, "is no name for a client: up to 64 letters, digits and . - _ @");
+    refuse(name, "is not a valid client name: use up to 64 letters, digits and . - _ @");
   }
   return {.names = {name}, .is_client = true};
 }
@@ -89,7 +89,8 @@ std::map<std::string, Subject> subjects_of(const Context& context) {
   for (const Subject& subject : subjects) {
     const std::string file = file_name_of(subject);
     if (file == "ca" || !by_file.emplace(file, subject).second) {
-      refuse(subject.names.front(), "would be in " + file + ".crt, which another certificate has");
+      refuse(subject.names.front(),
+             "would be written to " + file + ".crt, which another certificate uses");
     }
   }
   return by_file;
@@ -102,7 +103,7 @@ std::optional<uint64_t> days_of(const Context& context) {
   uint64_t days = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), days);
   if (error != std::errc{} || end != text.data() + text.size() || days == 0 || days > 3650) {
-    refuse(text, "is no number of days from 1 to 3650");
+    refuse(text, "is not a number of days from 1 to 3650");
   }
   return days;
 }
@@ -151,7 +152,7 @@ int certs_create(Context& context) {
   PemPair authority = existing_authority(directory);
   const bool is_new = authority.certificate.empty();
   if (!is_new && subjects.empty()) {
-    throw Failure(kUsage, "there is an authority already: name the nodes that need certificates");
+    throw Failure(kUsage, "the CA already exists; specify the nodes that need certificates");
   }
   std::vector<std::string> paths;
   for (const auto& [name, subject] : subjects) {
@@ -186,44 +187,41 @@ int certs_create(Context& context) {
 }  // namespace
 
 Command certs_create_command() {
-  return {
-      .words = {"certs", "create"},
-      .arguments = "[NAME[,NAME...]...]",
-      .min_arguments = 0,
-      .max_arguments = std::numeric_limits<size_t>::max(),
-      .summary = "Make a certificate authority and certificates for nodes and clients",
-      .details =
-          "Each argument is a node: all host names and addresses at which others reach it. The\n"
-          "files are called by the first: node-1.crt and node-1.key. They are signed by the\n"
-          "authority in ca.crt and ca.key, which is made, for ten years, where there is none.\n"
-          "No file is ever replaced.\n"
-          "\n"
-          "On a node its files belong where the configuration says:\n"
-          "  security:\n"
-          "    tls:\n"
-          "      enabled: true\n"
-          "      cert_file: /etc/grey/certs/server.crt   # node-1.crt\n"
-          "      key_file: /etc/grey/certs/server.key    # node-1.key, readable for greyd\n"
-          "      ca_file: /etc/grey/certs/ca.crt         # ca.crt\n"
-          "\n"
-          "ca.key belongs on no node: whoever has it can make others.",
-      .flags = {{.name = "client",
-                 .value = "NAME",
-                 .help = "a certificate for a client, NAME.crt; may be repeated. A name\n"
-                         "that begins like a node's could pass for that node",
-                 .repeatable = true},
-                {.name = "days",
-                 .value = "N",
-                 .help = "how long certificates are valid (365, or as long as\n"
-                         "the authority)"},
-                {.name = "output", .value = "DIR", .help = "where the files are (.)"}},
-      .examples = {{"greyctl certs create node-1.grey.internal node-2.grey.internal "
-                    "node-3.grey.internal",
-                    "an authority and three nodes"},
-                   {"greyctl certs create node-4.grey.internal,10.0.0.4 --days 90",
-                    "one more node later, for two names"},
-                   {"greyctl certs create --client backup", "a client, for --cert and --key"}},
-      .run = certs_create};
+  return {.words = {"certs", "create"},
+          .arguments = "[NAME[,NAME...]...]",
+          .min_arguments = 0,
+          .max_arguments = std::numeric_limits<size_t>::max(),
+          .summary = "Create a CA and certificates for nodes and clients",
+          .details =
+              "Each argument lists all host names and addresses of one node. Its files are named\n"
+              "after the first: node-1.crt and node-1.key. Certificates are signed by the CA in\n"
+              "ca.crt and ca.key; if there is none, a CA valid for ten years is created.\n"
+              "Existing files are never overwritten.\n\n"
+              "Install each node's files at the configured paths:\n"
+              "  security:\n"
+              "    tls:\n"
+              "      enabled: true\n"
+              "      cert_file: /etc/grey/certs/server.crt   # node-1.crt\n"
+              "      key_file: /etc/grey/certs/server.key    # node-1.key, readable by greyd\n"
+              "      ca_file: /etc/grey/certs/ca.crt         # ca.crt\n\n"
+              "Keep ca.key off the nodes: anyone who has it can issue certificates.",
+          .flags = {{.name = "client",
+                     .value = "NAME",
+                     .help = "create the client certificate NAME.crt; repeatable. A name\n"
+                             "that starts like a node's could impersonate that node",
+                     .repeatable = true},
+                    {.name = "days",
+                     .value = "N",
+                     .help = "validity in days (default: 365, or until the CA\n"
+                             "expires if that is sooner)"},
+                    {.name = "output", .value = "DIR", .help = "output directory (default: .)"}},
+          .examples = {{"greyctl certs create node-1.grey.internal node-2.grey.internal "
+                        "node-3.grey.internal",
+                        "create a CA and three node certificates"},
+                       {"greyctl certs create node-4.grey.internal,10.0.0.4 --days 90",
+                        "add a node certificate with two names"},
+                       {"greyctl certs create --client backup", "create a client certificate"}},
+          .run = certs_create};
 }
 
 }  // namespace greyctl

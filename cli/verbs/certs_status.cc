@@ -37,11 +37,11 @@ int certs_status(Context& context) {
     const auto config = read_node_config(path, [&](const char* n) { return context.variable(n); });
     const bool has_files = config && !config->cert_file.empty();
     if (!has_files && context.all("endpoint").empty()) {
-      throw Failure(kFailed, "'" + escape_for_display(path) + "' " +
-                                 (config ? "names no certificate (security.tls.cert_file)"
-                                         : "cannot be read") +
-                                 "; name files: greyctl certs status FILE..., or a node: "
-                                 "--endpoint https://...");
+      throw Failure(
+          kFailed,
+          "'" + escape_for_display(path) + "' " +
+              (config ? "does not set security.tls.cert_file" : "cannot be read") +
+              "; specify files (greyctl certs status FILE...) or a node (--endpoint https://...)");
     }
     if (has_files) report.add_node(*config);
     try {
@@ -49,7 +49,7 @@ int certs_status(Context& context) {
       step = next_step(cluster);
     } catch (const Failure& failure) {
       if (!has_files) throw;
-      step = std::string("unknown, as the cluster cannot be asked: ") + failure.what();
+      step = std::string("unknown; cannot query the cluster: ") + failure.what();
     }
   }
   for (const std::string& path : context.values()) report.add_file(path);
@@ -67,22 +67,21 @@ int certs_status(Context& context) {
 }  // namespace
 
 Command certs_status_command() {
-  return {
-      .words = {"certs", "status"},
-      .arguments = "[FILE...]",
-      .min_arguments = 0,
-      .max_arguments = std::numeric_limits<size_t>::max(),
-      .summary = "Show for whom certificates are, who has signed them, and when they expire",
-      .details =
-          "Without arguments the files that security.tls names in the node's configuration, and\n"
-          "whether greyd would take them as they are; then what every node of the cluster has and\n"
-          "believes, and which step from one authority to another is safe now. A certificate that\n"
-          "expires within 30 days is a problem already.",
-      .flags = {},
-      .examples = {{"greyctl certs status", "this node's certificates, as root"},
-                   {"greyctl certs status certs/*.crt", "those in files"},
-                   {"greyctl certs status -o json | jq -r '.problems[]'", "for a script"}},
-      .run = certs_status};
+  return {.words = {"certs", "status"},
+          .arguments = "[FILE...]",
+          .min_arguments = 0,
+          .max_arguments = std::numeric_limits<size_t>::max(),
+          .summary = "Show certificate subjects, issuers and expiry dates",
+          .details =
+              "Without arguments, checks that greyd would accept the files configured in\n"
+              "security.tls, then shows each node's certificate and trusted CAs and the next\n"
+              "safe step of a CA rotation. A certificate that expires within 30 days is\n"
+              "reported as a problem.",
+          .flags = {},
+          .examples = {{"greyctl certs status", "check this node's certificates (as root)"},
+                       {"greyctl certs status certs/*.crt", "check certificate files"},
+                       {"greyctl certs status -o json | jq -r '.problems[]'", "for a script"}},
+          .run = certs_status};
 }
 
 }  // namespace greyctl

@@ -15,7 +15,7 @@ int cluster_add_member(Context& context) {
                      .target = "/v1/cluster/members?" + context.api().timeout_parameter(),
                      .headers = {{"Content-Type", "application/json"}},
                      .body = boost::json::serialize(body)},
-                    "the node at " + address + " is a member; shards are moved to it now");
+                    "the node at " + address + " is a member; shards are being moved to it");
 }
 
 }  // namespace
@@ -27,12 +27,12 @@ Command cluster_add_member_command() {
           .max_arguments = 1,
           .summary = "Add a node to the cluster, by its raft address",
           .details =
-              "The new node has an empty data directory, a node.id of its own, and addresses of\n"
-              "this cluster in its bootstrap_peers. It may be started before or after this\n"
-              "command, which waits for it; the invitation stays for an hour if the command is\n"
-              "ended, and greyctl cluster jobs tells what it waits for. Asking twice does no harm.",
+              "The new node needs an empty data directory, a unique node.id, and this cluster's\n"
+              "addresses in bootstrap_peers. Start it before or after this command, which waits\n"
+              "for it. If the command is interrupted, the node can still join for an hour;\n"
+              "greyctl cluster jobs shows progress. The command is idempotent.",
           .flags = {},
-          .examples = {{"greyctl cluster add-member node-4.grey.internal:9080", "add node 4"}},
+          .examples = {{"greyctl cluster add-member node-4.grey.internal:9080", "add node-4"}},
           .run = cluster_add_member};
 }
 

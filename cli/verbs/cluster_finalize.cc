@@ -11,23 +11,22 @@ int cluster_finalize(Context& context) {
                      .target = "/v1/cluster/finalize?" + context.api().timeout_parameter(),
                      .headers = {{"Content-Type", "application/json"}},
                      .body = "{}"},
-                    "the cluster uses all that this version can write; older versions are refused");
+                    "the upgrade is finalized; older versions are refused");
 }
 
 }  // namespace
 
 Command cluster_finalize_command() {
-  return {
-      .words = {"cluster", "finalize"},
-      .arguments = "",
-      .summary = "End an upgrade: let the cluster write what only the new version reads",
-      .details =
-          "After all nodes were upgraded the cluster goes on writing as the former version did,\n"
-          "so that any node can go back to it. This command ends that: from then on older\n"
-          "versions refuse the data directories, and are refused by the members.",
-      .flags = {},
-      .examples = {{"greyctl cluster finalize", "when you are content with the new version"}},
-      .run = cluster_finalize};
+  return {.words = {"cluster", "finalize"},
+          .arguments = "",
+          .summary = "Finalize an upgrade and enable the new version's formats",
+          .details =
+              "An upgraded cluster keeps writing the previous formats so that any node can be\n"
+              "downgraded. After this command, older versions can neither open the data\n"
+              "directories nor join the cluster.",
+          .flags = {},
+          .examples = {{"greyctl cluster finalize", "once you no longer need to downgrade"}},
+          .run = cluster_finalize};
 }
 
 }  // namespace greyctl

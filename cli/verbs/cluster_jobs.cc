@@ -48,7 +48,7 @@ int cluster_jobs(Context& context) {
   table.print(context.out(), context.colour());
   const std::string moving = field(document, "moving");
   if (!moving.empty() && moving != "0") {
-    context.out() << "Shards that are being moved, or are to be: " << moving << '\n';
+    context.out() << "Shard moves in progress or pending: " << moving << '\n';
   }
   return kDone;
 }
@@ -56,18 +56,17 @@ int cluster_jobs(Context& context) {
 }  // namespace
 
 Command cluster_jobs_command() {
-  return {
-      .words = {"cluster", "jobs"},
-      .arguments = "",
-      .summary = "List what the cluster is doing to itself, and cancel it",
-      .details =
-          "Members that are being added or removed, the newest first, with what each waits for.\n"
-          "A removal that is cancelled leaves the node a member; what has moved comes back by\n"
-          "itself.",
-      .flags = {{.name = "cancel", .value = "JOB", .help = "the number of a job to take back"}},
-      .examples = {{"greyctl cluster jobs", "what is going on"},
-                   {"greyctl cluster jobs --cancel 12", "keep the member that job 12 removes"}},
-      .run = cluster_jobs};
+  return {.words = {"cluster", "jobs"},
+          .arguments = "",
+          .summary = "List or cancel cluster jobs",
+          .details =
+              "Lists jobs such as adding or removing a member, newest first, with what blocks\n"
+              "each. If a removal is cancelled, the node stays a member and replicas move back\n"
+              "automatically.",
+          .flags = {{.name = "cancel", .value = "JOB", .help = "cancel the job with this number"}},
+          .examples = {{"greyctl cluster jobs", "list jobs"},
+                       {"greyctl cluster jobs --cancel 12", "keep the member that job 12 removes"}},
+          .run = cluster_jobs};
 }
 
 }  // namespace greyctl

@@ -17,7 +17,7 @@ int cluster_leader(Context& context) {
   }
   const boost::json::value document = parse_document(text);
   if (member(document, "leader") == nullptr) {
-    throw Failure(kFailed, "the answer has no 'leader'; is it a Grey API?");
+    throw Failure(kFailed, "the response has no 'leader'; is it a Grey API?");
   }
   FieldList list;
   list.add("Leader", field(document, "leader"));
@@ -34,10 +34,9 @@ Command cluster_leader_command() {
       .words = {"cluster", "leader"},
       .arguments = "",
       .summary = "Show the leader of the cluster",
-      .details =
-          "The leader of the control group, as the asked node knows it; `-` when it knows none.",
+      .details = "Shows the control group's leader as seen by the queried node, or `-` if unknown.",
       .flags = {},
-      .examples = {{"greyctl cluster leader", "who leads?"}},
+      .examples = {{"greyctl cluster leader", "show the leader"}},
       .run = cluster_leader};
 }
 

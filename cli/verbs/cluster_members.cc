@@ -38,7 +38,7 @@ Command cluster_members_command() {
               "ROLE is the role in the control group; NUMBER is the value of the metric\n"
               "grey_raft_leader when this node leads.",
           .flags = {},
-          .examples = {{"greyctl cluster members", "list them"}},
+          .examples = {{"greyctl cluster members", "list members"}},
           .run = cluster_members};
 }
 

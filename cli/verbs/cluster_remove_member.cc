@@ -20,7 +20,7 @@ int cluster_remove_member(Context& context) {
   }
   return follow_job(context, request,
                     context.has("force")
-                        ? id + " is given up; the other members make its replicas anew"
+                        ? id + " is force-removed; its replicas are being rebuilt on other members"
                         : id + " is removed; it may be stopped now",
                     Missing::thing);
 }
@@ -35,15 +35,15 @@ Command cluster_remove_member_command() {
       .max_arguments = 1,
       .summary = "Remove a node from the cluster",
       .details =
-          "Its replicas are moved to the other members first, so no shard ever has fewer; that\n"
-          "goes on if this command is ended, and asking again shows how far it is. With --force\n"
-          "the node must be down, and have been silent for 30 s: it is given up, and can never\n"
-          "come back with the data that it has.",
-      .flags = {{.name = "force", .value = "", .help = "the node is down and will not come back"},
+          "Moves the node's replicas to other members first, so no shard loses redundancy.\n"
+          "The job continues if the command is interrupted; repeat it to see progress. With\n"
+          "--force, the node must have been unreachable for 30 s and can never rejoin with\n"
+          "its existing data.",
+      .flags = {{.name = "force", .value = "", .help = "remove a node that is permanently down"},
                 plan_flag()},
       .examples = {{"greyctl cluster remove-member node-4", "move its data away, then remove it"},
-                   {"greyctl cluster remove-member node-4 --force", "it is down for good"},
-                   {"greyctl cluster remove-member node-4 --plan", "what would happen"}},
+                   {"greyctl cluster remove-member node-4 --force", "remove a lost node"},
+                   {"greyctl cluster remove-member node-4 --plan", "preview the removal"}},
       .run = cluster_remove_member};
 }
 

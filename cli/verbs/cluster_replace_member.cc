@@ -23,30 +23,27 @@ int cluster_replace_member(Context& context) {
                      .target = "/v1/cluster/members?" + context.api().timeout_parameter(),
                      .headers = {{"Content-Type", "application/json"}},
                      .body = boost::json::serialize(body)},
-                    "the node at " + address + " has taken the place of " + old);
+                    "the node at " + address + " has replaced " + old);
 }
 
 }  // namespace
 
 Command cluster_replace_member_command() {
-  return {
-      .words = {"cluster", "replace-member"},
-      .arguments = "OLD HOST:PORT",
-      .min_arguments = 2,
-      .max_arguments = 2,
-      .summary = "Put a new node in the place of a member",
-      .details =
-          "The new node, given by its raft address, has an empty data directory and addresses of\n"
-          "this cluster in its bootstrap_peers. It gets the replicas of the old one, so that each\n"
-          "moves once. An old member that runs is removed when it is empty; one that is down is "
-          "given\n"
-          "up after 30 s of silence, and the new node may then have its name, and its address. "
-          "That\n"
-          "goes on if this command is ended, and asking again shows how far it is.",
-      .flags = {plan_flag()},
-      .examples = {{"greyctl cluster replace-member node-2 node-5.grey.internal:9080",
-                    "node 5 takes the place of node 2"}},
-      .run = cluster_replace_member};
+  return {.words = {"cluster", "replace-member"},
+          .arguments = "OLD HOST:PORT",
+          .min_arguments = 2,
+          .max_arguments = 2,
+          .summary = "Replace a member with a new node",
+          .details =
+              "HOST:PORT is the new node's Raft address. It needs an empty data directory and\n"
+              "this cluster's addresses in bootstrap_peers. Replicas move directly to the new\n"
+              "node. If the old member is running, it is removed once drained. If it is down,\n"
+              "it is force-removed after 30 s, and the new node may reuse its id and address.\n"
+              "The job continues if the command is interrupted; repeat it to see progress.",
+          .flags = {plan_flag()},
+          .examples = {{"greyctl cluster replace-member node-2 node-5.grey.internal:9080",
+                        "replace node-2 with node-5"}},
+          .run = cluster_replace_member};
 }
 
 }  // namespace greyctl

@@ -42,11 +42,11 @@ int cluster_replication(Context& context) {
 Command cluster_replication_command() {
   return {.words = {"cluster", "replication"},
           .arguments = "",
-          .summary = "List every shard's replicas and how far each is behind",
+          .summary = "List each shard's replicas and their replication lag",
           .details = "One row for each replica. LAG is in log entries.",
           .flags = {},
-          .examples = {{"greyctl cluster replication", "list them"},
-                       {"greyctl cluster replication | awk '$8 > 1000'", "those far behind"}},
+          .examples = {{"greyctl cluster replication", "list all replicas"},
+                       {"greyctl cluster replication | awk '$8 > 1000'", "lagging replicas"}},
           .run = cluster_replication};
 }
 

@@ -11,7 +11,7 @@ int cluster_rotate_gossip_key(Context& context) {
                      .target = "/v1/cluster/rotate-gossip-key?" + context.api().timeout_parameter(),
                      .headers = {{"Content-Type", "application/json"}},
                      .body = "{}"},
-                    "gossip is sealed with a new key; the former one is forgotten in a day");
+                    "the gossip key is rotated; the previous key expires in a day");
 }
 
 }  // namespace
@@ -19,11 +19,11 @@ int cluster_rotate_gossip_key(Context& context) {
 Command cluster_rotate_gossip_key_command() {
   return {.words = {"cluster", "rotate-gossip-key"},
           .arguments = "",
-          .summary = "Replace the key with which the nodes encrypt their gossip",
+          .summary = "Rotate the gossip encryption key",
           .details =
-              "The cluster makes the key, brings it to all members and uses it once they have it.\n"
-              "It does so by itself every 30 days. Members that are down get the key when they\n"
-              "return. Needs security.tls.",
+              "The cluster generates a key, distributes it to the members, then switches to it.\n"
+              "This also happens automatically every 30 days. Members that are down receive the\n"
+              "key when they return. Requires security.tls.",
           .flags = {},
           .examples = {{"greyctl cluster rotate-gossip-key", "after a node's disk was stolen"}},
           .run = cluster_rotate_gossip_key};

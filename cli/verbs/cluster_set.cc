@@ -21,7 +21,7 @@ json::object settings_of(const Context& context) {
     const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
     if (equals == std::string::npos || equals == 0 || error != std::errc() ||
         end != value.data() + value.size()) {
-      throw Failure(kUsage, "a setting is given as NAME=NUMBER, such as replication_factor=3");
+      throw Failure(kUsage, "a setting must be NAME=NUMBER, such as replication_factor=3");
     }
     out[text.substr(0, equals)] = number;
   }
@@ -52,21 +52,21 @@ int cluster_set(Context& context) {
 }  // namespace
 
 Command cluster_set_command() {
-  return {.words = {"cluster", "set"},
-          .arguments = "[NAME=NUMBER...]",
-          .max_arguments = 3,
-          .summary = "Show or change how many replicas a shard has, and their quorums",
-          .details =
-              "Without arguments it shows them. replication_factor: how many voters each shard\n"
-              "has; replicas are made or dropped at once, one shard after the other.\n"
-              "write_quorum, read_quorum: from a majority of them up to all. What\n"
-              "configurations say counts only when a cluster is founded.",
-          .flags = {},
-          .examples = {{"greyctl cluster set", "show what is in force"},
-                       {"greyctl cluster set replication_factor=5", "after growing to five nodes"},
-                       {"greyctl cluster set replication_factor=2",
-                        "before two nodes are all that is left"}},
-          .run = cluster_set};
+  return {
+      .words = {"cluster", "set"},
+      .arguments = "[NAME=NUMBER...]",
+      .max_arguments = 3,
+      .summary = "Show or change the replication factor and quorums",
+      .details =
+          "Without arguments, shows the settings. replication_factor is the number of\n"
+          "voters per shard; a change starts adding or removing replicas immediately, shard\n"
+          "by shard. write_quorum and read_quorum range from a majority to all voters.\n"
+          "Values in configuration files apply only at bootstrap.",
+      .flags = {},
+      .examples = {{"greyctl cluster set", "show the current settings"},
+                   {"greyctl cluster set replication_factor=5", "after growing to five nodes"},
+                   {"greyctl cluster set replication_factor=2", "before shrinking to two nodes"}},
+      .run = cluster_set};
 }
 
 }  // namespace greyctl

@@ -30,7 +30,7 @@ std::string or_dash(const std::string& text) {
 
 std::string shards_summary(const boost::json::value* shards) {
   if (shards == nullptr || !shards->is_object()) return "";
-  return or_dash(field(*shards, "total")) + " in all, " + or_dash(field(*shards, "with_leader")) +
+  return or_dash(field(*shards, "total")) + " total, " + or_dash(field(*shards, "with_leader")) +
          " with a leader, " + or_dash(field(*shards, "under_replicated")) + " under-replicated";
 }
 
@@ -65,7 +65,7 @@ int cluster_status(Context& context) {
   }
   const boost::json::value document = status_once_formed(context.api());
   if (member(document, "state") == nullptr) {
-    throw Failure(kFailed, "the answer has no 'state'; is it a Grey API?");
+    throw Failure(kFailed, "the response has no 'state'; is it a Grey API?");
   }
   const std::string state = field(document, "state");
   const boost::json::value* problems = member(document, "problems");
@@ -101,12 +101,12 @@ Command cluster_status_command() {
   return {
       .words = {"cluster", "status"},
       .arguments = "",
-      .summary = "Show the cluster's state, its leader and what is wrong with it",
+      .summary = "Show the cluster's state, leader and problems",
       .details =
-          "Exits 0 when the status could be read, whatever it says. A cluster that is\n"
-          "being formed is given 5 seconds for it, except with -o json.",
+          "Exits 0 if the status could be read, even if the cluster is unhealthy. Waits up\n"
+          "to 5 seconds for a bootstrapping cluster, except with -o json.",
       .flags = {},
-      .examples = {{"greyctl cluster status", "ask the local node"},
+      .examples = {{"greyctl cluster status", "query the local node"},
                    {"greyctl cluster status -o json | jq -r .state", "the state, for a script"}},
       .run = cluster_status};
 }

@@ -20,7 +20,7 @@ json::value shard_of(const std::string& text) {
   const auto end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, number);
   if (read.ec != std::errc() || read.ptr != end) {
-    throw Failure(kUsage, "--shard must be the number of a shard, control or all");
+    throw Failure(kUsage, "--shard must be a shard number, control or all");
   }
   return number;
 }
@@ -47,7 +47,7 @@ void print(const std::string& text, const Context& context) {
     list.add("Moved", (shard == "control" ? "control group" : "shard " + shard) + " from " +
                           field(each, "from") + " to " + field(each, "to"));
   }
-  if (moved.empty()) list.add("Moved", "nothing: it was so already");
+  if (moved.empty()) list.add("Moved", "nothing (no transfer needed)");
   list.print(context.out(), context.colour());
 }
 
@@ -72,18 +72,18 @@ Command cluster_transfer_leader_command() {
           .arguments = "[ID]",
           .min_arguments = 0,
           .max_arguments = 1,
-          .summary = "Hand the leadership to another member",
+          .summary = "Transfer leadership to another member",
           .details =
-              "Without an ID whoever fits best leads. Clients do not notice: writes wait for the\n"
-              "new leader. It keeps the leadership for ten minutes (transfer_hold of kv) before\n"
-              "the preferred leaders take it back by themselves.",
-          .flags = {{.name = "from", .value = "ID", .help = "only what this member leads"},
+              "Without an ID, the cluster picks the new leader. Writes wait during the\n"
+              "transfer. After ten minutes (the kv option transfer_hold), leadership returns to\n"
+              "the preferred leaders automatically.",
+          .flags = {{.name = "from", .value = "ID", .help = "only groups led by this member"},
                     {.name = "shard",
                      .value = "N",
-                     .help = "a shard's number, control (default) or all; all needs --from"}},
-          .examples = {{"greyctl cluster transfer-leader node-2", "let node 2 lead"},
+                     .help = "shard number, control (default) or all; all requires --from"}},
+          .examples = {{"greyctl cluster transfer-leader node-2", "make node-2 the leader"},
                        {"greyctl cluster transfer-leader --from node-1 --shard all",
-                        "let others lead all that node 1 leads, before its maintenance"}},
+                        "move all leadership off node-1 before maintenance"}},
           .run = cluster_transfer_leader};
 }
 

@@ -56,7 +56,7 @@ int cluster_verify(Context& context) {
     return findings.empty() ? kDone : kFailed;
   }
   const json::value* shards = member(document, "shards");
-  if (!shards) throw Failure(kFailed, "the answer has no shards; is it a Grey API?");
+  if (!shards) throw Failure(kFailed, "the response has no shards; is it a Grey API?");
   context.out() << field(*shards, "equal") << " of " << field(*shards, "total")
                 << " shards have equal replicas; different: " << field(*shards, "different")
                 << ", unknown: " << field(*shards, "unknown") << '\n';
@@ -86,7 +86,7 @@ Command cluster_verify_command() {
           "differs from an intact majority is first saved in its node's quarantine directory.\n"
           "Exit code 0: all are equal; 1: some are different, corrupt or unreachable.",
       .flags = {},
-      .examples = {{"greyctl cluster verify", "after a fault of a disk or of memory"},
+      .examples = {{"greyctl cluster verify", "after a disk or memory fault"},
                    {"greyctl cluster verify -o json", "for a script"}},
       .run = cluster_verify};
 }

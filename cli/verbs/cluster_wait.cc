@@ -53,7 +53,7 @@ int cluster_wait(Context& context) {
       why = failure.what();
     }
     if (why.empty()) return kDone;
-    if (steady_clock::now() >= until) throw Failure(kFailed, "waited in vain: " + why);
+    if (steady_clock::now() >= until) throw Failure(kFailed, "timed out: " + why);
     // Where there is no terminal, so much at least.
     if (!std::exchange(told, true) && !progress.shows())
       context.err() << "waiting: " << why << '\n';
@@ -68,13 +68,15 @@ Command cluster_wait_command() {
   return {
       .words = {"cluster", "wait"},
       .arguments = "",
-      .summary = "Wait until the cluster is healthy and all members answer",
+      .summary = "Wait until the cluster is healthy and all members are alive",
       .details =
-          "For scripts, in place of a pause: ends with 0 once every shard has all its replicas\n"
-          "and every member is active and alive, and with 1 when that is not so in time.",
-      .flags = {{.name = "balanced", .value = "", .help = "and no shard is being moved"},
-                {.name = "running", .value = "VERSION", .help = "and all members run it"},
-                {.name = "limit", .value = "TIME", .help = "at most so long, 10m by default"}},
+          "Exits 0 once every shard is fully replicated and every member is active and\n"
+          "alive, or 1 on timeout. Use it in scripts instead of sleep.",
+      .flags = {{.name = "balanced", .value = "", .help = "also wait for shard moves to finish"},
+                {.name = "running",
+                 .value = "VERSION",
+                 .help = "also wait until all members run VERSION"},
+                {.name = "limit", .value = "TIME", .help = "maximum wait (default: 10m)"}},
       .examples = {{"greyctl cluster wait", "between the nodes of a rolling upgrade"},
                    {"greyctl cluster wait --balanced --limit 1h", "after adding nodes"}},
       .run = cluster_wait};

@@ -10,7 +10,7 @@ int config_check(Context& context) {
   const std::string file = context.values().empty() ? context.config_path() : context.values()[0];
   const auto greyd = find_program("greyd", context.variable("PATH"));
   if (!greyd) {
-    throw Failure(kFailed, "greyd, which does the checking, is neither beside greyctl nor in PATH");
+    throw Failure(kFailed, "cannot find greyd next to greyctl or in PATH");
   }
   return run_program(*greyd, {"--config", file, "--check"}) == 0 ? kDone : kFailed;
 }
@@ -22,13 +22,13 @@ Command config_check_command() {
           .arguments = "[FILE]",
           .min_arguments = 0,
           .max_arguments = 1,
-          .summary = "Check a configuration file as greyd would, touching nothing",
+          .summary = "Validate a configuration file",
           .details =
-              "Runs greyd --config FILE --check; without FILE it is what GREY_CONFIG names, else\n"
-              "/etc/grey/grey.yaml. Exits 0 when the file is right, 1 when it is not.",
+              "Runs greyd --config FILE --check, which changes nothing. FILE defaults to\n"
+              "GREY_CONFIG, then /etc/grey/grey.yaml. Exits 0 if the file is valid, 1 if not.",
           .flags = {},
-          .examples = {{"greyctl config check", "the installed one"},
-                       {"greyctl config check ./grey.yaml", "one that is yet to be installed"}},
+          .examples = {{"greyctl config check", "check the installed file"},
+                       {"greyctl config check ./grey.yaml", "check a file before installing it"}},
           .run = config_check};
 }
 

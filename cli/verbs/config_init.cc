@@ -19,7 +19,7 @@ Command config_init_command() {
           .summary = "Print a configuration file with every key explained",
           .details = "",
           .flags = {},
-          .examples = {{"greyctl config init > grey.yaml", "begin a configuration"}},
+          .examples = {{"greyctl config init > grey.yaml", "create a configuration file"}},
           .run = config_init};
 }
 

@@ -103,7 +103,7 @@ int follow_job(Context& context, HttpRequest request, const std::string& success
 }
 
 Flag plan_flag() {
-  return {.name = "plan", .value = "", .help = "only tell what would happen"};
+  return {.name = "plan", .value = "", .help = "preview the change without applying it"};
 }
 
 int show_plan(Context& context, const HttpRequest& request) {
@@ -116,9 +116,9 @@ int show_plan(Context& context, const HttpRequest& request) {
   FieldList list;
   const bool allowed = field(plan, "allowed") == "true";
   list.add("Allowed", allowed ? "yes" : "no: " + field(plan, "reason"));
-  list.add("Replicas that it holds", field(plan, "replicas"));
-  list.add("Shards that would stop", field(plan, "would_stop"));
-  list.add("Shards that would bear no further loss", field(plan, "would_tolerate_nothing"));
+  list.add("Replicas on the node", field(plan, "replicas"));
+  list.add("Shards that would be unavailable", field(plan, "would_stop"));
+  list.add("Shards left without fault tolerance", field(plan, "would_tolerate_nothing"));
   list.print(context.out(), context.colour());
   return kDone;
 }

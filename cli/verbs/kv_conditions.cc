@@ -18,7 +18,7 @@ Flag if_none_match_flag() {
 Flag consistency_flag() {
   return {.name = "consistency",
           .value = "KIND",
-          .help = "linearizable, or stale: from any replica at once (linearizable)"};
+          .help = "linearizable (default), or stale to read from any replica"};
 }
 
 std::string kv_target(const std::string& key) {
@@ -44,7 +44,7 @@ std::map<std::string, std::string> condition_headers(const Context& context) {
   if (const auto none_match = context.flag("if-none-match")) {
     if (*none_match != "*") throw Failure(kUsage, "--if-none-match takes only '*'");
     if (!headers.empty()) {
-      throw Failure(kUsage, "--if-match and --if-none-match contradict each other");
+      throw Failure(kUsage, "--if-match and --if-none-match are mutually exclusive");
     }
     headers["If-None-Match"] = "*";
   }

@@ -26,10 +26,9 @@ Command kv_del_command() {
           .min_arguments = 1,
           .max_arguments = 1,
           .summary = "Delete a key",
-          .details =
-              "Prints nothing. Exits 4 when there is no such key or the condition does not hold.",
+          .details = "Prints nothing. Exits 4 if the key does not exist or the condition fails.",
           .flags = {if_match_flag()},
-          .examples = {{"greyctl kv del config/limits", "delete it"},
+          .examples = {{"greyctl kv del config/limits", "delete a key"},
                        {"greyctl kv del config/limits --if-match 42",
                         "only if it is still revision 42"}},
           .run = kv_del};

@@ -31,7 +31,7 @@ int kv_get(Context& context) {
   const std::string& key = context.values()[0];
   const std::string consistency = context.flag("consistency").value_or("linearizable");
   if (consistency != "linearizable" && consistency != "stale") {
-    throw Failure(kUsage, "--consistency is linearizable or stale, not '" +
+    throw Failure(kUsage, "--consistency must be linearizable or stale, not '" +
                               escape_for_display(consistency) + "'");
   }
   Api& api = context.api();
@@ -51,22 +51,20 @@ int kv_get(Context& context) {
 }  // namespace
 
 Command kv_get_command() {
-  return {
-      .words = {"kv", "get"},
-      .arguments = "KEY",
-      .min_arguments = 1,
-      .max_arguments = 1,
-      .summary = "Print the value of a key",
-      .details =
-          "The value's bytes are printed as they are, nothing added; only on a terminal a line\n"
-          "break follows. -o json prints key, value and revision, and what is left of\n"
-          "its time to live. Exits 4 when there is no\n"
-          "such key.",
-      .flags = {consistency_flag()},
-      .examples = {{"greyctl kv get config/limits", "print it"},
-                   {"greyctl kv get photo > photo.jpg", "binary values come out unchanged"},
-                   {"greyctl kv get config/limits -o json | jq -r .revision", "its revision"}},
-      .run = kv_get};
+  return {.words = {"kv", "get"},
+          .arguments = "KEY",
+          .min_arguments = 1,
+          .max_arguments = 1,
+          .summary = "Print the value of a key",
+          .details =
+              "Prints the raw value, followed by a newline only on a terminal. -o json prints\n"
+              "the key, value, revision and remaining TTL. Exits 4 if the key does not exist.",
+          .flags = {consistency_flag()},
+          .examples = {{"greyctl kv get config/limits", "print a value"},
+                       {"greyctl kv get photo > photo.jpg", "save a binary value"},
+                       {"greyctl kv get config/limits -o json | jq -r .revision",
+                        "print the revision"}},
+          .run = kv_get};
 }
 
 }  // namespace greyctl

@@ -32,11 +32,10 @@ std::string value_of(const Context& context) {
   const auto file = context.flag("file");
   const bool has_argument = context.values().size() > 1;
   if (file && has_argument) {
-    throw Failure(kUsage, "give the value as an argument or by --file, not both");
+    throw Failure(kUsage, "pass the value as an argument or with --file, not both");
   }
   if (!file && !has_argument) {
-    throw Failure(kUsage,
-                  "the value is missing: give it as an argument, by --file, or '-' for stdin");
+    throw Failure(kUsage, "the value is missing: pass an argument, --file, or '-' for stdin");
   }
   const std::string& source = file ? *file : context.values()[1];
   if (source == "-") return read_all(context.in(), "the standard input");
@@ -51,7 +50,7 @@ int kv_put(Context& context) {
   if (const auto ttl = context.flag("ttl")) {
     const auto duration = parse_duration(*ttl);
     if (!duration || duration->count() == 0) {
-      throw Failure(kUsage, "--ttl is a duration above zero, like 30s, 2h or 7d, not '" +
+      throw Failure(kUsage, "--ttl must be a positive duration like 30s, 2h or 7d, not '" +
                                 escape_for_display(*ttl) + "'");
     }
     query = "&ttl=" + *ttl;
@@ -75,27 +74,25 @@ int kv_put(Context& context) {
 }  // namespace
 
 Command kv_put_command() {
-  return {
-      .words = {"kv", "put"},
-      .arguments = "KEY [VALUE]",
-      .min_arguments = 1,
-      .max_arguments = 2,
-      .summary = "Store a value under a key and print its new revision",
-      .details =
-          "The value is the argument, the content of --file, or with - the standard input.\n"
-          "A value that begins with a dash stands after --. Exits 4 when the condition does\n"
-          "not hold.",
-      .flags =
-          {{.name = "file", .value = "FILE", .help = "read the value from a file, - for stdin"},
-           {.name = "ttl", .value = "TIME", .help = "let the key vanish after this time, like 30s"},
-           if_match_flag(),
-           if_none_match_flag()},
-      .examples = {{"greyctl kv put config/limits '{\"rps\":100}'", "store a value"},
-                   {"greyctl kv put photo --file photo.jpg", "store a file's bytes"},
-                   {"greyctl kv put lock/1 me --if-none-match", "only if nobody has it"},
-                   {"greyctl kv put session/42 anna --ttl 30m", "until half an hour is over"},
-                   {"greyctl kv put temperature -- -5", "a value that begins with a dash"}},
-      .run = kv_put};
+  return {.words = {"kv", "put"},
+          .arguments = "KEY [VALUE]",
+          .min_arguments = 1,
+          .max_arguments = 2,
+          .summary = "Store a value under a key and print its new revision",
+          .details =
+              "Reads the value from the argument, --file, or standard input (-). Put -- before\n"
+              "a value that begins with a dash. Exits 4 if the condition fails.",
+          .flags =
+              {{.name = "file", .value = "FILE", .help = "read the value from a file, - for stdin"},
+               {.name = "ttl", .value = "TIME", .help = "expire the key after TIME, such as 30s"},
+               if_match_flag(),
+               if_none_match_flag()},
+          .examples = {{"greyctl kv put config/limits '{\"rps\":100}'", "store a value"},
+                       {"greyctl kv put photo --file photo.jpg", "store a file's bytes"},
+                       {"greyctl kv put lock/1 me --if-none-match", "create only if absent"},
+                       {"greyctl kv put session/42 anna --ttl 30m", "expire after 30 minutes"},
+                       {"greyctl kv put temperature -- -5", "a value that begins with a dash"}},
+          .run = kv_put};
 }
 
 }  // namespace greyctl

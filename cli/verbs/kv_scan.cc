@@ -54,7 +54,7 @@ class Scan {
       page.next = next->get_string();
     }
     if (!page.next.empty() && page.next == cursor_) {
-      throw Failure(kFailed, "the node answered the same cursor twice");
+      throw Failure(kFailed, "the node returned the same cursor twice");
     }
     cursor_ = page.next;
     wanted_ = left_ ? std::min(*left_, count) : count;
@@ -74,7 +74,7 @@ class Scan {
     const auto [end, error] = std::from_chars(text.data(), last, limit);
     if (error != std::errc{} || end != last || limit == 0) {
       throw Failure(kUsage,
-                    "--limit is a number from 1 on, not '" + escape_for_display(text) + "'");
+                    "--limit must be a positive integer, not '" + escape_for_display(text) + "'");
     }
     return limit;
   }
@@ -144,18 +144,18 @@ Command kv_scan_command() {
       .arguments = "",
       .summary = "List keys and values in key order",
       .details =
-          "Reads page after page until the end or the limit; each page is current for each\n"
-          "shard, all together are not one moment. Bytes that are no text are printed as\n"
-          "\\xNN and a backslash as \\\\; -o json gives them in base64.",
-      .flags = {{.name = "prefix", .value = "TEXT", .help = "only keys that begin with this"},
-                {.name = "start", .value = "KEY", .help = "only from this key on"},
-                {.name = "end", .value = "KEY", .help = "only before this key"},
-                {.name = "limit", .value = "N", .help = "at most so many (all)"},
-                {.name = "keys-only", .value = "", .help = "one key a line, no values"},
-                {.name = "reverse", .value = "", .help = "last key first"}},
-      .examples = {{"greyctl kv scan --prefix config/", "all below config/"},
-                   {"greyctl kv scan --start a --end b --keys-only", "the keys from a to before b"},
-                   {"greyctl kv scan --reverse --limit 10", "the last ten"}},
+          "Fetches pages until the end or --limit. Each page is linearizable per shard, but\n"
+          "the scan is not a point-in-time view. Non-printable bytes are shown as \\xNN and\n"
+          "a backslash as \\\\; -o json uses base64 for data that is not UTF-8.",
+      .flags = {{.name = "prefix", .value = "TEXT", .help = "only keys with this prefix"},
+                {.name = "start", .value = "KEY", .help = "start of the range (inclusive)"},
+                {.name = "end", .value = "KEY", .help = "end of the range (exclusive)"},
+                {.name = "limit", .value = "N", .help = "maximum number of keys (default: all)"},
+                {.name = "keys-only", .value = "", .help = "print only keys, one per line"},
+                {.name = "reverse", .value = "", .help = "descending key order"}},
+      .examples = {{"greyctl kv scan --prefix config/", "keys with the prefix config/"},
+                   {"greyctl kv scan --start a --end b --keys-only", "keys in the range [a, b)"},
+                   {"greyctl kv scan --reverse --limit 10", "the last ten keys"}},
       .run = kv_scan};
 }
 

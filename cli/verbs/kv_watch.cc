@@ -5,7 +5,7 @@ namespace greyctl {
 namespace {
 
 int kv_watch(Context&) {
-  not_implemented("kv watch", "read the keys again with kv scan instead");
+  not_implemented("kv watch", "poll with kv scan instead");
 }
 
 }  // namespace
@@ -15,11 +15,11 @@ Command kv_watch_command() {
           .arguments = "[KEY]",
           .min_arguments = 0,
           .max_arguments = 1,
-          .summary = "Follow the changes of a key or of all keys with a prefix",
+          .summary = "Watch a key or prefix for changes",
           .details = "Not implemented in this version.",
-          .flags = {{.name = "prefix", .value = "TEXT", .help = "all keys that begin with this"},
+          .flags = {{.name = "prefix", .value = "TEXT", .help = "watch all keys with this prefix"},
                     {.name = "since", .value = "TOKEN", .help = "resume after this event"}},
-          .examples = {{"greyctl kv watch --prefix config/", "follow what changes below config/"}},
+          .examples = {{"greyctl kv watch --prefix config/", "watch the prefix config/"}},
           .built = false,
           .run = kv_watch};
 }

@@ -23,7 +23,7 @@ bool names_a_file(const std::string& argument) {
 std::string read_plugin_file(const std::string& path) {
   const std::string shown = "'" + escape_for_display(path) + "'";
   std::error_code error;
-  if (!std::filesystem::exists(path, error)) throw Failure(kNotFound, "there is no file " + shown);
+  if (!std::filesystem::exists(path, error)) throw Failure(kNotFound, "no such file: " + shown);
   if (!std::filesystem::is_regular_file(path, error)) {
     throw Failure(kFailed, shown + " is not a file");
   }
@@ -64,8 +64,8 @@ int inspect_loaded(Context& context, const std::string& name) {
     }
     return kDone;
   }
-  throw Failure(kNotFound, "the node has loaded no plugin '" + escape_for_display(name) +
-                               "'; a file is given as a path, like ./mine.so");
+  throw Failure(kNotFound, "the node has no loaded plugin '" + escape_for_display(name) +
+                               "'; to inspect a file, pass a path like ./mine.so");
 }
 
 int plugin_inspect(Context& context) {
@@ -81,10 +81,10 @@ Command plugin_inspect_command() {
           .arguments = "FILE.so|NAME",
           .min_arguments = 1,
           .max_arguments = 1,
-          .summary = "Show what a plugin is: one that is loaded, or one in a file",
+          .summary = "Show details of a loaded plugin or a plugin file",
           .details =
-              "What contains a slash or ends in .so is a file. Its descriptor is read out of the\n"
-              "file; no code of it runs.",
+              "An argument that contains a slash or ends in .so is a file. Its descriptor is\n"
+              "read without running any plugin code.",
           .flags = {},
           .examples = {{"greyctl plugin inspect raft", "a plugin that the node has loaded"},
                        {"greyctl plugin inspect /usr/lib/grey/plugins/storage_rocksdb.so",

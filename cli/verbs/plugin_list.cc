@@ -35,7 +35,7 @@ Command plugin_list_command() {
           .flags = {},
           .examples = {{"greyctl plugin list", "the local node's plugins"},
                        {"greyctl plugin list --endpoint http://node-2.grey.internal:8080",
-                        "those of another node"}},
+                        "another node's plugins"}},
           .run = plugin_list};
 }
 

@@ -24,8 +24,7 @@ fs::path template_folder() {
   const fs::path program = fs::read_symlink("/proc/self/exe", error);
   const fs::path folder = program.parent_path() / "../share/grey/plugin-template";
   if (error || !fs::is_directory(folder, error)) {
-    throw Failure(kFailed,
-                  "there is no plugin to begin with: install the package grey-distributed-dev");
+    throw Failure(kFailed, "plugin templates not found: install the package grey-distributed-dev");
   }
   return folder.lexically_normal();
 }
@@ -69,24 +68,23 @@ int plugin_new(Context& context) {
   const std::string& kind = context.values()[0];
   const std::string& name = context.values()[1];
   if (std::find(std::begin(kKinds), std::end(kKinds), kind) == std::end(kKinds)) {
-    throw Failure(kUsage, "there is nothing to begin with for a plugin of the kind '" +
-                              escape_for_display(kind) +
-                              "': storage, api, metrics and transport there are");
+    throw Failure(kUsage, "no template for plugin kind '" + escape_for_display(kind) +
+                              "' (available: storage, api, metrics, transport)");
   }
   if (name.size() > kLongestName ||
       !std::regex_match(name, std::regex("[a-z][a-z0-9]*(_[a-z0-9]+)*"))) {
     throw Failure(kUsage, "'" + escape_for_display(name) +
-                              "' cannot be its name: small letters, digits and single underscores "
-                              "make one, at most " +
+                              "' is not a valid plugin name: use lowercase letters, digits and "
+                              "single underscores; maximum length " +
                               std::to_string(kLongestName));
   }
   if (std::find(std::begin(kTargetsOfCMake), std::end(kTargetsOfCMake), name) !=
       std::end(kTargetsOfCMake)) {
     throw Failure(kUsage,
-                  "'" + name + "' cannot be its name: CMake has a target that is called so");
+                  "'" + name + "' is not a valid plugin name: it is a reserved CMake target");
   }
   const fs::path source = template_folder();
-  if (fs::exists(name)) throw Failure(kFailed, "there is a file or folder " + name + " already");
+  if (fs::exists(name)) throw Failure(kFailed, "file or directory " + name + " already exists");
   try {
     fs::create_directory(name);
     copy_all(source / "common", name, name);
@@ -96,7 +94,7 @@ int plugin_new(Context& context) {
     fs::remove_all(name, ignored);
     throw Failure(kFailed, error.what());
   }
-  context.out() << name << "/ has a plugin that works, its test and a cluster to try it:\n"
+  context.out() << name << "/ contains a working plugin, a test and a cluster script:\n"
                 << "  cd " << name
                 << " && cmake -B build && cmake --build build && ctest --test-dir build\n"
                 << "  ./cluster.sh\n";
@@ -106,20 +104,19 @@ int plugin_new(Context& context) {
 }  // namespace
 
 Command plugin_new_command() {
-  return {
-      .words = {"plugin", "new"},
-      .arguments = "storage|api|metrics|transport NAME",
-      .min_arguments = 2,
-      .max_arguments = 2,
-      .summary = "Begin a plugin: a project that builds, with a test and a cluster to try it",
-      .details =
-          "Makes a folder NAME with a small plugin of that kind that works, to be changed into\n"
-          "yours. It is a project of its own for CMake; the package grey-distributed-dev has\n"
-          "what it needs.",
-      .flags = {},
-      .examples = {{"greyctl plugin new storage my_engine", "an engine over SQLite"},
-                   {"greyctl plugin new api my_protocol", "a protocol of lines"}},
-      .run = plugin_new};
+  return {.words = {"plugin", "new"},
+          .arguments = "storage|api|metrics|transport NAME",
+          .min_arguments = 2,
+          .max_arguments = 2,
+          .summary = "Create a plugin project from a template",
+          .details =
+              "Creates the directory NAME with a standalone CMake project: a small working\n"
+              "plugin, a test and a script that starts a cluster. Requires the package\n"
+              "grey-distributed-dev.",
+          .flags = {},
+          .examples = {{"greyctl plugin new storage my_engine", "a storage engine based on SQLite"},
+                       {"greyctl plugin new api my_protocol", "a line-based protocol"}},
+          .run = plugin_new};
 }
 
 }  // namespace greyctl

@@ -11,9 +11,8 @@ constexpr char kProgram[] = "greyd-plugin-check";
 int plugin_test(Context& context) {
   const auto program = find_program(kProgram, context.variable("PATH"));
   if (!program) {
-    throw Failure(kFailed, std::string(kProgram) +
-                               ", which does the work, is not here: install the package "
-                               "grey-distributed-dev");
+    throw Failure(kFailed,
+                  std::string(kProgram) + " not found: install the package grey-distributed-dev");
   }
   std::vector<std::string> words;
   for (const char* flag : {"only", "seed", "times", "patience", "folder", "say"}) {
@@ -38,32 +37,34 @@ Command plugin_test_command() {
       .arguments = "FILE.so [OPTION=VALUE]...",
       .min_arguments = 0,
       .max_arguments = 33,
-      .summary = "Judge a plugin by what greyd relies on",
+      .summary = "Run the conformance checks on a plugin",
       .details =
-          "Each check has a process and an empty folder of its own, and says which rule of the\n"
-          "SDK's headers was broken, by what, and how to see it again. The options are the\n"
-          "plugin's own. Exits 0 when all is well, 1 when something is not. The package\n"
-          "grey-distributed-dev has what does the work. Transports and memberships are judged\n"
-          "on simulated machines, APIs and exporters of metrics in a greyd of their own.",
+          "Each check runs in its own process and empty directory. A failure reports the\n"
+          "violated SDK rule and how to reproduce it. OPTION=VALUE sets a plugin option.\n"
+          "Transport and membership plugins run on simulated machines, API and metrics\n"
+          "plugins in a separate greyd. Exits 0 if all checks pass, 1 otherwise. Requires\n"
+          "the package grey-distributed-dev.",
       .flags =
-          {{.name = "only", .value = "NAME", .help = "this check only", .repeatable = true},
-           {.name = "list", .value = "", .help = "which checks there are"},
-           {.name = "seed", .value = "N", .help = "what happens by chance; a failure names it"},
-           {.name = "times", .value = "N", .help = "N times as much of what happens by chance"},
-           {.name = "volatile",
-            .value = "",
-            .help = "the engine is one that forgets all when it ends"},
+          {{.name = "only", .value = "NAME", .help = "run only this check", .repeatable = true},
+           {.name = "list", .value = "", .help = "list the checks"},
+           {.name = "seed",
+            .value = "N",
+            .help = "random seed; printed on failure so that the run can be repeated"},
+           {.name = "times", .value = "N", .help = "multiply the randomized workload by N"},
+           {.name = "volatile", .value = "", .help = "the engine does not persist data"},
            {.name = "say",
             .value = "TEXT",
-            .help = "what a client of this API says, with \\n for its lines"},
-           {.name = "patience", .value = "S", .help = "seconds that one answer may take (60)"},
-           {.name = "folder", .value = "DIR", .help = "where it writes (TMPDIR, or /tmp)"}},
+            .help = "sample request for an API plugin; \\n is a newline"},
+           {.name = "patience", .value = "S", .help = "response timeout in seconds (default: 60)"},
+           {.name = "folder",
+            .value = "DIR",
+            .help = "scratch directory (default: TMPDIR or /tmp)"}},
       .examples = {{"greyctl plugin test ./my_engine.so", "all checks, in about a minute"},
-                   {"greyctl plugin test --only views ./my_engine.so", "one, while you work on it"},
+                   {"greyctl plugin test --only views ./my_engine.so", "a single check"},
                    {"greyctl plugin test --say 'GET key\\n' ./my_protocol.so",
-                    "an API, asked as its clients do"},
+                    "an API plugin, with a sample request"},
                    {"greyctl plugin test --times 100 ./my_engine.so cache=1MiB",
-                    "for a night, with an option of the plugin's own"}},
+                    "a long run with a plugin option"}},
       .run = plugin_test};
 }
 

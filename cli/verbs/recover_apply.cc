@@ -22,7 +22,7 @@ json::value load_recovery_plan(const std::string& path) {
   json::error_code error;
   json::value plan = json::parse(file.text, error);
   if (error || !member(plan, "digest")) {
-    throw Failure(kFailed, name + " is not a recovery plan; make one with greyctl recover plan");
+    throw Failure(kFailed, name + " is not a recovery plan; create one with greyctl recover plan");
   }
   return plan;
 }

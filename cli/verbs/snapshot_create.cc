@@ -16,11 +16,11 @@ constexpr std::chrono::seconds kReplayPatience{600};  // nodes first replay thei
 int snapshot_create(Context& context) {
   const auto output = context.flag("output");
   if (!output || output->empty()) {
-    throw Failure(kUsage, "say where to write it: --output FILE, or --output - for a pipe");
+    throw Failure(kUsage, "specify --output FILE, or --output - for standard output");
   }
   const std::string consistency = context.flag("consistency").value_or("linearizable");
   if (consistency != "linearizable" && consistency != "stale") {
-    throw Failure(kUsage, "--consistency is linearizable or stale, not '" +
+    throw Failure(kUsage, "--consistency must be linearizable or stale, not '" +
                               escape_for_display(consistency) + "'");
   }
   const bool stale = consistency == "stale";
@@ -34,11 +34,11 @@ int snapshot_create(Context& context) {
   request.patience = stale ? kReplayPatience : kCutPatience;
   request.take_body = [&](std::string_view bytes) {
     if (!snapshot.feed(bytes)) {
-      throw Failure(kFailed, "what the node sends " + snapshot.error() + "; no file was written");
+      throw Failure(kFailed, "the received snapshot " + snapshot.error() + "; no file was written");
     }
     if (to_pipe) {
       context.out().write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-      if (!context.out()) throw Failure(kFailed, "whoever reads the snapshot has gone");
+      if (!context.out()) throw Failure(kFailed, "cannot write the snapshot to standard output");
       return;
     }
     file->write(bytes);
@@ -46,7 +46,7 @@ int snapshot_create(Context& context) {
   };
   context.api().call(request);
   if (!snapshot.finish()) {
-    throw Failure(kFailed, "what the node sent " + snapshot.error() + "; no file was written");
+    throw Failure(kFailed, "the received snapshot " + snapshot.error() + "; no file was written");
   }
   if (to_pipe) {
     snapshot.print_warnings(context.err());
@@ -61,30 +61,28 @@ int snapshot_create(Context& context) {
 }  // namespace
 
 Command snapshot_create_command() {
-  return {
-      .words = {"snapshot", "create"},
-      .arguments = "",
-      .min_arguments = 0,
-      .max_arguments = 0,
-      .summary = "Write the whole cluster's data to a file, as it is at one moment",
-      .details =
-          "Writes wait for some milliseconds while the moment is chosen; the file says for how\n"
-          "long. It is written as FILE.partial and takes its place when it is complete, checked\n"
-          "and synced: an older FILE stays until then. Only its owner may read it.\n"
-          "A stale backup needs no quorum. It copies each shard from the reachable replica with "
-          "the\n"
-          "newest log, and reports which writes it may lack.",
-      .flags = {{.name = "output", .value = "FILE", .help = "the file to write; - for a pipe"},
-                {.name = "consistency",
-                 .value = "KIND",
-                 .help = "linearizable, or stale: needs no quorum (linearizable)"}},
-      .examples = {{"greyctl snapshot create --output /backup/grey-$(date +%Y%m%d).snap",
-                    "a backup named after the day"},
-                   {"greyctl snapshot create --output - | ssh host 'cat > grey.snap'",
-                    "to another machine"},
-                   {"greyctl snapshot create --consistency stale --output rescue.snap",
-                    "after the loss of a quorum"}},
-      .run = snapshot_create};
+  return {.words = {"snapshot", "create"},
+          .arguments = "",
+          .min_arguments = 0,
+          .max_arguments = 0,
+          .summary = "Write a point-in-time backup of the cluster to a file",
+          .details =
+              "Writes pause for a few milliseconds at the start; the backup records how long.\n"
+              "It is written to FILE.partial and replaces FILE only when complete, verified and\n"
+              "synced. Only its owner can read it.\n"
+              "A stale backup needs no quorum. It copies each shard from the reachable replica\n"
+              "with the newest log, and reports which writes it may lack.",
+          .flags = {{.name = "output", .value = "FILE", .help = "output file; - for stdout"},
+                    {.name = "consistency",
+                     .value = "KIND",
+                     .help = "linearizable (default), or stale, which needs no quorum"}},
+          .examples = {{"greyctl snapshot create --output /backup/grey-$(date +%Y%m%d).snap",
+                        "create a dated backup"},
+                       {"greyctl snapshot create --output - | ssh host 'cat > grey.snap'",
+                        "stream to another machine"},
+                       {"greyctl snapshot create --consistency stale --output rescue.snap",
+                        "after the loss of a quorum"}},
+          .run = snapshot_create};
 }
 
 }  // namespace greyctl

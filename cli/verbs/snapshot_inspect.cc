@@ -51,10 +51,10 @@ Command snapshot_inspect_command() {
       .arguments = "FILE",
       .min_arguments = 1,
       .max_arguments = 1,
-      .summary = "Show what a snapshot holds and check all of it",
-      .details = "Reads the file to its end. Exit code 1: it is damaged, cut short or no snapshot.",
+      .summary = "Verify a backup file and show a summary",
+      .details = "Reads the whole file. Exits 1 if it is corrupt, truncated or not a backup.",
       .flags = {},
-      .examples = {{"greyctl snapshot inspect /backup/grey-20240101.snap", "look into a backup"},
+      .examples = {{"greyctl snapshot inspect /backup/grey-20240101.snap", "verify a backup"},
                    {"greyctl snapshot inspect -o json /backup/grey-20240101.snap", "for a script"}},
       .run = snapshot_inspect};
 }

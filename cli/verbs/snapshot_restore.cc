@@ -15,14 +15,13 @@ namespace {
 
 int snapshot_restore(Context& context) {
   if (context.has("data-dir")) {
-    throw Failure(
-        kUsage,
-        "a restore needs the node's configuration, which says what belongs where: --config "
-        "FILE with node.data_dir in it");
+    throw Failure(kUsage,
+                  "restore needs the node's configuration: use --config FILE with node.data_dir "
+                  "set, not --data-dir");
   }
   const auto input = context.flag("input");
   if (!input || input->empty()) {
-    throw Failure(kUsage, "say what to restore: --input FILE, or --input - for a pipe");
+    throw Failure(kUsage, "specify --input FILE, or --input - for standard input");
   }
   const int descriptor =
       *input == "-" ? ::dup(STDIN_FILENO) : ::open(input->c_str(), O_RDONLY | O_CLOEXEC);
@@ -45,27 +44,26 @@ int snapshot_restore(Context& context) {
 }  // namespace
 
 Command snapshot_restore_command() {
-  return {
-      .words = {"snapshot", "restore"},
-      .arguments = "",
-      .min_arguments = 0,
-      .max_arguments = 0,
-      .summary = "Make a new cluster out of a snapshot, offline, on every node",
-      .details =
-          "Fills the empty data directory of a node that does not run. Do so on every node of\n"
-          "cluster.bootstrap_peers, with the same file, then start them: they form a new cluster.\n"
-          "Its number of nodes, shards and replicas and its storage engine may be others than\n"
-          "those of the old one.",
-      .flags = {{.name = "input", .value = "FILE", .help = "the snapshot; - for a pipe"},
-                {.name = "config",
-                 .value = "FILE",
-                 .help = "configuration of the node (/etc/grey/grey.yaml)"},
-                {.name = "data-dir", .value = "DIR", .help = "not here: the configuration has it"}},
-      .examples = {{"greyctl snapshot restore --input /backup/grey-20240101.snap",
-                    "restore a backup"},
-                   {"greyctl snapshot restore --input - </mnt/grey.snap",
-                    "from standard input, such as a pipe"}},
-      .run = snapshot_restore};
+  return {.words = {"snapshot", "restore"},
+          .arguments = "",
+          .min_arguments = 0,
+          .max_arguments = 0,
+          .summary = "Restore a backup into a new cluster (offline, on every node)",
+          .details =
+              "Restores into the empty data directory of a stopped node. Run it with the same\n"
+              "file on every node in cluster.bootstrap_peers, then start them to form a new\n"
+              "cluster. The node count, shard count, replication factor and storage engine may\n"
+              "differ from the original.",
+          .flags = {{.name = "input", .value = "FILE", .help = "backup file; - for stdin"},
+                    {.name = "config",
+                     .value = "FILE",
+                     .help = "node configuration file (default: /etc/grey/grey.yaml)"},
+                    {.name = "data-dir", .value = "DIR", .help = "not supported; use --config"}},
+          .examples = {{"greyctl snapshot restore --input /backup/grey-20240101.snap",
+                        "restore a backup"},
+                       {"greyctl snapshot restore --input - </mnt/grey.snap",
+                        "from standard input, such as a pipe"}},
+          .run = snapshot_restore};
 }
 
 }  // namespace greyctl
