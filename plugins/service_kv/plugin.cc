@@ -4,7 +4,7 @@ GREY_PLUGIN_DESCRIPTOR(
     {.name = "kv",
      .version = "0.1.0",
      .license = "Apache-2.0",
-     .summary = "The key-value service: shards, commands, placement, genesis",
+     .summary = "The key-value service: shards, commands, placement, bootstrap",
      .kind = "service",
      .provides = {"grey.service/1", "grey.kv/1", "grey.kv_txn/1", "grey.kv_backups/1",
                   "grey.restorer/1", "grey.maintenance/1", "grey.cluster_record/1",
@@ -15,25 +15,22 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "duration",
           .default_text = "24h",
           .allowed = "1s..720h",
-          .documentation = "How long the outcomes of a client's writes are "
-                           "remembered after its latest write with a "
-                           "session; the client itself at least twice as "
-                           "long. The same on all nodes."},
+          .documentation =
+              "How long a session's write results are kept for deduplication after its last write. "
+              "The client id is kept at least twice as long. Use the same value on all nodes."},
          {.name = "gossip_key_period",
           .type = "duration",
           .default_text = "720h",
           .allowed = "0s..8760h",
-          .documentation = "With security.tls: how long gossip is sealed with one key before the "
-                           "cluster replaces it by itself; 0s: only by greyctl cluster "
-                           "rotate-gossip-key. That of the control group's leader counts."},
+          .documentation = "Interval between automatic gossip key rotations when security.tls is "
+                           "enabled; 0s: rotate only with greyctl cluster rotate-gossip-key. The "
+                           "control group leader's value applies."},
          {.name = "transfer_hold",
           .type = "duration",
           .default_text = "10m",
           .allowed = "0s..24h",
-          .documentation = "How long a leader that got a group by request "
-                           "(POST /v1/cluster/transfer) keeps it before it "
-                           "may hand it back to the group's first replica "
-                           "by itself."},
+          .documentation = "How long a manual leadership transfer (POST /v1/cluster/transfer) "
+                           "holds before leadership may return to the preferred replica."},
          {.name = "bootstrap_wait",
           .type = "duration",
           .default_text = "3s",
@@ -45,11 +42,9 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "duration",
           .default_text = "1m",
           .allowed = "0s..24h",
-          .documentation =
-              "How long a member has to be there with an empty data directory until "
-              "it is let in again by itself, as a new member that takes its own former "
-              "place; 0s: only by greyctl cluster replace-member. Long enough for a "
-              "disk that is mounted late."},
+          .documentation = "How long a member that restarts with an empty data directory waits "
+                           "before it automatically rejoins as a new member; 0s: require greyctl "
+                           "cluster replace-member. Allow time for a disk that is mounted late."},
          {.name = "verify_period",
           .type = "duration",
           .default_text = "168h",

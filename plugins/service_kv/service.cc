@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "cluster/body_syntax.h"
 #include "cluster/documents.h"
 #include "cluster/genesis_store.h"
 #include "cluster/settings_notices.h"
@@ -41,7 +42,8 @@ Status check_limits(Storage* storage, uint64_t key, uint64_t value, ErrorText* e
   storage->limits(&most);
   const auto refuse = [&](const char* name, uint64_t wanted, uint64_t taken) {
     set_error(error, std::string(name) + " is " + std::to_string(wanted) +
-                         " bytes, and the storage engine takes at most " + std::to_string(taken));
+                         " bytes, but the storage engine supports at most " +
+                         std::to_string(taken));
     return make_status(StatusCode::failed_precondition);
   };
   if (key + kTimerPrefixBytes > most.longest_key) {
@@ -139,24 +141,22 @@ void KvPlugin::make_instruments() {
   used_bytes_ = make(MetricKind::gauge, "grey_storage_used_bytes",
                      "Bytes that the storage engine uses on disk.");
   shared_.forwarded = make(MetricKind::counter, "grey_kv_forwarded_total",
-                           "Operations sent to the node that leads their shard.");
+                           "Operations forwarded to their shard's leader.");
   shared_.malformed = make(MetricKind::counter, "grey_kv_malformed_messages_total",
-                           "Messages of other nodes that could not be understood.");
+                           "Malformed messages received from other nodes.");
   shared_.waiting =
-      make(MetricKind::gauge, "grey_kv_waiting_operations", "Operations that wait for a leader.");
-  shared_.sessions = make(MetricKind::gauge, "grey_kv_sessions",
-                          "Clients with sessions that the replicas of this node remember, once for "
-                          "each shard that they wrote to.");
-  shared_.repeated = make(MetricKind::counter, "grey_kv_deduplicated_writes_total",
-                          "Writes proposed here whose session showed that they had been done: they "
-                          "were answered with the first outcome.");
-  shared_.crowded_out = make(
-      MetricKind::counter, "grey_kv_sessions_crowded_out_total",
-      "Clients with sessions that the replicas of this node forgot before session_retention was "
-      "over, since a shard remembers only so many: those that were idle longest.");
+      make(MetricKind::gauge, "grey_kv_waiting_operations", "Operations waiting for a leader.");
+  shared_.sessions =
+      make(MetricKind::gauge, "grey_kv_sessions",
+           "Client sessions tracked by this node's replicas, counted once per shard.");
+  shared_.repeated =
+      make(MetricKind::counter, "grey_kv_deduplicated_writes_total",
+           "Duplicate session writes proposed on this node that returned the original result.");
+  shared_.crowded_out = make(MetricKind::counter, "grey_kv_sessions_crowded_out_total",
+                             "Longest-idle sessions evicted from this node's replicas before "
+                             "session_retention because a shard reached its session limit.");
   shared_.expired = make(MetricKind::counter, "grey_kv_keys_expired_total",
-                         "Keys whose time to live was over and that were erased, in shards that "
-                         "this node led.");
+                         "Expired keys deleted in shards led by this node.");
 }
 
 void KvPlugin::joined(const GenesisRecord& record) {
@@ -183,8 +183,8 @@ void KvPlugin::serve(const Topology& topology) {
   }
   if (expulsion_->expelled()) return;
   ready_ = true;
-  log_line(host(), LogLevel::info, "serving ", topology.shards(), " shards as node ",
-           topology.own_number, " of ", topology.members.size());
+  log_line(host(), LogLevel::info, "serving ", topology.shards(), " shards as ",
+           topology.node_id(topology.own_number), "; cluster size ", topology.members.size());
 }
 
 void KvPlugin::set_topology(const std::shared_ptr<const Topology>& topology) {
@@ -252,8 +252,7 @@ void KvPlugin::on_message(uint32_t from, uint32_t route, const BufferRef* payloa
   const uint64_t logged_ns = malformed_logged_ns_.load();
   if (logged_ns != 0 && now_ns - logged_ns < kComplaintNs) return;
   malformed_logged_ns_ = now_ns;
-  log_line(host(), LogLevel::warning, "a message of node ", from,
-           " to the key-value service cannot be understood and is dropped");
+  log_line(host(), LogLevel::warning, "dropped a malformed key-value message from member #", from);
 }
 
 bool KvPlugin::handle(uint32_t from, uint32_t loop, const BufferRef* payload,
@@ -431,7 +430,7 @@ void KvPlugin::KvFace::document(Loop* loop, const char* name, KvDocumentDone* do
   post(plugin->host()->loop(0),
        [plugin, wanted = std::string(name), answer = answer_on(loop, done)] {
          if (plugin->stopping_) {
-           answer(error_document(503, "starting", "this node is being stopped", true));
+           answer(error_document(503, "starting", "this node is shutting down", true));
            return;
          }
          if (wanted == "cluster/verify") return answer({200, plugin->checks_->json()});
@@ -448,15 +447,16 @@ void KvPlugin::KvFace::act(Loop* loop, const char* name, ByteView arguments, uin
   if (wanted != "transfer" && wanted != "verify" && !ClusterVerbs::knows(wanted) &&
       !Recovery::knows(wanted)) {
     const std::string text =
-        std::string("this version does not implement the change \"") + name + "\"";
+        std::string("this version does not implement the operation \"") + name + "\"";
     answer(error_document(501, "not_implemented", text, false));
     return;
   }
   post(plugin->host()->loop(0), [plugin, wanted, body = string_of(arguments), deadline_ns, answer] {
     if (plugin->stopping_) {
-      answer(error_document(503, "starting", "this node is being stopped", true));
+      answer(error_document(503, "starting", "this node is shutting down", true));
       return;
     }
+    if (auto refusal = check_body_syntax(wanted, body)) return answer(std::move(*refusal));
     if (wanted == "transfer") {
       return plugin->transfers_->request(view_of(body), deadline_ns, answer);
     }

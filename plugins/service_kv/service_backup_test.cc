@@ -197,7 +197,7 @@ TEST_F(BackupTest, FailsWhenNobodyHasAShardAnyMore) {
   taker.backup->next();
   finish(&taker);
   EXPECT_EQ(taker.code, KvCode::no_quorum);
-  EXPECT_NE(taker.message.find("is kept by no node"), std::string::npos) << taker.message;
+  EXPECT_NE(taker.message.find("no reachable node has"), std::string::npos) << taker.message;
 }
 
 TEST_F(BackupTest, WritesWaitOnlyForTheCut) {
@@ -398,7 +398,7 @@ TEST_F(VerifyTest, WithoutAMajorityNothingIsThrownAway) {
   write_some();
   spoil(2, 4);
   const std::string text = boost::json::serialize(verify(1).document);
-  EXPECT_NE(text.find("nobody can say which is right"), std::string::npos) << text;
+  EXPECT_NE(text.find("no majority agrees"), std::string::npos) << text;
   world.run_for(100);
   EXPECT_FALSE(is_rebuilt(1, 4) || is_rebuilt(2, 4));
 }

@@ -121,7 +121,7 @@ TEST_F(SessionServiceTest, MisuseIsSaid) {
   key = "key";
   const Answer zero = finish(1, request(0, "value"));
   EXPECT_EQ(zero.code, KvCode::bad_request);
-  EXPECT_NE(zero.message.find("begin at 1"), std::string::npos);
+  EXPECT_NE(zero.message.find("start at 1"), std::string::npos);
   ASSERT_EQ(finish(1, request(1, "value")).code, KvCode::ok);
   for (const uint32_t server : {1u, 2u}) {
     const Answer other = finish(server, request(1, "other"));

@@ -64,7 +64,8 @@ TEST_F(ServiceTest, AnEngineForShorterKeysThanAreAllowedIsRefusedAtTheStart) {
   server.storage.longest_key = 512;
   ErrorText error = empty_error_text();
   EXPECT_EQ(server.start(1, &error).code, StatusCode::failed_precondition);
-  EXPECT_STREQ(error.text, "limits.key is 32768 bytes, and the storage engine takes at most 501");
+  EXPECT_STREQ(error.text,
+               "limits.key is 32768 bytes, but the storage engine supports at most 501");
   server.kill();
 }
 
@@ -206,7 +207,7 @@ TEST_F(ServiceTest, MalformedMessagesAreDroppedAndTheNodeGoesOn) {
     }
   }
   world.run_for(50);
-  EXPECT_NE(servers[0]->node.logged.back().find("cannot be understood"), std::string::npos);
+  EXPECT_NE(servers[0]->node.logged.back().find("malformed"), std::string::npos);
   EXPECT_EQ(put(2, "key", "value").code, KvCode::ok);
 }
 
@@ -382,6 +383,7 @@ TEST_F(ServiceTest, AFullQueueOfTheEngineIsBusyAndNoFault) {
   EXPECT_EQ(page.code, KvCode::busy);
   for (const std::string& line : servers[0]->node.logged) {
     EXPECT_EQ(line.find("group"), std::string::npos) << line;
+    EXPECT_EQ(line.find("shard "), std::string::npos) << line;
   }
 }
 

@@ -171,7 +171,7 @@ TEST_F(ServiceTimeTest, NothingIsWrittenBeforeTheClusterAgreesOnItsLevel) {
   make(1);
   const Answer answer = put_for(1, "k", 1'000);
   EXPECT_EQ(answer.code, KvCode::read_only);
-  EXPECT_EQ(answer.message, "the cluster agrees just now on what its nodes write");
+  EXPECT_EQ(answer.message, "the cluster is changing its feature level; retry");
   EXPECT_EQ(get(1, "k").code, KvCode::not_found);
 }
 

@@ -99,7 +99,7 @@ TEST_F(TransferTest, WhatCannotBeMeantIsABadRequest) {
                                           {"{\"shard\":-1}", "from 0 to 7"},
                                           {"{\"shard\":\"all\"}", "needs \"from\""},
                                           {"[]", "JSON object"},
-                                          {"{", "JSON object"}}) {
+                                          {"{", "at byte offset"}}) {
     const JsonAnswer answer = transfer(2, body);
     EXPECT_EQ(answer.status, 400u) << body;
     EXPECT_EQ(error_code(answer), "bad_request");

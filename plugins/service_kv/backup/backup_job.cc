@@ -82,8 +82,8 @@ void BackupJob::cut_made(const CutResult& cut) {
   backup::Heading heading;
   heading.highest_index = cut.highest_index;
   heading.held_us = held_before_us_ + cut.held_us;
-  log_line(host_, LogLevel::info, "a backup of the cluster begins; writes waited for ",
-           heading.held_us, " us");
+  log_line(host_, LogLevel::info, "backup started; writes were paused for ", heading.held_us,
+           " us");
   begin_file(std::move(heading));
 }
 
@@ -102,7 +102,7 @@ void BackupJob::survey() {
   backup::Heading heading;
   heading.highest_index = plan.highest_revision;
   heading.stale = std::move(plan.staleness);
-  log_line(host_, LogLevel::info, "a stale backup of the cluster begins");
+  log_line(host_, LogLevel::info, "stale backup started");
   begin_file(std::move(heading));
 }
 
@@ -235,10 +235,10 @@ void BackupJob::failed(uint32_t shard, ViewPageStatus status) {
   const uint64_t now_ns = host_->loop(0)->now_ns();
   if (each.failing_since_ns == 0) each.failing_since_ns = now_ns;
   if (now_ns - each.failing_since_ns > kGiveUpNs) {
-    const char* why = status == ViewPageStatus::failed ? "cannot be read: look at the nodes' logs"
-                                                       : "is kept by no node that can be reached";
-    return end(KvCode::no_quorum,
-               "the content of shard " + std::to_string(shard) + " at the backup's moment " + why);
+    const char* why = status == ViewPageStatus::failed
+                          ? "reading it failed; see the node logs"
+                          : "no reachable node has its point-in-time view";
+    return end(KvCode::no_quorum, "cannot back up shard " + std::to_string(shard) + ": " + why);
   }
   ++each.replica;
   if (status == ViewPageStatus::busy || each.replica % each.nodes.size() == 0) {

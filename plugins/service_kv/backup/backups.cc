@@ -62,13 +62,12 @@ Backups::Backups(RouterShared* shared)
     return Ref<Instrument>::adopt(host_->meter()->instrument(kind, name, help, labels, nullptr, 0));
   };
   constexpr const char* kName = "grey_kv_backups_total";
-  constexpr const char* kHelp = "Backups that were made through this node, by how they ended.";
+  constexpr const char* kHelp = "Backups taken through this node, by result.";
   made_ = make(MetricKind::counter, kName, kHelp, "result=\"complete\"");
   failed_ = make(MetricKind::counter, kName, kHelp, "result=\"failed\"");
-  last_made_ = make(MetricKind::gauge, "grey_kv_last_backup_timestamp_seconds",
-                    "When the last backup through this node was complete, since 1970; 0: none was "
-                    "since its start.",
-                    "");
+  last_made_ = make(
+      MetricKind::gauge, "grey_kv_last_backup_timestamp_seconds",
+      "Unix time of the last successful backup through this node; 0 if none since startup.", "");
 }
 
 void Backups::set_topology(std::shared_ptr<const Topology> topology) {
@@ -110,7 +109,7 @@ void Backups::begin(const std::shared_ptr<Line>& line, KvConsistency consistency
   const auto running = [](const auto& job) { return !job->over(); };
   if (std::count_if(jobs_.begin(), jobs_.end(), running) >= kMostBackups) {
     return ended(line, KvCode::busy,
-                 "other backups are being made through this node: ask another one, or later");
+                 "too many backups in progress on this node; retry later or use another node");
   }
   const auto deliver = [line](const Buffer& piece) {
     post(line->loop, [line, piece] {
@@ -131,10 +130,10 @@ void Backups::ended(const std::shared_ptr<Line>& line, KvCode code, std::string 
   if (code == KvCode::ok) {
     made_->add(1);
     last_made_->set(static_cast<double>(host_->clock()->wall_ms()) / 1000);
-    log_line(host_, LogLevel::info, "the backup of the cluster is complete");
+    log_line(host_, LogLevel::info, "backup completed");
   } else {
     failed_->add(1);
-    log_line(host_, LogLevel::warning, "a backup of the cluster was not made: ", message);
+    log_line(host_, LogLevel::warning, "backup failed: ", message);
   }
   post(line->loop, [line, code, text = std::move(message)] {
     if (KvBackupSink* sink = std::exchange(line->sink, nullptr)) sink->ended(code, text.c_str());
@@ -249,7 +248,7 @@ bool Backups::on_message(uint32_t from, ByteView message) {
 
 void Backups::stop(Completion* done) {
   const auto jobs = std::exchange(jobs_, {});
-  for (const auto& job : jobs) job->end(KvCode::starting, "this node is being stopped");
+  for (const auto& job : jobs) job->end(KvCode::starting, "this node is shutting down");
   timer_ = {};
   stop_done_ = done;
   ++under_way_;

@@ -44,18 +44,18 @@ class Restoration final : private backup::ReaderHandler {
     }
     Status status = filler_->finish();
     if (status.ok() && !filler_->is_durable()) {
-      return "the storage engine forgets all when it ends: choose another one (storage.engine)";
+      return "the storage engine is not persistent; choose another storage.engine";
     }
     if (status.ok()) status = save_restored_file(host_->files(), file_);
     return status.ok() ? "" : failure(status);
   }
 
   std::string summary() const {
-    return "this node's share is restored: " + std::to_string(items_) + " of " +
+    return "restored this node's replicas: " + std::to_string(items_) + " of " +
            std::to_string(all_items_) + " keys, " + std::to_string(shards_) + " of " +
            std::to_string(file_.settings.shards) +
-           " shards; when all nodes of cluster.bootstrap_peers have been restored from this file, "
-           "start them: they form a new cluster" +
+           " shards; restore this file on every node in cluster.bootstrap_peers, then start them "
+           "to form a new cluster" +
            warnings_;
   }
 
@@ -93,7 +93,7 @@ class Restoration final : private backup::ReaderHandler {
   bool part(ByteView packed) override {
     backup::Part part;
     if (!backup::unpack_part(packed, &part)) {
-      problem_ = "the snapshot holds a part that cannot be unpacked";
+      problem_ = "cannot decompress a part of the snapshot";
       return false;
     }
     for (const backup::Item& item : part.items) {

@@ -23,7 +23,7 @@ Status load_restored_file(Files* files, RestoredFile* out) {
   uint64_t size = 0;
   status = file->read(0, bytes.data(), bytes.size(), &size);
   if (!status.ok()) return status;
-  if (size < 5) return make_status(StatusCode::corruption, "cut short");
+  if (size < 5) return make_status(StatusCode::corruption, "truncated");
   const ByteView body{bytes.data(), size - 4};
   WireReader reader(body);
   if (reader.number<uint8_t>() != kRestoredVersion) {

@@ -17,7 +17,7 @@ constexpr uint64_t kSurveySilenceNs = 10'000'000'000;
 // Never empty, because an empty source marks a missing shard.
 std::string source_name(const Topology& topology, uint32_t node) {
   const std::string id = topology.node_id(node);
-  return id.empty() ? "node " + std::to_string(node) : id;
+  return id.empty() ? "member #" + std::to_string(node) : id;
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ void Verification::next_shard() {
   if (shard_ == topology().shards()) {
     over_ = true;
     log_line(host_, findings_.empty() ? LogLevel::info : LogLevel::warning,
-             "the replicas of all shards were compared: ", equal_, " of ", shard_, " are equal");
+             "replica verification finished: ", equal_, " of ", shard_, " shards match");
     return;
   }
   ++attempts_;
@@ -158,7 +158,8 @@ void Verification::compared() {
   if (majority) notify(InspectionStep::clear, verdict.agreeing);
   if (verdict.differing.empty()) return finish_shard("");
   notify(InspectionStep::report, verdict.differing);
-  if (!majority) return finish_shard("no majority agrees: nobody can say which is right");
+  if (!majority)
+    return finish_shard("no majority agrees, so the correct replica cannot be determined");
   if (trigger_ == VerifyTrigger::schedule) {
     return finish_shard("not replaced by a scheduled run: greyctl cluster verify replaces it");
   }
@@ -193,7 +194,7 @@ void Verification::finish_shard(const std::string& difference) {
               : "corrupt: greyctl cluster status shows its rebuild; check the node's disk");
   }
   if (!verdict.silent.empty()) {
-    found(false, verdict.silent, "not reached, behind, or cannot read its data");
+    found(false, verdict.silent, "unreachable, lagging, or unable to read its data");
   }
   if (findings_.empty() || findings_.back().shard != shard_) ++equal_;
   release_fence();

@@ -116,7 +116,7 @@ void Admissions::judge(const Newcomer& newcomer) {
   const Member* leaving = now.member(old);
   const bool dead = leaving && scheduler_->is_silent(old);
   if (leaving && leaving->belongs() && !dead && leaving->node_id == newcomer.node_id) {
-    return note(leaving->node_id + " has to be silent for 30 s before another node gets its name",
+    return note(leaving->node_id + " must be unreachable for 30 s before its node id can be reused",
                 false);
   }
   const uint32_t gives_way = dead ? old : 0;

@@ -57,16 +57,15 @@ void ClusterVerbs::route(const VerbRequest& request, Done done) {
     return done(nobody_leads("this node has left the cluster (" + expelled_ +
                              "); send the request to a member"));
   }
-  if (!timer_) return done(nobody_leads("this node is being stopped"));
+  if (!timer_) return done(nobody_leads("this node is shutting down"));
   if (!state()) return ask_later(request, std::move(done));
   control_->ask_leader([this, request, done](const ControlLeader& leader) {
-    if (!timer_) return done(nobody_leads("this node is being stopped"));
+    if (!timer_) return done(nobody_leads("this node is shutting down"));
     if (leader.node == topology_->own_number) return carry_out(request, done);
     if (leader.node == 0) {
-      return done(
-          nobody_leads("the control group has no leader with a quorum, seen from here (if its "
-                       "nodes are permanently lost, see greyctl recover plan and greyctl snapshot "
-                       "create --consistency stale)"));
+      return done(nobody_leads(
+          "this node sees no control group leader with a quorum (if its nodes are permanently "
+          "lost, see greyctl recover plan and greyctl snapshot create --consistency stale)"));
     }
     relay_.pass(leader.node, request, done);
   });
@@ -74,7 +73,7 @@ void ClusterVerbs::route(const VerbRequest& request, Done done) {
 
 void ClusterVerbs::ask_later(const VerbRequest& request, Done done) {
   if (loop_->now_ns() + 2 * kAskAgainNs >= request.deadline_ns) {
-    return done(nobody_leads("this node does not know the cluster yet"));
+    return done(nobody_leads("this node has not loaded the cluster state yet"));
   }
   early_.emplace_back(request, std::move(done));
   timer_->arm(loop_->now_ns() + kAskAgainNs);
@@ -114,22 +113,20 @@ void ClusterVerbs::change(ControlWriter::Edit edit, uint64_t deadline_ns,
                           ControlWriter::Done changed, Done failed) {
   const auto answered = [this, changed = std::move(changed),
                          failed = std::move(failed)](KvCode code) {
-    if (!timer_) return failed(nobody_leads("this node is being stopped"));
+    if (!timer_) return failed(nobody_leads("this node is shutting down"));
     if (code == KvCode::ok) {
       scheduler_->hurry();
       return changed(code);
     }
     if (code == KvCode::internal) {
-      return failed(error_document(
-          500, "internal",
-          "nothing was changed: the cluster's state would contradict itself, and the log of "
-          "the node that leads the control group says how",
-          false));
+      return failed(error_document(500, "internal",
+                                   "nothing was changed: the cluster state would be inconsistent; "
+                                   "see the control group leader's log",
+                                   false));
     }
-    failed(error_document(504, "unknown_outcome",
-                          "the control group did not say in time whether it is so: ask for the "
-                          "same again, it does no harm",
-                          false));
+    failed(error_document(
+        504, "unknown_outcome",
+        "the control group did not confirm the change in time; it is safe to retry", false));
   };
   control_->writer()->change(std::move(edit), deadline_ns, answered);
 }
@@ -174,10 +171,10 @@ void ClusterVerbs::stop() {
   relay_.stop();
   timer_ = {};
   for (const Waiter& waiter : std::exchange(waiters_, {})) {
-    waiter.done(nobody_leads("this node is being stopped"));
+    waiter.done(nobody_leads("this node is shutting down"));
   }
   for (const auto& [early, done] : std::exchange(early_, {})) {
-    done(nobody_leads("this node is being stopped"));
+    done(nobody_leads("this node is shutting down"));
   }
 }
 

@@ -14,7 +14,7 @@ namespace json = boost::json;
 
 // Takes back what the job has begun; "" or why it cannot be taken back any more.
 std::string take_back(ControlState* state, Job* job, uint64_t now_ms) {
-  if (job->state != JobState::running) return "the job has ended already";
+  if (job->state != JobState::running) return "the job has already ended";
   const auto member = state->members.find(job->member);
   const MemberPhase phase =
       member == state->members.end() ? MemberPhase::removed : member->second.state;
@@ -33,7 +33,7 @@ std::string take_back(ControlState* state, Job* job, uint64_t now_ms) {
   if (job->kind == JobKind::replace) keep_replaced(state, *job, now_ms);
   if (job->kind == JobKind::finalize) state->cluster.next_level = 0;
   if (job->kind == JobKind::rotate_key && !take_back_gossip_key(state)) {
-    return "the new key is in use already";
+    return "the new key is already in use";
   }
   end_job(job, JobState::cancelled, "", now_ms);
   return "";
@@ -56,7 +56,7 @@ bool read_count(const json::object& fields, const char* name, uint32_t most, con
     return true;
   }
   *refusal = std::string("\"") + name + "\" is " + json::serialize(*value) +
-             ", and must be a number from 1 to " + std::to_string(most) + limit;
+             ", but must be a number from 1 to " + std::to_string(most) + limit;
   return false;
 }
 
@@ -74,20 +74,19 @@ std::string change_settings(const json::object& fields, uint32_t members, Cluste
   for (const auto& field : fields) {
     const std::string_view name = field.key();
     if (name != "replication_factor" && name != "write_quorum" && name != "read_quorum") {
-      return "there is no setting \"" + std::string(name) +
-             "\": replication_factor, write_quorum and read_quorum can be changed";
+      return "unknown setting \"" + std::string(name) +
+             "\" (available: replication_factor, write_quorum, read_quorum)";
     }
   }
   std::string refusal;
   uint32_t factor = cluster->replication_factor;
   // More than there are members only where they have become fewer.
   if (!read_count(fields, "replication_factor", std::max(members, factor),
-                  ": so many members stay in the cluster, and more can be added", &factor,
-                  &refusal) ||
-      !read_count(fields, "write_quorum", factor, ": so many replicas does a shard have",
+                  "; add members to raise the limit", &factor, &refusal) ||
+      !read_count(fields, "write_quorum", factor, " (the replication factor)",
                   &cluster->write_quorum, &refusal) ||
-      !read_count(fields, "read_quorum", factor, ": so many replicas does a shard have",
-                  &cluster->read_quorum, &refusal)) {
+      !read_count(fields, "read_quorum", factor, " (the replication factor)", &cluster->read_quorum,
+                  &refusal)) {
     return refusal;
   }
   if (fields.contains("replication_factor")) cluster->factor_grows = false;
@@ -95,8 +94,9 @@ std::string change_settings(const json::object& fields, uint32_t members, Cluste
   const uint32_t majority = factor / 2 + 1;
   for (uint32_t* quorum : {&cluster->write_quorum, &cluster->read_quorum}) {
     if (*quorum != 0 && (*quorum < majority || *quorum > factor)) {
-      return "a quorum of " + std::to_string(*quorum) + " does not fit " + std::to_string(factor) +
-             " replicas: it is " + std::to_string(majority) + " to " + std::to_string(factor);
+      return "a quorum of " + std::to_string(*quorum) + " is invalid for " +
+             std::to_string(factor) + " replicas: it must be " + std::to_string(majority) + " to " +
+             std::to_string(factor);
     }
     if (*quorum == majority) *quorum = 0;
   }
@@ -138,7 +138,7 @@ void ClusterVerbs::list_jobs(Done done) {
 void ClusterVerbs::get_job(const VerbRequest& request, Done done) {
   const uint64_t id = job_at(fields_of(request.body));
   if (!state()->jobs.contains(id)) {
-    return done(error_document(404, "not_found", "there is no such job", false));
+    return done(error_document(404, "not_found", "no such job", false));
   }
   wait_for(id, "", request.deadline_ns, std::move(done));
 }
@@ -146,7 +146,7 @@ void ClusterVerbs::get_job(const VerbRequest& request, Done done) {
 void ClusterVerbs::cancel(const VerbRequest& request, Done done) {
   const uint64_t id = job_at(fields_of(request.body));
   if (!state()->jobs.contains(id)) {
-    return done(error_document(404, "not_found", "there is no such job", false));
+    return done(error_document(404, "not_found", "no such job", false));
   }
   auto refusal = std::make_shared<std::string>();
   const auto edit = [refusal, id, now_ms = shared_->host->clock()->wall_ms()](ControlState* state) {
@@ -165,7 +165,7 @@ void ClusterVerbs::cancel(const VerbRequest& request, Done done) {
 void ClusterVerbs::finalize(const VerbRequest& request, Done done) {
   scheduler_->look_anew([this, deadline_ns = request.deadline_ns, done] {
     const ScheduleView* latest = scheduler_->latest();
-    if (!timer_ || !latest) return done(nobody_leads("another node may lead the control group"));
+    if (!timer_ || !latest) return done(nobody_leads("the control group leader may have changed"));
     const std::string why = why_not_finalize(*state(), latest->seen);
     if (!why.empty()) return done(unsafe(why));
     const uint32_t level = common_level(*state(), latest->seen);
@@ -184,10 +184,9 @@ void ClusterVerbs::finalize(const VerbRequest& request, Done done) {
 void ClusterVerbs::rotate_key(const VerbRequest& request, Done done) {
   const GossipKeyRules rules = scheduler_->gossip_key_rules();
   if (!rules.wanted || state()->gossip.sealing == 0) {
-    return done(unsafe(rules.wanted
-                           ? "gossip gets its first key just now: nothing is to be replaced"
-                           : "gossip has no key: it is sealed where security.tls.enabled "
-                             "is true"));
+    return done(unsafe(
+        rules.wanted ? "the first gossip key is still being distributed; retry later"
+                     : "there is no gossip key: gossip encryption requires security.tls.enabled"));
   }
   const auto rotate = [fresh = rules.fresh, now_ms = shared_->host->clock()->wall_ms()](
                           ControlState* state, std::string*) {

@@ -87,13 +87,14 @@ void ClusterVerbs::add(const VerbRequest& request, Done done) {
                           ControlState* state, std::string* refusal) {
     if (const Member* there = member_at(*state, address)) {
       if (there->state == MemberPhase::draining) {
-        *refusal = there->node_id +
-                   " is there, and is leaving: greyctl cluster jobs --cancel JOB keeps it a member";
+        *refusal =
+            there->node_id +
+            " has this address and is leaving; to keep it, run greyctl cluster jobs --cancel JOB";
       } else if (there->number != topology_->own_number &&
                  !shared_->routers[0]->linked_to(there->number)) {
         *refusal = there->node_id +
-                   " is a member with this address, and does not answer: start it. If its data "
-                   "directory is empty it is let in again by itself, after a minute";
+                   " is a member with this address but does not respond: start it. With an empty "
+                   "data directory it rejoins automatically, by default after a minute";
       }
       return uint64_t{0};
     }
@@ -104,8 +105,8 @@ void ClusterVerbs::add(const VerbRequest& request, Done done) {
         });
     if (waiting >= static_cast<std::ptrdiff_t>(kMaxInvitations)) {
       *refusal = std::to_string(waiting) +
-                 " nodes are waited for already: greyctl cluster jobs lists them, and --cancel JOB "
-                 "ends the wait for one";
+                 " nodes are already invited; list them with greyctl cluster jobs and cancel one "
+                 "with --cancel JOB";
       return uint64_t{0};
     }
     return begin_job(state, JobKind::add, address, now_ms).id;
@@ -127,11 +128,11 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
   if (is_done) return done(describe(*latest));
   const bool runs = latest && latest->state == JobState::running;
   if (!old && !runs) {
-    return done(error_document(404, "not_found", "no member is called " + replaced, false));
+    return done(error_document(404, "not_found", "no such member: " + replaced, false));
   }
   if (heard && old->raft_address == address && !runs) {
-    return done(unsafe(replaced + " itself answers at " + address +
-                       ": give the address of the node that is to take its place"));
+    return done(unsafe(replaced + " is still running at " + address +
+                       "; specify the address of the replacement node"));
   }
   const Observations& seen = scheduler_->latest()->seen;
   const uint32_t number = old ? old->number : 0;
@@ -148,8 +149,8 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
     if (newest && (runs || newest->state == JobState::running)) return newest->id;
     const Member* there = member_at(*state, address);
     if (there && there->number != number) {
-      *refusal =
-          there->node_id + " is there, which is a member already: a new node takes the place";
+      *refusal = there->node_id +
+                 " at this address is already a member; the replacement must be a new node";
       return uint64_t{0};
     }
     Job& job = begin_job(state, JobKind::replace, address, now_ms);
@@ -162,7 +163,7 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
 // What is known may be seconds old, and a node may have come or gone since.
 void ClusterVerbs::with_current_reports(Done failed, std::function<void()> proceed) {
   scheduler_->look_anew([this, failed = std::move(failed), proceed = std::move(proceed)] {
-    if (!timer_) return failed(nobody_leads("this node is being stopped"));
+    if (!timer_) return failed(nobody_leads("this node is shutting down"));
     if (!scheduler_->latest()) {
       return failed(nobody_leads("the leader of the control group has just changed"));
     }
@@ -185,7 +186,7 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
     for (const JobKind how : {kind, JobKind::remove, JobKind::give_up}) {
       if (const Job* job = latest_job(*state(), how, id)) return done(describe(*job));
     }
-    return done(error_document(404, "not_found", "no member is called " + id, false));
+    return done(error_document(404, "not_found", "no such member: " + id, false));
   }
   const ScheduleView* latest = scheduler_->latest();
   const uint32_t number = member->number;

@@ -80,10 +80,8 @@ void Departure::wait_for_voters() {
     const std::string late = voter_to_wait_for(view);
     if (!late.empty() && loop_->now_ns() < limit_ns_) {
       if (std::exchange(told_, late) != late) {
-        log_line(shared_->host, LogLevel::info,
-                 "waits up to 30 s before it stops: without it, and "
-                 "while ",
-                 late, " is catching up, some shards would take no writes");
+        log_line(shared_->host, LogLevel::info, "delaying shutdown by up to 30 s: while ", late,
+                 " is catching up, some shards need this node to accept writes");
       }
       return timer_->arm(loop_->now_ns() + kCatchUpLookNs);
     }

@@ -84,9 +84,9 @@ void add_missing_members(const ControlState& state, json::array* out) {
   const uint32_t members = state.active_members();
   if (members == 0 || members >= factor) return;
   const std::string count = std::to_string(members);
-  out->emplace_back("shards should have " + std::to_string(factor) + " replicas, and there are " +
-                    count + " members to hold them: add one, or greyctl cluster set " +
-                    "replication_factor=" + count);
+  out->emplace_back("shards should have " + std::to_string(factor) +
+                    " replicas, but the member count is " + count +
+                    ": add a member, or run greyctl cluster set " + "replication_factor=" + count);
 }
 
 void add_stalled_joins(const ClusterView& view, json::array* out) {
@@ -125,8 +125,7 @@ json::array problems_of(const ClusterView& view, const std::vector<GroupSummary>
       set_back.push_back(std::string("node ") + view.topology->node_id(number));
     }
   }
-  add_count("started with an older copy of its data, and is filled again by the others", set_back,
-            &problems);
+  add_count("started with a rolled-back data directory and is catching up", set_back, &problems);
   add_notices(view, NoticeKind::problem, &problems);
   if (view.topology) add_missing_members(*view.topology->control, &problems);
   add_stalled_joins(view, &problems);
@@ -135,9 +134,9 @@ json::array problems_of(const ClusterView& view, const std::vector<GroupSummary>
       problems.emplace_back(report);
     }
   }
-  add_count("no answer to this node", silent, &problems);
-  add_count("no leader with a quorum is seen from here", leaderless, &problems);
-  add_count("fewer replicas answer than write_quorum asks for", unwritable, &problems);
+  add_count("not responding to this node", silent, &problems);
+  add_count("no leader with a quorum is visible to this node", leaderless, &problems);
+  add_count("fewer replicas respond than write_quorum requires", unwritable, &problems);
   add_count("not every replica is connected and up to date", short_of_replicas, &problems);
   add_group_problems(view, &problems);
   return problems;
@@ -155,10 +154,9 @@ std::string unused_level(const ClusterView& view) {
   const uint32_t in_force = cluster.level;
   const uint32_t common = level_of_reports(view);
   if (in_force == 0 || common <= std::max(in_force, cluster.next_level)) return "";
-  return "all nodes could write feature level " + std::to_string(common) +
-         ", and the cluster writes level " + std::to_string(in_force) +
-         ": greyctl cluster finalize when you are content with the new version; going back to the "
-         "former is possible until then";
+  return "all nodes support feature level " + std::to_string(common) +
+         ", but the cluster is at level " + std::to_string(in_force) +
+         ": run greyctl cluster finalize to complete the upgrade; you can downgrade until then";
 }
 
 // What the loss of each zone would stop, and in words where it is worth a thought: who has put all
@@ -389,17 +387,13 @@ Document ready_document(const ClusterView& view) {
 
 }  // namespace
 
-std::string group_name(uint32_t group) {
-  return group == kControlGroup ? "the control group" : "shard " + std::to_string(group - 1);
-}
-
 Document make_document(std::string_view name, const ClusterView& view) {
   if (name == "cluster/status") return status_document(view);
   if (name == "cluster/members") return members_document(view);
   if (name == "cluster/leader") return leader_document(view);
   if (name == "cluster/replication") return replication_document(view);
   if (name == "readyz") return ready_document(view);
-  return error_document(404, "not_found", "there is no such document", false);
+  return error_document(404, "not_found", "no such document", false);
 }
 
 Document error_document(uint32_t http_status, std::string_view code, std::string_view message,

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "cluster/cluster_view.h"
+#include "layout/placement.h"
 
 namespace grey::kv {
 
@@ -21,9 +22,6 @@ Document make_document(std::string_view name, const ClusterView& view);
 // {"error": {...}}.
 Document error_document(uint32_t http_status, std::string_view code, std::string_view message,
                         bool retryable);
-
-// For a person: "the control group", "shard 3".
-std::string group_name(uint32_t group);
 
 }  // namespace grey::kv
 

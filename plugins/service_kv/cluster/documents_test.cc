@@ -38,8 +38,7 @@ TEST_F(ServiceTest, StatusNamesANodeThatCameBackWithAnOlderCopy) {
   const auto& problems = status.document.at("problems").as_array();
   ASSERT_EQ(problems.size(), 1u);
   EXPECT_EQ(problems[0],
-            "node node-2: started with an older copy of its data, and is filled again "
-            "by the others");
+            "node node-2: started with a rolled-back data directory and is catching up");
 }
 
 TEST_F(ServiceTest, WhatAllReplicasOfANodeHaveInCommonIsSaidOnce) {

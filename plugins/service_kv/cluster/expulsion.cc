@@ -40,7 +40,7 @@ void Expulsion::expel(const std::string& why) {
 
 void Expulsion::end(const std::string& why) {
   expelled_ = true;
-  log_line(host_, LogLevel::error, "this node serves nothing any more: ", why);
+  log_line(host_, LogLevel::error, "this node has stopped serving: ", why);
   on_end_(why);
 }
 

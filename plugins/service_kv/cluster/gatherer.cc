@@ -73,7 +73,7 @@ void Gatherer::begin() {
     view_.waiting_for = "this node is opening its replicas";
   }
   if (!expelled_.empty()) view_.waiting_for = expelled_;
-  if (draining_) view_.waiting_for = "this node is being stopped";
+  if (draining_) view_.waiting_for = "this node is shutting down";
   missing_ = 1;
   if (view_.topology) {
     view_.notices = settings_notices(host_->config(), topology_->control->cluster);

@@ -15,12 +15,12 @@ constexpr uint64_t kRepeatNs = 200'000'000;
 const char* why_missing(PeerDown reason) {
   switch (reason) {
     case PeerDown::refused:
-      return " (nothing listens there)";
+      return " (connection refused)";
     case PeerDown::unreachable:
-      return " (no answer, or no such name)";
+      return " (unreachable or unknown host)";
     case PeerDown::another:
     case PeerDown::rejected:
-      return " (no link: the log says why)";
+      return " (handshake failed; see the log)";
     default:
       return "";
   }
@@ -84,16 +84,16 @@ Status Genesis::load_restored(ErrorText* error) {
   const Status status = load_restored_file(host_->files(), &file);
   if (status.code == StatusCode::not_found) return ok_status();
   if (!status.ok()) {
-    set_error(error, "what a restore has left in the data directory cannot be read: " +
-                         describe(status) + "; restore again");
+    set_error(error, "cannot read the restore record in the data directory: " + describe(status) +
+                         "; restore again");
     return status;
   }
   restored_number_ = file.number;
   settings_.restored = file.settings.restored;
   if (settings_ == file.settings) return ok_status();
-  set_error(error, "a snapshot was restored here under other settings; " +
+  set_error(error, "the restored snapshot has different settings; " +
                        describe_difference(file.settings, settings_) +
-                       "; go back to the former, or restore again on all bootstrap peers");
+                       "; revert the settings, or restore again on all bootstrap peers");
   return make_status(StatusCode::failed_precondition);
 }
 
@@ -124,7 +124,7 @@ void Genesis::on_peer_down(uint32_t number, PeerDown reason) noexcept {
 void Genesis::on_self(uint32_t number) noexcept {
   if (joined_) return;
   if (own_number_ != 0 && own_number_ != number) {
-    refusal_ = "two entries of cluster.bootstrap_peers lead to this node: " +
+    refusal_ = "two entries of cluster.bootstrap_peers resolve to this node: " +
                settings_.peers[own_number_ - 1] + " and " + settings_.peers[number - 1];
   }
   if (own_number_ == 0) own_number_ = number;
@@ -167,7 +167,7 @@ void Genesis::evaluate() {
   if (found.empty()) found = write_error_;
   if (found.empty()) {
     level = LogLevel::info;
-    found = "the cluster is being formed: not every peer has written its record";
+    found = "bootstrapping: waiting for all peers to write the bootstrap record";
   }
   say(level, std::move(found));
 }
@@ -181,10 +181,10 @@ std::string Genesis::obstacle(LogLevel* level) {
       join();  // it joined, so all have written the record
       return "";
     }
-    return "peer " + settings_.peers[number - 1] + " belongs to cluster " +
+    return "peer " + settings_.peers[number - 1] + " already belongs to cluster " +
            uuid_text(uuid_of(peer.info.cluster_id)) +
-           " already: this node waits to be added (greyctl cluster add-member); one that was a "
-           "member there before is let in again by itself, after a minute";
+           "; waiting to be added with greyctl cluster add-member (a former member rejoins "
+           "automatically, by default after a minute)";
   }
   if (std::string vetoed = veto(level); !vetoed.empty()) return vetoed;
   std::string missing;
@@ -202,7 +202,7 @@ std::string Genesis::obstacle(LogLevel* level) {
     return "waiting for bootstrap peers to form the cluster: " + missing;
   }
   if (own_number_ == 0) {
-    return "none of cluster.bootstrap_peers leads back to this node (" +
+    return "none of cluster.bootstrap_peers resolves to this node (" +
            std::string(identity_.raft_address) + ")";
   }
   return identity_obstacle();
@@ -219,26 +219,25 @@ std::string Genesis::peer_obstacle(uint32_t number, const PeerView& peer) const 
   ClusterSettings same = *peer.settings;
   same.restored = settings_.restored;
   if (same == settings_) {
-    return "peer " + settings_.peers[number - 1] + " (" + peer.info.node_id + ") begins with " +
+    return "peer " + settings_.peers[number - 1] + " (" + peer.info.node_id + ") starts with " +
            data_of(*peer.settings) + ", this node with " + data_of(settings_) +
-           ": run greyctl snapshot restore with one file on all bootstrap peers, or on none";
+           ": run greyctl snapshot restore with the same file on all bootstrap peers, or on none";
   }
   return "peer " + settings_.peers[number - 1] + " (" + peer.info.node_id +
-         ") was configured with other settings; " + describe_difference(*peer.settings, settings_) +
-         "; make them equal on all bootstrap peers";
+         ") has different settings; " + describe_difference(*peer.settings, settings_) +
+         "; use the same settings on all bootstrap peers";
 }
 
 std::string Genesis::identity_obstacle() const {
   if (restored_number_ != 0 && restored_number_ != own_number_) {
-    return "a snapshot was restored here for number " + std::to_string(restored_number_) +
-           " of cluster.bootstrap_peers, and this node is number " + std::to_string(own_number_) +
+    return "the snapshot was restored for entry " + std::to_string(restored_number_) +
+           " of cluster.bootstrap_peers, but this node is entry " + std::to_string(own_number_) +
            ": restore again";
   }
   if (record_ && record_->settings != settings_) {
-    return "the unfinished record of cluster " + uuid_text(record_->cluster_id) +
-           " was made with other settings; " + describe_difference(record_->settings, settings_) +
-           "; go back to those of the record, or start with empty data directories on all "
-           "bootstrap peers";
+    return "the incomplete bootstrap of cluster " + uuid_text(record_->cluster_id) +
+           " used different settings; " + describe_difference(record_->settings, settings_) +
+           "; revert the settings, or start with empty data directories on all bootstrap peers";
   }
   std::map<std::string, uint32_t> ids{{identity_.node_id, own_number_}};
   for (const auto& [number, peer] : peers_) {
@@ -248,21 +247,22 @@ std::string Genesis::identity_obstacle() const {
              settings_.peers[other->second - 1] + " and " + settings_.peers[number - 1];
     }
     if (peer.record_id != kNoUuid && record_ && peer.record_id != record_->cluster_id) {
-      return "peer " + settings_.peers[number - 1] + " holds the unfinished record of cluster " +
-             uuid_text(peer.record_id) + ", this node that of " + uuid_text(record_->cluster_id);
+      return "peer " + settings_.peers[number - 1] + " has an incomplete bootstrap of cluster " +
+             uuid_text(peer.record_id) + ", but this node has one of cluster " +
+             uuid_text(record_->cluster_id);
     }
     const ClusterMember* member = record_ ? record_->member(number) : nullptr;
     if (member && member->instance != uuid_of(peer.info.instance_uuid)) {
       return "peer " + settings_.peers[number - 1] +
-             " has another data directory than when the record of cluster " +
+             " has changed its data directory since the bootstrap of cluster " +
              uuid_text(record_->cluster_id) +
-             " was made; start with empty data directories on all bootstrap peers";
+             " began; start with empty data directories on all bootstrap peers";
     }
     if (own_number_ == 1 && !record_ && peer.record_id != kNoUuid) {
-      return "peer " + settings_.peers[number - 1] + " holds the unfinished record of cluster " +
+      return "peer " + settings_.peers[number - 1] + " has an incomplete bootstrap of cluster " +
              uuid_text(peer.record_id) +
-             ", which this node has lost; start with empty data directories on all bootstrap "
-             "peers";
+             ", whose record this node has lost; start with empty data directories on all "
+             "bootstrap peers";
     }
   }
   return "";
@@ -401,7 +401,7 @@ void Genesis::save(GenesisRecord record) {
       if (*alive) saved(status, record);
     });
   });
-  if (!saving_) not_written("too much is being written at once to write the record, too");
+  if (!saving_) not_written("cannot write the bootstrap record: the I/O queue is full");
 }
 
 void Genesis::saved(Status status, const GenesisRecord& record) {
@@ -444,7 +444,7 @@ void Genesis::join() {
     host_->peers()->assign(member.number, member.raft_address.c_str(), member.node_id.c_str(),
                            member.instance.data());
   }
-  log_line(host_, LogLevel::info, "this node is number ", own_number_, " of cluster ",
+  log_line(host_, LogLevel::info, "this node is member #", own_number_, " of cluster ",
            uuid_text(record_->cluster_id), " with ", record_->members.size(), " nodes, ",
            describe(record_->settings));
   for (const auto& [number, peer] : peers_) {

@@ -31,7 +31,7 @@ Status load_small_file(Files* files, const char* path, std::vector<uint8_t>* byt
   uint64_t size = 0;
   status = file->size(&size);
   if (!status.ok()) return status;
-  if (size > kMaxRecordBytes) return make_status(StatusCode::corruption, "far too long");
+  if (size > kMaxRecordBytes) return make_status(StatusCode::corruption, "file too large");
   bytes->resize(size);
   uint64_t got = 0;
   status = file->read(0, bytes->data(), size, &got);
@@ -67,7 +67,7 @@ Status restore_genesis_record(Files* files, const Uuid& cluster_id, GenesisRecor
     Status status = load_genesis_record(files, &record, path);
     if (status.code == StatusCode::incompatible) return status;
     if (status.ok() && record.cluster_id != cluster_id) {
-      status = make_status(StatusCode::corruption, "it is of another cluster");
+      status = make_status(StatusCode::corruption, "it belongs to another cluster");
     }
     if (path == kGenesisPath) first = status;
     if (status.ok()) {
@@ -98,12 +98,11 @@ std::string how_to_get_record(Host* host) {
   host->identity(&identity);
   const std::vector<std::string> peers = read_settings(host->config()).peers;
   if (identity.number > peers.size() && !peers.empty()) {
-    return "empty the data directory: the cluster lets the node in again as a new one, and fills "
-           "it";
+    return "empty the data directory; the node then rejoins as a new member and is rebuilt";
   }
   if (peers.size() == 1)
-    return "no other node has the file: put a copy of it back, or restore a backup";
-  std::string text = "copy the file from another node of the cluster, where it is the same";
+    return "no other node has the file: restore a copy of it, or restore a backup";
+  std::string text = "copy the file from another node of the cluster";
   char folder[4096];
   if (peers.empty() || !host->files()->absolute_path("", folder, sizeof(folder)).ok()) return text;
   const std::string& other = peers[identity.number == 1 ? 1 : 0];

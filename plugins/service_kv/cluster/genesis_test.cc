@@ -116,7 +116,7 @@ TEST_F(GenesisTest, ItSaysWhyAPeerIsMissing) {
   machines[2]->kill();
   world.run_for(500);
   const std::string problem = machines[0]->problem();
-  EXPECT_NE(problem.find("host-3:1 (nothing listens there)"), std::string::npos) << problem;
+  EXPECT_NE(problem.find("host-3:1 (connection refused)"), std::string::npos) << problem;
 }
 
 TEST_F(GenesisTest, DifferentSettingsAreAnErrorThatShowsBothUntilTheyAgree) {
@@ -252,7 +252,7 @@ TEST_F(GenesisTest, ABlankNodeAmongMembersWaitsToBeAdded) {
   machines[2]->boot();
   world.run_for(2000);
   EXPECT_FALSE(machines[2]->joined);
-  EXPECT_NE(machines[2]->problem().find("waits to be added"), std::string::npos);
+  EXPECT_NE(machines[2]->problem().find("waiting to be added"), std::string::npos);
 }
 
 TEST_F(GenesisTest, ARestartedMemberServesWithTheStoredRecord) {

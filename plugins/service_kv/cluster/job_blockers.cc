@@ -45,8 +45,8 @@ void add_drain_blockers(const Member& leaving, const ControlState& state,
   if (!outage.empty()) return out->push_back(outage);
   for (const std::string& name : awaited_voters(state, latest.seen, leaving.number)) {
     out->push_back(name +
-                   " does not answer, and without the one that leaves two votes would be "
-                   "left, which bear no loss: start it, or give it up by force");
+                   " does not respond, and the two remaining voters could not tolerate a failure: "
+                   "start it, or remove it with --force");
   }
   for (const Blocker& blocker : latest.plan.blockers) {
     if (!blocker.group) out->push_back(blocker.reason);
@@ -76,7 +76,8 @@ void add_member_blockers(const Job& job, const ControlState& state, const Schedu
     if (job.note.empty()) out->push_back("waiting for a response from " + job.subject);
   } else if (job.kind == JobKind::give_up) {
     const QuorumCheck quorums = check_quorums(state, latest.seen);
-    out->push_back(quorums.safe() ? "no member may have heard it for 30 s" : quorums.reason);
+    out->push_back(quorums.safe() ? "the node must be unreachable from all members for 30 s"
+                                  : quorums.reason);
   } else if (member->state == MemberPhase::joining) {
     out->push_back(joining_blocker(*member, state, latest.seen));
   } else if (leaving) {

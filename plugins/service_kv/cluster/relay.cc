@@ -45,9 +45,7 @@ void Relay::pass(uint32_t node, VerbRequest request, Done done) {
   const ByteView part{bytes.data(), bytes.size()};
   if (!host_->peers()->send(node, kChannelService, 0, &part, 1).ok()) {
     return done(error_document(503, "no_quorum",
-                               "the leader of the control group cannot be reached from here: "
-                               "nothing was done",
-                               true));
+                               "cannot reach the control group leader; nothing was changed", true));
   }
   passed_[id] = {node, request.deadline_ns, std::move(done)};
   timer_->arm(now_ns + kRelayLookNs);
@@ -90,13 +88,13 @@ bool Relay::on_message(uint32_t from, ByteView payload) {
 
 void Relay::on_peer_down(uint32_t number, PeerDown) noexcept {
   give_up([number](const Passed& each) { return each.node == number; },
-          "the link to the leader of the control group broke");
+          "lost the connection to the control group leader");
 }
 
 void Relay::run() noexcept {
   const uint64_t now_ns = loop_->now_ns();
   give_up([now_ns](const Passed& each) { return each.deadline_ns <= now_ns; },
-          "the leader of the control group did not answer in time");
+          "the control group leader did not respond in time");
   if (!passed_.empty()) timer_->arm(now_ns + kRelayLookNs);
 }
 
@@ -111,8 +109,7 @@ void Relay::give_up(const std::function<bool(const Passed&)>& which, const char*
     next = passed_.erase(next);
   }
   for (const Done& done : over) {
-    done(error_document(504, "unknown_outcome",
-                        std::string(why) + ": ask for the same again, it does no harm", false));
+    done(error_document(504, "unknown_outcome", std::string(why) + "; it is safe to retry", false));
   }
 }
 
@@ -123,7 +120,7 @@ void Relay::fail_all(const char* why) {
 void Relay::stop() {
   host_->peers()->remove_observer(loop_, this);
   timer_ = {};
-  fail_all("this node is being stopped");
+  fail_all("this node is shutting down");
 }
 
 }  // namespace grey::kv

@@ -5,6 +5,7 @@
 
 #include "control/levels.h"
 #include "control/membership.h"
+#include "layout/placement.h"
 
 namespace grey::kv {
 namespace {
@@ -116,7 +117,7 @@ void Scheduler::found(const ClusterView& view) {
   const bool all = view.reports.size() == topology_->members.size();
   if (!all && !std::exchange(asked_again_, true)) return rest(true);
   const uint32_t common = level_of_reports(view);
-  log_line(shared_->host, LogLevel::info, "founding the cluster's control state");
+  log_line(shared_->host, LogLevel::info, "initializing the cluster's control state");
   const auto as_founded = [common](ControlState* state) {
     if (common > state->cluster.level) state->cluster.next_level = common;
     return state->revision == 0;
@@ -160,8 +161,8 @@ void Scheduler::planned(const std::shared_ptr<Look>& look) {
   idle_looks_ = look->changes() ? 0 : idle_looks_ + 1;
   if (!look->changes()) return rest(moving && idle_looks_ < kPatience);
   for (const NewTarget& target : plan.targets) {
-    log_line(shared_->host, LogLevel::info, "group ", target.group, " gets another target, ",
-             target.target.generation, ": ", target.reason);
+    log_line(shared_->host, LogLevel::info, group_name(target.group),
+             ": new placement, generation ", target.target.generation, ": ", target.reason);
   }
   change(std::move(look->wanted), look->state->revision);
 }

@@ -33,10 +33,10 @@ std::vector<std::string> settings_notices(ConfigView* yaml, const ClusterWish& i
     if (fixed ? said == value : said <= value || said == usual) continue;
     const std::string text = std::to_string(said);
     out.push_back(
-        "the configuration says storage." + std::string(name) + " " + text + ", the cluster has " +
+        "ignoring configured storage." + std::string(name) + " " + text + ": the cluster uses " +
         std::to_string(value) + ", which stays in force" +
-        (fixed ? " for as long as it lives"
-               : ": greyctl cluster set " + std::string(name) + "=" + text + " would change it"));
+        (fixed ? ", fixed at bootstrap"
+               : "; run greyctl cluster set " + std::string(name) + "=" + text + " to change it"));
   }
   return out;
 }

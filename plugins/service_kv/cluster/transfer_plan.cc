@@ -33,7 +33,7 @@ bool read_node(const json::object& body, const char* field, const Topology& topo
   }
   if (*out != 0) return true;
   *refusal = bad_request("\"" + std::string(field) + "\" must be the id of a node, one of " +
-                         known_nodes(topology) + "; it is " + json::serialize(*value));
+                         known_nodes(topology) + "; got " + json::serialize(*value));
   return false;
 }
 
@@ -97,8 +97,9 @@ class Planner {
       };
       if (std::none_of(placement.begin(), placement.end(), there)) return;
       if (!answers(wish_.from)) {
-        return refuse("node_unavailable",
-                      name(wish_.from) + " does not answer: what it leads, others take over");
+        return refuse(
+            "node_unavailable",
+            name(wish_.from) + " does not respond; its shards elect new leaders automatically");
       }
     } else if (!quorum_heard(group)) {
       return refuse("no_quorum", group_name(group) + " has no quorum");
@@ -130,8 +131,8 @@ class Planner {
       others = {*asked};
     } else if (others.empty() || (wish_.to != 0 && !wish_.all)) {
       plan_.refusal =
-          bad_request((others.empty() ? "no other node" : name(wish_.to)) +
-                      std::string(" has a voting replica of ") + group_name(group.group));
+          bad_request((others.empty() ? "no other node has a" : name(wish_.to) + " has no") +
+                      " voting replica of " + group_name(group.group));
       return;
     }
     choose(group, others);
@@ -159,7 +160,7 @@ class Planner {
     const std::string who = others.size() == 1 ? name(others[0]->node) : "every other replica";
     if (!someone) {
       refuse("node_unavailable",
-             (others.size() == 1 ? who + " does not answer" : "no other replica answers") +
+             (others.size() == 1 ? who + " does not respond" : "no other replica responds") +
                  std::string(", so it cannot lead ") + group_name(group.group));
     } else if (!best) {
       wait("node_unavailable", who + " is catching up with " + group_name(group.group));
@@ -194,7 +195,7 @@ std::optional<Document> read_transfer_wish(ByteView body, const Topology& topolo
   for (const auto& field : fields) {
     if (field.key() == "to" || field.key() == "from" || field.key() == "shard") continue;
     return bad_request("unknown field " + json::serialize(json::string(field.key())) +
-                       "; there are \"to\", \"from\" and \"shard\"");
+                       "; expected \"to\", \"from\" or \"shard\"");
   }
   std::optional<Document> refusal;
   if (!read_node(fields, "to", topology, &out->to, &refusal)) return refusal;

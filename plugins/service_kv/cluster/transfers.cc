@@ -55,13 +55,13 @@ Transfers::Transfers(RouterShared* shared, Gatherer* gatherer, uint64_t keep_ns)
 
 void Transfers::request(ByteView body, uint64_t deadline_ns, Done done) {
   if (!topology_ || stopped_ || shared_->draining.load()) {
-    const char* why = topology_ ? "this node is being stopped" : "this node does not serve yet";
+    const char* why = topology_ ? "this node is shutting down" : "this node is still starting";
     return done(error_document(503, "starting", why, true));
   }
   TransferWish wish;
   if (auto refusal = read_transfer_wish(body, *topology_, &wish)) return done(std::move(*refusal));
   if (jobs_.size() >= kMaxJobs) {
-    return done(error_document(429, "busy", "too many transfers are asked for at once", true));
+    return done(error_document(429, "busy", "too many transfers in progress; retry later", true));
   }
   const uint64_t id = next_id_++;
   Job& job = jobs_[id];
@@ -257,13 +257,12 @@ void Transfers::fail(uint64_t id, Document document) {
 
 Document Transfers::out_of_time(const Job& job) const {
   if (!job.moved && job.ordered.empty()) {
-    const std::string why = job.waits_for.empty() ? "time was over" : job.waits_for;
+    const std::string why = job.waits_for.empty() ? "timed out" : job.waits_for;
     return error_document(503, job.code, "nothing was transferred: " + why, true);
   }
-  std::string text = "the transfer has begun and is not known to be done";
+  std::string text = "the transfer started but is not confirmed";
   if (!job.waits_for.empty()) text += " (" + job.waits_for + ")";
-  return error_document(504, "unknown_outcome", text + "; ask for it again: it is idempotent",
-                        false);
+  return error_document(504, "unknown_outcome", text + "; it is safe to retry", false);
 }
 
 void Transfers::end(uint64_t id, Document document) {
@@ -300,7 +299,7 @@ void Transfers::stop() {
   stopped_ = true;
   while (!jobs_.empty()) {
     const uint64_t id = jobs_.begin()->first;
-    fail(id, error_document(503, "starting", "this node is being stopped", true));
+    fail(id, error_document(503, "starting", "this node is shutting down", true));
   }
   timer_ = {};
 }

@@ -30,7 +30,7 @@ inline bool flag_at(const boost::json::object& fields, const char* name) {
 
 // Nobody could be asked: try again later.
 inline Document nobody_leads(const std::string& why) {
-  return error_document(503, "no_quorum", why + ": nothing was done", true);
+  return error_document(503, "no_quorum", why + "; nothing was changed", true);
 }
 
 // It would do harm; the message says what to do instead.

@@ -82,7 +82,7 @@ void WipedMembers::probed(Status status, const PeerInfo* info, const char*) noex
   if (blank.node.instance != node.instance) {
     blank = {node, loop_->now_ns(), ""};
     log_line(shared_->host, LogLevel::warning, node.node_id, " at ", member->raft_address,
-             " has come back with an empty data directory; it is let in again as a new member in ",
+             " restarted with an empty data directory; it rejoins as a new member in ",
              wiped_after_ns_ / 1'000'000'000, " s");
   }
   if (loop_->now_ns() < blank.since_ns + wiped_after_ns_) return;
@@ -100,7 +100,7 @@ void WipedMembers::judge(uint32_t number) {
   if (why == blank->second.told) return;
   blank->second.told = why;
   log_line(shared_->host, LogLevel::warning, blank->second.node.node_id,
-           " has an empty data directory, and is not let in again now: ", why);
+           " has an empty data directory and cannot rejoin yet: ", why);
 }
 
 void WipedMembers::readmit(uint32_t number, const Newcomer& newcomer) {

@@ -149,7 +149,7 @@ void Control::prepare_levels() {
     prepare_timer_ = Ref<Timer>::adopt(host_->loop(0)->make_timer(&prepare_again_));
   }
   prepare_timer_->arm(host_->loop(0)->now_ns() + kPrepareAgainNs);
-  log_line(host_, LogLevel::error, "this node cannot take part in feature level ", level, ": ",
+  log_line(host_, LogLevel::error, "cannot prepare this node for feature level ", level, ": ",
            describe(status));
 }
 
@@ -201,7 +201,7 @@ void Control::meet(const std::vector<ClusterMember>& members) {
   for (const ClusterMember& member : members) {
     if (topology_->control->member(member.number) || addresses_.contains(member.number)) continue;
     log_line(host_, LogLevel::info, member.node_id, " at ", member.raft_address,
-             " has joined the cluster while this node was away");
+             " joined the cluster while this node was offline");
     addresses_[member.number] = member.raft_address;
     host_->peers()->assign(member.number, member.raft_address.c_str(), member.node_id.c_str(),
                            member.instance.data());

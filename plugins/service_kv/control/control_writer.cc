@@ -73,7 +73,7 @@ void ControlWriter::propose() {
   ControlState after = before;
   if (!changes_.front().edit(&after)) return finish(KvCode::ok);
   if (const std::string wrong = check_control_state(after); !wrong.empty()) {
-    log_line(router_->host(), LogLevel::error, "a change of the control state is refused: ", wrong);
+    log_line(router_->host(), LogLevel::error, "rejected a control state change: ", wrong);
     return finish(KvCode::internal);
   }
   auto* operation = new Operation;

@@ -34,14 +34,14 @@ class Keeper {
   }
 
   KeeperStep step() {
-    if (now_.status.role != GroupRole::leader) return wait("another replica leads");
+    if (now_.status.role != GroupRole::leader) return wait("another replica is the leader");
     if (now_.status.joint || !now_.status.configuration_committed) {
-      return wait("a change of its replicas is under way");
+      return wait("a configuration change is in progress");
     }
-    if (voters_of(wanted_) == 0) return wait("all nodes that should hold it are lost");
+    if (voters_of(wanted_) == 0) return wait("all of its target nodes are lost");
     Placements prepared = prepare();
     if (added_ || prepared.size() != now_.replicas.size()) {
-      if (voters_of(prepared) == 0) return wait("all nodes that hold it are lost");
+      if (voters_of(prepared) == 0) return wait("all of its replicas are lost");
       return {std::move(prepared), false, "", {}};
     }
     return arrive(voters_of(prepared));
@@ -56,7 +56,7 @@ class Keeper {
   }
   std::string name(uint32_t node) const {
     const auto found = members_.find(node);
-    return found == members_.end() ? "node " + std::to_string(node) : found->second.node_id;
+    return found == members_.end() ? "member #" + std::to_string(node) : found->second.node_id;
   }
   const ReplicaStatus* in_force(uint64_t id) const {
     const auto found =
@@ -95,7 +95,7 @@ class Keeper {
       const ReplicaStatus* known = in_force(replica.replica_id);
       if (!known) {
         return wait(name(replica.node_number) +
-                    " is wanted under an id that cannot be used: the next target mends that");
+                    " was assigned an unusable replica id; waiting for a new placement");
       }
       if (replica.role != ReplicaRole::voter) continue;
       const bool away = !known->recently_active;
@@ -118,7 +118,7 @@ class Keeper {
     } else if (voters < voters_now && !lost_.empty()) {
       step.waits_for = name(lost_.front().node_number) + " is lost; another node is being chosen";
     } else if (ready < voters / 2 + 1) {
-      step.waits_for = "too few of the nodes that should hold it answer";
+      step.waits_for = "too few of its target nodes respond";
     } else {
       step.replicas = wanted_;
       step.last = true;
@@ -127,9 +127,9 @@ class Keeper {
   }
 
   std::string describe(const LateReplica& late) const {
-    if (late.away) return name(late.node) + " does not answer";
-    if (late.filled) return name(late.node) + " is being filled";
-    return name(late.node) + " lacks " + std::to_string(late.entries) + " entries";
+    if (late.away) return name(late.node) + " does not respond";
+    if (late.filled) return name(late.node) + " is catching up";
+    return name(late.node) + " is behind by " + std::to_string(late.entries) + " entries";
   }
 
   const KeptGroup& now_;

@@ -54,14 +54,14 @@ TEST_F(KeeperTest, AVoterLeavesWhenItsSuccessorCanVote) {
   EXPECT_EQ(step(), "1 2 3 +4");
   ReplicaStatus& fourth = in_force(4, 4, ReplicaRole::learner);
   fourth.progress = ReplicaProgress::snapshot;
-  EXPECT_EQ(step(), "node-4 is being filled");
+  EXPECT_EQ(step(), "node-4 is catching up");
   fourth.progress = ReplicaProgress::replicate;
   fourth.match_index = 3999;
-  EXPECT_EQ(step(), "node-4 lacks 1001 entries");
+  EXPECT_EQ(step(), "node-4 is behind by 1001 entries");
   fourth.match_index = 4000;
   EXPECT_EQ(step(), "last: 4 2 3");
   fourth.recently_active = 0;
-  EXPECT_EQ(step(), "node-4 does not answer");
+  EXPECT_EQ(step(), "node-4 does not respond");
 }
 
 TEST_F(KeeperTest, TheLastStepIsAskedForInItsOrder) {
@@ -71,12 +71,12 @@ TEST_F(KeeperTest, TheLastStepIsAskedForInItsOrder) {
 
 TEST_F(KeeperTest, WaitsForTheStepBeforeAndForTheLeader) {
   now.status.configuration_committed = 0;
-  EXPECT_EQ(step(), "a change of its replicas is under way");
+  EXPECT_EQ(step(), "a configuration change is in progress");
   now.status.configuration_committed = 1;
   now.status.joint = 1;
-  EXPECT_EQ(step(), "a change of its replicas is under way");
+  EXPECT_EQ(step(), "a configuration change is in progress");
   now.status = {};
-  EXPECT_EQ(step(), "another replica leads");
+  EXPECT_EQ(step(), "another replica is the leader");
 }
 
 TEST_F(KeeperTest, AVoterThatIsAwayHoldsUpNothing) {
@@ -87,7 +87,7 @@ TEST_F(KeeperTest, AVoterThatIsAwayHoldsUpNothing) {
   wish({{1, 1}, {3, 3}, {4, 4}});
   EXPECT_EQ(step(), "last: 1 3 4") << "two of them live";
   now.replicas[0].recently_active = 0;
-  EXPECT_EQ(step(), "too few of the nodes that should hold it answer");
+  EXPECT_EQ(step(), "too few of its target nodes respond");
 }
 
 // Its own vote would be needed to end the change, and to undo it.
@@ -95,10 +95,10 @@ TEST_F(KeeperTest, TheLastVoterIsOneThatHasAnsweredThisLeader) {
   wish({{2, 2}});
   now.replicas[1].progress = ReplicaProgress::probe;
   now.replicas[1].match_index = 0;
-  EXPECT_EQ(step(), "too few of the nodes that should hold it answer");
+  EXPECT_EQ(step(), "too few of its target nodes respond");
   now.replicas[1].progress = ReplicaProgress::replicate;
   now.replicas[1].match_index = 3000;
-  EXPECT_EQ(step(), "too few of the nodes that should hold it answer") << "or are far behind";
+  EXPECT_EQ(step(), "too few of its target nodes respond") << "or are far behind";
   now.replicas[1].match_index = 4900;
   EXPECT_EQ(step(), "last: 2");
 }
@@ -109,7 +109,7 @@ TEST_F(KeeperTest, LostVotersAndUnwantedLearnersGoAtOnce) {
   wish({{1, 1}, {2, 2}, {6, 6}});
   EXPECT_EQ(step(), "1 2 +6");
   members[1].state = members[2].state = MemberPhase::lost;
-  EXPECT_EQ(step(), "all nodes that hold it are lost");
+  EXPECT_EQ(step(), "all of its replicas are lost");
 }
 
 TEST_F(KeeperTest, WhoeverVotesStaysUntilTheTargetNamesNoLostNode) {
@@ -123,9 +123,9 @@ TEST_F(KeeperTest, WhoeverVotesStaysUntilTheTargetNamesNoLostNode) {
 TEST_F(KeeperTest, DeadIdsAndSecondReplicasOfANodeAreNotAdded) {
   now.status.retired = 4;
   wish({{1, 1}, {2, 2}, {4, 4}});
-  EXPECT_EQ(step(), "node-4 is wanted under an id that cannot be used: the next target mends that");
+  EXPECT_EQ(step(), "node-4 was assigned an unusable replica id; waiting for a new placement");
   wish({{1, 1}, {2, 2}, {7, 3}});
-  EXPECT_EQ(step(), "node-3 is wanted under an id that cannot be used: the next target mends that");
+  EXPECT_EQ(step(), "node-3 was assigned an unusable replica id; waiting for a new placement");
 }
 
 TEST_F(KeeperTest, LearnersOfTheTargetAreMembersLikeOthers) {

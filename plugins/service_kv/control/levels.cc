@@ -33,8 +33,7 @@ std::string why_not_finalize(const ControlState& state, const Observations& seen
   }
   if (!away.empty()) {
     return away +
-           " does not answer, so nobody knows which version runs there: start it, or remove "
-           "it from the cluster";
+           " does not respond, so its version is unknown: start it, or remove it from the cluster";
   }
   if (!older.empty()) return older + " runs an older version: upgrade it first";
   return "";

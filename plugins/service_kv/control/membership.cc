@@ -71,7 +71,7 @@ void end_replacements(ControlState* state, uint64_t now_ms) {
     const Member* old = state->member(job.replaces);
     if (!successor.belongs()) {
       keep_replaced(state, job, now_ms);
-      end_job(&job, JobState::cancelled, successor.node_id + " is no member any more", now_ms);
+      end_job(&job, JobState::cancelled, successor.node_id + " is no longer a member", now_ms);
     } else if (successor.state != MemberPhase::joining && !(old && old->belongs())) {
       end_job(&job, JobState::done, "", now_ms);
     }
@@ -170,8 +170,8 @@ std::string refuse_newcomer(const ControlState& state, const Newcomer& newcomer,
   const std::string there = "the node at " + std::string(address);
   if (newcomer.cluster_id == state.cluster.cluster_id) {
     return there +
-           " belongs to this cluster, or did: greyctl cluster members lists those that do. One "
-           "that was removed can be added again once its data directory is empty";
+           " is or was a member of this cluster (see greyctl cluster members). To add a removed "
+           "node again, empty its data directory";
   }
   if (newcomer.cluster_id != kNoUuid) {
     return there + " belongs to cluster " + uuid_text(newcomer.cluster_id) +
@@ -180,14 +180,14 @@ std::string refuse_newcomer(const ControlState& state, const Newcomer& newcomer,
   }
   for (const auto& [number, member] : state.members) {
     if (member.instance == newcomer.instance) {
-      return who + " was " + std::string(state_name(member.state)) + " as member " +
+      return who + " was " + std::string(state_name(member.state)) + " as member #" +
              std::to_string(number) + ": empty its data directory to add it again";
     }
   }
   const Member* other = state.member_named(newcomer.node_id);
   if (other && other->number != gives_way) {
-    return "the name " + newcomer.node_id + " is in use by the member at " + other->raft_address +
-           ": give the new node a node.id of its own, or remove that member first";
+    return "node id " + newcomer.node_id + " is in use by the member at " + other->raft_address +
+           ": give the new node a unique node.id, or remove that member first";
   }
   const auto belonging = std::count_if(state.members.begin(), state.members.end(),
                                        [](const auto& each) { return each.second.belongs(); });
@@ -242,12 +242,12 @@ void readmit_wiped(ControlState* state, uint32_t number, const Newcomer& newcome
 
 std::string why_not_readmit(const ControlState& state, const Observations& seen, uint32_t node) {
   const Member* member = state.member(node);
-  if (!member || !member->belongs()) return "it is no member any more";
-  if (seen.heard.contains(node)) return "a member still hears it with its former data";
+  if (!member || !member->belongs()) return "it is no longer a member";
+  if (seen.heard.contains(node)) return "its previous instance is still reachable from a member";
   if (member->state == MemberPhase::joining) return "";  // it has no data and no vote yet
   for (const auto& [number, other] : state.members) {
     if (other.state == MemberPhase::joining && other.replaces != 0) {
-      return other.node_id + " is let in first";
+      return other.node_id + " must finish joining first";
     }
   }
   return check_quorums(state, seen).reason;
@@ -255,10 +255,10 @@ std::string why_not_readmit(const ControlState& state, const Observations& seen,
 
 std::string why_gone(const ControlState& state, const Member& member) {
   const Member* successor = successor_of(state, member.number);
-  std::string how = member.state == MemberPhase::lost ? "given up" : "removed";
+  std::string how = member.state == MemberPhase::lost ? "force-removed" : "removed";
   if (successor) {
-    how =
-        "replaced by " + successor->node_id + " (member " + std::to_string(successor->number) + ")";
+    how = "replaced by " + successor->node_id + " (member #" + std::to_string(successor->number) +
+          ")";
   }
   return "was " + how + " on " + date_text(member.since_ms) +
          ": empty its data directory to add it again";
@@ -280,14 +280,14 @@ std::string why_not_give_up(const ControlState& state, const Observations& seen,
   const Member* member = state.member(node);
   if (!member) return "";
   if (seen.heard.contains(node)) {
-    return member->node_id + " answers: stop it first, or remove it without --force";
+    return member->node_id + " is still running: stop it first, or remove it without --force";
   }
   const uint32_t stuck = short_of_write_quorum(state, seen);
   if (stuck == 0) return "";
   return std::to_string(stuck) +
-         " shards cannot leave it out: fewer of their replicas answer than " +
+         " shards cannot remove the node: fewer of their replicas respond than " +
          "write_quorum=" + std::to_string(state.cluster.write_quorum) +
-         " asks for; lower it first with greyctl cluster set write_quorum=" +
+         " requires; lower it first with greyctl cluster set write_quorum=" +
          std::to_string(state.cluster.replication_factor / 2 + 1);
 }
 

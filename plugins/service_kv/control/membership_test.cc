@@ -61,7 +61,7 @@ TEST_F(MembershipTest, AWipedNodeGetsAnotherNumberInOneChange) {
   EXPECT_EQ(state.member_named("node-2")->number, 4u);
   EXPECT_EQ(
       why_gone(state, state.members[2]),
-      "was replaced by node-2 (member 4) on 2026-12-23 04:26 UTC: empty its data directory to "
+      "was replaced by node-2 (member #4) on 2026-12-23 04:26 UTC: empty its data directory to "
       "add it again");
   advance(1);
   EXPECT_EQ(job.state, JobState::running) << "it has not joined";
@@ -85,7 +85,7 @@ TEST_F(MembershipTest, ADrainedNodeThatFallsSilentIsGivenUpOnceItsSuccessorIsThe
 TEST_F(MembershipTest, AWipedNodeIsLetInOnlyWhereNothingNeedsItsData) {
   EXPECT_EQ(why_not_readmit(state, cluster.seen, 2), "");
   cluster.seen.heard.insert(2);
-  EXPECT_THAT(why_not_readmit(state, cluster.seen, 2), HasSubstr("still hears it"));
+  EXPECT_THAT(why_not_readmit(state, cluster.seen, 2), HasSubstr("still reachable"));
   cluster.seen.heard.erase(2);
   cluster.seen.nodes[3].reachable = false;
   cluster.arrive();
@@ -95,7 +95,8 @@ TEST_F(MembershipTest, AWipedNodeIsLetInOnlyWhereNothingNeedsItsData) {
 TEST_F(MembershipTest, WipedNodesAreLetInOneAtATime) {
   PlacedCluster five(5, 4, 5);
   replace(&five.state, 1, true, newcomer("node-1", 9), "there:1", nullptr, kNowMs);
-  EXPECT_THAT(why_not_readmit(five.state, five.seen, 2), StartsWith("node-1 is let in first"));
+  EXPECT_THAT(why_not_readmit(five.state, five.seen, 2),
+              StartsWith("node-1 must finish joining first"));
 }
 
 TEST_F(MembershipTest, AForcedRemovalWaitsWhileAShardHasNoLeader) {

@@ -15,15 +15,15 @@ namespace {
 const char* reason_for(MoveReason why) {
   switch (why) {
     case MoveReason::leaving:
-      return "a node is leaving or could not be filled";
+      return "a node is leaving or failed to catch up";
     case MoveReason::too_few:
-      return "has too few replicas";
+      return "too few replicas";
     case MoveReason::zones:
       return "replicas share a zone";
     case MoveReason::replicas:
-      return "evens out replicas";
+      return "balancing replica counts";
     case MoveReason::bytes:
-      return "evens out bytes";
+      return "balancing data size";
   }
   return "";
 }
@@ -71,7 +71,7 @@ class Placer {
       if (away_.empty()) away_ = node.member->node_id;
       if (!node.leaves()) continue;
       plan_.blockers.push_back({std::nullopt, node.member->number,
-                                node.member->node_id + " is away: start it, or use --force"});
+                                node.member->node_id + " is down: start it, or use --force"});
     }
   }
 
@@ -110,9 +110,9 @@ class Placer {
     const bool stuck = memory_->stuck(shard.group, number);
     const bool away = replica && !replica->live;
     plan_.blockers.push_back({shard.group, number,
-                              name + (stuck  ? " has taken in nothing for a minute or more"
-                                      : away ? " does not answer"
-                                             : " is being filled")});
+                              name + (stuck  ? " has made no progress for at least a minute"
+                                      : away ? " does not respond"
+                                             : " is catching up")});
   }
 
   // Its leader sends whatever fills a replica. Null: that one is no member any more.
@@ -124,8 +124,8 @@ class Placer {
   }
 
   std::string reason_to_rest() const {
-    if (!draft_.moves.empty() || repairs_) return "replicas are being repaired or moved away";
-    if (!away_.empty()) return away_ + " is away";
+    if (!draft_.moves.empty() || repairs_) return "replicas are being repaired or moved";
+    if (!away_.empty()) return away_ + " is down";
     if (unknown_) return "a shard has no leader";
     std::set<std::string> versions;
     for (const DraftNode& node : draft_.nodes) {
@@ -176,7 +176,7 @@ class Placer {
     const std::vector<Seat> seats = control_group_seats(state_, seen_);
     if (seats.empty()) return;
     const auto next = next_target(state_.groups[kControlGroup], seen, seats);
-    if (next) plan_.targets.push_back({kControlGroup, *next, "follows the members"});
+    if (next) plan_.targets.push_back({kControlGroup, *next, "membership changed"});
   }
 
   void write(const DraftShard& shard) {
@@ -185,7 +185,7 @@ class Placer {
     for (const uint32_t node : shard.begun) seats.push_back({draft_.number(node)});
     auto next = next_target(*shard.target, *shard.seen, seats);
     if (!next) return;
-    const std::string reason = shard.reason.empty() ? "follows its members" : shard.reason;
+    const std::string reason = shard.reason.empty() ? "membership changed" : shard.reason;
     plan_.targets.push_back({shard.group, std::move(*next), reason});
   }
 

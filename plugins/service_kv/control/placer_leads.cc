@@ -38,7 +38,7 @@ bool pass_on(PlacementDraft* draft, uint32_t giver) {
     if (draft->nodes[node].leads + 2 <= draft->nodes[giver].leads) {
       for (uint32_t to = node; to != giver; to = before[to]) {
         DraftShard& shard = draft->shards[leads.shared[before[to]][to]];
-        shard.reason = "evens out who leads";
+        shard.reason = "balancing leaders";
         draft->lead(&shard, to);
       }
       return true;

@@ -31,7 +31,7 @@ void lead_elsewhere(PlacementDraft* draft, DraftShard* shard) {
       *std::min_element(shard->nodes.begin(), shard->nodes.end(),
                         [&cost](uint32_t a, uint32_t b) { return cost(a) < cost(b); });
   if (nodes[best].leaves()) return;
-  shard->reason = nodes[shard->nodes.front()].member->node_id + " is leaving: another one leads";
+  shard->reason = nodes[shard->nodes.front()].member->node_id + " is leaving; moving leadership";
   draft->lead(shard, best);
 }
 
@@ -60,7 +60,7 @@ void move_away(PlacementDraft* draft, DraftShard* shard, uint32_t node,
   if (to != kNoNode) return draft->move(shard, node, to, MoveReason::leaving);
   blockers->push_back({shard->group, draft->number(node),
                        successor
-                           ? "waits for " + successor->node_id + " to join"
+                           ? "waiting for " + successor->node_id + " to join"
                            : "no other node can take the replica of " + giver.member->node_id});
 }
 
@@ -74,7 +74,7 @@ void drop_one(PlacementDraft* draft, DraftShard* shard) {
   const uint32_t worst =
       *std::min_element(shard->nodes.begin(), shard->nodes.end(),
                         [&cost](uint32_t a, uint32_t b) { return cost(a) < cost(b); });
-  shard->reason = "has more replicas than it needs";
+  shard->reason = "too many replicas";
   draft->drop(shard, worst);
 }
 

@@ -112,7 +112,7 @@ TEST(PlacerTest, ASuccessorIsWaitedForAndTakesAll) {
   const uint32_t successor = cluster.add(2);
   cluster.member(2).state = MemberPhase::draining;
   cluster.member(successor).state = MemberPhase::joining;
-  EXPECT_THAT(cluster.look().blockers, blocks("waits for node-5 to join"));
+  EXPECT_THAT(cluster.look().blockers, blocks("waiting for node-5 to join"));
   EXPECT_EQ(held(cluster, 2), moved);
   cluster.member(successor).state = MemberPhase::active;
   EXPECT_EQ(cluster.settle(), moved) << "each moves once";
@@ -130,7 +130,7 @@ TEST(PlacerTest, NothingIsEvenedOutWhileSomethingIsWrong) {
   EXPECT_THAT(plan.targets, IsEmpty());
   cluster.seen.nodes[1].version = "1";
   cluster.seen.nodes[1].reachable = false;
-  EXPECT_EQ(cluster.look().rests, "node-1 is away");
+  EXPECT_EQ(cluster.look().rests, "node-1 is down");
   cluster.seen.nodes[1].reachable = true;
   cluster.group(3).known = false;
   plan = cluster.look();
@@ -149,7 +149,7 @@ TEST(PlacerTest, WhoTakesInNothingForAMinuteIsGivenUpForTenMinutes) {
   for (int looks = 0; looks < 6; ++looks) EXPECT_THAT(cluster.look().targets, IsEmpty());
   const PlacerPlan plan = cluster.look();
   EXPECT_THAT(plan.blockers, blocks("node-" + std::to_string(first) +
-                                    " has taken in nothing for a minute or more"));
+                                    " has made no progress for at least a minute"));
   EXPECT_TRUE(cluster.state.groups[1].on(second));
   cluster.arrive();
   cluster.member(second).state = MemberPhase::draining;

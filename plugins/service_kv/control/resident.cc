@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "layout/placement.h"
+
 namespace grey::kv {
 namespace {
 
@@ -120,8 +122,8 @@ void Resident::open(GroupRoute* route, uint64_t replica_id) {
       const bool holds_something = opened.status.ok() && opened.replica.applied.index != 0;
       if (holds_something && !stopped_) return erase_leftovers(route, opened.replica.id);
       if (!stopped_) {
-        log_line(router_->host(), LogLevel::info, "group ", number, ": replica ", opened.replica.id,
-                 " begins here, empty");
+        log_line(router_->host(), LogLevel::info, group_name(number), ": creating empty replica ",
+                 opened.replica.id);
         router_->open(route, opened);
         emptied_.erase(number);
       }
@@ -157,7 +159,7 @@ void Resident::drop(GroupRoute* route, uint64_t replica_id) {
   route->close([this, route, replica_id] {
     const auto dropped = [this, route, replica_id](Status status) {
       if (status.ok()) return forget(route, replica_id);
-      ended(route->group_number(), "not deleted", replica_id, status);
+      ended(route->group_number(), "deleted", replica_id, status);
     };
     shared_->storage->submit_drop(loop_, route->group_number(), completion(dropped));
   });
@@ -172,7 +174,7 @@ void Resident::make_room(GroupRoute* route) {
   route->close([this, group, replica_id = route->replica_id()] {
     const auto emptied = [this, group, replica_id](Status status) {
       if (status.ok()) emptied_.insert(group);
-      ended(group, "emptied for another one", replica_id, status);
+      ended(group, "cleared for its replacement", replica_id, status);
     };
     shared_->storage->submit_drop(loop_, group, completion(emptied));
   });
@@ -182,16 +184,16 @@ void Resident::forget(GroupRoute* route, uint64_t replica_id) {
   const uint32_t group = route->group_number();
   shared_->consensus->drop_group(group, replica_id,
                                  completion([this, group, replica_id](Status status) {
-                                   ended(group, "gone from here", replica_id, status);
+                                   ended(group, "removed from this node", replica_id, status);
                                  }));
 }
 
 void Resident::ended(uint32_t group, const char* what, uint64_t replica_id, Status status) {
   busy_.erase(group);
   if (what && replica_id != 0) {
-    log_line(router_->host(), status.ok() ? LogLevel::info : LogLevel::warning, "group ", group,
-             ": replica ", replica_id, " is ", what, status.ok() ? "" : ": ",
-             status.ok() ? "" : describe(status));
+    log_line(router_->host(), status.ok() ? LogLevel::info : LogLevel::warning, group_name(group),
+             ": replica ", replica_id, status.ok() ? " was " : " could not be ", what,
+             status.ok() ? "" : ": ", status.ok() ? "" : describe(status));
   }
   if (stopped_) {
     if (busy_.empty()) std::exchange(stopped_, [] {})();

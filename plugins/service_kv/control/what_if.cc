@@ -147,15 +147,14 @@ std::string why_not_remove(const ControlState& state, const Observations& seen, 
   }
   const size_t factor = std::min<size_t>(state.cluster.replication_factor, most);
   if (static_cast<size_t>(staying) < factor) {
-    return "shards have " + std::to_string(factor) + " replicas, and only " +
+    return "shards have " + std::to_string(factor) + " replicas, but only " +
            std::to_string(staying) +
-           " nodes would be left to hold them: add a node first, or lower the number with greyctl "
-           "cluster set replication_factor=" +
+           " nodes would remain: add a node first, or run greyctl cluster set replication_factor=" +
            std::to_string(staying);
   }
   const Room room = room_without(state, seen, node);
   if (room.known && room.needed > room.free) {
-    return gigabytes(room.needed) + " have to move, and the other nodes have room for " +
+    return gigabytes(room.needed) + " must move, but the other nodes have disk space for only " +
            gigabytes(room.free) + ": add a node first";
   }
   return "";

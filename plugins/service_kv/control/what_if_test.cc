@@ -83,8 +83,9 @@ TEST(WhatIfTest, RemovingNeedsNodesAndRoomForWhatMoves) {
     node.disk_bytes = uint64_t{100} << 30;
     node.disk_free = uint64_t{30} << 30;
   }
-  EXPECT_EQ(why_not_remove(cluster.state, cluster.seen, 4),
-            "60 GiB have to move, and the other nodes have room for 45 GiB: add a node first");
+  EXPECT_EQ(
+      why_not_remove(cluster.state, cluster.seen, 4),
+      "60 GiB must move, but the other nodes have disk space for only 45 GiB: add a node first");
   cluster.member(1).state = MemberPhase::draining;
   EXPECT_THAT(why_not_remove(cluster.state, cluster.seen, 4),
               HasSubstr("greyctl cluster set replication_factor=2"));

@@ -176,17 +176,17 @@ std::string encoded(const Record& record) {
 // What is wrong with one group's target, or "".
 std::string check_target(const ControlState& state, uint32_t group) {
   const GroupTarget& target = state.groups[group];
-  const std::string name = "group " + std::to_string(group);
+  const std::string name = group_name(group);
   std::set<uint64_t> ids;
   std::set<uint32_t> nodes;
   uint32_t voters = 0;
   for (const ReplicaPlacement& replica : target.replicas) {
     // One that was given up or removed a moment ago may still be named.
-    if (!state.member(replica.node_number)) return name + " has a replica on a node that never was";
+    if (!state.member(replica.node_number)) return name + " has a replica on an unknown node";
     if (replica.replica_id == 0 || replica.replica_id >= target.next_replica_id) {
-      return name + " has a replica whose id was never given out";
+      return name + " has an unallocated replica id";
     }
-    if (!ids.insert(replica.replica_id).second) return name + " has a replica id twice";
+    if (!ids.insert(replica.replica_id).second) return name + " has a duplicate replica id";
     if (!nodes.insert(replica.node_number).second) return name + " has two replicas on one node";
     if (replica.role == ReplicaRole::voter) ++voters;
   }
@@ -284,7 +284,7 @@ Status decode_control_record(std::string_view key, ByteView value, uint64_t revi
     known = begin();
     sound = decode(&in, &member);
   } else if (const auto group = number_in(key, kGroupPrefix)) {
-    if (*group > kSlots) return make_status(StatusCode::corruption, "a group that cannot be");
+    if (*group > kSlots) return make_status(StatusCode::corruption, "group number out of range");
     if (state->groups.size() <= *group) state->groups.resize(*group + 1);
     known = begin();
     sound = decode(&in, &state->groups[*group]);
@@ -304,25 +304,25 @@ Status decode_control_record(std::string_view key, ByteView value, uint64_t revi
     return make_status(StatusCode::incompatible,
                        "the control state was written by a newer version: upgrade this node");
   }
-  return sound && in.done()
-             ? ok_status()
-             : make_status(StatusCode::corruption, "a record of the control state makes no sense");
+  return sound && in.done() ? ok_status()
+                            : make_status(StatusCode::corruption, "malformed control state record");
 }
 
 std::string check_control_state(const ControlState& state) {
-  if (state.groups.size() != state.cluster.shards + size_t{1}) return "a group has no target";
+  if (state.groups.size() != state.cluster.shards + size_t{1})
+    return "a Raft group has no placement";
   std::set<Uuid> instances;
   std::set<std::string_view> names;
   uint32_t belonging = 0;
   for (const auto& [number, member] : state.members) {
-    if (number >= state.cluster.next_number) return "a member's number was never given out";
-    if (!instances.insert(member.instance).second) return "two members have one data directory";
+    if (number >= state.cluster.next_number) return "a member has an unallocated number";
+    if (!instances.insert(member.instance).second) return "two members share a data directory";
     if (!member.belongs()) continue;
     ++belonging;
-    if (!names.insert(member.node_id).second) return "two members are called " + member.node_id;
+    if (!names.insert(member.node_id).second) return "duplicate node id " + member.node_id;
   }
   if (belonging == 0 || belonging > kMaxMembers) {
-    return "a cluster has 1 to " + std::to_string(kMaxMembers) + " members";
+    return "a cluster must have 1 to " + std::to_string(kMaxMembers) + " members";
   }
   for (uint32_t group = 0; group < state.groups.size(); ++group) {
     if (std::string wrong = check_target(state, group); !wrong.empty()) return wrong;

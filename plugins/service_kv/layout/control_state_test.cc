@@ -78,23 +78,23 @@ TEST(ControlStateTest, FindsNonsense) {
     return check_control_state(state);
   };
   EXPECT_EQ(check_control_state(sound), "");
-  EXPECT_THAT(wrong([](ControlState* s) { s->groups.pop_back(); }), HasSubstr("no target"));
+  EXPECT_THAT(wrong([](ControlState* s) { s->groups.pop_back(); }), HasSubstr("no placement"));
   EXPECT_THAT(wrong([](ControlState* s) { s->groups[1].replicas[0].node_number = 9; }),
-              HasSubstr("never was"));
+              HasSubstr("unknown node"));
   EXPECT_THAT(wrong([](ControlState* s) { s->members[2].instance = s->members[1].instance; }),
-              HasSubstr("one data directory"));
+              HasSubstr("share a data directory"));
   EXPECT_THAT(wrong([](ControlState* s) { s->members[2].node_id = "node-1"; }),
-              HasSubstr("called node-1"));
+              HasSubstr("duplicate node id node-1"));
   EXPECT_THAT(wrong([](ControlState* s) { s->groups[1].replicas[0].replica_id = 4; }),
-              HasSubstr("never given out"));
+              HasSubstr("unallocated"));
   EXPECT_THAT(wrong([](ControlState* s) { s->groups[1].replicas[0].node_number = 2; }),
               HasSubstr("two replicas on one node"));
   EXPECT_THAT(wrong([](ControlState* s) { s->groups[1].replicas[0].replica_id = 2; }),
-              HasSubstr("id twice"));
+              HasSubstr("duplicate replica id"));
   EXPECT_THAT(wrong([](ControlState* s) {
                 s->gossip = {3, 2, true, 0, {{1, 0, {}}}};
               }),
-              HasSubstr("a key that is not there"));
+              HasSubstr("not in the keyring"));
 }
 
 TEST(ControlStateTest, KnowsWhetherSomebodyAskedForTheFactor) {

@@ -85,14 +85,14 @@ std::vector<uint8_t> encode_genesis_record(const GenesisRecord& record) {
 
 Status decode_genesis_record(ByteView bytes, GenesisRecord* out) {
   *out = GenesisRecord{};
-  if (bytes.size < 9) return make_status(StatusCode::corruption, "cut short");
+  if (bytes.size < 9) return make_status(StatusCode::corruption, "truncated");
   const ByteView body{bytes.data, bytes.size - 4};
   if (WireReader({bytes.data + body.size, 4}).number<uint32_t>() != crc32c(body)) {
     return make_status(StatusCode::corruption, "bad checksum");
   }
   WireReader reader(body);
   if (reader.number<uint32_t>() != kMagic)
-    return make_status(StatusCode::corruption, "not a genesis record");
+    return make_status(StatusCode::corruption, "not a bootstrap record");
   const auto version = reader.number<uint8_t>();
   if (version < kPlain || version > kGenesisVersion) {
     return make_status(StatusCode::incompatible, "written by a newer version");
@@ -108,7 +108,7 @@ Status decode_genesis_record(ByteView bytes, GenesisRecord* out) {
     sound = sound && out->admission.number != 0 && out->admission.control_replica != 0;
   }
   if (!sound || !reader.done() || out->cluster_id == kNoUuid) {
-    return make_status(StatusCode::corruption, "it contradicts itself");
+    return make_status(StatusCode::corruption, "malformed bootstrap record");
   }
   return ok_status();
 }

@@ -6,12 +6,12 @@
 namespace grey::kv {
 
 std::string GossipRing::check() const {
-  if (keys.size() > kMaxGossipKeys) return "gossip has too many keys";
+  if (keys.size() > kMaxGossipKeys) return "too many gossip keys";
   const auto has = [this](uint32_t id) {
     return std::any_of(keys.begin(), keys.end(), [id](const auto& key) { return key.id == id; });
   };
-  if (generation != 0 && keys.empty()) return "gossip has no key any more";
-  return sealing == 0 || has(sealing) ? "" : "gossip is sealed with a key that is not there";
+  if (generation != 0 && keys.empty()) return "the gossip keyring is empty";
+  return sealing == 0 || has(sealing) ? "" : "the active gossip key is not in the keyring";
 }
 
 void encode(const GossipRing& ring, WireWriter<std::string>* out) {

@@ -18,4 +18,8 @@ std::vector<ReplicaPlacement> genesis_placement(uint32_t group, uint32_t nodes,
   return replicas;
 }
 
+std::string group_name(uint32_t group) {
+  return group == kControlGroup ? "the control group" : "shard " + std::to_string(group - 1);
+}
+
 }  // namespace grey::kv

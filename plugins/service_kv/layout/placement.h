@@ -4,6 +4,7 @@
 #define GREY_SERVICE_KV_PLACEMENT_H_
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "grey/draft/consensus.h"
@@ -24,6 +25,9 @@ constexpr uint32_t shard_of_group(uint32_t group) {
 // to kMaxControlVoters. Replica ids are node numbers; later ones are minted above them.
 std::vector<ReplicaPlacement> genesis_placement(uint32_t group, uint32_t nodes,
                                                 uint32_t replication_factor);
+
+// For a person: "the control group", "shard 3".
+std::string group_name(uint32_t group);
 
 }  // namespace grey::kv
 

@@ -134,7 +134,7 @@ void GroupRoute::conclude(Operation* operation, KvCode code) {
   operation->code = unknown ? KvCode::unknown_outcome : code;
   if (unknown) operation->message = "";
   if (operation->is_write() && operation->code == KvCode::bad_request) {
-    operation->message = "another write had this serial of the session: nothing was written";
+    operation->message = "another write already used this session serial; nothing was written";
   }
 }
 

@@ -165,7 +165,8 @@ void GroupRoute::confirm(Operation* operation) {
     return complete(operation, KvCode::internal);
   }
   if (status_.no_read_quorum != 0) {
-    operation->message = "fewer replicas answer than read_quorum asks for: stale reads are served";
+    operation->message =
+        "fewer replicas respond than read_quorum requires; only stale reads are available";
     return complete(operation, KvCode::no_quorum);
   }
   const uint64_t now_ns = host_->loop()->now_ns();
@@ -283,8 +284,8 @@ void GroupRoute::tick() {
       expire(operation);
     } else if (overtaken(*operation)) {
       give_up(operation,
-              "the node that was to do the write does not lead any more and keeps silent: nobody "
-              "can say whether it was done");
+              "the write was forwarded to a node that lost leadership and does not respond; it may "
+              "have been applied");
     }
     operation = next;
   }
@@ -319,8 +320,7 @@ void GroupRoute::peer_down(uint32_t node) {
     if (operation->state == OperationState::forwarded && operation->target == node) {
       if (operation->is_write()) GREY_MARK("route: a link broke under a forwarded write");
       give_up(operation,
-              "the link to the node that was to do the write broke: nobody can say whether it was "
-              "done");
+              "lost the connection to the node handling the write; it may have been applied");
     }
     operation = next;
   }

@@ -27,7 +27,7 @@ bool GroupRoute::write_here(Operation* operation) {
   if (!order_.may_send(*operation, host_->topology().own_number)) return false;
   if (status_.writable == 0) {
     GREY_MARK("route: too few replicas answer for a write");
-    operation->message = "fewer replicas answer than write_quorum asks for: nothing was written";
+    operation->message = "fewer replicas respond than write_quorum requires; nothing was written";
     complete(operation, KvCode::read_only);
     return true;
   }
@@ -52,7 +52,7 @@ bool GroupRoute::propose(Operation* operation) {
   if (wants_stamp(command.view())) {
     const bool agreed = host_->topology().control->cluster.level >= kTimeLevel;
     const ShardTime now = agreed ? keeper_->stamp() : 0;
-    operation->message = agreed ? "" : "the cluster agrees just now on what its nodes write";
+    operation->message = agreed ? "" : "the cluster is changing its feature level; retry";
     if (now == 0) return wait_for_clock(operation);
     command = stamped(command, now);
   }

@@ -26,32 +26,33 @@ const char* usual_message(KvCode code) {
     case KvCode::bad_request:
       return "the request is malformed";
     case KvCode::not_found:
-      return "there is no such key";
+      return "no such key";
     case KvCode::condition_failed:
       return "the key does not meet the condition";
     case KvCode::too_large:
-      return "the key has more bytes than limits.key, or the value more than limits.value";
+      return "the key exceeds limits.key or the value exceeds limits.value";
     case KvCode::busy:
       return "too many requests are waiting: try again later";
     case KvCode::not_implemented:
-      return "this version does not implement it";
+      return "not implemented in this version";
     case KvCode::read_only:
       return "the shard has no leader with a quorum (if its nodes are permanently lost, see "
-             "greyctl recover plan and greyctl snapshot create --consistency stale): it takes no "
-             "writes now; nothing was written";
+             "greyctl recover plan and greyctl snapshot create --consistency stale); nothing was "
+             "written";
     case KvCode::no_quorum:
       return "the shard has no leader with a quorum (if its nodes are permanently lost, see "
-             "greyctl recover plan and greyctl snapshot create --consistency stale): only stale "
-             "reads are served now";
+             "greyctl recover plan and greyctl snapshot create --consistency stale); only stale "
+             "reads are available";
     case KvCode::starting:
-      return "this node does not serve yet, or not any more";
+      return "this node is starting or shutting down";
     case KvCode::unknown_outcome:
-      return "the write was sent but nobody said in time whether it was done";
+      return "the write was not acknowledged in time; it may have been applied";
     case KvCode::no_space:
       return "the disk is nearly full: nothing was written. Delete keys or add disk space; if "
              "deletes are refused too, add disk space";
     case KvCode::session_expired:
-      return "what became of this serial is forgotten, or was never known: it is not done (again)";
+      return "Grey-Serial is outside the deduplication window. This request was not applied; an "
+             "earlier attempt may have been";
     case KvCode::internal:
       return "internal error or corrupt data: see the node logs, and greyctl cluster status for "
              "replicas that need greyctl repair";

@@ -65,7 +65,7 @@ void Router::open(GroupRoute* route, const ReplicaAtStart& replica) {
   }
   if (status.ok()) return;
   route->set_problem(describe(status) + ": " + error.text);
-  log_line(shared_->host, LogLevel::error, "the replica of group ", route->group_number(),
+  log_line(shared_->host, LogLevel::error, "the replica of ", group_name(route->group_number()),
            " cannot be opened: ", describe(status), ": ", error.text);
 }
 
@@ -103,9 +103,8 @@ Refusal Router::refusal_of_time() const {
   const bool comes = topology_->control->revision == 0 || cluster.next_level >= kTimeLevel;
   if (cluster.level >= kTimeLevel || comes) return {};  // its group waits for it
   return {KvCode::not_implemented,
-          "what expires, adds, appends or touches needs feature level 2, and the cluster writes "
-          "level 1: once all nodes run "
-          "this version, greyctl cluster finalize raises it; nothing was written"};
+          "TTLs, add, append and touch require feature level 2, but the cluster is at level 1; "
+          "upgrade all nodes, then run greyctl cluster finalize. Nothing was written"};
 }
 
 void Router::begun(uint64_t bytes) {
@@ -128,11 +127,11 @@ KvCode Router::fill(const KvRequest& request, Operation* operation) {
   const ByteView value =
       operation->kind == OperationKind::put ? view_of(request.value) : ByteView{nullptr, 0};
   if (request.ttl_ms != 0 && operation->kind != OperationKind::put) {
-    operation->message = "only what is written has a time to live";
+    operation->message = "this operation does not accept a TTL";
     return KvCode::bad_request;
   }
   if (write && request.has_session != 0 && request.serial == 0) {
-    operation->message = "a session's serials begin at 1";
+    operation->message = "session serials start at 1";
     return KvCode::bad_request;
   }
   if (key.size == 0) {
@@ -143,7 +142,7 @@ KvCode Router::fill(const KvRequest& request, Operation* operation) {
     return KvCode::too_large;
   }
   if (left_) {
-    operation->message = "this node was removed from the cluster: ask another one";
+    operation->message = "this node was removed from the cluster; use another node";
     return KvCode::starting;
   }
   if (const KvCode code = refusal(); code != KvCode::ok) return code;
@@ -297,7 +296,7 @@ void Router::sessions(int64_t change, const SessionCounts& counts) {
 }
 
 void Router::failed(uint32_t group, Status status) {
-  log_line(shared_->host, LogLevel::error, "group ", group, ": ", describe(status));
+  log_line(shared_->host, LogLevel::error, group_name(group), ": ", describe(status));
 }
 
 void Router::want_local_flush() {
@@ -396,7 +395,7 @@ void Router::count(OperationKind kind, KvCode code) {
     const std::string labels =
         std::string("operation=\"") + kKinds[row] + "\",code=\"" + kCodes[column] + "\"";
     counter = Ref<Instrument>::adopt(shared_->host->meter()->instrument(
-        MetricKind::counter, "grey_kv_requests_total", "Requests answered, by operation and code.",
+        MetricKind::counter, "grey_kv_requests_total", "Requests completed, by operation and code.",
         labels.c_str(), nullptr, 0));
   }
   counter->add(1);

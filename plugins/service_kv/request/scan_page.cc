@@ -82,7 +82,8 @@ Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
     ValueRecord record;
     const Status status = decode_value_record(items[i].value, &record);
     if (!status.ok()) return status;
-    if (items[i].key.size < 2) return make_status(StatusCode::corruption, "an engine key is short");
+    if (items[i].key.size < 2)
+      return make_status(StatusCode::corruption, "truncated storage engine key");
     if (record.expires_ms != 0) {
       record.expires_ms = left(record.expires_ms);
       if (record.expires_ms == 0) continue;

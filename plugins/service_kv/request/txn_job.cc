@@ -37,7 +37,7 @@ class Draft {
       const ByteView value = by_value ? view_of(compare.value) : ByteView{nullptr, 0};
       const ByteView key = take(view_of(compare.key), value);
       if (compare.kind < KvCompareKind::revision_is || compare.kind > KvCompareKind::value_is) {
-        refuse(KvCode::bad_request, "a compare of an unknown kind");
+        refuse(KvCode::bad_request, "unknown compare kind");
       }
       txn.compares.push_back(
           {static_cast<CompareKind>(compare.kind), compare.revision, key, value});
@@ -65,7 +65,7 @@ class Draft {
                "leases are not implemented in this version: nothing was written");
       }
       if (asked.verb > KvTxnVerb::touch) {
-        refuse(KvCode::bad_request, "an unknown operation");
+        refuse(KvCode::bad_request, "unknown operation");
         continue;
       }
       TxnOperation operation{static_cast<TxnVerb>(asked.verb)};
@@ -85,13 +85,13 @@ class Draft {
   void check(const TxnOperation& operation) {
     if (needs_time_level(operation)) refuse(of_time_.code, of_time_.message);
     if (operation.ttl_ms != 0 && flags_of(operation.verb) == 0) {
-      refuse(KvCode::bad_request, "only what is written has a time to live");
+      refuse(KvCode::bad_request, "this operation does not accept a TTL");
     }
     if ((operation.flags & ~flags_of(operation.verb)) != 0) {
-      refuse(KvCode::bad_request, "an operation has a flag that is not for it");
+      refuse(KvCode::bad_request, "invalid flag for this operation");
     }
     if (operation.verb == TxnVerb::add && operation.value.size != sizeof(int64_t)) {
-      refuse(KvCode::bad_request, "what is added must be a number of 64 bits");
+      refuse(KvCode::bad_request, "the increment must be a 64-bit integer");
     }
   }
 
@@ -102,15 +102,13 @@ class Draft {
       refuse(KvCode::too_large, usual_message(KvCode::too_large));
     }
     if (bytes_ > 2 * shared_->max_value_bytes) {
-      refuse(
-          KvCode::too_large,
-          "the keys and values of a transaction have at most twice the size of the largest value");
+      refuse(KvCode::too_large, "the transaction's keys and values exceed twice limits.value");
     }
     const uint32_t own = group_of_shard(shard_of(key, shards_));
     if (group != 0 && own != group) {
       refuse(KvCode::not_implemented,
-             "the keys are of several shards, which one transaction cannot have in this version: "
-             "keys with the same {tag} in their names are of one; nothing was written");
+             "cross-shard transactions are not supported; give the keys a common {hash tag}. "
+             "Nothing was written");
     }
     group = own;
     return key;

@@ -157,13 +157,12 @@ Status decode_command(ByteView bytes, Command* out) {
   WireReader reader(bytes);
   const uint8_t type = reader.number<uint8_t>();
   const uint8_t version = reader.number<uint8_t>();
-  if (!reader.ok()) return make_status(StatusCode::corruption, "a command is cut short");
+  if (!reader.ok()) return make_status(StatusCode::corruption, "truncated command");
   if (version == 0 || version > kCommandVersion ||
       (type != static_cast<uint8_t>(CommandType::put) &&
        type != static_cast<uint8_t>(CommandType::erase))) {
     return make_status(StatusCode::incompatible,
-                       "the log holds a command that this version does not know: a newer node "
-                       "wrote it; upgrade this node");
+                       "the log contains a command from a newer version; upgrade this node");
   }
   const uint8_t condition = reader.number<uint8_t>();
   const uint8_t flags = reader.number<uint8_t>();
@@ -172,8 +171,7 @@ Status decode_command(ByteView bytes, Command* out) {
   const uint32_t key_size = reader.number<uint32_t>();
   if (!fits_version(version, flags, out->ttl_ms)) {
     return make_status(StatusCode::incompatible,
-                       "the log holds a command with a flag that this version does not know: "
-                       "upgrade this node");
+                       "the log contains a command with an unknown flag; upgrade this node");
   }
   out->stamp = version == 4 ? reader.number<uint64_t>() : 0;
   out->session.reset();
@@ -183,13 +181,13 @@ Status decode_command(ByteView bytes, Command* out) {
   if (lists) out->revisions = read_revisions(std::exchange(out->revision, 0), &reader);
   out->key = reader.raw(key_size);
   out->value = reader.rest();
-  if (!reader.done()) return make_status(StatusCode::corruption, "a command is cut short");
+  if (!reader.done()) return make_status(StatusCode::corruption, "truncated command");
   if (out->session && (out->session->serial == 0 || out->session->retention_ms == 0)) {
-    return make_status(StatusCode::corruption, "a command has an impossible session");
+    return make_status(StatusCode::corruption, "a command has an invalid session");
   }
   if (condition > static_cast<uint8_t>(KvCondition::none_of) ||
       (version != 4 && lists != (version == 3))) {
-    return make_status(StatusCode::corruption, "a command has an impossible condition");
+    return make_status(StatusCode::corruption, "a command has an invalid condition");
   }
   out->type = static_cast<CommandType>(type);
   out->condition = static_cast<KvCondition>(condition);

@@ -39,12 +39,12 @@ Status decode_fence(ByteView bytes, Fence* out) {
   reader.number<uint8_t>();
   if (reader.number<uint8_t>() != kFenceVersion) {
     return make_status(StatusCode::incompatible,
-                       "the log holds a fence that this version does not know: a newer node wrote "
-                       "it; upgrade this node");
+                       "the log contains a fence entry from a newer version; upgrade this node");
   }
   const uint8_t holds = reader.number<uint8_t>();
   const ByteView id = reader.raw(out->id.size());
-  if (!reader.done() || holds > 1) return make_status(StatusCode::corruption, "a fence is damaged");
+  if (!reader.done() || holds > 1)
+    return make_status(StatusCode::corruption, "malformed fence entry");
   out->holds = holds != 0;
   std::copy_n(id.data, id.size, out->id.begin());
   return ok_status();

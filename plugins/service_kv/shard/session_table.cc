@@ -18,8 +18,7 @@ constexpr uint64_t kLeastStepMs = 60'000;
 
 Status newer() {
   return make_status(StatusCode::incompatible,
-                     "the engine holds a session record that this version does not know: a newer "
-                     "node wrote it; upgrade this node");
+                     "a session record was written by a newer version; upgrade this node");
 }
 
 bool is_outcome_of_a_write(KvCode code) {
@@ -136,7 +135,7 @@ Status decode_session_table(ByteView bytes, SessionTable* out) {
   out->names_age = version == 1 ? 0 : reader.number<uint64_t>();
   if (version == 0 || !reader.done() || out->generation < kSessionGenerations ||
       out->began_ms > out->clock_ms) {
-    return make_status(StatusCode::corruption, "the table of sessions contradicts itself");
+    return make_status(StatusCode::corruption, "malformed session table");
   }
   return ok_status();
 }
@@ -178,7 +177,7 @@ Status decode_session_record(ByteView bytes, SessionRecord* out) {
   }
   if (!good || !reader.done()) {
     *out = SessionRecord{};
-    return make_status(StatusCode::corruption, "a session record contradicts itself");
+    return make_status(StatusCode::corruption, "malformed session record");
   }
   return ok_status();
 }

@@ -59,12 +59,10 @@ Status decode_clock(ByteView bytes, ShardTime* now) {
   const auto version = reader.number<uint8_t>();
   *now = reader.number<uint64_t>();
   if (reader.ok() && version != kClockVersion) {
-    return newer(
-        "the engine holds a clock that this version does not know: a newer node wrote it; "
-        "upgrade this node");
+    return newer("the shard clock was written by a newer version; upgrade this node");
   }
   return reader.done() && *now != 0 ? ok_status()
-                                    : make_status(StatusCode::corruption, "a clock is damaged");
+                                    : make_status(StatusCode::corruption, "malformed shard clock");
 }
 
 std::string timer_bound(ShardTime expires) {
@@ -111,11 +109,9 @@ Status decode_time(ByteView bytes, ShardTime* stamp) {
   const bool known = has_header(&reader, kTimeVersion, kStamped);
   *stamp = reader.number<uint64_t>();
   if (!known && reader.ok()) {
-    return newer(
-        "the log holds a moment that this version does not know: a newer node wrote it; "
-        "upgrade this node");
+    return newer("the log contains a clock entry from a newer version; upgrade this node");
   }
-  return reader.done() ? ok_status() : make_status(StatusCode::corruption, "a moment is damaged");
+  return reader.done() ? ok_status() : make_status(StatusCode::corruption, "malformed clock entry");
 }
 
 Buffer encode_sweep(ShardTime stamp, const std::vector<DueKey>& due) {
@@ -156,11 +152,10 @@ Status decode_sweep(ByteView bytes, ShardTime* stamp, std::vector<DueKey>* due) 
     due->push_back(std::move(next));
   }
   if (!known && reader.ok()) {
-    return newer(
-        "the log holds a sweep that this version does not know: a newer node wrote it; "
-        "upgrade this node");
+    return newer("the log contains an expiry entry from a newer version; upgrade this node");
   }
-  return reader.done() ? ok_status() : make_status(StatusCode::corruption, "a sweep is damaged");
+  return reader.done() ? ok_status()
+                       : make_status(StatusCode::corruption, "malformed expiry entry");
 }
 
 }  // namespace grey::kv

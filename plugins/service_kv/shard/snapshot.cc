@@ -214,7 +214,7 @@ Buffer encode_snapshot_chunk(const ScanItem* items, uint32_t count) {
 
 Status decode_snapshot_chunk(ByteView chunk, std::vector<ScanItem>* items) {
   items->clear();
-  if (chunk.size < 4) return make_status(StatusCode::corruption, "a snapshot chunk is cut short");
+  if (chunk.size < 4) return make_status(StatusCode::corruption, "truncated snapshot chunk");
   const ByteView body{chunk.data, chunk.size - 4};
   if (WireReader({chunk.data + body.size, 4}).number<uint32_t>() != crc32c(body)) {
     return make_status(StatusCode::corruption, "a snapshot chunk has a bad checksum");
@@ -222,7 +222,7 @@ Status decode_snapshot_chunk(ByteView chunk, std::vector<ScanItem>* items) {
   WireReader reader(body);
   if (reader.number<uint8_t>() != kSnapshotChunkVersion) {
     return make_status(StatusCode::incompatible,
-                       "a snapshot chunk has a version that this build does not know");
+                       "unsupported snapshot chunk version; upgrade this node");
   }
   const uint32_t count = reader.number<uint32_t>();
   for (uint32_t i = 0; i < count && reader.ok(); ++i) {
@@ -233,7 +233,7 @@ Status decode_snapshot_chunk(ByteView chunk, std::vector<ScanItem>* items) {
   }
   if (reader.done()) return ok_status();
   items->clear();
-  return make_status(StatusCode::corruption, "a snapshot chunk contradicts itself");
+  return make_status(StatusCode::corruption, "malformed snapshot chunk");
 }
 
 }  // namespace grey::kv

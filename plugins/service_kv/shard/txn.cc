@@ -161,10 +161,9 @@ Status decode_txn(ByteView bytes, Txn* out) {
   const auto compares = reader.number<uint32_t>();
   const auto then = reader.number<uint32_t>();
   const auto otherwise = reader.number<uint32_t>();
-  const Status newer = make_status(
-      StatusCode::incompatible,
-      "the log holds a transaction that this version does not know: a newer node wrote it; upgrade "
-      "this node");
+  const Status newer =
+      make_status(StatusCode::incompatible,
+                  "the log contains a transaction from a newer version; upgrade this node");
   if (reader.ok() && (version != kTxnVersion || (flags | kStamped) != kStamped || reserved != 0))
     return newer;
   take_compares(compares, &reader, &out->compares);
@@ -173,7 +172,7 @@ Status decode_txn(ByteView bytes, Txn* out) {
     return newer;
   }
   if (reader.done() && out->is_stamped() == (flags == kStamped)) return ok_status();
-  return make_status(StatusCode::corruption, "a transaction is damaged");
+  return make_status(StatusCode::corruption, "malformed transaction");
 }
 
 Buffer encode_txn_result(const TxnResult& result) {

@@ -23,11 +23,10 @@ Status decode_value_record(ByteView bytes, ValueRecord* out) {
   out->revision = reader.number<uint64_t>();
   out->expires_ms = reader.number<uint64_t>();
   out->value = reader.rest();
-  if (!reader.ok()) return make_status(StatusCode::corruption, "a value record is cut short");
+  if (!reader.ok()) return make_status(StatusCode::corruption, "truncated value record");
   if (version != kValueRecordVersion || flags != 0) {
     return make_status(StatusCode::incompatible,
-                       "the engine holds a value record that this version does not know: a newer "
-                       "node wrote it; upgrade this node");
+                       "a value record was written by a newer version; upgrade this node");
   }
   return ok_status();
 }

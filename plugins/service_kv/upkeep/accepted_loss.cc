@@ -28,12 +28,12 @@ void tell_of(const LogReplay& replay, Examiner* examiner) {
   constexpr char kBackup[] = "a backup may have them";
   if (const LostWrites& older = replay.older(); !older.groups.empty()) {
     tell(examiner, Damage::none, "storage engine",
-         "the writes" + when("before", older.at_ms) + " are lost, of " + name_shards(older.groups),
+         "writes" + when("before", older.at_ms) + " are lost in " + name_shards(older.groups),
          kBackup);
   }
   if (const LostWrites& newest = replay.newest(); !newest.groups.empty()) {
     tell(examiner, Damage::none, "raft",
-         "writes" + when("after", newest.at_ms) + " may be lost, of " + name_shards(newest.groups),
+         "writes" + when("after", newest.at_ms) + " may be lost in " + name_shards(newest.groups),
          kBackup);
   }
 }
@@ -73,16 +73,17 @@ Status AcceptedLoss::accept(bool only_tell, Examiner* examiner, ErrorText* error
   const Status has_others = make_status(StatusCode::failed_precondition);
   if (record.members.size() > 1) {
     return fail(has_others, "the cluster has " + std::to_string(record.members.size()) +
-                                " nodes, and no loss is accepted on one of them");
+                                " nodes; data loss can be accepted only in a single-node cluster");
   }
   if (has_grown(host_->files())) {
-    return fail(has_others,
-                "the cluster has had other nodes: they, or a backup, have what this one has lost");
+    return fail(
+        has_others,
+        "the cluster has had other nodes; recover the lost data from them or from a backup");
   }
   auto* log = static_cast<LogRemains*>(host_->interface_of(LogRemains::kInterfaceId));
   auto* storage = static_cast<Storage*>(host_->interface_of(Storage::kInterfaceId));
   if (!log || (!storage && !only_tell)) {
-    return fail(make_status(StatusCode::unsupported), "the plugins of this node cannot do it");
+    return fail(make_status(StatusCode::unsupported), "not supported by this node's plugins");
   }
   const auto topology = make_topology(record, record.members[0].number, 0);
   LogReplay replay(host_, storage, *topology, only_tell);
@@ -91,7 +92,8 @@ Status AcceptedLoss::accept(bool only_tell, Examiner* examiner, ErrorText* error
   if (status.ok() && !only_tell) {
     status = begin_all_anew(host_, storage, log, *topology, replay);
   }
-  if (!status.ok()) return fail(status, "what is left cannot be put together: " + describe(status));
+  if (!status.ok())
+    return fail(status, "cannot rebuild from the remaining data: " + describe(status));
   tell_of(replay, examiner);
   return status;
 }

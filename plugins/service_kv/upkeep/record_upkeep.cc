@@ -57,16 +57,16 @@ Status RecordUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
   if (identity.number == 0) return check_restored(examiner);  // no cluster counts on it so far
   const Uuid cluster_id = uuid_of(identity.cluster_id);
   if (!found.known() || found.good.cluster_id != cluster_id) {
-    tell(
-        examiner, Damage::beyond_repair, kGenesisPath,
-        "the record of the cluster " + std::string(found.known() ? "is of another one" : "is lost"),
-        how_to_get_record(host_));
+    tell(examiner, Damage::beyond_repair, kGenesisPath,
+         "the bootstrap record " +
+             std::string(found.known() ? "is from another cluster" : "is lost"),
+         how_to_get_record(host_));
     return ok_status();
   }
   if (!found.first.ok() || found.copy.code == StatusCode::corruption) {
     tell(examiner, Damage::mendable, found.first.ok() ? kGenesisCopyPath : kGenesisPath,
-         "one of the two records of the cluster is not there or damaged",
-         "repair writes it anew from the other one, and so does a start");
+         "one of the two copies of the bootstrap record is missing or corrupt",
+         "greyctl repair or the next start rewrites it from the other copy");
   }
   return compare_shards(found.good, identity.number, examiner, error);
 }
@@ -93,7 +93,7 @@ Status RecordUpkeep::check_restored(Examiner* examiner) {
   }
   if (!whole) {
     tell(examiner, Damage::beyond_repair, "service_kv/restored",
-         "the snapshot that was restored here is damaged, and the node has not been started since",
+         "the restored snapshot is corrupt, and the node has not started since the restore",
          "empty the directory and restore again");
   }
   return ok_status();
@@ -129,8 +129,8 @@ Status RecordUpkeep::compare_shards(const GenesisRecord& record, uint32_t own_nu
     ByteView label{nullptr, 0};
     if (storage) {
       if (const Status status = storage->open_partition(group, &state); !status.ok()) {
-        set_error(error, "partition " + std::to_string(group) +
-                             " of the storage engine: " + describe(status));
+        set_error(error,
+                  "the storage engine cannot open " + group_name(group) + ": " + describe(status));
         return status;
       }
       label = storage->import_label(group);
@@ -143,17 +143,16 @@ Status RecordUpkeep::compare_shards(const GenesisRecord& record, uint32_t own_nu
   }
   const char* engine = host_->config()->text("storage.engine");
   constexpr char kRemedy[] =
-      "none is needed: until the other replicas have brought them up to date, these neither vote "
-      "nor "
-      "lead";
+      "no action needed: these replicas do not vote or lead until they have caught up";
   if (!behind.empty()) {
     tell(examiner, Damage::marked, engine ? engine : "",
-         "the storage engine lacks what the log has let go of, for " + name_shards(behind),
+         "the storage engine is missing entries already truncated from the log for " +
+             name_shards(behind),
          kRemedy);
   }
   if (!ahead.empty()) {
-    tell(examiner, Damage::marked, "raft",
-         "the log lacks entries that it had, of " + name_shards(ahead), kRemedy);
+    tell(examiner, Damage::marked, "raft", "the log has lost entries for " + name_shards(ahead),
+         kRemedy);
   }
   return ok_status();
 }
