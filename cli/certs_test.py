@@ -109,8 +109,8 @@ class StatusTest(CertsTest):
 
     def test_judges_the_files_of_the_configuration_together(self):
         self.create("node-1", "node-2")
-        for key, expected in (("node-1", []), ("node-2", ["greyd would reject these files: security.tls.key_file is "
-                                                          "not the key of the certificate for CN=node-1"])):
+        for key, expected in (("node-1", []), ("node-2", ["greyd would reject these files: security.tls.key_file does "
+                                                          "not match the certificate for CN=node-1"])):
             with open(self.path("grey.yaml"), "w", encoding="utf-8") as file:
                 file.write("security: {tls: {cert_file: %s, key_file: %s, ca_file: %s}}" % tuple(
                     map(self.path, ("node-1.crt", key + ".key", "ca.crt"))))

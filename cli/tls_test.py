@@ -74,7 +74,7 @@ class ServerTest(TlsTest):
 
     def test_names_an_authority_that_it_does_not_know(self):
         node = self.start("local-2")
-        self.assert_fails(self.ask(node.url), node.url, "none of the authorities", "Internet Widgits",
+        self.assert_fails(self.ask(node.url), node.url, "not signed by a CA", "Internet Widgits",
                           path("ca.crt") + "' (--cacert)")
         self.assertEqual(node.requests, [])
 
@@ -82,13 +82,13 @@ class ServerTest(TlsTest):
         self.assert_fails(self.ask(self.start("node-1").url), "is for node-1.grey.internal, not for localhost")
 
     def test_tells_when_the_certificate_has_expired(self):
-        self.assert_fails(self.ask(self.start("old").url), "has expired, on 20")
+        self.assert_fails(self.ask(self.start("old").url), "has expired (valid until 20")
 
     def test_needs_an_authority(self):
         self.assert_fails(run("cluster", "leader", "--endpoint", "https://localhost:1"), "--cacert FILE", code=2)
         self.assert_fails(self.ask("https://localhost:1", ca="none"), "No such file", code=1)
         self.assert_fails(run("cluster", "leader", "--endpoint", "https://localhost:1", "--cacert",
-                              path("ca.key")), "has no certificate", code=1)
+                              path("ca.key")), "contains no PEM certificate", code=1)
 
 
 class ClientTest(TlsTest):
@@ -117,7 +117,7 @@ class ClientTest(TlsTest):
 
     def test_refuses_files_that_do_not_fit(self):
         url = "https://localhost:1"
-        self.assert_fails(self.ask(url, *self.client("local", key="node-1")), "(--key) is not the key", code=1)
+        self.assert_fails(self.ask(url, *self.client("local", key="node-1")), "(--key) does not match", code=1)
         self.assert_fails(self.ask(url, *self.client("old")), "(--cert) has expired", code=1)
         self.assert_fails(self.ask(url, "--key", path("local.key")), "--cert", code=2)
 

@@ -69,7 +69,7 @@ TEST_F(OwnNodeTest, IsTheOneWithTheVeryCertificate) {
 TEST_F(OwnNodeTest, IsBelievedOnlyWithAnAuthority) {
   const X509Ptr foreign =
       parse(TestAuthority("Grey CA").issue({.common_name = "127.0.0.1"}).certificate);
-  EXPECT_THAT(fault({.host = "127.0.0.1"}, foreign), HasSubstr("none of the authorities"));
+  EXPECT_THAT(fault({.host = "127.0.0.1"}, foreign), HasSubstr("not signed by a CA"));
   identity_.trust = nullptr;
   EXPECT_NE(fault({.host = "127.0.0.1"}, own_), "");
 }

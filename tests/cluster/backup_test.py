@@ -176,7 +176,7 @@ class Backups(ClusterTest):
         done = greyctl("snapshot", "restore", "--input", self.path, "--config", node.config_file,
                        "-o", "json")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("this node's share is restored", json.loads(done.stdout)["summary"])
+        self.assertIn("restored this node's replicas", json.loads(done.stdout)["summary"])
         node.process = None
         node.cluster.start().wait_healthy()
         self.assertEqual(check_kept(load.expected(), node.cluster.nodes, "on"), [])
@@ -190,11 +190,11 @@ class Backups(ClusterTest):
         self.assertEqual(self.create(node).returncode, 0)
         self.assertIn("in use by the process", restore(node, self.path).stderr)
         node.stop()
-        self.assertIn("holds data", restore(node, self.path).stderr)
+        self.assertIn("contains data", restore(node, self.path).stderr)
         # Also when nothing but log and engine is left of it.
         for name in ("identity", "service_kv"):
             subprocess.run(["rm", "-r", os.path.join(node.data_dir, name)], check=True)
-        self.assertIn("holds data", restore(node, self.path).stderr)
+        self.assertIn("contains data", restore(node, self.path).stderr)
         self.assertTrue(os.listdir(os.path.join(node.data_dir, "rocksdb")))
         blank = self.make_cluster(count=3)
         with open(self.path, "rb") as file:
@@ -202,8 +202,8 @@ class Backups(ClusterTest):
         bad = os.path.join(self.folder, "bad.snap")
         flipped = bytearray(good)
         flipped[40] ^= 4  # in the heading
-        for content, why in ((good[:-100], "cut short"), (bytes(flipped), "damaged"),
-                             (b"PK" + good[2:], "no backup"), (good + b"x", "behind its end")):
+        for content, why in ((good[:-100], "truncated"), (bytes(flipped), "corrupt"),
+                             (b"PK" + good[2:], "not a Grey Distributed backup"), (good + b"x", "trailing data")):
             with open(bad, "wb") as file:
                 file.write(content)
             done = restore(blank.nodes[0], bad)
@@ -222,7 +222,7 @@ class Backups(ClusterTest):
         os.remove(notes)
         # One node restored, one from another file, one blank: nobody begins, and each says why.
         self.assertEqual(restore(blank.nodes[0], self.path).returncode, 0)
-        self.assertIn("has a restored snapshot already", restore(blank.nodes[0], bad).stderr)
+        self.assertIn("already contains a restored snapshot", restore(blank.nodes[0], bad).stderr)
         blank.start()
         wait_until(lambda: "the data of snapshot" in blank.nodes[0].log(), 20, "a reason")
         self.assertIn("no restored data", blank.nodes[0].log())

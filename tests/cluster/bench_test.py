@@ -40,7 +40,7 @@ class Bench(ClusterTest):
         gone.kill()
         done = subprocess.run(**self.command("get", "--rate", "500", "--duration", "1s", "--keep"), timeout=60)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn(f"no load for http://{gone.host}:{gone.api_port}", done.stderr)
+        self.assertIn(f"skipping http://{gone.host}:{gone.api_port}", done.stderr)
         self.assertRegex(done.stdout, r"get +\d+ +\d+\.\d\d ms")
         self.assertEqual(self.kept(), 200)
 

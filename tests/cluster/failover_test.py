@@ -265,7 +265,7 @@ class RestoredImage(FaultTest):
             report(f"{victim.id} is set back: healthy after {took:.2f} s")
             problems = self.nodes[0].document("/v1/cluster/status")["problems"]
             self.assertTrue([text for text in problems
-                             if victim.id in text and "older copy" in text], problems)
+                             if victim.id in text and "rolled-back" in text], problems)
         self.end_load("images of all nodes, one after the other")
         self.check_everything()
 

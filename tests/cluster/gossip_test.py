@@ -165,7 +165,7 @@ class GossipTest(ClusterTest):
         done = subprocess.run([Settings.greyctl(), "cluster", "rotate-gossip-key"], capture_output=True, check=False,
                               text=True, timeout=60, env={**os.environ, "GREY_CONFIG": node.config_file})
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("new key", done.stdout)
+        self.assertIn("key is rotated", done.stdout)
 
 
 if __name__ == "__main__":

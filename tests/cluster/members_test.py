@@ -160,13 +160,13 @@ class Members(ClusterTest):
         with InsertLoad(cluster.nodes[:3], "dead") as load:
             status, output = greyctl(cluster.nodes[0], "cluster", "remove-member", "node-4", "--force")
             self.assertEqual(status, 1, output)
-            self.assertIn("node-4 answers: stop it first", output)
+            self.assertIn("node-4 is still running: stop it first", output)
             dead = cluster.nodes.pop()
             dead.kill()
             as_documented("Force-removing a dead node", cluster.nodes[0])
             self.wait_balanced(cluster.nodes)
             dead.start()  # it has to hear that it does not belong any more
-            wait_until(lambda: "removed" in dead.log() or "given up" in dead.log(), 20, lambda: dead.log()[-2000:])
+            wait_until(lambda: "removed" in dead.log(), 20, lambda: dead.log()[-2000:])
             dead.kill()
         report(f"{load.total()} writes acknowledged, others {load.failures()}")
         self.assertEqual(check_kept(load.expected(), cluster.nodes, load.prefix), [])

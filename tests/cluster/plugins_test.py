@@ -70,7 +70,7 @@ class PluginTest(ClusterTest):
             self.assertIn("storage.engine", output)
         self.assertFalse(os.path.exists(self.marker), "code of a plugin has run")
         self.assertFalse(os.path.exists(self.node.data_dir))
-        report(re.search(r"refused there: (.*)", output).group(1).replace(self.prefix, "PREFIX"))
+        report(re.search(r"; refused: (.*)", output).group(1).replace(self.prefix, "PREFIX"))
 
 
 class OtherCompiler(PluginTest):
@@ -180,7 +180,7 @@ class Faulty(PluginTest):
         for fault, sentence in (("crashes", "the plugin faulty has ended the process: Segmentation fault"),
                                 ("throws", "the plugin faulty has ended the process: Aborted"),
                                 ("wrong-thread", "the plugin faulty has ended the process: Aborted"),
-                                ("breaks-promise", "plugin faulty: its descriptor promises grey.metrics/1")):
+                                ("breaks-promise", "plugin faulty: its descriptor declares grey.metrics/1")):
             with self.subTest(fault):
                 self.write_config(fault)
                 status, output = run_greyd("--config", self.node.config_file, greyd=self.greyd)
@@ -260,7 +260,7 @@ grey::Plugin* grey_plugin_create(grey::Host*, grey::ErrorText*) { return nullptr
                      glob.glob("/lib/*-linux-gnu/libm.so.6")]
         if not libraries:
             self.skipTest("no library to try with")
-        self.refused(self.add(os.path.realpath(libraries[0])), r"no Grey plugin")
+        self.refused(self.add(os.path.realpath(libraries[0])), r"not a Grey plugin")
 
     def test_no_library_at_all(self):
         path = os.path.join(self.more, "memory.so")
@@ -278,15 +278,15 @@ grey::Plugin* grey_plugin_create(grey::Host*, grey::ErrorText*) { return nullptr
             with open(path, "wb") as file:
                 file.write(content[:size])
             os.chmod(path, 0o755)
-            self.refused(path, r"(?i)truncated|cut|short|damaged|ends|beyond|outside")
+            self.refused(path, r"(?i)truncated|cut|short|corrupt|ends|beyond|outside")
 
     def test_writable_by_others(self):
         path = self.odd_plugin()
         os.chmod(path, 0o777)
-        self.refused(path, r"may be written to by others \(mode 0777\)")
+        self.refused(path, r"is writable by other users \(mode 0777\)")
         os.chmod(path, 0o755)
         os.chmod(self.more, 0o777)
-        self.refused(self.more, r"may be written to by others \(mode 0777\)")
+        self.refused(self.more, r"is writable by other users \(mode 0777\)")
 
     def test_owned_by_somebody_else(self):
         if os.geteuid() != 0:

@@ -65,7 +65,7 @@ class Returns(ClusterTest):
         second.stop()
         shutil.rmtree(second.data_dir)
         second.start()
-        wait_until(lambda: "waits to be added" in why_not_ready(second), 20, lambda: why_not_ready(second))
+        wait_until(lambda: "waiting to be added" in why_not_ready(second), 20, lambda: why_not_ready(second))
         third.start()  # now there is a quorum without the wiped one
         self.wait_members(first, 3)
 
@@ -90,7 +90,7 @@ class Returns(ClusterTest):
                 wait_until(lambda: "replaced by node-4" in why_not_ready(second), 10, second.log)
             status, output = greyctl(first, "cluster", "replace-member", "node-1", f"{first.host}:{first.raft_port}")
             self.assertEqual(status, 1, output)
-            self.assertIn("node-1 itself answers", output)
+            self.assertIn("node-1 is still running", output)
         report(f"{load.total()} writes acknowledged, others {load.failures()}")
         self.assertEqual(check_kept(load.expected(), [first, third, fourth], load.prefix), [])
 

@@ -148,7 +148,7 @@ class Snapshots(ClusterTest):
             time.sleep(1)
             second.start()
             cluster.wait_healthy(limit_s=90)
-        resumed = third.log().count("goes on with a snapshot")
+        resumed = third.log().count("resuming the snapshot")
         report(f"gone on with after a restart: {resumed} transfers")
         self.check_all_equal(cluster, load)
 

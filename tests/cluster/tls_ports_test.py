@@ -155,10 +155,10 @@ class TlsPortsTest(ClusterTest):
         pair = lambda name: Pair(*(os.path.join(directory, f"{name}.{kind}") for kind in ("crt", "key")))
         time.sleep(1.1)  # until the one of no days is over
         for certificate, reason in ((expired, "has expired"),
-                                    (pair("self"), "signed by none of the authorities"),
-                                    (self.pairs["foreign"], "signed by none of the authorities"),
-                                    (pair("server-only"), "not made for this use"),
-                                    (None, "shows no certificate")):
+                                    (pair("self"), "not signed by a CA"),
+                                    (self.pairs["foreign"], "not signed by a CA"),
+                                    (pair("server-only"), "not valid for this purpose"),
+                                    (None, "did not present the required certificate")):
             with self.subTest(reason):
                 self.assertFalse(node.serves("api", ClientTls(
                     self.authority.file, "node-1.grey.internal", certificate)))

@@ -151,7 +151,7 @@ class TlsTest(ClusterTest):
             self.assertRegex(self.greyctl(first, "bench", "put", "--duration", "500ms", "--keys", "50"),
                              r"put +\d+ .* 0\n")
             self.assertIn("node-3", certificates)
-            self.assertIn("Next step: none is due", certificates)
+            self.assertIn("Next step: none. To rotate", certificates)
         with self.subTest("metrics are read without TLS, as the guide's prometheus.yml has it"):
             with Client(first.metrics_port) as scraper:
                 self.assertIn(b"grey_tls_expiry_timestamp_seconds", scraper.request(
@@ -162,7 +162,7 @@ class TlsTest(ClusterTest):
                 client.get("a")
             with Client(first.api_port) as client:
                 self.assertEqual(client.get("a").error_code(), "tls_required")
-            wait_until(lambda: "needs one here" in first.log(), 5, "the reason in the log")
+            wait_until(lambda: "the required certificate" in first.log(), 5, "the reason in the log")
         with self.subTest("a node that is killed is missed at once"):
             cluster.nodes[1].kill()
             wait_until(lambda: first.state() == "degraded", 5, "the others miss it")
@@ -185,25 +185,25 @@ class TlsTest(ClusterTest):
 
         def reload(check):
             for node in cluster.nodes:
-                read_before = node.log().count("were read again")
+                read_before = node.log().count("reloaded TLS files")
                 check(node)
                 node.process.send_signal(signal.SIGHUP)
-                wait_until(lambda: node.log().count("were read again") > read_before, 10,
+                wait_until(lambda: node.log().count("reloaded TLS files") > read_before, 10,
                            "the files read again")
 
         def new_leaf(node):
             second.issue(node.id).install(cluster.certificates(node))
 
         with Load(cluster) as load:
-            self.assertIn("none is due", self.greyctl(cluster.nodes[0], "certs", "status"))
+            self.assertIn("none. To rotate", self.greyctl(cluster.nodes[0], "certs", "status"))
             reload(lambda node: cluster.trust(node, self.authority.file, second.file))
-            self.assertIn("Once clients do, too, put certificates", self.greyctl(cluster.nodes[0], "certs", "status"))
+            self.assertIn("Once clients do too, install certificates", self.greyctl(cluster.nodes[0], "certs", "status"))
             reload(new_leaf)
             cluster.client_pair = second.issue("client", "client")
             load.tls = ClientTls.that_trusts_all(cluster.client_pair)
             time.sleep(1)  # connections with the client's old certificate end by themselves
             reload(lambda node: cluster.trust(node, second.file))
-            self.assertIn("none is due", self.greyctl(cluster.nodes[0], "certs", "status"))
+            self.assertIn("none. To rotate", self.greyctl(cluster.nodes[0], "certs", "status"))
             time.sleep(6)  # open connections are looked at within 5 s
         cluster.show_certificates()
         self.assertEqual(load.failures, [])
@@ -254,7 +254,7 @@ class TlsTest(ClusterTest):
             with_tls = cluster.nodes[0]
             with Client(with_tls.api_port, tls=with_tls.plain_tls) as client:
                 notices = client.document("/v1/cluster/status")["notices"]
-            self.assertIn("0 of nodes", " ".join(notices))
+            self.assertIn("0 peer,", " ".join(notices))
             with Client(with_tls.api_port, tls=with_tls.plain_tls) as client:
                 wait_until(lambda: "gossip" not in " ".join(client.document("/v1/cluster/status")["notices"]), 20,
                            "all members to seal their gossip")

@@ -37,8 +37,8 @@ class Upgrade(ClusterTest):
     def check_due(self, due):
         """Every node names those, and nothing else."""
         problem = (", ".join(f"node {node.id}" for node in due) +
-                   ": another build of greyd was installed than the one that runs; restart one node "
-                   "after the other: systemctl restart greyd")
+                   ": a different greyd build is installed; restart the nodes "
+                   "one at a time: systemctl restart greyd")
         for node in self.cluster.nodes:
             document = json.loads(self.status(node, "-o", "json"))
             self.assertEqual((document["state"], document["problems"]),

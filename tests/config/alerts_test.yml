@@ -23,7 +23,7 @@ tests:
         alertname: GreyTermRising
         exp_alerts:
           - exp_labels: {severity: warning, job: grey, group: "7"}
-            exp_annotations: {summary: "Elections follow one another"}
+            exp_annotations: {summary: "Repeated leader elections"}
 
   - interval: 15s
     name: a node that was away, or comes anew, learns a far later term
@@ -90,18 +90,18 @@ tests:
         alertname: GreyCertificateExpires
         exp_alerts:
           - exp_labels: {severity: warning, job: grey, instance: "node-1:10080", file: cert_file}
-            exp_annotations: {summary: "A file of security.tls expires within 30 days"}
+            exp_annotations: {summary: "A file in security.tls expires within 30 days"}
           - exp_labels: {severity: warning, job: grey, instance: "node-2:10080", file: ca_file}
-            exp_annotations: {summary: "A file of security.tls expires within 30 days"}
+            exp_annotations: {summary: "A file in security.tls expires within 30 days"}
       - eval_time: 70m
         alertname: GreyCertificateExpiresSoon
         exp_alerts:
           - exp_labels: {severity: critical, job: grey, instance: "node-2:10080", file: ca_file}
             exp_annotations:
-              summary: "A file of security.tls expires within 7 days: then nodes refuse one another"
+              summary: "A file in security.tls expires within 7 days; nodes will then reject each other"
       - eval_time: 62m
         alertname: GreyCertificateNotUsed
         exp_alerts:
           - exp_labels: {severity: warning, job: grey, instance: "node-3:10080"}
             exp_annotations:
-              summary: "A changed certificate or key cannot be used; the one before it stays in force"
+              summary: "TLS reload failed; the previous certificate and key remain active"

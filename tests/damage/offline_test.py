@@ -101,11 +101,11 @@ class Offline(ClusterTest):
         folder = make_directory("empty-")
         self.addCleanup(os.rmdir, folder)  # fails unless it stays empty
         for arguments, expected, text in (
-                (["fsck"], 64, "say either --config FILE or --data-dir DIR"),
-                (["tidy", "--data-dir", folder], 64, "no offline work named tidy"),
-                (["fsck", "--data-dir", folder, "more"], 64, "fsck takes no"),
-                (["repair", "--data-dir", folder], 65, "is not a data directory of greyd"),
-                (["fsck", "--data-dir", folder + "/none"], 65, "there is no directory")):
+                (["fsck"], 64, "specify either --config FILE or --data-dir DIR"),
+                (["tidy", "--data-dir", folder], 64, "unknown offline operation: tidy"),
+                (["fsck", "--data-dir", folder, "more"], 64, "fsck: unexpected argument"),
+                (["repair", "--data-dir", folder], 65, "is not a greyd data directory"),
+                (["fsck", "--data-dir", folder + "/none"], 65, "no such directory")):
             status, out, err = run(Settings.greyd(), "--offline", *arguments)
             self.assertEqual(status, expected, out + err)
             self.assertIn(text, out)
@@ -117,7 +117,7 @@ class Offline(ClusterTest):
         before = self.digest(node)
         status, text = self.ctl("fsck", node)
         self.assertEqual(status, 2, text)
-        self.assertIn("no other node has a copy: restore a backup", text)
+        self.assertIn("no other node has a replica: restore a backup", text)
         self.assertRegex(text, SEGMENT + r", offset \d+: ")
         status, text = self.ctl("repair", node)
         self.assertEqual(status, 1, text)
@@ -144,7 +144,7 @@ class Offline(ClusterTest):
         flip(self.path(node, SEGMENT), 60)
         text = self.accept_loss(node)
         self.assertNotIn("are lost", text, "the engine had everything, which the log cannot know")
-        self.assertIn("writes may be lost, of shards 0, 1, 2, 3", text)
+        self.assertIn("writes may be lost in shards 0, 1, 2, 3", text)
         with node.client() as client:
             for number in range(20):
                 self.assertEqual(client.get(f"key{number}").body, b"value")
@@ -158,7 +158,7 @@ class Offline(ClusterTest):
         self.assertEqual(status, 1, text)
         self.assertIn("greyctl repair --accept-loss", text)
         text = self.accept_loss(node)
-        self.assertRegex(text, r"the writes before \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC are lost, of "
+        self.assertRegex(text, r"writes before \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC are lost in "
                                r"shards 0, 1, 2, 3")
         with node.client() as client:
             self.assertEqual(client.get("key7").body, b"new", "the log still has it")
@@ -262,7 +262,7 @@ class Offline(ClusterTest):
             self.assertIn(SEGMENT, file.read())
         status, text = self.ctl("fsck", node)
         self.assertEqual(status, 0, text)
-        self.assertIn("the other replicas bring this node up to date", text)
+        self.assertIn("the node catches up from other replicas", text)
         node.start()
         self.cluster.wait_healthy(limit_s=60)
         with node.client() as client:
