@@ -1,4 +1,4 @@
-// Passes contacts with other clusters from the links, on any loop, to the observer on loop 0.
+// Passes contacts with unknown nodes from the links, on any loop, to the observers on loop 0.
 #ifndef GREY_KERNEL_PEERS_FOREIGN_CONTACTS_H_
 #define GREY_KERNEL_PEERS_FOREIGN_CONTACTS_H_
 
@@ -14,6 +14,15 @@ class ForeignContacts final : public grey::InterfaceOf<grey::ForeignPeers> {
   ForeignContacts(grey::Object* owner, grey::Loop* loop) : InterfaceOf(owner), loop_(loop) {}
 
   void set_observer(grey::ForeignPeerObserver* observer) noexcept override { observer_ = observer; }
+  void set_member_observer(grey::UnknownMemberObserver* observer) noexcept override {
+    member_observer_ = observer;
+  }
+
+  void report_unknown_member(const grey::PeerInfo& caller) {
+    grey::post(loop_, [this, caller] {
+      if (member_observer_) member_observer_->on_unknown_member(&caller);
+    });
+  }
 
   void report_caller(const grey::PeerInfo& caller) {
     grey::post(loop_, [this, caller] {
@@ -30,6 +39,7 @@ class ForeignContacts final : public grey::InterfaceOf<grey::ForeignPeers> {
  private:
   grey::Loop* loop_;
   grey::ForeignPeerObserver* observer_ = nullptr;
+  grey::UnknownMemberObserver* member_observer_ = nullptr;
 };
 
 }  // namespace greyd

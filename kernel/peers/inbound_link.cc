@@ -162,8 +162,12 @@ void InboundLink::acknowledge() {
   if (!stream_ || retired_ || hello_.info.boot_nonce == 0) return;
   PeerLinks& owner = links_->owner();
   const grey::PeerInfo own = owner.own_info();
+  const bool same_cluster = is_same_cluster(hello_.info, own);
+  // A removed member must learn of its removal even if its feature level is too old by now.
+  const Refusal removed = owner.refusal_of_expelled(hello_.info);
+  if (removed && same_cluster) return refuse(removed);
   if (const Refusal refusal = refusal_of(hello_, own)) return refuse(refusal);
-  if (const Refusal refusal = owner.refusal_of_expelled(hello_.info)) return refuse(refusal);
+  if (removed) return refuse(removed);
   if (owner.is_own(hello_.token)) {
     // This process has dialled itself, sees that from the answer, and closes.
     outsider_ = true;
@@ -172,6 +176,9 @@ void InboundLink::acknowledge() {
   const uint32_t number = owner.number_of(hello_.info, own);
   if (const Refusal refusal = owner.certificate_refusal(stream_.get(), number, &hello_.info)) {
     return refuse(refusal);
+  }
+  if (same_cluster && number == 0 && owner.may_be(hello_.info.number, hello_.info)) {
+    owner.foreign().report_unknown_member(hello_.info);
   }
   if (!owner.may_be_member(stream_.get())) {
     return refuse(

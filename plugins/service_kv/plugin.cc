@@ -37,7 +37,7 @@ GREY_PLUGIN_DESCRIPTOR(
           .allowed = "0s..1h",
           .documentation = "How long an empty node that would bootstrap a cluster alone first "
                            "listens for members of an existing one. If a member dials it, it "
-                           "does not bootstrap."},
+                           "does not bootstrap. With several bootstrap peers, a third of this."},
          {.name = "wiped_after",
           .type = "duration",
           .default_text = "1m",

@@ -108,9 +108,10 @@ Status KvPlugin::start(ErrorText* error) noexcept {
       std::make_unique<Gatherer>(&shared_, yaml_, genesis_.get(), needed<Membership>(host()));
   scheduler_ = std::make_unique<Scheduler>(&shared_, control_.get(), gatherer_.get());
   cluster_verbs_ = std::make_unique<ClusterVerbs>(&shared_, control_.get(), scheduler_.get());
-  recovery_ = std::make_unique<Recovery>(&shared_, control_.get());
   admissions_ = std::make_unique<Admissions>(&shared_, control_.get(), scheduler_.get());
-  introductions_ = std::make_unique<Introductions>(host(), control_.get());
+  introductions_ = std::make_unique<Introductions>(host(), control_.get(), yaml_.peers);
+  recovery_ =
+      std::make_unique<Recovery>(&shared_, control_.get(), introductions_->unknown_members());
   wiped_members_ =
       std::make_unique<WipedMembers>(&shared_, control_.get(), scheduler_.get(),
                                      config->duration_ns("wiped_after", kWipedAfterNs));

@@ -104,6 +104,7 @@ class MemberSafety(ClusterTest):
             node.start()
         for node in cluster.nodes:
             wait_for_status(node, "problems", "split brain")
+        self.assertEqual(founder.state(), "degraded")
 
         # The remedy wipes a member that is still joining.
         wipe(founder)
@@ -113,6 +114,38 @@ class MemberSafety(ClusterTest):
         with founder.client() as client:
             self.assertEqual(client.get("owner").body, b"first")
         wait_for_status(others[0], "problems", "[]")
+
+    def test_a_node_that_the_write_quorum_needs_is_not_replaced(self):
+        cluster = self.make_cluster(3, {**FEW_SHARDS, "write_quorum: 2": "write_quorum: 3"}).start()
+        cluster.wait_healthy(LIMIT_S)
+        first, _, down = cluster.nodes
+        down.kill()
+        replace = ("cluster", "replace-member", down.id, address_of(Node(cluster, 3)))
+        wait_until(lambda: "lower it first" in greyctl(first, *replace, "--plan")[1], LIMIT_S,
+                   lambda: greyctl(first, *replace, "--plan"), 0.2)
+        self.assertEqual(greyctl(first, *replace, limit_s=20)[0], 1)
+        down.start()
+        cluster.wait_healthy(LIMIT_S)
+
+    def test_a_node_that_missed_every_replacement_does_not_recover_alone_and_can_rejoin(self):
+        cluster = self.make_cluster(3, {**FEW_SHARDS, **DEFAULT_REPLICATION}).start()
+        cluster.wait_healthy(LIMIT_S)
+        stranded, *founders = cluster.nodes
+        self.assertEqual(stranded.stop(), 0)
+        successors = [new_node(cluster, founders).start() for _ in founders]
+        for founder, successor in zip(founders, successors):
+            self.succeed(founder, "replace-member", founder.id, address_of(successor))
+            founder.kill()
+        stranded.start()
+        wait_for_status(stranded, "problems", "member list is outdated")
+        status, output = greyctl(stranded, "recover", "plan", "--lost", "node-2,node-3")
+        self.assertEqual(status, 1, output)
+        self.assertIn("cluster.bootstrap_peers", output)
+
+        stranded.kill()
+        set_bootstrap_peers(stranded, successors[:1])
+        cluster.wait_healthy(LIMIT_S, [stranded.start(), *successors])
+        self.assertEqual(members_of(stranded)[stranded.id]["number"], 1)
 
     def test_a_node_reports_its_own_removal_and_stale_peers_are_named(self):
         cluster = self.make_cluster(3, {**FEW_SHARDS, **DEFAULT_REPLICATION}, QUICK_READMISSION).start()

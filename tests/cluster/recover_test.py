@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import time
 
+from corrupt_replica_test import flip_bit
 from harness import SOURCE_DIR, ClusterTest, Settings, main, shard_tags, wait_until
 
 SHARDS = 5
@@ -56,8 +57,8 @@ def problems(node):
 
 
 class Recover(ClusterTest):
-    def start(self, count, more=""):
-        self.cluster = self.make_cluster(count, replace={"shards: 32": f"shards: {SHARDS}"}, more=more).start()
+    def start(self, count, more="", replace=None):
+        self.cluster = self.make_cluster(count, {"shards: 32": f"shards: {SHARDS}", **(replace or {})}, more).start()
         self.cluster.wait_healthy(PATIENCE_S)
         self.greyctl(self.cluster.nodes[0], "cluster finalize")
         self.revisions = write_all(self.cluster.nodes[0], "kept")
@@ -128,7 +129,7 @@ class Recover(ClusterTest):
             self.assertEqual(len(client.scan_all(prefix="bulk/", keys_only="true")[0]), 400)
 
     def test_a_survivor_that_lacks_writes_and_crashes_after_each_step(self):
-        *lost, survivor = self.start(3)
+        *lost, survivor = self.start(3, replace={"engine: rocksdb": "engine: lmdb"})
         survivor.kill()
         for _ in range(10):
             self.revisions = write_all(lost[0], "lost")
@@ -198,6 +199,29 @@ class Recover(ClusterTest):
         self.greyctl(intact, "cluster set replication_factor=2")
         self.cluster.wait_healthy(PATIENCE_S, [emptied, intact])
         self.assertEqual(read_all(emptied), ["kept"] * SHARDS)
+
+    def test_writes_that_only_a_corrupt_survivor_has_are_kept(self):
+        five = {"replication_factor: 3": "replication_factor: 5", r" *write_quorum:.*\n": "", r" *read_quorum:.*\n": ""}
+        corrupt, behind, *lost = self.start(5, "\nplugins:\n  options:\n    rocksdb: {compression: none}\n", five)
+        values = {f"{KEYS[0]}/{number:02}": os.urandom(8000).hex() for number in range(20)}
+        for key, value in values.items():
+            served(corrupt, "put", key, value)
+        self.greyctl(corrupt, "cluster verify")
+        self.assertEqual(behind.stop(), 0)
+        write_all(corrupt, "later")
+        self.assertEqual(corrupt.stop(), 0)
+        victim = f"{KEYS[0]}/10"
+        flip_bit(corrupt, values[victim][:40])
+        for node in lost:
+            node.kill()
+        restart(corrupt)
+        with corrupt.client() as client:
+            wait_until(lambda: client.get(victim, "?consistency=stale").status == 500, PATIENCE_S, "a read error")
+        restart(behind)
+        self.follow("Apply the plan", behind, self.plan(behind, lost)["digest"])
+        wait_until(lambda: "was rebuilt" in corrupt.log(), PATIENCE_S, lambda: problems(corrupt))
+        self.assertEqual(read_all(behind), ["later"] * SHARDS)
+        self.assertEqual(served(corrupt, "get", victim).body.decode(), values[victim])
 
     def test_the_documented_stale_backup_and_restore(self):
         survivor, *lost = self.start(3)

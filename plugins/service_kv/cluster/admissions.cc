@@ -127,6 +127,8 @@ void Admissions::judge(const Newcomer& newcomer) {
     if (!latest) return probed_.clear();  // another node leads now
     const QuorumCheck quorums = check_quorums(now, latest->seen);
     if (!quorums.safe()) return note(quorums.reason, !quorums.lost.empty());
+    const std::string why = why_not_give_up(now, latest->seen, old);
+    if (!why.empty()) return note(why, false);
   }
   const uint64_t replicas = latest && leaving ? groups_on(now, latest->seen, old) : 0;
   const auto edit = [=, id = last_job_, address = probed_,

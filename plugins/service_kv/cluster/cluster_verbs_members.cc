@@ -136,13 +136,14 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
   }
   const Observations& seen = scheduler_->latest()->seen;
   const uint32_t number = old ? old->number : 0;
+  const bool dead = number != 0 && !seen.heard.contains(number);
+  const std::string why = dead ? why_not_give_up(*state(), seen, number) : "";
   if (flag_at(fields_of(request.body), "plan")) {
-    const bool dead = number != 0 && !seen.heard.contains(number);
-    const std::string why = dead ? why_not_give_up(*state(), seen, number) : "";
     return done(plan_of(why, groups_on(*state(), seen, number), dead, number));
   }
   const std::string outage = check_quorums(*state(), seen).refusal();
   if (!outage.empty() && !runs) return done(unsafe(outage));
+  if (!why.empty() && !runs) return done(unsafe(why));
   const auto invite = [address, runs, number, now_ms = shared_->host->clock()->wall_ms()](
                           ControlState* state, std::string* refusal) {
     const Job* newest = latest_job(*state, JobKind::replace, address);

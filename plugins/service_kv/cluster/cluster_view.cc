@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/split_guard.h"
+
 namespace grey::kv {
 namespace {
 
@@ -64,6 +66,17 @@ void look_at_leader(const ClusterView& view, GroupSummary* out) {
   out->fault_tolerance = std::min(before.tolerance(wanted), after.tolerance(wanted));
 }
 
+// The caller is unverified, so it counts only against a cluster that one node bootstrapped alone.
+bool may_be_split_off(const ClusterView& view) {
+  if (view.topology->record.settings.nodes() != 1) return false;
+  for (const auto& [number, node] : view.reports) {
+    for (const NodeNotice& notice : node.notices) {
+      if (notice.topic == kForeignCallerTopic) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 bool is_whole(const GroupReport& leader, const ReplicaReport& replica) {
@@ -110,7 +123,7 @@ GroupSummary summarize(const ClusterView& view, uint32_t group) {
 
 ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& groups) {
   if (!view.topology || groups.empty()) return ClusterState::unavailable;
-  ClusterState state = ClusterState::healthy;
+  ClusterState state = may_be_split_off(view) ? ClusterState::degraded : ClusterState::healthy;
   for (const GroupSummary& group : groups) {
     ClusterState own = ClusterState::healthy;
     if (!group.writable || group.leader->no_space || group.good_voters == 0) {

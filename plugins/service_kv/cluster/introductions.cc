@@ -11,12 +11,13 @@ constexpr uint64_t kWithoutLeaderNs = 1'000'000'000;
 
 }  // namespace
 
-Introductions::Introductions(Host* host, Control* control)
+Introductions::Introductions(Host* host, Control* control, std::vector<std::string> bootstrap_peers)
     : host_(host),
       control_(control),
       loop_(host->loop(0)),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))),
-      known_(host) {}
+      known_(host),
+      unknown_(host, std::move(bootstrap_peers)) {}
 
 void Introductions::set_topology(std::shared_ptr<const Topology> topology) {
   const bool first = !std::exchange(topology_, std::move(topology));
@@ -27,12 +28,15 @@ void Introductions::set_topology(std::shared_ptr<const Topology> topology) {
                   [this](const std::vector<ClusterMember>& members) { control_->meet(members); });
   }
   known_.remember(*topology_);
+  unknown_.set_topology(topology_);
 }
 
 void Introductions::run() noexcept {
   timer_->arm(loop_->now_ns() + kWithoutLeaderNs);
   control_->ask_leader([this](const ControlLeader& leader) {
-    if (timer_ && leader.node == 0) ask();
+    if (!timer_) return;
+    unknown_.set_leaderless(leader.node == 0);
+    if (leader.node == 0) ask();
   });
 }
 
@@ -47,6 +51,9 @@ void Introductions::ask() {
     if (member->number != topology_->own_number) {
       (void)host_->peers()->send(member->number, kChannelService, 0, &part, 1);
     }
+  }
+  for (const auto& [address, number] : unknown_.trusted()) {
+    (void)host_->peers()->send(number, kChannelService, 0, &part, 1);
   }
 }
 
@@ -76,6 +83,7 @@ bool Introductions::on_message(uint32_t from, const PeerInfo* info, ByteView pay
 
 void Introductions::stop() {
   known_.stop();
+  unknown_.stop();
   timer_ = {};
 }
 

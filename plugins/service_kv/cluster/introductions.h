@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "cluster/known_members.h"
+#include "cluster/unknown_members.h"
 #include "control/control.h"
 
 namespace grey::kv {
@@ -16,7 +17,9 @@ namespace grey::kv {
 // Everything on loop 0.
 class Introductions final : private Task {
  public:
-  Introductions(Host* host, Control* control);
+  Introductions(Host* host, Control* control, std::vector<std::string> bootstrap_peers);
+
+  const UnknownMembers* unknown_members() const { return &unknown_; }
 
   void set_topology(std::shared_ptr<const Topology> topology);
   // `info`: of the sender. False: malformed.
@@ -34,6 +37,7 @@ class Introductions final : private Task {
   std::shared_ptr<const Topology> topology_;
   Ref<Timer> timer_;
   KnownMembers known_;
+  UnknownMembers unknown_;
 };
 
 }  // namespace grey::kv

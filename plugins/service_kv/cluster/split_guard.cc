@@ -10,17 +10,13 @@ namespace grey::kv {
 namespace {
 
 constexpr uint64_t kGuardTickNs = 200'000'000;
-// Members redial every 0.5 s, but may spend 1.5 s at a time searching at other addresses.
-constexpr uint64_t kBootstrapWaitNs = 3'000'000'000;
-constexpr uint64_t kSightingNs = 5'000'000'000;
 
-// The address comes from an unverified hello, and ends up in the log and in JSON.
+}  // namespace
+
 std::string printable_address(std::string address) {
   std::erase_if(address, [](char each) { return each <= ' ' || each > '~'; });
   return address;
 }
-
-}  // namespace
 
 SplitGuard::SplitGuard(Host* host, std::vector<std::string> bootstrap_peers)
     : host_(host),
@@ -31,7 +27,9 @@ SplitGuard::SplitGuard(Host* host, std::vector<std::string> bootstrap_peers)
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
   if (!foreign_peers_) return;
   foreign_peers_->set_observer(this);
-  wait_left_ns_ = host->config()->duration_ns("bootstrap_wait", kBootstrapWaitNs);
+  wait_left_ns_ = host->config()->duration_ns("bootstrap_wait", kRedialWindowNs);
+  // Several empty peers are almost always a new cluster, so they wait for one or two redials only.
+  if (bootstrap_peers_.size() > 1) wait_left_ns_ /= 3;
   schedule();
 }
 
@@ -46,7 +44,7 @@ std::string SplitGuard::veto(bool alone, LogLevel* level) const {
            " in cluster.bootstrap_peers and restart. To start a new cluster, first remove this "
            "node from the old one or stop that cluster, then restart";
   }
-  if (!alone || wait_left_ns_ == 0) return "";
+  if (wait_left_ns_ == 0) return "";
   *level = LogLevel::info;
   return "the data directory is empty: listening for members of an existing cluster before "
          "bootstrapping a new one (plugins.options.kv.bootstrap_wait)";

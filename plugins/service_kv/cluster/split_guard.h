@@ -18,6 +18,15 @@
 
 namespace grey::kv {
 
+// Members redial every 0.5 s, but may spend 1.5 s at a time searching at other addresses.
+inline constexpr uint64_t kRedialWindowNs = 3'000'000'000;
+// How long a caller counts as present after its last dial.
+inline constexpr uint64_t kSightingNs = 5'000'000'000;
+inline constexpr char kForeignCallerTopic[] = "cluster.foreign_caller";
+
+// For an address that comes from an unverified hello, and ends up in the log and in JSON.
+std::string printable_address(std::string address);
+
 // Everything on loop 0.
 class SplitGuard final : private ForeignPeerObserver, private Task {
  public:
@@ -60,7 +69,7 @@ class SplitGuard final : private ForeignPeerObserver, private Task {
   uint64_t wait_left_ns_ = 0;
   std::shared_ptr<const Topology> topology_;
   std::optional<Caller> caller_;  // the first of the latest sighting
-  Sighting inbound_{.topic = "cluster.foreign_caller"};
+  Sighting inbound_{.topic = kForeignCallerTopic};
   Sighting outbound_{.topic = "cluster.foreign_member"};
 };
 

@@ -50,9 +50,10 @@ Document apply_progress(const RecoveryPlan& plan, const ApplyStep& step) {
 
 }  // namespace
 
-Recovery::Recovery(RouterShared* shared, Control* control)
+Recovery::Recovery(RouterShared* shared, Control* control, const UnknownMembers* unknown)
     : shared_(shared),
       control_(control),
+      unknown_(unknown),
       loop_(shared->host->loop(0)),
       surveyor_(shared, control),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
@@ -85,6 +86,7 @@ void Recovery::start_plan(const VerbRequest& request, Done done) {
   const std::vector<std::string> lost = node_ids_in(fields_of(request.body)["lost"]);
   if (lost.empty()) return done(bad_recovery_request("\"lost\" must be a list of node ids"));
   const auto evaluate = [this, lost](const Survey& survey) -> Response {
+    if (const std::string doubt = unknown_->doubt(); !doubt.empty()) return {unsafe(doubt)};
     RecoveryPlan plan;
     const Objection objection = make_recovery_plan(*topology_, survey, lost, &plan);
     if (objection) return {unsafe(objection.message), !objection.transient};
@@ -112,6 +114,7 @@ void Recovery::start_apply(const VerbRequest& request, Done done) {
 
 Recovery::Response Recovery::apply(const Survey& survey, const RecoveryPlan& plan,
                                    bool accept_empty) {
+  if (const std::string doubt = unknown_->doubt(); !doubt.empty()) return {unsafe(doubt)};
   ApplyStep step = next_apply_step(*topology_, survey, plan, accept_empty);
   if (step.objection) return {unsafe(step.objection.message), !step.objection.transient};
   orders_.merge(step.orders);

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "cluster/relay.h"
+#include "cluster/unknown_members.h"
 #include "control/control.h"
 #include "recovery/plan.h"
 #include "recovery/surveyor.h"
@@ -20,7 +21,7 @@ class Recovery final : private Task {
  public:
   using Done = std::function<void(Document)>;
 
-  Recovery(RouterShared* shared, Control* control);
+  Recovery(RouterShared* shared, Control* control, const UnknownMembers* unknown);
 
   static bool knows(std::string_view name);
 
@@ -56,6 +57,7 @@ class Recovery final : private Task {
 
   RouterShared* shared_;
   Control* control_;
+  const UnknownMembers* unknown_;
   Loop* loop_;
   std::shared_ptr<const Topology> topology_;
   Surveyor surveyor_;

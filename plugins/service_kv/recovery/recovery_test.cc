@@ -78,6 +78,15 @@ TEST_F(RecoveryTest, ChoosesTheLatestTermAndReportsWhatIsMissing) {
   EXPECT_EQ(plan.groups[0].complete_until_ms, 0u);
 }
 
+TEST_F(RecoveryTest, ACorruptReplicaIsTheSourceOnlyIfItsLogIsLonger) {
+  shard_on(1).corrupt = true;
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_EQ(plan.groups[1].source, "node-2");
+  ++shard_on(1).last.index;
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_EQ(plan.groups[1].source, "node-1");
+}
+
 TEST_F(RecoveryTest, AQuorumNeedsBothHalvesOfAJointConfiguration) {
   using enum ReplicaRole;
   const auto groups_planned_for = [this](const std::vector<ReplicaPlacement>& configuration) {

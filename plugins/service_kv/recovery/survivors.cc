@@ -63,8 +63,9 @@ bool Survivors::settled() const {
 
 const SurveyedReplica* Survivors::best() const {
   // Only durable properties count, so that restarting a survivor does not change the choice.
+  // A corrupt engine leaves the log intact, and that log may hold the only copy of recent writes.
   const auto rank = [](const SurveyedReplica* each) {
-    return std::tuple(!each->corrupt, each->last, !considers_removed(*each, each->id));
+    return std::tuple(each->last, !each->corrupt, !considers_removed(*each, each->id));
   };
   const SurveyedReplica* best = nullptr;
   for (const SurveyedReplica* each : replicas) {

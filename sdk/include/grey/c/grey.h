@@ -113,6 +113,7 @@ struct grey_peer_handler;
 struct grey_probe_done;
 struct grey_peers;
 struct grey_foreign_peer_observer;
+struct grey_unknown_member_observer;
 struct grey_foreign_peers;
 struct grey_log_entries_done;
 struct grey_group_log;
@@ -1503,12 +1504,23 @@ struct grey_foreign_peer_observer {
   const struct grey_foreign_peer_observer_functions *functions;
 };
 
+struct grey_unknown_member_observer_functions {
+  void *(*extension)(struct grey_unknown_member_observer *self, const char *interface_id);
+  void (*on_unknown_member)(struct grey_unknown_member_observer *self, const struct grey_peer_info
+      *caller);
+};
+struct grey_unknown_member_observer {
+  const struct grey_unknown_member_observer_functions *functions;
+};
+
 #define GREY_FOREIGN_PEERS_ID "grey.host.foreign_peers/1"
 struct grey_foreign_peers_functions {
   struct grey_object *(*query)(struct grey_foreign_peers *self, const char *interface_id);
   void (*retain)(struct grey_foreign_peers *self);
   void (*release)(struct grey_foreign_peers *self);
   void (*set_observer)(struct grey_foreign_peers *self, struct grey_foreign_peer_observer
+      *observer);
+  void (*set_member_observer)(struct grey_foreign_peers *self, struct grey_unknown_member_observer
       *observer);
 };
 struct grey_foreign_peers {

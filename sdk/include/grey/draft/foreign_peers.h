@@ -1,4 +1,4 @@
-// Contacts with clusters that this node is not a member of. Query Peers for this interface.
+// Contacts with nodes that this node does not know as members. Query Peers for this interface.
 #ifndef GREY_DRAFT_FOREIGN_PEERS_H_
 #define GREY_DRAFT_FOREIGN_PEERS_H_
 
@@ -20,12 +20,23 @@ class ForeignPeerObserver : public Handler {
   ~ForeignPeerObserver() = default;
 };
 
+class UnknownMemberObserver : public Handler {
+ public:
+  // A caller has this cluster's id and a number that was never passed to Peers::assign. It was
+  // refused, and `caller` is an unverified claim. Called on loop 0 for each attempt.
+  virtual void on_unknown_member(const PeerInfo* caller) noexcept = 0;
+
+ protected:
+  ~UnknownMemberObserver() = default;
+};
+
 class ForeignPeers : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.host.foreign_peers/1";
 
-  // Set it to null before the observer is destroyed. Loop 0.
+  // Set each to null before the observer is destroyed. Loop 0.
   virtual void set_observer(ForeignPeerObserver* observer) noexcept = 0;
+  virtual void set_member_observer(UnknownMemberObserver* observer) noexcept = 0;
 
  protected:
   ~ForeignPeers() = default;
