@@ -46,6 +46,11 @@ bool PlacerMemory::stuck(uint32_t group, uint32_t node) const {
   return stuck_ns_.contains({group, node});
 }
 
+bool PlacerMemory::stalled_now(uint32_t group, uint32_t node) const {
+  const auto fill = fills_.find({group, node});
+  return fill != fills_.end() && now_ns_ - fill->second.since_ns >= kStuckAfterNs;
+}
+
 bool PlacerMemory::moved_lately(uint32_t group) const {
   const uint64_t moved_ns = shards_[group].moved_ns;
   return moved_ns != 0 && now_ns_ - moved_ns < kPlacerPauseNs;

@@ -25,6 +25,8 @@ class PlacerMemory {
   void see(const ControlState& state, const Observations& seen);
 
   bool stuck(uint32_t group, uint32_t node) const;
+  // Like stuck(), but ignores earlier attempts on that node.
+  bool stalled_now(uint32_t group, uint32_t node) const;
   bool moved_lately(uint32_t group) const;
 
   // Bytes differ by so much that shards are being exchanged, until they differ by little.

@@ -84,8 +84,8 @@ void empty_leaving_nodes(PlacementDraft* draft, std::vector<Blocker>* blockers) 
   for (DraftShard* shard : by_urgency(draft)) {
     lead_elsewhere(draft, shard);
     for (const uint32_t node : std::vector(shard->nodes)) {
-      const bool stuck =
-          !(shard->voters & only(node)) && draft->memory().stuck(shard->group, draft->number(node));
+      const bool stuck = !(shard->voters & only(node)) &&
+                         draft->memory().stalled_now(shard->group, draft->number(node));
       if (stuck || draft->nodes[node].leaves()) move_away(draft, shard, node, blockers);
     }
   }

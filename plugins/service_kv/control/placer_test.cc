@@ -158,6 +158,14 @@ TEST(PlacerTest, WhoTakesInNothingForAMinuteIsGivenUpForTenMinutes) {
   EXPECT_TRUE(cluster.state.groups[1].on(1)) << "not the one that got stuck";
 }
 
+TEST(PlacerTest, ASecondAttemptOnANodeGetsAFullMinute) {
+  PlacedCluster cluster(5, 1, 3);
+  cluster.member(1).state = MemberPhase::draining;
+  size_t moves = 0;
+  for (int looks = 0; looks < 28; ++looks) moves += cluster.look().targets.size();
+  EXPECT_EQ(moves, 4u);
+}
+
 TEST(PlacerTest, AFullDiskTakesNothing) {
   PlacedCluster cluster(5, 1, 3);
   for (const uint32_t node : {4, 5}) cluster.seen.nodes[node].disk_bytes = 1000 << 20;
