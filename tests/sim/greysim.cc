@@ -104,6 +104,10 @@ bool parse(int count, char** arguments, CommandLine* line) {
 }  // namespace
 
 int main(int count, char** arguments) {
+  if (count == 2 && std::strcmp(arguments[1], "--help") == 0) {
+    std::fputs(kUsage, stdout);
+    return 0;
+  }
   CommandLine line;
   if (!parse(count, arguments, &line)) {
     std::fputs(kUsage, stderr);

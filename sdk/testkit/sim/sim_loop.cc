@@ -108,7 +108,7 @@ void SimLoop::plan() {
 void SimLoop::turn() {
   planned_ns_ = UINT64_MAX;
   if (process_->paused_until_ns() > world_->now_ns()) return plan();
-  const std::deque<Action> batch = take_batch();
+  const std::vector<Action> batch = take_batch();
   in_turn_ = true;
   tasks_run_ = batch.size();
   world_->set_current_loop(this);
@@ -123,10 +123,10 @@ void SimLoop::turn() {
   plan();
 }
 
-std::deque<SimLoop::Action> SimLoop::take_batch() {
+std::vector<SimLoop::Action> SimLoop::take_batch() {
   const auto stopped = std::exchange(stopped_, std::nullopt);
   turn_ns_ = stopped ? stopped->clock_ns : process_->node()->clock().monotonic_ns();
-  std::deque<Action> batch = std::exchange(inbox_, {});
+  std::vector<Action> batch = std::exchange(inbox_, {});
   if (!stopped || stopped->events) return batch;
   const auto events = std::stable_partition(batch.begin(), batch.end(),
                                             [](const Action& action) { return !action.is_event; });

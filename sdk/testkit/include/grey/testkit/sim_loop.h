@@ -2,10 +2,10 @@
 #ifndef GREY_TESTKIT_SIM_LOOP_H_
 #define GREY_TESTKIT_SIM_LOOP_H_
 
-#include <deque>
 #include <functional>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "grey/glue/ref.h"
 #include "grey/loop.h"
@@ -64,7 +64,7 @@ class SimLoop final : public Service<Loop> {
   void enqueue(Action action);
   void turn();
   // Of the inbox, what this turn works on.
-  std::deque<Action> take_batch();
+  std::vector<Action> take_batch();
   void run_timers();
   void run_stages();
   // Plans the next turn where there is anything to do.
@@ -86,9 +86,9 @@ class SimLoop final : public Service<Loop> {
     bool events;
   };
   std::optional<Stopped> stopped_;
-  std::deque<Action> inbox_;
-  std::deque<Task*> deferred_[3];
-  std::deque<std::function<void()>> turn_end_;
+  std::vector<Action> inbox_;
+  std::vector<Task*> deferred_[3];
+  std::vector<std::function<void()>> turn_end_;
   std::set<ArmedTimer> armed_;
   std::set<SimTimer*> timers_;  // all there are; never iterated in a way that shows
 };

@@ -52,7 +52,11 @@ class SimWorld {
   bool run_until(uint64_t time_ns, const std::function<bool()>& done);
 
   // Forgets everything planned: the end of the world (SimNode's destructor calls it).
-  void drop_events() { events_.clear(); }
+  void drop_events() {
+    events_.clear();
+    actions_.clear();
+    free_slots_.clear();
+  }
 
   // The loop whose turn runs, or null.
   SimLoop* current_loop() const { return current_loop_; }
@@ -65,11 +69,11 @@ class SimWorld {
     uint64_t time_ns;
     uint64_t sequence;
     const SimLife* life;
-    std::function<void()> action;
+    size_t slot;  // in actions_, which keeps events cheap to move within the heap
   };
-  static bool later(const Event& a, const Event& b) {
+  static constexpr auto later = [](const Event& a, const Event& b) {
     return a.time_ns != b.time_ns ? a.time_ns > b.time_ns : a.sequence > b.sequence;
-  }
+  };
   // Runs the next event if it is due by `time_ns`.
   bool step(uint64_t time_ns);
 
@@ -77,6 +81,8 @@ class SimWorld {
   uint64_t next_sequence_ = 0;
   uint64_t event_count_ = 0;
   std::vector<Event> events_;  // a heap, the next one first
+  std::vector<std::function<void()>> actions_;
+  std::vector<size_t> free_slots_;
   SimRandom random_;
   SimTrace trace_;
   SimLoop* current_loop_ = nullptr;
