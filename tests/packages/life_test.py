@@ -84,20 +84,23 @@ class Life(unittest.TestCase):
         self.check_node(self.property("MainPID"))
         self.check_version(built.VERSION)
 
+    def interrupt_upgrade(self, package, state):
+        """Kills dpkg when it reports the state. Returns whether the upgrade is left unfinished."""
+        self.install(built.VERSION)
+        status, _ = self.node.run(
+            "mkfifo /run/states; exec 3<>/run/states; rm /run/states; "
+            f"dpkg --status-fd 3 -i {package} & "
+            f"sed '/^status: grey-distributed: {state}/q' <&3; kill -9 $!; wait $!")
+        return status == 137 and "installed" not in self.node.check(
+            "dpkg-query -W -f '${db:Status-Status}' grey-distributed").split()
+
     def test_5_a_killed_upgrade_can_be_finished(self):
         package = f"/srv/packages-*/grey-distributed_{built.NEXT_VERSION}_*.deb"
         pid = self.property("MainPID")
         for state in ("half-installed", "unpacked", "half-configured"):
             with self.subTest(state):
-                self.install(built.VERSION)
-                # Killed as soon as dpkg says that it has come there.
-                status, output = self.node.run(
-                    "mkfifo /run/states; exec 3<>/run/states; rm /run/states; "
-                    f"dpkg --status-fd 3 -i {package} & "
-                    f"sed '/^status: grey-distributed: {state}/q' <&3; kill -9 $!; wait $!")
-                self.assertEqual(status, 137, output)
-                self.assertNotIn("installed", self.node.check(
-                    "dpkg-query -W -f '${db:Status-Status}' grey-distributed").split())
+                # On a busy machine dpkg can finish before the signal arrives.
+                self.assertTrue(any(self.interrupt_upgrade(package, state) for _ in range(5)))
                 self.check_node(pid)
                 self.node.check("dpkg --configure -a; dpkg -i " + package)
                 self.check_node(pid)
