@@ -41,6 +41,9 @@ if(CCACHE)
   # The words with which ccache's manual lets it keep what precompiled headers were used for.
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  if(GREY_BUILD_TESTS)  # lets checkouts share the cache; packages keep their source paths
+    list(INSERT CMAKE_CXX_COMPILER_LAUNCHER -1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR})
+  endif()
 endif()
 find_program(MOLD mold)
 if(MOLD)
