@@ -1,9 +1,29 @@
-// A data file that becomes corrupt, while the engine is open or before it starts.
+// A data file that becomes corrupt, while the engine is open or before it starts, and a disk with
+// too little space to copy or flush it.
+#include <fcntl.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
 #include <fstream>
 #include <random>
 
 #include "lmdb_check.h"
+#include "lmdb_import.h"
 #include "testing/engine_fixture.h"
+
+namespace {
+std::atomic<uint64_t> reported_free_bytes{UINT64_MAX};
+}  // namespace
+
+// Replaces the C library's function in this program.
+extern "C" int statvfs(const char* path, struct statvfs* disk) noexcept {
+  const int file = ::open(path, O_PATH | O_CLOEXEC);
+  if (file < 0) return -1;
+  const int code = ::fstatvfs(file, disk);
+  ::close(file);
+  if (code == 0) disk->f_bavail = std::min(disk->f_bavail, reported_free_bytes / disk->f_frsize);
+  return code;
+}
 
 namespace grey::lmdb {
 namespace {
@@ -29,8 +49,40 @@ class CorruptFile : public EngineTest {
       ASSERT_TRUE(flush().ok());
     }
     engine_.reset();
+    image_ = read_file();
+  }
+  void TearDown() override { reported_free_bytes = UINT64_MAX; }
+
+  std::string read_file() const {
     std::ifstream file(path_);
-    image_.assign(std::istreambuf_iterator<char>(file), {});
+    return {std::istreambuf_iterator<char>(file), {}};
+  }
+  int stored_version() const {
+    const std::string bytes = read_file();
+    const auto state = FileState::load(view_of(bytes));
+    PageCursor cursor(*state, kRecordSpace);
+    ByteView record{nullptr, 0};
+    return cursor.get(record_key(RecordTag::format, 0), &record) == 0 ? record.data[0] : 0;
+  }
+  // Zeroes a leaf in the middle of partition 2 and returns one of its keys.
+  std::string lose_leaf() {
+    std::string key = "25" + std::string(300, 'k');
+    const std::string stored = node_prefix(2, 0) + key;
+    for (size_t at = 0; (at = image_.find(stored, at + 1)) != std::string::npos;) {
+      const uint64_t page = at / kPage * kPage;
+      const PageHeader header = read_header(image_state()->page(at / kPage));
+      if (header.flags == kLeafPage && at - page >= header.upper)
+        overwrite(page, std::string(kPage, '\0'));
+    }
+    return key;
+  }
+  Status erase_key(uint32_t partition, uint64_t index, const std::string& key) {
+    const WriteOp erase{WriteKind::erase, 0, view_of(key), {nullptr, 0}};
+    return engine_->write({sizeof(WriteBatch), partition, index, 1, &erase, 1, 0}, true);
+  }
+  void put(uint32_t partition, uint64_t index, const std::string& key) {
+    const std::string& value = model_[partition][key] = "put " + std::to_string(index);
+    ASSERT_TRUE(write(partition, index, {{key, value}}).ok());
   }
 
   void restore() {
@@ -169,7 +221,7 @@ TEST_F(CorruptFile, AStartRefusesItOrReadsItSafely) {
   }
 }
 
-TEST_F(CorruptFile, AnImportThatLostAValueInARewriteDoesNotReplaceThePartition) {
+TEST_F(CorruptFile, ACorruptImportDoesNotReplaceThePartition) {
   restore();
   ASSERT_TRUE(restart().ok());
   ImportRecord record{0, 5, 1, "label", ""};
@@ -179,11 +231,14 @@ TEST_F(CorruptFile, AnImportThatLostAValueInARewriteDoesNotReplaceThePartition) 
   items.emplace_back("imported", view_of(value), false);
   ASSERT_TRUE(engine_->begin_import(1, &record, &ticket).ok());
   ASSERT_TRUE(engine_->add_to_import(1, ticket, record, items).ok());
-  std::ifstream file(path_);
-  image_.assign(std::istreambuf_iterator<char>(file), {});
-  overwrite(image_.find("end of the value"), "x");
-  overwrite(image_state()->meta.free.root * kPage, std::string(kPage, '\0'));  // forces the rewrite
-  EXPECT_EQ(engine_->commit_import(1, ticket, record).code, StatusCode::corruption);
+  overwrite(read_file().find("end of the value"), "x");
+  EXPECT_EQ(engine_->commit_import(1, ticket, record).code, StatusCode::busy);
+  const auto import =
+      Ref<LmdbImport>::adopt(new LmdbImport(engine_.get(), nullptr, 1, record, ticket));
+  ScanItem last{};
+  last.key = last.value = view_of("last");
+  ASSERT_TRUE(import->add(&last, 1, view_of("")).ok());
+  EXPECT_EQ(import->commit().code, StatusCode::busy);
   EXPECT_TRUE(collect(engine_->scan(whole(1))).content == original_[1]);
   replace(1);
 }
@@ -191,27 +246,142 @@ TEST_F(CorruptFile, AnImportThatLostAValueInARewriteDoesNotReplaceThePartition) 
 TEST_F(CorruptFile, LostKeysRemainErrorsAfterARewriteAndARestart) {
   restore();
   ASSERT_TRUE(restart().ok());
-  const std::string key = "25" + std::string(300, 'k');
-  const std::string stored = node_prefix(2, 0) + key;
-  for (size_t at = 0; (at = image_.find(stored, at + 1)) != std::string::npos;) {
-    const uint64_t page = at / kPage * kPage;
-    const PageHeader header = read_header(image_state()->page(at / kPage));
-    if (header.flags == kLeafPage && at - page >= header.upper)
-      overwrite(page, std::string(kPage, '\0'));
-  }
+  const std::string key = lose_leaf();
   const int lost = failed_reads();
   ASSERT_GT(lost, 0);
-  ASSERT_TRUE(write(2, 4, {{key, "new"}}).ok());
+  put(2, 4, key);
   change(1);
   ASSERT_TRUE(flush().ok());
   EXPECT_EQ(engine_->durable_index(1), 5u);
-  EXPECT_EQ(engine_->durable_index(2), 3u);
+  EXPECT_EQ(engine_->durable_index(2), 4u);
   EXPECT_FALSE(engine_->is_corrupt(1));
   EXPECT_TRUE(engine_->is_corrupt(2));
   ASSERT_TRUE(restart().ok());
-  EXPECT_EQ(failed_reads(), lost);
+  EXPECT_EQ(failed_reads(), lost - 1);
   EXPECT_TRUE(std::filesystem::exists(path_ + ".corrupt-1"));
   EXPECT_NE(check_path(path_, Depth::values), "");
+}
+
+TEST_F(CorruptFile, TheFormatIsVersionTwoWhileThereAreGaps) {
+  restore();
+  ASSERT_TRUE(restart().ok());
+  put(2, 4, lose_leaf());
+  ASSERT_TRUE(write(1, 4, {{"large", std::string(2 << 20, 'v')}}).ok() && flush().ok());
+  ASSERT_TRUE(erase_key(1, 5, "large").ok());
+  engine_->reclaim();
+  ASSERT_TRUE(flush().ok() && flush().ok() && restart().ok());
+  EXPECT_EQ(stored_version(), 2);
+  replace(2);
+  EXPECT_EQ(stored_version(), 1);
+}
+
+TEST_F(CorruptFile, WritesIntoGapsAreDurableAndHideNoLostKey) {
+  for (uint64_t seed = first_seed(); seed < first_seed() + 80 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    restore();
+    ASSERT_TRUE(restart().ok());
+    corrupt(seed);
+    std::mt19937_64 random(seed);
+    uint64_t index = 3;
+    for (int round = 0; round < 3; ++round) {
+      for (const auto& [partition, pairs] : original_) {
+        for (const auto& [key, value] : pairs) {
+          const std::string near[] = {key, key + '\0', key.substr(0, kPartBytes), "n" + key,
+                                      key.substr(0, 600) + std::string(500, 'a')};
+          put(partition, ++index, near[random() % 5]);
+          const std::string& erased = near[random() % 5];
+          ASSERT_TRUE(erase_key(partition, ++index, erased).ok());
+          model_[partition].erase(erased);
+        }
+      }
+      ASSERT_TRUE(flush().ok());
+      EXPECT_EQ(engine_->durable_index(3), index);
+      failed_reads();
+    }
+    for (const auto& [partition, pairs] : model_)
+      ASSERT_TRUE(write(partition, ++index, pairs).ok());
+    ASSERT_TRUE(flush().ok());
+    EXPECT_LE(failed_reads(), 6);  // only the scans
+  }
+}
+
+TEST_F(CorruptFile, WithoutSpaceForACopyOnlyTheAffectedPartitionStopsFlushing) {
+  reported_free_bytes = 8 << 20;
+  for (const bool has_intact_replica : {true, false}) {
+    restore();
+    ASSERT_TRUE(restart().ok());
+    put(2, 4, lose_leaf());
+    change(1);
+    ASSERT_TRUE(flush().ok());
+    EXPECT_EQ(engine_->durable_index(1), 5u);
+    EXPECT_EQ(engine_->durable_index(2), 3u);
+    EXPECT_TRUE(engine_->is_corrupt(2));
+    put(2, 5, "buffered");
+    if (has_intact_replica) replace(2);
+    EXPECT_EQ(failed_reads() == 0, has_intact_replica);
+
+    const uint64_t before = reported_free_bytes.exchange(UINT64_MAX);
+    ASSERT_TRUE(flush().ok() && flush().ok());
+    EXPECT_EQ(engine_->durable_index(2), 5u);
+    EXPECT_EQ(check_path(path_, Depth::values).empty(), has_intact_replica);
+    reported_free_bytes = before;
+  }
+}
+
+TEST_F(CorruptFile, ATransientReadErrorLeavesNoTrace) {
+  reported_free_bytes = 8 << 20;
+  restore();
+  ASSERT_TRUE(restart().ok());
+  std::filesystem::resize_file(path_, 2 * kPage);  // reads raise SIGBUS
+  ASSERT_GT(failed_reads(), 0);
+  overwrite(0, image_);
+  change(1);
+  EXPECT_TRUE(flush().ok());
+  EXPECT_EQ(failed_reads(), 0);
+}
+
+TEST_F(CorruptFile, ACleanCheckClearsTheMarkAndResumesFlushes) {
+  reported_free_bytes = 8 << 20;
+  restore();
+  ASSERT_TRUE(restart().ok());
+  put(2, 4, lose_leaf());
+  EXPECT_TRUE(flush().ok());
+  EXPECT_EQ(engine_->verify_partition(2).code, StatusCode::corruption);
+  overwrite(0, image_);
+  EXPECT_TRUE(engine_->verify_partition(2).ok());
+  EXPECT_FALSE(engine_->is_corrupt(2));
+  EXPECT_EQ(engine_->durable_index(2), 4u);
+}
+
+using NearlyFullDisk = CorruptFile;
+
+TEST_F(NearlyFullDisk, ScatteredDeletesAreFlushedInPieces) {
+  constexpr uint64_t kKeys = 12'000;
+  ASSERT_TRUE(restart().ok());
+  Content pairs;
+  for (uint64_t i = 0; i < kKeys; ++i) pairs[std::to_string(i)] = std::string(1000, 'v');
+  ASSERT_TRUE(write(1, 4, pairs).ok() && flush().ok());
+  reported_free_bytes = 0;
+  ASSERT_TRUE(restart().ok());
+  // This does not fit, so the deletes pile up behind it.
+  ASSERT_TRUE(write(1, 5, {{"0", std::string(500'000, 'v')}}).ok());
+  ASSERT_EQ(flush().code, StatusCode::no_space);
+  for (uint64_t i = 0; i < kKeys; ++i) {
+    ASSERT_TRUE(erase_key(1, 6 + i, std::to_string(i * 7919 % kKeys)).ok());
+  }
+  const uint64_t before = std::filesystem::file_size(path_);
+  reported_free_bytes = 8 << 20;
+  ASSERT_TRUE(flush().ok());
+  EXPECT_LT(std::filesystem::file_size(path_), before + (8 << 20));
+  ASSERT_TRUE(restart().ok());
+  EXPECT_TRUE(content(1) == original_[1]);
+}
+
+TEST_F(NearlyFullDisk, ASmallImportFits) {
+  reported_free_bytes = 1 << 20;
+  restore();
+  ASSERT_TRUE(restart().ok());
+  replace(1);
 }
 
 }  // namespace

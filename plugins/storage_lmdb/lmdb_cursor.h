@@ -37,7 +37,6 @@ class PageCursor final : public EntryCursor {
  public:
   // Gap markers of `space` yield kLostKeys. Those of other spaces are ordinary entries.
   PageCursor(const FileState& state, uint32_t space) : state_(state), space_(space) {}
-  void set_space(uint32_t space) { space_ = space; }
 
   int seek(std::string_view target) override;
   int last() override;

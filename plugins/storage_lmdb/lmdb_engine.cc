@@ -103,11 +103,18 @@ int LmdbEngine::find_spaces(const FileState& state) {
       partition.unfinished.emplace();
       known = decode(bytes, &*partition.unfinished);
       named.push_back(partition.unfinished->space);
+    } else if (known && tag == RecordTag::format) {
+      known = decode(bytes, &format_);
     }
     code = known ? cursor.step(true) : MDB_CORRUPTED;
   }
   std::sort(named.begin(), named.end());
   uint32_t highest = named.empty() ? 0 : named.back();
+  // A rewrite may have left no entry of such a space.
+  for (const uint32_t space : format_.spaces_with_gaps) {
+    highest = std::max(highest, space);
+    if (!std::binary_search(named.begin(), named.end(), space)) garbage_.push_back(space);
+  }
   while (code == 0) {
     const uint32_t prefix = static_cast<uint32_t>(big_endian_at(cursor.key(), 0, 4));
     const uint32_t space = prefix & ~kTopBit;
@@ -128,6 +135,13 @@ LmdbEngine::PartitionRef LmdbEngine::find(uint32_t number) {
   const std::shared_lock lock(partitions_mutex_);
   const auto it = partitions_.find(number);
   return it == partitions_.end() ? nullptr : it->second;
+}
+
+std::vector<LmdbEngine::PartitionRef> LmdbEngine::open_partitions() {
+  const std::shared_lock lock(partitions_mutex_);
+  std::vector<PartitionRef> all;
+  for (const auto& [number, partition] : partitions_) all.push_back(partition);
+  return all;
 }
 
 Status LmdbEngine::open_partition(uint32_t number, PartitionState* state) {
@@ -153,9 +167,18 @@ Status LmdbEngine::open_partition(uint32_t number, PartitionState* state) {
 }
 
 // What the tables will cost: their bytes, and for small changes in a large file a page each.
+uint64_t LmdbEngine::flush_cost(uint64_t bytes, uint64_t entries) const {
+  return bytes + std::min(entries, file_.figures().leaf_pages) * file_.page_bytes();
+}
+
 uint64_t LmdbEngine::waiting_bytes() const {
-  const uint64_t pages = std::min<uint64_t>(table_entries_, file_.figures().leaf_pages);
-  return table_bytes_ + pages * file_.page_bytes();
+  return flush_cost(table_bytes_, table_entries_);
+}
+
+// Suspended tables count separately, or they would hold up the other partitions' writes.
+void LmdbEngine::count_buffered(const Partition& partition, uint64_t bytes, uint64_t entries) {
+  (partition.suspended ? suspended_bytes_ : table_bytes_) += bytes;
+  if (!partition.suspended) table_entries_ += entries;
 }
 
 // A full buffer is written while a second one fills.
@@ -181,14 +204,16 @@ Status LmdbEngine::write(const WriteBatch& batch, bool may_wait) {
   if (!fits(kLimits, batch)) return too_large();
   if (const Status room = make_room(may_wait); !room.ok()) return room;
   const std::lock_guard lock(partition->mutex);
-  if (partition->unwritable) return to_status(kLostKeys);
+  if (partition->suspended && suspended_bytes_ >= options_.write_buffer) {
+    return to_status(MDB_CORRUPTED);
+  }
   if (!partition->open) partition->open = std::make_shared<MemTable>();
   MemTable& table = *partition->open;
   const uint64_t bytes = table.bytes(), entries = table.size();
   for (uint32_t i = 0; i < batch.op_count; ++i) table.apply(batch.ops[i]);
   table.note_position(batch.applied_index, batch.applied_term);
-  table_bytes_ += table.bytes() - bytes;
-  table_entries_ += table.size() - entries;
+  count_buffered(*partition, table.bytes() - bytes, table.size() - entries);
+  if (flush_cost(table.bytes(), table.size()) >= max_table_cost_) partition->close_table();
   partition->exists = true;
   partition->position.applied_index = batch.applied_index;
   partition->position.applied_term = batch.applied_term;
@@ -251,8 +276,7 @@ Status LmdbEngine::freeze(uint32_t number, std::shared_ptr<FrozenContent>* out,
   const std::lock_guard lock(partition->mutex);
   FrozenContent::Content content{{}, file_.freeze()};
   if (!content.file) return make_status(StatusCode::busy, "too many views");
-  if (partition->open) partition->closed.push_back({std::move(partition->open), {}});
-  partition->open.reset();
+  partition->close_table();
   for (const ClosedTable& closed : partition->closed) content.tables.push_back(closed.table);
   *position = partition->position;
   *out = std::make_shared<FrozenContent>(position->space, std::move(content));
@@ -274,7 +298,7 @@ void LmdbEngine::statistics(StorageStatistics* out) const {
   const FileFigures figures = file_.figures();
   out->used_bytes = figures.used_bytes + table_bytes_;
   out->live_keys = figures.entries + table_entries_;
-  out->memory_bytes = table_bytes_;
+  out->memory_bytes = table_bytes_ + suspended_bytes_;
 }
 
 // Large values have pages of their own: they count as if they were spread evenly over the file.

@@ -1,8 +1,8 @@
 // The partitions over one LMDB file; what the SDK's calls are made of.
 //
 // Writes go to tables in memory. Now and then, and when it is asked for, one thread brings what has
-// gathered into the file, in one transaction for all partitions, each with its position. So a crash
-// loses the same youngest batches of all of them and nothing else, and no writer waits for a sync.
+// gathered into the file, in one transaction if the disk has the space, each partition with its
+// position. So a crash loses only a partition's youngest batches, and no writer waits for a sync.
 //
 // Threads: write() and freeze() of one partition from one thread at a time (its loop, or a worker
 // on its behalf); everything else from any thread.
@@ -87,24 +87,33 @@ class LmdbEngine {
   Status load(ErrorText* error);
   int find_spaces(const FileState& state);
   PartitionRef find(uint32_t number);
+  std::vector<PartitionRef> open_partitions();
   Status make_room(bool may_wait);
   uint64_t waiting_bytes() const;
   void fit_buffer_to_disk();
-  void uncount_tables(const Partition& partition);
+  uint64_t flush_cost(uint64_t bytes, uint64_t entries) const;
+  void count_buffered(const Partition& partition, uint64_t bytes, uint64_t entries);
+  void count_tables(const Partition& partition, int sign);
   void forget_tables(Partition& partition);
   bool holds_ticket(Partition& partition, uint64_t ticket);
 
   // Like LmdbFile::write, but rewrites the file if corruption is in the way. Needs changing_.
-  Status commit(const LmdbFile::Work& work);
+  // Sets `blocked` and returns `no_space` if the disk is too full for that.
+  Status commit(const LmdbFile::Work& work, bool* blocked = nullptr);
   SalvagePlan plan_salvage();
-  void suspend_writes(Partition& partition);
+  void set_suspended(Partition& partition, bool suspended);
+  void resume_blocked_work();
+  Status verify_space(uint32_t space);
+  Status verify_import(uint32_t number, uint32_t space);
+  bool has_gaps(uint32_t space);
   void mark_corrupt(uint32_t space);
   bool is_marked_corrupt(uint32_t space);
 
   void run();
   Status flush_all();
-  Status flush_once(bool* more);
-  std::vector<Taken> take_tables(bool* more);
+  Status flush_tables(std::vector<Taken>& all);
+  std::vector<Taken> take_tables(uint64_t budget, uint64_t* cost);
+  uint64_t cheapest_table_cost();
   void settle(Taken& taken, const std::shared_ptr<Frozen>& file);
   Status clear_garbage();
   void add_garbage(uint32_t space);
@@ -125,6 +134,8 @@ class LmdbEngine {
   std::atomic<uint64_t> table_bytes_{0};
   std::atomic<uint64_t> table_entries_{0};
   std::atomic<uint64_t> buffer_bytes_{0};  // write_buffer, or less on a nearly full disk
+  std::atomic<uint64_t> max_table_cost_{0};
+  std::atomic<uint64_t> suspended_bytes_{0};  // not part of table_bytes_
 
   std::mutex changing_;  // whoever changes what a partition's space is, or writes its tables
 
@@ -134,6 +145,8 @@ class LmdbEngine {
   std::vector<std::function<void(Status)>> waiting_;
   std::vector<uint32_t> garbage_;  // spaces that no record names
   std::set<uint32_t> corrupt_spaces_;
+  std::set<uint32_t> blocked_garbage_;  // only a rewrite can delete it
+  FormatRecord format_;                 // changing_ is enough to read it, and needed to change it
   Status last_flush_ = ok_status();
   bool reclaim_wanted_ = false;
   bool stopping_ = false;

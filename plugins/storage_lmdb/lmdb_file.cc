@@ -48,8 +48,12 @@ bool refuses_new_data(const std::string& directory, uint64_t bytes) {
   return code == ENOSPC || code == EDQUOT;
 }
 
-int put_format(WriteTxn& txn) {
-  return txn.put(record_key(RecordTag::format, 0), {&kFormatVersion, 1});
+// liblmdb skips the commit of a transaction that has written nothing.
+int touch_format(WriteTxn& txn) {
+  ByteView bytes{nullptr, 0};
+  FormatRecord format;
+  const int code = txn.get(record_key(RecordTag::format, 0), &bytes);
+  return code == 0 && decode(bytes, &format) ? put_format(txn, format) : MDB_CORRUPTED;
 }
 
 }  // namespace
@@ -120,7 +124,7 @@ int LmdbFile::make_first() {
   if (!failure) std::filesystem::create_directories(beside, failure);
   if (failure) return failure.value();
   int code = open_environment(beside, kLeastMapBytes);
-  if (code == 0) code = try_write(put_format);
+  if (code == 0) code = try_write([](WriteTxn& txn) { return put_format(txn, {}); });
   close_environment();
   if (code != 0) return code;
   std::filesystem::rename(beside + kDataName, path_, failure);
@@ -144,7 +148,7 @@ Status LmdbFile::open(const std::string& folder, Host* host, const Settings& set
     code =
         open_environment(folder_, settings.first_map_bytes != 0 ? settings.first_map_bytes : disk);
   }
-  uint8_t version = 0;
+  bool known_version = false;
   if (code == 0) {
     const ReadNow now(this);
     ByteView found{nullptr, 0};
@@ -152,12 +156,13 @@ Status LmdbFile::open(const std::string& folder, Host* host, const Settings& set
     if (code == 0) {
       PageCursor cursor(now.state(), kRecordSpace);
       code = cursor.get(record_key(RecordTag::format, 0), &found);
-      if (code == 0 && found.size == 1) version = found.data[0];
+      FormatRecord format;
+      known_version = code == 0 && decode(found, &format);
     }
     if (code == MDB_NOTFOUND) code = MDB_CORRUPTED;
   }
   Status status = to_status(code);
-  if (code == 0 && version != kFormatVersion) status = to_status(MDB_VERSION_MISMATCH);
+  if (code == 0 && !known_version) status = to_status(MDB_VERSION_MISMATCH);
   if (status.ok()) {
     note_figures();
   } else {
@@ -282,12 +287,25 @@ int LmdbFile::try_write(const Work& work) {
   return code != 0 ? code : load_state();
 }
 
+// If the meta pages or the free list are corrupt, only the state in memory leads to the data.
+bool LmdbFile::is_safe_to_reopen() {
+  const MappedRead guard(&faulted_);
+  if (!env_ || map_file() != 0) return false;
+  const std::shared_ptr<const FileState> found = FileState::load(state()->map);
+  return found && found->checksum == state()->checksum;
+}
+
 Status LmdbFile::write(const Work& work) {
   if (settings_.read_only) return to_status(EROFS);
   const std::lock_guard writer(writer_);
   for (int tries = 0;; ++tries) {
     give_up(false);
     int code = try_write(work);
+    // The read error may have been transient, or on a page that this write does not need.
+    if (code != 0 && faulted_ && is_safe_to_reopen()) {
+      code = reopen(map_bytes_);
+      if (code == 0) code = try_write(work);
+    }
     if (code == 0) {
       ++commits_;
       note_figures();
@@ -309,14 +327,13 @@ Status LmdbFile::write(const Work& work) {
   }
 }
 
+bool LmdbFile::has_space_to_rewrite() const {
+  return disk_bytes(true) >= used_bytes_ + kLeftFree;
+}
+
 Status LmdbFile::rewrite(const SalvagePlan& plan, std::set<uint32_t>* incomplete) {
   const std::lock_guard writer(writer_);
   if (!env_) return to_status(MDB_CORRUPTED);
-  if (disk_bytes(true) < used_bytes_ + kLeftFree) {
-    return make_status(StatusCode::no_space,
-                       "the LMDB file is corrupt and there is no disk space to copy it; stop the "
-                       "node and run greyctl repair");
-  }
   log_line(host_, LogLevel::error, path_, " is corrupt; copying the readable data to a new file");
   const std::string staging = folder_ + kStagingName;
   std::error_code failure;
@@ -375,7 +392,7 @@ void LmdbFile::release_free_pages() {
   if (!supports_holes_ || released_at_commit_ == commits_) return;
   if (free_page_bytes_ < kWorthReleasing) return;
   // The previous meta page still refers to the pages that the last commit freed.
-  const Status written = write(put_format);
+  const Status written = write(touch_format);
   if (written.code == StatusCode::corruption) return;  // the free list may name pages in use
   const bool advanced = written.ok();
   const std::lock_guard writer(writer_);

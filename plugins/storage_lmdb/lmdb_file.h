@@ -99,6 +99,7 @@ class LmdbFile {
   // Replaces a corrupt file with a copy of what is readable; see salvage(). Frozen states end. If
   // anything is missing, the old file stays under another name until discard_originals(). Blocking.
   Status rewrite(const SalvagePlan& plan, std::set<uint32_t>* incomplete);
+  bool has_space_to_rewrite() const;
   void discard_originals();
 
   // The newest state. Null when too many are held.
@@ -123,6 +124,7 @@ class LmdbFile {
   int make_first();
   int reopen(uint64_t map_bytes);
   int try_write(const Work& work);
+  bool is_safe_to_reopen();
   int map_file();
   int load_state();
   std::shared_ptr<const FileState> state() const;

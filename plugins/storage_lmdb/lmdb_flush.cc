@@ -9,6 +9,7 @@ namespace {
 
 constexpr uint64_t kClearedAtOnce = 10'000;  // entries a transaction: writers wait for it
 constexpr uint64_t kSmallestBufferBytes = 4 << 20;
+constexpr uint64_t kSmallestTableCost = 1 << 20;
 constexpr uint64_t kDeleteReserveBytes = 64 << 20;
 
 int put_table(WriteTxn& txn, uint32_t space, const MemTable& table) {
@@ -64,11 +65,12 @@ void LmdbEngine::reclaim() {
   wake_.notify_all();
 }
 
-// A flush is all or nothing: one that outgrows the free space would block the deletes behind it.
+// A table is flushed whole: one that outgrows the free space would block the deletes behind it.
 // Two buffers can be waiting, and the pages of the last two commits are not reusable yet.
 void LmdbEngine::fit_buffer_to_disk() {
-  const uint64_t fitting = std::max(file_.writable_bytes() / 8, kSmallestBufferBytes);
-  buffer_bytes_ = std::min(options_.write_buffer, fitting);
+  const uint64_t fitting = file_.writable_bytes() / 8;
+  buffer_bytes_ = std::min(options_.write_buffer, std::max(fitting, kSmallestBufferBytes));
+  max_table_cost_ = std::max(fitting / 4, kSmallestTableCost);
 }
 
 void LmdbEngine::run() {
@@ -91,7 +93,9 @@ void LmdbEngine::run() {
     lock.unlock();
     Status status = wanted ? flush_all() : ok_status();
     for (const auto& done : waiting) done(status);
-    if (status.ok() && !stopping) status = clear_garbage();
+    if ((status.ok() || status.code == StatusCode::no_space) && !stopping) {
+      if (const Status cleared = clear_garbage(); !cleared.ok()) status = cleared;
+    }
     const bool sound = status.ok() || status.code == StatusCode::no_space;
     if (reclaiming && sound && !stopping) file_.release_free_pages();
     fit_buffer_to_disk();
@@ -102,44 +106,63 @@ void LmdbEngine::run() {
   for (const auto& done : std::exchange(waiting_, {})) done(make_status(StatusCode::cancelled));
 }
 
+// On a nearly full disk this takes several transactions, which reuse each other's freed pages.
 Status LmdbEngine::flush_all() {
-  bool more = true;
-  Status status = ok_status();
-  while (more && status.ok()) status = flush_once(&more);
-  return status;
+  const std::lock_guard changing(changing_);
+  if (file_.has_space_to_rewrite()) resume_blocked_work();
+  for (const PartitionRef& partition : open_partitions()) {
+    const std::lock_guard lock(partition->mutex);
+    if (partition->suspended) continue;
+    partition->close_table();
+    partition->due_tables = partition->closed.size();
+  }
+  for (uint64_t budget = UINT64_MAX;;) {
+    const uint64_t cheapest = cheapest_table_cost();
+    if (cheapest == UINT64_MAX) return ok_status();
+    budget = std::min(budget, file_.writable_bytes() / 4);
+    uint64_t cost = 0;
+    std::vector<Taken> all = take_tables(std::max(budget, cheapest), &cost);
+    // The cost is far too high for adjacent keys, so a table is tried if only its bytes fit.
+    if (all.empty() || !file_.has_room(all.front().tables.front()->bytes())) {
+      return make_status(StatusCode::no_space, "not enough disk space for a flush");
+    }
+    const Status status = flush_tables(all);
+    if (status.ok()) continue;
+    if (status.code != StatusCode::no_space || cost <= cheapest) return status;
+    budget = cost / 4;
+  }
 }
 
-Status LmdbEngine::flush_once(bool* more) {
-  const std::lock_guard changing(changing_);
-  *more = false;
-  std::vector<Taken> all = take_tables(more);
-  if (all.empty()) return ok_status();
-  if (!file_.has_room(waiting_bytes())) {
-    return make_status(StatusCode::no_space, "not enough disk space for a flush");
-  }
-  Partition* unwritable = nullptr;
-  const Status status = commit([&](WriteTxn& txn) {
+// Also returns ok if it has suspended a partition instead; the other tables are then still due.
+Status LmdbEngine::flush_tables(std::vector<Taken>& all) {
+  const Taken* failed = nullptr;
+  const auto work = [&](WriteTxn& txn) {
     int code = 0;
     for (const Taken& taken : all) {
-      txn.set_space(taken.position.space);
+      txn.preserve_gaps(has_gaps(taken.position.space));
       for (const auto& table : taken.tables) {
         if (code == 0) code = put_table(txn, taken.position.space, *table);
       }
+      failed = code != 0 ? &taken : nullptr;
       const uint32_t number = taken.partition->number;
       if (code == 0) {
         const std::string record = encode(taken.position);
         code = txn.put(record_key(RecordTag::position, number), view_of(record));
       }
       if (code == 0 && taken.overtakes) code = erase_record(txn, RecordTag::import, number);
-      if (code == kLostKeys) unwritable = taken.partition.get();
       if (code != 0) break;
     }
     return code;
-  });
-  if (unwritable) {
-    suspend_writes(*unwritable);
-    *more = true;
+  };
+  bool blocked = false;
+  const Status status = commit(work, &blocked);
+  if (blocked && failed) {
+    set_suspended(*failed->partition, true);
     return ok_status();
+  }
+  // The corrupt page is one that all partitions need.
+  if (blocked) {
+    for (const Taken& taken : all) mark_corrupt(taken.position.space);
   }
   if (!status.ok()) return status;
   const std::shared_ptr<Frozen> file = file_.freeze();
@@ -147,32 +170,43 @@ Status LmdbEngine::flush_once(bool* more) {
   return ok_status();
 }
 
-// All that has gathered; but no further than a view shows, so that the file alone will say the same
-// as the view: then that holds on to no tables any more.
-std::vector<LmdbEngine::Taken> LmdbEngine::take_tables(bool* more) {
-  std::vector<PartitionRef> partitions;
-  {
-    const std::shared_lock lock(partitions_mutex_);
-    for (const auto& [number, partition] : partitions_) partitions.push_back(partition);
-  }
-  std::vector<Taken> all;
-  for (const PartitionRef& partition : partitions) {
+// Among the oldest due tables of the partitions. UINT64_MAX if none is due.
+uint64_t LmdbEngine::cheapest_table_cost() {
+  uint64_t cheapest = UINT64_MAX;
+  for (const PartitionRef& partition : open_partitions()) {
     const std::lock_guard lock(partition->mutex);
-    if (partition->unwritable) continue;
-    auto& closed = partition->closed;
-    if (partition->open) closed.push_back({std::move(partition->open), {}});
-    partition->open.reset();
-    if (closed.empty()) continue;
-    const auto last = std::find_if(closed.begin(), std::prev(closed.end()), has_views);
-    *more = *more || std::next(last) != closed.end();
+    if (partition->due_tables == 0) continue;
+    const MemTable& table = *partition->closed.front().table;
+    cheapest = std::min(cheapest, flush_cost(table.bytes(), table.size()));
+  }
+  return cheapest;
+}
+
+// The oldest due tables that fit the budget; but no further than a view shows, so that the file
+// alone will say the same as the view: then that holds on to no tables any more.
+std::vector<LmdbEngine::Taken> LmdbEngine::take_tables(uint64_t budget, uint64_t* cost) {
+  std::vector<Taken> all;
+  uint64_t bytes = 0;
+  uint64_t entries = 0;
+  for (const PartitionRef& partition : open_partitions()) {
+    const std::lock_guard lock(partition->mutex);
     Taken taken{partition, {}, partition->position, false};
-    for (auto it = closed.begin(); it != std::next(last); ++it) taken.tables.push_back(it->table);
-    taken.position.applied_index = last->table->applied_index();
-    taken.position.applied_term = last->table->applied_term();
+    for (size_t i = 0; i < partition->due_tables; ++i) {
+      const ClosedTable& closed = partition->closed[i];
+      if (flush_cost(bytes + closed.table->bytes(), entries + closed.table->size()) > budget) break;
+      bytes += closed.table->bytes();
+      entries += closed.table->size();
+      taken.tables.push_back(closed.table);
+      if (has_views(closed)) break;
+    }
+    if (taken.tables.empty()) continue;
+    taken.position.applied_index = taken.tables.back()->applied_index();
+    taken.position.applied_term = taken.tables.back()->applied_term();
     taken.overtakes = partition->overtaken &&
                       taken.position.applied_index >= partition->unfinished->applied_index;
     all.push_back(std::move(taken));
   }
+  *cost = flush_cost(bytes, entries);
   return all;
 }
 
@@ -185,6 +219,7 @@ void LmdbEngine::settle(Taken& taken, const std::shared_ptr<Frozen>& file) {
     if (view && file) view->settle(file);
   }
   partition.closed.erase(partition.closed.begin(), behind);
+  partition.due_tables -= taken.tables.size();
   for (const auto& table : taken.tables) {
     table_bytes_ -= table->bytes();
     table_entries_ -= table->size();
@@ -213,14 +248,28 @@ Status LmdbEngine::clear_garbage() {
   }
   const std::lock_guard changing(changing_);
   bool left = true;
-  const Status status =
-      commit([&](WriteTxn& txn) { return tree_clear(txn, space, kClearedAtOnce, &left); });
+  const auto work = [&](WriteTxn& txn) {
+    const int code = tree_clear(txn, space, kClearedAtOnce, &left);
+    FormatRecord format = format_;
+    if (code != 0 || left || format.spaces_with_gaps.erase(space) == 0) return code;
+    return put_format(txn, format);
+  };
+  bool blocked = false;
+  const Status status = commit(work, &blocked);
+  if (blocked) {
+    log_line(host_, LogLevel::warning, "cannot delete replaced data: ", status.text);
+    const std::lock_guard lock(flush_mutex_);
+    std::erase(garbage_, space);
+    blocked_garbage_.insert(space);
+    return ok_status();
+  }
   if (!status.ok() || left) return status;
   {
     const std::lock_guard lock(flush_mutex_);
     std::erase(garbage_, space);
     corrupt_spaces_.erase(space);
-    if (!corrupt_spaces_.empty()) return ok_status();
+    format_.spaces_with_gaps.erase(space);
+    if (!format_.spaces_with_gaps.empty()) return ok_status();
   }
   file_.discard_originals();
   return ok_status();

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,7 @@
 namespace grey::lmdb {
 
 inline constexpr uint8_t kFormatVersion = 1;
+inline constexpr uint8_t kFormatVersionWithGaps = 2;
 inline constexpr uint8_t kPositionVersion = 1;
 inline constexpr uint8_t kImportVersion = 1;
 
@@ -67,6 +69,14 @@ inline bool is_top_link(std::string_view stored_key) {
          (big_endian_at(stored_key, 0, kRegionBytes) & kTopBit) != 0;
 }
 
+// The longest keys are links, which end with a zero byte.
+inline std::string stored_key_after(std::string key) {
+  constexpr size_t kLongestStoredKey = 511;
+  if (key.size() < kLongestStoredKey) return key + '\0';
+  ++key.back();
+  return key;
+}
+
 enum class RecordTag : char { format = 0, position = 1, import = 2 };
 
 // Space 0 holds what the engine keeps for itself.
@@ -75,6 +85,26 @@ inline std::string record_key(RecordTag tag, uint32_t partition) {
   key.push_back(static_cast<char>(tag));
   append_big_endian(key, partition, 4);
   return key;
+}
+
+// A release that knows only version 1 would report the keys in a gap as absent.
+struct FormatRecord {
+  std::set<uint32_t> spaces_with_gaps;
+};
+
+inline std::string encode(const FormatRecord& record) {
+  std::string bytes;
+  WireWriter writer(&bytes);
+  writer.number(record.spaces_with_gaps.empty() ? kFormatVersion : kFormatVersionWithGaps);
+  for (const uint32_t space : record.spaces_with_gaps) writer.number(space);
+  return bytes;
+}
+inline bool decode(ByteView bytes, FormatRecord* record) {
+  WireReader reader(bytes);
+  const auto version = reader.number<uint8_t>();
+  if (version != kFormatVersionWithGaps) return version == kFormatVersion && reader.done();
+  while (reader.remaining() >= 4) record->spaces_with_gaps.insert(reader.number<uint32_t>());
+  return reader.done();
 }
 
 // What the partition holds, and up to where of the log.
@@ -156,8 +186,8 @@ inline uint32_t rest_checksum(ByteView value) {
   return crc32c({value.data + kHeadBytes, value.size - kHeadBytes});
 }
 
-// The value of an entry that marks missing keys between its neighbours: an empty value with an
-// inverted checksum. A release that does not know markers therefore reports corruption.
+// The value of an entry that marks a gap: keys from its own up to the next entry's may be lost.
+// It is an empty value with an inverted checksum.
 inline std::string gap_marker(std::string_view key) {
   std::string stored;
   WireWriter(&stored).number<uint32_t>(~head_checksum(key, view_of(std::string_view(""))));

@@ -11,7 +11,6 @@ namespace {
 constexpr uint64_t kStoredAtOnce = 8 << 20;
 
 int put_items(WriteTxn& txn, uint32_t space, const std::vector<Change>& items) {
-  txn.set_space(space);
   int code = 0;
   for (const Change& item : items) {
     if (code == 0) code = tree_put(txn, space, item.key(), item.value(), true);
@@ -22,6 +21,10 @@ int put_items(WriteTxn& txn, uint32_t space, const std::vector<Change>& items) {
 int put_record(WriteTxn& txn, uint32_t partition, const ImportRecord& record) {
   const std::string bytes = encode(record);
   return txn.put(record_key(RecordTag::import, partition), view_of(bytes));
+}
+
+Status not_switched(Status reason) {
+  return make_status(StatusCode::busy, reason.text);
 }
 
 Status ended() {
@@ -76,8 +79,9 @@ Status LmdbImport::store() {
 // `busy` says that nothing was done, so whatever ends before the switch says so.
 Status LmdbImport::commit() {
   Status status = items_.empty() ? ok_status() : store();
-  if (status.ok()) status = engine_->commit_import(partition_, ticket_, record_);
-  return status.code == StatusCode::no_space ? make_status(StatusCode::busy, status.text) : status;
+  if (!status.ok()) return status.code == StatusCode::failed ? status : not_switched(status);
+  status = engine_->commit_import(partition_, ticket_, record_);
+  return status.code == StatusCode::no_space ? not_switched(status) : status;
 }
 
 Status LmdbEngine::begin_import(uint32_t number, ImportRecord* record, uint64_t* ticket) {
@@ -91,6 +95,7 @@ Status LmdbEngine::begin_import(uint32_t number, ImportRecord* record, uint64_t*
     *record = *there;
   } else {
     record->space = next_space_++;
+    partition->imported_bytes = 0;
   }
   *ticket = partition->import_ticket = next_ticket_++;
   partition->import_index = record->applied_index;
@@ -102,18 +107,25 @@ Status LmdbEngine::add_to_import(uint32_t number, uint64_t ticket, const ImportR
   const std::lock_guard changing(changing_);
   const PartitionRef partition = find(number);
   if (!partition || !holds_ticket(*partition, ticket)) return ended();
-  uint64_t bytes = 2 * options_.write_buffer;  // for flushes, which must go on
+  uint64_t bytes = 0;
   for (const Change& item : items) bytes += item.bytes();
-  if (!file_.has_room(bytes)) {
+  // Flushes must go on, but a small import may be what frees a full disk.
+  const uint64_t headroom = std::min(2 * options_.write_buffer, partition->imported_bytes + bytes);
+  if (!file_.has_room(bytes + headroom)) {
     return make_status(StatusCode::no_space, "not enough disk space for an import");
   }
-  const Status status = commit([&](WriteTxn& txn) {
+  const auto work = [&](WriteTxn& txn) {
+    if (is_marked_corrupt(record.space)) return kLostKeys;
     const int code = put_items(txn, record.space, items);
-    if (code == kLostKeys) mark_corrupt(record.space);
     return code != 0 ? code : put_record(txn, number, record);
-  });
-  if (!status.ok()) return status;
+  };
+  bool blocked = false;
+  const Status status = commit(work, &blocked);
   const std::lock_guard lock(partition->mutex);
+  // Resuming this import would meet the same page again.
+  if (blocked && partition->unfinished) mark_corrupt(partition->unfinished->space);
+  if (!status.ok()) return status;
+  partition->imported_bytes += bytes;
   if (partition->unfinished && partition->unfinished->space != record.space) {
     add_garbage(partition->unfinished->space);
   }
@@ -124,22 +136,27 @@ Status LmdbEngine::add_to_import(uint32_t number, uint64_t ticket, const ImportR
 }
 
 Status LmdbEngine::commit_import(uint32_t number, uint64_t ticket, const ImportRecord& record) {
+  // The switch deletes the old data. Flushes continue during the check.
+  const Status verified = verify_import(number, record.space);
   const std::lock_guard changing(changing_);
   const PartitionRef partition = find(number);
   if (!partition || !holds_ticket(*partition, ticket)) return ended();
+  if (!verified.ok()) return not_switched(verified);
   PositionRecord next;
   {
     const std::lock_guard lock(partition->mutex);
     next = {partition->position.generation + 1, record.space, record.applied_index,
             record.applied_term, record.label};
   }
+  bool incomplete = false;
   const Status status = commit([&](WriteTxn& txn) {
-    if (is_marked_corrupt(record.space)) return kLostKeys;
+    incomplete = is_marked_corrupt(record.space);
+    if (incomplete) return kLostKeys;
     const std::string bytes = encode(next);
     const int code = txn.put(record_key(RecordTag::position, number), view_of(bytes));
     return code != 0 ? code : erase_record(txn, RecordTag::import, number);
   });
-  if (!status.ok()) return status;
+  if (!status.ok()) return incomplete ? not_switched(status) : status;
   const std::lock_guard lock(partition->mutex);
   // Of an import without any items there is no trace in the file, but of one before it.
   if (partition->unfinished && partition->unfinished->space != next.space) {
@@ -162,17 +179,19 @@ bool LmdbEngine::holds_ticket(Partition& partition, uint64_t ticket) {
   return partition.import_ticket == ticket;
 }
 
-void LmdbEngine::uncount_tables(const Partition& partition) {
-  const auto forget = [this](const MemTable& table) {
-    table_bytes_ -= table.bytes();
-    table_entries_ -= table.size();
+// `sign` is 1 to add the partition's tables to the totals, or -1 to subtract them.
+void LmdbEngine::count_tables(const Partition& partition, int sign) {
+  const auto count = [&, factor = static_cast<uint64_t>(sign)](const MemTable& table) {
+    count_buffered(partition, factor * table.bytes(), factor * table.size());
   };
-  for (const ClosedTable& closed : partition.closed) forget(*closed.table);
-  if (partition.open) forget(*partition.open);
+  for (const ClosedTable& closed : partition.closed) count(*closed.table);
+  if (partition.open) count(*partition.open);
 }
 
 void LmdbEngine::forget_tables(Partition& partition) {
-  if (!std::exchange(partition.unwritable, false)) uncount_tables(partition);
+  count_tables(partition, -1);
+  partition.suspended = false;
+  partition.due_tables = 0;
   partition.closed.clear();
   partition.open.reset();
 }

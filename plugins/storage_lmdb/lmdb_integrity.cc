@@ -36,6 +36,11 @@ int verify_records(WriteTxn& txn) {
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
+bool is_suspended(Partition& partition) {
+  const std::lock_guard lock(partition.mutex);
+  return partition.suspended;
+}
+
 uint32_t current_space(Partition& partition) {
   const std::lock_guard lock(partition.mutex);
   return partition.position.space;
@@ -43,19 +48,30 @@ uint32_t current_space(Partition& partition) {
 
 }  // namespace
 
-Status LmdbEngine::commit(const LmdbFile::Work& work) {
+Status LmdbEngine::commit(const LmdbFile::Work& work, bool* blocked) {
   int code = 0;
   Status status = file_.write([&](WriteTxn& txn) { return code = work(txn); });
   if (status.code != StatusCode::corruption || code == kLostKeys) return status;
+  if (!file_.has_space_to_rewrite()) {
+    if (blocked) *blocked = true;
+    return make_status(StatusCode::no_space,
+                       "the LMDB file is corrupt and there is no disk space to copy it; enlarge "
+                       "the disk, or stop the node and run greyctl repair");
+  }
   std::set<uint32_t> incomplete;
   status = file_.rewrite(plan_salvage(), &incomplete);
-  for (const uint32_t space : incomplete) mark_corrupt(space);
-  return status.ok() ? file_.write(work) : status;
+  {
+    const std::lock_guard lock(flush_mutex_);
+    format_.spaces_with_gaps.merge(incomplete);
+  }
+  if (!status.ok()) return status;
+  resume_blocked_work();
+  return file_.write(work);
 }
 
 SalvagePlan LmdbEngine::plan_salvage() {
   SalvagePlan plan;
-  plan.records[record_key(RecordTag::format, 0)] = std::string(1, kFormatVersion);
+  plan.format = format_;
   const std::shared_lock all(partitions_mutex_);
   for (const auto* partitions : {&partitions_, &stored_}) {
     for (const auto& [number, partition] : *partitions) {
@@ -74,12 +90,28 @@ SalvagePlan LmdbEngine::plan_salvage() {
 }
 
 // The tables stay readable, and the consensus log keeps their entries, because the durable index
-// no longer advances. They stop counting, or they would hold up the other partitions' writes.
-void LmdbEngine::suspend_writes(Partition& partition) {
+// no longer advances. Needs changing_.
+void LmdbEngine::set_suspended(Partition& partition, bool suspended) {
   const std::lock_guard lock(partition.mutex);
-  mark_corrupt(partition.position.space);
-  uncount_tables(partition);
-  partition.unwritable = true;
+  if (partition.suspended == suspended) return;
+  if (suspended) mark_corrupt(partition.position.space);
+  count_tables(partition, -1);
+  partition.suspended = suspended;
+  partition.due_tables = 0;
+  count_tables(partition, 1);
+}
+
+void LmdbEngine::resume_blocked_work() {
+  for (const PartitionRef& partition : open_partitions()) set_suspended(*partition, false);
+  const std::lock_guard lock(flush_mutex_);
+  garbage_.insert(garbage_.end(), blocked_garbage_.begin(), blocked_garbage_.end());
+  blocked_garbage_.clear();
+  wake_.notify_all();
+}
+
+bool LmdbEngine::has_gaps(uint32_t space) {
+  const std::lock_guard lock(flush_mutex_);
+  return format_.spaces_with_gaps.contains(space);
 }
 
 void LmdbEngine::mark_corrupt(uint32_t space) {
@@ -89,7 +121,7 @@ void LmdbEngine::mark_corrupt(uint32_t space) {
 
 bool LmdbEngine::is_marked_corrupt(uint32_t space) {
   const std::lock_guard lock(flush_mutex_);
-  return corrupt_spaces_.contains(space);
+  return corrupt_spaces_.contains(space) || format_.spaces_with_gaps.contains(space);
 }
 
 bool LmdbEngine::is_corrupt(uint32_t number) {
@@ -97,24 +129,55 @@ bool LmdbEngine::is_corrupt(uint32_t number) {
   return partition && is_marked_corrupt(current_space(*partition));
 }
 
-Status LmdbEngine::verify_partition(uint32_t number) {
-  const PartitionRef partition = find(number);
-  if (!partition) return make_status(StatusCode::not_found, "no such partition");
-  if (!options_.read_only) {
-    // Checks what all partitions share: meta pages, free list and records.
-    const std::lock_guard changing(changing_);
-    if (const Status shared = commit(verify_records); !shared.ok()) return shared;
-  }
-  const uint32_t space = current_space(*partition);
+Status LmdbEngine::verify_space(uint32_t space) {
   bool has_links = false;
   int code = verify_region(&file_, region_prefix(space, true), &has_links);
   if (code == 0 && has_links) code = verify_region(&file_, region_prefix(space, false), &has_links);
-  const Status status = to_status(code);
+  return to_status(has_gaps(space) ? kLostKeys : code);
+}
+
+Status LmdbEngine::verify_import(uint32_t number, uint32_t space) {
+  const PartitionRef partition = find(number);
+  if (!partition) return ok_status();
+  {
+    // An import without items has no pages, and must not fail for those of its neighbours.
+    const std::lock_guard lock(partition->mutex);
+    if (!partition->unfinished || partition->unfinished->space != space) return ok_status();
+  }
+  const Status status = verify_space(space);
+  if (status.code == StatusCode::corruption) mark_corrupt(space);
+  return status;
+}
+
+Status LmdbEngine::verify_partition(uint32_t number) {
+  const PartitionRef partition = find(number);
+  if (!partition) return make_status(StatusCode::not_found, "no such partition");
+  bool blocked = false;
+  if (!options_.read_only) {
+    // Checks what all partitions share: meta pages, free list and records.
+    const std::lock_guard changing(changing_);
+    const Status shared = commit(verify_records, &blocked);
+    if (!shared.ok() && !blocked) return shared;
+  }
+  const uint32_t space = current_space(*partition);
+  Status status = blocked ? to_status(MDB_CORRUPTED) : verify_space(space);
+  if (status.ok() && is_suspended(*partition)) {
+    // Only a flush shows whether the error was transient or is in a neighbour's page.
+    {
+      const std::lock_guard changing(changing_);
+      set_suspended(*partition, false);
+    }
+    status = flush_all();
+  }
   const std::lock_guard lock(partition->mutex);
   if (partition->position.space != space) {
     return make_status(StatusCode::busy, "the partition was replaced during the check");
   }
-  if (status.code == StatusCode::corruption) {
+  if (partition->suspended) status = to_status(MDB_CORRUPTED);
+  if (status.ok()) {
+    const std::lock_guard marks(flush_mutex_);
+    corrupt_spaces_.erase(space);
+  } else if (status.code == StatusCode::corruption) {
     mark_corrupt(space);
     log_line(host_, LogLevel::error, file_.path(), " is corrupt in partition ", number);
   }

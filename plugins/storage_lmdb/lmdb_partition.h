@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "lmdb_file.h"
@@ -51,13 +52,18 @@ struct ClosedTable {
 
 struct Partition {
   explicit Partition(uint32_t number_) : number(number_) {}
+  void close_table() {
+    if (open) closed.push_back({std::exchange(open, nullptr), {}});
+  }
+
   const uint32_t number;
 
   std::mutex mutex;  // of all that follows; never held while a disk is waited for
   bool exists = false;
   PositionRecord position;
   std::optional<PositionRecord> stored_position;  // as of the last commit
-  bool unwritable = false;          // a change falls into a gap, so its tables cannot be flushed
+  bool suspended = false;           // a corrupt page keeps its tables from being flushed
+  size_t due_tables = 0;            // how many of `closed` the current flush has yet to write
   std::vector<ClosedTable> closed;  // oldest first
   std::shared_ptr<MemTable> open;   // what is written to; null when there is nothing
 
@@ -67,6 +73,7 @@ struct Partition {
   uint64_t import_index = 0;               // where that one leads
 
   std::atomic<uint64_t> durable_index{0};
+  std::atomic<uint64_t> imported_bytes{0};  // by the current import, since the engine started
 };
 
 }  // namespace grey::lmdb

@@ -8,7 +8,6 @@ namespace grey::lmdb {
 namespace {
 
 constexpr uint64_t kSalvageCommitBytes = 16 << 20;
-constexpr size_t kLongestStoredKey = 511;
 
 // Writes a new database. After the first error it does nothing.
 class FileBuilder {
@@ -36,6 +35,11 @@ class FileBuilder {
     bytes_ += key.size() + stored.size();
     if (bytes_ >= kSalvageCommitBytes) commit();
   }
+  void put_record(std::string_view key, const std::string& record) {
+    std::string stored(checksum_bytes(record.size()) + record.size(), '\0');
+    write_checked(key, view_of(record), stored.data());
+    put(key, stored, 0);
+  }
   int commit() {
     bytes_ = 0;
     if (code_ == 0 && txn_) code_ = mdb_txn_commit(std::exchange(txn_, nullptr));
@@ -48,13 +52,6 @@ class FileBuilder {
   int code_;
   uint64_t bytes_ = 0;
 };
-
-// The longest keys are links, which end with a zero byte.
-std::string stored_key_after(std::string key) {
-  if (key.size() < kLongestStoredKey) return key + '\0';
-  ++key.back();
-  return key;
-}
 
 class EntryCopier {
  public:
@@ -139,12 +136,11 @@ int salvage(const FileState& state, const SalvagePlan& plan, const std::string& 
             std::set<uint32_t>* incomplete) {
   const uint64_t old_bytes = (state.meta.last_page + 1) * state.meta.page_bytes;
   FileBuilder out(directory, 2 * old_bytes + kSalvageCommitBytes);
-  for (const auto& [key, record] : plan.records) {
-    std::string stored(checksum_bytes(record.size()) + record.size(), '\0');
-    write_checked(key, view_of(record), stored.data());
-    out.put(key, stored, MDB_APPEND);
-  }
+  for (const auto& [key, record] : plan.records) out.put_record(key, record);
   *incomplete = EntryCopier(state, plan.spaces, &out).run();
+  FormatRecord format = plan.format;
+  format.spaces_with_gaps.insert(incomplete->begin(), incomplete->end());
+  out.put_record(record_key(RecordTag::format, 0), encode(format));
   return out.commit();
 }
 

@@ -7,11 +7,13 @@
 #include <set>
 #include <string>
 
+#include "lmdb_format.h"
 #include "lmdb_state.h"
 
 namespace grey::lmdb {
 
 struct SalvagePlan {
+  FormatRecord format;                         // of the old file
   std::map<std::string, std::string> records;  // replace those of the old file
   std::set<uint32_t> spaces;                   // to be copied
 };

@@ -23,24 +23,43 @@ int get_link(EntryCursor& cursor, std::string_view stored_key, uint64_t parent, 
 }
 
 // One above all there are.
-int new_node(WriteTxn& txn, uint32_t space, uint64_t parent, uint64_t* node) {
-  int code = txn.seek(region_prefix(space + 1, false));
-  if (code != 0 && code != MDB_NOTFOUND) return code;
-  code = code == 0 ? txn.step(false) : txn.last();
+int new_node(WriteTxn& txn, const std::string& link, uint64_t parent, uint64_t* node) {
+  const uint32_t space = space_of(link);
+  const int code = txn.seek_floor(node_prefix(space, UINT64_MAX));
   *node = parent + 1;
-  if (code == 0 && txn.key().starts_with(region_prefix(space, false)) && txn.key().size() >= 12) {
-    *node = std::max(*node, big_endian_at(txn.key(), 4, 8) + 1);
+  if (code == 0 && txn.key().starts_with(region_prefix(space, false))) {
+    if (txn.key().size() >= 12) *node = std::max(*node, big_endian_at(txn.key(), 4, 8) + 1);
+    // Links may still lead to lost nodes with higher numbers. The distance varies because a node
+    // that was numbered this way can be lost as well.
+    if (txn.at_marker()) *node += (1ull << 32) + crc32c(view_of(link));
   }
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
+// A link in a gap may replace a lost one, so all other keys below it count as lost.
+int put_link(WriteTxn& txn, const std::string& link, uint64_t parent, uint64_t* child) {
+  bool in_gap = false;
+  int code = txn.is_in_gap(link, &in_gap);
+  if (code == 0) code = new_node(txn, link, parent, child);
+  if (code == 0 && in_gap) code = txn.put_marker(node_prefix(space_of(link), *child));
+  return code != 0 ? code : txn.put(link, {reinterpret_cast<const uint8_t*>(child), 8});
+}
+
+// Lost entries count.
 int has_entries(WriteTxn& txn, const std::string& prefix, bool* found) {
-  const int code = txn.seek(prefix);
+  int code = txn.is_in_gap(prefix, found);
+  if (code != 0 || *found) return code;
+  code = txn.seek_floor(prefix + std::string(kPartBytes + 1, '\xff'));
   *found = code == 0 && txn.key().starts_with(prefix);
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
 }  // namespace
+
+int put_format(WriteTxn& txn, const FormatRecord& format) {
+  const std::string bytes = encode(format);
+  return txn.put(record_key(RecordTag::format, 0), view_of(bytes));
+}
 
 int erase_record(WriteTxn& txn, RecordTag tag, uint32_t partition) {
   const int code = txn.erase(record_key(tag, partition));
@@ -63,10 +82,7 @@ int tree_put(WriteTxn& txn, uint32_t space, std::string_view key, ByteView value
     const std::string link = link_key(node_prefix(space, node), key.substr(0, kPartBytes));
     uint64_t child = 0;
     int code = get_link(txn, link, node, &child);
-    if (code == MDB_NOTFOUND) {
-      code = new_node(txn, space, node, &child);
-      if (code == 0) code = txn.put(link, {reinterpret_cast<const uint8_t*>(&child), 8});
-    }
+    if (code == MDB_NOTFOUND) code = put_link(txn, link, node, &child);
     if (code != 0) return code;
     node = child;
     key.remove_prefix(kPartBytes);

@@ -12,6 +12,7 @@
 
 namespace grey::lmdb {
 
+int put_format(WriteTxn& txn, const FormatRecord& format);
 int erase_record(WriteTxn& txn, RecordTag tag, uint32_t partition);  // a missing one is no error
 
 // `value` is borrowed from the cursor.

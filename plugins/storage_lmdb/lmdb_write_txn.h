@@ -17,8 +17,16 @@ class WriteTxn final : public EntryCursor {
   WriteTxn(MDB_txn* txn, const FileState& committed)
       : txn_(txn), committed_(committed, kRecordSpace) {}
 
-  // Access to a gap of this space fails with kLostKeys: a write would hide part of the gap.
-  void set_space(uint32_t space) { committed_.set_space(space); }
+  // While set, the cursor skips gap markers, and put() and erase() leave all other keys of a gap
+  // marked as lost. Otherwise markers are ordinary entries.
+  void preserve_gaps(bool preserve) { preserves_gaps_ = preserve; }
+  // Whether the key may be lost. Always false unless gaps are preserved. Moves the cursor.
+  int is_in_gap(std::string_view stored_key, bool* in_gap);
+  // Begins a gap at the key, unless it has an entry.
+  int put_marker(std::string_view stored_key);
+  // Moves to the last entry at or before `target`, which may be a marker.
+  int seek_floor(std::string_view target);
+  bool at_marker() const { return text_of(value_) == gap_marker(key()); }
 
   // Stores the value with its checksums. `flags` is 0 or MDB_APPEND.
   int put(std::string_view stored_key, ByteView value, unsigned flags = 0);
@@ -34,10 +42,15 @@ class WriteTxn final : public EntryCursor {
   int check(std::string_view stored_key);
   int check_last();
   int move(MDB_cursor_op operation);
+  int seek_entry(std::string_view target);
+  int last_entry();
+  int step_entry(bool forward);
+  int skip_markers(bool forward, int code);
 
   MDB_txn* txn_;
   std::unique_ptr<MDB_cursor, decltype(&mdb_cursor_close)> cursor_{nullptr, mdb_cursor_close};
   PageCursor committed_;
+  bool preserves_gaps_ = false;
   bool last_checked_ = false;
   MDB_val key_{0, nullptr};
   MDB_val value_{0, nullptr};
