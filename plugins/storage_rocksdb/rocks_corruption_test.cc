@@ -6,8 +6,10 @@
 #include <fstream>
 
 #include "grey/testkit/fake_host.h"
+#include "rocks_import.h"
 #include "rocks_options.h"
 #include "rocks_scan.h"
+#include "rocks_space.h"
 
 namespace grey::rocks {
 namespace {
@@ -173,17 +175,35 @@ class CorruptTables : public testing::Test {
     }
     return failed;
   }
-  void replace(uint32_t partition) {
-    const uint64_t generation = position(partition).generation + 1;
-    ASSERT_TRUE(engine_->clear_unfinished(partition).ok());
-    const std::unique_ptr<RocksTable> table = engine_->new_table();
+  Ref<RocksImport> begin_import(uint32_t partition) {
+    return make_ref<RocksImport>(engine_.get(), host_.workers(), partition,
+                                 ImportRecord{index_[partition], 1, "label", ""});
+  }
+  Ref<RocksImport> import_all(uint32_t partition) {
+    Ref<RocksImport> import = begin_import(partition);
+    EXPECT_EQ(import->progress().size, 0u);
+    std::vector<ScanItem> items;
     for (const auto& [key, value] : model_[partition]) {
-      ASSERT_TRUE(table->put(data_prefix(partition, generation) + key, value).ok());
+      items.push_back({view_of(key), view_of(value)});
     }
-    ASSERT_TRUE(table->finish().ok());
-    const ImportRecord record{index_[partition], 1, "label", ""};
-    ASSERT_TRUE(engine_->ingest(partition, generation, record, *table).ok());
-    ASSERT_TRUE(engine_->switch_generation(partition, record).ok());
+    EXPECT_TRUE(import->add(items.data(), static_cast<uint32_t>(items.size()), view_of("x")).ok());
+    return import;
+  }
+  LiveTable imported_table(uint32_t partition) {
+    const std::string prefix = data_prefix(partition, position(partition).generation + 1);
+    for (const LiveTable& table : tables()) {
+      if (table.smallestkey.starts_with(prefix)) return table;
+    }
+    ADD_FAILURE() << "no imported table";
+    return {};
+  }
+  void replace(uint32_t partition) { ASSERT_TRUE(import_all(partition)->commit().ok()); }
+  bool eventually(const std::function<bool()>& holds) {
+    for (int i = 0; i < 2000 && !holds(); ++i) (void)host_.fake_loop().run_until(holds, 10);
+    return holds();
+  }
+  bool quarantine_ends() {
+    return eventually([&] { return engine_->quarantine().permit_compaction().owns_lock(); });
   }
   // Replaces what the engine reports, and expects the table to disappear without any loss.
   void expect_recovery(const LiveTable& table) {
@@ -195,8 +215,7 @@ class CorruptTables : public testing::Test {
       EXPECT_FALSE(engine_->quarantine().is_corrupt(partition));
     }
     EXPECT_EQ(failed_reads(), 0);
-    const auto removed = [&] { return engine_->quarantine().permit_compaction().owns_lock(); };
-    for (int i = 0; i < 2000 && !removed(); ++i) (void)host_.fake_loop().run_until(removed, 10);
+    EXPECT_TRUE(quarantine_ends());
     reopen();
     EXPECT_FALSE(std::filesystem::exists(path_of(table)));
     EXPECT_EQ(failed_reads(), 0);
@@ -268,6 +287,82 @@ TEST_F(CorruptTables, ATableIsKeptUntilEveryAffectedPartitionIsReplaced) {
   EXPECT_EQ(engine_->quarantine().verify(2).code, StatusCode::corruption);
   EXPECT_GT(failed_reads(), 0);
   flip(table, 72'000);
+  reopen();
+  EXPECT_EQ(failed_reads(), 0);
+}
+
+TEST_F(CorruptTables, ACorruptImportDoesNotReplaceTheOldGeneration) {
+  const Ref<RocksImport> import = import_all(1);
+  flip(imported_table(1), 20'000);
+  ASSERT_EQ(import->commit().code, StatusCode::busy);
+  EXPECT_EQ(import->commit().code, StatusCode::busy);
+  EXPECT_EQ(position(1).generation, 1u);
+  EXPECT_EQ(failed_reads(), 0);
+  replace(1);
+  EXPECT_TRUE(quarantine_ends());
+  EXPECT_EQ(failed_reads(), 0);
+}
+
+TEST_F(CorruptTables, AnImportWithACorruptFooterDoesNotBlockTheRebuild) {
+  flip(tables()[0], 12'000);
+  ASSERT_EQ(engine_->quarantine().verify(0).code, StatusCode::corruption);
+  const Ref<RocksImport> import = import_all(0);
+  const LiveTable table = imported_table(0);
+  flip(table, table.size - 1);
+  ASSERT_EQ(import->commit().code, StatusCode::busy);
+  expect_recovery(table);
+}
+
+TEST_F(CorruptTables, AnImportKnownToBeCorruptIsNotResumed) {
+  import_all(1);
+  ASSERT_NE(begin_import(1)->progress().size, 0u);
+  flip(imported_table(1), 20'000);
+  ASSERT_TRUE(compact().IsCorruption());
+  ASSERT_EQ(engine_->switch_generation(1, {index_[1], 1, "label", ""}).code, StatusCode::busy);
+  replace(1);
+  EXPECT_EQ(failed_reads(), 0);
+}
+
+TEST_F(CorruptTables, ATransientReadErrorClearsForItsTableOnly) {
+  const LiveTable table = tables()[0];
+  const LiveTable other = tables().back();
+  disk_->place(path_of(table), 12'000);
+  flip(other, 10);
+  ASSERT_EQ(engine_->quarantine().verify(0).code, StatusCode::corruption);
+  ASSERT_EQ(engine_->quarantine().verify(2).code, StatusCode::corruption);
+  disk_->place("", 0);
+  ASSERT_TRUE(engine_->quarantine().verify(0).ok());
+  EXPECT_TRUE(engine_->quarantine().is_corrupt(2));
+  flip(other, 10);
+  EXPECT_TRUE(engine_->quarantine().verify(2).ok());
+  EXPECT_TRUE(quarantine_ends());
+  EXPECT_EQ(failed_reads(), 0);
+}
+
+TEST_F(CorruptTables, AMaskedTableIsNotReleased) {
+  const LiveTable table = tables()[0];
+  disk_->place(path_of(table), 12'000);
+  ASSERT_EQ(engine_->quarantine().verify(0).code, StatusCode::corruption);
+  replace(1);
+  disk_->place("", 0);
+  EXPECT_EQ(engine_->quarantine().verify(0).code, StatusCode::corruption);
+  expect_recovery(table);
+}
+
+TEST_F(CorruptTables, GarbageIsCollectedAroundMaskedTables) {
+  const std::vector<LiveTable> before = tables();
+  for (const size_t bad : {0u, 3u}) flip(before[bad], 12'000);
+  ASSERT_EQ(engine_->quarantine().verify(0).code, StatusCode::corruption);
+  engine_->quarantine().prepare_import();
+  fill(2, 1, 'c');
+  RocksSpace space(nullptr, engine_.get());
+  space.start();
+  EXPECT_TRUE(eventually([&] {
+    space.reclaim();
+    return tables().back().name != before.back().name;
+  }));
+  space.stop();
+  for (const size_t bad : {0u, 3u}) flip(before[bad], 12'000);
   reopen();
   EXPECT_EQ(failed_reads(), 0);
 }

@@ -463,6 +463,9 @@ Status RocksEngine::switch_generation(uint32_t partition, ImportRecord record) {
   const std::shared_lock changing(records_);
   PartitionEntry old;
   if (!find(partition, &old)) return make_status(StatusCode::not_found, "no such partition");
+  if (quarantine_.is_import_corrupt(partition)) {
+    return make_status(StatusCode::busy, "the imported data is corrupt");
+  }
   if (!has_room_to_flush())
     return make_status(StatusCode::busy, "not enough disk space for a flush");
   const uint64_t generation = old.position.generation + 1;

@@ -95,7 +95,9 @@ class RocksEngine {
   std::unique_ptr<RocksTable> new_table();
   // Whether the disk has room for so many bytes of such a table. What flushes and the consensus log
   // need is not for it to take. The log tells, now and then, that it has none.
-  bool has_room_to_import(uint64_t bytes);
+  // `total_bytes` is the size of the import so far, including the new data.
+  bool has_room_to_import(uint64_t bytes, uint64_t total_bytes);
+  uint64_t unfinished_bytes(uint32_t partition);  // an estimate of what its import has ingested
   static rocksdb::WriteOptions write_options(bool may_wait);
 
   // While a view holds its snapshot, no tables are deleted under it.

@@ -14,6 +14,7 @@ RocksImport::RocksImport(RocksEngine* engine, Workers* workers, uint32_t partiti
   cleared_ = engine_->find_unfinished(partition, &left) &&
              left.applied_index == record_.applied_index &&
              left.applied_term == record_.applied_term && left.label == record_.label &&
+             !engine_->quarantine().is_import_corrupt(partition) &&
              !engine_->lacks_room_of_leftovers(partition);
   if (cleared_) record_.progress = std::move(left.progress);
 }
@@ -43,9 +44,19 @@ Status RocksImport::commit() {
     status = ingest();
     failed_ = !status.ok();  // the table at hand is gone
   }
+  if (status.ok()) status = verify();
   // Nothing is switched yet.
   if (!status.ok()) return make_status(StatusCode::busy, status.text);
   return engine_->switch_generation(partition_, record_);
+}
+
+// The switch deletes the old generation, which may be the last good copy.
+Status RocksImport::verify() {
+  const Status status = engine_->quarantine().verify_import(partition_);
+  if (status.code != StatusCode::corruption) return status;
+  failed_ = true;
+  (void)engine_->clear_unfinished(partition_);  // if this fails, the next import clears it
+  return make_status(StatusCode::corruption, "the imported data is corrupt");
 }
 
 Status RocksImport::clear_once() {
@@ -78,8 +89,9 @@ Status RocksImport::find_room(const ScanItem* items, uint32_t count) {
   for (uint32_t i = 0; i < count; ++i) {
     bytes += kDataPrefixBytes + items[i].key.size + items[i].value.size;
   }
-  if (!engine_->links()) bytes += bytes + (table_ ? table_->size() : 0);
-  return engine_->has_room_to_import(bytes)
+  const uint64_t table_bytes = bytes + (table_ ? table_->size() : 0);
+  if (!engine_->links()) bytes += table_bytes;
+  return engine_->has_room_to_import(bytes, engine_->unfinished_bytes(partition_) + table_bytes)
              ? ok_status()
              : make_status(StatusCode::no_space, "not enough disk space for an import");
 }

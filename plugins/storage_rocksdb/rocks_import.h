@@ -33,6 +33,7 @@ class RocksImport final : public Implements<StorageImport> {
   Status find_room(const ScanItem* items, uint32_t count);
   Status put(const ScanItem* items, uint32_t count);
   Status ingest();
+  Status verify();
 
   RocksEngine* engine_;
   Workers* workers_;

@@ -15,16 +15,17 @@ rocksdb::Status RocksEngine::apply(rocksdb::WriteBatch* ops, bool may_wait) {
   return status;
 }
 
-// A range that cannot be read may hold keys.
+// A range that cannot be read, or is read through a mask, may hold keys.
 rocksdb::Status RocksEngine::clear_range(const KeyRange& keys, bool* had_keys) {
   const rocksdb::Slice from = keys.from;
   const rocksdb::Slice to = keys.to;
   rocksdb::ReadOptions options;
   options.iterate_upper_bound = &to;
   options.ignore_range_deletions = true;  // see CheckedIterator; a second tombstone is harmless
+  const bool masking = quarantine_.is_masking();
   const std::unique_ptr<rocksdb::Iterator> entry(db_->NewIterator(options));
   entry->Seek(from);
-  if (!entry->Valid() && entry->status().ok()) return rocksdb::Status::OK();
+  if (!masking && !entry->Valid() && entry->status().ok()) return rocksdb::Status::OK();
   quarantine_.report(entry->status());
   // Keys that are already deleted do not count: a view may still read their tables.
   options.ignore_range_deletions = false;

@@ -27,6 +27,14 @@ bool includes_records(const KeyRange& keys) {
   return keys.from < std::string(1, kDataTag) || keys.to > std::string(1, kImportTag);
 }
 
+// In level 0, DB::Get may also search a table for keys outside the table's range.
+KeyRange lookups_reaching(KeyRange lost, const rocksdb::LiveFileMetaData& table) {
+  if (table.level != 0) return lost;
+  if (lost.from <= table.smallestkey) lost.from.clear();
+  if (lost.to > table.largestkey) lost.to.assign(1, kImportTag + 1);
+  return lost;
+}
+
 // A compaction that cannot read its input has changed nothing, but RocksDB would refuse all
 // further writes, including the import that replaces the corrupt data.
 class CompactionFaultListener final : public rocksdb::EventListener {
@@ -108,13 +116,15 @@ Status Quarantine::verify(uint32_t partition) {
   for (const Table& table : tables) {
     if (!key_range_of(table).overlaps(keys) && !includes_records(key_range_of(table))) continue;
     const TableCheck check = check_table(engine_->options().env, table);
-    if (check.status.ok()) continue;
+    if (check.status.ok()) {
+      if (!active_) continue;
+      const std::lock_guard working(work_mutex_);
+      release(table.relative_filename);
+      continue;
+    }
     if (!running_ || check.status.IsNoSpace()) return to_status(check.status);
     const std::lock_guard working(work_mutex_);
-    admit(table, check);
-    remove_tables();
-    check_suspects();
-    if (!check.located && find_table(table.relative_filename)) {
+    if (!handle_failed_check(table, check)) {
       result = make_status(StatusCode::failed, "a table with corrupt metadata awaits its rewrite");
     }
   }
@@ -127,6 +137,33 @@ bool Quarantine::is_corrupt(uint32_t partition) {
          has_lost(generation_range(partition, entry.position.generation));
 }
 
+Status Quarantine::verify_import(uint32_t partition) {
+  PartitionEntry entry;
+  if (!engine_->find(partition, &entry) || entry.unfinished_index == 0) return ok_status();
+  const KeyRange keys = generation_range(partition, entry.position.generation + 1);
+  std::vector<Table> tables;
+  engine_->db()->GetLiveFilesMetaData(&tables);
+  for (const Table& table : tables) {
+    if (!may_hold_keys(engine_->options().env, table, keys)) continue;
+    const TableCheck check = check_table(engine_->options().env, table);
+    if (check.status.ok()) continue;
+    if (!running_ || check.status.IsNoSpace()) return to_status(check.status);
+    const std::lock_guard working(work_mutex_);
+    // Corrupt metadata rejects only one import, because the table's rewrite may await the next.
+    const bool known = tables_.contains(table.relative_filename);
+    if (handle_failed_check(table, check) || known) continue;
+    const std::lock_guard lock(mutex_);
+    lost_.push_back({table.relative_filename, keys});
+  }
+  return has_lost(keys) ? to_status(rocksdb::Status::Corruption()) : ok_status();
+}
+
+bool Quarantine::is_import_corrupt(uint32_t partition) {
+  PartitionEntry entry;
+  return engine_->find(partition, &entry) &&
+         has_lost(generation_range(partition, entry.position.generation + 1));
+}
+
 void Quarantine::prepare_import() {
   if (!running_ || !active_) return;
   const std::lock_guard working(work_mutex_);
@@ -137,7 +174,7 @@ void Quarantine::prepare_import() {
 
 void Quarantine::forget(const KeyRange& keys) {
   const std::lock_guard lock(mutex_);
-  const auto deleted = [&](const KeyRange& lost) { return lost.overlaps(keys); };
+  const auto deleted = [&](const Loss& lost) { return lost.keys.overlaps(keys); };
   if (std::erase_if(lost_, deleted) != 0) wake_.notify_all();
 }
 
@@ -147,10 +184,37 @@ std::unique_lock<std::mutex> Quarantine::permit_compaction() {
   return working;
 }
 
+std::unique_lock<std::mutex> Quarantine::permit_rewrite(const Table& table,
+                                                        std::vector<KeyRange>* unreadable) {
+  std::unique_lock working(work_mutex_);
+  for (const auto& [name, faults] : tables_) {
+    unreadable->insert(unreadable->end(), faults.unreadable.begin(), faults.unreadable.end());
+  }
+  if (!tables_.empty() && !can_rewrite(table)) working.unlock();
+  return working;
+}
+
+// Below level 0, RocksDB adds the whole run of neighbours that share boundary keys to the input.
+bool Quarantine::can_rewrite(const Table& table) const {
+  rocksdb::ColumnFamilyMetaData all;
+  engine_->db()->GetColumnFamilyMetaData(&all);
+  const auto& level = all.levels[static_cast<size_t>(table.level)].files;
+  bool found = false;
+  bool intact = true;
+  for (size_t i = 0; i < level.size(); ++i) {
+    const bool starts_run =
+        i == 0 || table.level == 0 || level[i - 1].largestkey < level[i].smallestkey;
+    if (starts_run && found) break;
+    intact = (starts_run || intact) && !tables_.contains(level[i].relative_filename);
+    found = found || level[i].file_number == table.file_number;
+  }
+  return found && intact;
+}
+
 bool Quarantine::has_lost(const KeyRange& keys) const {
   const std::lock_guard lock(mutex_);
   return std::any_of(lost_.begin(), lost_.end(),
-                     [&](const KeyRange& lost) { return lost.overlaps(keys); });
+                     [&](const Loss& lost) { return lost.keys.overlaps(keys); });
 }
 
 bool Quarantine::holds_live_data() const {
@@ -190,13 +254,16 @@ void Quarantine::check_suspects() {
 void Quarantine::admit(const Table& table, const TableCheck& check) {
   if (!find_table(table.relative_filename)) return;  // compacted during the check
   const auto [known, is_new] = tables_.try_emplace(table.relative_filename);
-  BlockSet& blocks = known->second;
+  BlockSet& blocks = known->second.blocks;
   const size_t known_blocks = blocks.size_by_offset.size();
   const BlockSet& found = check.bad_blocks;
   blocks.size_by_offset.insert(found.size_by_offset.begin(), found.size_by_offset.end());
   const bool has_grown = found.all || blocks.size_by_offset.size() != known_blocks;
   if (blocks.all || !(is_new || has_grown)) return;
   blocks.all = found.all;
+  for (const KeyRange& lost : check.lost) {
+    known->second.unreadable.push_back(lookups_reaching(lost, table));
+  }
   active_ = true;
   rocksdb::Error(
       engine_->options().info_log,
@@ -207,16 +274,36 @@ void Quarantine::admit(const Table& table, const TableCheck& check) {
     const std::lock_guard lock(mutex_);
     for (const KeyRange& lost : check.lost) {
       if (!lost.overlaps(live)) continue;
-      lost_.push_back({std::max(lost.from, live.from), std::min(lost.to, live.to)});
+      const KeyRange keys{std::max(lost.from, live.from), std::min(lost.to, live.to)};
+      lost_.push_back({table.relative_filename, keys});
     }
   });
   set_paused(true);
 }
 
+// False if the table remains and its data blocks could not be checked.
+bool Quarantine::handle_failed_check(const Table& table, const TableCheck& check) {
+  admit(table, check);
+  remove_tables();
+  check_suspects();
+  return check.located || !find_table(table.relative_filename);
+}
+
+// A masked table stays, because the block cache and open iterators may hold its empty blocks.
+void Quarantine::release(const std::string& name) {
+  const auto known = tables_.find(name);
+  if (known == tables_.end() || known->second.masked) return;
+  tables_.erase(known);
+  rocksdb::Warn(engine_->options().info_log, "table %s is readable again", name.c_str());
+  const std::lock_guard lock(mutex_);
+  std::erase_if(lost_, [&](const Loss& lost) { return lost.table == name; });
+  wake_.notify_all();
+}
+
 // A compaction that read a masked block would drop its keys, so none may be running or start.
 bool Quarantine::mask_tables() {
   if (!set_paused(true)) return false;
-  for (const auto& [name, blocks] : tables_) {
+  for (const auto& [name, faults] : tables_) {
     const std::optional<Table> table = find_table(name);
     if (table && table->being_compacted) return false;
   }
@@ -225,7 +312,10 @@ bool Quarantine::mask_tables() {
   ever_masked_ = true;
   masking_ = true;
   engine_->lookup().use_iterators();
-  for (const auto& [name, blocks] : tables_) mask_->set(name, blocks);
+  for (auto& [name, faults] : tables_) {
+    mask_->set(name, faults.blocks);
+    faults.masked = faults.blocks.all || !faults.blocks.size_by_offset.empty();
+  }
   return true;
 }
 
@@ -233,11 +323,11 @@ void Quarantine::remove_tables() {
   if (holds_live_data()) return;
   // The flush makes the deletion of the corrupt generations and the rewritten records durable.
   if (!tables_.empty() && !(mask_tables() && engine_->flush().ok())) return;
-  for (const auto& [name, blocks] : tables_) {
+  for (const auto& [name, faults] : tables_) {
     const std::optional<Table> table = find_table(name);
     if (table && !rewrite(*table)) return;
   }
-  for (const auto& [name, blocks] : std::exchange(tables_, {})) {
+  for (const auto& [name, faults] : std::exchange(tables_, {})) {
     rocksdb::Warn(engine_->options().info_log, "corrupt table %s was removed", name.c_str());
   }
   // The masks stay: iterators that are still open may read the removed tables.

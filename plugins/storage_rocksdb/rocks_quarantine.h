@@ -6,7 +6,8 @@
 //    neighbouring keys. From then on hides() stands in for RocksDB's own errors.
 // 3. Once all those generations are replaced or dropped, a compaction rewrites the tables.
 //
-// The tables are unchanged until step 3, so a restart finds the same corruption again.
+// The tables are unchanged until step 3, so a restart finds the same corruption again. Before
+// step 2, a table that passes a later verification is released.
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_QUARANTINE_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_QUARANTINE_H_
 
@@ -42,6 +43,9 @@ class Quarantine {
   // See StorageIntegrity. verify() blocks.
   Status verify(uint32_t partition);
   bool is_corrupt(uint32_t partition);
+  // The same for the partition's unfinished import.
+  Status verify_import(uint32_t partition);
+  bool is_import_corrupt(uint32_t partition);
 
   // Call before an import changes the database. Blocking.
   void prepare_import();
@@ -54,9 +58,22 @@ class Quarantine {
   bool hides(const KeyRange& keys) const { return masking_ && has_lost(keys); }
   // A manual compaction must hold this lock. It is not acquired while a table is quarantined.
   std::unique_lock<std::mutex> permit_compaction();
+  // The same for rewriting `table` within its level, which is refused only if that would include a
+  // quarantined table. The holder must not call DB::Get for keys in `unreadable`.
+  std::unique_lock<std::mutex> permit_rewrite(const rocksdb::LiveFileMetaData& table,
+                                              std::vector<KeyRange>* unreadable);
 
  private:
   using Table = rocksdb::LiveFileMetaData;
+  struct Faults {
+    BlockSet blocks;
+    std::vector<KeyRange> unreadable;  // keys whose lookup may reach those blocks
+    bool masked = false;
+  };
+  struct Loss {
+    std::string table;
+    KeyRange keys;  // within one live generation
+  };
 
   void run();
   bool has_lost(const KeyRange& keys) const;
@@ -65,6 +82,9 @@ class Quarantine {
   // These need work_mutex_.
   void check_suspects();
   void admit(const Table& table, const TableCheck& check);
+  bool handle_failed_check(const Table& table, const TableCheck& check);
+  void release(const std::string& name);
+  bool can_rewrite(const Table& table) const;
   bool mask_tables();
   void remove_tables();
   bool rewrite(const Table& table);
@@ -79,14 +99,14 @@ class Quarantine {
   std::atomic<bool> running_{false};
 
   std::mutex work_mutex_;  // held during disk I/O; taken before mutex_
-  std::map<std::string, BlockSet> tables_;
+  std::map<std::string, Faults> tables_;
   bool paused_ = false;
   bool records_lost_ = false;  // a bad block may hold position or import records
 
   mutable std::mutex mutex_;
   std::condition_variable wake_;
   std::set<std::string> suspects_;
-  std::vector<KeyRange> lost_;  // each within one live generation
+  std::vector<Loss> lost_;
   std::thread thread_;
 };
 

@@ -57,6 +57,13 @@ uint64_t RocksEngine::partition_bytes(uint32_t partition) {
                      true);
 }
 
+uint64_t RocksEngine::unfinished_bytes(uint32_t partition) {
+  PartitionEntry entry;
+  if (!find(partition, &entry) || entry.unfinished_index == 0) return 0;
+  const KeyRange keys = generation_range(partition, entry.position.generation + 1);
+  return range_bytes(keys.from, keys.to, false);
+}
+
 uint64_t RocksEngine::range_bytes(const std::string& from, const std::string& to, bool in_memory) {
   const rocksdb::Range range(from, to);
   rocksdb::SizeApproximationOptions options;
@@ -73,8 +80,10 @@ uint64_t RocksEngine::range_bytes(const std::string& from, const std::string& to
 // it goes on after a full disk. It is for later, so it may still be trash, which goes faster than a
 // write buffer fills. What is written now, and a flush, may not count on that: a refusal costs a
 // wait, a full disk stops all writes.
-bool RocksEngine::has_room_to_import(uint64_t bytes) {
-  if (has_room_beside_flush(bytes, options_.write_buffer_size)) return true;
+// A smaller import leaves only its own size: it may be what frees the disk of a full follower.
+bool RocksEngine::has_room_to_import(uint64_t bytes, uint64_t total_bytes) {
+  const uint64_t margin = std::min<uint64_t>(total_bytes, options_.write_buffer_size);
+  if (has_room_beside_flush(bytes, margin)) return true;
   const uint64_t now_us = db_->GetEnv()->NowMicros();
   uint64_t last_us = refusal_us_.load();
   if (now_us - last_us >= kComplaintUs && refusal_us_.compare_exchange_strong(last_us, now_us)) {
@@ -114,7 +123,7 @@ Status RocksEngine::clear_unfinished(uint32_t partition) {
 bool RocksEngine::lacks_room_of_leftovers(uint32_t partition) {
   PartitionEntry entry;
   return find(partition, &entry) && entry.undeleted &&
-         !has_room_to_import(options_.target_file_size_base);
+         !has_room_to_import(options_.target_file_size_base, options_.write_buffer_size);
 }
 
 // Durably, without a flush.

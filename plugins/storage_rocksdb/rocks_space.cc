@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "rocks_pace.h"
@@ -108,7 +109,7 @@ void RocksSpace::collect_garbage(const TableRewriter& rewriter) {
   engine_->db()->GetLiveFilesMetaData(&tables);
   for (const rocksdb::LiveFileMetaData& table : tables) {
     if (!running_) return;
-    if (!collect_table(rewriter, table)) complete = false;
+    if (!collect_table(table)) complete = false;
     if (SteadyClock::now() - flushed < kFlushIntervalInPass) continue;
     // A pass over a large database takes long, and deletes count only once they are flushed.
     if (space_is_low() && !engine_->flush().ok()) complete = false;
@@ -122,9 +123,10 @@ void RocksSpace::collect_garbage(const TableRewriter& rewriter) {
 }
 
 // False if the table may still hold garbage that is worth collecting on a full disk.
-bool RocksSpace::collect_table(const TableRewriter& rewriter,
-                               const rocksdb::LiveFileMetaData& table) {
-  const auto permit = engine_->quarantine().permit_compaction();
+bool RocksSpace::collect_table(const rocksdb::LiveFileMetaData& table) {
+  std::vector<KeyRange> unreadable;
+  const auto permit = engine_->quarantine().permit_rewrite(table, &unreadable);
+  const TableRewriter rewriter(engine_->db(), std::move(unreadable));
   if (!permit || table.being_compacted || rewriter.blocked_by_view()) return false;
   const std::optional<uint64_t> garbage = rewriter.garbage_bytes(table);
   if (!garbage) return false;

@@ -35,7 +35,7 @@ class RocksSpace final : public InterfaceOf<StorageSpace> {
   void run();
   bool space_is_low() const { return SteadyClock::now() < low_until_.load(); }
   void collect_garbage(const TableRewriter& rewriter);
-  bool collect_table(const TableRewriter& rewriter, const rocksdb::LiveFileMetaData& table);
+  bool collect_table(const rocksdb::LiveFileMetaData& table);
   void merge_small_tables(const TableRewriter& rewriter);
 
   RocksEngine* engine_;

@@ -8,6 +8,7 @@
 
 #include "grey/testkit/fake_host.h"
 #include "rocks_faulty_disk.h"
+#include "rocks_import.h"
 #include "rocks_log.h"
 #include "rocks_options.h"
 #include "rocks_pace.h"
@@ -129,6 +130,17 @@ TEST_F(RocksSpaceTest, MergesSmallTablesWhileACompactionDoesNotFit) {
   EXPECT_EQ(tables().back().name, large);
   EXPECT_EQ(letter_of(0), '-');
   EXPECT_EQ(letter_of(1), 'b' + kTablesToMerge + 1);
+}
+
+TEST_F(RocksSpaceTest, ASmallImportNeedsLittleSpace) {
+  PartitionState state{};
+  ASSERT_TRUE(engine_.open_partition(2, &state).ok());
+  disk_.free_bytes = 2 << 20;
+  const auto import =
+      make_ref<RocksImport>(&engine_, host_.workers(), 2u, ImportRecord{1, 1, "label", ""});
+  const ScanItem item{view_of("key"), view_of("value")};
+  EXPECT_TRUE(import->add(&item, 1, {}).ok());
+  EXPECT_TRUE(import->commit().ok());
 }
 
 TEST(RocksQuotaTest, AnExceededQuotaIsAFullDisk) {

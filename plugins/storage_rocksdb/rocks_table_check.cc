@@ -13,6 +13,16 @@ namespace {
 
 constexpr size_t kCheckReadAheadBytes = 256 << 10;
 
+rocksdb::Options options_for_check(rocksdb::Env* env) {
+  rocksdb::BlockBasedTableOptions format;
+  format.no_block_cache = true;
+  format.max_auto_readahead_size = 0;
+  rocksdb::Options options;
+  options.env = env;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(format));
+  return options;
+}
+
 // The footer has no checksum, and RocksDB allocates whatever block size it finds there.
 rocksdb::Status open_for_check(rocksdb::SstFileReader& reader,
                                const rocksdb::SstFileMetaData& table) {
@@ -62,14 +72,7 @@ TableCheck check_table(rocksdb::Env* env, const rocksdb::SstFileMetaData& table)
   const UncachedReads uncached;
   const auto mask = std::make_shared<BlockMask>(env->GetFileSystem());
   const std::unique_ptr<rocksdb::Env> masked_env = rocksdb::NewCompositeEnv(mask);
-  rocksdb::BlockBasedTableOptions format;
-  format.no_block_cache = true;
-  format.max_auto_readahead_size = 0;
-  rocksdb::Options options;
-  options.env = masked_env.get();
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(format));
-
-  rocksdb::SstFileReader reader(options);
+  rocksdb::SstFileReader reader(options_for_check(masked_env.get()));
   TableCheck check;
   check.status = open_for_check(reader, table);
   check.located = check.status.ok();
@@ -79,6 +82,16 @@ TableCheck check_table(rocksdb::Env* env, const rocksdb::SstFileMetaData& table)
   check.status = reader.VerifyChecksum(sequential);
   if (is_read_fault(check.status)) locate_bad_blocks(reader, *mask, table, &check);
   return check;
+}
+
+bool may_hold_keys(rocksdb::Env* env, const rocksdb::SstFileMetaData& table, const KeyRange& keys) {
+  if (!key_range_of(table).overlaps(keys)) return false;
+  if (table.smallestkey >= keys.from) return true;
+  rocksdb::SstFileReader reader(options_for_check(env));
+  if (!open_for_check(reader, table).ok()) return true;
+  const std::unique_ptr<rocksdb::Iterator> entry(reader.NewIterator({}));
+  entry->Seek(keys.from);
+  return entry->Valid() ? entry->key().compare(keys.to) < 0 : !entry->status().ok();
 }
 
 }  // namespace grey::rocks

@@ -31,6 +31,9 @@ bool is_read_fault(const rocksdb::Status& status);
 // Reads the whole file without the block cache. Blocking.
 TableCheck check_table(rocksdb::Env* env, const rocksdb::SstFileMetaData& table);
 
+// False if the table is known to have no value in `keys`. Costs one seek at most. Blocking.
+bool may_hold_keys(rocksdb::Env* env, const rocksdb::SstFileMetaData& table, const KeyRange& keys);
+
 }  // namespace grey::rocks
 
 #endif  // GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_TABLE_CHECK_H_

@@ -8,8 +8,7 @@
 #include <algorithm>
 #include <memory>
 #include <random>
-
-#include "rocks_keys.h"
+#include <utility>
 
 namespace grey::rocks {
 namespace {
@@ -75,7 +74,8 @@ void TableRewriter::configure(rocksdb::Options* options) {
   options->sst_file_manager->SetCompactionBufferSize(kAdmitAllBuffer);
 }
 
-TableRewriter::TableRewriter(rocksdb::DB* db) : db_(db), options_(db->GetOptions()) {}
+TableRewriter::TableRewriter(rocksdb::DB* db, std::vector<KeyRange> unreadable)
+    : db_(db), options_(db->GetOptions()), unreadable_(std::move(unreadable)) {}
 
 uint64_t TableRewriter::property(const std::string& name) const {
   uint64_t value = 0;
@@ -106,6 +106,10 @@ bool TableRewriter::blocked_by_view() const {
 
 bool TableRewriter::is_obsolete(const rocksdb::Slice& key, const rocksdb::Slice& value) const {
   if (key.empty() || key[0] != kDataTag) return false;
+  const auto includes_key = [&](const KeyRange& keys) {
+    return key.compare(keys.from) >= 0 && key.compare(keys.to) < 0;
+  };
+  if (std::any_of(unreadable_.begin(), unreadable_.end(), includes_key)) return false;
   rocksdb::ReadOptions options;
   // A crash loses the memtables, and the log is then replayed onto the values that they hid.
   options.read_tier = rocksdb::kPersistedTier;

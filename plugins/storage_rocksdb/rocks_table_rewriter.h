@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "rocks_keys.h"
+
 namespace grey::rocks {
 
 // All methods block. One thread at a time.
@@ -20,7 +22,8 @@ class TableRewriter {
   // Must be applied to the options before the database is opened.
   static void configure(rocksdb::Options* options);
 
-  explicit TableRewriter(rocksdb::DB* db);
+  // Keys in `unreadable` are never looked up, and their values are kept.
+  explicit TableRewriter(rocksdb::DB* db, std::vector<KeyRange> unreadable = {});
 
   // Free disk space, less what the memtables will take.
   uint64_t free_bytes() const;
@@ -42,6 +45,7 @@ class TableRewriter {
 
   rocksdb::DB* db_;
   const rocksdb::Options options_;
+  const std::vector<KeyRange> unreadable_;
 };
 
 }  // namespace grey::rocks
