@@ -1,3 +1,5 @@
+#include <algorithm>
+#include <filesystem>
 #include <optional>
 
 #include "context.h"
@@ -13,6 +15,40 @@ namespace {
 constexpr std::chrono::seconds kCutPatience{30};      // for the next bytes
 constexpr std::chrono::seconds kReplayPatience{600};  // nodes first replay their logs
 
+// Reads only the heading of a backup.
+struct HeadingCheck final : grey::backup::ReaderHandler {
+  bool heading(const grey::backup::Heading& heading) override {
+    const auto is_missing = [](const auto& source) { return source.node.empty(); };
+    lacks_shards = heading.stale && std::ranges::any_of(heading.stale->shards, is_missing);
+    return false;
+  }
+  bool part(grey::ByteView) override { return false; }
+  bool end_of_shard(uint32_t, const grey::backup::Totals&) override { return false; }
+  bool end(const grey::backup::Totals&) override { return false; }
+
+  // True once, when the bytes complete a heading that lists missing shards.
+  bool finds_missing_shards(std::string_view bytes) {
+    if (done) return false;
+    done = !reader.feed({reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size()});
+    if (!done) earlier_bytes += bytes;
+    return lacks_shards;
+  }
+
+  grey::backup::Reader reader{this};
+  std::string earlier_bytes;
+  bool done = false;
+  bool lacks_shards = false;
+};
+
+std::string unused_path(const std::string& wanted) {
+  std::string path = wanted;
+  std::error_code error;
+  for (int number = 1; std::filesystem::exists(path, error); ++number) {
+    path = wanted + ".incomplete-" + std::to_string(number);
+  }
+  return path;
+}
+
 int snapshot_create(Context& context) {
   const auto output = context.flag("output");
   if (!output || output->empty()) {
@@ -27,6 +63,9 @@ int snapshot_create(Context& context) {
   const bool to_pipe = *output == "-";
   std::optional<ReplacedFile> file;
   if (!to_pipe) file.emplace(*output);
+  std::string path = *output;
+  HeadingCheck check;
+  const bool needs_all_shards = !context.has("allow-missing-shards");
   SnapshotView snapshot;
   ProgressLine progress(context);
   HttpRequest request;
@@ -35,6 +74,11 @@ int snapshot_create(Context& context) {
   request.take_body = [&](std::string_view bytes) {
     if (!snapshot.feed(bytes)) {
       throw Failure(kFailed, "the received snapshot " + snapshot.error() + "; no file was written");
+    }
+    if (needs_all_shards && check.finds_missing_shards(bytes) && file) {
+      path = unused_path(*output);  // the existing file may be the only backup of those shards
+      file.emplace(path);
+      file->write(check.earlier_bytes);
     }
     if (to_pipe) {
       context.out().write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
@@ -50,12 +94,17 @@ int snapshot_create(Context& context) {
   }
   if (to_pipe) {
     snapshot.print_warnings(context.err());
-    return kDone;
+  } else {
+    progress.clear();
+    file->commit();
+    snapshot.print(context, path);
   }
-  progress.clear();
-  file->commit();
-  snapshot.print(context, *output);
-  return kDone;
+  if (!check.lacks_shards) return kDone;
+  context.err() << "greyctl: the backup lacks whole shards. The other shards were written to "
+                << (to_pipe ? "standard output" : "'" + escape_for_display(path) + "'")
+                << ". Start or repair the nodes that have the missing shards, or accept the loss "
+                   "with --allow-missing-shards\n";
+  return kFailed;
 }
 
 }  // namespace
@@ -71,11 +120,16 @@ Command snapshot_create_command() {
               "It is written to FILE.partial and replaces FILE only when complete, verified and\n"
               "synced. Only its owner can read it.\n"
               "A stale backup needs no quorum. It copies each shard from the reachable replica\n"
-              "with the newest log, and reports which writes it may lack.",
+              "with the newest log, and reports which writes it may lack. If it lacks whole\n"
+              "shards, the exit status is 1, and an existing FILE is kept: the backup is then\n"
+              "written to FILE.incomplete-N.",
           .flags = {{.name = "output", .value = "FILE", .help = "output file; - for stdout"},
                     {.name = "consistency",
                      .value = "KIND",
-                     .help = "linearizable (default), or stale, which needs no quorum"}},
+                     .help = "linearizable (default), or stale, which needs no quorum"},
+                    {.name = "allow-missing-shards",
+                     .value = "",
+                     .help = "replace FILE and exit 0 even if shards are missing"}},
           .examples = {{"greyctl snapshot create --output /backup/grey-$(date +%Y%m%d).snap",
                         "create a dated backup"},
                        {"greyctl snapshot create --output - | ssh host 'cat > grey.snap'",

@@ -18,7 +18,7 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           control/placer_memory.cc control/placer_repair.cc control/resident.cc control/what_if.cc
           backup/backup_job.cc backup/backups.cc backup/cut.cc backup/frozen_views.cc backup/partition_filler.cc
           backup/replica_checks.cc backup/verification.cc backup/view_digest.cc
-          backup/replica_inspector.cc backup/shard_comparison.cc backup/view_export.cc
+          backup/replica_inspector.cc backup/salvage_view.cc backup/shard_comparison.cc backup/view_export.cc
           backup/overlay_storage.cc backup/overlay_view.cc backup/stale_message.cc backup/stale_survey.cc
           backup/stale_views.cc backup/tail_replay.cc
           backup/restore.cc backup/restored_file.cc backup/view_message.cc backup/view_page.cc
@@ -28,7 +28,7 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           cluster/group_sizes.cc cluster/known_members.cc cluster/job_view.cc cluster/cluster_verbs.cc cluster/cluster_verbs_jobs.cc
           cluster/cluster_verbs_members.cc cluster/observe.cc cluster/relay.cc cluster/scheduler.cc
           cluster/body_syntax.cc cluster/bootstrap_warning.cc cluster/split_guard.cc cluster/job_blockers.cc cluster/settings_notices.cc
-          cluster/transfer_message.cc cluster/transfer_plan.cc cluster/transfers.cc
+          cluster/transfer_message.cc cluster/transfer_plan.cc cluster/transfers.cc cluster/unknown_members.cc
           recovery/apply_step.cc recovery/control_edits.cc recovery/local_survey.cc recovery/plan.cc
           recovery/planner.cc recovery/recovery.cc recovery/survey.cc recovery/surveyor.cc recovery/survivors.cc
           upkeep/accepted_loss.cc upkeep/log_replay.cc upkeep/record_upkeep.cc upkeep/shard_names.cc service.cc
@@ -51,7 +51,7 @@ grey_add_test(service_kv_test
           cluster/body_syntax_test.cc cluster/genesis_test.cc cluster/transfer_message_test.cc cluster/transfer_plan_test.cc
           recovery/recovery_test.cc
           backup/stale_backup_test.cc
-          backup/shard_comparison_test.cc
+          backup/gap_search_test.cc backup/shard_comparison_test.cc
           service_backup_test.cc service_sessions_test.cc service_silence_test.cc service_stale_test.cc service_test.cc service_time_test.cc
           service_order_test.cc service_transfer_test.cc service_txn_test.cc
   LIBRARIES service_kv_objects storage_memory_objects grey::testkit)

@@ -32,8 +32,10 @@ Staleness read_staleness(WireReader* reader, uint32_t shards) {
     source.last_entry_ms = reader->number<uint64_t>();
     source.unconfirmed_entries = reader->number<uint64_t>();
   }
-  for (auto left = reader->number<uint16_t>(); left != 0 && reader->ok(); --left) {
-    staleness.unreachable.emplace_back(reader->text());
+  for (auto* nodes : {&staleness.unreachable, &staleness.unreadable}) {
+    for (auto left = reader->number<uint16_t>(); left != 0 && reader->ok(); --left) {
+      nodes->emplace_back(reader->text());
+    }
   }
   return staleness;
 }

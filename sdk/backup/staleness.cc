@@ -30,8 +30,13 @@ std::vector<std::string> stale_warnings(const Staleness& staleness) {
   }
   std::vector<std::string> warnings;
   if (!missing.empty()) {
-    warnings.push_back("All keys are missing from shards without a reachable replica: " +
+    warnings.push_back("All keys are missing from shards without a readable replica: " +
                        short_list(missing) + ".");
+  }
+  if (!staleness.unreadable.empty()) {
+    warnings.push_back(
+        "Skipped unreadable replicas, which may have newer data; run greyctl repair on: " +
+        short_list(staleness.unreadable) + ".");
   }
   warnings.emplace_back(
       "This is a stale backup, not a point-in-time copy: it may lack acknowledged writes.");

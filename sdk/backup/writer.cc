@@ -18,8 +18,10 @@ void write_staleness(const Staleness& staleness, WireWriter<>* writer) {
     writer->number(source.last_entry_ms);
     writer->number(source.unconfirmed_entries);
   }
-  writer->number(static_cast<uint16_t>(staleness.unreachable.size()));
-  for (const std::string& node : staleness.unreachable) writer->text(node);
+  for (const auto* nodes : {&staleness.unreachable, &staleness.unreadable}) {
+    writer->number(static_cast<uint16_t>(nodes->size()));
+    for (const std::string& node : *nodes) writer->text(node);
+  }
 }
 
 }  // namespace

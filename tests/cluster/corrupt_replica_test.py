@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Replicas with a corrupt table file or with different content: detection, rebuild and verify."""
+import json
 import pathlib
 import random
 import shutil
@@ -20,7 +21,7 @@ def greyctl(node, *arguments):
 
 def flip_bit(node, text):
     """In every table file that contains the text. Returns a function that undoes it."""
-    tables = pathlib.Path(node.data_dir).glob("rocksdb/*.sst")
+    tables = [path for files in ("rocksdb/*.sst", "lmdb/data.mdb") for path in pathlib.Path(node.data_dir).glob(files)]
     places = [(path, path.read_bytes().find(text.encode())) for path in tables]
     places = [(path, offset) for path, offset in places if offset >= 0]
     assert places, f"no table file of {node.id} contains {text}"
@@ -37,13 +38,14 @@ def flip_bit(node, text):
 
 
 class CorruptReplica(ClusterTest):
-    def stopped_cluster(self, count=3):
+    def stopped_cluster(self, count=3, engine="rocksdb"):
         """Its data is in table files, and no cache hides a change to them."""
-        replace = {"shards: 32": "shards: 1"}
+        replace = {"shards: 32": "shards: 1", "engine: rocksdb": f"engine: {engine}"}
         if count == 1:
             for key in "replication_factor", "write_quorum", "read_quorum":
                 replace[rf"{key}: \d"] = f"{key}: 1"
-        cluster = self.make_cluster(count, replace, "plugins:\n  options:\n    rocksdb: {compression: none}\n")
+        options = "plugins:\n  options:\n    rocksdb: {compression: none}\n" if engine == "rocksdb" else ""
+        cluster = self.make_cluster(count, replace, options)
         self.write_and_stop(cluster, VALUES)
         return cluster
 
@@ -158,9 +160,87 @@ class CorruptReplica(ClusterTest):
         self.assertIn("passed a complete check", node.log(), "the mark did not survive the restart")
         self.check_listing(node)
 
-    def test_verify_keeps_a_restorable_copy(self):
+    def restore(self, cluster, copy):
+        copy = shutil.move(copy, cluster.directory)
+        for node in cluster.nodes:
+            node.kill()
+            shutil.rmtree(node.data_dir)
+            status, output = greyctl(node, "snapshot", "restore", "--input", copy, "--config", node.config_file)
+            self.assertEqual(status, 0, output)
+        cluster.start().wait_healthy(60)
+
+    def check_readable_keys_are_saved(self, engine):
+        cluster = self.stopped_cluster(engine=engine)
+        node = cluster.nodes[0]
+        for key in "key-015", "key-041":
+            flip_bit(node, VALUES[key][:40])
+        quarantine = pathlib.Path(node.data_dir, "quarantine")
+        quarantine.mkdir()
+        for name in "10.corrupt.backup", "11.corrupt.backup", "12.corrupt.backup.partial":
+            (quarantine / f"shard-0-{name}").touch()
+        cluster.start().wait_healthy(60)
+        greyctl(node, "cluster", "verify")
+        self.check_rebuilt(cluster, [node])
+        self.assertIn("unreadable key ranges: 2", node.log())
+        first, latest = sorted(quarantine.iterdir())
+        self.assertEqual(first.name, "shard-0-10.corrupt.backup")
+        self.restore(cluster, latest)
+        with node.client() as client:
+            saved = {item["key"]: item["value"] for item in client.scan_all(prefix="key-")[0]}
+        self.assertTrue(saved.items() <= VALUES.items())
+        self.assertLessEqual(len(VALUES) - len(saved), 8, sorted(VALUES.keys() - saved.keys()))
+
+    def test_the_readable_keys_are_saved(self):
+        self.check_readable_keys_are_saved("rocksdb")
+
+    def test_the_readable_keys_are_saved_on_lmdb(self):
+        self.check_readable_keys_are_saved("lmdb")
+
+    def test_a_failed_copy_does_not_block_the_rebuild(self):
+        cluster = self.corrupt_majority()
+        node = cluster.nodes[0]
+        pathlib.Path(node.data_dir, "quarantine").touch()
+        greyctl(node, "cluster", "verify")
+        self.check_rebuilt(cluster, cluster.nodes[:2])
+        self.assertIn("without a saved copy", node.log())
+
+    def test_a_copy_saved_after_recovery_keeps_revisions_rising(self):
+        cluster = self.stopped_cluster().start()
+        survivor, *lost = cluster.nodes
+        plan = pathlib.Path(cluster.directory, "plan.json")
+
+        def succeed(*arguments):
+            status, output = greyctl(survivor, *arguments)
+            self.assertEqual(status, 0, output)
+
+        def next_revision():
+            with survivor.client(40) as client:
+                return int(wait_until(lambda: client.put("counter", "").etag, 30, "a put").strip('"'))
+
+        cluster.wait_healthy(60)
+        succeed("cluster", "finalize")
+        cluster.wait_caught_up(60)
+        for node in lost:
+            node.kill()
+        succeed("recover", "plan", "--lost", ",".join(node.id for node in lost), "--output", plan, "--timeout", "30s")
+        succeed("recover", "apply", plan, "--confirm", json.loads(plan.read_text())["digest"])
+        for node in lost:
+            shutil.rmtree(node.data_dir)
+            node.start()
+            succeed("cluster", "add-member", f"{node.host}:{node.raft_port}")
+        before = next_revision()
+        self.assertEqual(survivor.stop(), 0)
+        pathlib.Path(survivor.data_dir, "service_kv/corrupt-1").touch()
+        survivor.start()
+        wait_until(lambda: "was rebuilt" in survivor.log(), 60, "the rebuild")
+        (copy,) = pathlib.Path(survivor.data_dir).glob("quarantine/*")
+        self.restore(cluster, copy)
+        self.assertGreater(next_revision(), before)
+
+    def diverged_cluster(self):
+        """Its first node, the preferred leader, has an extra key."""
         cluster = self.stopped_cluster()
-        odd = cluster.nodes[2]
+        odd = cluster.nodes[0]
         # The cluster lives through two histories, and one node keeps its engine from the first.
         for node in cluster.nodes:
             shutil.copytree(node.data_dir, f"{node.data_dir}.before")
@@ -172,20 +252,33 @@ class CorruptReplica(ClusterTest):
         shutil.rmtree(f"{odd.data_dir}/rocksdb")
         shutil.move(f"{odd.data_dir}.first/rocksdb", odd.data_dir)
         cluster.start().wait_healthy(60)
+        return cluster
 
-        status, output = greyctl(cluster.nodes[0], "cluster", "verify")
+    def test_a_replica_that_differs_yields_leadership_and_is_reported_after_a_restart(self):
+        cluster = self.diverged_cluster()
+        odd, other, _ = cluster.nodes
+        obstacle = pathlib.Path(odd.data_dir, "quarantine")
+        obstacle.touch()
+        wait_until(lambda: cluster.shard_leaders(other)[0] == odd.id, 60, "the preferred leader")
+        self.assertIn("not replaced", greyctl(other, "cluster", "verify")[1])
+        wait_until(lambda: cluster.shard_leaders(other)[0] != odd.id, 20, "another leader")
+        self.assertEqual(odd.stop(), 0)
+        odd.start()
+        wait_until(lambda: "the replica differs" in greyctl(odd, "cluster", "status")[1], 20, "the report")
+        obstacle.unlink()
+        greyctl(other, "cluster", "verify")
+        self.check_rebuilt(cluster, [])
+
+    def test_verify_keeps_a_restorable_copy(self):
+        cluster = self.diverged_cluster()
+        odd = cluster.nodes[0]
+        status, output = greyctl(cluster.nodes[1], "cluster", "verify")
         self.assertEqual(status, 1, output)
         self.assertRegex(output, rf"different +{odd.id} .*quarantine")
         self.check_rebuilt(cluster, [])
 
         (copy,) = pathlib.Path(odd.data_dir).glob("quarantine/*")
-        copy = shutil.move(copy, f"{odd.data_dir}.backup")
-        for node in cluster.nodes:
-            node.kill()
-            shutil.rmtree(node.data_dir)
-            status, output = greyctl(node, "snapshot", "restore", "--input", copy, "--config", node.config_file)
-            self.assertEqual(status, 0, output)
-        cluster.start().wait_healthy(60)
+        self.restore(cluster, copy)
         self.check_listing(odd, {**VALUES, "extra": "first history"})
 
 

@@ -2,21 +2,23 @@
 """What the survivors of a lost quorum can serve and save, and backups that are interrupted."""
 import json
 import os
+import pathlib
 import signal
 import socket
 import subprocess
 import urllib.request
 
 from backup_test import FEWER_SHARDS, ONE_COPY, greyctl, restore
+from corrupt_replica_test import VALUES, flip_bit
 from harness import ClusterTest, Settings, Unanswered, main, make_directory, shard_of, wait_until
 
 KEYS = {f"key-{number}": f"value-{number}" for number in range(40)}
 
 
 class Survivors(ClusterTest):
-    def start(self, count=3, replace=None):
+    def start(self, count=3, replace=None, more=""):
         self.path = os.path.join(make_directory("stale-"), "grey.snap")
-        cluster = self.make_cluster(count=count, replace={**FEWER_SHARDS, **(replace or {})}).start()
+        cluster = self.make_cluster(count=count, replace={**FEWER_SHARDS, **(replace or {})}, more=more).start()
         cluster.wait_healthy(60)
         self.write(cluster.nodes[0], KEYS)
         return cluster
@@ -29,9 +31,9 @@ class Survivors(ClusterTest):
     def create_arguments(self, node):
         return ["--endpoint", f"http://{node.host}:{node.api_port}", "snapshot", "create", "--output", self.path]
 
-    def stale_backup(self, node):
+    def stale_backup(self, node, *flags):
         """Returns the backup's own account of what it may lack."""
-        wait_until(lambda: greyctl(*self.create_arguments(node), "--consistency", "stale").returncode == 0,
+        wait_until(lambda: greyctl(*self.create_arguments(node), "--consistency", "stale", *flags).returncode == 0,
                    30, "a stale backup", 0.2)
         self.assertIn("may lack acknowledged writes", greyctl("snapshot", "inspect", self.path).stdout)
         return json.loads(greyctl("-o", "json", "snapshot", "inspect", self.path).stdout)["stale"]
@@ -45,7 +47,13 @@ class Survivors(ClusterTest):
             return {item["key"]: item["value"] for item in client.scan_all(prefix="key-", limit=1000)[0]}
 
     def test_a_restarted_survivor_serves_old_keys_and_saves_its_log_tail(self):
-        cluster = self.start()
+        self.check_restarted_survivor("rocksdb")
+
+    def test_a_restarted_survivor_on_lmdb(self):
+        self.check_restarted_survivor("lmdb")
+
+    def check_restarted_survivor(self, engine):
+        cluster = self.start(replace={"engine: rocksdb": f"engine: {engine}"})
         survivor, second, third = cluster.nodes
         third.kill()  # from here on, the survivor has every acknowledged write
         self.write(survivor, KEYS)
@@ -73,6 +81,10 @@ class Survivors(ClusterTest):
             return [answer.body.decode() for answer in answers] == list(KEYS.values())
 
         wait_until(serves_old_keys, 30, "stale reads of the committed values")
+        with survivor.client() as client:
+            listing = client.scan(prefix="key-", consistency="stale")
+        self.assertEqual(listing.status, 503)
+        self.assertIn(b"snapshot create --consistency stale", listing.body)
         stale = self.stale_backup(survivor)
         self.assertTrue(serves_old_keys(), "the backup does not change the replica")
         self.assertEqual(stale["unreachable_nodes"], [second.id, third.id])
@@ -86,9 +98,40 @@ class Survivors(ClusterTest):
         cluster = self.start(replace=ONE_COPY)
         leaders = cluster.shard_leaders(cluster.nodes[0])
         lost = [shard for shard in range(5) if leaders[shard] == cluster.nodes[2].id]
+        self.stale_backup(cluster.nodes[0])
+        complete = pathlib.Path(self.path).read_bytes()
         cluster.nodes[2].kill()
-        self.assertEqual(self.stale_backup(cluster.nodes[0])["missing_shards"], lost)
+        wait_until(lambda: cluster.nodes[0].state() != "healthy", 30, "the loss")
+        done = greyctl(*self.create_arguments(cluster.nodes[0]), "--consistency", "stale")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn(self.path + ".incomplete-1", done.stderr)
+        self.assertEqual(greyctl("snapshot", "inspect", self.path + ".incomplete-1").returncode, 0)
+        self.assertEqual(pathlib.Path(self.path).read_bytes(), complete)
+        self.assertEqual(self.stale_backup(cluster.nodes[0], "--allow-missing-shards")["missing_shards"], lost)
         self.assertEqual(self.restored(), {key: KEYS[key] for key in KEYS if shard_of(key, 5) not in lost})
+
+    def test_a_corrupt_survivor_saves_its_other_shards(self):
+        cluster = self.start(more="plugins:\n  options:\n    rocksdb: {compression: none}\n")
+        survivor, *lost = cluster.nodes
+        self.write(survivor, {"{large}" + key: value for key, value in VALUES.items()})
+        self.assertEqual(greyctl(*self.create_arguments(survivor)[:2], "cluster", "verify").returncode, 0)
+        for node in lost:
+            node.kill()
+        self.assertEqual(survivor.stop(), 0)
+        flip_bit(survivor, VALUES["key-030"][:40])
+        survivor.start()
+
+        def lists_keys():
+            try:
+                with survivor.client() as client:
+                    return client.scan(prefix="key-", consistency="stale").status == 200
+            except Unanswered:
+                return False
+
+        wait_until(lists_keys, 30, "a stale listing from a fully applied log")
+        stale = self.stale_backup(survivor, "--allow-missing-shards")
+        self.assertEqual(stale["missing_shards"], [shard_of("large", 5)])
+        self.assertIn(f"greyctl repair on: {survivor.id}", " ".join(stale["warnings"]))
 
     def test_nohup_is_honoured_and_an_abandoned_backup_is_counted(self):
         node = self.start(count=1, replace=ONE_COPY).nodes[0]

@@ -22,6 +22,8 @@ constexpr uint64_t kAnswerNs = 10'000'000'000;  // a page takes no longer, or is
 constexpr uint64_t kPauseNs = 100'000'000;      // when all replicas have failed
 // A replica that is behind has not come to the fence yet; one that restarts will not have a view.
 constexpr uint64_t kGiveUpNs = 15'000'000'000;
+// A longer wait for a retry means that the client was not reading, which does not count.
+constexpr uint64_t kRetryGapNs = 500'000'000;
 
 }  // namespace
 
@@ -173,6 +175,9 @@ void BackupJob::ask(uint32_t shard) {
   Shard& each = shards_[shard];
   each.asked = next_id_++;
   each.asked_ns = host_->loop(0)->now_ns();
+  if (each.failing_since_ns != 0 && each.asked_ns > each.failed_ns + kRetryGapNs) {
+    each.failing_since_ns += each.asked_ns - each.failed_ns - kRetryGapNs;
+  }
   ++asked_;
   const uint32_t node = each.nodes[each.replica % each.nodes.size()];
   if (backups_->ask_page(node, {each.asked, fence_, group_of_shard(shard), each.after})) return;
@@ -233,11 +238,17 @@ void BackupJob::finish_shard(uint32_t shard) {
 void BackupJob::failed(uint32_t shard, ViewPageStatus status) {
   Shard& each = shards_[shard];
   const uint64_t now_ns = host_->loop(0)->now_ns();
+  each.failed_ns = now_ns;
   if (each.failing_since_ns == 0) each.failing_since_ns = now_ns;
   if (now_ns - each.failing_since_ns > kGiveUpNs) {
     const char* why = status == ViewPageStatus::failed
                           ? "reading it failed; see the node logs"
                           : "no reachable node has its point-in-time view";
+    if (survey_ && status == ViewPageStatus::failed) {
+      why =
+          "reading it failed; see the node logs. Run the command again to skip corrupt replicas, "
+          "or first run greyctl repair on their nodes";
+    }
     return end(KvCode::no_quorum, "cannot back up shard " + std::to_string(shard) + ": " + why);
   }
   ++each.replica;

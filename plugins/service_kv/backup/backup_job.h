@@ -62,6 +62,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
     uint64_t asked = 0;           // id of the request that is under way
     uint64_t asked_ns = 0;
     uint64_t failing_since_ns = 0;  // 0: it is not
+    uint64_t failed_ns = 0;         // most recently
     uint64_t not_before_ns = 0;
     bool done = false;
   };

@@ -18,6 +18,7 @@ enum class InspectionStep : uint8_t {
   report = 3,   // the replica differs: show that in the status
   replace = 4,  // the replica differs: save a copy of the view, then rebuild the replica
   clear = 5,    // the replica agrees with the others: withdraw an earlier report
+  outvote = 6,  // as `report`, and the others are a majority: yield leadership
 };
 
 struct InspectionRequest {
@@ -32,7 +33,7 @@ struct Inspection {
   bool detailed = false;   // the fields below are known
   bool confirmed = false;  // the checksums are correct; for `replace`: the rebuild has begun
   bool corrupt = false;
-  uint64_t applied_index = 0;
+  uint64_t applied_revision = 0;
   uint64_t configuration_index = 0;
   std::vector<uint32_t> voters;  // nodes, as this replica knows them; empty: it is not a member
 };

@@ -22,7 +22,13 @@ ReplicaChecks::ReplicaChecks(RouterShared* shared, FrozenViews* views, uint64_t 
       loop_(host_->loop(0)),
       views_(views),
       period_ms_(period_ns / 1'000'000),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
+  shared->save_replica = [this](uint32_t group) {
+    post(loop_, [this, group] {
+      if (!stopping_) with_inspector(group, &ReplicaInspector::save, [](const Inspection&) {});
+    });
+  };
+}
 
 void ReplicaChecks::set_topology(std::shared_ptr<const Topology> topology) {
   // Later ones, of which a young cluster has several a second, leave the time of a comparison
@@ -62,6 +68,7 @@ bool ReplicaChecks::begin(VerifyTrigger trigger) {
 
 void ReplicaChecks::run() noexcept {
   scrub_suspects();
+  demote_outvoted();
   if (std::exchange(slot_, slot()) != slot() && is_first()) begin(VerifyTrigger::schedule);
   const bool running = latest_ && !latest_->over();
   if (running) latest_->tick();
@@ -124,6 +131,15 @@ void ReplicaChecks::scrub_suspects() {
   const auto integrity = query_interface<StorageIntegrity>(shared_->storage);
   for (uint32_t group = 0; integrity && group < topology_->groups(); ++group) {
     if (!marked.contains(group) && integrity->is_corrupt(group)) scrub(group);
+  }
+}
+
+void ReplicaChecks::demote_outvoted() {
+  if (loop_->now_ns() < demote_at_ns_) return;
+  demote_at_ns_ = loop_->now_ns() + kScheduleNs;
+  for (const uint32_t group : shared_->corrupt->groups(ReplicaMark::outvoted)) {
+    if (group >= topology_->groups()) continue;
+    with_inspector(group, &ReplicaInspector::yield_leadership, [](const Inspection&) {});
   }
 }
 

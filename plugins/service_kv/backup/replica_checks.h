@@ -40,6 +40,7 @@ class ReplicaChecks final : private VerificationHost, private Task {
   void inspect(const InspectionRequest& request, ReplicaInspector::Done done);
   void scrub(uint32_t group);
   void scrub_suspects();
+  void demote_outvoted();
   void let_go();
   uint64_t slot() const;
   bool is_first() const;
@@ -59,6 +60,7 @@ class ReplicaChecks final : private VerificationHost, private Task {
   ScrubSchedule scrubs_;
   std::set<uint32_t> scrubbing_;  // groups
   uint64_t scrub_control_at_ns_ = 0;
+  uint64_t demote_at_ns_ = 0;
   Ref<Timer> timer_;
   std::atomic<bool> stopping_{false};
   uint32_t under_way_ = 0;  // with the engine here

@@ -2,18 +2,21 @@
 
 #include <utility>
 
+#include "backup/salvage_view.h"
 #include "backup/view_export.h"
 #include "layout/placement.h"
+#include "shard/revision.h"
 
 namespace grey::kv {
 namespace {
 
-void add_membership(Group* group, Inspection* out) {
+void add_membership(const GroupRoute& route, Inspection* out) {
+  Group* group = route.group();
   GroupStatus status{};
   status.struct_size = sizeof(status);
   group->status(&status);
   if (status.role == GroupRole::removed) return;
-  out->applied_index = status.applied_index;
+  out->applied_revision = revision_at(route.machine()->applied().term, status.applied_index);
   out->configuration_index = status.configuration_index;
   std::vector<ReplicaStatus> replicas(status.replica_count);
   group->replicas(replicas.data(), status.replica_count);
@@ -46,7 +49,8 @@ void ReplicaInspector::inspect(InspectionStep step, const FencedView* view) {
   result_.detailed = step != InspectionStep::digest;
   if (shared_->corrupt->contains(group_)) return finish(ViewPageStatus::failed);
   if (view) view_ = *view;
-  const bool needs_view = step != InspectionStep::report && step != InspectionStep::clear;
+  const bool needs_view = step != InspectionStep::report && step != InspectionStep::outvote &&
+                          step != InspectionStep::clear;
   if ((needs_view && !view) || !same_replica()) return finish(ViewPageStatus::missing);
   switch (step) {
     case InspectionStep::digest:
@@ -55,8 +59,11 @@ void ReplicaInspector::inspect(InspectionStep step, const FencedView* view) {
     case InspectionStep::confirm:
       return check_engine(true, [this] { finish(ViewPageStatus::ok); });
     case InspectionStep::report:
+    case InspectionStep::outvote:
+      route_->health().found_different(step == InspectionStep::outvote);
+      return finish(ViewPageStatus::ok);
     case InspectionStep::clear:
-      route_->health().set_differs(step == InspectionStep::report);
+      route_->health().found_equal();
       return finish(ViewPageStatus::ok);
     case InspectionStep::replace:
       return replace();
@@ -76,6 +83,40 @@ void ReplicaInspector::scrub() {
     view_.view = Ref<StorageView>::adopt(view);
     take_digest();
   });
+}
+
+void ReplicaInspector::save() {
+  StorageView* base = nullptr;
+  const Status opened = same_replica() ? shared_->storage->open_view(group_, &base)
+                                       : make_status(StatusCode::cancelled);
+  if (!opened.ok()) return saved(opened, "");
+  const auto readable = make_ref<SalvageView>(Ref<StorageView>::adopt(base));
+  view_ = {Ref<StorageView>::share(readable.get()), route_->machine()->time(), generation_};
+  const bool differs = shared_->corrupt->contains(group_, ReplicaMark::differs);
+  export_view(router_, view_, shard_of_group(group_),
+              differs ? ExportKind::differing : ExportKind::corrupt, stop_,
+              [this, self = shared_from_this(), view = readable.get()](Status status,
+                                                                       const std::string& path) {
+                saved(status, path + " in the data directory (" + view->summary() + ")");
+              });
+}
+
+void ReplicaInspector::saved(Status status, const std::string& where) {
+  if (route_ && route_->health().copy_ended(status)) {
+    if (status.ok()) {
+      log_line(shared_->host, LogLevel::warning, "shard ", shard_of_group(group_),
+               ": before replacing the replica, saved its readable keys to ", where);
+    } else {
+      log_line(shared_->host, LogLevel::error, "shard ", shard_of_group(group_),
+               ": replacing the replica without a saved copy: ", describe(status));
+    }
+  }
+  finish(ViewPageStatus::ok);
+}
+
+void ReplicaInspector::yield_leadership() {
+  if (same_replica()) route_->health().yield_leadership();
+  finish(ViewPageStatus::ok);
 }
 
 void ReplicaInspector::check_engine(bool required, std::function<void()> next) {
@@ -107,9 +148,9 @@ void ReplicaInspector::take_digest() {
 }
 
 void ReplicaInspector::replace() {
-  route_->health().set_differs(true);
+  route_->health().found_different(true);
   const uint32_t shard = shard_of_group(group_);
-  export_view(router_, view_, shard, stop_,
+  export_view(router_, view_, shard, ExportKind::differing, stop_,
               [this, self = shared_from_this(), shard](Status status, const std::string& path) {
                 result_.confirmed = status.ok() && same_replica() && route_->health().replace();
                 log_line(shared_->host, LogLevel::error, "shard ", shard,
@@ -131,7 +172,7 @@ void ReplicaInspector::finish(ViewPageStatus status) {
   integrity_ = {};
   result_.digest.status = status;
   result_.corrupt = status == ViewPageStatus::failed && shared_->corrupt->contains(group_);
-  if (route_ && route_->group()) add_membership(route_->group(), &result_);
+  if (route_ && route_->group()) add_membership(*route_, &result_);
   done_(result_);
 }
 

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "backup/inspection.h"
 #include "grey/draft/storage_integrity.h"
@@ -23,12 +24,16 @@ class ReplicaInspector : public std::enable_shared_from_this<ReplicaInspector> {
   void inspect(InspectionStep step, const FencedView* view);
   // Reads the whole replica as it is now. Marks it corrupt, or removes such a mark.
   void scrub();
+  // Saves the readable keys of a replica that a snapshot is about to replace.
+  void save();
+  void yield_leadership();
 
  private:
   bool same_replica() const;
   void check_engine(bool required, std::function<void()> next);
   void take_digest();
   void replace();
+  void saved(Status status, const std::string& where);
   void failed(Status status);
   void finish(ViewPageStatus status);
 

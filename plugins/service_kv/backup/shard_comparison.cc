@@ -20,7 +20,7 @@ const Inspection& ShardComparison::response_of(uint32_t node) const {
 bool ShardComparison::missed_fence(uint32_t node) const {
   const Inspection& response = response_of(node);
   return response.detailed && response.digest.status == ViewPageStatus::missing &&
-         (response.voters.empty() || response.applied_index >= fence_index_);
+         (response.voters.empty() || response.applied_revision >= fence_revision_);
 }
 
 std::vector<uint32_t> ShardComparison::pending() const {

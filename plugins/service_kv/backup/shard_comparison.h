@@ -23,8 +23,8 @@ class ShardComparison {
   ShardComparison() = default;
   // `expected` is a guess. It holds until a replica reports the group's own configuration, which
   // differs from the placement while the shard moves.
-  ShardComparison(std::vector<uint32_t> expected, uint64_t fence_index)
-      : voters_(std::move(expected)), fence_index_(fence_index) {}
+  ShardComparison(std::vector<uint32_t> expected, uint64_t fence_revision)
+      : voters_(std::move(expected)), fence_revision_(fence_revision) {}
 
   void record(uint32_t node, const Inspection& response);
   // The result of InspectionStep::confirm.
@@ -46,7 +46,7 @@ class ShardComparison {
   bool missed_fence(uint32_t node) const;
 
   std::vector<uint32_t> voters_;
-  uint64_t fence_index_ = 0;
+  uint64_t fence_revision_ = 0;
   uint64_t configuration_index_ = 0;
   std::map<uint32_t, Inspection> responses_;
 };

@@ -32,11 +32,11 @@ TEST(ShardComparisonTest, TheLatestConfigurationDecidesWhoIsCompared) {
 TEST(ShardComparisonTest, AVoterThatSkippedTheFenceNeedsANewOne) {
   ShardComparison comparison({1}, 10);
   Inspection response = response_with({1}, 1, ViewPageStatus::missing);
-  response.applied_index = 9;
+  response.applied_revision = 9;
   comparison.record(1, response);
   EXPECT_EQ(comparison.pending(), Voters{1});
   EXPECT_FALSE(comparison.needs_new_fence());
-  response.applied_index = 10;
+  response.applied_revision = 10;
   comparison.record(1, response);
   EXPECT_EQ(comparison.pending(), Voters{});
   EXPECT_TRUE(comparison.needs_new_fence());

@@ -3,9 +3,11 @@
 
 #include <random>
 
+#include "backup/backup_job.h"
 #include "backup/overlay_view.h"
 #include "backup/stale_survey.h"
 #include "grey/glue/bytes.h"
+#include "testing/service_fixture.h"
 
 namespace grey::kv {
 namespace {
@@ -49,7 +51,54 @@ TEST_F(StaleSurveyTest, AShardIsLeftOutOnlyIfNoRunningNodeMayHaveIt) {
   survey.reached(2);
   EXPECT_NE(survey.plan().error.find("does not respond"), std::string::npos);
   offer(2, {{2, false}});
-  EXPECT_NE(survey.plan().error.find("cannot read"), std::string::npos);
+  EXPECT_EQ(survey.plan().error, "");
+  EXPECT_EQ(survey.plan().staleness.unreadable.size(), 1U);
+}
+
+struct PageRequests final : BackupHost {
+  bool ask_page(uint32_t, const ViewPageRequest& request) override {
+    latest[request.group] = request.id;
+    return true;
+  }
+  bool ask_offer(uint32_t, const FenceId& id) override {
+    backup = id;
+    return true;
+  }
+  void lease(const FenceId&, uint64_t) override {}
+  FenceId backup{};
+  std::map<uint32_t, uint64_t> latest;  // by group
+};
+
+TEST_F(ServiceTest, APausedClientDoesNotUseUpTheRetriesOfABackup) {
+  make(1);
+  PageRequests requests;
+  BackupJob job(
+      servers[0]->node.host.get(), nullptr, &requests, StaleSurveyTest::three_members(),
+      [](const Buffer&) {}, [](KvCode, const std::string&) {});
+  job.start(KvConsistency::stale);
+  job.offered(1, {requests.backup, true, {{1, true, 1, 1}, {2, true, 1, 1}}});
+  for (const uint32_t node : {2, 3}) job.offered(node, {requests.backup, true, {}});
+  job.tick();
+  const ViewPage busy{ViewPageStatus::busy, false, {}, {}};
+  ASSERT_TRUE(job.page(requests.latest[1], busy));
+  backup::PartBuilder builder;
+  builder.add({view_of("key"), view_of("value"), 1, 0});
+  const ViewPage filled{ViewPageStatus::ok, true, "key", builder.pack(1).value_or("")};
+  for (int i = 0; i < 20; ++i) job.page(requests.latest[2], filled);  // until the queue is full
+  const auto stay_busy = [&](int seconds) {
+    for (int i = 0; i < 5 * seconds; ++i) {
+      world.run_for(200);
+      job.tick();
+      job.page(requests.latest[1], busy);
+    }
+  };
+  stay_busy(20);
+  job.next();
+  job.next();
+  stay_busy(5);
+  EXPECT_FALSE(job.over());
+  stay_busy(11);
+  EXPECT_TRUE(job.over());
 }
 
 using ViewContent = std::map<std::string, std::string>;

@@ -52,12 +52,19 @@ StalePlan StaleSurvey::plan() const {
   StalePlan plan;
   for (const auto& [node, peer] : peers_) {
     if (!peer.complete) plan.staleness.unreachable.emplace_back(source_name(*topology_, node));
+    if (std::ranges::any_of(peer.copies, [](const auto& one) { return !one.second.readable; })) {
+      plan.staleness.unreadable.push_back(source_name(*topology_, node));
+    }
   }
   for (uint32_t shard = 0; shard < topology_->shards() && plan.error.empty(); ++shard) {
     choose(shard, &plan);
   }
   if (plan.error.empty() && plan.highest_revision == 0) {
-    plan.error = "no reachable node has a replica of any shard; start a node that has data";
+    const std::vector<std::string>& unreadable = plan.staleness.unreadable;
+    plan.error = unreadable.empty()
+                     ? "no reachable node has a replica of any shard; start a node that has data"
+                     : "no shard has a readable replica; stop " + unreadable.front() +
+                           " and run greyctl repair there";
   }
   return plan;
 }
@@ -74,12 +81,10 @@ void StaleSurvey::choose(uint32_t shard, StalePlan* plan) const {
       obstacle = id + " is connected but does not respond; upgrade or stop it";
     }
     const auto found = peer.copies.find(group_of_shard(shard));
-    if (found == peer.copies.end()) continue;
+    if (found == peer.copies.end() || !found->second.readable) continue;
     const StaleCopy& copy = found->second;
     const std::pair position(copy.term, copy.index);
-    if (!copy.readable) {
-      obstacle = id + " cannot read its replica; see its log, then run greyctl fsck there";
-    } else if (position > newest) {
+    if (position > newest) {
       newest = position;
       nodes = {node};
       source = {id, copy.timestamp_ms, copy.unconfirmed};
@@ -90,7 +95,7 @@ void StaleSurvey::choose(uint32_t shard, StalePlan* plan) const {
   }
   plan->highest_revision =
       std::max(plan->highest_revision, revision_at(newest.first, newest.second));
-  // A shard is left out only if no running node may have it.
+  // A shard is left out only if no running node may have a readable copy.
   if (nodes.empty() && !obstacle.empty()) {
     plan->error = "found no copy of shard " + std::to_string(shard) + ": " + obstacle;
   }

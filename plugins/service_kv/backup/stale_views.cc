@@ -49,20 +49,23 @@ void StaleViews::replay(Preparation* work, const FenceId& backup, Router* home) 
     return report(make_status(StatusCode::failed, "the replica is not open"),
                   StaleCopy{.group = group});
   }
-  if (route->health().state() == RebuildState::rebuilding) {
-    return report(make_status(StatusCode::corruption, "an intact replica is used instead"),
-                  StaleCopy{.group = group});
+  if (shared_->corrupt->contains(group) || route->health().state() == RebuildState::rebuilding) {
+    return report(
+        make_status(StatusCode::corruption, "the replica needs a rebuild or greyctl repair"),
+        StaleCopy{.group = group});
   }
-  TailReplay::start(home->own_loop(), shared_->storage, route->group(), group,
-                    [this, backup, report](Status status, const StaleCopy& copy, FencedView view) {
-                      // A replica that has not received a single entry is no evidence of an empty
-                      // shard.
-                      const bool blank = status.ok() && copy.index == 0;
-                      if (status.ok() && !blank)
-                        views_->fenced(copy.group, backup, std::move(view));
-                      view = {};  // the engine may stop after the report
-                      report(status, blank ? std::nullopt : std::optional(copy));
-                    });
+  const uint64_t generation = route->health().generation();
+  TailReplay::start(
+      home->own_loop(), shared_->storage, route->group(), group,
+      [this, backup, report, generation](Status status, const StaleCopy& copy, FencedView view) {
+        view.generation = generation;
+        // A replica that has not received a single entry is no evidence of an empty
+        // shard.
+        const bool blank = status.ok() && copy.index == 0;
+        if (status.ok() && !blank) views_->fenced(copy.group, backup, std::move(view));
+        view = {};  // the engine may stop after the report
+        report(status, blank ? std::nullopt : std::optional(copy));
+      });
 }
 
 void StaleViews::replayed(Preparation* work, Status status, const std::optional<StaleCopy>& copy) {

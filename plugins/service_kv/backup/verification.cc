@@ -157,7 +157,7 @@ void Verification::compared() {
   const bool majority = comparison_.is_majority(verdict.agreeing);
   if (majority) notify(InspectionStep::clear, verdict.agreeing);
   if (verdict.differing.empty()) return finish_shard("");
-  notify(InspectionStep::report, verdict.differing);
+  notify(majority ? InspectionStep::outvote : InspectionStep::report, verdict.differing);
   if (!majority)
     return finish_shard("no majority agrees, so the correct replica cannot be determined");
   if (trigger_ == VerifyTrigger::schedule) {

@@ -1,9 +1,11 @@
 #include "backup/view_export.h"
 
 #include <utility>
+#include <vector>
 
 #include "backup/view_page.h"
 #include "grey/backup/writer.h"
+#include "shard/revision.h"
 
 namespace grey::kv {
 namespace {
@@ -11,6 +13,28 @@ namespace {
 constexpr char kExportDirectory[] = "quarantine";
 constexpr uint64_t kExportReserveBytes = 256 << 20;  // left free for the log and the engine
 constexpr uint64_t kExportRetryNs = 20'000'000;
+constexpr uint32_t kMaxExportRetries = 1500;  // of one page
+constexpr char kCorruptSuffix[] = ".corrupt.backup";
+
+// The copies of corrupt replicas in the quarantine directory. Blocks.
+struct CorruptCopies final : FileVisitor {
+  CorruptCopies(Files* files, uint32_t shard) : prefix("shard-" + std::to_string(shard) + "-") {
+    (void)files->list(kExportDirectory, this);
+  }
+  void entry(const char* name, uint64_t size, bool /*is_directory*/) noexcept override {
+    const std::string_view text = name;
+    if (text.find(kCorruptSuffix) == std::string_view::npos) return;
+    bytes += size;
+    if (!text.starts_with(prefix)) return;
+    const std::string path = std::string(kExportDirectory) + "/" + name;
+    if (text.ends_with(kCorruptSuffix)) complete.push_back(path);
+    if (text.ends_with(".partial")) partial.push_back(path);
+  }
+  const std::string prefix;
+  uint64_t bytes = 0;                 // of all shards
+  std::vector<std::string> complete;  // of this shard, oldest first
+  std::vector<std::string> partial;   // of this shard
+};
 
 backup::Heading export_heading(Router* router, StorageView* view) {
   Host* host = router->host();
@@ -28,29 +52,34 @@ backup::Heading export_heading(Router* router, StorageView* view) {
   heading.write_quorum = topology.record.settings.write_quorum;
   heading.read_quorum = topology.record.settings.read_quorum;
   uint64_t term = 0;
-  view->position(&heading.highest_index, &term);
+  uint64_t index = 0;
+  view->position(&index, &term);
+  heading.highest_index = revision_at(term, index);
   return heading;
 }
 
 // Alternates between reading a page on the loop and writing it on a worker. Deletes itself.
 class ViewExporter final : public Task {
  public:
-  ViewExporter(Router* router, FencedView view, uint32_t shard, const std::atomic<bool>* stop,
-               ExportDone done)
+  ViewExporter(Router* router, FencedView view, uint32_t shard, ExportKind kind,
+               const std::atomic<bool>* stop, ExportDone done)
       : host_(router->host()),
         loop_(router->own_loop()),
         view_(std::move(view)),
         shard_(shard),
+        kind_(kind),
         stop_(stop),
         done_(std::move(done)),
         heading_(export_heading(router, view_.view.get())),
         path_(std::string(kExportDirectory) + "/shard-" + std::to_string(shard) + "-" +
-              std::to_string(heading_.taken_ms) + ".backup"),
+              std::to_string(heading_.taken_ms) +
+              (kind == ExportKind::corrupt ? kCorruptSuffix : ".backup")),
         timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
   void run() noexcept override {
     read_view_page(host_, loop_, view_, shard_, after_, [this](const ViewPage& page) {
-      const bool busy = page.status == ViewPageStatus::busy && !stop_->load();
+      retries_ = page.status == ViewPageStatus::busy ? retries_ + 1 : 0;
+      const bool busy = retries_ != 0 && retries_ < kMaxExportRetries && !stop_->load();
       if (!busy && submit(host_->workers(), [this, page] { store(page); })) return;
       timer_->arm(loop_->now_ns() + kExportRetryNs);
     });
@@ -65,6 +94,7 @@ class ViewExporter final : public Task {
     if (status.ok()) status = add(page);
     if (status.ok() && page.more) return post(loop_, [this] { run(); });
     if (status.ok()) status = commit();
+    if (status.ok() && kind_ == ExportKind::corrupt) prune();
     file_ = {};
     if (!status.ok()) (void)host_->files()->remove(partial_path().c_str());
     post(loop_, [this, status] {
@@ -74,7 +104,19 @@ class ViewExporter final : public Task {
     });
   }
 
+  void prune() {
+    const CorruptCopies copies(host_->files(), shard_);
+    for (const std::string& path : copies.complete) {
+      if (path != copies.complete.front() && path != path_)
+        (void)host_->files()->remove(path.c_str());
+    }
+  }
+
   Status create() {
+    if (kind_ == ExportKind::corrupt) {
+      const CorruptCopies left_by_crash(host_->files(), shard_);
+      for (const auto& path : left_by_crash.partial) (void)host_->files()->remove(path.c_str());
+    }
     File* file = nullptr;
     Status status = host_->files()->make_directory(kExportDirectory);
     if (status.ok()) status = host_->files()->open(partial_path().c_str(), kFileCreate, &file);
@@ -84,7 +126,7 @@ class ViewExporter final : public Task {
 
   Status add(const ViewPage& page) {
     const Status unreadable = make_status(StatusCode::failed, "the replica cannot be read");
-    if (page.status != ViewPageStatus::ok) return unreadable;
+    if (page.status != ViewPageStatus::ok) return page.fault.ok() ? unreadable : page.fault;
     after_ = page.last;
     if (page.part.empty()) return ok_status();
     uint32_t shard = 0;
@@ -109,9 +151,13 @@ class ViewExporter final : public Task {
   }
 
   Status append(const std::string& bytes) {
+    // The replacements need space too: this shard's, and those of other corrupt shards.
+    uint64_t needed = kExportReserveBytes + totals_.bytes;
+    if (kind_ == ExportKind::corrupt) needed += CorruptCopies(host_->files(), shard_).bytes;
     uint64_t available = 0;
-    if (host_->files()->free_bytes(&available).ok() && available < kExportReserveBytes) {
-      return make_status(StatusCode::no_space, "less than 256 MiB of disk space is free");
+    if (host_->files()->free_bytes(&available).ok() && available < needed) {
+      return make_status(StatusCode::no_space,
+                         "too little disk space would be left for the rebuild");
     }
     return file_->write(std::exchange(size_, size_ + bytes.size()), view_of(bytes));
   }
@@ -120,6 +166,7 @@ class ViewExporter final : public Task {
   Loop* loop_;
   FencedView view_;
   const uint32_t shard_;
+  const ExportKind kind_;
   const std::atomic<bool>* stop_;
   ExportDone done_;
   const backup::Heading heading_;
@@ -127,6 +174,7 @@ class ViewExporter final : public Task {
   Ref<Timer> timer_;
   Ref<File> file_;
   uint64_t size_ = 0;
+  uint32_t retries_ = 0;
   std::string after_;
   backup::Writer writer_;
   backup::Totals totals_;
@@ -134,9 +182,9 @@ class ViewExporter final : public Task {
 
 }  // namespace
 
-void export_view(Router* router, const FencedView& view, uint32_t shard,
+void export_view(Router* router, const FencedView& view, uint32_t shard, ExportKind kind,
                  const std::atomic<bool>* stop, ExportDone done) {
-  router->own_loop()->post(new ViewExporter(router, view, shard, stop, std::move(done)));
+  router->own_loop()->post(new ViewExporter(router, view, shard, kind, stop, std::move(done)));
 }
 
 }  // namespace grey::kv

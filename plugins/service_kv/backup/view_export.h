@@ -12,11 +12,15 @@
 
 namespace grey::kv {
 
+// A failing disk corrupts a replica again and again, so only a shard's first and latest `corrupt`
+// copies are kept. The first matters most: the later ones descend from another replica's data.
+enum class ExportKind { differing, corrupt };
+
 // Ok: the file at `path`, relative to the data directory, is complete and durable.
 using ExportDone = std::function<void(Status, const std::string& path)>;
 
 // On the loop of `router`, which owns the view. `done` is called once, soon after `stop` is set.
-void export_view(Router* router, const FencedView& view, uint32_t shard,
+void export_view(Router* router, const FencedView& view, uint32_t shard, ExportKind kind,
                  const std::atomic<bool>* stop, ExportDone done);
 
 }  // namespace grey::kv

@@ -68,7 +68,7 @@ bool decode_view_digest_request(ByteView message, InspectionRequest* out) {
   if (!decode_request(MessageType::view_digest_request, message, &request)) return false;
   const auto step = static_cast<InspectionStep>(request.after.empty() ? 0 : request.after[0]);
   *out = {request.id, request.fence, request.group, step};
-  return step <= InspectionStep::clear;
+  return step <= InspectionStep::outvote;
 }
 
 std::string encode_view_digest_reply(uint64_t id, const Inspection& inspection) {
@@ -82,7 +82,7 @@ std::string encode_view_digest_reply(uint64_t id, const Inspection& inspection) 
   if (!inspection.detailed) return out;
   writer.number(static_cast<uint8_t>(inspection.confirmed));
   writer.number(static_cast<uint8_t>(inspection.corrupt));
-  writer.number(inspection.applied_index);
+  writer.number(inspection.applied_revision);
   writer.number(inspection.configuration_index);
   writer.number(static_cast<uint8_t>(inspection.voters.size()));
   for (const uint32_t node : inspection.voters) writer.number(node);
@@ -101,7 +101,7 @@ bool decode_view_digest_reply(ByteView message, uint64_t* id, Inspection* out) {
   if (out->detailed) {
     out->confirmed = reader.number<uint8_t>() != 0;
     out->corrupt = reader.number<uint8_t>() != 0;
-    out->applied_index = reader.number<uint64_t>();
+    out->applied_revision = reader.number<uint64_t>();
     out->configuration_index = reader.number<uint64_t>();
     out->voters.resize(reader.number<uint8_t>());
     for (uint32_t& node : out->voters) node = reader.number<uint32_t>();

@@ -1,5 +1,6 @@
 #include "request/corruption_marks.h"
 
+#include <array>
 #include <charconv>
 #include <string>
 #include <string_view>
@@ -11,24 +12,29 @@ namespace grey::kv {
 namespace {
 
 constexpr char kMarkDirectory[] = "service_kv";
-constexpr std::string_view kMarkPrefix = "corrupt-";
+// In the order of ReplicaMark.
+constexpr std::array<std::string_view, 4> kMarkPrefixes = {"corrupt-", "differs-", "outvoted-",
+                                                           "replacing-"};
 
 struct MarkCollector final : FileVisitor {
   void entry(const char* name, uint64_t /*size*/, bool /*is_directory*/) noexcept override {
-    std::string_view text = name;
-    if (!text.starts_with(kMarkPrefix)) return;
-    text.remove_prefix(kMarkPrefix.size());
-    uint32_t group = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), group);
-    if (error == std::errc() && *end == '\0') groups.insert(group);
+    for (size_t mark = 0; mark < kMarkPrefixes.size(); ++mark) {
+      std::string_view text = name;
+      if (!text.starts_with(kMarkPrefixes.at(mark))) continue;
+      text.remove_prefix(kMarkPrefixes.at(mark).size());
+      uint32_t group = 0;
+      const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), group);
+      if (error == std::errc() && *end == '\0')
+        marks.emplace(group, static_cast<ReplicaMark>(mark));
+    }
   }
-  std::set<uint32_t> groups;
+  std::set<std::pair<uint32_t, ReplicaMark>> marks;
 };
 
-// Best effort, since the disk is failing: without the file, the next failed read marks it again.
-void store_mark(Files* files, uint32_t group, bool marked) {
-  const std::string path =
-      std::string(kMarkDirectory) + "/" + std::string(kMarkPrefix) + std::to_string(group);
+// Best effort, since the disk may be failing: the next failed read or verify marks it again.
+void store_mark(Files* files, uint32_t group, ReplicaMark mark, bool marked) {
+  const std::string prefix(kMarkPrefixes.at(static_cast<size_t>(mark)));
+  const std::string path = std::string(kMarkDirectory) + "/" + prefix + std::to_string(group);
   File* file = nullptr;
   const Status status =
       marked ? files->open(path.c_str(), kFileCreate, &file) : files->remove(path.c_str());
@@ -53,12 +59,13 @@ CorruptionMarks::CorruptionMarks(Host* host) : host_(host) {
                 "Times that a replica on this node was found corrupt or unreadable.");
   MarkCollector found;
   (void)host->files()->list(kMarkDirectory, &found);  // a new node has no such directory
-  state_->groups = found.groups;
-  current_->add(static_cast<double>(found.groups.size()));
+  state_->marks = found.marks;
+  current_->add(static_cast<double>(groups().size()));
 }
 
 void CorruptionMarks::add(uint32_t group, Status fault) {
-  if (!change(group, true)) return;
+  if (!set(group, ReplicaMark::corrupt, true)) return;
+  current_->add(1);
   total_->add(1);
   log_line(host_, LogLevel::error, marked_name(group),
            ": the replica on this node is corrupt or unreadable (", describe(fault),
@@ -67,38 +74,42 @@ void CorruptionMarks::add(uint32_t group, Status fault) {
 }
 
 void CorruptionMarks::remove(uint32_t group, const char* reason) {
-  if (!change(group, false)) return;
+  if (!set(group, ReplicaMark::corrupt, false)) return;
+  current_->add(-1);
   log_line(host_, LogLevel::info, marked_name(group), ": the corrupt replica on this node ",
            reason);
 }
 
-bool CorruptionMarks::change(uint32_t group, bool marked) {
+bool CorruptionMarks::set(uint32_t group, ReplicaMark mark, bool marked) {
   {
     const std::lock_guard lock(state_->mutex);
-    const bool changed =
-        marked ? state_->groups.insert(group).second : state_->groups.erase(group) != 0;
+    const bool changed = marked ? state_->marks.emplace(group, mark).second
+                                : state_->marks.erase({group, mark}) != 0;
     if (!changed) return false;
   }
-  current_->add(marked ? 1 : -1);
   // Workers run in any order, so each one stores the latest value.
-  (void)submit(host_->workers(), [state = state_, files = host_->files(), group] {
+  (void)submit(host_->workers(), [state = state_, files = host_->files(), group, mark] {
     const std::lock_guard file_lock(state->file_mutex);
     std::unique_lock lock(state->mutex);
-    const bool latest = state->groups.contains(group);
+    const bool latest = state->marks.contains({group, mark});
     lock.unlock();
-    store_mark(files, group, latest);
+    store_mark(files, group, mark, latest);
   });
   return true;
 }
 
-bool CorruptionMarks::contains(uint32_t group) const {
+bool CorruptionMarks::contains(uint32_t group, ReplicaMark mark) const {
   const std::lock_guard lock(state_->mutex);
-  return state_->groups.contains(group);
+  return state_->marks.contains({group, mark});
 }
 
-std::set<uint32_t> CorruptionMarks::groups() const {
+std::set<uint32_t> CorruptionMarks::groups(ReplicaMark mark) const {
   const std::lock_guard lock(state_->mutex);
-  return state_->groups;
+  std::set<uint32_t> found;
+  for (const auto& [group, its_mark] : state_->marks) {
+    if (its_mark == mark) found.insert(group);
+  }
+  return found;
 }
 
 }  // namespace grey::kv

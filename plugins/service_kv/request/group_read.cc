@@ -151,6 +151,10 @@ void GroupRoute::read_page(Operation* operation) {
   if (!decode_scan_arguments(operation->payload.view(), &arguments)) {
     return complete(operation, KvCode::bad_request);
   }
+  // A page also says which keys do not exist.
+  if (operation->consistency == KvConsistency::stale && !replay_.caught_up(status_)) {
+    return complete(operation, KvCode::no_quorum);
+  }
   if (!operation->read_at) return read_later(operation);
   if (!host_->may_fetch()) return complete(operation, KvCode::busy);
   ScanRequest request = scan_request(group_number_, arguments);

@@ -66,6 +66,7 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
 
   uint32_t group_number() const { return group_number_; }
   Group* group() const { return group_.get(); }
+  KvMachine* machine() const { return machine_.get(); }
   uint64_t replica_id() const { return group_ ? replica_id_ : 0; }
   ReplicaHealth& health() { return health_; }
   // Of this node's replica; empty: none.
@@ -172,8 +173,12 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
     sessions_told_ = counts.clients;
   }
   void machine_fenced(const FenceId& id, FencedView view) noexcept override {
+    view.generation = health_.generation();
     host_->fenced(group_number_, id, std::move(view));
   }
+  bool may_send_snapshot() noexcept override { return health_.may_send_snapshot(); }
+  bool prepare_install() noexcept override { return health_.prepare_install(); }
+  void machine_installed() noexcept override { health_.installed(); }
 
   void machine_timed(ShardTime soonest) noexcept override { keeper_->timed(soonest); }
   KvMachine* timed_machine() override { return machine_.get(); }
@@ -191,7 +196,7 @@ class GroupRoute final : public OperationHandler, private MachineObserver, priva
   std::unique_ptr<KvMachine> machine_;
   std::unique_ptr<TimeKeeper> keeper_;  // as long as the machine
   Ref<Group> group_;
-  ReplicaHealth health_{host_->corruption_marks(), group_number_};
+  ReplicaHealth health_{host_, group_number_};
   std::pair<uint32_t, uint32_t> quorums_{0, 0};  // that the open group was told last
   uint64_t replica_id_ = 0;
   bool closing_ = false;  // group_ is on its way out

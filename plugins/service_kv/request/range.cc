@@ -138,7 +138,14 @@ void RangeJob::answer() {
     more_ = false;
   }
   router_->count(OperationKind::scan, code_);
-  done_->done(code_, usual_message(code_), items_.data(), static_cast<uint32_t>(items_.size()),
+  const char* message = usual_message(code_);
+  if (code_ == KvCode::no_quorum && consistency_ == KvConsistency::stale) {
+    message =
+        "cannot list all keys: a shard has no reachable replica, or its replica restarted and no "
+        "leader has confirmed the end of its log. Ask another node, or save the keys with greyctl "
+        "snapshot create --consistency stale";
+  }
+  done_->done(code_, message, items_.data(), static_cast<uint32_t>(items_.size()),
               more_, age_ms(current_at_ns_, router_->exact_now_ns()));
 }
 

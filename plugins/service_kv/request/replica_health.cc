@@ -1,31 +1,42 @@
 #include "request/replica_health.h"
 
+#include <algorithm>
+#include <vector>
+
 namespace grey::kv {
+namespace {
+
+constexpr uint64_t kCopyRetryNs = 20'000'000'000;
+constexpr uint32_t kYieldSeconds = 5;  // between attempts, because a failing one delays writes
+
+}  // namespace
 
 void ReplicaHealth::attach(Group* group, KvMachine* machine) {
+  replica_ = group;
   machine_ = machine;
   rebuild_ = query_interface<GroupRebuild>(group);
   if (machine->applied().index == 0) forget();  // an offline repair has emptied the engine
-  if (marks_->contains(group_)) begin_rebuild(Fault::unreadable);
+  if (marked(ReplicaMark::corrupt)) begin_rebuild(Fault::unreadable);
+  if (marked(ReplicaMark::replacing)) replace();
 }
 
 void ReplicaHealth::detach() {
   ++generation_;
+  replica_ = nullptr;
   machine_ = nullptr;
   rebuild_ = {};
   fault_ = Fault::none;
-  differs_ = false;
+  reset_copy();
 }
 
 void ReplicaHealth::forget() {
   marks_->remove(group_, "was removed");
+  clear_difference();
 }
 
 void ReplicaHealth::update() {
   if (fault_ == Fault::none || state() != RebuildState::intact) return;
   fault_ = Fault::none;
-  differs_ = false;
-  ++generation_;
   marks_->remove(group_, "was rebuilt from an intact replica");
 }
 
@@ -36,19 +47,95 @@ void ReplicaHealth::report(Status status) {
 }
 
 void ReplicaHealth::passed_check() {
-  if (fault_ != Fault::unreadable) return;
-  if (rebuild_) {
-    rebuild_->mark_intact();
-    if (state() != RebuildState::intact) return;
-  }
-  fault_ = Fault::none;
+  if (fault_ != Fault::unreadable || !cancel_rebuild()) return;
   marks_->remove(group_, "is readable again and has passed a complete check");
   machine_->retry_reads();
 }
 
+void ReplicaHealth::found_different(bool from_majority) {
+  marks_->set(group_, ReplicaMark::differs, true);
+  if (from_majority) marks_->set(group_, ReplicaMark::outvoted, true);
+}
+
+// If the majority was lost during a replacement, nothing else returns this replica to service.
+void ReplicaHealth::found_equal() {
+  if (fault_ == Fault::none || (!marked(ReplicaMark::corrupt) && cancel_rebuild())) {
+    clear_difference();
+  }
+}
+
 bool ReplicaHealth::replace() {
   if (!rebuild_) return false;
+  marks_->set(group_, ReplicaMark::replacing, true);
   begin_rebuild(Fault::outvoted);
+  return true;
+}
+
+void ReplicaHealth::yield_leadership() {
+  if (!replica_) return;
+  GroupStatus status{};
+  status.struct_size = sizeof(status);
+  replica_->status(&status);
+  seconds_leading_ = status.role == GroupRole::leader ? seconds_leading_ + 1 : 0;
+  if (seconds_leading_ % kYieldSeconds != 1) return;
+  std::vector<ReplicaStatus> peers(status.replica_count);
+  replica_->replicas(peers.data(), status.replica_count);
+  const auto can_lead = [this](const ReplicaStatus& peer) {
+    return peer.node_number != host_->topology().own_number && peer.role == ReplicaRole::voter &&
+           peer.progress == ReplicaProgress::replicate;
+  };
+  if (std::ranges::any_of(peers, can_lead)) replica_->transfer(0, completion([](Status) {}));
+}
+
+bool ReplicaHealth::may_send_snapshot() const {
+  return !marked(ReplicaMark::outvoted) || seconds_leading_ > 3 * kYieldSeconds;
+}
+
+bool ReplicaHealth::prepare_install() {
+  if (copy_ != Copy::none) return copy_ == Copy::ended;
+  if (group_ == kControlGroup || fault_ == Fault::outvoted) return true;
+  if (fault_ == Fault::none && !marked(ReplicaMark::differs)) return true;
+  if (copy_retry_until_ns_ == 0) copy_retry_until_ns_ = host_->loop()->now_ns() + kCopyRetryNs;
+  copy_ = Copy::running;
+  host_->save_replica(group_);
+  return false;
+}
+
+bool ReplicaHealth::copy_ended(Status status) {
+  const bool transient = status.code == StatusCode::busy || status.code == StatusCode::expired;
+  const bool again = status.code == StatusCode::cancelled ||
+                     (transient && host_->loop()->now_ns() < copy_retry_until_ns_);
+  const bool was_reset = copy_retry_until_ns_ == 0;
+  copy_ = again || was_reset ? Copy::none : Copy::ended;
+  return !again;
+}
+
+void ReplicaHealth::installed() {
+  ++generation_;
+  clear_difference();
+}
+
+void ReplicaHealth::clear_difference() {
+  for (const auto mark : {ReplicaMark::replacing, ReplicaMark::outvoted, ReplicaMark::differs}) {
+    marks_->set(group_, mark, false);
+  }
+  seconds_leading_ = 0;
+  reset_copy();
+}
+
+void ReplicaHealth::reset_copy() {
+  if (copy_ == Copy::ended) copy_ = Copy::none;
+  copy_retry_until_ns_ = 0;
+}
+
+// False: a snapshot is already being received.
+bool ReplicaHealth::cancel_rebuild() {
+  if (rebuild_) {
+    rebuild_->mark_intact();
+    if (state() != RebuildState::intact) return false;
+  }
+  fault_ = Fault::none;
+  reset_copy();
   return true;
 }
 
@@ -68,16 +155,10 @@ bool ReplicaHealth::can_apply(ByteView entry) const {
          (is_plain_put(entry) || is_fence(entry) || is_time(entry));
 }
 
-bool ReplicaHealth::is_current(const FencedView& view) const {
-  AppliedState position{};
-  view.view->position(&position.index, &position.term);
-  return machine_ && position.index > machine_->base_index();
-}
-
 const char* ReplicaHealth::problem() const {
   if (fault_ == Fault::outvoted) {
     return "the replica differs from the majority and is being rebuilt; a copy of its data is in "
-           "the quarantine directory";
+           "the quarantine directory. If this persists, run greyctl cluster verify";
   }
   switch (state()) {
     case RebuildState::intact:
@@ -94,7 +175,8 @@ const char* ReplicaHealth::problem() const {
              "so it serves only stale reads; start the other nodes, or stop this node and run "
              "greyctl repair";
   }
-  return differs_ ? "the replica differs from other replicas; run greyctl cluster verify" : "";
+  const bool differs = machine_ && marked(ReplicaMark::differs);
+  return differs ? "the replica differs from other replicas; run greyctl cluster verify" : "";
 }
 
 }  // namespace grey::kv

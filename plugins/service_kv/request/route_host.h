@@ -19,6 +19,8 @@ class RouteHost {
   virtual Loop* loop() = 0;
   virtual Storage* storage() = 0;
   virtual CorruptionMarks* corruption_marks() = 0;
+  // Saves a copy of the local replica, and later calls its ReplicaHealth::copy_ended().
+  virtual void save_replica(uint32_t group) = 0;
   virtual const Topology& topology() = 0;
   virtual bool linked(uint32_t node) = 0;
   // Sends the operation; forward_failed() of its route tells, later, that it was not sent.

@@ -56,6 +56,7 @@ struct RouterShared {
   uint64_t session_retention_ms = 86'400'000;    // what commands with a session carry
   std::vector<std::unique_ptr<Router>> routers;  // by loop
   std::unique_ptr<CorruptionMarks> corrupt;
+  std::function<void(uint32_t group)> save_replica;  // any loop; see RouteHost
   std::atomic<bool> draining{false};
   std::atomic<uint64_t> unflushed_bytes{0};
   std::atomic<uint64_t> answer_bytes{0};  // see AnswerBytes
@@ -157,6 +158,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   Loop* loop() override { return loop_; }
   Storage* storage() override { return shared_->storage; }
   CorruptionMarks* corruption_marks() override { return shared_->corrupt.get(); }
+  void save_replica(uint32_t group) override { shared_->save_replica(group); }
   const Topology& topology() override { return *topology_; }
   bool linked(uint32_t node) override { return node < linked_.size() && linked_[node]; }
   void forward(Operation* operation, uint32_t node) override;

@@ -40,7 +40,8 @@ Status decode_fence(ByteView bytes, Fence* out);
 // The state that a fence marks.
 struct FencedView {
   Ref<StorageView> view;
-  ShardTime time = 0;  // of the shard, in it
+  ShardTime time = 0;       // of the shard, in it
+  uint64_t generation = 0;  // see ReplicaHealth::generation()
 };
 
 // Who wants the views.

@@ -27,6 +27,10 @@ class MachineObserver {
   virtual void machine_fenced(const FenceId& id, FencedView view) noexcept = 0;
   // A batch has given keys a time to live; the soonest expires then.
   virtual void machine_timed(ShardTime soonest) noexcept = 0;
+  // False postpones the snapshot; the group asks again.
+  virtual bool may_send_snapshot() noexcept { return true; }
+  virtual bool prepare_install() noexcept { return true; }
+  virtual void machine_installed() noexcept {}  // a snapshot has replaced the data
 
  protected:
   ~MachineObserver() = default;

@@ -428,17 +428,19 @@ void KvMachine::make_durable(Completion* done) noexcept {
 }
 
 Status KvMachine::open_snapshot(SnapshotReader** out) noexcept {
+  if (!observer_->may_send_snapshot()) return make_status(StatusCode::busy);
   return open_snapshot_reader(loop_, storage_, partition_, observer_, out);
 }
 
 Status KvMachine::begin_install(AppliedState state, ByteView label, SnapshotWriter** out) noexcept {
   if (fetching_ != 0) return make_status(StatusCode::busy);  // reads of an aborted batch
+  if (!observer_->prepare_install()) return make_status(StatusCode::busy);
   return open_snapshot_writer(loop_, storage_, partition_, state, label, this, out);
 }
 
 void KvMachine::installed(AppliedState state) noexcept {
   applied_ = state;
-  base_index_ = state.index;
+  observer_->machine_installed();
   sessions_loaded_ = false;
   clock_known_ = false;
   clock_told_ = false;

@@ -81,8 +81,6 @@ class KvMachine final : public StateMachine, private Task, private Completion {
 
   // A snapshot replaced the partition: refreshes everything derived from applied entries.
   void installed(AppliedState state) noexcept;
-  // The applied index at which the data was opened, or last replaced by a snapshot.
-  uint64_t base_index() const { return base_index_; }
   // Repeats the reads that an engine error has interrupted, the observer's too.
   void retry_reads();
 
@@ -177,7 +175,6 @@ class KvMachine final : public StateMachine, private Task, private Completion {
   Storage* storage_;
   const uint32_t partition_;
   AppliedState applied_;
-  uint64_t base_index_ = applied_.index;
   MachineObserver* observer_;
   Ref<Timer> retry_;
 

@@ -20,7 +20,7 @@ using Id = std::array<uint8_t, 16>;
 
 // Where a stale backup got one shard from.
 struct ShardSource {
-  std::string node;            // its id; empty: no replica was reachable, so the shard is missing
+  std::string node;            // its id; empty: no replica was readable, so the shard is missing
   uint64_t last_entry_ms = 0;  // of the newest included log entry, since 1970; 0: unknown
   uint64_t unconfirmed_entries = 0;  // included, but not known to be committed
 };
@@ -28,6 +28,7 @@ struct ShardSource {
 struct Staleness {
   std::vector<ShardSource> shards;       // one per shard
   std::vector<std::string> unreachable;  // ids of the members that did not respond
+  std::vector<std::string> unreadable;   // ids of the members with a replica that was skipped
 };
 
 struct Heading {
