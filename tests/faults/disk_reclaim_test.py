@@ -135,6 +135,20 @@ class LongCluster(SmallDisks):
         self.start(2000, 550, 580)
         self.fill_and_delete_half()
 
+    def test_follower_with_a_smaller_disk_recovers_when_everything_is_deleted(self):
+        self.start(2000, 2000, 300)
+        keys = [f"key/{number}" for number in range((400 << 20) // VALUE_BYTES)]
+        for key in keys:
+            wait_until(lambda key=key: self.client.put(key, value_of(key)).status == 200, PATIENCE_S, f"put of {key}")
+        time.sleep(2 * SETTLED_S)  # the leaders offer snapshots that do not fit
+        report(f"written, MiB free: {self.free_mib()}")
+        self.assertEqual(self.node.state(), "degraded")
+        self.delete(keys)
+        self.check_writable(100)
+        self.cluster.nodes[1].kill()
+        for key in keys[:100]:  # the small node is now part of every quorum
+            wait_until(lambda key=key: self.client.put(key, b"new").status == 200, PATIENCE_S, f"put of {key}")
+
 
 class LongClusterLmdb(LongCluster):
     engine = "lmdb"

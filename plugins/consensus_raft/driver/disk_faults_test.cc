@@ -140,6 +140,16 @@ TEST_F(DriverTest, LeaderRefusesWritesThatItsQuorumHasNoSpaceFor) {
   EXPECT_TRUE(refuses());
 }
 
+TEST_F(DriverTest, AReplicaThatRestartsWithoutAQuorumReplaysWhatWasCommitted) {
+  start_all();
+  put("a");
+  world_.run_for(kSecond);
+  for (uint32_t node = 1; node <= 3; ++node) crash(node);
+  start(3);
+  open_groups(3, 1);
+  EXPECT_TRUE(world_.run_until([&] { return equal_everywhere({"a"}); }, 5 * kSecond));
+}
+
 TEST_F(DiskFaultsTest, LeaderStaysWhereNobodyHasRoom) {
   start_all();
   put("a");

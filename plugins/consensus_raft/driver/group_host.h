@@ -43,6 +43,8 @@ class GroupHost {
   virtual bool disk_nearly_full() = 0;
   // See SpaceWatch::filling_up.
   virtual bool disk_filling_up() = 0;
+  // See SpaceWatch::claim.
+  virtual bool claim_disk_space(uint64_t bytes) = 0;
   virtual ApplyShare& apply_share() = 0;
   // The process is about to stop: leadership is being handed over.
   virtual bool draining() = 0;

@@ -107,7 +107,9 @@ const Progress* GroupReplica::peer(ReplicaId id) const {
 // Where another one has room, clients need not be refused. Where none has, this one goes on with
 // reads and deletes: the next leader could do no more.
 void GroupReplica::watch_space() {
-  const bool room = !short_of_space();
+  // A leader of an older release ignores corruption announcements, but it does not return
+  // leadership to a replica without space.
+  const bool room = !short_of_space() && !rebuild_.corrupt();
   if (std::exchange(had_room_, room) != room) core().set_has_room(room);
   const uint64_t now = host_->now().monotonic_ns;
   if (!leads() || !short_of_space()) {
@@ -126,23 +128,29 @@ bool GroupReplica::short_of_space() const {
   return lane_->short_of_space() || host_->disk_nearly_full();
 }
 
+// A corrupt replica reports a full disk whatever its free space, see watch_space().
+bool GroupReplica::is_full(const Progress& peer) const {
+  return peer.reported_full() && !rebuild_.recently_corrupt(peer.id());
+}
+
 // Followers cannot tell a put from a delete, so the leader refuses puts on their behalf. If it
 // filled a follower that the quorum needs, no delete could be committed any more.
 bool GroupReplica::quorum_short_of_space() const {
-  const auto is_full = [this](const Progress& other) {
-    return other.reported_full() && configuration().is_voter(other.id()) &&
+  const auto is_full_voter = [this](const Progress& other) {
+    return is_full(other) && configuration().is_voter(other.id()) &&
            host_->connected(node_of(other.id()));
   };
-  if (std::ranges::none_of(core_.peers(), is_full)) return false;
+  if (std::ranges::none_of(core_.peers(), is_full_voter)) return false;
   // Disks of equal size fill up together. Going on without the first would gain little, and leave
   // it unable to receive the deletes.
   const auto would_overflow = [&](const Progress& other) {
-    return is_full(other) && other.state() == ProgressState::replicate;
+    return is_full_voter(other) && other.state() != ProgressState::snapshot &&
+           !overfill_.stalled(other.id());
   };
   if (host_->disk_filling_up() && std::ranges::any_of(core_.peers(), would_overflow)) return true;
   const auto accepts_data = [this](ReplicaId id) -> uint64_t {
     const Progress* other = peer(id);
-    return !other || (!other->reported_full() && host_->connected(node_of(id)));
+    return !other || (!is_full(*other) && host_->connected(node_of(id)));
   };
   std::vector<uint64_t> scratch;
   return quorum_value(configuration(), write_quorum_, accepts_data, &scratch) == 0;

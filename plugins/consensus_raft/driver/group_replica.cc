@@ -274,7 +274,7 @@ void GroupReplica::read_index(uint64_t timeout_ns, ReadDone* done) noexcept {
 bool GroupReplica::receive(uint32_t from_node, Message message) {
   if (stopping_ || message.to != self_) return true;
   if (!homes_.accept(configuration(), message.from, from_node)) return true;
-  if (!has_room_for(message)) {
+  if (!has_room_for(message) || !overfill_.admit(message)) {
     GREY_MARK("space: a follower without room takes no entries");
     return true;  // as if it was lost: it is sent again
   }
@@ -360,6 +360,7 @@ void GroupReplica::on_slow_tick() {
   if (rebuild_.corrupt()) host_->wake(this);
   watch_engine();
   watch_space();
+  overfill_.watch_followers();
   if (handed_over_ && core_.leader() != kNobody) finish_hand_over();
   forget_caught_up();
   update_metrics();

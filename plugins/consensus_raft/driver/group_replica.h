@@ -13,6 +13,7 @@
 #include "driver/group_host.h"
 #include "driver/log_face.h"
 #include "driver/membership_change.h"
+#include "driver/overfill_guard.h"
 #include "driver/read_queue.h"
 #include "driver/recovery_face.h"
 #include "driver/replica_homes.h"
@@ -102,6 +103,7 @@ class GroupReplica final : public Implements<Group>,
  private:
   friend class ReplicaRebuild;
   friend class LogFace;
+  friend class OverfillGuard;
   friend class RecoveryFace;
 
   struct Waiting {
@@ -145,6 +147,7 @@ class GroupReplica final : public Implements<Group>,
   void rebalance();
   void watch_space();
   bool short_of_space() const;
+  bool is_full(const Progress& peer) const;
   bool quorum_short_of_space() const;
   // --- group_membership.cc
   uint32_t node_of(ReplicaId replica) const;
@@ -202,6 +205,7 @@ class GroupReplica final : public Implements<Group>,
   LogFace log_face_{this};
   RecoveryFace recovery_{this};
   ReplicaRebuild rebuild_{this};
+  OverfillGuard overfill_{this};
   Effects effects_;
   std::vector<Waiting> waiting_;                             // proposals of this turn
   std::vector<Proposal> submitted_;                          // scratch

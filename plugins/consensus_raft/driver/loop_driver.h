@@ -77,6 +77,7 @@ class LoopDriver final : public GroupHost, private PeerObserver {
     return liveness_.heard_ns(node, group);
   }
   bool disk_nearly_full() override { return space_->nearly_full(); }
+  bool claim_disk_space(uint64_t bytes) override { return space_->claim(bytes); }
   bool disk_filling_up() override { return space_->filling_up(); }
   ApplyShare& apply_share() override { return apply_share_; }
   bool draining() override { return draining_; }

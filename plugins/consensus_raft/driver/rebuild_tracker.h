@@ -25,13 +25,17 @@ class RebuildTracker {
 
   // A peer's announcement expires, because the one that withdraws it may be lost.
   void peer_announced(ReplicaId peer, bool corrupt, uint64_t now_ns) {
-    std::erase_if(peers_,
-                  [=](const auto& one) { return one.first == peer || one.second < now_ns; });
-    if (corrupt) peers_[peer] = now_ns + kExpiryNs;
+    std::erase_if(peers_, [=](const auto& one) { return one.second + kRecentNs < now_ns; });
+    peers_[peer] = corrupt ? now_ns + kExpiryNs : now_ns;
   }
   bool peer_corrupt(ReplicaId peer, uint64_t now_ns) const {
     const auto found = peers_.find(peer);
     return found != peers_.end() && now_ns < found->second;
+  }
+  // Also true just after a rebuild, until the peer has reported its disk space again.
+  bool peer_recently_corrupt(ReplicaId peer, uint64_t now_ns) const {
+    const auto found = peers_.find(peer);
+    return found != peers_.end() && now_ns < found->second + kRecentNs;
   }
 
   // Whether to pause applying for an offered snapshot. After a failed transfer the replica first
@@ -52,6 +56,7 @@ class RebuildTracker {
  private:
   static constexpr uint64_t kAnnounceNs = 500'000'000;
   static constexpr uint64_t kExpiryNs = 5'000'000'000;
+  static constexpr uint64_t kRecentNs = 1'000'000'000;
   static constexpr uint64_t kRetryNs = 5'000'000'000;
 
   bool corrupt_ = false;

@@ -36,6 +36,10 @@ bool ReplicaRebuild::is_corrupt(ReplicaId id) const {
   return tracker_.peer_corrupt(id, replica_->host_->now().monotonic_ns);
 }
 
+bool ReplicaRebuild::recently_corrupt(ReplicaId peer) const {
+  return tracker_.peer_recently_corrupt(peer, replica_->host_->now().monotonic_ns);
+}
+
 void ReplicaRebuild::suspend_apply() {
   apply_suspended_ = true;
   replica_->applier_->stop();

@@ -26,6 +26,8 @@ class ReplicaRebuild final : public GroupRebuild {
   bool corrupt() const { return tracker_.corrupt(); }
   // Of this replica or a peer.
   bool is_corrupt(ReplicaId id) const;
+  // See RebuildTracker::peer_recently_corrupt.
+  bool recently_corrupt(ReplicaId peer) const;
 
   // In every step of the replica.
   void step();

@@ -52,6 +52,29 @@ TEST_F(RebuildTest, ALeaderIsRebuiltWhileWritesContinue) {
   expect_filled();
 }
 
+TEST_F(RebuildTest, ALeaderThatIgnoresAnnouncementsDoesNotReturnLeadership) {
+  start_with_data();
+  on_message_ = [](uint32_t, uint32_t, const SnapshotMessage&, auto* sent) { sent->clear(); };
+  const uint64_t term = nodes_[1]->status(1).term;
+  corrupt(1);
+  world_.run_for(60 * kSecond);
+  EXPECT_EQ(nodes_[1]->status(1).term, term + 1);
+  on_message_ = nullptr;
+  EXPECT_TRUE(world_.run_until([&] { return leader_of(1) == 1 && all_equal(); }, 60 * kSecond));
+}
+
+TEST_F(RebuildTest, ACorruptFollowerIsNotMistakenForAFullOne) {
+  start_with_data();
+  crash(2);
+  engine().room = 0;
+  corrupt(3);
+  const auto refuses_writes = [&] { return nodes_[1]->status(1).no_space != 0; };
+  EXPECT_FALSE(world_.run_until(refuses_writes, 5 * kSecond));
+  engine().room = UINT64_MAX;
+  EXPECT_FALSE(world_.run_until(refuses_writes, 30 * kSecond));
+  EXPECT_EQ(rebuild(3)->state(), RebuildState::intact);
+}
+
 TEST_F(RebuildTest, OneIntactReplicaRebuildsTheMajority) {
   start_with_data();
   corrupt(1);

@@ -13,6 +13,9 @@ constexpr uint64_t kOfferAgainNs = 500'000'000;
 constexpr uint64_t kTurnNs = 100'000'000;     // between two looks whether it is its turn
 constexpr uint64_t kBusyNs = 1'000'000'000;   // before a follower that is busy is offered it again
 constexpr uint64_t kFullLinkNs = 10'000'000;  // before that, or a busy engine, is tried again
+// An engine may take some seconds to free space. After that, the disk is likely to stay full.
+constexpr uint32_t kQuickRetries = 30;
+constexpr uint64_t kSlowRetryNs = 10'000'000'000;
 
 }  // namespace
 
@@ -74,6 +77,8 @@ void SnapshotSender::wait_again() {
   state_ = State::leaving;
   if (busy()) return;  // the answer leads here again
   state_ = State::queued;
+  // A follower without space refuses only after it has received data, so each attempt is costly.
+  const bool backs_off = read_offset_ != 0 && ++refusals_ > kQuickRetries;
   reader_ = {};
   seek_.reset();
   chunks_.clear();
@@ -83,7 +88,7 @@ void SnapshotSender::wait_again() {
   read_all_ = false;
   read_at_ns_ = 0;
   slot_.give_back();
-  try_at_ns_ = now() + kBusyNs;
+  try_at_ns_ = now() + (backs_off ? kSlowRetryNs : kBusyNs);
   owner_->wake_at(try_at_ns_);
 }
 

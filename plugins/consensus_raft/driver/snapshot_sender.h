@@ -95,6 +95,7 @@ class SnapshotSender final : public std::enable_shared_from_this<SnapshotSender>
   std::vector<Mark> marks_;               // ascending
   std::optional<std::string> seek_;       // to be done when the read under way has ended
   std::shared_ptr<SnapshotSender> self_;  // while reading
+  uint32_t refusals_ = 0;                 // after data was sent
   uint64_t try_at_ns_ = 0;                // to get a slot
   uint64_t offered_ns_ = 0;
   uint64_t heard_ns_ = 0;

@@ -49,6 +49,7 @@ void SpaceWatch::answered(const Measurement& space) {
   asking_ = false;
   engine_ = {};
   if (closed_) return std::exchange(closed_, nullptr)();
+  renew_allowance(space);
   if (!space.status.ok()) return;  // the log's own writes tell of a disk that fails
   const bool before = nearly_full();
   const bool now = space.below(before ? min_free_ + min_free_ / 4 : min_free_);
@@ -68,6 +69,27 @@ void SpaceWatch::answered(const Measurement& space) {
            now ? "the disk is nearly full, writes are refused: " : "disk space has recovered: ",
            space.free >> 20, " MiB are free, the storage engine reserves ", space.reserved >> 20,
            " MiB");
+}
+
+void SpaceWatch::renew_allowance(const Measurement& space) {
+  const uint64_t kept = min_free_ / 2;
+  // Lets deletes through after another program has filled the disk. It is granted only once.
+  const auto grace = static_cast<int64_t>(min_free_ / 16);
+  if (min_free_ == 0 || !space.status.ok()) {
+    allowance_bytes_ = INT64_MAX;
+  } else if (space.below(kept)) {
+    if (allowance_bytes_ > grace) allowance_bytes_ = grace;
+  } else {
+    // An entry is stored twice: in the log and in the engine.
+    const auto fitting = static_cast<int64_t>((space.free - space.reserved - kept) / 2);
+    allowance_bytes_ = std::max(fitting, grace);
+  }
+}
+
+bool SpaceWatch::claim(uint64_t bytes) {
+  if (allowance_bytes_.load(std::memory_order_relaxed) <= 0) return false;
+  allowance_bytes_.fetch_sub(static_cast<int64_t>(bytes), std::memory_order_relaxed);
+  return true;
 }
 
 void SpaceWatch::close(std::function<void()> done) {

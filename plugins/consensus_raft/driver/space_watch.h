@@ -29,6 +29,9 @@ class SpaceWatch {
   // Below eight times `min_free`: a fast writer could fill the disk within seconds.
   bool filling_up() const { return filling_up_.load(std::memory_order_relaxed); }
   LogRetention retention() const { return retention_.load(std::memory_order_relaxed); }
+  // Any loop. Whether a follower may store `bytes` of entries and still keep about half of
+  // `min_free`. Claims are counted, because a leader can fill a disk between two measurements.
+  bool claim(uint64_t bytes);
   // Calls `done` when nothing is under way any more; no look() after it.
   void close(std::function<void()> done);
 
@@ -43,12 +46,14 @@ class SpaceWatch {
   Measurement measure(StorageSpace* engine) const;  // blocking; `engine` may be null
   bool is_low(const Measurement& space) const { return space.below(2 * min_free_); }
   void answered(const Measurement& space);
+  void renew_allowance(const Measurement& space);
 
   Host* host_;
   const uint64_t min_free_;
   std::atomic<bool> nearly_full_{false};
   std::atomic<bool> filling_up_{false};
   std::atomic<LogRetention> retention_{LogRetention::budget};
+  std::atomic<int64_t> allowance_bytes_{INT64_MAX};  // the last claim may overdraw it
   uint64_t full_since_ns_ = 0;
   bool asking_ = false;
   Ref<StorageSpace> engine_;  // only while asking_

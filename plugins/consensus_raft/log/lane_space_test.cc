@@ -116,6 +116,27 @@ TEST_F(LaneSpaceTest, AnOverwriteRefusedForSpaceIsRetried) {
   EXPECT_EQ(lane_->damage(), "");
 }
 
+TEST_F(LaneSpaceTest, AManifestRefusedWhileRemovingSpareFilesIsRetried) {
+  open();
+  Client client;
+  LaneGroup* group = add(1, &client);
+  for (uint64_t index = 1; index < 200; index += 4) {
+    write(group, &client, entries(1, index, 4, 1000));
+  }
+  client.durable = LogIndex(200);
+  lane_->retain(LogRetention::none);
+  settle();
+  disk_.on_operation = [](DiskOp op, const std::string&, FileContent*, uint64_t, ByteView) {
+    return op == DiskOp::write ? make_status(StatusCode::no_space) : ok_status();
+  };
+  lane_->retain(LogRetention::none);
+  settle();
+  ASSERT_TRUE(lane_->short_of_space());
+  disk_.on_operation = nullptr;
+  settle();
+  EXPECT_FALSE(lane_->short_of_space());
+}
+
 TEST_F(LaneSpaceTest, ClosingDoesNotWaitForARefusedOverwrite) {
   open();
   Client client;

@@ -183,7 +183,8 @@ void SegmentKeeper::drop_oldest(size_t count) {
 }
 
 void SegmentKeeper::remove_spare_files() {
-  if (busy_ || !next_ || free_.empty()) return;
+  // A job that replaces the next segment makes it a spare while the stored manifest still lists it.
+  if (busy_ || !next_ || wanted_size_ > next_->info.size || free_.empty()) return;
   spares_unwanted_ = drop_wanted_ = true;
   start_job();
 }
