@@ -47,10 +47,22 @@ if(CCACHE)
 endif()
 find_program(MOLD mold)
 if(MOLD)
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=mold GREY_MOLD_WORKS)
+endif()
+if(MOLD AND GREY_MOLD_WORKS)
   add_link_options(-fuse-ld=mold)
 endif()
 
+if(POLICY CMP0167)  # use Boost's own package files; CMake 3.30 warns about FindBoost
+  cmake_policy(SET CMP0167 NEW)
+endif()
+
 include(GNUInstallDirs)
+# Independent of the umask, because an installed greyd refuses group-writable plugin directories.
+install(CODE "set(CMAKE_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
+  OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)"
+  ALL_COMPONENTS)
 enable_testing()
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/sdk/cmake)
 include(GreyPlugin)

@@ -23,9 +23,13 @@ target_compile_definitions(greyd PRIVATE GREY_VERSION="${PROJECT_VERSION}")
 # and glibc's arenas cost it a sixth of its CPU more. Before libc, so that its malloc is the one that
 # counts; sanitizers bring their own.
 if(NOT GREY_SANITIZE)
-  find_package(mimalloc REQUIRED)
-  target_link_libraries(greyd PRIVATE mimalloc)
-  target_compile_definitions(greyd PRIVATE GREY_MIMALLOC)
+  find_package(mimalloc QUIET)
+  if(TARGET mimalloc)
+    target_link_libraries(greyd PRIVATE mimalloc)
+    target_compile_definitions(greyd PRIVATE GREY_MIMALLOC)
+  else()
+    message(NOTICE "mimalloc not found: greyd will use the slower system allocator")
+  endif()
 endif()
 install(TARGETS greyd RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runtime)
 

@@ -406,6 +406,7 @@ plugins: {{options: {{http: {{behaviour: dump}}}}}}""")
 
 
 if __name__ == "__main__":
+    os.umask(0o022)  # the tests install greyd, which refuses group-writable plugin directories
     if len(sys.argv) < 3:
         sys.exit(__doc__)
     GREYD, TEST_PLUGINS = os.path.realpath(sys.argv[1]), sys.argv[2]

@@ -1,52 +1,113 @@
 #!/usr/bin/env bash
-# Installs what building and testing needs, from Debian 12's packages. Quiet when nothing is missing;
-# may be run any number of times.
-#   packaging/install-deps.sh              what the build needs
-#   packaging/install-deps.sh --tests      and what the tests need
-#   packaging/install-deps.sh --packages   what the build needs, and making packages of it
+# Installs dependencies on Debian 12, Debian 13 and Ubuntu 24.04. On other systems, prints what is
+# needed and succeeds, leaving the check to CMake. Needs no privileges when nothing is missing.
+#   packaging/install-deps.sh                 for the build
+#   packaging/install-deps.sh --quick-tests   also for lint, unit and cluster tests
+#   packaging/install-deps.sh --tests         also for all tests
+#   packaging/install-deps.sh --packages      also for building .deb and .rpm packages
 set -euo pipefail
 
+root=${GREY_TEST_ROOT:-}  # tests supply their own system files
+policy=$root/usr/sbin/policy-rc.d
+
 build=(
-  g++ cmake ninja-build pkg-config ccache mold
-  libboost1.81-dev libboost-program-options1.81-dev libboost-filesystem1.81-dev
-  libboost-json1.81-dev libboost-url1.81-dev libboost-system1.81-dev
+  g++ cmake ninja-build pkgconf curl
   librocksdb-dev liblmdb-dev libzstd-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libssl-dev
-  prometheus-cpp-dev libmimalloc-dev liburing-dev curl
+  prometheus-cpp-dev
 )
-tests=(
-  libgtest-dev libgmock-dev libsqlite3-dev python3 curl git openssl abigail-tools
-  clang libc++-14-dev libc++abi-14-dev prometheus redis-tools python3-redis
-  iproute2 iptables libnetfilter-queue-dev btrfs-progs
+optional=(ccache mold libmimalloc-dev liburing-dev)
+servers=(haproxy nginx prometheus)
+quick_tests=(
+  libgtest-dev libgmock-dev libsqlite3-dev python3 git make openssl abigail-tools
+  clang libc++-dev libc++abi-dev redis-tools python3-redis "${servers[@]}"
   clang-format clang-tidy flake8 mypy shellcheck
+)
+other_tests=(
+  iproute2 iptables libnetfilter-queue-dev btrfs-progs libclang-rt-dev
   debootstrap dpkg-dev lintian rpmlint systemd-container
 )
-packages=(debhelper dpkg-dev fakeroot patchelf rpm debugedit elfutils)
+# The optional dependencies change the binaries, so reproducible packages require them.
+packages=(debhelper dpkg-dev fakeroot patchelf rpm debugedit elfutils "${optional[@]}")
 
-case "${1:-}" in
-  "") wanted=("${build[@]}") ;;
-  --tests) wanted=("${build[@]}" "${tests[@]}") ;;
-  --packages) wanted=("${build[@]}" "${packages[@]}") ;;
-  *) echo "usage: ${0##*/} [--tests | --packages]" >&2; exit 2 ;;
+# Fails on a system whose package names are unknown.
+boost_version() (
+  # shellcheck source=/dev/null
+  [ ! -r "$root/etc/os-release" ] || . "$root/etc/os-release"
+  case "${UBUNTU_CODENAME:-${VERSION_CODENAME:-}}" in
+    bookworm) echo 1.81 ;;
+    trixie | noble) echo 1.83 ;;
+    *) return 1 ;;
+  esac
+)
+
+print_requirements() {
+  cat <<TEXT
+Dependencies are installed automatically only on Debian 12, Debian 13 and Ubuntu 24.04. Grey needs:
+  tools:      g++ 12+ or clang 14+, CMake 3.25+, Ninja, pkg-config, curl
+  libraries:  Boost 1.81+ (JSON, URL, Program Options), OpenSSL 3, RocksDB, LMDB, zstd,
+              yaml-cpp, spdlog, fmt, prometheus-cpp, all with their headers
+  optional:   ccache, mold, mimalloc, liburing
+TEXT
+  [ $# -eq 0 ] || echo "  also, by their Debian names: $*"
+  echo "Continuing. CMake will report any library that is missing."
+}
+
+not_installed() {
+  local package
+  for package; do
+    dpkg-query -W -f '${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed ||
+      echo "$package"
+  done
+}
+
+as_root() {
+  if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi
+}
+
+apt_get() {
+  as_root env DEBIAN_FRONTEND=noninteractive \
+    apt-get -qq -y --no-install-recommends -o DPkg::Lock::Timeout=600 "$@" >/dev/null
+}
+
+# Debian starts a server when it is installed and at every boot, but the tests need only its
+# binary. An administrator's own policy and servers are left as they are.
+install_without_services() (
+  local server status=0
+  if [ ! -e "$policy" ] && [ ! -L "$policy" ]; then
+    trap 'as_root rm -f "$policy"' EXIT
+    printf '#!/bin/sh\nexit 101\n' | as_root tee "$policy" >/dev/null
+    as_root chmod 755 "$policy"
+  fi
+  apt_get install "$@" || status=$?
+  for server in "${servers[@]}"; do
+    [[ " $* " == *" $server "* && ! -e $root/etc/systemd/system/$server.service ]] || continue
+    as_root update-rc.d "$server" disable || echo "cannot disable $server; it may start at boot" >&2
+  done
+  exit "$status"
+)
+
+case "$*" in
+  "") extra=() ;;
+  --quick-tests) extra=("${quick_tests[@]}") ;;
+  --tests) extra=("${quick_tests[@]}" "${other_tests[@]}") ;;
+  --packages) extra=("${packages[@]}") ;;
+  *) echo "usage: ${0##*/} [--quick-tests | --tests | --packages]" >&2; exit 2 ;;
 esac
 
-missing=()
-for package in "${wanted[@]}"; do
-  dpkg-query -W -f '${db:Status-Status}\n' "$package" 2>/dev/null | grep -qx installed ||
-    missing+=("$package")
-done
-[ "${#missing[@]}" -eq 0 ] && exit 0
+boost=$(boost_version) || { print_requirements "${extra[@]}"; exit 0; }
+build+=(libboost{,-program-options,-filesystem,-json,-url,-system}"$boost"-dev)
 
-sudo=()
-if [ "$(id -u)" -ne 0 ]; then
-  command -v sudo >/dev/null || {
-    echo "${0##*/}: run as root, or install sudo; missing packages: ${missing[*]}" >&2
-    exit 1
-  }
-  sudo=(sudo)
+mapfile -t missing < <(not_installed "${build[@]}" "${extra[@]}")
+[ "${#missing[@]}" -gt 0 ] || exit 0
+if [ "$(id -u)" -ne 0 ] && ! command -v sudo >/dev/null; then
+  echo "${0##*/}: run as root, or install sudo; missing packages: ${missing[*]}" >&2
+  exit 1
 fi
+
 echo "Installing ${#missing[@]} packages: ${missing[*]}"
-"${sudo[@]}" apt-get -qq -o DPkg::Lock::Timeout=600 update
-# Services that come with a package must not be started on a build machine.
-"${sudo[@]}" env DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 \
-  apt-get -qq -o DPkg::Lock::Timeout=600 install -y --no-install-recommends "${missing[@]}" \
-  >/dev/null
+apt_get update
+install_without_services "${missing[@]}"
+for package in $(not_installed "${optional[@]}"); do
+  echo "Installing optional package $package"
+  apt_get install "$package" || echo "Continuing without $package"
+done

@@ -1,16 +1,27 @@
 find_package(Threads REQUIRED)
 find_package(spdlog REQUIRED)
-# Small enough to be part of greyd, so that no machine needs the package.
-find_library(GREY_URING liburing.a REQUIRED)
 
 add_library(greyd_host STATIC
   connection_quota.cc connector.cc descriptor_budget.cc io_threads.cc local_file.cc local_files.cc
   log_sink.cc log_text.cc log_writer.cc loop_group.cc loop_thread.cc metric_registry.cc
   metric_series.cc os_status.cc outbox.cc own_addresses.cc pending_call.cc reactor.cc resolver.cc send_queue.cc
-  socket_address.cc socket_calls.cc socket_datagram.cc socket_listener.cc socket_net.cc socket_stream.cc
+  socket_address.cc socket_datagram.cc socket_listener.cc socket_net.cc socket_stream.cc
   standard_streams.cc system_clock.cc system_random.cc thread_slice.cc timer_queue.cc worker_pool.cc)
-target_link_libraries(greyd_host PUBLIC grey::sdk Threads::Threads ${GREY_URING} PRIVATE spdlog::spdlog)
+target_link_libraries(greyd_host PUBLIC grey::sdk Threads::Threads PRIVATE spdlog::spdlog)
 target_include_directories(greyd_host PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
+
+# Prefer the static library: it is small, and then no machine needs the package.
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(URING QUIET liburing>=2.2)
+find_library(GREY_URING NAMES liburing.a uring HINTS ${URING_LIBRARY_DIRS})
+if(URING_FOUND AND GREY_URING)
+  target_sources(greyd_host PRIVATE socket_calls.cc)
+  target_include_directories(greyd_host PRIVATE ${URING_INCLUDE_DIRS})
+  target_link_libraries(greyd_host PRIVATE ${GREY_URING})
+else()
+  message(NOTICE "liburing 2.2 or later not found: greyd will not batch socket calls")
+  target_sources(greyd_host PRIVATE socket_calls_stub.cc)
+endif()
 
 # Hand-over and echo figures of this machine; built only when asked for by name.
 add_executable(loop_benchmark EXCLUDE_FROM_ALL loop_benchmark.cc)
@@ -27,6 +38,9 @@ grey_add_test(greyd_host_net_test
           socket_net_test.cc
   LIBRARIES greyd_host)
 if(GREY_BUILD_TESTS)
+  # Keeps the stub compiling on machines that have liburing.
+  add_library(greyd_socket_calls_stub OBJECT socket_calls_stub.cc)
+  target_link_libraries(greyd_socket_calls_stub PRIVATE greyd_host)
   # The same without io_uring.
   add_test(NAME greyd_host_net_plain_test COMMAND greyd_host_net_test)
   set_tests_properties(greyd_host_net_plain_test PROPERTIES ENVIRONMENT GREY_TEST_PLAIN_SOCKETS=1)

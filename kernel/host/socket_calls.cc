@@ -1,5 +1,7 @@
 #include "host/socket_calls.h"
 
+#include <liburing.h>
+
 #include <algorithm>
 #include <cassert>
 #include <cerrno>
@@ -11,9 +13,9 @@ namespace greyd {
 std::unique_ptr<SocketCalls> SocketCalls::make(std::string* why_not) {
   std::unique_ptr<SocketCalls> calls(new SocketCalls);
   // Otherwise one call that fails keeps those behind it from being carried out.
-  int error = io_uring_queue_init(kMost, &calls->ring_, IORING_SETUP_SUBMIT_ALL);
+  int error = io_uring_queue_init(kMost, calls->ring_.get(), IORING_SETUP_SUBMIT_ALL);
   if (error != 0) {
-    calls->ring_.ring_fd = -1;
+    calls->ring_->ring_fd = -1;
   } else {
     // A filter may allow the one system call and not the other.
     io_uring_sqe* call = calls->next();
@@ -26,13 +28,15 @@ std::unique_ptr<SocketCalls> SocketCalls::make(std::string* why_not) {
   return nullptr;
 }
 
+SocketCalls::SocketCalls() : ring_(std::make_unique<io_uring>()) {}
+
 SocketCalls::~SocketCalls() {
-  if (ring_.ring_fd >= 0) io_uring_queue_exit(&ring_);
+  if (ring_->ring_fd >= 0) io_uring_queue_exit(ring_.get());
 }
 
 io_uring_sqe* SocketCalls::next() {
   assert(count_ < kMost);
-  return io_uring_get_sqe(&ring_);
+  return io_uring_get_sqe(ring_.get());
 }
 
 void SocketCalls::receive(int fd, uint8_t* into, uint32_t size) {
@@ -58,12 +62,12 @@ int SocketCalls::carry_out() {
   uint32_t left = std::max(count_, 1u);  // the one that only tries out has no number
   count_ = 0;
   while (left > 0) {
-    const int taken = io_uring_submit_and_wait(&ring_, left);
+    const int taken = io_uring_submit_and_wait(ring_.get(), left);
     if (taken < 0 && taken != -EINTR && taken != -EAGAIN && taken != -EBUSY) return taken;
     io_uring_cqe* done = nullptr;
-    while (left > 0 && io_uring_peek_cqe(&ring_, &done) == 0) {
+    while (left > 0 && io_uring_peek_cqe(ring_.get(), &done) == 0) {
       results_[io_uring_cqe_get_data64(done)] = done->res;
-      io_uring_cqe_seen(&ring_, done);
+      io_uring_cqe_seen(ring_.get(), done);
       --left;
     }
   }

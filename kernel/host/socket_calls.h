@@ -3,13 +3,15 @@
 #ifndef GREY_KERNEL_HOST_SOCKET_CALLS_H_
 #define GREY_KERNEL_HOST_SOCKET_CALLS_H_
 
-#include <liburing.h>
 #include <sys/socket.h>
 
 #include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
+
+struct io_uring;
+struct io_uring_sqe;
 
 namespace greyd {
 
@@ -18,7 +20,8 @@ class SocketCalls {
  public:
   static constexpr uint32_t kMost = 64;  // between two run()
 
-  // Null, and why, where the kernel has no io_uring, is older than 5.18 or forbids it.
+  // Null, and why, where the kernel has no io_uring, is older than 5.18 or forbids it, and in a
+  // build without liburing.
   static std::unique_ptr<SocketCalls> make(std::string* why_not);
   ~SocketCalls();
   SocketCalls(const SocketCalls&) = delete;
@@ -31,11 +34,11 @@ class SocketCalls {
   const int* run();
 
  private:
-  SocketCalls() = default;
+  SocketCalls();
   io_uring_sqe* next();
   int carry_out();
 
-  io_uring ring_{};
+  const std::unique_ptr<io_uring> ring_;
   uint32_t count_ = 0;
   std::array<int, kMost> results_{};
 };

@@ -1,21 +1,33 @@
 #include "plugin/file_trust.h"
 
 #include <cstdio>
+#include <filesystem>
 
 namespace greyd {
 
-std::string trust_problem(const struct stat& what, uid_t uid) {
+std::string trust_problem(const struct stat& what, uid_t uid, bool trust_group) {
   const bool folder = S_ISDIR(what.st_mode);
   if (what.st_uid != 0 && what.st_uid != uid) {
     return "belongs to user " + std::to_string(what.st_uid) +
            ", and only root and the user who runs greyd (" + std::to_string(uid) +
            ") are trusted: change its owner with chown";
   }
-  if ((what.st_mode & (S_IWGRP | S_IWOTH)) == 0) return {};
+  const mode_t forbidden = trust_group ? S_IWOTH : S_IWGRP | S_IWOTH;
+  if ((what.st_mode & forbidden) == 0) return {};
   if (folder && what.st_uid == 0 && (what.st_mode & S_ISVTX) != 0) return {};
   char mode[8];
   std::snprintf(mode, sizeof(mode), "%04o", static_cast<unsigned>(what.st_mode & 07777));
   return std::string("is writable by other users (mode ") + mode + "): run chmod go-w";
+}
+
+bool in_own_build_tree(const std::string& real_path, uid_t uid) {
+  std::error_code error;
+  const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", error);
+  const std::string tree = program.parent_path().parent_path().string() + "/";
+  if (error || !real_path.starts_with(tree)) return false;
+  struct stat cache = {};
+  return ::lstat((tree + "CMakeCache.txt").c_str(), &cache) == 0 &&
+         (cache.st_uid == 0 || cache.st_uid == uid);
 }
 
 }  // namespace greyd

@@ -11,7 +11,13 @@ namespace greyd {
 // user `uid`: it belongs to root or that user, and nobody else may write to it. A folder of root's
 // that others may write to passes if it is sticky, since then they cannot exchange what is not
 // theirs. Empty, or what is wrong and the remedy, to be put behind the name.
-std::string trust_problem(const struct stat& what, uid_t uid);
+// With `trust_group`, its group may write to it as well.
+std::string trust_problem(const struct stat& what, uid_t uid, bool trust_group = false);
+
+// Whether this program runs from a CMake build tree that contains `real_path`. Under umask 002 the
+// tree and its parents are group-writable. Refusing its plugins for that would protect nothing,
+// because the group can replace the program too. False for an installed program. Blocking.
+bool in_own_build_tree(const std::string& real_path, uid_t uid);
 
 }  // namespace greyd
 

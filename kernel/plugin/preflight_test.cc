@@ -231,7 +231,8 @@ TEST_F(PreflightFile, RefusesAFolderThatOthersMayWrite) {
 // Who may write there could put another folder in the place of ours after we have looked.
 TEST_F(PreflightFile, RefusesWhenOthersMayWriteAFolderFurtherUp) {
   const std::string deep = folder_ + "/a/plugins";
-  std::filesystem::create_directories(deep);
+  ::mkdir((folder_ + "/a").c_str(), 0755);
+  ::mkdir(deep.c_str(), 0755);
   std::filesystem::copy_file(file_, deep + "/p.so");
   ASSERT_TRUE(preflight_file(deep + "/p.so", ::geteuid()).descriptor);
   ::chmod(folder_.c_str(), 0777);

@@ -4,6 +4,8 @@ Version:        %{grey_version}
 Release:        1
 Summary:        Strongly consistent, sharded key-value store composed of plugins
 License:        Apache-2.0
+# For /bin/kill, which reloads the service.
+Requires:       util-linux
 Requires(post): systemd, util-linux
 Requires(preun): systemd
 
@@ -42,14 +44,14 @@ simulated hosts, the deterministic cluster simulator greysim, and the
 conformance suite that greyctl plugin test runs.
 
 %install
-DESTDIR=%{buildroot} cmake --install %{grey_build} --prefix %{_prefix} --component runtime
-DESTDIR=%{buildroot} cmake --install %{grey_build} --prefix %{_prefix} --component dev
-%{grey_source}/packaging/rpm/bundle-libraries.sh %{buildroot}
+DESTDIR="%{buildroot}" cmake --install "%{grey_build}" --prefix %{_prefix} --component runtime
+DESTDIR="%{buildroot}" cmake --install "%{grey_build}" --prefix %{_prefix} --component dev
+"%{grey_source}"/packaging/rpm/bundle-libraries.sh "%{buildroot}"
 # Only what may be executed has its symbols taken out.
-chmod 755 %{buildroot}%{_prefix}/lib/grey/plugins/*.so
-gzip -9n %{buildroot}%{_mandir}/man?/*
+chmod 755 "%{buildroot}"%{_prefix}/lib/grey/plugins/*.so
+gzip -9n "%{buildroot}"%{_mandir}/man?/*
 # Not the times of the tree's checkout; what is newer is dated so by rpm.
-find %{buildroot} -exec touch -h -d @$SOURCE_DATE_EPOCH {} +
+find "%{buildroot}" -exec touch -h -d @$SOURCE_DATE_EPOCH {} +
 
 %files
 %dir /etc/grey

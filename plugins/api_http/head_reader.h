@@ -4,6 +4,7 @@
 #define GREY_PLUGINS_API_HTTP_HEAD_READER_H_
 
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
 #include <cstdint>
 #include <string>
 
@@ -35,6 +36,9 @@ class HeadReader final : public boost::beast::http::basic_parser<true> {
   size_t on_body_impl(Text, ErrorCode&) override { return 0; }
   void on_chunk_header_impl(uint64_t, Text, ErrorCode&) override {}
   size_t on_chunk_body_impl(uint64_t, Text, ErrorCode&) override { return 0; }
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(boost::beast::http::field, Text, Text, ErrorCode&) override {}
+#endif
   void on_finish_impl(ErrorCode&) override {}
 
   void refuse(int status, const char* code, std::string message, ErrorCode* error);
