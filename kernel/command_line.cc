@@ -1,6 +1,7 @@
 #include "command_line.h"
 
 #include <boost/program_options.hpp>
+#include <charconv>
 #include <sstream>
 
 namespace greyd {
@@ -16,10 +17,15 @@ constexpr CommandOption kOptions[] = {
      "validate the configuration and its plugins, then exit without changing anything"},
     {"check-plugins", nullptr,
      "run the node and log plugins that block an event loop (for plugin authors)"},
+    {"dev", nullptr,
+     "run one development node without a configuration file: HTTP on 127.0.0.1:8080, Redis on "
+     "127.0.0.1:6379"},
+    {"port-offset", "N", "with --dev, add N to every port"},
     {"offline", "VERB",
      "operate on a stopped node's data directory; used by greyctl fsck, repair and snapshot "
      "restore"},
-    {"data-dir", "DIR", "data directory for --offline, instead of --config"},
+    {"data-dir", "DIR",
+     "data directory for --dev (default: temporary), or for --offline instead of --config"},
     {"config-reference", nullptr, "print the configuration reference as Markdown"},
     {"version", nullptr, "print the version"},
     {"help", nullptr, "print this help"}};
@@ -46,10 +52,29 @@ std::vector<std::string> arguments_of(const options::variables_map& given) {
   return given[kArgument].as<std::vector<std::string>>();
 }
 
+// Returns the usage error, or an empty string.
+std::string read_dev_options(const options::variables_map& given, CommandLine* command) {
+  constexpr uint16_t kMaxPortOffset = 55'000;  // keeps the highest port, 10080, in range
+  for (const char* other : {"config", "check", "offline"}) {
+    if (given.count(other)) return std::string("--dev cannot be combined with --") + other;
+  }
+  if (given.count(kArgument)) return "\"" + arguments_of(given)[0] + "\" is not an option";
+  command->dev_data_dir = text_of(given, "data-dir");
+  // An unset shell variable must not make the data temporary.
+  if (given.count("data-dir") && command->dev_data_dir.empty()) return "--data-dir is empty";
+  if (!given.count("port-offset")) return {};
+  const std::string offset = text_of(given, "port-offset");
+  const char* end = offset.data() + offset.size();
+  const auto [rest, error] = std::from_chars(offset.data(), end, command->dev_port_offset);
+  if (error == std::errc() && rest == end && command->dev_port_offset <= kMaxPortOffset) return {};
+  return "--port-offset must be a number from 0 to " + std::to_string(kMaxPortOffset);
+}
+
 }  // namespace
 
 const char kUsage[] =
     "greyd --config FILE [--check | --check-plugins]\n"
+    "       greyd --dev [--data-dir DIR] [--port-offset N]\n"
     "       greyd --offline VERB (--config FILE | --data-dir DIR) [ARGUMENT...]";
 const char kExample[] =
     "greyd --config /etc/grey/grey.yaml --check && greyd --config /etc/grey/grey.yaml";
@@ -92,14 +117,19 @@ CommandLine read_command_line(int argc, const char* const* argv) {
     command.action = Action::version;
   } else if (given.count("config-reference")) {
     command.action = Action::config_reference;
+  } else if (given.count("dev")) {
+    command.error = read_dev_options(given, &command);
+    if (command.error.empty()) command.action = Action::dev;
+  } else if (given.count("port-offset")) {
+    command.error = "--port-offset requires --dev";
   } else if (given.count("offline")) {
     command.action = Action::offline;
   } else if (!command.offline.arguments.empty()) {
     command.error = "\"" + command.offline.arguments[0] + "\" is not an option";
   } else if (!command.offline.data_dir.empty()) {
-    command.error = "--data-dir requires --offline; to run a node, set node.data_dir";
+    command.error = "--data-dir requires --dev or --offline; with --config, set node.data_dir";
   } else if (command.config_file.empty()) {
-    command.error = "--config FILE is missing";
+    command.error = "--config FILE is missing (to try Grey without one, use --dev)";
   } else {
     command.action = given.count("check") ? Action::check : Action::run;
   }

@@ -1,6 +1,7 @@
 #ifndef GREY_KERNEL_COMMAND_LINE_H_
 #define GREY_KERNEL_COMMAND_LINE_H_
 
+#include <cstdint>
 #include <span>
 #include <string>
 
@@ -10,11 +11,13 @@ namespace greyd {
 
 // What greyd is asked to do.
 struct CommandLine {
-  enum class Action { run, check, offline, help, version, config_reference, usage_error };
+  enum class Action { run, dev, check, offline, help, version, config_reference, usage_error };
 
   Action action = Action::usage_error;
   std::string config_file;
   bool check_plugins = false;
+  std::string dev_data_dir;  // empty: a temporary directory
+  uint16_t dev_port_offset = 0;
   OfflineRequest offline;
   std::string error;  // of a usage error
 };

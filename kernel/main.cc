@@ -7,6 +7,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdio>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -16,6 +17,7 @@
 #include "daemon/credential_check.h"
 #include "daemon/daemon.h"
 #include "daemon/data_engines.h"
+#include "daemon/dev_node.h"
 #include "host/own_addresses.h"
 #include "host/standard_streams.h"
 #include "offline/offline_run.h"
@@ -44,7 +46,9 @@ std::string own_plugin_dir() {
 // the next buffer of 256 KiB, be it of a snapshot or of a large value, is zeroed page by page
 // again.
 void keep_freed_pages() {
-#ifdef GREY_MIMALLOC
+#if defined(GREY_MIMALLOC) && MI_MALLOC_VERSION >= 212
+  mi_option_set_default(mi_option_purge_delay, 1000);
+#elif defined(GREY_MIMALLOC) && MI_MALLOC_VERSION >= 200
   mi_option_set_default(mi_option_decommit_delay, 1000);
 #endif
 }
@@ -76,7 +80,8 @@ void print_composition(const std::string& file, const Config& config,
 }
 
 int run_node(const Config& config, const Registry& registry, const Composition& composition,
-             const DescriptorBudget& descriptors, bool check_plugins) {
+             const DescriptorBudget& descriptors, bool check_plugins,
+             const std::function<void()>& on_ready) {
   const std::string version = GREY_VERSION;
   LogOptions log_options;
   parse_log_level(config.log.level, &log_options.level);
@@ -104,20 +109,12 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
   if (!identity) return fail(kExitData);
   keep_freed_pages();
   Daemon daemon({config, composition.plugins, version, log_sink, *data_dir, *identity, descriptors,
-                 check_plugins, give_back_memory});
+                 check_plugins, give_back_memory, on_ready});
   return daemon.run();
 }
 
-int run(const CommandLine& command) {
-  constexpr std::chrono::seconds kLookUp(3);
-  ConfigOptions options = process_config_options(own_plugin_dir());
-  if (command.action == CommandLine::Action::run) {  // a mere check asks nobody for names
-    options.leads_here = [own = std::make_shared<OwnAddresses>(kLookUp)](
-                             const std::string& host, const std::string& listen_host) {
-      return own->leads_here(host, listen_host);
-    };
-  }
-  const ConfigResult loaded = load_config(command.config_file, options);
+int check_and_run(const CommandLine& command, const ConfigResult& loaded,
+                  const std::function<void()>& on_ready = nullptr) {
   if (!loaded.ok()) return refuse(loaded.errors);
   const Config& config = *loaded.config;
   const Registry registry = Registry::scan(config.plugins.path, ::geteuid());
@@ -147,7 +144,39 @@ int run(const CommandLine& command) {
     return 0;
   }
   tell_fatal_signals();
-  return run_node(config, registry, composition, descriptors, command.check_plugins);
+  return run_node(config, registry, composition, descriptors, command.check_plugins, on_ready);
+}
+
+int run(const CommandLine& command) {
+  constexpr std::chrono::seconds kLookUp(3);
+  ConfigOptions options = process_config_options(own_plugin_dir());
+  if (command.action == CommandLine::Action::run) {  // a mere check asks nobody for names
+    options.leads_here = [own = std::make_shared<OwnAddresses>(kLookUp)](
+                             const std::string& host, const std::string& listen_host) {
+      return own->leads_here(host, listen_host);
+    };
+  }
+  return check_and_run(command, load_config(command.config_file, options));
+}
+
+int run_dev(const CommandLine& command) {
+  std::string error;
+  const auto node = DevNode::create(command.dev_data_dir, command.dev_port_offset, &error);
+  if (!node) {
+    std::fprintf(stderr, "greyd: %s\n", error.c_str());
+    return kExitFailure;
+  }
+  const ConfigResult config = node->config(process_config_options(own_plugin_dir()));
+  bool started = false;
+  const int status = check_and_run(command, config, [&] {
+    started = true;
+    std::fputs(node->banner().c_str(), stdout);
+    std::fflush(stdout);
+  });
+  if (status == kExitFailure && !started) {
+    std::fputs("greyd: if a port is in use, choose other ports with --port-offset N\n", stderr);
+  }
+  return status;
 }
 
 }  // namespace
@@ -172,6 +201,8 @@ int main(int argc, char** argv) {
       return 0;
     case greyd::CommandLine::Action::offline:
       return greyd::run_offline(command.offline, greyd::own_plugin_dir(), GREY_VERSION);
+    case greyd::CommandLine::Action::dev:
+      return greyd::run_dev(command);
     case greyd::CommandLine::Action::check:
     case greyd::CommandLine::Action::run:
       return greyd::run(command);

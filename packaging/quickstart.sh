@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts a three-node cluster on loopback. Installs dependencies, builds Grey, starts the nodes
 # from config/grey.yaml, writes a key through one node, reads it through another and prints
-# the cluster status.
+# the cluster status. The APIs listen on ports 8081 to 8083, or on higher ones if a port is in use.
 #   packaging/quickstart.sh          start the cluster and leave it running
 #   packaging/quickstart.sh stop     stop the cluster and keep its data
 #   packaging/quickstart.sh clean    stop it and remove its data
@@ -10,7 +10,43 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 build=build/package
 home=build/quickstart
-api() { echo "127.0.0.1:808$1"; }
+
+# Node N listens on each of these ports plus N plus $offset.
+api_base=8080 raft_base=9080 gossip_base=7940 metrics_base=10080
+address() { echo "127.0.0.1:$(($1 + $2 + offset))"; }
+api() { address $api_base "$1"; }
+
+# Prints the ports of listening TCP (state 0A) and bound UDP (07) sockets in hexadecimal.
+used_ports() {
+  local table
+  for table in /proc/net/{tcp,udp}{,6}; do
+    [ ! -r "$table" ] || awk '$4 == "0A" || $4 == "07" { sub(/.*:/, "", $2); print $2 }' "$table"
+  done
+}
+
+ports_are_free() {
+  local used base node
+  used=$(used_ports)
+  for base in $api_base $raft_base $gossip_base $metrics_base; do
+    for node in 1 2 3; do
+      [[ $used != *$(printf %04X $((base + node + offset)))* ]] || return 1
+    done
+  done
+}
+
+# Sets $offset. A restarted cluster keeps its ports if they are still free.
+choose_ports() {
+  local first
+  first=$(cat "$home/port-offset" 2>/dev/null) || first=0
+  for ((offset = first; offset < first + 1000; offset += 10)); do
+    ports_are_free || continue
+    ((offset == first)) || echo "A port is in use; the APIs move to $(api 1), $(api 2) and $(api 3)"
+    echo "$offset" >"$home/port-offset"
+    return
+  done
+  echo "cannot find free ports for three nodes" >&2
+  exit 1
+}
 
 # Whether the process is still the node that was started here, perhaps from a binary that has been built
 # again since: that one's name ends in " (deleted)".
@@ -50,15 +86,20 @@ packaging/with-progress.sh cmake --build --preset package
 echo "== three nodes from config/grey.yaml"
 stop_cluster
 mkdir -p "$home"
+choose_ports
+# Escaped for a single-quoted YAML string, then for sed's replacement text.
+escaped_home=$(sed -e "s/'/''/g" -e 's/[\\&|]/\\&/g' <<<"$PWD/$home")
 for node in 1 2 3; do
   # The shipped file with this node's id, folder and loopback addresses in place of the guide's.
   sed -e "s|^\( *id:\).*|\1 node-$node|" \
-    -e "s|^\( *data_dir:\).*|\1 $PWD/$home/node-$node|" \
-    -e "s|^\( *api_addr:\).*|\1 127.0.0.1:808$node|" \
-    -e "s|^\( *raft_addr:\).*|\1 127.0.0.1:908$node|" \
-    -e "s|^\( *gossip_addr:\).*|\1 127.0.0.1:794$node|" \
-    -e "s|^[# ]*\(metrics_addr:\).*|  \1 127.0.0.1:1008$node|" \
-    -e "s|- node-\([123]\)\.grey\.internal:9080|- 127.0.0.1:908\1|" \
+    -e "s|^\( *data_dir:\).*|\1 '$escaped_home/node-$node'|" \
+    -e "s|^\( *api_addr:\).*|\1 $(api $node)|" \
+    -e "s|^\( *raft_addr:\).*|\1 $(address $raft_base $node)|" \
+    -e "s|^\( *gossip_addr:\).*|\1 $(address $gossip_base $node)|" \
+    -e "s|^[# ]*\(metrics_addr:\).*|  \1 $(address $metrics_base $node)|" \
+    -e "s|- node-1\.grey\.internal:9080|- $(address $raft_base 1)|" \
+    -e "s|- node-2\.grey\.internal:9080|- $(address $raft_base 2)|" \
+    -e "s|- node-3\.grey\.internal:9080|- $(address $raft_base 3)|" \
     config/grey.yaml >"$home/node-$node.yaml"
   "$build/bin/greyd" --config "$home/node-$node.yaml" >"$home/node-$node.log" 2>&1 &
   echo $! >"$home/node-$node.pid"
@@ -68,7 +109,7 @@ ready=0
 for _ in $(seq 100); do
   ready=0
   for node in 1 2 3; do
-    curl -fs -o /dev/null -m 2 "http://$(api $node)/readyz" && ready=$((ready + 1))
+    curl -fs --noproxy '*' -o /dev/null -m 2 "http://$(api $node)/readyz" && ready=$((ready + 1))
   done
   [ "$ready" = 3 ] && break
   sleep 0.2

@@ -4,6 +4,7 @@ add_library(greyd_daemon STATIC
   daemon.cc
   data_dir.cc
   data_engines.cc
+  dev_node.cc
   error_place.cc
   freed_memory.cc
   host_metrics.cc

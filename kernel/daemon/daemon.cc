@@ -166,6 +166,8 @@ void Daemon::start() {
     loop_watch_ = std::make_unique<LoopWatch>(services_.loops, &log_);
   }
   log(grey::LogLevel::info, "started");
+  if (!parts_.on_ready) return;
+  ready_watch_.start(static_cast<grey::KvService*>(interface_of(grey::KvService::kInterfaceId)));
 }
 
 bool Daemon::load_plugin_at(size_t index, std::string* error) {
@@ -279,6 +281,7 @@ void Daemon::shut_down(const std::string& who, const std::string& reason) {
 void Daemon::begin_stop() {
   if (std::exchange(stopping_, true)) return;
   loop_watch_.reset();
+  ready_watch_.stop();
   own_entry_.stop();
   signals_.expect_end_within(kEndTimeoutMs);
   reserve_.stop();

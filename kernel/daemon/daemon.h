@@ -2,6 +2,7 @@
 #define GREY_KERNEL_DAEMON_DAEMON_H_
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "daemon/notice_board.h"
 #include "daemon/own_entry.h"
 #include "daemon/plugin_host.h"
+#include "daemon/ready_watch.h"
 #include "daemon/secret_files.h"
 #include "daemon/signal_watch.h"
 #include "daemon/space_reserve.h"
@@ -52,6 +54,7 @@ struct DaemonParts {
   const DescriptorBudget& descriptors;
   bool check_plugins = false;  // see LoopWatch
   FreedMemory::GiveBack give_back_memory = nullptr;
+  std::function<void()> on_ready = nullptr;  // on loop 0, when the node first serves requests
 };
 
 // One running node: owns every top-level object, in the order of construction; they end in the
@@ -114,6 +117,7 @@ class Daemon {
   SpaceReserveKeeper reserve_;
   NoticeBoard notices_;
   NodeServices services_;
+  ReadyWatch ready_watch_{loops_.loop(0), parts_.on_ready};
   std::vector<std::unique_ptr<PluginHost>> hosts_;
   grey::Ref<grey::Transport> transport_;  // what the links are made of must outlive them
   grey::Ref<PeerLinks> peers_;

@@ -132,7 +132,7 @@ std::string foreign_problem(const std::string& path, const SmallFile& format) {
 std::string space_warning(const std::string& path) {
   constexpr uint64_t kLeastMiB = 2048;
   struct statvfs facts {};
-  std::string there = path;  // or what is above it
+  std::string there = path.starts_with('/') ? path : "./" + path;  // or what is above it
   while (there.size() > 1 && ::statvfs(there.c_str(), &facts) != 0) {
     there.resize(std::max<size_t>(there.rfind('/'), 1));
   }

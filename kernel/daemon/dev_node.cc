@@ -1,0 +1,113 @@
+#include "daemon/dev_node.h"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <map>
+#include <sstream>
+#include <utility>
+
+namespace greyd {
+namespace {
+
+constexpr int kDevHttpPort = 8080;
+constexpr int kDevRaftPort = 9080;
+constexpr int kDevGossipPort = 7946;
+constexpr int kDevMetricsPort = 10080;
+constexpr int kDevRedisPort = 6379;
+
+// The shard count stays at its default, so a cross-shard transaction fails here as it would in
+// production. Variables are expanded after parsing, so the path needs no YAML escaping.
+constexpr char kDevConfig[] = R"(
+node:
+  id: dev
+  data_dir: "${DATA_DIR}"
+network:
+  api_addr: ${HTTP}
+  raft_addr: ${RAFT}
+  gossip_addr: ${GOSSIP}
+  metrics_addr: ${METRICS}
+  advertise_host: 127.0.0.1
+plugins:
+  api: [http, resp]
+  options:
+    resp:
+      address: ${REDIS}
+log:
+  level: warning
+)";
+
+}  // namespace
+
+std::unique_ptr<DevNode> DevNode::create(const std::string& data_dir, uint16_t port_offset,
+                                         std::string* error) {
+  std::string path = data_dir;
+  if (data_dir.empty()) {
+    const char* tmpdir = std::getenv("TMPDIR");
+    const std::string parent = tmpdir && *tmpdir ? tmpdir : "/tmp";
+    path = parent + "/greyd-dev-XXXXXX";
+    if (!::mkdtemp(path.data())) {
+      *error = "cannot create a directory in " + parent + ": " + std::strerror(errno) +
+               "; set TMPDIR or pass --data-dir";
+      return nullptr;
+    }
+  }
+  return std::unique_ptr<DevNode>(new DevNode(std::move(path), data_dir.empty(), port_offset));
+}
+
+DevNode::DevNode(std::string data_dir, bool temporary, uint16_t port_offset)
+    : data_dir_(std::move(data_dir)), temporary_(temporary), port_offset_(port_offset) {}
+
+DevNode::~DevNode() {
+  if (!temporary_) return;
+  std::error_code error;
+  std::filesystem::remove_all(data_dir_, error);
+  if (!error) return;
+  std::fprintf(stderr, "greyd: cannot delete %s: %s\n", data_dir_.c_str(), error.message().c_str());
+}
+
+ConfigResult DevNode::config(ConfigOptions options) const {
+  const std::map<std::string, std::string> variables = {{"DATA_DIR", data_dir_},
+                                                        {"HTTP", address(kDevHttpPort)},
+                                                        {"RAFT", address(kDevRaftPort)},
+                                                        {"GOSSIP", address(kDevGossipPort)},
+                                                        {"METRICS", address(kDevMetricsPort)},
+                                                        {"REDIS", address(kDevRedisPort)}};
+  options.environment = [&variables](const std::string& name) { return variables.at(name); };
+  ConfigResult result = parse_config(kDevConfig, "--dev", options);
+  if (result.config) {
+    // Errors must not cite lines of a text that the user cannot see.
+    for (auto& [key, mark] : result.config->source.given) mark = {};
+  }
+  return result;
+}
+
+std::string DevNode::banner() const {
+  const std::string http = "http://" + address(kDevHttpPort);
+  std::ostringstream text;
+  text << "Grey is running in development mode: one node, no replication, no authentication.\n\n"
+       << "  HTTP     " << http << "\n"
+       << "  Redis    " << address(kDevRedisPort) << "\n"
+       << "  Metrics  http://" << address(kDevMetricsPort) << "/metrics\n"
+       << "  Data     " << data_dir_
+       << (temporary_ ? " (deleted on shutdown; use --data-dir to keep data)" : "") << "\n\n"
+       << "Try in another terminal:\n"
+       << "  curl -X PUT -d blue " << http << "/v1/kv/colour\n"
+       << "  curl " << http << "/v1/kv/colour\n"
+       << "  redis-cli -p " << port(kDevRedisPort) << " get colour\n"
+       << "  greyctl --endpoint " << http << " cluster status\n\n"
+       << "Press Ctrl-C to stop.\n";
+  return text.str();
+}
+
+std::string DevNode::port(int default_port) const {
+  return std::to_string(default_port + port_offset_);
+}
+
+std::string DevNode::address(int default_port) const {
+  return "127.0.0.1:" + port(default_port);
+}
+
+}  // namespace greyd
