@@ -115,6 +115,21 @@ class MemberSafety(ClusterTest):
             self.assertEqual(client.get("owner").body, b"first")
         wait_for_status(others[0], "problems", "[]")
 
+    def test_the_only_node_can_be_replaced(self):
+        cluster = self.make_cluster(1, {**FEW_SHARDS, **DEFAULT_REPLICATION}).start()
+        cluster.wait_healthy(LIMIT_S)
+        founder = cluster.nodes[0]
+        with founder.client() as client:
+            self.assertEqual(client.put("key", "value").status, 200)
+        successor = new_node(cluster, [founder]).start()
+        self.succeed(founder, "replace-member", founder.id, address_of(successor))
+        founder.kill()
+        cluster.wait_healthy(LIMIT_S, [successor])
+        with successor.client() as client:
+            self.assertEqual(client.get("key").body, b"value")
+        status, output = greyctl(successor, "cluster", "replace-member", "mistyped", address_of(successor))
+        self.assertEqual(status, 1, output)
+
     def test_a_node_that_the_write_quorum_needs_is_not_replaced(self):
         cluster = self.make_cluster(3, {**FEW_SHARDS, "write_quorum: 2": "write_quorum: 3"}).start()
         cluster.wait_healthy(LIMIT_S)

@@ -123,7 +123,9 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
   const Member* successor = latest ? state()->member(latest->member) : nullptr;
   const bool heard =
       old && (old->number == topology_->own_number || shared_->routers[0]->linked_to(old->number));
-  const bool is_done = latest && latest->state == JobState::done && successor &&
+  const Member* predecessor = latest ? state()->member(latest->replaces) : nullptr;
+  const bool same_request = !predecessor || predecessor->node_id == replaced;
+  const bool is_done = latest && latest->state == JobState::done && same_request && successor &&
                        successor->belongs() && (!old || (old == successor && heard));
   if (is_done) return done(describe(*latest));
   const bool runs = latest && latest->state == JobState::running;

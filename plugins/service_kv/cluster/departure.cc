@@ -10,6 +10,8 @@ constexpr uint64_t kAgainNs = 10'000'000;
 constexpr uint64_t kCatchUpLimitNs = 30'000'000'000;
 constexpr uint64_t kCatchUpLookNs = 200'000'000;
 constexpr uint64_t kClientsLimitNs = 5'000'000'000;
+// A group that loses its quorum during the handover never reports a successor.
+constexpr uint64_t kHandOverLimitNs = 10'000'000'000;
 constexpr uint64_t kOthersLimitNs = 1'000'000'000;
 
 // Whether some node takes this one for the leader of a group that it does not lead any more, and so
@@ -102,6 +104,7 @@ void Departure::again() {
 }
 
 void Departure::run() noexcept {
+  if (stage_ == Stage::leaderships) return finish();
   if (stage_ == Stage::catching_up) wait_for_voters();
   if (stage_ == Stage::clients) wait_for_clients();
   if (stage_ == Stage::others) wait_for_others();
@@ -119,12 +122,14 @@ void Departure::wait_for_clients() {
 
 void Departure::hand_over() {
   stage_ = Stage::leaderships;
+  timer_->arm(loop_->now_ns() + kHandOverLimitNs);
   auto missing = std::make_shared<size_t>(shared_->routers.size());
   for (auto& router : shared_->routers) {
     post(router->own_loop(), [this, one = router.get(), missing] {
       one->hand_over_leaders(completion([this, missing](Status) {
         post(loop_, [this, missing] {
           if (--*missing != 0 || stage_ != Stage::leaderships) return;
+          timer_->cancel();
           stage_ = Stage::others;
           limit_ns_ = loop_->now_ns() + kOthersLimitNs;
           wait_for_others();

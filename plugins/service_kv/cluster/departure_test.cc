@@ -61,6 +61,14 @@ TEST_F(DepartureTest, OneThatNeverCatchesUpIsNotWaitedForLong) {
   EXPECT_TRUE(drains_within(2000));
 }
 
+TEST_F(DepartureTest, AHandoverThatNeverEndsDoesNotBlockTheStop) {
+  make(3);
+  decree.hold_transfers = true;
+  drain(1);
+  EXPECT_FALSE(drains_within(9000));
+  EXPECT_TRUE(drains_within(2000));
+}
+
 TEST_F(DepartureTest, OneThatNeverHearsOfItIsNotWaitedForLong) {
   make(3);
   servers[2]->consensus->believed[5] = 1;

@@ -38,8 +38,8 @@ class ControlVoters {
     while (voters_.size() < wanted) exchange(voters_.end(), best_other());
     spread();
     std::vector<Seat> seats;
-    if (voters_.empty()) return seats;
     keep_until_replaced();
+    if (voters_.empty()) return seats;
     for (const Member* member : voters_) seats.push_back({member->number, ReplicaRole::voter});
     for (const Member* member : others_) seats.push_back({member->number, ReplicaRole::learner});
     return seats;
@@ -89,6 +89,7 @@ class ControlVoters {
   // Who leaves votes on while nobody else can and it holds shards, or two votes would be left of
   // three members: the others would bear less.
   void keep_until_replaced() {
+    const bool no_successor = voters_.empty();
     const bool misses_third =
         voters_.size() == 2 && std::any_of(others_.begin(), others_.end(), [](const auto* member) {
           return member->state == MemberPhase::active;
@@ -98,7 +99,8 @@ class ControlVoters {
         return member->number == replica.node_number && member->state == MemberPhase::draining;
       });
       if (replica.role != ReplicaRole::voter || leaving == others_.end()) continue;
-      const bool needed = misses_third || groups_on(state_, seen_, replica.node_number) != 0;
+      const bool needed =
+          no_successor || misses_third || groups_on(state_, seen_, replica.node_number) != 0;
       if (voters_.size() >= voted_ || !needed) continue;
       exchange(voters_.end(), leaving);
     }

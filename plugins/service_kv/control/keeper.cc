@@ -106,6 +106,8 @@ class Keeper {
         ++ready;
         continue;
       }
+      // A corrupt leader is reported as awaiting a snapshot, but its log counts towards a quorum.
+      if (known->node_number == now_.status.leader) ++ready;
       if (known->role == ReplicaRole::voter) continue;
       const bool filled = known->progress == ReplicaProgress::snapshot;
       step.late.push_back({replica.replica_id, replica.node_number, away, filled, lacks});

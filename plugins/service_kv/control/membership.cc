@@ -93,7 +93,9 @@ void resume_draining(ControlState* state, uint64_t now_ms) {
 void force_remove_if_safe(ControlState* state, const Observations& seen, Member* member, Job* job,
                           uint64_t now_ms) {
   const QuorumCheck quorums = check_quorums(*state, seen);
-  if (quorums.safe()) {
+  if (const std::string why = why_not_give_up(*state, seen, member->number); !why.empty()) {
+    if (job) end_job(job, JobState::failed, member->node_id + " was not removed: " + why, now_ms);
+  } else if (quorums.safe()) {
     member->enter(MemberPhase::lost, now_ms);
     end_jobs_about(state, *member, now_ms);
   } else if (job && !quorums.lost.empty()) {
