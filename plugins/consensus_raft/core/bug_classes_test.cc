@@ -372,6 +372,20 @@ TEST(BugClassTest, B26_OneWayLinkRaisesNoTerm) {
   EXPECT_EQ(network.core(leader).term(), term);
 }
 
+TEST(BugClassTest, B24_RepeatedPreVotesDoNotKeepALostLeaderKnown) {
+  Lone lone(5, {1}, 1);
+  lone.step(2, 2, VoteRequest{at(1, 1)});
+  lone.pass(5 * kTimeoutNs);  // a slow vote makes this replica patient with candidates
+  lone.persist();
+  lone.step(2, 2, Heartbeat{});
+  ASSERT_EQ(lone.core->leader(), ReplicaId(2));
+  for (int round = 0; round < 5; ++round) {
+    lone.pass(kTimeoutNs);
+    lone.step(3, 2, PreVoteRequest{Term(3), at(1, 1)});
+  }
+  EXPECT_EQ(lone.core->leader(), kNobody);
+}
+
 TEST(BugClassTest, B27_LeaderWhoseLogHangsHandsOver) {
   Lone lone = ready_leader();
   lone.core->set_log_progress(false);

@@ -46,6 +46,13 @@ uint64_t& RaftState::deadline_ns() {
 void RaftState::give_way() {
   auto* follower = std::get_if<Follower>(&role_);
   if (!follower) return;
+  // Repeated pre-votes can postpone the deadline indefinitely, so it cannot be the only way to
+  // forget a lost leader.
+  if (follower->leader != kNobody && !follower->quiesced &&
+      now_.monotonic_ns - follower->contact_ns > 3 * timeout()) {
+    become_follower(term_, kNobody);
+    follower = &std::get<Follower>(role_);
+  }
   follower->gives_way_until_ns = now_.monotonic_ns + 3 * vote_write_ns_;
   follower->deadline_ns = std::max(follower->deadline_ns, follower->gives_way_until_ns);
 }
