@@ -1,6 +1,8 @@
 cmake_minimum_required(VERSION 3.25)
 if(NOT DEFINED GREY_VERSION)  # tests of upgrades build this tree as another version
-  set(GREY_VERSION 0.1.0)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sdk/include/grey/version.h)
+  file(STRINGS sdk/include/grey/version.h version_line REGEX "^#define GREY_RELEASE_VERSION")
+  string(REGEX MATCH "[0-9.]+" GREY_VERSION "${version_line}")
 endif()
 project(grey_distributed VERSION ${GREY_VERSION} LANGUAGES CXX
         DESCRIPTION "A plugin-based, strongly consistent, sharded key-value store")

@@ -8,6 +8,7 @@
 #   packaging/build-packages.sh --output DIR     output directory (default: dist/)
 # If you publish the packages, set GREY_MAINTAINER='Name <mail address>'.
 set -euo pipefail
+umask 022  # an installed greyd refuses group-writable plugin directories
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 formats=(deb rpm) version='' output=./dist
@@ -21,7 +22,7 @@ while [ $# -gt 0 ]; do
     *) echo "${0##*/}: unknown argument $1; see --help" >&2; exit 2 ;;
   esac
 done
-version=${version:-$(sed -n 's/^ *set(GREY_VERSION \([^)]*\)).*/\1/p' CMakeLists.txt)}
+version=${version:-$(sed -n 's/^#define GREY_RELEASE_VERSION "\(.*\)"/\1/p' sdk/include/grey/version.h)}
 # The project has no address of its own; this one is reserved for leading nowhere.
 maintainer=${GREY_MAINTAINER:-The authors of Grey Distributed <authors@grey-distributed.invalid>}
 [[ $maintainer =~ ^[^\<\>]+\ \<[^\<\>@\ ]+@[^\<\>@\ ]+\>$ ]] || {

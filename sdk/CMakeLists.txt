@@ -38,7 +38,7 @@ install(TARGETS grey_sdk grey_testkit grey_testkit_sim EXPORT GreyDistributedTar
         ARCHIVE DESTINATION lib/grey COMPONENT dev)
 install(EXPORT GreyDistributedTargets NAMESPACE grey:: DESTINATION ${cmake_package} COMPONENT dev)
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(GreyDistributedConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(GreyDistributedConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES cmake/GreyDistributedConfig.cmake cmake/GreyPlugin.cmake cmake/plugin.exports
               ${CMAKE_CURRENT_BINARY_DIR}/GreyDistributedConfigVersion.cmake
         DESTINATION ${cmake_package} COMPONENT dev)

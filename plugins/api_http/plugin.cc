@@ -1,8 +1,9 @@
+#include "grey/version.h"
 #include "http_api.h"
 
 GREY_PLUGIN_DESCRIPTOR(
     {.name = "http",
-     .version = "0.1.0",
+     .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "The HTTP/1.1 API for clients and for greyctl",
      .kind = "api",

@@ -1,8 +1,9 @@
+#include "grey/version.h"
 #include "resp_api.h"
 
 GREY_PLUGIN_DESCRIPTOR(
     {.name = "resp",
-     .version = "0.1.0",
+     .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "Serves Redis clients: strings, counters, TTLs and transactions",
      .kind = "api",

@@ -1,12 +1,13 @@
 // The consensus plugin "raft": descriptor, entry point, life cycle.
 #include "grey/glue/plugin.h"
 #include "driver/raft_consensus.h"
+#include "grey/version.h"
 #include "upkeep/log_remains.h"
 #include "upkeep/log_upkeep.h"
 
 GREY_PLUGIN_DESCRIPTOR({
     .name = "raft",
-    .version = "0.1.0",
+    .version = GREY_RELEASE_VERSION,
     .license = "Apache-2.0",
     .summary = "Multi-group Raft consensus over shared write-ahead logs with group commit",
     .kind = "consensus",

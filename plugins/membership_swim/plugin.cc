@@ -1,8 +1,9 @@
+#include "grey/version.h"
 #include "swim_membership.h"
 
 GREY_PLUGIN_DESCRIPTOR(
     {.name = "swim",
-     .version = "0.1.0",
+     .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "Failure detection: SWIM gossip over UDP with the Lifeguard extensions",
      .kind = "membership",

@@ -1,8 +1,9 @@
 #include "exporter.h"
+#include "grey/version.h"
 
 GREY_PLUGIN_DESCRIPTOR({.flags = grey::kOwnsThreads | grey::kOwnsIo,
                         .name = "prometheus",
-                        .version = "0.1.0",
+                        .version = GREY_RELEASE_VERSION,
                         .license = "Apache-2.0",
                         .summary = "Serves the metrics to Prometheus at /metrics",
                         .kind = "metrics",

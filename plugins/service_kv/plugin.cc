@@ -1,8 +1,9 @@
+#include "grey/version.h"
 #include "service.h"
 
 GREY_PLUGIN_DESCRIPTOR(
     {.name = "kv",
-     .version = "0.1.0",
+     .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "The key-value service: shards, commands, placement, bootstrap",
      .kind = "service",

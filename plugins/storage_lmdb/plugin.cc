@@ -1,9 +1,10 @@
+#include "grey/version.h"
 #include "lmdb_storage.h"
 
 GREY_PLUGIN_DESCRIPTOR(
     {.flags = grey::kOwnsThreads | grey::kOwnsIo,
      .name = "lmdb",
-     .version = "0.1.0",
+     .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "LMDB: one memory-mapped file with a write buffer",
      .kind = "storage",

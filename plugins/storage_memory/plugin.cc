@@ -1,7 +1,8 @@
+#include "grey/version.h"
 #include "memory_storage.h"
 
 GREY_PLUGIN_DESCRIPTOR({.name = "memory",
-                        .version = "0.1.0",
+                        .version = GREY_RELEASE_VERSION,
                         .license = "Apache-2.0",
                         .summary = "In-memory ordered maps; not persistent",
                         .kind = "storage",

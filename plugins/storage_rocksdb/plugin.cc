@@ -1,9 +1,10 @@
+#include "grey/version.h"
 #include "rocks_storage.h"
 
 GREY_PLUGIN_DESCRIPTOR(
     {.flags = grey::kOwnsThreads | grey::kOwnsIo,
      .name = "rocksdb",
-     .version = "0.1.0",
+     .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "RocksDB without its own write-ahead log",
      .kind = "storage",

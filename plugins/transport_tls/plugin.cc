@@ -1,8 +1,9 @@
+#include "grey/version.h"
 #include "tls_transport.h"
 
 GREY_PLUGIN_DESCRIPTOR(
     {.name = "tls",
-     .version = "0.1.0",
+     .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "TLS for peer and client connections, configured in security.tls",
      .kind = "transport",

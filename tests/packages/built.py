@@ -11,8 +11,8 @@ sys.path.insert(0, os.path.join(TREE, "tests", "machines"))
 import next_package  # noqa: E402
 
 FOLDER = os.path.join(TREE, "build", "packages-tests")
-with open(os.path.join(TREE, "CMakeLists.txt"), encoding="utf-8") as cmake:
-    VERSION = re.search(r"set\(GREY_VERSION ([^)]+)", cmake.read()).group(1)
+with open(os.path.join(TREE, "sdk/include/grey/version.h"), encoding="utf-8") as header:
+    VERSION = re.search(r'GREY_RELEASE_VERSION "(.+)"', header.read()).group(1)
 NEXT_VERSION = VERSION + ".1"
 PUBLISHER = "A Publisher & Sons <packages@example.org>"  # of the next version
 THIS, AGAIN, NEXT = (os.path.join(FOLDER, name) for name in ("this", "again", "next"))
