@@ -146,6 +146,7 @@ class MemberSafety(ClusterTest):
         cluster = self.make_cluster(3, {**FEW_SHARDS, **DEFAULT_REPLICATION}).start()
         cluster.wait_healthy(LIMIT_S)
         stranded, *founders = cluster.nodes
+        self.succeed(stranded, "finalize")
         self.assertEqual(stranded.stop(), 0)
         successors = [new_node(cluster, founders).start() for _ in founders]
         for founder, successor in zip(founders, successors):

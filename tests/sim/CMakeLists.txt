@@ -19,8 +19,8 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing)
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
-if(NOT GREY_SANITIZE)
-  find_package(mimalloc REQUIRED)
+find_package(mimalloc QUIET)
+if(mimalloc_FOUND AND NOT GREY_SANITIZE)
   list(APPEND GREY_SIM_LIBRARIES mimalloc)
 endif()
 

@@ -49,8 +49,8 @@ void RecoveryOperator::choose_victims() {
   }
 }
 
-// A member that missed the admission of every other survivor refuses their connections, and cannot
-// rejoin. The operator has to treat it as lost.
+// A member that missed the admission of every other survivor refuses their connections, until its
+// bootstrap_peers name one. This operator edits no configuration, and treats it as lost.
 void RecoveryOperator::add_stranded_members() {
   const MembersJudge& judge = cluster_->members_judge();
   std::set<uint32_t> survivors;
@@ -67,7 +67,10 @@ void RecoveryOperator::add_stranded_members() {
 
 bool RecoveryOperator::is_lost(uint32_t member) {
   const uint32_t machine = cluster_->machine_of(member);
-  return machine == 0 || lost_.contains(machine) || !cluster_->member_at(machine)->belongs();
+  if (machine == 0 || lost_.contains(machine)) return true;
+  // Recovery can lose the record of a removal, but the removed node never serves again.
+  return !cluster_->member_at(machine)->belongs() ||
+         !cluster_->node(machine).disk().paths_with(kv::kExpulsionPath).empty();
 }
 
 bool RecoveryOperator::has_surviving_quorum(uint32_t group) {

@@ -5,6 +5,7 @@
 
 #include "cluster/split_guard.h"
 #include "grey/draft/notices.h"
+#include "request/router.h"
 
 namespace grey::kv {
 
@@ -65,14 +66,13 @@ void UnknownMembers::set_leaderless(bool leaderless) {
   }
 }
 
-std::string UnknownMembers::doubt() const {
+std::string UnknownMembers::doubt(const Router& router) const {
   if (host_->loop(0)->now_ns() < listening_since_ns_ + kRedialWindowNs) {
     return "this node has just started and is waiting for members to connect; repeat the command";
   }
   for (const auto& [address, number] : trusted_) {
-    if (!has_responded(number)) continue;
-    return "this node's member list is outdated; run the command on the member at " + address +
-           " or, if that one is lost too, restart this node";
+    if (!router.linked_to(number)) continue;
+    return "this node's member list is outdated; run the command on the member at " + address;
   }
   return caller_problem();
 }

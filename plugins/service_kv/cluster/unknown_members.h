@@ -18,6 +18,8 @@
 
 namespace grey::kv {
 
+class Router;
+
 // All methods run on loop 0.
 class UnknownMembers final : private UnknownMemberObserver {
  public:
@@ -29,7 +31,7 @@ class UnknownMembers final : private UnknownMemberObserver {
   // The member numbers of the callers that this node links to, by address.
   const std::map<std::string, uint32_t>& trusted() const { return trusted_; }
   // Why the member list may be incomplete, with the remedy; empty if nothing suggests that.
-  std::string doubt() const;
+  std::string doubt(const Router& router) const;
   void stop();
 
  private:
