@@ -1,86 +1,110 @@
 #!/usr/bin/env bash
-# Dependencies, build, all tests.
-#   tests/run.sh                  everything that a change must pass
-#   tests/run.sh --soak MINUTES   besides, simulate this many minutes of seeds
-#   tests/run.sh --long           also the campaigns of tests/long.sh, which take hours
-#   tests/run.sh --no-asan        without the sanitizer build of SDK and consensus core
-#   tests/run.sh --no-machines    without packages and the deployment guide, on booted machines
+# Installs the dependencies, builds and runs the tests; see docs/testing.md.
+#   tests/run.sh                  lint, unit and cluster tests, a short simulation
+#   tests/run.sh --system         also network faults, packages, the guide and ASan; needs root
+#   tests/run.sh --long           also --system and the campaigns of tests/long.sh; takes hours
+#   tests/run.sh --soak MINUTES   simulate for this many minutes
+#   tests/run.sh --no-asan        leave out the sanitizer build
+#   tests/run.sh --no-machines    leave out the packages and the guide
+#   tests/run.sh --no-skips       fail if a test is skipped
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+umask 022  # greyd refuses plugins that other users can change
 
-# How long the simulator runs in every full test, in minutes.
-sim_minutes=2
+sim_minutes=1
 marks_minutes=60  # so long a run must come to every mark
 asan=1
 machines=1
+system=0
 long=0
+summary_flags=()
 while [ $# -gt 0 ]; do
   case "$1" in
     --soak)
       sim_minutes=${2:-}
       [[ $sim_minutes =~ ^[0-9]+$ ]] || { echo "${0##*/}: --soak needs a number of minutes" >&2; exit 2; }
       shift 2 ;;
-    --long) long=1; shift ;;
+    --system) system=1; shift ;;
+    --long) system=1; long=1; shift ;;
     --no-asan) asan=0; shift ;;
     --no-machines) machines=0; shift ;;
-    -h | --help) sed -n '2,7p' "${BASH_SOURCE[0]}" | cut -c3-; exit 0 ;;
+    --no-skips) summary_flags=(--no-skips); shift ;;
+    -h | --help) sed -n '2,9p' tests/run.sh | cut -c3-; exit 0 ;;
     *) echo "${0##*/}: unknown argument $1; see --help" >&2; exit 2 ;;
   esac
 done
 
-step() { printf '\n== %s (%s s)\n' "$*" "$SECONDS"; }
 jobs=$(nproc)
+results=$PWD/build/test-results
+system_labels="faults|machines|packages|guide|long-sample"
 
-step "dependencies"
-packaging/install-deps.sh --tests
+step() { printf '\n== %s (%s s)\n' "$*" "$SECONDS"; }
 
-step "lint"
-cmake --preset release -DGREY_BUILD_TESTS=ON >/dev/null
-tests/lint/lint.py
-
-step "build"
-packaging/with-progress.sh cmake --build --preset release -j "$jobs"
-
-step "tests"
-ctest --test-dir build/release --output-on-failure -j "$jobs" -LE "asan-only|serial|packages|guide"
-ctest --test-dir build/release --output-on-failure -L serial
-
-build_asan() {
-  cmake --preset asan >/dev/null
-  nice -n 19 packaging/with-progress.sh cmake --build --preset asan -j "$jobs" --target asan_tests
+# check NAME COMMAND...: a failure is recorded for the summary and does not end the run.
+check() {
+  local name=$1 status=0
+  shift
+  step "$name"
+  "$@" || status=$?
+  echo "$status" >"$results/$name.status"
 }
 
-if [ "$machines" = 1 ]; then
-  step "packages, and the deployment guide, on booted machines"
-  # They wait most of the time; the compiler has it meanwhile. What goes wrong in it shows below.
-  [ "$asan" = 0 ] || build_asan >/dev/null 2>&1 &
-  status=0
-  ctest --test-dir build/release --output-on-failure -L "packages|guide" || status=$?
-  wait
-  [ "$status" = 0 ] || exit "$status"
-fi
+# suite NAME PRESET CTEST-ARGUMENT...
+suite() {
+  check "$1" ctest --test-dir "build/$2" --output-on-failure --no-tests=error \
+    --output-junit "$results/$1.xml" --test-output-truncation head "${@:3}"
+}
 
-if [ "$asan" = 1 ]; then
-  step "SDK and consensus core under AddressSanitizer and UBSan"
-  build_asan
-  ctest --test-dir build/asan --output-on-failure -j "$jobs" -L asan
-fi
+build_asan() {
+  cmake --preset asan >/dev/null &&
+    nice -n 19 packaging/with-progress.sh cmake --build --preset asan -j "$jobs" --target asan_tests
+}
 
-step "simulation, $sim_minutes minutes of seeds"
-greysim=build/release/bin/greysim
-if [ "$sim_minutes" -ge "$marks_minutes" ]; then
-  "$greysim" --minutes "$sim_minutes" --nodes both --target both --require-marks
-else
-  # Three fifths on consensus alone, which runs more seeds a minute; the rest on the whole store.
-  kv_minutes=$((sim_minutes * 2 / 5))
-  "$greysim" --minutes $((sim_minutes - kv_minutes)) --nodes both
-  [ "$kv_minutes" = 0 ] || "$greysim" --minutes "$kv_minutes" --nodes both --target kv
+simulate() {
+  local greysim=(build/release/bin/greysim --minutes "$sim_minutes" --nodes both)
+  if [ "$sim_minutes" -ge "$marks_minutes" ]; then
+    "${greysim[@]}" --target both --require-marks
+  else
+    printf '%s\n' registers kv | xargs -n 1 -P 2 "${greysim[@]}" --target
+  fi
+}
+
+step "dependencies"
+if [ "$system" = 1 ]; then packaging/install-deps.sh --tests; else packaging/install-deps.sh --quick-tests; fi
+rm -rf "$results"
+mkdir -p "$results"
+
+step "build"
+cmake --preset release -DGREY_BUILD_TESTS=ON >/dev/null
+packaging/with-progress.sh cmake --build --preset release -j "$jobs"
+
+suite "parallel tests" release -j "$jobs" -LE "asan-only|serial|$system_labels"
+check "simulation" simulate
+# The remaining tests mostly wait, so the linters and the compiler use the idle cores.
+check "lint" chrt --idle 0 tests/lint/lint.py >"$results/lint.log" 2>&1 &
+suite "serial tests" release -L serial -LE "$system_labels"
+wait
+cat "$results/lint.log"
+
+if [ "$system" = 1 ]; then
+  suite "faults" release -L "faults|machines|long-sample"
+  if [ "$machines" = 1 ]; then
+    [ "$asan" = 0 ] || build_asan >/dev/null 2>&1 &  # the build below shows its errors
+    suite "packages and guide" release -L "packages|guide"
+    wait
+  fi
+  if [ "$asan" = 1 ]; then
+    check "sanitizer build" build_asan
+    suite "sanitizer tests" asan -j "$jobs" -L asan
+  fi
 fi
 
 if [ "$long" = 1 ]; then
-  step "long campaigns"
-  tests/long.sh aged corruption disks simulation
-  [ "$machines" = 0 ] || tests/long.sh guide
+  for campaign in aged corruption disks simulation; do
+    check "$campaign campaign" tests/long.sh "$campaign"
+  done
+  [ "$machines" = 0 ] || check "guide campaign" tests/long.sh guide
 fi
 
-step "done"
+step "summary"
+python3 tests/summary/summary.py "${summary_flags[@]}" "$results"
