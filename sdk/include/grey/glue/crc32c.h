@@ -12,6 +12,8 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#elif defined(__aarch64__)
+#include <sys/auxv.h>
 #endif
 
 namespace grey {
@@ -81,6 +83,19 @@ __attribute__((target("sse4.2"))) inline uint32_t by_instruction(uint32_t crc, c
   for (; size > 0; ++data, --size) crc = _mm_crc32_u8(crc, *data);
   return crc;
 }
+#elif defined(__aarch64__)
+// Assembly, because GCC and Clang enable the intrinsics for one function in different ways.
+inline uint32_t by_instruction(uint32_t crc, const uint8_t* data, uint64_t size) {
+  for (; size >= 8; data += 8, size -= 8) {
+    uint64_t word;
+    std::memcpy(&word, data, 8);
+    __asm__ volatile(".arch_extension crc\ncrc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(word));
+  }
+  for (; size > 0; ++data, --size) {
+    __asm__ volatile(".arch_extension crc\ncrc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(*data));
+  }
+  return crc;
+}
 #endif
 
 }  // namespace crc32c_detail
@@ -90,6 +105,9 @@ __attribute__((target("sse4.2"))) inline uint32_t by_instruction(uint32_t crc, c
 inline uint32_t crc32c(ByteView bytes, uint32_t seed = 0) {
 #if defined(__x86_64__)
   static const bool has_instruction = __builtin_cpu_supports("sse4.2");
+  if (has_instruction) return ~crc32c_detail::by_instruction(~seed, bytes.data, bytes.size);
+#elif defined(__aarch64__)
+  static const bool has_instruction = (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
   if (has_instruction) return ~crc32c_detail::by_instruction(~seed, bytes.data, bytes.size);
 #endif
   return ~crc32c_detail::by_table(~seed, bytes.data, bytes.size);
