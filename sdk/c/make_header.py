@@ -67,9 +67,10 @@ GREY_PLUGIN_EXPORT struct grey_plugin *grey_plugin_create(struct grey_host *host
 
 
 def headers():
-    """The drafts come last."""
-    return [os.path.relpath(path, f"{INCLUDE}/grey") for folder in ("grey", "grey/draft")
-            for path in sorted(glob.glob(f"{INCLUDE}/{folder}/*.h"))]
+    """The drafts come last, so their former include paths are left out."""
+    names = [os.path.relpath(path, f"{INCLUDE}/grey") for folder in ("grey", "grey/draft")
+             for path in sorted(glob.glob(f"{INCLUDE}/{folder}/*.h"))]
+    return [name for name in names if f"draft/{name}" not in names]
 
 
 def syntax_tree():

@@ -97,7 +97,9 @@ class Host : public Object {
   // From now on something of this feature level may stand in the data directory: builds that cannot
   // read it refuse the directory, and links say so. A lower level than before changes nothing;
   // `incompatible`: this build cannot write it. Durable before it returns. Blocking, loop 0.
-  virtual Status raise_level(uint32_t level) noexcept = 0;
+  virtual Status raise_level(uint32_t level) noexcept {
+    return make_status(level <= 1 ? StatusCode::ok : StatusCode::incompatible);
+  }
 
   // The loaded plugins as the JSON document of GET /v1/plugins; lives as long as the host. Loop 0
   // after all plugins were started, then any thread.

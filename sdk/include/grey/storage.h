@@ -167,8 +167,11 @@ class Storage : public Object {
   static constexpr char kInterfaceId[] = "grey.storage/1";
 
   // The same for the life of the engine. Whoever puts or imports more is told `too_large`, and
-  // nothing of that call is done. Any thread.
-  virtual void limits(StorageLimits* out) noexcept = 0;
+  // nothing of that call is done. Any thread. By default there is no limit.
+  virtual void limits(StorageLimits* out) noexcept {
+    if (out->struct_size >= sizeof(*out) - sizeof(out->longest_value)) out->longest_key = INT64_MAX;
+    if (out->struct_size >= sizeof(*out)) out->longest_value = INT64_MAX;
+  }
 
   // Makes the partition if it is new; of one that is open it tells the state. Blocking: before it
   // serves, or on a worker.
