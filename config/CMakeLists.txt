@@ -8,7 +8,7 @@ install(CODE "
   else()
     file(INSTALL \"${CMAKE_CURRENT_SOURCE_DIR}/etc/grey.yaml\" DESTINATION \"\${GREY_ETC}/grey\")
   endif()
-  file(MAKE_DIRECTORY \"\$ENV{DESTDIR}\${GREY_ETC}/grey/certs\")"
+  execute_process(COMMAND mkdir -p -m 755 \"\$ENV{DESTDIR}\${GREY_ETC}/grey/certs\" COMMAND_ERROR_IS_FATAL ANY)"
   COMPONENT runtime)
 install(FILES grey.yaml prometheus.yml alerts.yml haproxy.cfg haproxy-tls.cfg nginx.conf nginx-tls.conf
               nginx-stream.conf cloud-init.yaml

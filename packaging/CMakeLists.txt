@@ -37,5 +37,6 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/greyctl
 if(GREY_BUILD_TESTS)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME quickstart_test COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/quickstart_test.py)
-  set_tests_properties(quickstart_test PROPERTIES LABELS unit TIMEOUT 60)
+  add_test(NAME install_deps_test COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install_deps_test.py)
+  set_tests_properties(quickstart_test install_deps_test PROPERTIES LABELS unit TIMEOUT 60)
 endif()

@@ -606,6 +606,7 @@ def set_up(known, watchdog_s):
     """For a program's start: settings from its arguments, and no process that outlives it."""
     Settings.build_dir = os.path.realpath(known.build_dir)
     Settings.keep = known.keep
+    os.umask(0o022)  # greyd refuses plugins that a test installs in a group-writable directory
     if not os.access(Settings.greyd(), os.X_OK):
         sys.exit(f"{Settings.greyd()} is not there: build it, or give --build-dir")
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
