@@ -3,6 +3,7 @@
 
 #include <sys/stat.h>
 
+#include <optional>
 #include <string>
 
 namespace greyd {
@@ -11,13 +12,13 @@ namespace greyd {
 // user `uid`: it belongs to root or that user, and nobody else may write to it. A folder of root's
 // that others may write to passes if it is sticky, since then they cannot exchange what is not
 // theirs. Empty, or what is wrong and the remedy, to be put behind the name.
-// With `trust_group`, its group may write to it as well.
-std::string trust_problem(const struct stat& what, uid_t uid, bool trust_group = false);
+// `group` may write to it as well.
+std::string trust_problem(const struct stat& what, uid_t uid, std::optional<gid_t> group = {});
 
-// Whether this program runs from a CMake build tree that contains `real_path`. Under umask 002 the
-// tree and its parents are group-writable. Refusing its plugins for that would protect nothing,
-// because the group can replace the program too. False for an installed program. Blocking.
-bool in_own_build_tree(const std::string& real_path, uid_t uid);
+// The group that can replace this program, if it runs from a CMake build tree that contains
+// `real_path`. Under umask 002 there is one, and refusing plugins that the same group can change
+// would protect nothing. Empty for an installed program. Blocking.
+std::optional<gid_t> build_tree_group(const std::string& real_path, uid_t uid);
 
 }  // namespace greyd
 

@@ -80,14 +80,14 @@ std::string folder_of(const std::string& path) {
 }
 
 // Who may write to any folder above a file may exchange everything below that folder.
-std::string folders_problem(const std::string& real, uid_t uid, bool trust_group) {
+std::string folders_problem(const std::string& real, uid_t uid, std::optional<gid_t> group) {
   std::string folder = real;
   do {
     folder = folder_of(folder);
     struct stat info;
     if (::stat(folder.c_str(), &info) != 0)
       return "its directory " + folder + ": " + std::strerror(errno);
-    const std::string problem = trust_problem(info, uid, trust_group);
+    const std::string problem = trust_problem(info, uid, group);
     if (!problem.empty()) return "its directory " + folder + " " + problem;
   } while (folder != "/");
   return {};
@@ -106,8 +106,8 @@ std::string open_trusted(const std::string& path, uid_t uid, OpenFile* file) {
   if (!resolved) return path + ": cannot be opened: " + std::strerror(errno);
   const std::string real(resolved.get());
   const std::string shown = real == path ? path : path + " (which is " + real + ")";
-  const bool trust_group = in_own_build_tree(real, uid);
-  if (std::string problem = folders_problem(real, uid, trust_group); !problem.empty()) {
+  const std::optional<gid_t> group = build_tree_group(real, uid);
+  if (std::string problem = folders_problem(real, uid, group); !problem.empty()) {
     return shown + ": " + problem;
   }
   file->path = real;
@@ -116,7 +116,7 @@ std::string open_trusted(const std::string& path, uid_t uid, OpenFile* file) {
   struct stat info;
   if (::fstat(file->fd, &info) != 0) return shown + ": " + std::strerror(errno);
   if (!S_ISREG(info.st_mode)) return shown + ": is not a regular file";
-  if (std::string problem = trust_problem(info, uid, trust_group); !problem.empty()) {
+  if (std::string problem = trust_problem(info, uid, group); !problem.empty()) {
     return shown + ": " + problem;
   }
   file->size = static_cast<uint64_t>(info.st_size);
