@@ -5,6 +5,7 @@
 
 #include "cluster/split_guard.h"
 #include "grey/draft/notices.h"
+#include "grey/glue/address.h"
 #include "request/router.h"
 
 namespace grey::kv {
@@ -39,12 +40,13 @@ void UnknownMembers::on_unknown_member(const PeerInfo* caller) noexcept {
   const std::string address = caller->raft_address;
   if (!leaderless_ || std::ranges::count(bootstrap_peers_, address) == 0) return;
   // The link verifies the claim by calling that address back. A false claim must not lock the real
-  // member out, so it binds neither a node id nor a data directory, and the next one replaces it.
+  // member out, so the next claim replaces it. A certificate must name the listed host, because
+  // the claimed node id is as unverified as the rest.
   uint32_t& number = trusted_[address];
   if (number != 0 && has_responded(number)) return;
   if (number != 0) host_->peers()->assign(number, nullptr, "", nullptr);
   number = caller->number;
-  host_->peers()->assign(number, address.c_str(), "", nullptr);
+  host_->peers()->assign(number, address.c_str(), host_of(address).c_str(), nullptr);
 }
 
 std::string UnknownMembers::caller_problem() const {
@@ -66,12 +68,12 @@ void UnknownMembers::set_leaderless(bool leaderless) {
   }
 }
 
-std::string UnknownMembers::doubt(const Router& router) const {
+std::string UnknownMembers::doubt(Router* router) const {
   if (host_->loop(0)->now_ns() < listening_since_ns_ + kRedialWindowNs) {
     return "this node has just started and is waiting for members to connect; repeat the command";
   }
   for (const auto& [address, number] : trusted_) {
-    if (!router.linked_to(number)) continue;
+    if (!router->linked_to(number)) continue;
     return "this node's member list is outdated; run the command on the member at " + address;
   }
   return caller_problem();

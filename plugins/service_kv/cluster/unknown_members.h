@@ -31,7 +31,7 @@ class UnknownMembers final : private UnknownMemberObserver {
   // The member numbers of the callers that this node links to, by address.
   const std::map<std::string, uint32_t>& trusted() const { return trusted_; }
   // Why the member list may be incomplete, with the remedy; empty if nothing suggests that.
-  std::string doubt(const Router& router) const;
+  std::string doubt(Router* router) const;
   void stop();
 
  private:

@@ -113,6 +113,10 @@ class Keeper {
       step.late.push_back({replica.replica_id, replica.node_number, away, filled, lacks});
     }
     const size_t voters = voters_of(wanted_);
+    if (!step.late.empty() && leader_is_corrupt()) {
+      Placements promoted = promote_all_but(step.late);
+      if (voters_of(promoted) > voters_now) return {std::move(promoted), false, "", {}};
+    }
     if (!step.late.empty()) {
       for (const LateReplica& late : step.late) {
         step.waits_for += (step.waits_for.empty() ? "" : "; ") + describe(late);
@@ -126,6 +130,25 @@ class Keeper {
       step.last = true;
     }
     return step;
+  }
+
+  bool leader_is_corrupt() const {
+    return std::ranges::any_of(now_.replicas, [this](const ReplicaStatus& each) {
+      return each.node_number == now_.status.leader && each.progress == ReplicaProgress::snapshot;
+    });
+  }
+
+  // A corrupt leader sends no snapshots, so late replicas wait until another voter takes over.
+  Placements promote_all_but(const std::vector<LateReplica>& late) const {
+    Placements out;
+    for (const ReplicaStatus& replica : now_.replicas) {
+      const ReplicaPlacement* wanted = replica_with(wanted_, replica.replica_id);
+      const bool promote = wanted && wanted->role == ReplicaRole::voter &&
+                           std::ranges::count(late, replica.node_number, &LateReplica::node) == 0;
+      out.push_back(
+          {replica.replica_id, replica.node_number, promote ? ReplicaRole::voter : replica.role});
+    }
+    return out;
   }
 
   std::string describe(const LateReplica& late) const {

@@ -64,6 +64,15 @@ TEST_F(KeeperTest, AVoterLeavesWhenItsSuccessorCanVote) {
   EXPECT_EQ(step(), "node-4 does not respond");
 }
 
+TEST_F(KeeperTest, ACorruptLeaderPromotesWhoHasCaughtUp) {
+  now.status.leader = 1;
+  now.replicas[1].role = now.replicas[2].role = ReplicaRole::learner;
+  now.replicas[2].progress = ReplicaProgress::snapshot;
+  EXPECT_EQ(step(), "node-3 is catching up");
+  now.replicas[0].progress = ReplicaProgress::snapshot;
+  EXPECT_EQ(step(), "1 2 +3");
+}
+
 TEST_F(KeeperTest, TheLastStepIsAskedForInItsOrder) {
   wish({{3, 3}, {1, 1}, {2, 2}});
   EXPECT_EQ(step(), "last: 3 1 2");

@@ -135,8 +135,8 @@ Objection check_attendance(const Topology& topology, const Survey& survey,
   for (const Member* member : topology.members) {
     if (lost.contains(member->number) || survey.nodes.contains(member->number)) continue;
     return {member->node_id +
-                " does not respond and may have newer data; start it, or make a "
-                "plan that names it in --lost",
+                " does not respond and may have newer data; start it or, if it is lost or its "
+                "data directory is empty, stop it and make a plan that names it in --lost",
             true};
   }
   return {};

@@ -86,7 +86,7 @@ void Recovery::start_plan(const VerbRequest& request, Done done) {
   const std::vector<std::string> lost = node_ids_in(fields_of(request.body)["lost"]);
   if (lost.empty()) return done(bad_recovery_request("\"lost\" must be a list of node ids"));
   const auto evaluate = [this, lost](const Survey& survey) -> Response {
-    const std::string doubt = unknown_->doubt(*shared_->routers[0]);
+    const std::string doubt = unknown_->doubt(shared_->routers[0].get());
     if (!doubt.empty()) return {unsafe(doubt)};
     RecoveryPlan plan;
     const Objection objection = make_recovery_plan(*topology_, survey, lost, &plan);
@@ -115,7 +115,7 @@ void Recovery::start_apply(const VerbRequest& request, Done done) {
 
 Recovery::Response Recovery::apply(const Survey& survey, const RecoveryPlan& plan,
                                    bool accept_empty) {
-  const std::string doubt = unknown_->doubt(*shared_->routers[0]);
+  const std::string doubt = unknown_->doubt(shared_->routers[0].get());
   if (!doubt.empty()) return {unsafe(doubt)};
   ApplyStep step = next_apply_step(*topology_, survey, plan, accept_empty);
   if (step.objection) return {unsafe(step.objection.message), !step.objection.transient};

@@ -85,6 +85,10 @@ TEST_F(RecoveryTest, ACorruptReplicaIsTheSourceOnlyIfItsLogIsLonger) {
   ++shard_on(1).last.index;
   ASSERT_EQ(make_plan(), "");
   EXPECT_EQ(plan.groups[1].source, "node-1");
+  shard_on(1).retired = 5;
+  std::erase_if(shard_on(1).configuration, [](const auto& each) { return each.replica_id == 2; });
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_EQ(plan.groups[1].source, "node-2") << "the only intact replica would be discarded";
 }
 
 TEST_F(RecoveryTest, AQuorumNeedsBothHalvesOfAJointConfiguration) {

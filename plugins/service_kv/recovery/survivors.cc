@@ -68,10 +68,15 @@ const SurveyedReplica* Survivors::best() const {
     return std::tuple(each->last, !each->corrupt, !considers_removed(*each, each->id));
   };
   const SurveyedReplica* best = nullptr;
+  const SurveyedReplica* best_intact = nullptr;
   for (const SurveyedReplica* each : replicas) {
-    if (has_usable_log(*each) && (!best || rank(each) > rank(best))) best = each;
+    if (!has_usable_log(*each)) continue;
+    if (!best || rank(each) > rank(best)) best = each;
+    if (!each->corrupt && (!best_intact || rank(each) > rank(best_intact))) best_intact = each;
   }
-  return best;
+  if (!best_intact || best == best_intact) return best;
+  // Replicas that cannot follow are discarded, which must not happen to the last intact one.
+  return std::ranges::count(followers_of(*best), best_intact) != 0 ? best : best_intact;
 }
 
 std::vector<const SurveyedReplica*> Survivors::followers_of(const SurveyedReplica& source) const {

@@ -82,7 +82,9 @@ bool GroupRoute::dispatch(Operation* operation) {
   if (operation->deadline_ns <= host_->loop()->now_ns()) return false;
   refresh();
   if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
-    if (!serves_stale()) return dispatch_away(operation);
+    const bool may_lack_keys =
+        operation->kind == OperationKind::scan && !replay_.caught_up(status_);
+    if (!serves_stale() || may_lack_keys) return dispatch_away(operation);
     read(operation);
     return true;
   }
