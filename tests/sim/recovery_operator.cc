@@ -23,13 +23,25 @@ void RecoveryOperator::start() {
   }
   cluster_->after_ms(isolate ? random_.below(6000) : 0, [this] {
     add_stranded_members();
-    for (const uint32_t victim : lost_) {
-      known_members_[victim] =
-          cluster_->members_judge().known_to(cluster_->member_at(victim)->number);
-      cluster_->lose(victim);
+    for (uint32_t machine = 1; machine <= cluster_->size(); ++machine) {
+      // A removed node that does not know it yet can also hold entries that recovery discards.
+      const kv::Member* member = cluster_->member_at(machine);
+      const bool unaware = member && !member->belongs() && !knows_its_removal(machine);
+      if (unaware || lost_.contains(machine)) lose(machine);
     }
     step();
   });
+}
+
+void RecoveryOperator::lose(uint32_t machine) {
+  const kv::Member* member = cluster_->member_at(machine);
+  if (member) known_members_[machine] = cluster_->members_judge().known_to(member->number);
+  lost_.insert(machine);
+  cluster_->lose(machine);
+}
+
+bool RecoveryOperator::knows_its_removal(uint32_t machine) {
+  return !cluster_->node(machine).disk().paths_with(kv::kExpulsionPath).empty();
 }
 
 // One active member always survives.
@@ -69,8 +81,7 @@ bool RecoveryOperator::is_lost(uint32_t member) {
   const uint32_t machine = cluster_->machine_of(member);
   if (machine == 0 || lost_.contains(machine)) return true;
   // Recovery can lose the record of a removal, but the removed node never serves again.
-  return !cluster_->member_at(machine)->belongs() ||
-         !cluster_->node(machine).disk().paths_with(kv::kExpulsionPath).empty();
+  return !cluster_->member_at(machine)->belongs() || knows_its_removal(machine);
 }
 
 bool RecoveryOperator::has_surviving_quorum(uint32_t group) {
@@ -106,7 +117,12 @@ void RecoveryOperator::request_plan(SimDaemon* daemon, const std::string& member
   const json::object listing = kv::fields_of(members);
   json::array names;
   for (const json::value& member : listing.at("members").as_array()) {
-    if (is_lost(member.at("number").to_number<uint32_t>())) names.push_back(member.at("id"));
+    const auto number = member.at("number").to_number<uint32_t>();
+    // As the manual says, a member whose data directory is still empty counts as lost.
+    if (!faults_ && !is_lost(number) && cluster_->is_blank(cluster_->machine_of(number))) {
+      lose(cluster_->machine_of(number));
+    }
+    if (is_lost(number)) names.push_back(member.at("id"));
   }
   if (listing.at("members").as_array().empty()) return;
   if (names.empty()) names.emplace_back(cluster_->node(*lost_.begin()).name());
@@ -201,7 +217,7 @@ void RecoveryOperator::return_next_machine() {
   const uint32_t machine = *lost_.begin();
   testkit::SimNode& node = cluster_->node(machine);
   if (!node.process()) return cluster_->start_lost(machine);
-  const bool told = !node.disk().paths_with(kv::kExpulsionPath).empty();
+  const bool told = knows_its_removal(machine);
   if (!told && can_be_told(machine)) return;
   if (told) GREY_MARK("sim: a lost node returns and learns that it is removed");
   lost_.erase(machine);

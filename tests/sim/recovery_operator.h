@@ -30,6 +30,8 @@ class RecoveryOperator {
 
   void choose_victims();
   void add_stranded_members();
+  void lose(uint32_t machine);
+  bool knows_its_removal(uint32_t machine);
   void step();
   void request_plan(SimDaemon* daemon, const std::string& members);
   void confirm(uint32_t coordinator, const boost::json::object& plan);

@@ -252,6 +252,8 @@ class Run {
     const kv::ClusterWish settings = cluster_.members_judge().state().cluster;
     const uint32_t needed = std::max({2u, settings.write_quorum, settings.read_quorum});
     if (!spare && settings.replication_factor <= needed) return "";
+    // A member whose removal is blocked is not readmitted.
+    if (!spare && cluster_.member_at(machine)->state != kv::MemberPhase::active) return "";
     cluster_.reinstall(machine);
     if (spare) {
       cluster_.command(cluster_.daemon(cluster_.leader_of(0)), "members/add",
