@@ -18,6 +18,8 @@ from harness import ClusterTest, Settings, main, wait_until  # noqa: E402
 from members_test import greyctl  # noqa: E402
 from workload import InsertLoad, check_kept  # noqa: E402
 
+SERVING = ("healthy", "degraded")  # some tests end with a node stopped
+
 
 class Aged(ClusterTest):
     """Gives a test aged clusters, and checks afterwards that they still have their old keys."""
@@ -30,8 +32,7 @@ class Aged(ClusterTest):
 
     def check_old_keys(self, cluster):
         if cluster.keys and cluster.running() and not self._has_failed():
-            serving = wait_until(lambda: [node for node in cluster.running() if node.state() == "healthy"],
-                                 60, "a healthy node")
+            serving = wait_until(lambda: [node for node in cluster.running() if node.state() in SERVING], 60, "a member")
             cluster.check_old_keys(serving[-1])
 
 
