@@ -43,7 +43,7 @@ Failure failure_of(const HttpResponse& response, Missing on_404) {
   if (retryable != nullptr && retryable->is_bool() && retryable->get_bool()) {
     // Waiting does not restore a lost quorum, and such a message has its own advice.
     const bool suggests_recovery = sentence.find("greyctl recover") != std::string::npos;
-    sentence += "; nothing was changed";
+    if (sentence.find("nothing was ") == std::string::npos) sentence += "; nothing was changed";
     if (!suggests_recovery) sentence += ", try again later";
     return Failure(code, sentence).passing();
   }

@@ -121,7 +121,7 @@ class StatusTest(CertsTest):
         self.create("node-1.grey.internal,10.0.0.1")
         text = run("certs", "status", self.path("node-1.crt"), self.path("none")).stdout.splitlines()
         self.assertRegex(text[0], "FILE +SUBJECT +NAMES +ISSUER +EXPIRES +STATE")
-        self.assertRegex(text[1], "CN=node-1.grey.internal +node-1.grey.internal, 10.0.0.1 +CN=Grey authority .* valid")
+        self.assertRegex(text[1], "CN=node-1.grey.internal +node-1.grey.internal, 10.0.0.1 +CN=Grey CA .* valid")
         self.assertIn("none' cannot be read: No such file", text[2])
 
     def test_says_where_it_looked(self):

@@ -103,7 +103,7 @@ PemPair Issuer::create(uint64_t now_ms) {
   // Authorities of one name are hard to tell apart, for people and for OpenSSL.
   std::array<uint8_t, 4> random = {};
   require(RAND_bytes(random.data(), random.size()) == 1);
-  std::string name = "Grey authority ";
+  std::string name = "Grey CA ";
   for (const uint8_t byte : random) {
     name += "0123456789abcdef"[byte >> 4];
     name += "0123456789abcdef"[byte & 15];

@@ -14,7 +14,7 @@ namespace greyctl {
 namespace {
 
 void print_cluster(Context& context, const ClusterCertificates& cluster, const std::string& step) {
-  Table table({"NODE", "CERTIFICATE", "EXPIRES", "SIGNED BY", "BELIEVES"});
+  Table table({"NODE", "CERTIFICATE", "EXPIRES", "SIGNED BY", "TRUSTED CAS"});
   for (const NodeCertificate& node : cluster.nodes) {
     std::string believed;
     for (const std::string& authority : node.believed) {

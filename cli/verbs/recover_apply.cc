@@ -20,7 +20,10 @@ json::value load_recovery_plan(const std::string& path) {
   const std::string name = escape_for_display(path);
   if (!file.error.empty()) throw Failure(kFailed, "cannot read " + name + ": " + file.error);
   json::error_code error;
-  json::value plan = json::parse(file.text, error);
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  std::string_view text = file.text;
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  json::value plan = json::parse(text, error);
   if (error || !member(plan, "digest")) {
     throw Failure(kFailed, name + " is not a recovery plan; create one with greyctl recover plan");
   }

@@ -71,7 +71,7 @@ void print_recovery_plan(Context& context, const json::value& plan) {
 int recover_plan(Context& context) {
   json::array lost;
   std::istringstream ids(context.flag("lost").value_or("") + ",");
-  for (std::string id; std::getline(ids, id, ',');) {
+  for (std::string id; std::getline(ids >> std::ws, id, ',');) {
     if (id.empty()) throw Failure(kUsage, "name the lost nodes, as in --lost node-2,node-3");
     lost.emplace_back(id);
   }

@@ -2,6 +2,7 @@
 """Recovery from a permanently lost quorum, with the commands of docs/disaster-recovery.md."""
 import json
 import os
+import pathlib
 import re
 import shlex
 import shutil
@@ -85,8 +86,11 @@ class Recover(ClusterTest):
                        for command in documented_commands(heading))
 
     def plan(self, node, lost):
-        names = ",".join(each.id for each in lost)
-        return json.loads(self.greyctl(node, f"recover plan --lost {names} --output plan.json -o json --timeout 30s"))
+        names = ", ".join(each.id for each in lost)
+        plan = self.greyctl(node, f"recover plan --lost '{names}' --output plan.json -o json --timeout 30s")
+        saved = pathlib.Path(self.cluster.directory, "plan.json")
+        saved.write_text(saved.read_text(), encoding="utf-8-sig", newline="\r\n")  # as a Windows editor saves it
+        return json.loads(plan)
 
     def assert_new_revisions(self, node):
         before, self.revisions = self.revisions, write_all(node, "new")

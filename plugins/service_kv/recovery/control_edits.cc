@@ -8,7 +8,7 @@
 namespace grey::kv {
 namespace {
 
-// Without an active member the control group gets no target, and no node could ever join.
+// Finishing a removal would drop replicas that no remaining member can take over.
 void cancel_removals(ControlState* state, uint64_t now_ms) {
   for (auto& [number, member] : state->members) {
     if (member.state != MemberPhase::draining) continue;
@@ -17,7 +17,7 @@ void cancel_removals(ControlState* state, uint64_t now_ms) {
       const bool removes =
           job.replaces == number || (job.kind == JobKind::remove && job.member == number);
       if (job.state != JobState::running || !removes) continue;
-      end_job(&job, JobState::cancelled, "recovery left no other active member", now_ms);
+      end_job(&job, JobState::cancelled, "recovery left too few other members", now_ms);
     }
   }
 }
@@ -37,7 +37,7 @@ bool record_recovery(ControlState* state, const RecoveryPlan& plan,
     job.member = number;
     end_job(&job, JobState::done, "removed by recovery plan " + digest, now_ms);
   }
-  if (state->active_members() == 0) cancel_removals(state, now_ms);
+  if (state->active_members() < state->cluster.replication_factor) cancel_removals(state, now_ms);
   for (size_t group = 0; group < state->groups.size(); ++group) {
     uint64_t& next_id = state->groups[group].next_replica_id;
     next_id = std::max(next_id, highest_ids[group] + 1);

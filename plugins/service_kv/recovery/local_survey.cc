@@ -21,7 +21,7 @@ Status force_replica(Router* router, const ForceOrder& order) {
   const Status status = recovery->force(&options);
   if (status.ok()) {
     log_line(router->host(), LogLevel::warning, "recovering ", group_name(order.group),
-             " from this node's replica; log entries after ", order.last.index, " are lost");
+             " from this node's replica, whose log ends at index ", order.last.index);
   }
   return status;
 }

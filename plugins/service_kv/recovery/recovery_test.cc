@@ -91,6 +91,14 @@ TEST_F(RecoveryTest, ACorruptReplicaIsTheSourceOnlyIfItsLogIsLonger) {
   EXPECT_EQ(plan.groups[1].source, "node-2") << "the only intact replica would be discarded";
 }
 
+TEST_F(RecoveryTest, ALeavingSurvivorStaysIfItsReplicasAreNeeded) {
+  state.cluster.replication_factor = 3;
+  state.members[1].state = MemberPhase::active;
+  state.members[2].state = MemberPhase::draining;
+  recover_control_group();
+  EXPECT_EQ(state.members[2].state, MemberPhase::active);
+}
+
 TEST_F(RecoveryTest, AQuorumNeedsBothHalvesOfAJointConfiguration) {
   using enum ReplicaRole;
   const auto groups_planned_for = [this](const std::vector<ReplicaPlacement>& configuration) {
