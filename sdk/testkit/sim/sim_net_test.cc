@@ -53,8 +53,8 @@ class SimNetTest : public testing::Test {
     cluster_.on_loop(1, [&] { EXPECT_TRUE(client_.stream->write(view_of(text)).ok()); });
   }
 
-  Side client_, server_;
   SimTestCluster cluster_{2};
+  Side client_, server_;  // their streams use the cluster when they are released
   Ref<Listener> listener_;
 };
 

@@ -46,7 +46,7 @@ SimNode::SimNode(SimWorld* world, SimNetwork* network, uint32_t number)
 SimNode::~SimNode() {
   // What is planned refers to nodes and processes; without it nothing can run any more.
   world_->drop_events();
-  if (process_) crash(false);
+  if (process_) crash(true);  // a power loss sends nothing to peers, which may be destroyed already
   world_->drop_events();
 }
 
