@@ -51,6 +51,7 @@ std::optional<Target> parse_target(std::string_view text) {
   boost::urls::encoding_opts options;
   options.space_as_plus = false;
   for (const auto& param : parsed->encoded_params()) {
+    if (param.key.empty() && !param.has_value) continue;  // as in "/v1/kv?" or "a=1&"
     std::string key, value;
     param.key.decode(options, boost::urls::string_token::assign_to(key));
     param.value.decode(options, boost::urls::string_token::assign_to(value));
