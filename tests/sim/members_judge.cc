@@ -117,7 +117,10 @@ void MembersJudge::check_target(uint32_t group, const kv::GroupTarget& before,
   if (now.generation < before.generation || now.next_replica_id < before.next_replica_id) {
     fail(name + ": its target went back");
   }
-  if (now.generation == before.generation && !(now == before)) {
+  kv::GroupTarget unchanged = before;
+  // Recovery reserves the replica ids that survivors know from lost control entries.
+  if (groups_[group].recovered) unchanged.next_replica_id = now.next_replica_id;
+  if (now.generation == before.generation && !(now == unchanged)) {
     fail(name + ": its target changed without another generation");
   }
   if (groups_[group].recovered) return;

@@ -23,6 +23,7 @@ void RecoveryOperator::start() {
   }
   cluster_->after_ms(isolate ? random_.below(6000) : 0, [this] {
     add_stranded_members();
+    keep_one_survivor();
     for (uint32_t machine = 1; machine <= cluster_->size(); ++machine) {
       // A removed node that does not know it yet can also hold entries that recovery discards.
       const kv::Member* member = cluster_->member_at(machine);
@@ -31,6 +32,17 @@ void RecoveryOperator::start() {
     }
     step();
   });
+}
+
+// The chosen survivor can be force-removed while it is cut off, which would leave no data at all.
+void RecoveryOperator::keep_one_survivor() {
+  uint32_t spared = 0;
+  for (const auto& [number, member] : cluster_->members_judge().state().members) {
+    if (!member.belongs() || member.state == kv::MemberPhase::joining) continue;
+    if (!is_lost(number)) return;
+    spared = std::max(spared, cluster_->machine_of(number));
+  }
+  lost_.erase(spared);
 }
 
 void RecoveryOperator::lose(uint32_t machine) {

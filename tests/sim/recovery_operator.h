@@ -30,6 +30,7 @@ class RecoveryOperator {
 
   void choose_victims();
   void add_stranded_members();
+  void keep_one_survivor();
   void lose(uint32_t machine);
   bool knows_its_removal(uint32_t machine);
   void step();
