@@ -24,7 +24,7 @@ quick_tests=(
 )
 other_tests=(
   iproute2 iptables libnetfilter-queue-dev btrfs-progs libclang-rt-dev
-  debootstrap dpkg-dev lintian rpmlint systemd-container
+  debootstrap dpkg-dev lintian rpmlint systemd-container python3-jsonschema python3-yaml
 )
 # The optional dependencies change the binaries, so reproducible packages require them.
 packages=(debhelper dpkg-dev fakeroot patchelf rpm debugedit elfutils "${optional[@]}")

@@ -92,8 +92,14 @@ def nginx():
 
 
 def cloud_init():
-    return judged(program("cloud-init"), "schema", "--config-file",
-                  os.path.join(CONFIG, "cloud-init.yaml"))
+    """Uses only the package's schema: installing cloud-init would change how this machine boots."""
+    validate = ("import json, sys, jsonschema, yaml;"
+                "jsonschema.Draft4Validator(json.load(open(sys.argv[1]))).validate(yaml.safe_load(open(sys.argv[2])))")
+    with tempfile.TemporaryDirectory() as directory:
+        subprocess.run(f"{program('apt-get')} -qq download cloud-init && dpkg-deb -x *.deb .",
+                       shell=True, cwd=directory, check=True)
+        schema = f"{directory}/usr/lib/python3/dist-packages/cloudinit/config/schemas/schema-cloud-config-v1.json"
+        return judged("/usr/bin/python3", "-c", validate, schema, os.path.join(CONFIG, "cloud-init.yaml"))
 
 
 def block_after(line, text):
