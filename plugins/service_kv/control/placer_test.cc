@@ -163,7 +163,7 @@ TEST(PlacerTest, ASecondAttemptOnANodeGetsAFullMinute) {
   cluster.member(1).state = MemberPhase::draining;
   size_t moves = 0;
   for (int looks = 0; looks < 28; ++looks) moves += cluster.look().targets.size();
-  EXPECT_EQ(moves, 4u);
+  EXPECT_EQ(moves, 5u) << "one for the control group, and one attempt in every seven looks";
 }
 
 TEST(PlacerTest, AFullDiskTakesNothing) {
