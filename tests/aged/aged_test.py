@@ -32,7 +32,7 @@ class Aged(ClusterTest):
 
     def check_old_keys(self, cluster):
         if cluster.keys and cluster.running() and not self._has_failed():
-            serving = wait_until(lambda: [node for node in cluster.running() if node.state() in SERVING], 60, "a member")
+            serving = wait_until(lambda: [node for node in cluster.running() if node.state() in SERVING], 60, "a node")
             cluster.check_old_keys(serving[-1])
 
 

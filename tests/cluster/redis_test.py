@@ -47,7 +47,7 @@ assert not r.exists("lock")
 
 for wrong, error in ((lambda: r.lpush("list", 1), "unknown command"),
                      (lambda: r.incr("greeting"), "not an integer"),
-                     (lambda: r.mset({"a": 1, "b": 2, "c": 3, "d": 4}), "several shards")):
+                     (lambda: r.mset({"a": 1, "b": 2, "c": 3, "d": 4}), "CROSSSLOT")):
     try:
         wrong()
         raise AssertionError("no error: " + error)
@@ -116,7 +116,7 @@ plugins:
         ports = [str(node.redis_port) for node in cluster.nodes]
         told = subprocess.run(["/usr/bin/python3", "-c", REDIS_PY, ports[0]], capture_output=True, text=True,
                               timeout=60, check=False)
-        self.assertEqual((told.stdout, told.stderr), ("done\n", ""))
+        self.assertEqual((told.stdout, told.stderr), ("done\n", ""), told.stderr)
         many = "".join(f"SET bulk:{i} {'v' * 100}\r\n" for i in range(20_000))
         told = subprocess.run(["redis-cli", "-p", ports[1], "--pipe"], input=many, capture_output=True, text=True,
                               timeout=60, check=False)
