@@ -34,7 +34,7 @@ std::vector<std::string> settings_notices(ConfigView* yaml, const ClusterWish& i
     const std::string text = std::to_string(said);
     out.push_back(
         "ignoring configured storage." + std::string(name) + " " + text + ": the cluster uses " +
-        std::to_string(value) + ", which stays in force" +
+        std::to_string(value) + ", which remains active" +
         (fixed ? ", fixed at bootstrap"
                : "; run greyctl cluster set " + std::string(name) + "=" + text + " to change it"));
   }
