@@ -87,5 +87,20 @@ TEST(WriteOrderTest, ARefusedWriteIsRetriedOnlyIfNoLaterOneExecuted) {
   }
 }
 
+// A restarted node accepts requests before its own link to their sender is verified.
+TEST_F(ServiceTest, AReplyWaitsForTheLinkBackToTheRequester) {
+  make(3);
+  testing::TestPeers& leader = servers[0]->node.host->test_peers;
+  leader.send_result = make_status(StatusCode::unreachable);
+  Answer write;
+  submit(2, request_for(KvOperation::put, "key", "1"), &write);
+  world.run_for(100);
+  ASSERT_EQ(write.calls, 0);
+  leader.send_result = ok_status();
+  world.run_for(100);
+  EXPECT_EQ(write.calls, 1);
+  EXPECT_EQ(write.code, KvCode::ok);
+}
+
 }  // namespace
 }  // namespace grey::kv

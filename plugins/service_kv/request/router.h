@@ -152,6 +152,10 @@ class Router final : public RouteHost, private PeerObserver, private Task {
     ForwardBatch batch;
     std::vector<uint64_t> ids;
   };
+  struct Replies {
+    std::vector<ForwardBatch> messages;
+    uint64_t deadline_ns = 0;  // of the request that waits longest
+  };
   using Batch = std::vector<Operation*>;
 
   // RouteHost.
@@ -228,7 +232,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
 
   std::unordered_map<uint64_t, Operation*> forwarded_;  // looked up, never walked
   std::map<uint32_t, std::vector<Outgoing>> requests_;  // by node
-  std::map<std::pair<uint32_t, uint32_t>, std::vector<ForwardBatch>> replies_;  // node and route
+  std::map<std::pair<uint32_t, uint32_t>, Replies> replies_;  // node and route
   std::vector<ForwardedRequest> decoded_requests_;
   std::vector<ForwardedReply> decoded_replies_;
   FunctionTask forward_flush_;

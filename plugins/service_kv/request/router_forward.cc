@@ -39,7 +39,8 @@ void Router::forward(Operation* operation, uint32_t node) {
 }
 
 void Router::reply(Operation* operation) {
-  std::vector<ForwardBatch>& messages = replies_[{operation->from_node, operation->reply_route}];
+  auto& [messages, deadline_ns] = replies_[{operation->from_node, operation->reply_route}];
+  deadline_ns = std::max(deadline_ns, operation->deadline_ns);
   if (messages.empty() || messages.back().size() >= kMessageBytes) {
     messages.emplace_back(MessageType::forward_replies, operation->reply_route);
   }
@@ -79,11 +80,12 @@ void Router::flush_forward() {
     }
   }
   for (auto next = replies_.begin(); next != replies_.end();) {
-    std::vector<ForwardBatch>& messages = next->second;
+    auto& [messages, deadline_ns] = next->second;
     size_t done = 0;
     for (; done < messages.size(); ++done) {
       if (send_batch(next->first.first, next->first.second, &messages[done], &code)) continue;
-      if (code == StatusCode::busy) break;  // the tick tries again
+      // The requester's link may be up before ours is, and then it sees no failure and waits.
+      if (code == StatusCode::busy || loop_->now_ns() < deadline_ns) break;  // the tick tries again
     }
     messages.erase(messages.begin(), messages.begin() + static_cast<std::ptrdiff_t>(done));
     next = messages.empty() ? replies_.erase(next) : std::next(next);
