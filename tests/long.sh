@@ -46,10 +46,13 @@ campaign_containers() {
 }
 
 campaign_sanitizers() {
-  for preset in fuzz tsan-cluster; do
+  for preset in asan tsan; do
     cmake --preset "$preset" >/dev/null
-    cmake --build "build/$preset" --target greyd greyctl api_{http,resp} consensus_raft service_kv \
+    cmake --build "build/$preset" --target gtests greyd greyctl api_{http,resp} consensus_raft service_kv \
       membership_swim metrics_prometheus storage_{lmdb,rocksdb} transport_{tcp,tls}
+    TSAN_OPTIONS="suppressions=\"$PWD/tests/sanitizers/tsan.supp\" history_size=7" \
+      UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 \
+      ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$(nproc)" -L gtest
     python3 tests/sanitizers/cluster_test.py --build-dir "build/$preset"
   done
 }
@@ -61,7 +64,7 @@ campaign_fuzzing() {
 }
 
 campaign_debian13() {
-  tests/portable/clean_root.sh trixie --quickstart
+  tests/portable/clean_root.sh trixie
 }
 
 for name in "${@:-}"; do

@@ -5,6 +5,7 @@
 if(GREY_BUILD_TESTS)
   find_package(GTest REQUIRED)
   add_custom_target(asan_tests)
+  add_custom_target(gtests)  # all of these programs, which also have the label "gtest"
   # GoogleTest's headers take longer to read than most tests: they are compiled once, for all.
   file(WRITE ${CMAKE_BINARY_DIR}/grey_test_headers.cc "")
   add_executable(grey_test_headers ${CMAKE_BINARY_DIR}/grey_test_headers.cc)
@@ -19,6 +20,8 @@ function(grey_add_test name)
   cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;LIBRARIES;LABELS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_LIBRARIES} GTest::gmock GTest::gtest_main)
+  set_target_properties(${name} PROPERTIES UNITY_BUILD OFF)  # test files reuse local names
+  add_dependencies(gtests ${name})
   target_precompile_headers(${name} REUSE_FROM grey_test_headers)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     # The first is for ccache. The others are false alarms of GCC 12 about std::string, which it
@@ -36,7 +39,7 @@ function(grey_add_test name)
     set(ARG_LABELS unit)
   endif()
   add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
+  set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS};gtest")
   if("asan" IN_LIST ARG_LABELS)
     add_dependencies(asan_tests ${name})
   endif()

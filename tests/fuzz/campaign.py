@@ -28,7 +28,7 @@ PARSERS = {
     "config": r"kernel/config/(?!config_reference)",
     "credentials": r"sdk/credentials/(certificate|credentials|trust)",
     "elf": r"cli/(elf|descriptor)",
-    "frame": r"kernel/peers/frame",
+    "frame": r"kernel/peers/(frame|relay_message)",
     "http": r"plugins/api_http/",
     "lmdb": r"plugins/storage_lmdb/lmdb_(tree|page|cursor)",
     "peer_port": r"kernel/peers/",

@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "peers/frame.h"
+#include "peers/relay_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
@@ -25,6 +26,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (greyd::decode_hello({data, size}, &hello)) {
     greyd::Hello again;
     if (!greyd::decode_hello(grey::view_of(greyd::encode_hello(hello)), &again)) std::abort();
+  }
+  if (const auto relayed = greyd::decode_relay_message({data, size})) {
+    const std::string header = greyd::encode_relay_header(relayed->header);
+    const auto again = greyd::decode_relay_message(grey::view_of(header));
+    if (!again || greyd::encode_relay_header(again->header) != header) std::abort();
+    if (header.size() + relayed->body.size != size) std::abort();
   }
   return 0;
 }

@@ -2,7 +2,7 @@
 """A real cluster for sanitizer builds: four event loops per node, TLS, HTTP and Redis load, snapshots, membership
 changes, a backup, verify and a crash. A sanitizer report in any log fails the test.
 
-  cluster_test.py --build-dir build/tsan-cluster
+  cluster_test.py --build-dir build/tsan
 """
 import os
 import pathlib
