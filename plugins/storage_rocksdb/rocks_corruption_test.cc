@@ -1,6 +1,9 @@
 // Table files that become corrupt or unreadable while the engine is open.
 #include <gtest/gtest.h>
 #include <rocksdb/table.h>
+#if __has_include(<rocksdb/advanced_cache.h>)  // defines Cache since RocksDB 8
+#include <rocksdb/advanced_cache.h>
+#endif
 
 #include <filesystem>
 #include <fstream>
