@@ -9,6 +9,7 @@ import os
 import ssl
 import subprocess
 import threading
+import time
 
 GREYCTL = os.environ["GREYCTL"]
 DEADLINE_S = 30
@@ -88,8 +89,17 @@ def make_authority(folder, name):
             "-subj", "/C=AU/ST=Some-State/O=Internet Widgits Pty Ltd")
 
 
+def validity(days):
+    """Arguments of openssl x509. Negative days give an expired certificate, which newer versions need dates for."""
+    usage = subprocess.run(["openssl", "x509", "-help"], capture_output=True, text=True, check=False)
+    if days >= 0 or "-not_after" not in usage.stdout + usage.stderr:
+        return ["-days", str(days)]
+    end = time.gmtime(time.time() + days * 86400)
+    return ["-not_before", "20200101000000Z", "-not_after", time.strftime("%Y%m%d%H%M%SZ", end)]
+
+
 def make_certificate(folder, authority, name, common_name, days=365):
     openssl(folder, "genrsa", "-out", name + ".key", "2048")
     openssl(folder, "req", "-new", "-key", name + ".key", "-out", name + ".csr", "-subj", "/CN=" + common_name)
     openssl(folder, "x509", "-req", "-in", name + ".csr", "-CA", authority + ".crt", "-CAkey",
-            authority + ".key", "-CAcreateserial", "-out", name + ".crt", "-days", str(days))
+            authority + ".key", "-CAcreateserial", "-out", name + ".crt", *validity(days))

@@ -16,6 +16,9 @@ void HostLogger::Logv(const rocksdb::InfoLogLevel level, const char* format, va_
   std::string line(text, std::min<size_t>(static_cast<size_t>(size), sizeof(text) - 1));
   // Not an error: the compaction waits for disk space, and RocksDB repeats this every second.
   if (line.find("Compaction too large") != std::string::npos) return;
+  // RocksDB 9 logs these as warnings when it opens a healthy table.
+  if (line.find("Tail prefetch size") != std::string::npos) return;
+  if (line.find("opened without unique ID") != std::string::npos) return;
   std::replace(line.begin(), line.end(), '\n', ' ');
   log_->write(level == rocksdb::WARN_LEVEL ? LogLevel::warning : LogLevel::error, view_of(line));
 }

@@ -86,6 +86,8 @@ rocksdb::Options make_options(ConfigView* config) {
   options.compaction_readahead_size = kPieceBytes;
 #if ROCKSDB_MAJOR < 9  // later versions give no hint
   options.access_hint_on_compaction_start = rocksdb::Options::NONE;
+#else  // a compaction over masked blocks reads fewer records than its tables declare
+  options.compaction_verify_record_count = false;
 #endif
   // Otherwise a compaction's table reserves more than it may become and gives the rest back when it
   // is done, which for a small table is 130 MiB; a disk that is told of freed blocks (mount option

@@ -129,6 +129,12 @@ struct WatchedFiles final : rocksdb::FileSystemWrapper {
       owner->sizes.insert(size);
       return FSRandomAccessFileOwnerWrapper::Read(offset, size, options, result, scratch, debug);
     }
+    // RocksDB 9 reads ahead through the page cache.
+    rocksdb::IOStatus Prefetch(uint64_t offset, size_t size, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override {
+      owner->sizes.insert(size <= 512 << 10 && size >= 256 << 10 ? 256 << 10 : size);
+      return FSRandomAccessFileOwnerWrapper::Prefetch(offset, size, options, debug);
+    }
     void Hint(AccessPattern pattern) override {
       owner->hints.insert(pattern);
       FSRandomAccessFileOwnerWrapper::Hint(pattern);
