@@ -68,7 +68,7 @@ int mark_freed_before(MDB_txn* txn, size_t oldest, std::vector<bool>* reusable) 
 
 uint64_t allocated_bytes(MDB_env* env) {
   int file = -1;
-  struct stat facts {};
+  struct stat facts = {};
   if (mdb_env_get_fd(env, &file) != 0 || ::fstat(file, &facts) != 0) return 0;
   return static_cast<uint64_t>(facts.st_blocks) * S_BLKSIZE;
 }

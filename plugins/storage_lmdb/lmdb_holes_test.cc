@@ -13,7 +13,7 @@ class HolesTest : public EngineTest {
     // The second flush begins after the engine's thread has served the request.
     EXPECT_TRUE(flush().ok());
     EXPECT_TRUE(flush().ok());
-    struct stat facts {};
+    struct stat facts = {};
     EXPECT_EQ(::stat((folder_ + kDataName).c_str(), &facts), 0);
     return static_cast<uint64_t>(facts.st_blocks) * S_BLKSIZE;
   }

@@ -29,7 +29,7 @@ void on_bus_error(int number, siginfo_t* info, void*) {
 // Plugins are never unloaded, so the handler stays.
 bool install_bus_handler() {
   memory_page_bytes = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
-  struct sigaction action {};
+  struct sigaction action = {};
   action.sa_sigaction = on_bus_error;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   return ::sigaction(SIGBUS, &action, &previous_bus_action) == 0;

@@ -13,8 +13,8 @@ std::string short_list(const std::vector<std::string>& names) {
   for (; listed < names.size() && text.size() < kMaxListBytes; ++listed) {
     text += (listed == 0 ? "" : ", ") + names[listed].substr(0, kMaxListBytes);
   }
-  std::replace_if(
-      text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  const auto unprintable = [](char c) { return c < ' ' || c > '~'; };
+  std::replace_if(text.begin(), text.end(), unprintable, '?');
   if (listed < names.size()) text += " and " + std::to_string(names.size() - listed) + " more";
   return text;
 }

@@ -15,9 +15,12 @@ import faulthandler
 import http.client
 import json
 import os
+import pathlib
 import random
 import re
+import resource
 import select
+import shlex
 import shutil
 import signal
 import socket
@@ -546,7 +549,14 @@ class Cluster:
 
 
 def make_directory(prefix):
-    """A new directory on the disk of the build tree: /tmp may be memory, which syncs too well."""
+    """A new directory on the disk of the build tree: /tmp may be memory, which syncs too well.
+
+    It is in /var/tmp if the tree will not do: tests paste the path into documented commands, and install
+    plugins there, which greyd refuses below a group-writable directory."""
+    tree = pathlib.Path(Settings.build_dir)
+    shared = any(path.stat().st_mode & 0o1020 == 0o020 for path in (tree, *tree.parents))
+    if shared or shlex.quote(str(tree)) != str(tree):
+        return tempfile.mkdtemp(prefix=f"grey-test-{prefix}", dir="/var/tmp")
     parent = os.path.join(Settings.build_dir, "cluster-tests")
     os.makedirs(parent, exist_ok=True)
     return tempfile.mkdtemp(prefix=prefix, dir=parent)
@@ -624,6 +634,8 @@ def set_up(known, watchdog_s):
     """For a program's start: settings from its arguments, and no process that outlives it."""
     Settings.build_dir = os.path.realpath(known.build_dir)
     Settings.keep = known.keep
+    most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))  # a login shell allows 1,024
     os.umask(0o022)  # greyd refuses plugins that a test installs in a group-writable directory
     if not os.access(Settings.greyd(), os.X_OK):
         sys.exit(f"{Settings.greyd()} is not there: build it, or give --build-dir")

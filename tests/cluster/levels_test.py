@@ -21,6 +21,8 @@ class Levels(ClusterTest):
         self.cluster = self.make_cluster(3).start()
         self.cluster.wait_healthy()
         nodes = self.cluster.nodes
+        with nodes[0].client() as client:  # a TTL is accepted once the new cluster has left level 1
+            wait_until(lambda: client.put("level", "v", "?ttl=1h").status < 300, 20, "the initial level is active")
         with InsertLoad(nodes, "levels") as load:
             for node in nodes[:2]:
                 self.restart(node, newer)

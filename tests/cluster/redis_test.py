@@ -47,7 +47,7 @@ assert not r.exists("lock")
 
 for wrong, error in ((lambda: r.lpush("list", 1), "unknown command"),
                      (lambda: r.incr("greeting"), "not an integer"),
-                     (lambda: r.mset({"a": 1, "b": 2, "c": 3, "d": 4}), "CROSSSLOT")):
+                     (lambda: r.mset({"a": 1, "b": 2, "c": 3, "d": 4}), "cross-shard")):
     try:
         wrong()
         raise AssertionError("no error: " + error)

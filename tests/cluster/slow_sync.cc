@@ -11,7 +11,7 @@ namespace {
 
 int delayed_sync(long call, int fd) {
   static const char* const path = std::getenv("GREY_SYNC_DELAY_FILE");
-  struct stat file {};
+  struct stat file = {};
   if (path != nullptr && ::stat(path, &file) == 0 && file.st_size != 0) {
     const timespec delay{file.st_size / 1000, file.st_size % 1000 * 1'000'000};
     ::nanosleep(&delay, nullptr);

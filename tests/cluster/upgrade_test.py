@@ -16,8 +16,8 @@ class Upgrade(ClusterTest):
         self.greyd = os.path.join(prefix, "bin/greyd")
         os.makedirs(os.path.dirname(self.greyd))
         os.makedirs(os.path.join(prefix, "lib/grey"))
-        os.symlink(os.path.join(Settings.build_dir, "lib/grey/plugins"),
-                   os.path.join(prefix, "lib/grey/plugins"))
+        shutil.copytree(os.path.join(Settings.build_dir, "lib/grey/plugins"),
+                        os.path.join(prefix, "lib/grey/plugins"))
         self.install()
         self.cluster = self.make_cluster(greyd=self.greyd).start()
         self.cluster.wait_healthy()
