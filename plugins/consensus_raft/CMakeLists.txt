@@ -32,7 +32,7 @@ if(GREY_BUILD_TESTS)
             driver/hand_over_test.cc driver/install_test.cc driver/lane_liveness_test.cc
             driver/lease_test.cc driver/membership_test.cc driver/peer_process_test.cc
             driver/quiesce_test.cc driver/restoration_test.cc driver/restored_copy_test.cc
-            driver/lost_engine_test.cc driver/snapshot_limits_test.cc driver/snapshot_bounds_test.cc driver/snapshot_test.cc
+            driver/lost_engine_test.cc driver/snapshot_limits_test.cc driver/snapshot_bounds_test.cc driver/snapshot_test.cc driver/catch_up_test.cc
             driver/overfill_guard_test.cc driver/replica_rebuild_test.cc driver/status_test.cc driver/wire_test.cc
             driver/slow_disk_detector_test.cc
     LIBRARIES consensus_raft_testing LABELS unit asan)

@@ -40,8 +40,9 @@ GREY_PLUGIN_DESCRIPTOR({
              .allowed = "16MiB..1TiB",
              .documentation =
                  "Size budget for all log lanes. Half is retained for lagging followers; beyond "
-                 "that, entries durable in the storage engine are compacted. A snapshot transfer "
-                 "restarts if the log exceeds twice the budget."},
+                 "that, entries durable in the storage engine are compacted. For a snapshot "
+                 "transfer the log may grow to twice the budget or, if that is more, to half of "
+                 "the spare disk space (up to 1,024 segments)."},
             {.name = "min_free",
              .type = "size",
              .default_text = "64MiB",

@@ -43,6 +43,8 @@ const std::map<std::string, const char*>& out_of_reach() {
        "an orderly end would have to meet a full disk and a log without room"},
       {"session: a client that was forgotten is told so",
        "clients begin new sessions long before a shard forgets them"},
+      {"snapshot: the log outgrew a transfer",
+       "a leader's disk would have to fill up during a long transfer"},
       {"snapshot: the sender gives up a silent receiver",
        "half a minute of silence is longer than nearly all faults"},
       {"snapshot: offered to an engine that is ahead of it",

@@ -76,8 +76,10 @@ void Progress::resume() {
 }
 
 void Progress::become_probe() {
+  // A probe keeps its place. `match_` is 0 until the peer first responds to this leader, and
+  // starting from there would send a snapshot to a peer that lacks only the latest entries.
+  if (state_ != ProgressState::probe) next_ = match_ + 1;
   state_ = ProgressState::probe;
-  next_ = match_ + 1;
   waiting_ = false;
   fetching_ = false;
   inflights_.clear();

@@ -43,6 +43,8 @@ class GroupHost {
   virtual bool disk_nearly_full() = 0;
   // See SpaceWatch::filling_up.
   virtual bool disk_filling_up() = 0;
+  // See SpaceWatch::spare_bytes_per_lane.
+  virtual uint64_t spare_bytes_per_lane() = 0;
   // Of this node or another one; see SlowDiskDetector.
   virtual bool disk_is_slow(uint32_t node) = 0;
   // See SpaceWatch::claim.

@@ -212,7 +212,7 @@ class GroupReplica final : public Implements<Group>,
   std::vector<std::pair<grey::Proposal*, Status>> refused_;  // to be told in the step
   std::vector<std::shared_ptr<SnapshotSender>> senders_;
   std::shared_ptr<SnapshotReceiver> receiver_;
-  // Has taken a snapshot and takes the entries behind it up to here from the log.
+  // Has taken a snapshot and takes the entries behind it from the log; see forget_caught_up().
   struct CatchingUp {
     ReplicaId peer;
     LogIndex until;

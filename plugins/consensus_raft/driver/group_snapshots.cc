@@ -85,14 +85,16 @@ LogIndex GroupReplica::log_needed_from() const {
   for (const auto& sender : senders_) index = std::min(index, sender->index().value_or(index));
   for (const CatchingUp& one : catching_up_) {
     for (const Progress& peer : core_.peers()) {
-      if (peer.id() == one.peer && peer.match() < one.until) index = std::min(index, peer.match());
+      if (peer.id() == one.peer) index = std::min(index, peer.match());
     }
   }
   return index;
 }
 
+// A transfer that restarts for lack of log would never end under the same load, so the log may take
+// half of the spare disk space.
 bool GroupReplica::transfers_hold_too_much() const {
-  return lane_->used_bytes() > 2 * lane_->budget_bytes();
+  return lane_->used_bytes() > std::max(2 * lane_->budget_bytes(), host_->spare_bytes_per_lane());
 }
 
 // What follows their snapshots is about to go.
@@ -100,15 +102,25 @@ void GroupReplica::drop_transfers_behind(LogIndex index) {
   for (const auto& sender : senders_) {
     if (sender->index().value_or(index) < index) sender->overtaken();
   }
+  for (const Progress& peer : core_.peers()) {
+    if (peer.match() >= index) continue;
+    std::erase_if(catching_up_, [&peer](const CatchingUp& one) { return one.peer == peer.id(); });
+  }
 }
 
+// A replica has caught up once it lags by less than a slow tick. Reaching the entry that was last
+// when it installed is not enough, because more than the budget may have been written since.
 void GroupReplica::forget_caught_up() {
-  std::erase_if(catching_up_, [this](const CatchingUp& one) {
+  const uint64_t now_ns = host_->now().monotonic_ns;
+  std::erase_if(catching_up_, [&](const CatchingUp& one) {
     for (const Progress& peer : core_.peers()) {
-      if (peer.id() == one.peer) return peer.match() >= one.until;
+      if (peer.id() != one.peer) continue;
+      return peer.match() >= one.until ||
+             now_ns > peer.heard_ns() + host_->snapshot_limits().silence_ns();
     }
     return true;
   });
+  for (CatchingUp& one : catching_up_) one.until = core_.log().last_index();
 }
 
 void GroupReplica::start_receiver(const WantedSnapshot& wanted) {

@@ -80,6 +80,7 @@ class LoopDriver final : public GroupHost, private PeerObserver {
   bool disk_nearly_full() override { return space_->nearly_full(); }
   bool claim_disk_space(uint64_t bytes) override { return space_->claim(bytes); }
   bool disk_filling_up() override { return space_->filling_up(); }
+  uint64_t spare_bytes_per_lane() override { return space_->spare_bytes_per_lane(); }
   bool disk_is_slow(uint32_t node) override {
     return node == own_node() ? disks_->own_is_slow() : disks_->peer_is_slow(node);
   }

@@ -65,7 +65,8 @@ Status RaftConsensus::start(ErrorText* error) {
   Result<std::vector<std::unique_ptr<Lane>>> lanes = open_lanes(host_, options_.log(), error);
   if (!lanes.ok()) return lanes.status();
   lanes_ = std::move(lanes).value();
-  space_ = std::make_unique<SpaceWatch>(host_, options_.min_free, lanes_.size());
+  space_ =
+      std::make_unique<SpaceWatch>(host_, options_.min_free, lanes_.size(), options_.segment_size);
   disks_ = std::make_unique<SlowDiskWatch>(host_, options_);
   const uint32_t loops = host_->loop_count();
   gauges_ = std::make_unique<LoopGauges[]>(loops);

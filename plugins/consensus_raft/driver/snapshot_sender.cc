@@ -272,8 +272,8 @@ void SnapshotSender::on_time() {
   if (state_ == State::leaving) return;
   if (state_ == State::overtaken) {
     log_line(owner_->group_host()->host(), LogLevel::warning, owner_->group_name(),
-             ": restarting a snapshot transfer because the log exceeded twice its budget; raise "
-             "raft.log_budget or raft.snapshot_rate");
+             ": restarting a snapshot transfer because the log kept for it is too large; add disk "
+             "space, or raise raft.snapshot_rate or raft.log_budget");
     return give_up();
   }
   if (now() - heard_ns_ >= owner_->group_host()->snapshot_limits().silence_ns()) {

@@ -436,6 +436,7 @@ TEST_F(SnapshotTest, B12_LogIsKeptUntilTheReceiverHasCaughtUp) {
 
 TEST_F(SnapshotTest, B12_TransferThatHoldsTwiceTheBudgetBeginsAnew) {
   settings_["snapshot_rate"] = 1 << 20;
+  for (auto& [number, state] : states_) state.disk.free_bytes = 300 << 20;  // none to spare
   leave_behind();
   come_back();
   ASSERT_TRUE(world_.run_until([&] { return chunks_sent_ == 2; }, 10 * kSecond));

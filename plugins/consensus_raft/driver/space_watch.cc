@@ -10,11 +10,16 @@ namespace {
 
 // How long followers get to catch up from the log once writes are refused.
 constexpr uint64_t kCatchUpGraceNs = 3'000'000'000;
+constexpr uint64_t kMostOpenSegments = 1024;  // each holds a file descriptor
 
 }  // namespace
 
-SpaceWatch::SpaceWatch(Host* host, uint64_t min_free, size_t lanes)
-    : host_(host), min_free_(min_free), lane_files_(host, lanes) {
+SpaceWatch::SpaceWatch(Host* host, uint64_t min_free, size_t lanes, uint64_t segment_size)
+    : host_(host),
+      min_free_(min_free),
+      lanes_(lanes),
+      segment_size_(segment_size),
+      lane_files_(host, lanes) {
   Meter* meter = host->meter();
   free_bytes_ = Ref<Instrument>::adopt(
       meter->instrument(MetricKind::gauge, "grey_raft_disk_free_bytes",
@@ -52,6 +57,9 @@ void SpaceWatch::answered(const Measurement& space) {
   engine_ = {};
   if (closed_) return std::exchange(closed_, nullptr)();
   renew_allowance(space);
+  const uint64_t needed = space.reserved + 8 * min_free_;
+  const uint64_t spare = space.status.ok() ? space.free - std::min(space.free, needed) : 0;
+  spare_ = std::min(spare, kMostOpenSegments * segment_size_) / lanes_;
   if (!space.status.ok()) return;  // the log's own writes tell of a disk that fails
   const bool before = nearly_full();
   const bool now = space.below(before ? min_free_ + min_free_ / 4 : min_free_);

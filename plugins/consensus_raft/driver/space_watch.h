@@ -22,7 +22,7 @@ class SpaceWatch {
   // once there is a quarter more than that. 0: never. Below twice `min_free`, the log and the
   // engine are asked to free space. Blocks for the first measurement. The files of `lanes` log
   // lanes are checked along with the measurements.
-  SpaceWatch(Host* host, uint64_t min_free, size_t lanes);
+  SpaceWatch(Host* host, uint64_t min_free, size_t lanes, uint64_t segment_size);
 
   // Asks the disk again; nothing while an answer is still to come.
   void look();
@@ -30,6 +30,9 @@ class SpaceWatch {
   bool nearly_full() const { return nearly_full_.load(std::memory_order_relaxed); }
   // Below eight times `min_free`: a fast writer could fill the disk within seconds.
   bool filling_up() const { return filling_up_.load(std::memory_order_relaxed); }
+  // A lane's share of the free space beyond filling_up(), and of the segments that may be open at
+  // once. 0 if the free space is unknown.
+  uint64_t spare_bytes_per_lane() const { return spare_.load(std::memory_order_relaxed); }
   LogRetention retention() const { return retention_.load(std::memory_order_relaxed); }
   const LaneFileCheck& lane_files() const { return lane_files_; }
   // Any loop. Whether a follower may store `bytes` of entries and still keep about half of
@@ -53,7 +56,10 @@ class SpaceWatch {
 
   Host* host_;
   const uint64_t min_free_;
+  const size_t lanes_;
+  const uint64_t segment_size_;
   LaneFileCheck lane_files_;
+  std::atomic<uint64_t> spare_{0};
   std::atomic<bool> nearly_full_{false};
   std::atomic<bool> filling_up_{false};
   std::atomic<LogRetention> retention_{LogRetention::budget};
