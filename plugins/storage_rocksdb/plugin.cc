@@ -39,7 +39,7 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "enum",
           .default_text = "lz4",
           .allowed = "none|lz4|zstd",
-          .documentation = "Compression of data blocks; levels 0 and 1 are never compressed."},
+          .documentation = "Compression of data blocks; level 0 is never compressed."},
          {.name = "bloom_bits",
           .type = "integer",
           .default_text = "10",

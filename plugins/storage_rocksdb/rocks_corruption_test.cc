@@ -426,6 +426,13 @@ TEST_P(CorruptTable, RecoversFromItsIndex) {
   expect_recovery(table_);
 }
 
+TEST_P(CorruptTable, RecoversFromItsFilter) {
+  rocksdb::TablePropertiesCollection all;
+  ASSERT_TRUE(engine_->db()->GetPropertiesOfAllTables(&all).ok());
+  flip(table_, all.at(path_of(table_))->data_size + 10);
+  expect_recovery(table_);
+}
+
 TEST_P(CorruptTable, RecoversFromItsFooter) {
   flip(table_, table_.size - 1);
   expect_recovery(table_);

@@ -310,13 +310,10 @@ Status RocksEngine::get(uint32_t partition, ByteView key, bool from_memory, Valu
   if (!find(partition, &entry)) return make_status(StatusCode::not_found, "no such partition");
   std::string full = data_prefix(partition, entry.position.generation);
   full.append(text_of(key));
-  rocksdb::ReadOptions options;
-  if (from_memory) options.read_tier = rocksdb::kBlockCacheTier;
   rocksdb::PinnableSlice value;
-  const rocksdb::Status status = lookup_.get(db(), options, full, &value);
-  // Of a table that is not open RocksDB says that it may hold the key, by an empty value.
-  const bool unknown = status.IsIncomplete() || (status.ok() && value.empty());
-  if (from_memory && unknown) return make_status(StatusCode::would_block);
+  const rocksdb::Status status =
+      from_memory ? lookup_.get_cached(db(), full, &value) : lookup_.get(db(), {}, full, &value);
+  if (from_memory && status.IsIncomplete()) return make_status(StatusCode::would_block);
   if (!status.ok() || quarantine_.has_ever_masked()) {
     const Status outcome = read_status(status, {full, full + '\0'});
     if (!is_current(partition, entry.position.generation)) {

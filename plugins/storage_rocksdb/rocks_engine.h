@@ -22,6 +22,7 @@
 #include "rocks_lookup.h"
 #include "rocks_quarantine.h"
 #include "rocks_table.h"
+#include "rocks_tombstones.h"
 
 namespace grey::rocks {
 
@@ -102,6 +103,7 @@ class RocksEngine {
 
   // While a view holds its snapshot, no tables are deleted under it.
   std::shared_ptr<const rocksdb::Snapshot> view_snapshot();
+  bool has_views() const { return views_ != 0; }
   // Whether the memtables may hold range tombstones. Ask after taking a snapshot.
   bool buffers_tombstones() const { return tombstones_flushed_ != tombstones_begun_; }
   // Ask after a read: a generation that has been replaced looks empty.
@@ -110,6 +112,7 @@ class RocksEngine {
   Status read_status(const rocksdb::Status& status, const KeyRange& keys);
 
   KeyLookup& lookup() { return lookup_; }
+  TombstoneTracker& tombstones() { return tombstones_; }
   Quarantine& quarantine() { return quarantine_; }
   // Current generations and unfinished imports. `visit` must not call the engine.
   void visit_live_generations(const std::function<void(const KeyRange&)>& visit);
@@ -154,6 +157,7 @@ class RocksEngine {
   std::atomic<uint64_t> tombstones_begun_{0}, tombstones_written_{0}, tombstones_flushed_{0};
   std::atomic<uint64_t> views_{0};
   KeyLookup lookup_;
+  TombstoneTracker tombstones_;
   Quarantine quarantine_{this};
   std::unique_ptr<rocksdb::DB> db_;
   std::shared_mutex records_;    // shared while a record and its copy in the maps may differ

@@ -3,6 +3,8 @@
 #include <memory>
 #include <mutex>
 
+#include "rocks_page_cache.h"
+
 namespace grey::rocks {
 namespace {
 
@@ -36,6 +38,17 @@ rocksdb::Status KeyLookup::get(rocksdb::DB* db, const rocksdb::ReadOptions& opti
     if (!by_iterator_) return db->Get(options, db->DefaultColumnFamily(), key, value);
   }
   return get_by_iterator(db, options, key, value);
+}
+
+rocksdb::Status KeyLookup::get_cached(rocksdb::DB* db, const rocksdb::Slice& key,
+                                      rocksdb::PinnableSlice* value) {
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kBlockCacheTier;
+  const ForbiddenReads reads;
+  const rocksdb::Status status = get(db, options, key, value);
+  // For a table that is not open, RocksDB returns an empty value to say that it may hold the key.
+  const bool unknown = reads.attempted() || (status.ok() && value->empty());
+  return unknown ? rocksdb::Status::Incomplete() : status;
 }
 
 void KeyLookup::use_iterators() {

@@ -16,6 +16,9 @@ class KeyLookup {
   // Like DB::Get.
   rocksdb::Status get(rocksdb::DB* db, const rocksdb::ReadOptions& options,
                       const rocksdb::Slice& key, rocksdb::PinnableSlice* value);
+  // Never reads a file: Incomplete if that would be needed.
+  rocksdb::Status get_cached(rocksdb::DB* db, const rocksdb::Slice& key,
+                             rocksdb::PinnableSlice* value);
   // Waits for the calls of DB::Get that are in progress.
   void use_iterators();
   void use_get() { by_iterator_ = false; }

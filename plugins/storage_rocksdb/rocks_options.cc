@@ -8,6 +8,8 @@
 #include <rocksdb/table.h>
 #include <rocksdb/version.h>
 
+#include <algorithm>
+#include <bit>
 #include <memory>
 #include <string_view>
 
@@ -53,6 +55,35 @@ std::shared_ptr<rocksdb::SstFileManager> make_file_manager(rocksdb::Env* env) {
   constexpr double kMostTrash = 0.25;
   return std::shared_ptr<rocksdb::SstFileManager>(rocksdb::NewSstFileManager(
       env, nullptr, "", kBytesPerSecond, true, nullptr, kMostTrash, kBytesAtOnce));
+}
+
+// A block that is larger than its cache shard is never kept, and a whole filter has some MiB.
+int cache_shard_bits(uint64_t cache_bytes) {
+  constexpr uint64_t kSmallestShardBytes = 16 << 20;
+  constexpr int kMostBits = 6;
+  return std::min(kMostBits,
+                  static_cast<int>(std::bit_width(cache_bytes / 2 / kSmallestShardBytes)));
+}
+
+// Indexes and filters are split into 4 KiB blocks, so a cache miss costs one small read however
+// large the table is. They count against the cache, where they take priority over data.
+rocksdb::BlockBasedTableOptions table_options(ConfigView* config) {
+  constexpr double kMetadataShareOfCache = 0.75;
+  const uint64_t cache_bytes = block_cache_bytes(config);
+  rocksdb::BlockBasedTableOptions table;
+  table.block_cache = rocksdb::NewLRUCache(cache_bytes, cache_shard_bits(cache_bytes), false,
+                                           kMetadataShareOfCache);
+  table.cache_index_and_filter_blocks = true;
+  table.pin_l0_filter_and_index_blocks_in_cache = true;
+  table.pin_top_level_index_and_filter = false;  // with long keys it would outgrow the cache
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table.partition_filters = true;
+  table.index_block_restart_interval = 8;  // all keys of a shard share a prefix
+  table.block_size = 8 << 10;
+  table.format_version = kTableFormatVersion;
+  const int64_t bits = config->integer("bloom_bits", 10);
+  if (bits > 0) table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(static_cast<double>(bits)));
+  return table;
 }
 
 }  // namespace
@@ -110,19 +141,10 @@ rocksdb::Options make_options(ConfigView* config) {
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
 
-  const rocksdb::CompressionType compression = compression_of(config->text("compression"));
-  options.compression_per_level.assign(7, compression);
-  options.compression_per_level[0] = options.compression_per_level[1] = rocksdb::kNoCompression;
-
-  rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(block_cache_bytes(config));
-  table.cache_index_and_filter_blocks = true;
-  table.pin_l0_filter_and_index_blocks_in_cache = true;
-  table.block_size = 8 << 10;
-  table.format_version = kTableFormatVersion;
-  const int64_t bits = config->integer("bloom_bits", 10);
-  if (bits > 0) table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(static_cast<double>(bits)));
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  // A table moves down without a rewrite only between levels of equal compression.
+  options.compression_per_level.assign(7, compression_of(config->text("compression")));
+  options.compression_per_level[0] = rocksdb::kNoCompression;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table_options(config)));
   return options;
 }
 

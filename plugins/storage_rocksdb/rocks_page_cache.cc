@@ -20,6 +20,7 @@ namespace {
 constexpr int kDontCache = 0x80;  // RWF_DONTCACHE
 
 thread_local bool uncached_reads = false;
+thread_local bool* forbidden_read_attempted = nullptr;
 
 // Has a descriptor of its own for uncached reads, from the first of them on: RocksDB does not tell
 // the one that it uses.
@@ -34,6 +35,10 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   rocksdb::IOStatus Read(uint64_t offset, size_t size, const rocksdb::IOOptions& options,
                          rocksdb::Slice* result, char* scratch,
                          rocksdb::IODebugContext* debug) const override {
+    if (forbidden_read_attempted) {
+      *forbidden_read_attempted = true;
+      return rocksdb::IOStatus::Busy();
+    }
     if (uncached_reads && read_uncached(offset, size, result, scratch)) {
       return rocksdb::IOStatus::OK();
     }
@@ -105,6 +110,14 @@ UncachedReads::UncachedReads() {
 
 UncachedReads::~UncachedReads() {
   uncached_reads = false;
+}
+
+ForbiddenReads::ForbiddenReads() {
+  forbidden_read_attempted = &attempted_;
+}
+
+ForbiddenReads::~ForbiddenReads() {
+  forbidden_read_attempted = nullptr;
 }
 
 }  // namespace grey::rocks

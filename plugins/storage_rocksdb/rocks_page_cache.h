@@ -21,6 +21,21 @@ class UncachedReads {
   UncachedReads& operator=(const UncachedReads&) = delete;
 };
 
+// While it lives, this thread's reads of tables fail. RocksDB 7 reads index partitions from the
+// disk even when it is told to use only the block cache.
+class ForbiddenReads {
+ public:
+  ForbiddenReads();
+  ~ForbiddenReads();
+  ForbiddenReads(const ForbiddenReads&) = delete;
+  ForbiddenReads& operator=(const ForbiddenReads&) = delete;
+
+  bool attempted() const { return attempted_; }
+
+ private:
+  bool attempted_ = false;
+};
+
 }  // namespace grey::rocks
 
 #endif  // GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_PAGE_CACHE_H_

@@ -1,5 +1,8 @@
 #include "rocks_scan.h"
 
+#include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
+
 #include <algorithm>
 #include <mutex>
 #include <string>
@@ -108,8 +111,11 @@ class Scan {
     rocksdb::ManagedSnapshot snapshot(engine->db());
     rocksdb::ReadOptions options;
     options.snapshot = snapshot.snapshot();
+    rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+    uint64_t& skipped = rocksdb::get_perf_context()->internal_delete_skipped_count = 0;
     Cursor cursor(engine, options, lower_, upper_, request_.reverse != 0);
-    fill(engine, cursor, page);
+    KeyRange passed = fill(engine, cursor, page);
+    engine->tombstones().record(std::move(passed), skipped);
     return engine->is_current(partition_, generation_) ? std::move(page)
                                                        : replaced(StatusCode::busy);
   }
@@ -151,12 +157,14 @@ class Scan {
     return page;
   }
 
-  void fill(RocksEngine* engine, Cursor& cursor, ScanPage& page) const {
+  // Returns the keys that the iterator has passed.
+  KeyRange fill(RocksEngine* engine, Cursor& cursor, ScanPage& page) const {
     CheckedIterator& it = cursor.iterator();
     while (it.valid() && take(it, page)) it.advance();
     KeyRange passed{lower_, upper_};
     if (it.valid()) (request_.reverse ? passed.from : passed.to) = it.key().ToString();
     page.status = engine->read_status(it.status(), passed);
+    return passed;
   }
 
   // Where only keys are asked for no value is touched.

@@ -38,11 +38,14 @@ Status RocksStorage::start(ErrorText* error) noexcept {
   options.info_log = std::make_shared<HostLogger>(host()->log());
   if (read_only) return engine_.open_to_read(path, options, error);
   status = engine_.open(path, options, error);
-  if (status.ok()) space_.start();
+  if (!status.ok()) return status;
+  space_.start();
+  compactor_.start(block_cache_bytes(host()->config()));
   return status;
 }
 
 void RocksStorage::stop(Completion* done) noexcept {
+  compactor_.stop();
   space_.stop();
   engine_.close();
   done->complete(ok_status());

@@ -6,6 +6,7 @@
 #include "grey/draft/storage_sizes.h"
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
+#include "rocks_compactor.h"
 #include "rocks_engine.h"
 #include "rocks_space.h"
 #include "rocks_upkeep.h"
@@ -89,6 +90,7 @@ class RocksStorage final : public PluginBase {
   Sizes sizes_;
   Integrity integrity_{this, host(), &engine_};
   RocksSpace space_{this, &engine_};
+  Compactor compactor_{&engine_};
   RocksUpkeep upkeep_;
 };
 

@@ -1,5 +1,7 @@
 #include "rocks_table_check.h"
 
+#include <rocksdb/cache.h>
+#include <rocksdb/filter_policy.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/table.h>
 
@@ -22,6 +24,17 @@ rocksdb::Options options_for_check(rocksdb::Env* env) {
   return options;
 }
 
+// VerifyChecksum skips filter partitions, but opening a table with a cache reads all of them.
+rocksdb::Status check_filter_partitions(rocksdb::Env* env, const std::string& path) {
+  rocksdb::BlockBasedTableOptions format;
+  format.block_cache = rocksdb::NewLRUCache(1, 0);
+  format.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));  // any number of bits reads all
+  rocksdb::Options options;
+  options.env = env;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(format));
+  return rocksdb::SstFileReader(options).Open(path);
+}
+
 // Masks each block that fails and resumes at the last key before it. The keys on both sides of a
 // bad block count as lost too, because other versions of them may be inside.
 void locate_bad_blocks(rocksdb::SstFileReader& reader, BlockMask& mask,
@@ -41,7 +54,9 @@ void locate_bad_blocks(rocksdb::SstFileReader& reader, BlockMask& mask,
     }
     if (entry->status().ok()) return;
     if (run++ == 0) check->lost.push_back({last, whole.to});
-    if (run > kLongestRun ||
+    // A bad index partition hides its data blocks from this check, but not from a cached copy.
+    const bool in_index = BlockMask::last_read().first >= reader.GetTableProperties()->data_size;
+    if (run > kLongestRun || in_index ||
         !check->bad_blocks.size_by_offset.insert(BlockMask::last_read()).second) {
       check->bad_blocks.all = true;
       check->lost = {whole};
@@ -70,6 +85,7 @@ TableCheck check_table(rocksdb::Env* env, const rocksdb::SstFileMetaData& table)
   sequential.readahead_size = kCheckReadAheadBytes;
   check.status = reader.VerifyChecksum(sequential);
   if (is_read_fault(check.status)) locate_bad_blocks(reader, *mask, table, &check);
+  if (check.status.ok()) check.status = check_filter_partitions(env, table.db_path + table.name);
   return check;
 }
 

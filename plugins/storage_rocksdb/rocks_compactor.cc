@@ -1,0 +1,211 @@
+#include "rocks_compactor.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "rocks_table_rewriter.h"
+
+namespace grey::rocks {
+namespace {
+
+constexpr std::chrono::milliseconds kShortestCompactorPause{500};
+
+std::vector<rocksdb::LiveFileMetaData> live_tables(rocksdb::DB* db) {
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  db->GetLiveFilesMetaData(&tables);
+  return tables;
+}
+
+// Removes the tables that any compaction of recent writes rewrites, and returns their size: level 0
+// spans all shards, and so takes the next level with it.
+uint64_t take_upper_levels(std::vector<rocksdb::LiveFileMetaData>* tables, uint64_t base_level) {
+  uint64_t bytes = 0;
+  std::erase_if(*tables, [&](const rocksdb::LiveFileMetaData& table) {
+    const bool upper = static_cast<uint64_t>(table.level) <= base_level;
+    if (upper) bytes += table.size;
+    return upper;
+  });
+  return bytes;
+}
+
+// Splits `keys` at every fourth table of the last level. `tables` are in key order within a level.
+std::vector<KeyRange> slices_of(const KeyRange& keys,
+                                const std::vector<rocksdb::LiveFileMetaData>& tables) {
+  std::vector<KeyRange> slices{keys};
+  size_t count = 0;
+  for (const rocksdb::LiveFileMetaData& table : tables) {
+    const bool inside = table.smallestkey > slices.back().from && table.smallestkey < keys.to;
+    if (table.level != tables.back().level || !inside || ++count % 4 != 0) continue;
+    slices.back().to = table.smallestkey;
+    slices.push_back({table.smallestkey, keys.to});
+  }
+  return slices;
+}
+
+// The longest run of neighbours that fit into one table of `max_bytes`.
+std::vector<std::string> longest_small_run(const std::vector<rocksdb::SstFileMetaData>& level,
+                                           uint64_t max_bytes) {
+  std::vector<std::string> longest;
+  std::vector<std::string> run;
+  uint64_t bytes = 0;
+  const rocksdb::SstFileMetaData* previous = nullptr;
+  for (const rocksdb::SstFileMetaData& table : level) {
+    // Tables of different partitions would be split again.
+    const bool follows =
+        previous && previous->smallestkey.compare(0, kDataPrefixBytes, table.largestkey, 0,
+                                                  kDataPrefixBytes) == 0;
+    if (!follows || bytes + table.size > max_bytes) {
+      run.clear();
+      bytes = 0;
+    }
+    previous = &table;
+    bytes += table.size;
+    run.push_back(table.name);
+    if (run.size() > longest.size()) longest = run;
+  }
+  return longest;
+}
+
+}  // namespace
+
+void Compactor::start(uint64_t block_cache_bytes) {
+  running_ = true;
+  thread_ = std::thread([this, block_cache_bytes] { run(block_cache_bytes); });
+}
+
+void Compactor::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (!std::exchange(running_, false)) return;
+  }
+  stopped_.notify_all();
+  engine_->db()->DisableManualCompaction();
+  thread_.join();
+}
+
+// Pauses for as long as it has worked, which leaves the disk to RocksDB's own compactions.
+void Compactor::run(uint64_t block_cache_bytes) {
+  using Clock = std::chrono::steady_clock;
+  find_unpartitioned_tables(block_cache_bytes);
+  Clock::duration pause = kShortestCompactorPause;
+  std::unique_lock lock(mutex_);
+  while (!stopped_.wait_for(lock, pause, [this] { return !running_; })) {
+    lock.unlock();
+    const auto began = Clock::now();
+    drop_tombstones();
+    partition_next_table();
+    merge_small_tables();
+    pause = std::max<Clock::duration>(Clock::now() - began, kShortestCompactorPause);
+    lock.lock();
+  }
+}
+
+// Chooses those with the most metadata, until the rest fit into a quarter of the cache.
+void Compactor::find_unpartitioned_tables(uint64_t block_cache_bytes) {
+  rocksdb::TablePropertiesCollection all;
+  if (!engine_->db()->GetPropertiesOfAllTables(&all).ok()) return;  // the next start tries again
+  std::vector<std::pair<uint64_t, std::string>> by_metadata;
+  for (const auto& [path, table] : all) {
+    if (table->index_partitions != 0) continue;
+    by_metadata.emplace_back(table->index_size + table->filter_size, path.substr(path.rfind('/')));
+  }
+  std::ranges::sort(by_metadata);
+  uint64_t total = 0;
+  for (auto& [bytes, name] : by_metadata) {
+    total += bytes;
+    if (total > block_cache_bytes / 4) unpartitioned_.push_back(std::move(name));
+  }
+  if (unpartitioned_.empty()) return;
+  rocksdb::Warn(engine_->options().info_log,
+                "rewriting %zu tables of an earlier release in the background, because their "
+                "indexes and filters crowd block_cache; reads are slower until that is done",
+                unpartitioned_.size());
+}
+
+// On a nearly full disk RocksSpace must not wait for us. CompactRange may also start a flush, and
+// one that fails stops all writes.
+bool Compactor::has_space() const {
+  const rocksdb::Options& options = engine_->options();
+  return TableRewriter(engine_->db()).free_bytes() >
+         8 * options.target_file_size_base + options.write_buffer_size;
+}
+
+// An open view would keep the tombstones. A range that fails is forgotten until scans report it.
+void Compactor::drop_tombstones() {
+  if (!engine_->tombstones().has_news() || engine_->has_views()) return;
+  rocksdb::DB* db = engine_->db();
+  uint64_t buffered = 0;
+  uint64_t base_level = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &buffered);
+  db->GetIntProperty(rocksdb::DB::Properties::kBaseLevel, &base_level);
+  auto lower = live_tables(db);
+  const uint64_t upper_bytes = take_upper_levels(&lower, base_level);
+  const auto ranges = engine_->tombstones().take_worthwhile(lower, buffered + upper_bytes);
+  if (ranges.empty() || !has_space() || !engine_->flush().ok()) return;
+  for (const KeyRange& keys : ranges) {
+    for (const KeyRange& slice : slices_of(keys, lower)) {
+      if (!compact(slice)) return;
+    }
+  }
+}
+
+// Holds up the quarantine meanwhile, so the range must be small.
+bool Compactor::compact(const KeyRange& keys) {
+  const auto permit = engine_->quarantine().permit_compaction();
+  if (!permit || !has_space()) return false;
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;
+  options.allow_write_stall = true;  // the wait for no stall cannot be cancelled
+  // RocksDB itself drops the tombstones that reach the last level.
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kSkip;
+  const rocksdb::Slice from = keys.from;
+  const rocksdb::Slice to = keys.to;
+  return engine_->db()->CompactRange(options, &from, &to).ok();
+}
+
+void Compactor::partition_next_table() {
+  if (unpartitioned_.empty() || !has_space()) return;
+  const auto tables = live_tables(engine_->db());
+  const auto table =
+      std::ranges::find(tables, unpartitioned_.back(), &rocksdb::LiveFileMetaData::name);
+  // Level 0 is pinned in the cache, and is compacted soon anyway.
+  if (table == tables.end() || table->level == 0 || rewrite({table->name}, table->level)) {
+    unpartitioned_.pop_back();
+  } else {
+    std::ranges::rotate(unpartitioned_, unpartitioned_.end() - 1);
+  }
+}
+
+// At startup the engine opens all tables only if they are at most half of max_open_files.
+void Compactor::merge_small_tables() {
+  const rocksdb::Options& options = engine_->options();
+  const int last_level = options.num_levels - 1;
+  std::string count;
+  engine_->db()->GetProperty(
+      rocksdb::DB::Properties::kNumFilesAtLevelPrefix + std::to_string(last_level), &count);
+  if (std::strtoll(count.c_str(), nullptr, 10) <= options.max_open_files / 4) return;
+  if (count == unmergeable_count_) return;
+  rocksdb::ColumnFamilyMetaData all;
+  engine_->db()->GetColumnFamilyMetaData(&all);
+  const auto run = longest_small_run(all.levels.back().files, options.target_file_size_base);
+  // Merging pairs would rewrite the same data again and again.
+  if (run.size() > 2) {
+    rewrite(run, last_level);
+  } else {
+    unmergeable_count_ = count;
+  }
+}
+
+// RocksDB refuses tables that are being compacted, and an input that exceeds the free space.
+bool Compactor::rewrite(const std::vector<std::string>& tables, int level) {
+  const auto permit = engine_->quarantine().permit_compaction();
+  if (!permit || !has_space()) return false;
+  rocksdb::CompactionOptions options;
+  options.compression = rocksdb::kDisableCompressionOption;  // as configured for the level
+  const rocksdb::Status status = engine_->db()->CompactFiles(options, tables, level);
+  engine_->quarantine().report(status);
+  return status.ok();
+}
+
+}  // namespace grey::rocks
