@@ -3,6 +3,7 @@
 #define GREY_SERVICE_KV_SLOTS_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "grey/bytes.h"
 
@@ -19,6 +20,10 @@ uint32_t slot_of(ByteView key);
 
 // The shard of a key among `shards` (1 to kSlots).
 uint32_t shard_of(ByteView key, uint32_t shards);
+
+// The shard of all keys from `start` to before `end`, if they must share a hash tag. An empty `end`
+// is no limit.
+std::optional<uint32_t> shard_of_range(ByteView start, ByteView end, uint32_t shards);
 
 }  // namespace grey::kv
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "layout/placement.h"
+#include "layout/slots.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -47,14 +48,17 @@ void RangeJob::start(RouterShared* shared, Router* router, Loop* loop,
     });
     return;
   }
-  (new RangeJob(router, loop, router->shards(), request, done))->ask_more();
+  const auto only = shard_of_range(request.start, request.end, router->shards());
+  (new RangeJob(router, loop, only.value_or(0), only ? 1 : router->shards(), request, done))
+      ->ask_more();
 }
 
-RangeJob::RangeJob(Router* router, Loop* loop, uint32_t shards, const KvRangeRequest& request,
-                   KvRangeDone* done)
+RangeJob::RangeJob(Router* router, Loop* loop, uint32_t first_shard, uint32_t shards,
+                   const KvRangeRequest& request, KvRangeDone* done)
     : router_(router),
       loop_(loop),
       done_(done),
+      first_shard_(first_shard),
       limit_(request.limit),
       max_bytes_(request.max_bytes),
       consistency_(request.consistency),
@@ -86,11 +90,11 @@ void RangeJob::ask_more() {
   }
 }
 
-void RangeJob::ask(uint32_t shard, Buffer arguments) {
+void RangeJob::ask(uint32_t part, Buffer arguments) {
   auto* operation = new Operation;
   operation->kind = OperationKind::scan;
   operation->consistency = consistency_;
-  operation->group = group_of_shard(shard);
+  operation->group = group_of_shard(first_shard_ + part);
   operation->deadline_ns = deadline_ns_;
   operation->payload = std::move(arguments);
   operation->sink = this;
@@ -99,12 +103,12 @@ void RangeJob::ask(uint32_t shard, Buffer arguments) {
 }
 
 // As much as a part may have and the page still has room for, and one value at least.
-void RangeJob::ask_whole(uint32_t shard) {
+void RangeJob::ask_whole(uint32_t part) {
   ScanArguments arguments = arguments_;
   arguments.limit = std::min(arguments_.limit, limit_ - static_cast<uint32_t>(items_.size()));
   arguments.max_bytes = std::min(part_bytes_, max_bytes_ - bytes_);
   arguments.whole = true;
-  ask(shard, encode_scan_arguments(arguments));
+  ask(part, encode_scan_arguments(arguments));
 }
 
 void RangeJob::operation_done(Operation* operation) noexcept {
@@ -113,7 +117,7 @@ void RangeJob::operation_done(Operation* operation) noexcept {
     code_ = operation->code;
   } else {
     current_at_ns_ = std::min(current_at_ns_, operation->current_at_ns);
-    take(&parts_[operation->group - 1], std::move(operation->value));
+    take(&parts_[operation->group - group_of_shard(first_shard_)], std::move(operation->value));
   }
   delete operation;
   ask_more();

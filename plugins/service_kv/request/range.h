@@ -1,4 +1,5 @@
 // One page over all shards: every shard is asked for its part, then the parts are merged.
+// A range within one hash tag asks only its shard.
 #ifndef GREY_SERVICE_KV_RANGE_H_
 #define GREY_SERVICE_KV_RANGE_H_
 
@@ -32,12 +33,12 @@ class RangeJob final : private OperationSink {
     size_t next = 0;
   };
 
-  RangeJob(Router* router, Loop* loop, uint32_t shards, const KvRangeRequest& request,
-           KvRangeDone* done);
+  RangeJob(Router* router, Loop* loop, uint32_t first_shard, uint32_t shards,
+           const KvRangeRequest& request, KvRangeDone* done);
   ~RangeJob();
   void ask_more();
-  void ask(uint32_t shard, Buffer arguments);
-  void ask_whole(uint32_t shard);
+  void ask(uint32_t part, Buffer arguments);
+  void ask_whole(uint32_t part);
   void operation_done(Operation* operation) noexcept override;
   void take(Part* part, Buffer bytes);
   void answer();
@@ -48,6 +49,7 @@ class RangeJob final : private OperationSink {
   Router* router_;
   Loop* loop_;
   KvRangeDone* done_;
+  const uint32_t first_shard_;  // that of parts_[0]
   const uint32_t limit_;
   const uint64_t max_bytes_;
   const KvConsistency consistency_;

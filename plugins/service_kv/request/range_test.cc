@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "layout/placement.h"
+#include "layout/slots.h"
 #include "testing/service_fixture.h"
 
 namespace grey::kv {
@@ -53,6 +54,26 @@ TEST_F(RangeTest, ARangeGoesOverAllShardsInOrder) {
   EXPECT_EQ(servers.back()->node.host->metrics.at(
                 R"(grey_kv_requests_total{operation="range",code="ok"})"),
             4);
+}
+
+TEST_F(RangeTest, ARangeWithinOneTagNeedsOnlyItsShard) {
+  make(3, 2, "1");
+  for (uint32_t group = 1; group < 9; ++group) decree.lead(group, (group - 1) % 3 + 1);
+  world.run_for(50);
+  std::string tag;  // of a shard on node 3, which is asked
+  for (int i = 0; tag.empty() || shard_of(view_of(tag), 8) % 3 != 2; ++i) tag = std::to_string(i);
+  const std::string prefix = "u{" + tag + "}";
+  const std::string after = "u{" + tag + "~";
+  for (const std::string& key : {prefix, prefix + "a", prefix + "\xff", after}) put(3, key, "v");
+  EXPECT_EQ(range(prefix, after + '\0', 10, false).keys.size(), 4u);
+  network.cut("host-1:1", "host-3:1");
+  network.cut("host-2:1", "host-3:1");
+  EXPECT_EQ(range(prefix, after, 10, false).keys,
+            (std::vector<std::string>{prefix, prefix + "a", prefix + "\xff"}));
+  EXPECT_EQ(range(prefix + "a", prefix + "b", 10, true).keys, std::vector{prefix + "a"});
+  EXPECT_NE(range(prefix, after + '\0', 10, false).code, KvCode::ok);
+  EXPECT_NE(range(prefix, "", 10, false).code, KvCode::ok);
+  EXPECT_NE(range("u{}", "u{~", 10, false).code, KvCode::ok);
 }
 
 TEST_F(RangeTest, RangesAreRefusedBeforeTheyHoldTooMuch) {
