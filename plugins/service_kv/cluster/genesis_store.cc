@@ -109,6 +109,10 @@ std::string how_to_get_record(Host* host) {
   std::string data_dir = folder;
   while (data_dir.size() > 1 && data_dir.back() == '/') data_dir.pop_back();
   const std::string record = data_dir + "/" + kGenesisPath;
+  // A shell would split or expand such a path.
+  if (data_dir.find_first_of(" \t\n\"'\\$`*?[]{}()<>|&;!#~") != std::string::npos) {
+    return text + " to " + record;
+  }
   const std::string folder_there = data_dir + "/" + kGenesisFolder;
   return text + ": mkdir -p " + folder_there + " && scp " + other.substr(0, other.rfind(':')) +
          ":" + record + " " + record + " && chown -R --reference=" + data_dir + " " + folder_there;
