@@ -44,6 +44,7 @@ struct Options {
   int pipeline = 1;  // requests under way on one connection
   double rate = 0;   // requests per second of the open loop; 0: closed loop
   std::string key_prefix = "bench/k";
+  bool ascending_keys = false;  // keys sort like their indexes, instead of being scattered
   uint64_t keys = 100000;
   uint64_t value_size = 256;
   double seconds = 10;

@@ -6,8 +6,8 @@ namespace {
 constexpr uint64_t kPoolSlack = uint64_t{1} << 20;
 constexpr char kLetters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-void append_key(uint64_t index, const std::string& prefix, std::string* out) {
-  uint64_t number = index * 2654435761u % 10'000'000'000'000u;
+void append_key(uint64_t index, bool ascending, const std::string& prefix, std::string* out) {
+  uint64_t number = ascending ? index : index * 2654435761u % 10'000'000'000'000u;
   char digits[13];
   for (int i = 12; i >= 0; --i, number /= 10) digits[i] = static_cast<char>('0' + number % 10);
   out->append(prefix).append(digits, sizeof digits);
@@ -17,7 +17,7 @@ void append_key(uint64_t index, const std::string& prefix, std::string* out) {
 
 std::string key_of(uint64_t index, const std::string& prefix) {
   std::string key;
-  append_key(index, prefix, &key);
+  append_key(index, false, prefix, &key);
   return key;
 }
 
@@ -53,7 +53,7 @@ void Workload::retry(const Request& request) {
 void Workload::append_to(const Request& request, const Endpoint& endpoint, std::string* out) {
   const bool erases = options_.operation == Operation::kErase;
   out->append(request.is_put ? "PUT" : erases ? "DELETE" : "GET").append(" /v1/kv/");
-  append_key(request.key_index, options_.key_prefix, out);
+  append_key(request.key_index, options_.ascending_keys, options_.key_prefix, out);
   if (!request.is_put && options_.operation == Operation::kStaleGet) {
     out->append("?consistency=stale");
   }

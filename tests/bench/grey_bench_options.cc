@@ -102,6 +102,8 @@ ParsedOptions parse_options(int argc, char** argv) {
       parsed.help = true;
     } else if (name == "--tls") {
       tls = true;
+    } else if (name == "--ascending") {
+      options.ascending_keys = true;
     } else if (name == "--json") {
       parsed.json = true;
     } else if (name == "--failover") {
@@ -143,6 +145,7 @@ const char* usage_text() {
                       without it a closed loop: every connection is always busy
   --threads N         client threads (1)
   --keys N            key space (100000)
+  --ascending         keys are consecutive numbers, so that a load writes them in order
   --value-size N      bytes of a value (256)
   --seconds S         measured time (10)
   --warmup S          time before it (1)
