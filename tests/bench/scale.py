@@ -130,7 +130,8 @@ class Benchmark:
 
         with self.large() as cluster:
             figures = {"empty_ms": first_key_ms()}
-            for verb, fields in (("put", {"value": "x" * 100}), ("delete", {})):
+            for verb in ("put", "delete"):
+                fields = {"value": "x" * 100} if verb == "put" else {}
                 for first in range(0, min(self.options.keys, 1_000_000), 5000):
                     ops = [{verb: {"key": f"q/{number:09}", **fields}} for number in range(first, first + 5000)]
                     cluster.call("/v1/batch?timeout=30s", {"ops": ops})
