@@ -8,6 +8,7 @@
 #include <rocksdb/table.h>
 
 #include "grey/testkit/fake_host.h"
+#include "rocks_footer.h"
 #include "rocks_options.h"
 #include "rocks_scan.h"
 
@@ -111,6 +112,7 @@ TEST_F(CompactorTest, DeletedKeysThatScansStepOverAreDropped) {
 
 TEST_F(CompactorTest, TablesOfAnEarlierReleaseAreRewrittenIfTheyCrowdTheCache) {
   rocksdb::BlockBasedTableOptions whole;
+  whole.format_version = kTableFormatVersion;
   whole.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   rocksdb::Options options = usual_options();
   auto current = *options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();

@@ -405,9 +405,8 @@ rocksdb::Status RocksEngine::put_clear(uint32_t partition, uint64_t generation,
   return status.ok() ? ops->Delete(import_key(partition, generation)) : status;
 }
 
-// A record never speaks of keys that are not there, nor do keys stand behind what it says: the
-// database takes in both files or none. Where the table's range is empty, as it mostly is, it needs
-// no compaction any more.
+// A record never names keys that are not there; see also kIngestsTablesTogether. Where the table's
+// range is empty, as it mostly is, it needs no compaction any more.
 Status RocksEngine::ingest(uint32_t partition, uint64_t generation, const ImportRecord& record,
                            const RocksTable& table) {
   quarantine_.prepare_import();
@@ -420,9 +419,16 @@ Status RocksEngine::ingest(uint32_t partition, uint64_t generation, const Import
   rocksdb::Status status = note->put(import_key(partition, generation), encode_import(record));
   if (status.ok()) status = note->finish();
   if (!status.ok()) return to_status(status);
-  const Status taken = take_in({table.path(), note->path()});
+  std::vector<std::string> files = {table.path(), note->path()};
+  if (!kIngestsTablesTogether) {
+    if (const Status data = take_in({files.front()}); !data.ok()) return data;
+    files.erase(files.begin());
+    if (entry.unfinished_index == 0) set_flag(partition, &PartitionEntry::leftovers, true);
+  }
+  const Status taken = take_in(files);
   if (!taken.ok()) return taken;
   std::lock_guard lock(mutex_);
+  partitions_[partition].leftovers = entry.leftovers;
   partitions_[partition].unfinished_index = record.applied_index;
   unfinished_[partition] = record;
   return ok_status();

@@ -6,6 +6,7 @@
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_ENGINE_H_
 
 #include <rocksdb/db.h>
+#include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 
 #include <atomic>
@@ -28,6 +29,11 @@ namespace grey::rocks {
 
 // RocksDB is made for keys up to 8 MB and values up to 3 GB.
 inline constexpr StorageLimits kLimits{sizeof(StorageLimits), 0, 8'000'000, 3'000'000'000};
+
+// Later versions abort on an assertion if a compaction runs between the key ranges of two tables
+// that are ingested together (RocksDB issue 13495). An import's table then precedes its record, and
+// a crash may leave one table more than the record says. A resumed import writes those keys again.
+inline constexpr bool kIngestsTablesTogether = ROCKSDB_MAJOR == 7 && ROCKSDB_MINOR <= 8;
 
 struct PartitionEntry {
   Position position;

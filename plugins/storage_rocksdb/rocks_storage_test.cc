@@ -247,7 +247,9 @@ TEST(RocksCrash, B11AKilledImportGoesOnWhereItsRecordSaysAndSwitchesAsAWhole) {
     const bool unfinished = engine.find_unfinished(1, &left);
     const uint64_t generation = std::max<uint64_t>(1, state.generation);
     if (unfinished) {
-      EXPECT_EQ(imported(engine, generation + 1, left.label), std::stoull(left.progress));
+      const uint64_t stored = imported(engine, generation + 1, left.label);
+      EXPECT_GE(stored, std::stoull(left.progress));
+      EXPECT_TRUE(stored == std::stoull(left.progress) || !rocks::kIngestsTablesTogether);
     } else {
       EXPECT_EQ(imported(engine, generation + 1, ""), 0u);
     }
