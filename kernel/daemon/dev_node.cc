@@ -1,5 +1,7 @@
 #include "daemon/dev_node.h"
 
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -39,6 +41,20 @@ log:
   level: warning
 )";
 
+// Why `path` cannot become the data directory, or "".
+std::string unusable_because(const std::string& path) {
+  std::error_code ignored;
+  std::filesystem::path existing = std::filesystem::absolute(path, ignored);
+  while (existing.has_relative_path() && !std::filesystem::exists(existing, ignored)) {
+    existing = existing.parent_path();
+  }
+  if (!std::filesystem::is_directory(existing, ignored)) {
+    return existing.string() + " is not a directory";
+  }
+  if (::access(existing.c_str(), W_OK | X_OK) == 0) return {};
+  return "cannot write to " + existing.string() + ": " + std::strerror(errno);
+}
+
 }  // namespace
 
 std::unique_ptr<DevNode> DevNode::create(const std::string& data_dir, uint16_t port_offset,
@@ -53,6 +69,9 @@ std::unique_ptr<DevNode> DevNode::create(const std::string& data_dir, uint16_t p
                "; set TMPDIR or pass --data-dir";
       return nullptr;
     }
+  } else if (const std::string why = unusable_because(path); !why.empty()) {
+    *error = "--data-dir: " + why;
+    return nullptr;
   }
   return std::unique_ptr<DevNode>(new DevNode(std::move(path), data_dir.empty(), port_offset));
 }

@@ -104,6 +104,11 @@ class DevMode(FirstMinuteTest):
         _, (_, get, *_) = self.start("--data-dir", directory)
         self.assertEqual(self.run_command(*get), "blue")
 
+    def test_data_dir_below_a_file(self):
+        (self.root / "file").touch()
+        error = self.run_command(*self.command, "--data-dir", "file/data", status=1)
+        self.assertEqual(error.strip(), f"greyd: --data-dir: {self.root / 'file'} is not a directory")
+
     def test_port_in_use(self):
         self.occupy(REDIS + self.offset)
         error = self.run_command(*self.command, status=1)
