@@ -4,7 +4,7 @@
 #   tests/run.sh --system         also network faults, packages, the guide and ASan; needs root
 #   tests/run.sh --long           also --system and the campaigns of tests/long.sh; takes hours
 #   tests/run.sh --soak MINUTES   simulate for this many minutes
-#   tests/run.sh --no-asan        leave out the sanitizer build
+#   tests/run.sh --no-asan        leave out the sanitizer builds and fuzzing
 #   tests/run.sh --no-machines    leave out the packages, the guide, containers and Debian 13
 #   tests/run.sh --no-skips       fail if a test is skipped
 set -euo pipefail
@@ -100,8 +100,11 @@ if [ "$system" = 1 ]; then
 fi
 
 if [ "$long" = 1 ]; then
-  for campaign in aged corruption disks simulation sanitizers fuzzing; do
+  for campaign in aged corruption disks simulation; do
     check "$campaign campaign" tests/long.sh "$campaign"
+  done
+  for campaign in sanitizers fuzzing; do
+    [ "$asan" = 0 ] || check "$campaign campaign" tests/long.sh "$campaign"
   done
   for campaign in guide containers debian13; do
     [ "$machines" = 0 ] || check "$campaign campaign" tests/long.sh "$campaign"

@@ -13,6 +13,10 @@
 
 namespace grey::testkit {
 
+// The name in SDK 0.3.
+template <typename Interface>
+using SimService = Service<Interface>;
+
 inline constexpr uint64_t kMicrosecondNs = 1'000;
 inline constexpr uint64_t kMillisecondNs = 1'000'000;
 inline constexpr uint64_t kSecondNs = 1'000'000'000;
