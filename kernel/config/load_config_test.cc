@@ -128,7 +128,7 @@ TEST_F(LoadConfigTest, AnyDamageIsSurvived) {
   for (int round = 0; round < 2000; ++round) {
     std::string damaged = whole;
     for (int i = 0; i < 3; ++i) {
-      damaged[random() % damaged.size()] = "\0\n :-[]{}&*!|>'\"%@`#,?\xff$a0"[random() % 28];
+      damaged[random() % damaged.size()] = "\0\n :-[]{}&*!|>'\"%@`#,?\xff$a0"[random() % 26];
     }
     const auto result = parse_config(damaged, "f", test_options());
     EXPECT_NE(result.ok(), !result.errors.empty());

@@ -10,6 +10,7 @@
 #include <chrono>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "host/no_signals.h"
 #include "host/thread_name.h"
@@ -92,7 +93,8 @@ LogWriter::LogWriter(LogWriterOptions options) {
 
 LogWriter::~LogWriter() {
   // The pool's end would wait for a thread that hangs in a write: that one is left to itself.
-  if (!flush(kLastWordsMs)) new std::shared_ptr(pool_);
+  static auto* const abandoned = new std::vector<decltype(pool_)>;  // reachable, for LeakSanitizer
+  if (!flush(kLastWordsMs)) abandoned->push_back(pool_);
 }
 
 void LogWriter::write(std::string_view line) {

@@ -1,5 +1,7 @@
 #include "peers/peer_links.h"
 
+#include <sys/resource.h>
+
 #include <chrono>
 #include <cstddef>
 #include <thread>
@@ -226,6 +228,10 @@ TEST_F(PeerLinksLimitTest, LargeFramesTogetherAreBounded) {
 }
 
 TEST_F(PeerLinksLimitTest, TooManyStrangersGiveWayOldestFirst) {
+  rlimit files{};  // both ends of 513 connections exceed the usual soft limit
+  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &files), 0);
+  files.rlim_cur = files.rlim_max;
+  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &files), 0);
   Peer& oldest = connect(1, hello_of(9));
   wait_for_answer(oldest);
   // Both loops take 256 each.
