@@ -238,6 +238,7 @@ TEST_F(DamageTest, AStartNamesThePageThatLeadsNowhere) {
 void DamageTest::end_by(int signal) {
   const pid_t child = ::fork();
   if (child == 0) {
+    ::signal(signal, SIG_DFL);  // a sanitizer's handler would exit normally
     (void)start();
     ::raise(signal);
     ::_exit(0);

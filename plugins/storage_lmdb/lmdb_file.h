@@ -140,7 +140,7 @@ class LmdbFile {
   std::string folder_;
   std::string path_;
   uint64_t map_bytes_ = 0;
-  uint64_t page_bytes_ = 4096;
+  std::atomic<uint64_t> page_bytes_{4096};  // the flush thread reads it during a reopen
 
   std::mutex writer_;
   std::shared_mutex map_;  // alone while it is replaced
