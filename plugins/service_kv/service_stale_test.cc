@@ -104,9 +104,10 @@ TEST_F(ServiceTest, AStaleRangeThatWaitsForAShardDoesNotGrowYounger) {
     world.run_for(1000);
     const bool waits = answer.calls == 0;
     std::map<std::string, uint64_t> acknowledged;
-    for (int i = 0; waits && i < 40; ++i) {
+    std::vector<Answer> writes(waits ? 40 : 0);  // some are answered only after the thaw
+    for (size_t i = 0; i < writes.size(); ++i) {
       const std::string key = std::to_string(frozen) + "n" + std::to_string(i);
-      Answer written;
+      Answer& written = writes[i];
       submit(1, request_for(KvOperation::put, key, "value"), &written);
       world.run_for(20);
       if (written.calls == 1 && written.code == KvCode::ok) acknowledged[key] = world.now_ns;
@@ -114,11 +115,13 @@ TEST_F(ServiceTest, AStaleRangeThatWaitsForAShardDoesNotGrowYounger) {
     world.run_for(3000);
     network.thaw();
     ASSERT_TRUE(world.run_until([&] { return answer.calls != 0; }));
+    const uint64_t answered_ns = world.now_ns;
+    for (Answer& write : writes) ASSERT_TRUE(world.run_until([&] { return write.calls != 0; }));
     int missing = 0;
     for (const auto& [key, when] : acknowledged) {
       const bool there =
           std::find(answer.keys.begin(), answer.keys.end(), key) != answer.keys.end();
-      if (!there && (world.now_ns - when) / 1'000'000 > answer.age_ms + 100) ++missing;
+      if (!there && (answered_ns - when) / 1'000'000 > answer.age_ms + 100) ++missing;
     }
     EXPECT_EQ(missing, 0);
     world.run_for(2000);

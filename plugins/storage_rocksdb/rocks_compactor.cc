@@ -173,7 +173,7 @@ void Compactor::partition_next_table() {
   if (table == tables.end() || table->level == 0 || rewrite({table->name}, table->level)) {
     unpartitioned_.pop_back();
   } else {
-    std::ranges::rotate(unpartitioned_, unpartitioned_.end() - 1);
+    std::rotate(unpartitioned_.begin(), unpartitioned_.end() - 1, unpartitioned_.end());
   }
 }
 
