@@ -50,7 +50,7 @@ campaign_sanitizers() {
     cmake --preset "$preset" >/dev/null
     cmake --build "build/$preset" --target gtests greyd greyctl api_{http,resp} consensus_raft service_kv \
       membership_swim metrics_prometheus storage_{lmdb,rocksdb} transport_{tcp,tls}
-    TSAN_OPTIONS="suppressions=\"$PWD/tests/sanitizers/tsan.supp\" history_size=7" \
+    TSAN_OPTIONS="suppressions=\"$PWD/tests/sanitizers/tsan.supp\" history_size=7 die_after_fork=0" \
       UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 \
       ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$(nproc)" -L gtest
     python3 tests/sanitizers/cluster_test.py --build-dir "build/$preset"

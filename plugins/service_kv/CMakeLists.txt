@@ -55,3 +55,6 @@ grey_add_test(service_kv_test
           service_backup_test.cc service_sessions_test.cc service_silence_test.cc service_stale_test.cc service_test.cc service_time_test.cc
           service_order_test.cc service_transfer_test.cc service_txn_test.cc
   LIBRARIES service_kv_objects storage_memory_objects grey::testkit)
+if(GREY_BUILD_TESTS)  # the fixture abandons the memory of the nodes that it kills
+  set_tests_properties(service_kv_test PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)
+endif()
