@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "host/loop_ports.h"
 #include "host/os_status.h"
 
 namespace greyd {
@@ -17,9 +18,14 @@ constexpr size_t kMaxAnswering = 1024;  // names; a cluster has fewer
 
 }  // namespace
 
-Connector::Connector(LoopThread* loop, Registry& registry, const StreamOptions& options,
-                     AnsweringAddresses& answering, grey::ConnectDone* done)
-    : PendingCall(loop, registry), options_(options), answering_(answering), done_(done) {}
+Connector::Connector(LoopThread* loop, uint32_t loop_count, Registry& registry,
+                     const StreamOptions& options, AnsweringAddresses& answering,
+                     grey::ConnectDone* done)
+    : PendingCall(loop, registry),
+      loop_count_(loop_count),
+      options_(options),
+      answering_(answering),
+      done_(done) {}
 
 Connector::~Connector() = default;
 
@@ -55,8 +61,7 @@ void Connector::on_addresses(const grey::Result<Addresses>& addresses) {
 void Connector::try_next() {
   while (next_ < addresses_.size()) {
     const SocketAddress address = to_socket_address(addresses_[next_++]);
-    const int fd =
-        ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP);
+    const int fd = socket_for_loop(address, loop()->index(), loop_count_);
     if (fd < 0) {
       failed_at(status_of_errno(errno, kConnectFailed));
       continue;

@@ -27,7 +27,7 @@ using AnsweringAddresses = std::unordered_map<std::string, grey::NetAddress>;
 class Connector final : public PendingCall, private FdTarget, private grey::Task {
  public:
   // `answering` is borrowed for the life of the loop.
-  Connector(LoopThread* loop, Registry& registry, const StreamOptions& options,
+  Connector(LoopThread* loop, uint32_t loop_count, Registry& registry, const StreamOptions& options,
             AnsweringAddresses& answering, grey::ConnectDone* done);
   ~Connector() override;
 
@@ -45,6 +45,7 @@ class Connector final : public PendingCall, private FdTarget, private grey::Task
   void succeed(int fd);
   void fail(grey::Status status);
 
+  const uint32_t loop_count_;
   const StreamOptions options_;
   AnsweringAddresses& answering_;
   std::string name_;

@@ -78,7 +78,7 @@ void LoopThread::post(grey::Task* task) noexcept {
   {
     std::lock_guard lock(mutex_);
     inbox_.push_back(task);
-    wake = std::exchange(asleep_, false);
+    wake = asleep_.exchange(false);
   }
   if (wake) reactor_.wake();
 }
@@ -98,7 +98,7 @@ void LoopThread::stop() {
   {
     std::lock_guard lock(mutex_);
     stopping_ = true;
-    wake = std::exchange(asleep_, false);
+    wake = asleep_.exchange(false);
   }
   if (wake) reactor_.wake();
 }
@@ -130,7 +130,6 @@ bool LoopThread::run_inbox() {
   bool stopping = false;
   {
     std::lock_guard lock(mutex_);
-    asleep_ = false;
     std::swap(inbox_, running_);
     stopping = stopping_;
   }
@@ -158,6 +157,7 @@ void LoopThread::run() {
   LoopThread* outer = std::exchange(current_loop, this);
   for (bool stopping = false; !stopping;) {
     reactor_.collect(wait_ns());
+    asleep_ = false;
     now_ns_ = monotonic_now_ns();
     reactor_.dispatch();
     timers_.run_due(now_ns_);

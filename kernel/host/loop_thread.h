@@ -84,9 +84,9 @@ class LoopThread final : public Borrowed<grey::Loop> {
   std::atomic<uint64_t> turns_{0};
 
   std::mutex mutex_;
-  std::vector<grey::Task*> inbox_;  // guarded by mutex_
-  bool asleep_ = false;             // guarded by mutex_: the next post must wake the reactor
-  bool stopping_ = false;           // guarded by mutex_
+  std::vector<grey::Task*> inbox_;   // guarded by mutex_
+  std::atomic<bool> asleep_{false};  // set under mutex_: the next post must wake the reactor
+  bool stopping_ = false;            // guarded by mutex_
 };
 
 }  // namespace greyd

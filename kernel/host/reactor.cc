@@ -49,7 +49,7 @@ Reactor::Reactor(SocketCalls* calls)
       epoll_(checked(::epoll_create1(EPOLL_CLOEXEC), "epoll_create1")),
       wake_(checked(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), "eventfd")) {
   epoll_event event{};
-  event.events = EPOLLIN;
+  event.events = EPOLLIN | EPOLLET;  // each write is an edge, so the counter is never read
   event.data.ptr = nullptr;
   checked(::epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_, &event), "epoll_ctl");
 }
@@ -64,12 +64,7 @@ void Reactor::collect(uint64_t wait_ns) {
   const int count = ::epoll_wait(epoll_, events, kMaxReadyPerTurn, wait_ms(wait_ns));
   for (int i = 0; i < count; ++i) {
     auto* state = static_cast<WatchState*>(events[i].data.ptr);
-    if (state) {
-      ready_.push_back({state->shared_from_this(), events[i].events});
-      continue;
-    }
-    uint64_t count_of_wakes = 0;
-    [[maybe_unused]] const ssize_t got = ::read(wake_, &count_of_wakes, sizeof(count_of_wakes));
+    if (state) ready_.push_back({state->shared_from_this(), events[i].events});
   }
 }
 
@@ -121,7 +116,7 @@ void Reactor::dispatch() {
 
 void Reactor::wake() {
   const uint64_t one = 1;
-  // It fails only when the counter is full, and then the loop is awake.
+  // It fails only after 2^64 calls.
   [[maybe_unused]] const ssize_t written = ::write(wake_, &one, sizeof(one));
 }
 

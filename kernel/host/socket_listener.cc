@@ -10,6 +10,7 @@
 
 #include "grey/crowd.h"
 #include "grey/glue/plugin.h"
+#include "host/loop_ports.h"
 #include "host/socket_address.h"
 
 namespace greyd {
@@ -34,9 +35,10 @@ struct SocketListener::Gate {
 
 SocketListener::SocketListener(LoopGroup& loops, int fd, grey::Acceptor* acceptor,
                                const StreamOptions& options,
-                               const std::shared_ptr<ConnectionQuota>& quota)
+                               const std::shared_ptr<ConnectionQuota>& quota, LoopChoice choice)
     : loops_(loops),
       options_(options),
+      choice_(choice),
       watch_(std::make_unique<FdWatch>(loops.loop(0)->reactor(), fd, static_cast<FdTarget*>(this))),
       gate_(std::make_shared<Gate>()),
       address_(bound_address(fd)) {
@@ -59,9 +61,12 @@ void SocketListener::on_readable() noexcept {
   const Hold hold(this);
   for (int i = 0; i < kAcceptsPerTurn && watch_; ++i) {
     if (waits_for_room()) return look_again(kRoomStepNs);
-    const int fd = ::accept4(watch_->fd(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    SocketAddress source;
+    source.size = sizeof(source.storage);
+    const int fd =
+        ::accept4(watch_->fd(), source.get(), &source.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
-      accepted(fd);
+      accepted(fd, to_net_address(source).port);
       continue;
     }
     if (errno == EAGAIN || errno == EWOULDBLOCK) break;
@@ -110,16 +115,17 @@ void SocketListener::ask_for_room() {
   }
 }
 
-void SocketListener::accepted(int fd) {
+void SocketListener::accepted(int fd, uint16_t source_port) {
   ConnectionPlace place = quota_ ? quota_->take(loops_.loop(0)->now_ns()) : nullptr;
   if (quota_ && !place) {
     ::close(fd);
   } else {
-    hand_over(fd, std::move(place));
+    hand_over(fd, source_port, std::move(place));
   }
 }
 
-void SocketListener::hand_over(int fd, ConnectionPlace place) {
+void SocketListener::hand_over(int fd, uint16_t source_port, ConnectionPlace place) {
+  if (choice_ == LoopChoice::by_source_port) next_loop_ = loop_of_port(source_port, loops_.count());
   LoopThread* loop = loops_.loop(next_loop_);
   next_loop_ = (next_loop_ + 1) % loops_.count();
   on_loop(loop, [loop, fd, options = options_, place = std::move(place)](grey::Acceptor* acceptor) {

@@ -17,6 +17,8 @@
 
 namespace greyd {
 
+enum class LoopChoice { round_robin, by_source_port };
+
 // When the process or the system has no more descriptors it waits for kRetryNs before it accepts
 // again; connections meanwhile wait in the kernel's backlog. Above the quota they are closed at
 // once, so that who comes knows; but first, if the acceptor can make room (grey/crowd.h),
@@ -31,7 +33,7 @@ class SocketListener final : public grey::LoopObject<grey::Listener>,
   // Takes over `fd`, which listens and does not block. One reference for the caller. `quota` may be
   // null: then there is none.
   SocketListener(LoopGroup& loops, int fd, grey::Acceptor* acceptor, const StreamOptions& options,
-                 const std::shared_ptr<ConnectionQuota>& quota);
+                 const std::shared_ptr<ConnectionQuota>& quota, LoopChoice choice);
 
   // Waits for an on_accept() that runs on another loop. May be called inside on_accept on loop 0.
   void close() noexcept override;
@@ -48,8 +50,8 @@ class SocketListener final : public grey::LoopObject<grey::Listener>,
   void on_writable() noexcept override {}
   void run() noexcept override;  // the retry timer
   void look_again(uint64_t after_ns);
-  void accepted(int fd);
-  void hand_over(int fd, ConnectionPlace place);
+  void accepted(int fd, uint16_t source_port);
+  void hand_over(int fd, uint16_t source_port, ConnectionPlace place);
   bool waits_for_room();
   void ask_for_room();
   template <typename Function>
@@ -57,6 +59,7 @@ class SocketListener final : public grey::LoopObject<grey::Listener>,
 
   LoopGroup& loops_;
   const StreamOptions options_;
+  const LoopChoice choice_;
   std::optional<ListenerQuota> quota_;
   std::unique_ptr<FdWatch> watch_;  // null once closed
   std::shared_ptr<Gate> gate_;

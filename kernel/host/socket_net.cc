@@ -96,7 +96,8 @@ grey::Status SocketNet::listen(const char* address, grey::Acceptor* acceptor, gr
   if (!status.ok()) return explain(status, "listen on", address, error);
   const bool for_nodes = options_.links_address == address;
   *out = new SocketListener(loops_, socket.fd, acceptor, options_.stream,
-                            for_nodes ? nullptr : options_.quota);
+                            for_nodes ? nullptr : options_.quota,
+                            for_nodes ? LoopChoice::by_source_port : LoopChoice::round_robin);
   return status;
 }
 
@@ -104,8 +105,8 @@ void SocketNet::connect(grey::Loop* loop, const char* address, uint64_t timeout_
                         grey::ConnectDone* done) noexcept {
   LoopThread* thread = thread_of(loop);
   thread->assert_usable_here();
-  auto* connector = new Connector(thread, pending_[thread->index()], options_.stream,
-                                  answering_[thread->index()], done);
+  auto* connector = new Connector(thread, loops_.count(), pending_[thread->index()],
+                                  options_.stream, answering_[thread->index()], done);
   connector->start(address, timeout_ns, *resolver_);
 }
 

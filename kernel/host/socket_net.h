@@ -36,7 +36,7 @@ class SocketNet final : public Borrowed<grey::Net> {
   ~SocketNet();
 
   // May block for a name; plugins listen on numeric addresses. New streams go to the loops in
-  // turn, loop 0 included.
+  // turn, loop 0 included; those to `links_address` go to the loop that their source port names.
   grey::Status listen(const char* address, grey::Acceptor* acceptor, grey::Listener** out,
                       grey::ErrorText* error) noexcept override;
   // Tries the addresses of a name one after the other, within `timeout_ns` in total, beginning with
