@@ -58,6 +58,7 @@ bool Connection::finish_connecting() {
   if (tls_ && !ssl_) {
     ssl_.reset(SSL_new(tls_));
     SSL_set_mode(ssl_.get(), SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+    SSL_set_read_ahead(ssl_.get(), 1);  // one system call per record instead of two
     SSL_set_fd(ssl_.get(), fd_);
   }
   if (tls_) {
@@ -123,6 +124,13 @@ Connection::Received Connection::receive(char* buffer, size_t size) {
   } else {
     kept_.append(buffer, static_cast<size_t>(count));
     received_ = kept_;
+  }
+  while (ssl_ && SSL_has_pending(ssl_.get()) != 0) {  // epoll does not report what was read ahead
+    if (kept_.empty()) kept_ = received_;
+    const ssize_t more = receive_some(buffer, size);
+    if (more > 0) kept_.append(buffer, static_cast<size_t>(more));
+    received_ = kept_;
+    if (more <= 0) break;
   }
   return Received::kBytes;
 }

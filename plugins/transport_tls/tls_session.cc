@@ -26,6 +26,11 @@ constexpr char kAnswerToHttp[] =
     "{\"error\":{\"code\":\"tls_required\",\"message\":\"this port speaks TLS: use "
     "https://\",\"retryable\":false}}\n";
 
+// ERR_clear_error() is slow even when the queue is empty.
+void clear_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
 }  // namespace
 
 // Lets OpenSSL read from, and write to, the session's bytes in place.
@@ -95,7 +100,7 @@ bool TlsSession::has_too_many_updates() const {
 void TlsSession::attach(ByteView received, std::string* out) {
   received_ = received;
   out_ = out;
-  ERR_clear_error();
+  clear_errors();
 }
 
 TlsSession::Progress TlsSession::handshake(ByteView* received, std::string* out) {
@@ -200,13 +205,14 @@ void TlsSession::seal(ByteView plain, std::string* out) {
     if (SSL_write_ex(ssl_.get(), plain.data, size, &taken) != 1) break;
     plain = {plain.data + taken, plain.size - taken};
   }
-  ERR_clear_error();
+  clear_errors();
 }
 
 TlsSession::Reading TlsSession::open(ByteView* received, uint8_t* into, size_t* size,
                                      std::string* out) {
-  attach(*received, out);
   *size = 0;
+  if (received->size == 0 && SSL_has_pending(ssl_.get()) == 0) return Reading::more;
+  attach(*received, out);
   const int result = SSL_read_ex(ssl_.get(), into, kRecordBytes, size);
   *received = received_;
   opened_bytes_ += *size;
