@@ -8,9 +8,10 @@
 namespace grey::rocks {
 namespace {
 
+constexpr int kCautiousGets = 10'000;
+
 rocksdb::Status get_by_iterator(rocksdb::DB* db, rocksdb::ReadOptions options,
                                 const rocksdb::Slice& key, rocksdb::PinnableSlice* value) {
-  if (options.read_tier == rocksdb::kBlockCacheTier) return rocksdb::Status::Incomplete();
   rocksdb::ManagedSnapshot snapshot(db);
   if (!options.snapshot) options.snapshot = snapshot.snapshot();
   const std::string next = key.ToString() + '\0';
@@ -42,13 +43,20 @@ rocksdb::Status KeyLookup::get(rocksdb::DB* db, const rocksdb::ReadOptions& opti
 
 rocksdb::Status KeyLookup::get_cached(rocksdb::DB* db, const rocksdb::Slice& key,
                                       rocksdb::PinnableSlice* value) {
+  if (by_iterator_) return rocksdb::Status::Incomplete();
+  const std::shared_lock lock(getting_, std::try_to_lock);
+  if (!lock || by_iterator_) return rocksdb::Status::Incomplete();
+  const bool cautious = cautious_gets_ > 0;
+  if (cautious) --cautious_gets_;
   rocksdb::ReadOptions options;
-  options.read_tier = rocksdb::kBlockCacheTier;
-  const ForbiddenReads reads;
-  const rocksdb::Status status = get(db, options, key, value);
+  if (cautious) options.read_tier = rocksdb::kBlockCacheTier;
+  const NonBlockingReads reads;
+  const rocksdb::Status status = db->Get(options, db->DefaultColumnFamily(), key, value);
   // For a table that is not open, RocksDB returns an empty value to say that it may hold the key.
-  const bool unknown = reads.attempted() || (status.ok() && value->empty());
-  return unknown ? rocksdb::Status::Incomplete() : status;
+  const bool closed_table = reads.refused().open || (cautious && status.ok() && value->empty());
+  if (closed_table) cautious_gets_ = kCautiousGets;
+  const bool known = !closed_table && !reads.refused().read && (status.ok() || status.IsNotFound());
+  return known ? status : rocksdb::Status::Incomplete();
 }
 
 void KeyLookup::use_iterators() {

@@ -16,7 +16,7 @@ class KeyLookup {
   // Like DB::Get.
   rocksdb::Status get(rocksdb::DB* db, const rocksdb::ReadOptions& options,
                       const rocksdb::Slice& key, rocksdb::PinnableSlice* value);
-  // Never reads a file: Incomplete if that would be needed.
+  // Uses only the block cache and the page cache. Incomplete if that is not enough, or on an error.
   rocksdb::Status get_cached(rocksdb::DB* db, const rocksdb::Slice& key,
                              rocksdb::PinnableSlice* value);
   // Waits for the calls of DB::Get that are in progress.
@@ -25,6 +25,9 @@ class KeyLookup {
 
  private:
   std::atomic<bool> by_iterator_{false};
+  // A get that may read files waits for a thread that is opening its table. After meeting a closed
+  // table, so many gets use only the block cache.
+  std::atomic<int> cautious_gets_{0};
   std::shared_mutex getting_;
 };
 

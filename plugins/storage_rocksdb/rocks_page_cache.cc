@@ -13,6 +13,7 @@
 #include "rocks_descriptors.h"
 #include "rocks_footer.h"
 #include "rocks_quota.h"
+#include "rocks_resident_pages.h"
 
 namespace grey::rocks {
 namespace {
@@ -20,14 +21,14 @@ namespace {
 constexpr int kDontCache = 0x80;  // RWF_DONTCACHE
 
 thread_local bool uncached_reads = false;
-thread_local bool* forbidden_read_attempted = nullptr;
+thread_local NonBlockingReads::Refused* non_blocking = nullptr;
 
 // Has a descriptor of its own for uncached reads, from the first of them on: RocksDB does not tell
 // the one that it uses.
 class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
  public:
   Table(std::string path, std::unique_ptr<rocksdb::FSRandomAccessFile> file)
-      : FSRandomAccessFileOwnerWrapper(std::move(file)), path_(std::move(path)) {}
+      : FSRandomAccessFileOwnerWrapper(std::move(file)), path_(std::move(path)), resident_(path_) {}
   ~Table() override {
     if (file_ >= 0) ::close(file_);
   }
@@ -35,8 +36,8 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   rocksdb::IOStatus Read(uint64_t offset, size_t size, const rocksdb::IOOptions& options,
                          rocksdb::Slice* result, char* scratch,
                          rocksdb::IODebugContext* debug) const override {
-    if (forbidden_read_attempted) {
-      *forbidden_read_attempted = true;
+    if (non_blocking && !resident_.contain(offset, size)) {
+      non_blocking->read = true;
       return rocksdb::IOStatus::Busy();
     }
     if (uncached_reads && read_uncached(offset, size, result, scratch)) {
@@ -73,6 +74,7 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   }
 
   const std::string path_;
+  const ResidentPages resident_;
   mutable std::once_flag opened_;
   mutable int file_ = -1;
 };
@@ -88,6 +90,10 @@ class PageCacheFiles final : public rocksdb::FileSystemWrapper {
                                         const rocksdb::FileOptions& options,
                                         std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
                                         rocksdb::IODebugContext* debug) override {
+    if (non_blocking) {
+      non_blocking->open = true;
+      return rocksdb::IOStatus::Busy();
+    }
     std::unique_ptr<rocksdb::FSRandomAccessFile> opened;
     const rocksdb::IOStatus status =
         FileSystemWrapper::NewRandomAccessFile(path, options, &opened, debug);
@@ -112,12 +118,12 @@ UncachedReads::~UncachedReads() {
   uncached_reads = false;
 }
 
-ForbiddenReads::ForbiddenReads() {
-  forbidden_read_attempted = &attempted_;
+NonBlockingReads::NonBlockingReads() {
+  non_blocking = &refused_;
 }
 
-ForbiddenReads::~ForbiddenReads() {
-  forbidden_read_attempted = nullptr;
+NonBlockingReads::~NonBlockingReads() {
+  non_blocking = nullptr;
 }
 
 }  // namespace grey::rocks

@@ -21,19 +21,24 @@ class UncachedReads {
   UncachedReads& operator=(const UncachedReads&) = delete;
 };
 
-// While it lives, this thread's reads of tables fail. RocksDB 7 reads index partitions from the
-// disk even when it is told to use only the block cache.
-class ForbiddenReads {
+// While it lives, this thread reads only small blocks that are in the page cache, from tables that
+// are open. Any other read fails instead of waiting for the disk.
+class NonBlockingReads {
  public:
-  ForbiddenReads();
-  ~ForbiddenReads();
-  ForbiddenReads(const ForbiddenReads&) = delete;
-  ForbiddenReads& operator=(const ForbiddenReads&) = delete;
+  struct Refused {
+    bool read = false;
+    bool open = false;
+  };
 
-  bool attempted() const { return attempted_; }
+  NonBlockingReads();
+  ~NonBlockingReads();
+  NonBlockingReads(const NonBlockingReads&) = delete;
+  NonBlockingReads& operator=(const NonBlockingReads&) = delete;
+
+  [[nodiscard]] Refused refused() const { return refused_; }
 
  private:
-  bool attempted_ = false;
+  Refused refused_;
 };
 
 }  // namespace grey::rocks

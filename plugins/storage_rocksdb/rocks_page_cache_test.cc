@@ -118,6 +118,20 @@ TEST_F(TableReads, UncachedOnesThatFailAreDoneAsUsual) {
   EXPECT_EQ(read(100, kFileBytes), expected.substr(100));
 }
 
+TEST_F(TableReads, NonBlockingOnesRefuseLargeBlocksAndClosedTables) {
+  const rocks::NonBlockingReads reads;
+  EXPECT_EQ(read(4095, 64 << 10), expected.substr(4095, 64 << 10));
+  EXPECT_FALSE(reads.refused().read);
+  std::string scratch(kFileBytes, '\0');
+  rocksdb::Slice result;
+  EXPECT_FALSE(table->Read(0, kFileBytes, &result, scratch.data()).ok());
+  EXPECT_TRUE(reads.refused().read);
+  EXPECT_FALSE(reads.refused().open);
+  std::unique_ptr<rocksdb::RandomAccessFile> other;
+  EXPECT_FALSE(rocks::page_cache_env()->NewRandomAccessFile(path, &other, {}).ok());
+  EXPECT_TRUE(reads.refused().open);
+}
+
 // Tells what is read of the tables of a database, and how.
 struct WatchedFiles final : rocksdb::FileSystemWrapper {
   struct Table final : rocksdb::FSRandomAccessFileOwnerWrapper {

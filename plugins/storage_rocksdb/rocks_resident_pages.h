@@ -1,0 +1,32 @@
+// Tells whether part of a file is in the page cache, without starting any I/O. A read with
+// RWF_NOWAIT would start it, and can block while the disk's queue is full.
+#ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_RESIDENT_PAGES_H_
+#define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_RESIDENT_PAGES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+namespace grey::rocks {
+
+// Maps the file but never touches the mapping, and keeps no descriptor. Any thread.
+class ResidentPages {
+ public:
+  static constexpr size_t kLargestRange = 64 << 10;
+
+  explicit ResidentPages(const std::string& path);
+  ~ResidentPages();
+  ResidentPages(const ResidentPages&) = delete;
+  ResidentPages& operator=(const ResidentPages&) = delete;
+
+  // False also if the range exceeds kLargestRange or the file, or the system cannot tell.
+  [[nodiscard]] bool contain(uint64_t offset, size_t size) const;
+
+ private:
+  char* mapping_ = nullptr;
+  uint64_t file_bytes_ = 0;  // 0 without a mapping
+};
+
+}  // namespace grey::rocks
+
+#endif  // GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_RESIDENT_PAGES_H_
