@@ -36,7 +36,7 @@ grey_add_test(greyd_host_files_test
   LIBRARIES greyd_host)
 grey_add_test(greyd_host_net_test
   SOURCES own_addresses_test.cc resolver_test.cc socket_address_test.cc send_queue_test.cc socket_stream_test.cc streams_together_test.cc
-          socket_net_test.cc
+          loop_ports_test.cc socket_net_test.cc
   LIBRARIES greyd_host)
 if(GREY_BUILD_TESTS)
   # Keeps the stub compiling on machines that have liburing.
