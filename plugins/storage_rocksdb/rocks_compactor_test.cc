@@ -1,22 +1,17 @@
 // What reads cost on tables with deleted keys, large metadata or an earlier release's layout.
 #include "rocks_compactor.h"
 
-#include <fcntl.h>
 #include <gtest/gtest.h>
-#include <linux/magic.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/perf_context.h>
 #include <rocksdb/perf_level.h>
 #include <rocksdb/table.h>
-#include <sys/vfs.h>
-#include <unistd.h>
-
-#include <filesystem>
 
 #include "grey/testkit/fake_host.h"
 #include "rocks_footer.h"
 #include "rocks_options.h"
 #include "rocks_scan.h"
+#include "testing_page_cache.h"
 
 namespace grey::rocks {
 namespace {
@@ -55,19 +50,6 @@ class CompactorTest : public testing::Test {
     }
   }
   void compact_all() { ASSERT_TRUE(engine_->db()->CompactRange({}, nullptr, nullptr).ok()); }
-  bool evict_tables() {
-    bool evicted = true;
-    for (const auto& entry :
-         std::filesystem::directory_iterator(host_.fake_files().folder() + "/db")) {
-      if (entry.path().extension() != ".sst") continue;
-      const int file = ::open(entry.path().c_str(), O_RDONLY | O_CLOEXEC);
-      EXPECT_EQ(::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED), 0);
-      struct statfs system {};
-      evicted = evicted && ::fstatfs(file, &system) == 0 && system.f_type != TMPFS_MAGIC;
-      ::close(file);
-    }
-    return evicted;
-  }
   std::string first_key() {
     struct First final : ScanDone {
       void page(Status, const ScanItem* items, uint32_t count, bool) noexcept override {
@@ -166,7 +148,7 @@ TEST_F(CompactorTest, AGetFromMemoryUsesThePageCacheButNotTheDisk) {
   Found found;
   EXPECT_TRUE(engine_->get(0, view_of(key_of(7'000)), true, &found).ok());
   EXPECT_EQ(found.text, key_of(7'000));
-  if (!evict_tables()) GTEST_SKIP() << "this file system keeps all files in memory";
+  if (!evict_tables(host_.fake_files().folder() + "/db")) GTEST_SKIP() << "files are in memory";
   EXPECT_EQ(engine_->get(0, view_of(key_of(15'000)), true, &found).code, StatusCode::would_block);
   const rocksdb::PerfContext& counters = fresh_counters();
   EXPECT_TRUE(engine_->get(0, view_of(key_of(15'000)), false, &found).ok());

@@ -22,13 +22,16 @@ constexpr int kDontCache = 0x80;  // RWF_DONTCACHE
 
 thread_local bool uncached_reads = false;
 thread_local NonBlockingReads::Refused* non_blocking = nullptr;
+thread_local std::optional<MissedBlock> missed_block;
 
 // Has a descriptor of its own for uncached reads, from the first of them on: RocksDB does not tell
 // the one that it uses.
 class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
  public:
   Table(std::string path, std::unique_ptr<rocksdb::FSRandomAccessFile> file)
-      : FSRandomAccessFileOwnerWrapper(std::move(file)), path_(std::move(path)), resident_(path_) {}
+      : FSRandomAccessFileOwnerWrapper(std::move(file)),
+        path_(std::move(path)),
+        resident_(std::make_shared<ResidentPages>(path_)) {}
   ~Table() override {
     if (file_ >= 0) ::close(file_);
   }
@@ -36,7 +39,9 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   rocksdb::IOStatus Read(uint64_t offset, size_t size, const rocksdb::IOOptions& options,
                          rocksdb::Slice* result, char* scratch,
                          rocksdb::IODebugContext* debug) const override {
-    if (non_blocking && !resident_.contain(offset, size)) {
+    if (non_blocking && (non_blocking->read || !resident_->contain(offset, size))) {
+      if (!non_blocking->read && resident_->covers(offset, size))
+        missed_block = MissedBlock{resident_, offset, size};
       non_blocking->read = true;
       return rocksdb::IOStatus::Busy();
     }
@@ -74,7 +79,7 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   }
 
   const std::string path_;
-  const ResidentPages resident_;
+  const std::shared_ptr<const ResidentPages> resident_;
   mutable std::once_flag opened_;
   mutable int file_ = -1;
 };
@@ -120,10 +125,15 @@ UncachedReads::~UncachedReads() {
 
 NonBlockingReads::NonBlockingReads() {
   non_blocking = &refused_;
+  missed_block.reset();
 }
 
 NonBlockingReads::~NonBlockingReads() {
   non_blocking = nullptr;
+}
+
+std::optional<MissedBlock> take_missed_block() {
+  return std::exchange(missed_block, std::nullopt);
 }
 
 }  // namespace grey::rocks

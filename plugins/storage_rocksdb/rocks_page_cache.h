@@ -4,6 +4,10 @@
 
 #include <rocksdb/env.h>
 
+#include <optional>
+
+#include "rocks_resident_pages.h"
+
 namespace grey::rocks {
 
 // RocksDB's own, whose tables heed UncachedReads. For as long as the plugin is loaded.
@@ -40,6 +44,9 @@ class NonBlockingReads {
  private:
   Refused refused_;
 };
+
+// The first block that this thread's latest NonBlockingReads missed, if prefetching it would help.
+std::optional<MissedBlock> take_missed_block();
 
 }  // namespace grey::rocks
 

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,13 +10,36 @@
 #include <array>
 
 namespace grey::rocks {
+namespace {
+
+size_t offset_in_page(uint64_t offset) {
+  static const auto page_bytes = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+  return offset % page_bytes;
+}
+
+bool has_unlimited_address_space() {
+  rlimit limit{};
+  return ::getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
+}
+
+// mincore() reports every page as resident in gVisor, and for a file that the process cannot write.
+bool reports_missing_pages(int file) {
+  constexpr off_t kBeyondAnyTable = off_t{1} << 40;
+  void* page = ::mmap(nullptr, 1, PROT_NONE, MAP_SHARED, file, kBeyondAnyTable);
+  if (page == MAP_FAILED) return false;
+  unsigned char resident = 1;
+  const bool missing = ::mincore(page, 1, &resident) == 0 && resident % 2 == 0;
+  ::munmap(page, 1);
+  return missing;
+}
+
+}  // namespace
 
 ResidentPages::ResidentPages(const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return;
   struct stat facts {};
-  // For another user's file, mincore() reports every page as resident.
-  if (::fstat(file, &facts) == 0 && (facts.st_uid == ::geteuid() || ::geteuid() == 0)) {
+  if (has_unlimited_address_space() && reports_missing_pages(file) && ::fstat(file, &facts) == 0) {
     const auto bytes = static_cast<size_t>(facts.st_size);
     void* mapping = ::mmap(nullptr, bytes, PROT_NONE, MAP_SHARED, file, 0);
     if (mapping != MAP_FAILED) {
@@ -30,15 +54,32 @@ ResidentPages::~ResidentPages() {
   if (mapping_) ::munmap(mapping_, file_bytes_);
 }
 
+bool ResidentPages::covers(uint64_t offset, size_t size) const {
+  return size <= kLargestRange && offset < file_bytes_ && size <= file_bytes_ - offset;
+}
+
 bool ResidentPages::contain(uint64_t offset, size_t size) const {
-  if (size > kLargestRange || offset >= file_bytes_ || size > file_bytes_ - offset) return false;
-  static const auto page_bytes = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+  if (!covers(offset, size)) return false;
   constexpr size_t kSmallestPageBytes = 4096;
   std::array<unsigned char, kLargestRange / kSmallestPageBytes + 1> pages{};
   pages.fill(1);
-  const size_t before = offset % page_bytes;
+  const size_t before = offset_in_page(offset);
   return ::mincore(mapping_ + offset - before, before + size, pages.data()) == 0 &&
          std::all_of(pages.begin(), pages.end(), [](unsigned char page) { return page % 2 == 1; });
+}
+
+void ResidentPages::prefetch(uint64_t offset, size_t size) const {
+  const size_t before = offset_in_page(offset);
+  (void)::madvise(mapping_ + offset - before, before + size, MADV_WILLNEED);
+}
+
+void MissedBlock::prefetch() const {
+  if (const auto pages = file.lock()) pages->prefetch(offset, size);
+}
+
+bool MissedBlock::has_arrived() const {
+  const auto pages = file.lock();
+  return pages && pages->contain(offset, size);
 }
 
 }  // namespace grey::rocks

@@ -5,11 +5,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 namespace grey::rocks {
 
-// Maps the file but never touches the mapping, and keeps no descriptor. Any thread.
+// Maps the file but never touches the mapping, and keeps no descriptor. If the file cannot be
+// opened or mapped, no page counts as resident. Any thread.
 class ResidentPages {
  public:
   static constexpr size_t kLargestRange = 64 << 10;
@@ -21,10 +23,24 @@ class ResidentPages {
 
   // False also if the range exceeds kLargestRange or the file, or the system cannot tell.
   [[nodiscard]] bool contain(uint64_t offset, size_t size) const;
+  // Whether contain() can tell.
+  [[nodiscard]] bool covers(uint64_t offset, size_t size) const;
+  // Starts reading a covered range into the page cache. May block while the disk's queue is full.
+  void prefetch(uint64_t offset, size_t size) const;
 
  private:
   char* mapping_ = nullptr;
   uint64_t file_bytes_ = 0;  // 0 without a mapping
+};
+
+// A block that was not in the page cache. Does not keep its file open.
+struct MissedBlock {
+  std::weak_ptr<const ResidentPages> file;
+  uint64_t offset = 0;
+  size_t size = 0;
+
+  void prefetch() const;
+  [[nodiscard]] bool has_arrived() const;
 };
 
 }  // namespace grey::rocks

@@ -78,10 +78,7 @@ Status RocksStorage::Face::try_get(uint32_t partition, ByteView key, ValueSink* 
 
 void RocksStorage::Face::submit_get(Loop* loop, uint32_t partition, ByteView key,
                                     ValueDone* done) noexcept {
-  get_on_worker(host_->workers(), loop, done,
-                [engine = engine_, partition, copy = Buffer::copy_of(key)](ValueSink* sink) {
-                  return engine->get(partition, copy.view(), false, sink);
-                });
+  cold_gets_.submit(loop, partition, key, done);
 }
 
 void RocksStorage::Face::submit_scan(Loop* loop, const ScanRequest* request,

@@ -6,6 +6,7 @@
 #include "grey/draft/storage_sizes.h"
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
+#include "rocks_cold_gets.h"
 #include "rocks_compactor.h"
 #include "rocks_engine.h"
 #include "rocks_space.h"
@@ -28,7 +29,7 @@ class RocksStorage final : public PluginBase {
   class Face final : public InterfaceOf<Storage> {
    public:
     Face(Object* owner, Host* host, RocksEngine* engine)
-        : InterfaceOf(owner), host_(host), engine_(engine) {}
+        : InterfaceOf(owner), host_(host), engine_(engine), cold_gets_(host, engine) {}
 
     void limits(StorageLimits* out) noexcept override;
     Status open_partition(uint32_t partition, PartitionState* state) noexcept override;
@@ -53,6 +54,7 @@ class RocksStorage final : public PluginBase {
    private:
     Host* host_;
     RocksEngine* engine_;
+    ColdGets cold_gets_;
   };
 
   class Sizes final : public InterfaceOf<StorageSizes> {

@@ -1,0 +1,119 @@
+#include "rocks_cold_gets.h"
+
+#include <deque>
+#include <utility>
+
+#include "grey/glue/engine.h"
+#include "rocks_page_cache.h"
+
+namespace grey::rocks {
+namespace {
+
+constexpr size_t kGetsPerBatch = 32;
+constexpr uint64_t kHeldValueBytes = 1 << 20;  // more is returned before the batch ends
+constexpr int kPrefetchesPerGet = 3;           // a filter, an index and a data block
+
+struct ColdGet final : ValueSink {
+  ColdGet(uint32_t its_partition, ByteView its_key, ValueDone* its_done, MissedBlock block)
+      : partition(its_partition),
+        key(Buffer::copy_of(its_key)),
+        done(its_done),
+        missed(std::move(block)) {}
+  void value(ByteView bytes) noexcept override { found = Buffer::copy_of(bytes); }
+
+  uint32_t partition;
+  Buffer key;
+  ValueDone* done;
+  MissedBlock missed;
+  int prefetches = 1;
+  Status status = make_status(StatusCode::busy, "the worker queue is full");
+  Buffer found;
+};
+
+void get_alone(Workers* workers, RocksEngine* engine, Loop* loop, uint32_t partition, Buffer key,
+               ValueDone* done) {
+  get_on_worker(workers, loop, done, [engine, partition, key = std::move(key)](ValueSink* sink) {
+    return engine->get(partition, key.view(), false, sink);
+  });
+}
+
+}  // namespace
+
+class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
+ public:
+  Batch(Loop* loop, Workers* workers, RocksEngine* engine)
+      : loop_(loop), workers_(workers), engine_(engine) {}
+
+  [[nodiscard]] bool accepts_more() const { return !started_ && waiting_.size() < kGetsPerBatch; }
+  void add(ColdGet get) { waiting_.push_back(std::move(get)); }
+
+  void start() {
+    started_ = true;
+    if (!grey::submit(workers_, [self = shared_from_this()] { self->read(); })) respond(&waiting_);
+  }
+
+ private:
+  void read() {
+    for (const ColdGet& get : waiting_) get.missed.prefetch();
+    while (!waiting_.empty()) {
+      ColdGet get = std::move(waiting_.front());
+      waiting_.pop_front();
+      advance(std::move(get));
+      if (finished_bytes_ < kHeldValueBytes && !waiting_.empty()) continue;
+      respond(&finished_);
+      finished_bytes_ = 0;
+    }
+  }
+
+  void advance(ColdGet get) {
+    // Waiting for a block that is on its way lets the blocks of the other gets arrive too.
+    const bool waits =
+        waiting_.empty() || get.prefetches == kPrefetchesPerGet || !get.missed.has_arrived();
+    get.status = engine_->get(get.partition, get.key.view(), !waits, &get);
+    if (get.status.code != StatusCode::would_block) {
+      finished_bytes_ += get.found.size();
+      finished_.push_back(std::move(get));
+    } else if (std::optional<MissedBlock> next = take_missed_block()) {
+      get.missed = std::move(*next);
+      get.missed.prefetch();
+      ++get.prefetches;
+      waiting_.push_back(std::move(get));
+    } else {  // a large value or a closed table
+      get_alone(workers_, engine_, loop_, get.partition, std::move(get.key), get.done);
+    }
+  }
+
+  void respond(std::deque<ColdGet>* gets) {
+    post(loop_, [responses = std::exchange(*gets, {})] {
+      for (const ColdGet& get : responses) get.done->got(get.status, get.found.view());
+    });
+  }
+
+  Loop* const loop_;
+  Workers* const workers_;
+  RocksEngine* const engine_;
+  bool started_ = false;  // loop only
+  // These are the worker's once the batch has started.
+  std::deque<ColdGet> waiting_;
+  std::deque<ColdGet> finished_;
+  uint64_t finished_bytes_ = 0;
+};
+
+ColdGets::ColdGets(Host* host, RocksEngine* engine)
+    : host_(host), engine_(engine), gathering_(host->loop_count()) {}
+
+void ColdGets::submit(Loop* loop, uint32_t partition, ByteView key, ValueDone* done) {
+  std::optional<MissedBlock> missed = take_missed_block();
+  if (!missed || !loop->is_current()) {
+    return get_alone(host_->workers(), engine_, loop, partition, Buffer::copy_of(key), done);
+  }
+  std::shared_ptr<Batch>& batch = gathering_[loop->index()];
+  if (!batch || !batch->accepts_more()) {
+    batch = std::make_shared<Batch>(loop, host_->workers(), engine_);
+    auto start = [batch] { batch->start(); };
+    loop->defer(TurnPhase::flush, new OnceTask<decltype(start)>(std::move(start)));
+  }
+  batch->add({partition, key, done, std::move(*missed)});
+}
+
+}  // namespace grey::rocks
