@@ -183,9 +183,9 @@ network:
   advertise_host: 127.0.0.1
 cluster:
   bootstrap_peers:
-    - 127.0.0.1:19081
-    - 127.0.0.1:19082
-    - 127.0.0.1:19083
+    - 127.0.0.1:{peers[0]}
+    - 127.0.0.1:{peers[1]}
+    - 127.0.0.1:{peers[2]}
   bootstrap_expect: 3
 consensus:
   election_timeout: 1000ms
@@ -225,12 +225,16 @@ class GreyCluster(Cluster):
             api, raft, gossip, metrics = self.ports(node)
             with open(self._config(node), "w", encoding="utf-8") as file:
                 file.write(GREY_CONFIG.format(node=node, data=data, api=api, raft=raft,
-                                              gossip=gossip, metrics=metrics,
+                                              gossip=gossip, metrics=metrics, peers=self.peer_ports(),
                                               engine=engine, plugins=self.plugins) +
                            (GREY_TLS.format(tls=tls) if tls else ""))
 
     def ports(self, node):
-        return 18080 + node, 19080 + node, 17945 + node, 10180 + node
+        shift = self.client_base - GreyCluster.client_base
+        return tuple(base + shift + node for base in (18080, 19080, 17945, 10180))
+
+    def peer_ports(self) -> list[int]:
+        return [self.ports(node)[1] for node in NODES]
 
     def command(self, node):
         return [self.greyd, "--config", self._config(node)]
@@ -243,7 +247,7 @@ class GreyCluster(Cluster):
         return [self.greyctl, "snapshot", "restore", "--input", path, "--config", self._config(node)]
 
     def is_ready(self, node):
-        return _http_get(f"{self.scheme()}://127.0.0.1:{18080 + node}/readyz")[0] == 200
+        return _http_get(f"{self.scheme()}://127.0.0.1:{self.client_base + node}/readyz")[0] == 200
 
     def _config(self, node):
         return os.path.join(self.folder, f"node-{node}.yaml")

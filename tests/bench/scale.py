@@ -18,11 +18,11 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from clusters import BenchError
-from scale_cluster import SLOWEST_STEP_S, Figures, ScaleCluster, disk_bytes_written, progress, run_measured
+from scale_cluster import SLOWEST_STEP_S, Figures, ScaleCluster, alternate, disk_bytes_written, progress, run_measured
 
 SMALL_KEYS = 100_000
 Rows = Iterator[tuple[str, Figures]]
@@ -31,7 +31,8 @@ Rows = Iterator[tuple[str, Figures]]
 class Benchmark:
     def __init__(self, options: argparse.Namespace) -> None:
         self.options = options
-        self.window = ("--seconds", options.seconds, "--warmup", options.seconds / 2)
+        self.window = ("--seconds", options.seconds)
+        self.warmup = options.seconds / 2
         self.cluster = ScaleCluster(options.data, options.build_dir, options.engine, options.keys)
 
     @contextmanager
@@ -49,14 +50,15 @@ class Benchmark:
             self.cluster.stop()
 
     @contextmanager
-    def scratch(self, keys: int, loops: int = 1, tls: bool = False) -> Iterator[ScaleCluster]:
+    def scratch(self, keys: int, loops: int = 1, tls: bool = False, slot: int = 0) -> Iterator[ScaleCluster]:
         """A cluster that is not started, and whose data is deleted afterwards."""
         with tempfile.TemporaryDirectory(dir=self.options.data) as name:
             folder = Path(name)
             if tls:
                 subprocess.run([self.cluster.greyctl, "certs", "create", "--output", folder, "node-1,127.0.0.1"],
                                stdout=subprocess.DEVNULL, check=True)
-            cluster = ScaleCluster(folder, self.options.build_dir, self.options.engine, keys, folder if tls else None)
+            cluster = ScaleCluster(folder, self.options.build_dir, self.options.engine, keys, folder if tls else None,
+                                   slot)
             cluster.configure(self.options.memory, loops)
             try:
                 yield cluster
@@ -75,7 +77,7 @@ class Benchmark:
                 used = cluster.usage()
             stored = sum(file.stat().st_size for file in Path(cluster.data(1), cluster.engine).rglob("*"))
             figures = {"per_s": figures["per_s"], "errors": figures["errors"], "stored_gb": stored / 1e9,
-                       "written_gb": used["written_bytes"] / 3e9, "dirtied_gb": used["dirtied_bytes"] / 3e9,
+                       "written_gb": used["written_bytes"] / 3e9,
                        "disk_gb": (disk_bytes_written(self.options.data) - disk_before) / 3e9,
                        "anonymous_mib": figures["anonymous_mib"]}
             record.write_text(json.dumps({"data": wanted, "figures": figures}))
@@ -84,37 +86,52 @@ class Benchmark:
             raise BenchError(f"{self.options.data} holds {saved['data']}; use another --data")
         yield "load in ascending order, per node", saved["figures"]
 
-    def small(self, name: str, loops: int = 1, tls: bool = False) -> Rows:
-        with self.scratch(SMALL_KEYS, loops, tls) as cluster:
-            cluster.start()
-            cluster.bench("load", "--pipeline", 8)
-            for operation in ("get", "put"):
-                yield f"{operation}, small store, {name}", cluster.bench(operation, *self.window)
+    def small(self, stack: ExitStack, slot: int, loops: int = 1, tls: bool = False) -> ScaleCluster:
+        cluster = stack.enter_context(self.scratch(SMALL_KEYS, loops, tls, slot))
+        cluster.start()
+        cluster.bench("load", "--connections", 48, "--pipeline", 8)
+        return cluster
+
+    def compare(self, clusters: dict[str, ScaleCluster]) -> Rows:
+        for operation in ("get", "put"):
+            for name, figures in alternate(clusters, operation, self.options.rounds).items():
+                yield f"{operation}, {name}", {**figures, **clusters[name].count_calls(operation)}
 
     def loops(self) -> Rows:
-        for count in (1, 4, 7):
-            yield from self.small(f"loops: {count}", loops=count)
+        with ExitStack() as stack:
+            yield from self.compare({f"loops: {count}": self.small(stack, slot, loops=count)
+                                     for slot, count in enumerate((1, 4, 7))})
 
     def tls(self) -> Rows:
-        yield from self.small("no TLS")
-        yield from self.small("TLS", tls=True)
+        with ExitStack() as stack:
+            yield from self.compare({"no TLS": self.small(stack, 0), "TLS": self.small(stack, 1, tls=True)})
 
     def get(self) -> Rows:
-        for cache in (None, self.options.small_cache) if self.options.engine == "rocksdb" else (None,):
-            with self.large(cache) as cluster:
-                yield f"get, {cache or 'default'} cache", cluster.bench("get", *self.window)
+        with ExitStack() as stack:
+            small = self.small(stack, 1)
+            for cache in (None, self.options.small_cache) if self.options.engine == "rocksdb" else (None,):
+                with self.large(cache) as cluster:
+                    name = f"{cache or 'default'} cache"
+                    yield f"get after a start, {name}", cluster.bench("get", *self.window)
+                    cluster.bench("get", *self.window)
+                    clusters = {name: cluster, f"small store beside the {name}": small}
+                    for row, figures in alternate(clusters, "get", self.options.rounds).items():
+                        yield f"get, {row}", figures
 
     def mixed(self) -> Rows:
         with self.large() as cluster:
-            yield "90% gets at 10,000/s", cluster.bench("mixed", "--rate", 10000, *self.window)
+            cluster.bench("get", *self.window)  # fills the cache; a backlog would outlast the warm-up
+            for rate in (5000, 10000):
+                figures = cluster.bench("mixed", "--rate", rate, *self.window, warmup=self.warmup)
+                yield f"90% gets at {rate:,}/s", figures
 
     def restart(self) -> Rows:
         with self.large() as cluster:
-            cluster.bench("mixed", "--rate", 10000, *self.window)
+            cluster.bench("mixed", "--rate", 10000, *self.window, warmup=self.warmup)
             began = time.monotonic()
             cluster.kill_node(3)
             cluster.wait_for("the outage", lambda: cluster.call("/v1/cluster/status")["state"] != "healthy")
-            cluster.bench("put", "--rate", 1000, "--seconds", 1, "--warmup", 0)
+            cluster.bench("put", "--rate", 1000, "--seconds", 1)
             cluster.start_node(3)
             cluster.wait_healthy()
             yield "kill -9, one second of writes, restart, healthy", {"seconds": time.monotonic() - began}
@@ -163,7 +180,7 @@ class Benchmark:
             with subprocess.Popen(balanced, stdout=subprocess.DEVNULL) as waiting:
                 try:
                     while not windows or waiting.poll() is None:
-                        windows.append(cluster.bench("mixed", "--rate", 2000, "--seconds", 5, "--warmup", 0))
+                        windows.append(cluster.bench("mixed", "--rate", 2000, "--seconds", 5))
                 finally:
                     waiting.kill()
             if waiting.returncode != 0:
@@ -197,6 +214,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--memory", default="1GiB", help="runtime.memory of each node (default: 1GiB)")
     parser.add_argument("--small-cache", default="43MiB", help="block_cache of the second get row (default: 43MiB)")
     parser.add_argument("--seconds", type=float, default=20, help="of each measurement (default: 20)")
+    parser.add_argument("--rounds", type=int, default=5, help="of 2 s, where clusters are compared (default: 5)")
     parser.add_argument("--build-dir", type=lambda text: str(Path(text).resolve()),
                         default=str(Path(__file__).resolve().parents[2] / "build/release"))
     parser.add_argument("--json", action="store_true", help="print one JSON object per row")

@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import statistics
 import subprocess
 import sys
 import time
@@ -9,6 +10,7 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable
 from pathlib import Path
+from profile import EVENTS, Profile
 from typing import Any
 
 from clusters import GREY_CONFIG, GREY_TLS, NODES, BenchError, GreyCluster, cpu_seconds
@@ -38,6 +40,12 @@ def disk_bytes_written(folder: Path) -> int:
     return int(counters.read_text().split()[6]) * 512 if counters.exists() else 0
 
 
+def tcp_segments_sent() -> int:
+    """By all processes of the machine."""
+    names, values = (line.split() for line in Path("/proc/net/snmp").read_text().splitlines() if line[:4] == "Tcp:")
+    return int(values[names.index("OutSegs")])
+
+
 def run_measured(command: list[str]) -> Figures:
     """Runs a tool to its end. The peak memory includes the processes that it waits for."""
     began = time.monotonic()
@@ -49,7 +57,10 @@ def run_measured(command: list[str]) -> Figures:
 
 
 class ScaleCluster(GreyCluster):
-    def __init__(self, folder: Path, build_dir: str, engine: str, keys: int, tls: Path | None = None) -> None:
+    def __init__(self, folder: Path, build_dir: str, engine: str, keys: int, tls: Path | None = None,
+                 slot: int = 0) -> None:
+        """Clusters in different slots use different ports."""
+        self.client_base = GreyCluster.client_base + 10 * slot
         super().__init__(str(folder), build_dir, tls and str(tls), engine)
         self.engine, self.keys = engine, keys
         self.grey_bench = os.path.join(build_dir, "bin", "grey_bench")
@@ -59,7 +70,8 @@ class ScaleCluster(GreyCluster):
         for node in (*NODES, 4):
             api, raft, gossip, metrics = self.ports(node)
             text = GREY_CONFIG.format(node=node, data=self.data(node), api=api, raft=raft, gossip=gossip,
-                                      metrics=metrics, engine=self.engine, plugins=self.plugins)
+                                      metrics=metrics, peers=self.peer_ports(), engine=self.engine,
+                                      plugins=self.plugins)
             if block_cache and self.engine == "rocksdb":
                 text += f"  options: {{rocksdb: {{block_cache: {block_cache}}}}}\n"
             text += f"runtime: {{memory: {memory}, loops: {loops}}}\n"
@@ -111,7 +123,8 @@ class ScaleCluster(GreyCluster):
 
         threads = [(pid, f"task/{thread}/status") for pid in self.pids() for thread in os.listdir(f"/proc/{pid}/task")]
         return {"cpu_s": sum(map(cpu_seconds, self.pids())), "read_bytes": total("io", "rchar"),
-                "written_bytes": total("io", "wchar"), "dirtied_bytes": total("io", "write_bytes"),
+                "disk_read_bytes": total("io", "read_bytes"), "written_bytes": total("io", "wchar"),
+                "segments": tcp_segments_sent(),
                 "wakeups": sum(proc_field(*thread, "voluntary_ctxt_switches") for thread in threads)}
 
     def anonymous_mib(self) -> float:
@@ -124,14 +137,41 @@ class ScaleCluster(GreyCluster):
                 "--keys", str(self.keys), "--value-size", "64", "--connections", "256", *map(str, arguments),
                 *(["--tls"] if self.tls else [])]
 
-    def bench(self, operation: str, *arguments: object) -> Figures:
-        """One run of grey_bench, and what the nodes used per request."""
-        before = self.usage()
-        done = subprocess.run(self.bench_command(operation, *arguments), capture_output=True, text=True, check=False)
-        if done.returncode != 0:
-            raise BenchError(f"grey_bench failed: {done.stderr.strip()}")
-        result = json.loads(done.stdout)
-        each = {name: (value - before[name]) / result["ops_total"] for name, value in self.usage().items()}
+    def bench(self, operation: str, *arguments: object, warmup: float = 0) -> Figures:
+        """One run of grey_bench, and what the nodes used per request after the warm-up."""
+        command = self.bench_command(operation, "--warmup", warmup, *arguments)
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as client:
+            try:
+                time.sleep(warmup)
+                before = self.usage()
+                output, errors = client.communicate()
+            finally:
+                client.kill()
+        result = json.loads(output) if client.returncode == 0 else {"ops": 0}
+        if result["ops"] == 0:
+            raise BenchError(f"grey_bench failed: {errors.strip()}")
+        each = {name: (value - before[name]) / result["ops"] for name, value in self.usage().items()}
         return {"per_s": result["ops_per_s"], "p99_ms": result["p99_us"] / 1000, "errors": result["errors"],
-                "cpu_us": each["cpu_s"] * 1e6, "read_kb": each["read_bytes"] / 1000, "wakeups": each["wakeups"],
-                "anonymous_mib": self.anonymous_mib()}
+                "cpu_us": each["cpu_s"] * 1e6, "client_us": result["client_cpu_us_per_op"],
+                "read_kb": each["read_bytes"] / 1000, "disk_kb": each["disk_read_bytes"] / 1000,
+                "wakeups": each["wakeups"], "segments": each["segments"], "anonymous_mib": self.anonymous_mib()}
+
+    def count_calls(self, operation: str) -> Figures:
+        """System calls and syncs per request, if perf is available. Counting slows the nodes down."""
+        profile = Profile(self.pids())
+        try:
+            time.sleep(0.5)  # perf attaches
+            requests = self.bench(operation, "--seconds", 3)["per_s"] * 3
+        finally:
+            totals = profile.stop(1)
+        return {name.replace(" ", "_"): totals[name] / requests for name in EVENTS.values() if name in totals}
+
+
+def alternate(clusters: dict[str, ScaleCluster], operation: str, rounds: int) -> dict[str, Figures]:
+    """Medians of short runs that take turns, because the speed of a shared machine drifts."""
+    runs: dict[str, list[Figures]] = {name: [] for name in clusters}
+    for _ in range(rounds):
+        for name, cluster in clusters.items():
+            runs[name].append(cluster.bench(operation, "--seconds", 2, warmup=1.5 if cluster.tls else 0.5))
+    return {name: {**{key: statistics.median(run[key] for run in results) for key in results[0]},
+                   "errors": sum(run["errors"] for run in results)} for name, results in runs.items()}
