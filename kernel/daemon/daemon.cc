@@ -6,6 +6,7 @@
 
 #include "daemon/error_place.h"
 #include "daemon/plugins_json.h"
+#include "daemon/runtime_sizing.h"
 #include "grey/api.h"
 #include "grey/metrics.h"
 #include "plugin/blame.h"
@@ -33,6 +34,7 @@ Daemon::Daemon(const DaemonParts& parts)
       log_(parts.log_sink, "greyd"),
       loops_(static_cast<uint32_t>(parts.config.runtime.loops), parts.config.runtime.io_uring),
       secrets_(config_values_, loops_.loop(0), &workers_),
+      workers_({.threads = worker_threads(loops_.count())}),
       files_(parts.data_dir.path()),
       connections_(std::make_shared<ConnectionQuota>(parts.descriptors.clients, &log_)),
       net_(loops_, net_options()),

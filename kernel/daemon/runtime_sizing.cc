@@ -44,4 +44,8 @@ RuntimeSizing size_runtime(const MachineLimits& machine, Config::Runtime* runtim
   return sizing;
 }
 
+uint32_t worker_threads(uint32_t loops) {
+  return std::clamp(loops, 4U, 64U);
+}
+
 }  // namespace greyd

@@ -17,6 +17,9 @@ struct RuntimeSizing {
 // Replaces the values that are 0.
 RuntimeSizing size_runtime(const MachineLimits& machine, Config::Runtime* runtime);
 
+// Workers read from the disk for the event loops, so their number grows with the loops.
+uint32_t worker_threads(uint32_t loops);
+
 }  // namespace greyd
 
 #endif  // GREY_KERNEL_DAEMON_RUNTIME_SIZING_H_

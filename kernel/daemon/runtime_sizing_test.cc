@@ -19,6 +19,12 @@ TEST(RuntimeSizingTest, UsesALargeMachine) {
   EXPECT_EQ(runtime.memory_bytes, int64_t{8} << 30);
 }
 
+TEST(RuntimeSizingTest, WorkersGrowWithTheLoops) {
+  EXPECT_EQ(worker_threads(1), 4U);
+  EXPECT_EQ(worker_threads(23), 23U);
+  EXPECT_EQ(worker_threads(1024), 64U);
+}
+
 TEST(RuntimeSizingTest, AMemoryLimitBoundsTheLoops) {
   Config::Runtime runtime;
   EXPECT_EQ(size_runtime(machine_with(96, 256), &runtime).warning, "");
