@@ -220,7 +220,13 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--json", action="store_true", help="print one JSON object per row")
     options = parser.parse_args()
     if unknown := set(options.phases) - set(PHASES):
-        parser.error(f"unknown phase {unknown.pop()}")
+        parser.error(f"unknown phase {unknown.pop()}; choose from {', '.join(PHASES)}")
+    if not 1 <= options.keys <= 1_000_000_000:
+        parser.error("--keys must be from 1 to 1000000000")
+    if options.rounds < 1 or options.seconds <= 0:
+        parser.error("--rounds and --seconds must be positive")
+    if not Path(options.build_dir, "bin", "grey_bench").exists():
+        parser.error(f"no bin/grey_bench in {options.build_dir}; build the release preset or set --build-dir")
     return options
 
 
