@@ -19,9 +19,9 @@ add_custom_command(
   DEPENDS ${GREYCTL_TEMPLATE} embed.cmake
   VERBATIM)
 
-add_library(greyctl_elf STATIC elf_section.cc descriptor.cc)
+add_library(greyctl_elf STATIC descriptor.cc)
 target_include_directories(greyctl_elf PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(greyctl_elf PRIVATE grey::sdk)
+target_link_libraries(greyctl_elf PRIVATE grey::common)
 
 # Load for a cluster: greyctl bench, and grey_bench of tests/bench.
 add_library(greyctl_bench STATIC
@@ -48,7 +48,7 @@ add_library(greyctl_core STATIC
   verbs/snapshot_restore.cc verbs/verbs.cc ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc)
 target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}
                                                ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(greyctl_core PUBLIC greyctl_elf grey::credentials grey::backup Boost::json Boost::headers
+target_link_libraries(greyctl_core PUBLIC greyctl_elf grey::common grey::credentials grey::backup Boost::json Boost::headers
                                    PRIVATE greyctl_bench OpenSSL::SSL Boost::program_options yaml-cpp
                                            Threads::Threads)
 

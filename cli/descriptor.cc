@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "grey/common/elf_reader.h"
 #include "grey/plugin.h"
 
 namespace greyctl {
@@ -42,9 +43,19 @@ std::string version_text(uint16_t major_version, uint16_t minor_version) {
 }  // namespace
 
 Found read_descriptor(std::string_view file) {
-  const auto section = find_elf_section(file, grey::kDescriptorSection);
-  if (const auto* error = std::get_if<ElfError>(&section)) return *error;
-  const std::string_view bytes = std::get<std::string_view>(section);
+  constexpr uint64_t kMaxSectionBytes = 1 << 20;
+  grey::ElfReader elf(file.size(), [file](uint64_t offset, std::span<uint8_t> out) {
+    std::memcpy(out.data(), file.data() + offset, out.size());
+    return true;
+  });
+  std::string problem = elf.open();
+  std::vector<uint8_t> bytes;
+  if (problem.empty()) bytes = elf.section(grey::kDescriptorSection, kMaxSectionBytes, &problem);
+  if (!problem.empty()) return ElfError{"it " + problem};
+  if (bytes.empty()) {
+    return ElfError{std::string("it has no section ") + grey::kDescriptorSection +
+                    ", so it is not a Grey plugin"};
+  }
   const auto raw = std::make_unique<grey::PluginDescriptor>();
   std::memcpy(raw.get(), bytes.data(), std::min(bytes.size(), sizeof *raw));
   if (std::memcmp(raw->magic, grey::kDescriptorMagic, sizeof raw->magic) != 0) {

@@ -8,9 +8,11 @@
 #include <variant>
 #include <vector>
 
-#include "elf_section.h"
-
 namespace greyctl {
+
+struct ElfError {
+  std::string sentence;  // What is wrong with the file, without its name.
+};
 
 struct DescriptorOption {
   std::string name;

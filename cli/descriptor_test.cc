@@ -70,6 +70,8 @@ std::string make_elf(const std::string& content, const std::string& name = ".gre
   std::memcpy(header.e_ident, ELFMAG, SELFMAG);
   header.e_ident[EI_CLASS] = ELFCLASS64;
   header.e_ident[EI_DATA] = ELFDATA2LSB;
+  header.e_ident[EI_VERSION] = EV_CURRENT;
+  header.e_version = EV_CURRENT;
   header.e_type = ET_DYN;
   header.e_shoff = sizeof header + content.size() + names.size();
   header.e_shentsize = sizeof(Elf64_Shdr);
@@ -110,17 +112,8 @@ std::string altered(const std::function<void(grey::PluginDescriptor&)>& change) 
   return make_elf(bytes_of(*descriptor));
 }
 
-TEST(ElfSection, FindsTheBytes) {
-  const std::string file = make_elf("content", ".some");
-  const auto found = find_elf_section(file, ".some");
-  ASSERT_TRUE(std::holds_alternative<std::string_view>(found));
-  EXPECT_EQ(std::get<std::string_view>(found), "content");
-  EXPECT_TRUE(std::holds_alternative<ElfError>(find_elf_section(file, ".som")));
-  EXPECT_TRUE(std::holds_alternative<ElfError>(find_elf_section(file, ".some2")));
-}
-
-TEST(ElfSection, ReadsExtendedNumbering) {
-  std::string file = make_elf("content", ".some");
+TEST(Descriptor, ReadsExtendedNumbering) {
+  std::string file = make_elf(bytes_of(*example()));
   Elf64_Ehdr header;
   std::memcpy(&header, file.data(), sizeof header);
   Elf64_Shdr first{};
@@ -131,7 +124,7 @@ TEST(ElfSection, ReadsExtendedNumbering) {
     changed.e_shnum = 0;
     changed.e_shstrndx = SHN_XINDEX;
   });
-  EXPECT_TRUE(std::holds_alternative<std::string_view>(find_elf_section(file, ".some")));
+  EXPECT_EQ(error_of(file), "");
 }
 
 TEST(Descriptor, IsReadWhole) {
@@ -160,11 +153,11 @@ TEST(Descriptor, RefusesWhatIsNoPlugin) {
   EXPECT_THAT(error_of(""), HasSubstr("not an ELF file"));
   EXPECT_THAT(error_of("\x7F"
                        "ELF"),
-              HasSubstr("header is truncated"));
+              HasSubstr("truncated in the ELF header"));
   EXPECT_THAT(error_of("#!/bin/sh\n"), HasSubstr("not an ELF file"));
   EXPECT_THAT(error_of(make_elf("x", ".text")), HasSubstr("not a Grey plugin"));
-  EXPECT_THAT(error_of(make_elf("", ".grey.plugin")), HasSubstr("bad magic number"));
-  EXPECT_THAT(error_of(make_elf("x", ".grey.plugin", SHT_NOBITS)), HasSubstr("no bytes"));
+  EXPECT_THAT(error_of(make_elf("x", ".grey.plugin")), HasSubstr("bad magic number"));
+  EXPECT_THAT(error_of(make_elf("x", ".grey.plugin", SHT_NOBITS)), HasSubstr("not a Grey plugin"));
 }
 
 TEST(Descriptor, RefusesABrokenElfFile) {
@@ -174,10 +167,10 @@ TEST(Descriptor, RefusesABrokenElfFile) {
               HasSubstr("64-bit"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_type = ET_EXEC; })), HasSubstr("shared object"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_shoff = 0; })), HasSubstr("stripped"));
-  EXPECT_THAT(error_of(patched([](auto& h) { h.e_shoff = ~uint64_t{0}; })), HasSubstr("bounds"));
+  EXPECT_THAT(error_of(patched([](auto& h) { h.e_shoff = ~uint64_t{0}; })), HasSubstr("table"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_shoff = ~uint64_t{0} - 63; })),
-              HasSubstr("bounds"));
-  EXPECT_THAT(error_of(patched([](auto& h) { h.e_shnum = 0xFEFF; })), HasSubstr("bounds"));
+              HasSubstr("table"));
+  EXPECT_THAT(error_of(patched([](auto& h) { h.e_shnum = 0xFEFF; })), HasSubstr("too many"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_shentsize = 1; })), HasSubstr("unknown size"));
   EXPECT_THAT(error_of(patched([](auto& h) { h.e_shstrndx = 3; })), HasSubstr("no section names"));
 }

@@ -2,7 +2,6 @@
 #ifndef GREY_CLI_ENCODING_H_
 #define GREY_CLI_ENCODING_H_
 
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,13 +11,6 @@ namespace greyctl {
 // becomes %XX, slashes too, so that no proxy takes `a//b` or `a/../b` for a path to be tidied. The
 // segments `.` and `..` are escaped for the same reason.
 std::string percent_encode(std::string_view bytes);
-
-// Base64 with padding, and back. Null for anything that is not exactly that.
-std::string base64_encode(std::string_view bytes);
-std::optional<std::string> base64_decode(std::string_view text);
-
-// Whether the bytes are well-formed UTF-8 (no overlong forms, no surrogates).
-bool is_utf8(std::string_view bytes);
 
 // The bytes in a form that is safe on a terminal and holds no line break: UTF-8 stays, control
 // characters and bytes that are not UTF-8 become \n, \t, \r or \xNN, and a backslash is doubled.

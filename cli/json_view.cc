@@ -4,6 +4,7 @@
 
 #include "encoding.h"
 #include "failure.h"
+#include "grey/common/base64.h"
 
 namespace greyctl {
 
@@ -39,7 +40,7 @@ std::string bytes_field(const json::value& object, const std::string& name) {
   }
   const json::value* encoded = member(object, (name + "_base64").c_str());
   if (encoded != nullptr && encoded->is_string()) {
-    if (auto bytes = base64_decode(std::string(encoded->get_string()))) return *bytes;
+    if (auto bytes = grey::from_base64(std::string(encoded->get_string()))) return *bytes;
   }
   throw Failure(kFailed, "a response item has no valid '" + name + "'");
 }

@@ -8,9 +8,6 @@
 
 namespace greyctl {
 
-// The number of insertions, deletions, substitutions and swaps of neighbours between two words.
-size_t edit_distance(std::string_view a, std::string_view b);
-
 // The nearest of `known` to `word`, or an empty string when none is near enough to be meant.
 std::string nearest(std::string_view word, const std::vector<std::string>& known);
 

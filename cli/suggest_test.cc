@@ -5,13 +5,6 @@
 namespace greyctl {
 namespace {
 
-TEST(Suggest, CountsEdits) {
-  EXPECT_EQ(edit_distance("", ""), 0u);
-  EXPECT_EQ(edit_distance("", "abc"), 3u);
-  EXPECT_EQ(edit_distance("kitten", "sitting"), 3u);
-  EXPECT_EQ(edit_distance("stauts", "status"), 1u);
-}
-
 TEST(Suggest, NamesTheNearestOrNothing) {
   const std::vector<std::string> known = {"status", "members", "leader", "replication"};
   EXPECT_EQ(nearest("stats", known), "status");

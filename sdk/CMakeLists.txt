@@ -5,6 +5,7 @@ target_include_directories(grey_sdk INTERFACE $<BUILD_INTERFACE:${CMAKE_CURRENT_
 target_compile_features(grey_sdk INTERFACE cxx_std_20)
 
 add_subdirectory(backup)
+add_subdirectory(common)
 add_subdirectory(credentials)
 add_subdirectory(testkit)
 

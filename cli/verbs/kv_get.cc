@@ -3,6 +3,8 @@
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
+#include "grey/common/base64.h"
+#include "grey/common/text.h"
 #include "verbs/kv_conditions.h"
 #include "verbs/verbs.h"
 
@@ -13,10 +15,10 @@ namespace {
 boost::json::object item_of(const std::string& key, const HttpResponse& response) {
   boost::json::object item;
   const auto add = [&item](const std::string& name, const std::string& bytes) {
-    if (is_utf8(bytes)) {
+    if (grey::is_utf8(bytes)) {
       item[name] = bytes;
     } else {
-      item[name + "_base64"] = base64_encode(bytes);
+      item[name + "_base64"] = grey::to_base64(bytes);
     }
   };
   add("key", key);

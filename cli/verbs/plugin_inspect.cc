@@ -5,6 +5,7 @@
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
+#include "grey/common/text.h"
 #include "json_view.h"
 #include "verbs/plugin_view.h"
 #include "verbs/verbs.h"
@@ -46,7 +47,7 @@ int inspect_file(Context& context, const std::string& path) {
   if (context.json()) {
     // A descriptor is bytes from a file, and JSON must be UTF-8.
     const std::string text = boost::json::serialize(json_of(descriptor, path));
-    context.out() << (is_utf8(text) ? text : escape_for_display(text)) << '\n';
+    context.out() << (grey::is_utf8(text) ? text : escape_for_display(text)) << '\n';
   } else {
     print_descriptor(context, descriptor, escape_for_display(path));
   }

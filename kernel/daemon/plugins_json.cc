@@ -1,11 +1,12 @@
 #include "daemon/plugins_json.h"
 
-#include <cstdio>
-
+#include "grey/common/text.h"
 #include "plugin/descriptor_check.h"
 
 namespace greyd {
 namespace {
+
+using grey::json_string;
 
 std::string member(std::string_view name, std::string_view text) {
   return json_string(name) + ":" + json_string(text);
@@ -50,23 +51,6 @@ std::string plugin_json(const PluginFile& plugin) {
 }
 
 }  // namespace
-
-std::string json_string(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      char escape[8];
-      std::snprintf(escape, sizeof(escape), "\\u%04x", c);
-      out += escape;
-    } else {
-      out += c;
-    }
-  }
-  return out + "\"";
-}
 
 std::string plugins_json(const std::vector<PluginFile>& plugins) {
   std::vector<std::string> items;

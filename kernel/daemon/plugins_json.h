@@ -13,9 +13,6 @@ namespace greyd {
 // "options":[{"name","type","default","allowed","documentation"}]}]}.
 std::string plugins_json(const std::vector<PluginFile>& plugins);
 
-// `text` as a JSON string with its quotes. What is not ASCII is passed on as it is.
-std::string json_string(std::string_view text);
-
 }  // namespace greyd
 
 #endif  // GREY_KERNEL_DAEMON_PLUGINS_JSON_H_

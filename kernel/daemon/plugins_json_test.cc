@@ -7,10 +7,6 @@
 namespace greyd {
 namespace {
 
-TEST(PluginsJson, Text) {
-  EXPECT_EQ(json_string("a\"b\\c\n\x01"), "\"a\\\"b\\\\c\\u000a\\u0001\"");
-}
-
 TEST(PluginsJson, Document) {
   EXPECT_EQ(plugins_json({}), R"({"plugins":[]})");
   const grey::PluginDescriptor descriptor =

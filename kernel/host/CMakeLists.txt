@@ -8,7 +8,7 @@ add_library(greyd_host STATIC
   metric_series.cc os_status.cc outbox.cc own_addresses.cc pending_call.cc reactor.cc resolver.cc send_queue.cc
   socket_address.cc socket_datagram.cc socket_listener.cc socket_net.cc socket_stream.cc
   standard_streams.cc system_clock.cc system_random.cc thread_slice.cc timer_queue.cc worker_pool.cc)
-target_link_libraries(greyd_host PUBLIC grey::sdk Threads::Threads PRIVATE spdlog::spdlog)
+target_link_libraries(greyd_host PUBLIC grey::sdk grey::common Threads::Threads PRIVATE spdlog::spdlog)
 target_include_directories(greyd_host PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 
 # Prefer the static library: it is small, and then no machine needs the package.

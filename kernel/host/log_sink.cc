@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <string>
 
+#include "grey/common/text.h"
 #include "host/log_text.h"
 
 namespace greyd {
@@ -41,9 +42,9 @@ std::string line_of(LogFormat format, grey::LogLevel level, std::string_view log
   if (format == LogFormat::json) {
     line.append("{\"time\":\"").append(time_text());
     line.append("\",\"level\":\"").append(kNames[index]).append("\",\"logger\":\"");
-    append_json_escaped(line, logger);
+    grey::append_json_escaped(line, logger);
     line.append("\",\"message\":\"");
-    append_json_escaped(line, message);
+    grey::append_json_escaped(line, message);
     line.append("\"}\n");
   } else {
     line.append(time_text()).append(" ").append(kPaddedNames[index]).append(" [");

@@ -2,12 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include "grey/common/text.h"
+
 namespace greyd {
 namespace {
 
 std::string json(std::string_view text) {
   std::string out;
-  append_json_escaped(out, text);
+  grey::append_json_escaped(out, text);
   return out;
 }
 

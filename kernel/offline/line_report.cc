@@ -4,7 +4,7 @@
 
 #include <cerrno>
 
-#include "daemon/plugins_json.h"
+#include "grey/common/text.h"
 #include "host/system_clock.h"
 
 namespace greyd {
@@ -16,12 +16,12 @@ constexpr uint64_t kProgressNs = 100'000'000;
 
 void JsonLine::add(std::string_view name, std::string_view json) {
   if (!members_.empty()) members_ += ',';
-  members_ += json_string(name) + ":";
+  members_ += grey::json_string(name) + ":";
   members_ += json;
 }
 
 JsonLine& JsonLine::text(std::string_view name, std::string_view value) {
-  add(name, json_string(value));
+  add(name, grey::json_string(value));
   return *this;
 }
 

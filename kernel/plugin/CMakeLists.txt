@@ -6,14 +6,13 @@ add_library(greyd_plugin STATIC
   composition.cc
   dependency_order.cc
   descriptor_check.cc
-  elf_reader.cc
   file_trust.cc
   library.cc
   lifecycle.cc
   preflight.cc
   registry.cc)
 target_link_libraries(greyd_plugin PUBLIC grey::sdk greyd_config
-                      PRIVATE Boost::headers ${CMAKE_DL_LIBS})
+                      PRIVATE grey::common Boost::headers ${CMAKE_DL_LIBS})
 target_include_directories(greyd_plugin PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 
 if(GREY_BUILD_TESTS)

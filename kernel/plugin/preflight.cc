@@ -1,5 +1,6 @@
 #include "plugin/preflight.h"
 
+#include <elf.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,8 +11,8 @@
 #include <cstring>
 #include <memory>
 
+#include "grey/common/elf_reader.h"
 #include "plugin/descriptor_check.h"
-#include "plugin/elf_reader.h"
 #include "plugin/file_trust.h"
 
 namespace greyd {
@@ -33,8 +34,25 @@ std::string version_text(uint16_t major, uint16_t minor) {
   return std::to_string(major) + "." + std::to_string(minor);
 }
 
+#if defined(__x86_64__)
+constexpr uint16_t kMachine = EM_X86_64;
+constexpr char kMachineName[] = "x86-64";
+#elif defined(__aarch64__)
+constexpr uint16_t kMachine = EM_AARCH64;
+constexpr char kMachineName[] = "AArch64";
+#else
+#error "name this machine's ELF number here"
+#endif
+
+std::string machine_problem(uint16_t machine) {
+  if (machine == kMachine) return {};
+  return "is built for another architecture (ELF machine " + std::to_string(machine) +
+         "), this greyd runs on " + kMachineName + ": install the plugin's build for " +
+         kMachineName;
+}
+
 // Empty and `descriptor` filled, or what is wrong.
-std::string read_descriptor(ElfReader& elf, grey::PluginDescriptor* descriptor) {
+std::string read_descriptor(grey::ElfReader& elf, grey::PluginDescriptor* descriptor) {
   std::string problem;
   const std::vector<uint8_t> bytes =
       elf.section(grey::kDescriptorSection, kMaxDescriptorBytes, &problem);
@@ -63,7 +81,7 @@ std::string read_descriptor(ElfReader& elf, grey::PluginDescriptor* descriptor) 
   return descriptor_problem(*descriptor);
 }
 
-std::string missing_export(ElfReader& elf) {
+std::string missing_export(grey::ElfReader& elf) {
   for (const char* symbol : {kEntrySymbol, kDescriptorSymbol}) {
     std::string problem;
     if (elf.exports(symbol, &problem)) continue;
@@ -136,8 +154,11 @@ std::string sdk_problem(uint16_t major, uint16_t minor) {
 }
 
 Preflight preflight_content(const std::string& name, ByteSource* source) {
-  ElfReader elf;
-  std::string problem = elf.open(source);
+  grey::ElfReader elf(source->size(), [source](uint64_t offset, std::span<uint8_t> out) {
+    return source->read(offset, out);
+  });
+  std::string problem = elf.open();
+  if (problem.empty()) problem = machine_problem(elf.machine());
   grey::PluginDescriptor descriptor;
   if (problem.empty()) problem = read_descriptor(elf, &descriptor);
   if (problem.empty()) problem = missing_export(elf);

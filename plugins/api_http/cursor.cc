@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "grey/common/base64.h"
 #include "grey/glue/crc32c.h"
 #include "grey/glue/wire.h"
-#include "json_text.h"
 
 namespace grey::http {
 namespace {

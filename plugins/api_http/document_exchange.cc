@@ -1,6 +1,6 @@
 #include "document_exchange.h"
 
-#include "json_text.h"
+#include "grey/common/text.h"
 
 namespace grey::http {
 

@@ -3,17 +3,10 @@
 #define GREY_PLUGINS_API_HTTP_JSON_TEXT_H_
 
 #include <boost/json/object.hpp>
-#include <optional>
 #include <string>
 #include <string_view>
 
 namespace grey::http {
-
-bool is_utf8(std::string_view bytes);
-// The text itself where it is UTF-8; each byte that is not becomes U+FFFD.
-std::string to_utf8(std::string text);
-std::string to_base64(std::string_view bytes);
-std::optional<std::string> from_base64(std::string_view text);
 
 // "ttl": what is left of a value's time, as a duration; nothing where it stays.
 void add_ttl(boost::json::object* object, uint64_t left_ms);

@@ -6,7 +6,7 @@
 #include <ctime>
 #include <utility>
 
-#include "json_text.h"
+#include "grey/common/text.h"
 
 namespace grey::http {
 namespace {

@@ -9,8 +9,7 @@
 #include <string>
 
 #include "exchange.h"
-#include "grey/glue/byte_budget.h"
-#include "grey/glue/server_session.h"
+#include "grey/common/pipelined_connection.h"
 #include "pipeline.h"
 #include "request_metrics.h"
 #include "request_parser.h"
@@ -30,48 +29,37 @@ struct SessionLimits {
 };
 
 // All on its loop.
-class Session final : public ServerSession,
-                      private ExchangeOwner,
-                      private BodySink,
-                      private ByteBudget::Waiter,
-                      private Task {
+class Session final : public PipelinedConnection, private ExchangeOwner, private BodySink {
  public:
   Session(const ApiContext* context, RequestMetrics* metrics, const SessionLimits* limits,
           ByteBudget* budget, Stream* stream);
   ~Session() override;
 
-  // ServerSession. The requests that are here when the node stops, or come soon, are the last; then
-  // it ends, in a few seconds whatever the client does.
-  void received(ByteView bytes) override;
-  void writable() override;
-  void drain() override;
   bool half_closed() override;
-  void check_time(uint64_t now_ns) override;
   // It waits for its client, and has done so for a while, which is longer for one that has asked
   // for something before.
   bool can_be_spared(uint64_t now_ns) const override;
   void refuse() override;
-  void gone() override;
 
  private:
+  // PipelinedConnection.
+  Load load() const override;
+  bool parse(ByteView* bytes) override;
+  void advance() override;
+  uint64_t write_timeout_ns() const override;
+  void check_timeouts(uint64_t now_ns) override;
+  void continue_drain() override;
+  void resuming() override;
+  void abandon_requests() override;
   // ExchangeOwner.
   void answered(Exchange& exchange) override;
   void holds(uint64_t bytes) override;
-  bool has_room(uint64_t bytes) override { return budget_->has_room(bytes); }
+  bool has_room(uint64_t bytes) override { return budget()->has_room(bytes); }
   uint64_t begins_until_ns() override;
-  void room() override;  // ByteBudget::Waiter
   // BodySink.
   void body_piece(const Buffer& piece) override;
   void body_ended(bool complete) override;
 
-  void run() noexcept override;  // at the end of the turn: advance
-  void schedule();
-  void advance();
-  void account();
-
-  void read(ByteView bytes);
-  bool full() const;
-  void resume();
   void allow_body();
   void enqueue(std::shared_ptr<Exchange> exchange);
   // Answers so, behind the requests that are here, and closes.
@@ -79,43 +67,24 @@ class Session final : public ServerSession,
 
   void write_answers();
   void write_answer(Response response, bool with_body, bool keep_alive);
-  void flush();
   void ask_body();
   void drop_body();
-
-  bool client_takes_answers(uint64_t now_ns);
-  void end_requests_if_draining();
   void check_drain(uint64_t now_ns);
 
   const ApiContext* context_;
   RequestMetrics* metrics_;
   const SessionLimits* limits_;
-  ByteBudget* budget_;
-  uint64_t held_ = 0;  // what the budget knows of
 
   RequestParser parser_;
-  std::string unread_;  // bytes behind a full pipeline
-  bool reading_paused_ = false;
-  bool no_more_requests_ = false;  // after a fault, "Connection: close", or drain
   uint64_t request_began_ns_ = 0;  // 0: none is half read
   bool asked_ = false;             // for anything so far
-
   Pipeline pipeline_;
-  std::shared_ptr<ServerSession> due_;  // itself, while it is to run
-  bool has_room_ = false;               // the budget has told so since it was asked last
 
   // The body that is being sent; no further answer leaves before it has ended.
   std::shared_ptr<BodySource> body_;
   bool piece_asked_ = false;
   bool streamed_ = false;  // the last response had a body source
   bool body_in_chunks_ = true;
-
-  std::string out_;       // answers of this turn
-  bool blocked_ = false;  // the client does not take what we send
-  uint64_t last_unsent_ = 0;
-
-  uint64_t last_active_ns_ = 0;
-  uint64_t draining_since_ns_ = 0;  // 0: it is not
 };
 
 }  // namespace grey::http

@@ -58,23 +58,6 @@ TEST(Target, ReadsDurations) {
   }
 }
 
-TEST(JsonText, TellsUtf8FromOtherBytes) {
-  EXPECT_TRUE(is_utf8("plain \xc3\xa4 \xe2\x82\xac \xf0\x9f\x98\x80"));
-  for (const char* text :
-       {"\xff", "\xc3", "\xc0\x80", "\xed\xa0\x80", "\xf4\x90\x80\x80", "\x80"}) {
-    EXPECT_FALSE(is_utf8(text));
-  }
-}
-
-TEST(JsonText, Base64GoesBothWays) {
-  for (const std::string& bytes : {std::string(), std::string("\0", 1), std::string("ab"),
-                                   std::string("abc"), std::string("\xff\xfe\xfd\xfc")}) {
-    EXPECT_EQ(from_base64(to_base64(bytes)), bytes);
-  }
-  EXPECT_EQ(to_base64("Man"), "TWFu");
-  for (const char* text : {"a", "####", "TW=u", "TWF"}) EXPECT_FALSE(from_base64(text)) << text;
-}
-
 TEST(Cursor, IsBoundToItsParameters) {
   const std::string key("k\0\xff", 3);
   const std::string cursor = encode_cursor("prefix=a", key);

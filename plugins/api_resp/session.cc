@@ -10,94 +10,62 @@ namespace grey::resp {
 namespace {
 
 constexpr size_t kMostPending = 128;
-constexpr uint64_t kCopyLimit = 32 << 10;  // larger answers go out without a copy
-// A command may grow so far even when the node has no memory left for commands.
-constexpr uint64_t kSmallCommand = 16 << 10;
 // A client that sends half a command or a large half transaction, or takes nothing of its answers,
 // is not waited for any longer.
 constexpr uint64_t kPatienceNs = 60'000'000'000;
-constexpr uint64_t kDrainLimitNs = 4'000'000'000;
 
 }  // namespace
 
 Session::Session(Context* context, RequestMetrics* metrics, ByteBudget* budget, Stream* stream)
-    : ServerSession(stream),
+    : PipelinedConnection(stream, budget, {kMostPending, context->most_bytes}),
       context_(context),
       metrics_(metrics),
-      budget_(budget),
       parser_(context->most_bytes),
       dialog_(context, loop(), stream->remote_address()),
-      answers_(context->most_bytes),
-      active_ns_(loop()->now_ns()) {
+      answers_(context->most_bytes) {
   metrics_->connections(1);
 }
 
 Session::~Session() {
   metrics_->connections(-1);
-  budget_->change(counted_, 0);
 }
 
-void Session::received(ByteView bytes) {
-  active_ns_ = loop()->now_ns();
-  if (ends_) return;
-  read(bytes);
-  account();
+Session::Load Session::load() const {
+  return {pending_.size(), held_, parser_.held_bytes() + dialog_.held_bytes()};
 }
 
-// Only what ends by itself counts: commands under way, and answers that the client has not taken.
-bool Session::full() const {
-  if (blocked_ || pending_.size() >= kMostPending) return true;
-  if (pending_.empty()) return false;
-  return held_ + stream()->unsent_bytes() >= context_->most_bytes || budget_->full();
-}
-
-void Session::read(ByteView bytes) {
-  while (bytes.size > 0 && !ends_ && stream()) {
-    if (full()) {
-      unread_.assign(text_of(bytes));
-      if (!std::exchange(paused_, true)) stream()->pause_reading();
-      return;
-    }
-    uint64_t taken = 0;
-    const auto outcome = parser_.feed(bytes, &taken);
-    bytes = {bytes.data + taken, bytes.size - taken};
-    Call call;
-    if (outcome == RequestParser::Outcome::command) {
-      call = dialog_.next(parser_.take());
-    } else if (outcome == RequestParser::Outcome::fault && parser_.fault().empty()) {
-      return give_up();
-    } else if (outcome == RequestParser::Outcome::fault) {
-      call = dialog_.end(parser_.fault());
-    } else if (budget_->full() && parser_.held_bytes() > kSmallCommand) {
-      call = dialog_.end("TRYAGAIN request buffers are full");
-    } else {
-      return;
-    }
-    ends_ = call.closes;
-    held_ += call.held_bytes;
-    pending_.push_back(
-        std::make_shared<Pending>(Pending{std::move(call), loop()->now_ns(), false, false}));
-    schedule();
+bool Session::parse(ByteView* bytes) {
+  uint64_t taken = 0;
+  const auto outcome = parser_.feed(*bytes, &taken);
+  *bytes = {bytes->data + taken, bytes->size - taken};
+  Call call;
+  if (outcome == RequestParser::Outcome::command) {
+    call = dialog_.next(parser_.take());
+  } else if (outcome == RequestParser::Outcome::fault && parser_.fault().empty()) {
+    give_up();
+    return false;
+  } else if (outcome == RequestParser::Outcome::fault) {
+    call = dialog_.end(parser_.fault());
+  } else if (budget()->full() && parser_.held_bytes() > kSmallRequestBytes) {
+    call = dialog_.end("TRYAGAIN request buffers are full");
+  } else {
+    return false;
   }
+  if (call.closes) stop_accepting();
+  held_ += call.held_bytes;
+  pending_.push_back(
+      std::make_shared<Pending>(Pending{std::move(call), loop()->now_ns(), false, false}));
+  schedule();
+  return true;
 }
 
-void Session::schedule() {
-  if (due_ || !stream()) return;
-  due_ = shared_from_this();
-  loop()->defer(TurnPhase::step, this);
+void Session::advance() {
+  if (!blocked()) begin_ready();
+  write_answers();
 }
 
-void Session::run() noexcept {
-  const auto keep = std::move(due_);
-  if (stream()) {
-    if (!blocked_) begin_ready();
-    write_answers();
-    resume();
-    account();
-    if (pending_.empty() && (ends_ || (half_closed_ && unread_.empty()))) close();
-  }
-  // What this one did not need is another's.
-  if (std::exchange(has_room_, false)) budget_->wake();
+bool Session::input_ended() const {
+  return !accepting() || (half_closed_ && !has_unread());
 }
 
 // Some are done at once, and may let others begin.
@@ -134,8 +102,8 @@ bool Session::must_wait(size_t index) const {
 bool Session::may_answer(const Call& call) {
   if (!call.reads) return true;
   if (answers_.room(held_ + stream()->unsent_bytes()) == 0) return false;
-  if (budget_->may_begin_answer()) return true;
-  budget_->wait(this);
+  if (budget()->may_begin_answer()) return true;
+  wait_for_budget();
   return false;
 }
 
@@ -143,7 +111,7 @@ void Session::begin(const std::shared_ptr<Pending>& pending) {
   pending->begun = true;
   if (pending->call.reads) {
     answers_.begin();
-    budget_->answer_begins();
+    budget()->answer_begins();
   }
   // The answer comes also when the client has gone, and nobody keeps the command any more.
   pending->call.work->begin([this, weak = std::weak_ptr(pending)] {
@@ -154,13 +122,13 @@ void Session::begin(const std::shared_ptr<Pending>& pending) {
 void Session::answered(Pending* pending) {
   std::string& bytes = pending->call.work->reply.bytes();
   const bool may_be_left_out = pending->call.reads && !pending->call.changes;
-  if (may_be_left_out && bytes.size() > kCopyLimit && !budget_->has_room(bytes.size())) {
+  if (may_be_left_out && bytes.size() > kCopyLimitBytes && !budget()->has_room(bytes.size())) {
     bytes = "-TRYAGAIN response buffers are full\r\n";
   }
   const uint64_t size = bytes.size();
   if (pending->call.reads) {
     answers_.end(size);
-    budget_->answer_ended(size);
+    budget()->answer_ended(size);
   }
   pending->done = true;
   held_ += size;
@@ -171,94 +139,55 @@ void Session::answered(Pending* pending) {
 }
 
 void Session::write_answers() {
-  std::string out;
-  while (!blocked_ && !pending_.empty() && pending_.front()->done) {
+  while (!blocked() && !pending_.empty() && pending_.front()->done) {
     std::string& bytes = pending_.front()->call.work->reply.bytes();
     held_ -= pending_.front()->call.held_bytes + bytes.size();
-    if (bytes.size() <= kCopyLimit) {
-      out.append(bytes);
+    if (bytes.size() <= kCopyLimitBytes) {
+      output().append(bytes);
     } else {
-      send(StringOwner::wrap(std::exchange(out, {})));
       send(StringOwner::wrap(std::move(bytes)));
     }
-    if (out.size() > kCopyLimit) send(StringOwner::wrap(std::exchange(out, {})));
+    if (output().size() > kCopyLimitBytes) send(StringOwner::wrap(std::exchange(output(), {})));
     pending_.pop_front();
   }
-  if (!out.empty()) blocked_ = write(out).code == StatusCode::busy || blocked_;
-}
-
-void Session::send(const Buffer& bytes) {
-  if (bytes.empty() || !stream()) return;
-  const BufferRef sent = bytes.ref();
-  blocked_ = stream()->write_buffer(&sent).code == StatusCode::busy || blocked_;
-}
-
-// Goes on with what was left unread.
-void Session::resume() {
-  if (!paused_ || !stream() || ends_ || full()) return;
-  const std::string bytes = std::exchange(unread_, {});
-  read(view_of(bytes));
-  if (!unread_.empty() || !stream()) return;
-  paused_ = false;
-  stream()->resume_reading();
-}
-
-void Session::account() {
-  const uint64_t held = held_ + unread_.size() + parser_.held_bytes() + dialog_.held_bytes() +
-                        (stream() ? stream()->unsent_bytes() : 0);
-  budget_->change(std::exchange(counted_, held), held);
-}
-
-void Session::room() {
-  has_room_ = true;
-  schedule();
-}
-
-void Session::writable() {
-  blocked_ = false;
-  active_ns_ = loop()->now_ns();
-  schedule();
+  flush();
 }
 
 // What has been read is answered; clients find another node then.
-void Session::drain() {
-  if (!stream() || draining_since_ns_ != 0) return;
-  draining_since_ns_ = loop()->now_ns();
-  ends_ = true;
+void Session::continue_drain() {
+  stop_accepting();
   schedule();
 }
 
 bool Session::half_closed() {
-  half_closed_ = !pending_.empty() || !unread_.empty() || has_unsent();
+  half_closed_ = !pending_.empty() || has_unread() || unsent_bytes() != 0;
   schedule();
   return half_closed_;
 }
 
-void Session::check_time(uint64_t now_ns) {
-  const uint64_t unsent = stream()->unsent_bytes();
-  if (unsent < std::exchange(last_unsent_, unsent)) active_ns_ = now_ns;
-  const bool half_asked = parser_.in_command() || dialog_.held_bytes() > kSmallCommand;
-  const bool waits_for_client = unsent != 0 || (half_asked && pending_.empty());
-  const bool drained = draining_since_ns_ != 0 && now_ns - draining_since_ns_ >= kDrainLimitNs;
-  if (drained || (waits_for_client && now_ns - active_ns_ > kPatienceNs)) return give_up();
-  account();
+uint64_t Session::write_timeout_ns() const {
+  return kPatienceNs;
+}
+
+void Session::check_timeouts(uint64_t now_ns) {
+  const bool half_asked = parser_.in_command() || dialog_.held_bytes() > kSmallRequestBytes;
+  if (half_asked && pending_.empty() && idle_ns(now_ns) > kPatienceNs) give_up();
 }
 
 bool Session::can_be_spared(uint64_t now_ns) const {
-  return pending_.empty() && !has_unsent() && ServerSession::can_be_spared(now_ns);
+  return pending_.empty() && unsent_bytes() == 0 && ServerSession::can_be_spared(now_ns);
 }
 
 void Session::refuse() {
-  ends_ = true;
+  stop_accepting();
   (void)write("-ERR max number of clients reached\r\n");
   close();
 }
 
-void Session::gone() {
-  budget_->forget(this);
+void Session::abandon_requests() {
   for (const auto& pending : pending_) {
     pending->call.work->is_cancelled = true;
-    if (pending->begun && !pending->done && pending->call.reads) budget_->answer_ended(0);
+    if (pending->begun && !pending->done && pending->call.reads) budget()->answer_ended(0);
   }
   pending_.clear();
 }

@@ -11,9 +11,8 @@
 
 #include "context.h"
 #include "dialog.h"
+#include "grey/common/pipelined_connection.h"
 #include "grey/glue/answer_forecast.h"
-#include "grey/glue/byte_budget.h"
-#include "grey/glue/server_session.h"
 #include "request_metrics.h"
 #include "request_parser.h"
 #include "work.h"
@@ -21,19 +20,14 @@
 namespace grey::resp {
 
 // All on its loop.
-class Session final : public ServerSession, private ByteBudget::Waiter, private Task {
+class Session final : public PipelinedConnection {
  public:
   Session(Context* context, RequestMetrics* metrics, ByteBudget* budget, Stream* stream);
   ~Session() override;
 
-  void received(ByteView bytes) override;
-  void writable() override;
-  void drain() override;
   bool half_closed() override;
-  void check_time(uint64_t now_ns) override;
   bool can_be_spared(uint64_t now_ns) const override;
   void refuse() override;
-  void gone() override;
 
  private:
   // A command that is not answered yet.
@@ -44,42 +38,31 @@ class Session final : public ServerSession, private ByteBudget::Waiter, private 
     bool done = false;
   };
 
-  void room() override;          // ByteBudget::Waiter
-  void run() noexcept override;  // at the end of the turn
-  void schedule();
+  // PipelinedConnection.
+  Load load() const override;
+  bool parse(ByteView* bytes) override;
+  void advance() override;
+  bool input_ended() const override;
+  uint64_t write_timeout_ns() const override;
+  void check_timeouts(uint64_t now_ns) override;
+  void continue_drain() override;
+  void abandon_requests() override;
 
-  void read(ByteView bytes);
-  bool full() const;
-  void resume();
   void begin_ready();
   bool must_wait(size_t index) const;
   bool may_answer(const Call& call);
   void begin(const std::shared_ptr<Pending>& pending);
   void answered(Pending* pending);
   void write_answers();
-  void send(const Buffer& bytes);
-  void account();
-  bool has_unsent() const { return stream() && stream()->unsent_bytes() != 0; }
 
   Context* context_;
   RequestMetrics* metrics_;
-  ByteBudget* budget_;
   RequestParser parser_;
   Dialog dialog_;
   std::deque<std::shared_ptr<Pending>> pending_;  // in order of arrival
   AnswerForecast answers_;
-  uint64_t held_ = 0;     // of commands and answers in pending_
-  uint64_t counted_ = 0;  // what the budget knows of
-  std::string unread_;    // bytes behind a full pipeline
-  bool paused_ = false;
-  bool ends_ = false;         // no more commands: after QUIT, a fault, or drain
+  uint64_t held_ = 0;         // of commands and answers in pending_
   bool half_closed_ = false;  // the client sends nothing more
-  bool blocked_ = false;      // the client does not take its answers
-  bool has_room_ = false;
-  std::shared_ptr<ServerSession> due_;  // itself, while it is to run
-  uint64_t last_unsent_ = 0;
-  uint64_t active_ns_;
-  uint64_t draining_since_ns_ = 0;  // 0: it is not
 };
 
 }  // namespace grey::resp

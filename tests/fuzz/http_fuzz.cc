@@ -7,6 +7,7 @@
 
 #include "batch_exchange.h"
 #include "cursor.h"
+#include "grey/common/text.h"
 #include "grey/testkit/fake_kv.h"
 #include "json_text.h"
 #include "preconditions.h"

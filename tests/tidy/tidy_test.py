@@ -17,7 +17,8 @@ SDK = re.compile(r"^grey/")
 # Within a plugin, where its README says so: what stands below does not know what stands above.
 LAYERS = {
     "plugins/consensus_raft": ["core", "log", "driver", "upkeep"],
-    "plugins/service_kv": ["layout", "shard", "request", "control", "backup", "cluster", "upkeep", "recovery"],
+    "plugins/service_kv": ["layout", "runtime", "shard", "request", "control", "backup", "cluster", "upkeep",
+                           "recovery", "access"],
 }
 
 MAX_HEADER, MAX_SOURCE, MAX_FUNCTION, MAX_COLUMNS = 250, 500, 70, 100
@@ -91,8 +92,8 @@ def check_includes(root, path, text):
             testkit = include.startswith("grey/testkit/")
             if testkit and not (is_test or path.startswith(("sdk/testkit/", "tests/"))):
                 yield where + f'"{include}": only tests stand on the testkit'
-            if top == "cli" and not re.match(r"grey/(plugin\.h|glue/duration\.h|credentials/|backup/)", include):
-                yield where + f'"{include}": the CLI speaks HTTP and knows no more of the SDK than plugin.h, durations, credentials and backup'
+            if top == "cli" and not re.match(r"grey/(plugin\.h|glue/duration\.h|common/|credentials/|backup/)", include):
+                yield where + f'"{include}": the CLI speaks HTTP and knows no more of the SDK than plugin.h, durations and the internal libraries'
         elif top == "sdk":
             if path.startswith("sdk/testkit/sim") or exists_beside(root, path, include):
                 continue
@@ -123,11 +124,15 @@ def check_layers(path, text):
             yield f'{path}: "{found}" stands above {layer}/'
 
 
+def count_lines(lines):
+    return sum(not line.lstrip().startswith("//") for line in lines)
+
+
 def check_sizes(path, text):
     lines = text.split("\n")
     limit = MAX_HEADER if path.endswith(".h") else MAX_SOURCE
-    if len(lines) - 1 > limit:
-        yield f"{path}: {len(lines) - 1} lines; at most {limit}: split it by question"
+    if (size := count_lines(lines[:-1])) > limit:
+        yield f"{path}: {size} lines without comments; at most {limit}: split it by responsibility"
     for number, line in enumerate(lines, 1):
         if len(line) > MAX_COLUMNS and "http" not in line:
             yield f"{path}:{number}: {len(line)} columns; at most {MAX_COLUMNS}"
@@ -137,8 +142,8 @@ def check_sizes(path, text):
                 r"^([A-Z_]+\(|namespace|class|struct|enum|union|extern|#|using|typedef|template|constexpr|const )", line):
             start = start or number
         elif re.match(r"^}", line):
-            if start and number - start + 1 > MAX_FUNCTION:
-                yield f"{path}:{start}: a function of {number - start + 1} lines; at most {MAX_FUNCTION}"
+            if start and (size := count_lines(lines[start - 1:number])) > MAX_FUNCTION:
+                yield f"{path}:{start}: a function of {size} lines; at most {MAX_FUNCTION}"
             start = None
         elif line.endswith(";") and re.match(r"^\S", line):
             start = None
@@ -191,6 +196,8 @@ PLANTED = {
 
 
 def self_test():
+    if found := list(check_sizes("a.h", "int f() {\n" + "  // why\n" * 300 + "}\n")):
+        return [f"comment lines were counted: {found}"]
     for path, (text, expected) in PLANTED.items():
         with tempfile.TemporaryDirectory() as root:
             for folder in ("plugins/a", "plugins/b", "plugins/consensus_raft/log", "kernel", "sdk", "cli", "tests"):

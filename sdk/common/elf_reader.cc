@@ -1,89 +1,75 @@
-#include "plugin/elf_reader.h"
+#include "grey/common/elf_reader.h"
 
 #include <elf.h>
 
 #include <algorithm>
 #include <cstring>
 
-namespace greyd {
+namespace grey {
 namespace {
 
-// Far above any real plugin, far below what would hurt.
+// Far above any real plugin.
 constexpr uint64_t kMaxSections = 4096;
 constexpr uint64_t kMaxNamesBytes = 1 << 20;
 constexpr uint64_t kMaxSymbolBytes = 16 << 20;
 
-#if defined(__x86_64__)
-constexpr uint16_t kMachine = EM_X86_64;
-constexpr char kMachineName[] = "x86-64";
-#elif defined(__aarch64__)
-constexpr uint16_t kMachine = EM_AARCH64;
-constexpr char kMachineName[] = "AArch64";
-#else
-#error "name this machine's ELF number here"
-#endif
-
-template <typename T>
-bool read_struct(ByteSource* source, uint64_t offset, T* out) {
-  return source->read(offset, {reinterpret_cast<uint8_t*>(out), sizeof(T)});
-}
-
-// The names that are looked for are shorter. Without a limit a file of a few MiB, whose names all
-// begin at the same place of one table, would become gigabytes.
+// Longer names are ignored. Otherwise a file of a few MiB whose names overlap could take gigabytes.
 constexpr uint64_t kMaxNameBytes = 64;
 
-// The terminated text at `at`; empty where there is none, or a longer one.
+// The null-terminated name at `at`; empty if it is missing or too long.
 std::string text_at(const std::vector<uint8_t>& table, uint64_t at) {
   if (at >= table.size()) return {};
   const auto begin = table.begin() + static_cast<ptrdiff_t>(at);
   const auto limit = begin + static_cast<ptrdiff_t>(std::min(kMaxNameBytes, table.size() - at));
   const auto end = std::find(begin, limit, uint8_t{0});
   if (end == limit) return {};
-  return std::string(begin, end);
+  return {begin, end};
 }
 
 std::string header_problem(const Elf64_Ehdr& header) {
   if (header.e_ident[EI_CLASS] != ELFCLASS64 || header.e_ident[EI_DATA] != ELFDATA2LSB) {
     return "is not a 64-bit little-endian ELF file";
   }
-  if (header.e_machine != kMachine) {
-    return std::string("is built for another architecture (ELF machine ") +
-           std::to_string(header.e_machine) + "), this greyd runs on " + kMachineName +
-           ": install the plugin's build for " + kMachineName;
-  }
   if (header.e_type != ET_DYN) return "is an ELF file but not a shared object";
   if (header.e_ident[EI_VERSION] != EV_CURRENT || header.e_version != EV_CURRENT) {
     return "is an ELF file of an unknown version";
   }
-  if (header.e_shoff == 0 || header.e_shnum == 0) {
-    return "has no section table (was it stripped?)";
-  }
+  if (header.e_shoff == 0) return "has no section table (was it stripped?)";
   if (header.e_shentsize != sizeof(Elf64_Shdr)) return "has sections of an unknown size";
-  if (header.e_shnum > kMaxSections) return "has too many sections";
   return {};
 }
 
 }  // namespace
 
-std::string ElfReader::open(ByteSource* source) {
-  source_ = source;
-  sections_.clear();
-  exported_.clear();
-  symbols_loaded_ = false;
+bool ElfReader::contains(uint64_t offset, uint64_t size) const {
+  return offset <= size_ && size <= size_ - offset;
+}
+
+bool ElfReader::read(uint64_t offset, void* out, uint64_t size) {
+  return contains(offset, size) && (size == 0 || read_(offset, {static_cast<uint8_t*>(out), size}));
+}
+
+std::string ElfReader::open() {
   uint8_t magic[SELFMAG];
-  if (!source->read(0, magic) || std::memcmp(magic, ELFMAG, SELFMAG) != 0) {
+  if (!read(0, magic, SELFMAG) || std::memcmp(magic, ELFMAG, SELFMAG) != 0) {
     return "is not an ELF file";
   }
-  Elf64_Ehdr header;
-  if (!read_struct(source, 0, &header)) return "is truncated in the ELF header";
+  Elf64_Ehdr header{};
+  if (!read(0, &header, sizeof(header))) return "is truncated in the ELF header";
   if (std::string problem = header_problem(header); !problem.empty()) return problem;
-  return read_sections(header.e_shoff, header.e_shnum, header.e_shstrndx);
+  machine_ = header.e_machine;
+  // With extended numbering, the first section holds the count and the index of the names.
+  Elf64_Shdr first{};
+  if (!read(header.e_shoff, &first, sizeof(first))) return "is truncated in its section table";
+  return read_sections(header.e_shoff, header.e_shnum != 0 ? header.e_shnum : first.sh_size,
+                       header.e_shstrndx != SHN_XINDEX ? header.e_shstrndx : first.sh_link);
 }
 
 std::string ElfReader::read_sections(uint64_t table_offset, uint64_t count, uint64_t names_index) {
+  if (count == 0) return "has no section table (was it stripped?)";
+  if (count > kMaxSections) return "has too many sections";
   std::vector<Elf64_Shdr> headers(count);
-  if (!source_->read(table_offset, {reinterpret_cast<uint8_t*>(headers.data()),
-                                    headers.size() * sizeof(Elf64_Shdr)})) {
+  if (!read(table_offset, headers.data(), count * sizeof(Elf64_Shdr))) {
     return "is truncated in its section table";
   }
   if (names_index >= count) return "has no section names";
@@ -111,11 +97,9 @@ std::string ElfReader::read_sections(uint64_t table_offset, uint64_t count, uint
 }
 
 bool ElfReader::read_all(const Section& section, std::vector<uint8_t>* out) {
-  if (section.offset > source_->size() || section.size > source_->size() - section.offset) {
-    return false;
-  }
+  if (!contains(section.offset, section.size)) return false;
   out->resize(section.size);
-  return source_->read(section.offset, *out);
+  return read(section.offset, out->data(), out->size());
 }
 
 std::vector<uint8_t> ElfReader::section(std::string_view name, uint64_t limit,
@@ -148,7 +132,7 @@ std::string ElfReader::load_symbols() {
     return "is truncated in its table of exported symbols";
   }
   for (size_t at = 0; at + sizeof(Elf64_Sym) <= symbols.size(); at += sizeof(Elf64_Sym)) {
-    Elf64_Sym symbol;
+    Elf64_Sym symbol{};
     std::memcpy(&symbol, symbols.data() + at, sizeof(symbol));
     const unsigned bind = ELF64_ST_BIND(symbol.st_info);
     const unsigned visibility = ELF64_ST_VISIBILITY(symbol.st_other);
@@ -175,4 +159,4 @@ bool ElfReader::exports(std::string_view symbol, std::string* problem) {
   return std::find(exported_.begin(), exported_.end(), symbol) != exported_.end();
 }
 
-}  // namespace greyd
+}  // namespace grey
