@@ -3,14 +3,17 @@ find_package(Boost 1.81 REQUIRED COMPONENTS json)
 grey_add_plugin(service_kv ENTRY plugin.cc
   SOURCES layout/control_state.cc layout/genesis_record.cc layout/gossip_ring.cc layout/placement.cc
           layout/settings.cc layout/slots.cc layout/topology.cc
+          runtime/component.cc runtime/peer_rpc.cc
           shard/command.cc shard/fence.cc shard/session_names.cc shard/session_table.cc shard/shard_clock.cc shard/snapshot.cc
-          shard/state_machine.cc shard/state_machine_sessions.cc shard/state_machine_time.cc shard/state_machine_txn.cc
+          shard/applied_clock.cc shard/apply_batch.cc shard/command_handlers.cc shard/due_scan.cc
+          shard/keyspace.cc shard/sessions.cc shard/state_machine.cc shard/txn_handler.cc
           shard/txn.cc shard/value_record.cc
-          request/forward_message.cc request/group_end.cc request/group_hold.cc request/group_read.cc request/group_route.cc request/group_write.cc
+          request/forward_message.cc request/group_end.cc request/group_route.cc request/group_write.cc
           request/key_gate.cc request/operation.cc request/range.cc request/report.cc request/router.cc
           request/router_forward.cc request/scan_page.cc request/served_clock.cc request/time_keeper.cc
-          request/corruption_marks.cc request/replica_health.cc
-          request/txn_job.cc request/write_order.cc
+          request/corruption_marks.cc request/engine_flusher.cc request/replica_health.cc
+          request/local_reader.cc request/request_counters.cc request/shard_replica.cc
+          request/txn_job.cc request/write_gate.cc request/write_order.cc
           control/control.cc control/control_query.cc control/control_reader.cc control/control_writer.cc
           control/control_group.cc control/gossip_keys.cc control/keeper.cc control/keepers.cc control/levels.cc
           control/membership.cc control/next_target.cc control/quorum_check.cc
@@ -27,6 +30,7 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           cluster/gatherer.cc cluster/genesis.cc cluster/genesis_message.cc cluster/genesis_store.cc
           cluster/group_sizes.cc cluster/known_members.cc cluster/job_view.cc cluster/cluster_verbs.cc cluster/cluster_verbs_jobs.cc
           cluster/cluster_verbs_members.cc cluster/node_readiness.cc cluster/observe.cc cluster/relay.cc cluster/scheduler.cc
+          cluster/cluster_operations.cc
           cluster/body_syntax.cc cluster/bootstrap_warning.cc cluster/split_guard.cc cluster/job_blockers.cc cluster/settings_notices.cc
           cluster/transfer_message.cc cluster/transfer_plan.cc cluster/transfers.cc cluster/unknown_members.cc
           recovery/apply_step.cc recovery/control_edits.cc recovery/local_survey.cc recovery/plan.cc
@@ -37,12 +41,13 @@ grey_add_plugin(service_kv ENTRY plugin.cc
 grey_add_test(service_kv_test
   SOURCES testing/placed_cluster.cc testing/placement_model.cc testing/testing.cc testing/testing_consensus.cc
           layout/control_state_test.cc layout/genesis_record_test.cc layout/placement_test.cc layout/slots_test.cc
+          runtime/peer_rpc_test.cc
           shard/command_test.cc shard/session_names_test.cc shard/session_table_test.cc
           shard/state_machine_sessions_test.cc shard/state_machine_test.cc shard/state_machine_time_test.cc
           shard/txn_test.cc
           shard/value_record_test.cc
           request/forward_message_test.cc request/key_gate_test.cc request/operation_test.cc request/range_test.cc
-          request/replay_gate_test.cc request/report_test.cc request/scan_page_test.cc
+          request/replay_gate_test.cc request/report_test.cc request/scan_page_test.cc request/write_gate_test.cc
           control/control_group_test.cc control/gossip_keys_test.cc control/keeper_test.cc
           control/membership_test.cc control/next_target_test.cc
           control/placement_draft_test.cc control/placement_model_test.cc control/placer_moves_test.cc

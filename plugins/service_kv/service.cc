@@ -2,11 +2,19 @@
 
 #include <utility>
 
+#include "backup/replica_checks.h"
+#include "cluster/admissions.h"
 #include "cluster/body_syntax.h"
+#include "cluster/cluster_operations.h"
 #include "cluster/documents.h"
 #include "cluster/genesis_store.h"
-#include "cluster/node_readiness.h"
+#include "cluster/introductions.h"
+#include "cluster/member_search.h"
+#include "cluster/scheduler.h"
 #include "cluster/settings_notices.h"
+#include "cluster/wiped_members.h"
+#include "recovery/recovery.h"
+#include "request/engine_flusher.h"
 #include "request/range.h"
 #include "request/txn_job.h"
 #include "shard/value_record.h"
@@ -14,9 +22,6 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint64_t kIdleTimerNs = 1'000'000'000;
-constexpr uint64_t kFlushBytes = 64 << 20;
-constexpr uint64_t kFlushNs = 30'000'000'000;
 constexpr uint64_t kTransferHoldNs = 600'000'000'000;
 constexpr uint64_t kWipedAfterNs = 60'000'000'000;
 constexpr uint64_t kVerifyNs = 7 * 24 * 3600 * uint64_t{1'000'000'000};
@@ -97,42 +102,47 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   for (auto& router : shared_.routers) {
     post(router->own_loop(), [listener = router.get()] { listener->listen(); });
   }
-  timer_ = Ref<Timer>::adopt(host()->loop(0)->make_timer(this));
-  timer_->arm(host()->loop(0)->now_ns() + kIdleTimerNs);
-  control_ = std::make_unique<Control>(
+  make_components();
+  host()->peers()->set_handler(kChannelService, this);
+  host()->metrics_hub()->add_refresher(this);
+  return expulsion_->start() ? ok_status() : genesis_->start(error);
+}
+
+void KvPlugin::make_components() {
+  ConfigView* config = host()->config();
+  rpc_ = std::make_unique<PeerRpc>(host());
+  shared_.rpc = rpc_.get();
+  components_ = std::make_unique<Components>(rpc_.get());
+  Components& parts = *components_;
+  parts.add<EngineFlusher>(&shared_, this);
+  control_ = parts.add<Control>(
       &shared_, [this](auto topology, auto replicas) { begin(topology, std::move(replicas)); },
       [this](const auto& topology) { set_topology(topology); });
-  split_guard_ = std::make_unique<SplitGuard>(host(), yaml_.peers);
-  genesis_ = std::make_unique<Genesis>(
-      host(), yaml_, [this](const GenesisRecord& record) { joined(record); }, split_guard_.get());
-  gatherer_ =
-      std::make_unique<Gatherer>(&shared_, yaml_, genesis_.get(), needed<Membership>(host()));
-  scheduler_ = std::make_unique<Scheduler>(&shared_, control_.get(), gatherer_.get());
-  cluster_verbs_ = std::make_unique<ClusterVerbs>(&shared_, control_.get(), scheduler_.get());
-  admissions_ = std::make_unique<Admissions>(&shared_, control_.get(), scheduler_.get());
-  introductions_ = std::make_unique<Introductions>(host(), control_.get(), yaml_.peers);
-  recovery_ =
-      std::make_unique<Recovery>(&shared_, control_.get(), introductions_->unknown_members());
-  wiped_members_ =
-      std::make_unique<WipedMembers>(&shared_, control_.get(), scheduler_.get(),
-                                     config->duration_ns("wiped_after", kWipedAfterNs));
-  member_search_ = std::make_unique<MemberSearch>(host(), yaml_.peers);
-  expulsion_ =
-      std::make_unique<Expulsion>(host(), [this](const std::string& why) { expelled(why); });
-  transfers_ = std::make_unique<Transfers>(&shared_, gatherer_.get(),
-                                           config->duration_ns("transfer_hold", kTransferHoldNs));
-  departure_ = std::make_unique<Departure>(
-      &shared_, gatherer_.get(),
-      [this](auto each, auto after) { on_every_loop(std::move(each), std::move(after)); });
-  backups_ = std::make_unique<Backups>(&shared_);
+  auto* split_guard = parts.add<SplitGuard>(host(), yaml_.peers);
+  genesis_ = parts.add<Genesis>(
+      host(), yaml_, [this](const GenesisRecord& record) { joined(record); }, split_guard);
+  gatherer_ = parts.add<Gatherer>(&shared_, yaml_, genesis_, needed<Membership>(host()));
+  backups_ = parts.add<Backups>(&shared_);
   shared_.fences = backups_->views();
-  checks_ = std::make_unique<ReplicaChecks>(&shared_, backups_->views(),
-                                            config->duration_ns("verify_period", kVerifyNs));
-  host()->peers()->set_handler(kChannelService, this);
-  handling_ = true;
-  host()->metrics_hub()->add_refresher(this);
-  refreshing_ = true;
-  return expulsion_->start() ? ok_status() : genesis_->start(error);
+  auto* transfers = parts.add<Transfers>(&shared_, gatherer_,
+                                         config->duration_ns("transfer_hold", kTransferHoldNs));
+  auto* checks = parts.add<ReplicaChecks>(&shared_, backups_->views(),
+                                          config->duration_ns("verify_period", kVerifyNs));
+  auto* scheduler = parts.add<Scheduler>(&shared_, control_, gatherer_);
+  auto* verbs = parts.add<ClusterVerbs>(&shared_, control_, scheduler);
+  parts.add<Admissions>(&shared_, control_, scheduler);
+  auto* introductions = parts.add<Introductions>(host(), control_, yaml_.peers);
+  auto* recovery = parts.add<Recovery>(&shared_, control_, introductions->unknown_members());
+  parts.add<WipedMembers>(&shared_, control_, scheduler,
+                          config->duration_ns("wiped_after", kWipedAfterNs));
+  parts.add<MemberSearch>(host(), yaml_.peers);
+  expulsion_ = parts.add<Expulsion>(host(), [this](const std::string& why) { expelled(why); });
+  departure_ = parts.add<Departure>(&shared_, gatherer_, [this](auto each, auto after) {
+    on_every_loop(std::move(each), std::move(after));
+  });
+  add_cluster_documents(gatherer_, checks, &operations_.documents);
+  add_cluster_actions(verbs, transfers, checks, &operations_.actions);
+  recovery->add_actions(&operations_.actions);
 }
 
 void KvPlugin::make_instruments() {
@@ -165,6 +175,7 @@ void KvPlugin::joined(const GenesisRecord& record) {
   Identity identity{};
   identity.struct_size = sizeof(identity);
   host()->identity(&identity);
+  rpc_->set_own_number(identity.number);
   control_->start(record, identity.number,
                   host()->config()->duration_ns("consensus.election_timeout", 1'000'000'000));
 }
@@ -190,20 +201,7 @@ void KvPlugin::serve(const Topology& topology) {
 }
 
 void KvPlugin::set_topology(const std::shared_ptr<const Topology>& topology) {
-  split_guard_->set_topology(topology);
-  gatherer_->set_topology(topology);
-  backups_->set_topology(topology);
-  if (topology->knows_placement()) {  // until then these refuse requests, as during startup
-    transfers_->set_topology(topology);
-    checks_->set_topology(topology);
-  }
-  scheduler_->set_topology(topology);
-  cluster_verbs_->set_topology(topology);
-  recovery_->set_topology(topology);
-  admissions_->set_topology(topology);
-  introductions_->set_topology(topology);
-  wiped_members_->set_topology(topology);
-  member_search_->set_topology(topology);
+  components_->set_topology(topology);
   if (!grown_ && topology->record.members.size() == 1 && topology->control->members.size() > 1) {
     grown_ = submit(host()->workers(), [files = host()->files()] { note_growth(files); });
   }
@@ -216,11 +214,7 @@ void KvPlugin::set_topology(const std::shared_ptr<const Topology>& topology) {
 void KvPlugin::expelled(const std::string& why) {
   ready_ = false;
   shared_.draining = true;
-  gatherer_->set_expelled(why);
-  cluster_verbs_->set_expelled(why);
-  member_search_->stop();
-  introductions_->stop();
-  control_->leave();
+  components_->set_expelled(why);
   on_every_loop([](Router* router) { router->leave(); }, [] {});
 }
 
@@ -261,44 +255,11 @@ void KvPlugin::on_message(uint32_t from, uint32_t route, const BufferRef* payloa
 bool KvPlugin::handle(uint32_t from, uint32_t loop, const BufferRef* payload,
                       const PeerInfo* info) {
   if (payload->size < 2 || from == 0) return false;
-  switch (static_cast<MessageType>(payload->data[0])) {
-    case MessageType::genesis_state:
-    case MessageType::genesis_offer:
-    case MessageType::genesis_accept:
-    case MessageType::genesis_commit:
-    case MessageType::invitation:
-      return loop == 0 && genesis_->on_message(from, info, view_of(*payload));
-    case MessageType::members_request:
-    case MessageType::members_reply:
-      return loop == 0 && introductions_->on_message(from, info, view_of(*payload));
-    case MessageType::forward_requests:
-    case MessageType::forward_replies:
-      return shared_.routers[loop]->on_message(from, payload);
-    case MessageType::report_request:
-    case MessageType::report_reply:
-      return loop == 0 && gatherer_->on_message(from, view_of(*payload));
-    case MessageType::transfer_orders:
-    case MessageType::transfer_results:
-      return loop == 0 && transfers_->on_message(from, view_of(*payload));
-    case MessageType::verb_request:
-    case MessageType::verb_reply:
-      return loop == 0 && cluster_verbs_->on_message(from, view_of(*payload));
-    case MessageType::survey_request:
-    case MessageType::survey_reply:
-      return loop == 0 && recovery_->on_message(from, view_of(*payload));
-    case MessageType::view_page_request:
-    case MessageType::view_page_reply:
-    case MessageType::view_lease:
-    case MessageType::stale_request:
-    case MessageType::stale_offer:
-      return loop == 0 && backups_->on_message(from, view_of(*payload));
-    case MessageType::view_digest_request:
-    case MessageType::view_digest_reply:
-    case MessageType::refill:
-      return loop == 0 && checks_->on_message(from, view_of(*payload));
-    default:
-      return false;
+  const auto type = static_cast<MessageType>(payload->data[0]);
+  if (type == MessageType::forward_requests || type == MessageType::forward_replies) {
+    return shared_.routers[loop]->on_message(from, payload);
   }
+  return loop == 0 && rpc_->on_message({from, info, view_of(*payload)});
 }
 
 void KvPlugin::refresh() noexcept {
@@ -306,35 +267,6 @@ void KvPlugin::refresh() noexcept {
   statistics.struct_size = sizeof(statistics);
   shared_.storage->statistics(&statistics);
   used_bytes_->set(static_cast<double>(statistics.used_bytes));
-}
-
-void KvPlugin::run() noexcept {
-  if (stopping_) return;
-  flush_engine();
-  timer_->arm(host()->loop(0)->now_ns() + kIdleTimerNs);
-}
-
-// Now and then everything is made durable, so that the consensus log can be cut.
-void KvPlugin::flush_engine() {
-  const uint64_t now_ns = host()->loop(0)->now_ns();
-  const uint64_t bytes = shared_.unflushed_bytes.load();
-  if (flushing_ || bytes == 0) return;
-  if (bytes - refused_bytes_ < kFlushBytes && now_ns - last_flush_ns_ < kFlushNs) return;
-  flushing_ = true;
-  last_flush_ns_ = now_ns;
-  retain();
-  shared_.storage->submit_flush(
-      host()->loop(0), completion([this, bytes](Status status) {
-        const auto self = Ref<KvPlugin>::adopt(this);
-        flushing_ = false;
-        refused_bytes_ = status.ok() ? 0 : bytes;
-        if (status.ok()) {
-          shared_.unflushed_bytes -= bytes;
-          return;
-        }
-        log_line(host(), LogLevel::warning,
-                 "the storage engine could not be flushed: ", describe(status));
-      }));
 }
 
 void KvPlugin::drain(Completion* done) noexcept {
@@ -347,36 +279,22 @@ void KvPlugin::stop(Completion* done) noexcept {
   stopping_ = true;
   ready_ = false;
   shared_.draining = true;
-  timer_ = {};
-  if (handling_) host()->peers()->set_handler(kChannelService, nullptr);
-  if (refreshing_) host()->metrics_hub()->remove_refresher(this);
-  if (genesis_) genesis_->stop();
-  if (split_guard_) split_guard_->stop();
-  if (expulsion_) expulsion_->stop();
-  if (member_search_) member_search_->stop();
-  if (departure_) departure_->stop();
-  if (transfers_) transfers_->stop();
-  if (cluster_verbs_) cluster_verbs_->stop();
-  if (recovery_) recovery_->stop();
-  if (introductions_) introductions_->stop();
-  if (gatherer_) gatherer_->stop();
-  if (shared_.routers.empty()) return done->complete(ok_status());
-  auto missing = std::make_shared<uint32_t>(host()->loop_count() + 6);
-  const auto ended = [this, missing, done](Status) {
-    post(host()->loop(0), [this, missing, done] {
-      if (--*missing == 0) finish_stop(done);
+  if (!components_) return done->complete(ok_status());
+  host()->peers()->set_handler(kChannelService, nullptr);
+  host()->metrics_hub()->remove_refresher(this);
+  rpc_->stop();
+  // Each router, and the components together.
+  auto running = std::make_shared<size_t>(shared_.routers.size() + 1);
+  const auto stopped = [this, running, done] {
+    post(host()->loop(0), [this, running, done] {
+      if (--*running == 0) finish_stop(done);
     });
   };
-  control_->stop(completion(ended));
-  scheduler_->stop([ended] { ended(ok_status()); });
-  admissions_->stop([ended] { ended(ok_status()); });
-  wiped_members_->stop([ended] { ended(ok_status()); });
-  backups_->stop(completion(ended));
-  checks_->stop(completion(ended));
+  components_->stop(stopped);
   for (auto& router : shared_.routers) {
-    post(router->own_loop(), [this, one = router.get(), ended] {
+    post(router->own_loop(), [this, one = router.get(), stopped] {
       backups_->views()->stop(one->own_loop());
-      one->stop(completion(ended));
+      one->stop(completion([stopped](Status) { stopped(); }));
     });
   }
 }
@@ -390,22 +308,8 @@ void KvPlugin::finish_stop(Completion* done) {
   };
   const auto end = [this, done] {
     shared_.routers.clear();
-    introductions_.reset();
-    expulsion_.reset();
-    member_search_.reset();
-    wiped_members_.reset();
-    admissions_.reset();
-    recovery_.reset();
-    cluster_verbs_.reset();
-    scheduler_.reset();
-    control_.reset();
-    checks_.reset();
-    backups_.reset();
-    departure_.reset();
-    transfers_.reset();
-    gatherer_.reset();
-    genesis_.reset();
-    split_guard_.reset();
+    components_.reset();
+    rpc_.reset();
     done->complete(ok_status());
   };
   on_every_loop(nothing, [this, nothing, destroy, end] {
@@ -429,56 +333,37 @@ void KvPlugin::KvFace::submit_range(Loop* loop, const KvRangeRequest* request,
 }
 
 void KvPlugin::KvFace::document(Loop* loop, const char* name, KvDocumentDone* done) noexcept {
-  KvPlugin* plugin = plugin_;
-  post(plugin->host()->loop(0),
-       [plugin, wanted = std::string(name), answer = answer_on(loop, done)] {
-         if (plugin->stopping_ || !plugin->gatherer_) {  // the latter after a failed start
-           answer(error_document(503, "starting", "this node is shutting down", true));
-           return;
-         }
-         if (wanted == "cluster/verify") return answer({200, plugin->checks_->json()});
-         if (wanted == "readyz/node") {
-           return plugin->gatherer_->gather_locally(
-               [answer](const ClusterView& view) { answer(node_ready_document(view)); });
-         }
-         plugin->gatherer_->gather(
-             [answer, wanted](const ClusterView& view) { answer(make_document(wanted, view)); });
-       });
+  const AdminTable& documents = plugin_->operations_.documents;
+  if (const auto found = documents.find(name); found != documents.end()) {
+    return plugin_->administer(found->second, {name, "", 0}, loop, done);
+  }
+  answer_on(loop, done)(documents.empty()  // after a failed start
+                            ? error_document(503, "starting", "this node is shutting down", true)
+                            : error_document(404, "not_found", "no such document", false));
 }
 
 void KvPlugin::KvFace::act(Loop* loop, const char* name, ByteView arguments, uint64_t deadline_ns,
                            KvDocumentDone* done) noexcept {
-  KvPlugin* plugin = plugin_;
-  const auto answer = answer_on(loop, done);
-  const std::string wanted = name;
-  if (wanted != "transfer" && wanted != "verify" && !ClusterVerbs::knows(wanted) &&
-      !Recovery::knows(wanted)) {
-    const std::string text =
-        std::string("this version does not implement the operation \"") + name + "\"";
-    answer(error_document(501, "not_implemented", text, false));
-    return;
+  const AdminTable& actions = plugin_->operations_.actions;
+  if (const auto found = actions.find(name); found != actions.end()) {
+    return plugin_->administer(found->second, {name, string_of(arguments), deadline_ns}, loop,
+                               done);
   }
-  post(plugin->host()->loop(0), [plugin, wanted, body = string_of(arguments), deadline_ns, answer] {
-    if (plugin->stopping_) {
-      answer(error_document(503, "starting", "this node is shutting down", true));
-      return;
-    }
-    if (auto refusal = check_body_syntax(wanted, body)) return answer(std::move(*refusal));
-    if (wanted == "transfer") {
-      return plugin->transfers_->request(view_of(body), deadline_ns, answer);
-    }
-    if (Recovery::knows(wanted)) {
-      return plugin->recovery_->request({wanted, body, deadline_ns}, answer);
-    }
-    if (ClusterVerbs::knows(wanted)) {
-      return plugin->cluster_verbs_->request({wanted, body, deadline_ns}, answer);
-    }
-    if (!plugin->checks_->begin()) {
-      return answer(
-          error_document(503, "starting", "this node has not joined a cluster yet", true));
-    }
-    answer({200, plugin->checks_->json()});
-  });
+  const std::string text =
+      std::string("this version does not implement the operation \"") + name + "\"";
+  answer_on(loop, done)(error_document(501, "not_implemented", text, false));
+}
+
+void KvPlugin::administer(const AdminOperation& operation, VerbRequest request, Loop* loop,
+                          KvDocumentDone* done) {
+  post(host()->loop(0),
+       [this, &operation, request = std::move(request), answer = answer_on(loop, done)] {
+         if (stopping_)
+           return answer(error_document(503, "starting", "this node is shutting down", true));
+         if (auto refusal = check_body_syntax(request.name, request.body))
+           return answer(std::move(*refusal));
+         operation.run(request, answer);
+       });
 }
 
 }  // namespace grey::kv

@@ -7,19 +7,12 @@
 #include <string>
 
 #include "backup/backup_face.h"
-#include "backup/replica_checks.h"
 #include "backup/restore.h"
-#include "cluster/admissions.h"
-#include "cluster/cluster_verbs.h"
+#include "cluster/admin_operations.h"
 #include "cluster/departure.h"
 #include "cluster/expulsion.h"
 #include "cluster/gatherer.h"
 #include "cluster/genesis.h"
-#include "cluster/introductions.h"
-#include "cluster/member_search.h"
-#include "cluster/scheduler.h"
-#include "cluster/transfers.h"
-#include "cluster/wiped_members.h"
 #include "control/control.h"
 #include "grey/draft/kv_backup.h"
 #include "grey/draft/kv_txn.h"
@@ -27,17 +20,15 @@
 #include "grey/draft/service.h"
 #include "grey/glue/plugin.h"
 #include "grey/kv.h"
-#include "recovery/recovery.h"
 #include "request/router.h"
+#include "runtime/component.h"
+#include "runtime/peer_rpc.h"
 #include "upkeep/accepted_loss.h"
 #include "upkeep/record_upkeep.h"
 
 namespace grey::kv {
 
-class KvPlugin final : public PluginBase,
-                       private PeerHandler,
-                       private MetricRefresher,
-                       private Task {
+class KvPlugin final : public PluginBase, private PeerHandler, private MetricRefresher {
  public:
   explicit KvPlugin(Host* host);
 
@@ -85,15 +76,16 @@ class KvPlugin final : public PluginBase,
                   const PeerInfo* info) noexcept override;
   bool handle(uint32_t from, uint32_t loop, const BufferRef* payload, const PeerInfo* info);
   void refresh() noexcept override;  // metrics
-  void run() noexcept override;      // the timer on loop 0
 
   void make_instruments();
+  void make_components();
   void joined(const GenesisRecord& record);
   void begin(std::shared_ptr<const Topology> topology, Control::ReplicasAtStart replicas);
   void serve(const Topology& topology);
   void set_topology(const std::shared_ptr<const Topology>& topology);
   void expelled(const std::string& why);
-  void flush_engine();
+  void administer(const AdminOperation& operation, VerbRequest request, Loop* loop,
+                  KvDocumentDone* done);
   // Runs on every loop, then `after` on loop 0.
   void on_every_loop(std::function<void(Router*)> each, std::function<void()> after);
   void finish_stop(Completion* done);
@@ -106,36 +98,22 @@ class KvPlugin final : public PluginBase,
   AcceptedLoss loss_;
   RouterShared shared_;
   ClusterSettings yaml_;
-  std::unique_ptr<SplitGuard> split_guard_;
-  std::unique_ptr<Genesis> genesis_;
-  std::unique_ptr<Control> control_;
-  std::unique_ptr<Gatherer> gatherer_;
-  std::unique_ptr<Scheduler> scheduler_;
-  std::unique_ptr<ClusterVerbs> cluster_verbs_;
-  std::unique_ptr<Recovery> recovery_;
-  std::unique_ptr<Introductions> introductions_;
-  std::unique_ptr<Admissions> admissions_;
-  std::unique_ptr<WipedMembers> wiped_members_;
-  std::unique_ptr<MemberSearch> member_search_;
-  std::unique_ptr<Expulsion> expulsion_;
-  std::unique_ptr<Transfers> transfers_;
-  std::unique_ptr<Departure> departure_;
-  std::unique_ptr<Backups> backups_;
+  std::unique_ptr<PeerRpc> rpc_;
+  std::unique_ptr<Components> components_;
+  // Those of the components that the plugin calls itself; null until start().
+  Control* control_ = nullptr;
+  Genesis* genesis_ = nullptr;
+  Gatherer* gatherer_ = nullptr;
+  Expulsion* expulsion_ = nullptr;
+  Departure* departure_ = nullptr;
+  Backups* backups_ = nullptr;
   BackupFace backup_face_{this, &backups_};
-  std::unique_ptr<ReplicaChecks> checks_;
+  AdminOperations operations_;
   std::atomic<bool> ready_{false};
   bool stopping_ = false;
   bool grown_ = false;  // and said so on disk, see note_growth()
-  Ref<Timer> timer_;
-  uint64_t last_flush_ns_ = 0;
-  // Of the unflushed bytes those that the last flush did not take: they wait for their time, since
-  // asking for them at every turn of the timer makes no room.
-  uint64_t refused_bytes_ = 0;
-  bool flushing_ = false;
   std::atomic<uint64_t> malformed_logged_ns_{0};
   Ref<Instrument> used_bytes_;
-  bool refreshing_ = false;
-  bool handling_ = false;
 };
 
 }  // namespace grey::kv

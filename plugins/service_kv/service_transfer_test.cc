@@ -1,4 +1,5 @@
 // Transfers of leadership on request, as whole nodes do them.
+#include "cluster/transfer_message.h"
 #include "layout/placement.h"
 #include "testing/service_fixture.h"
 

@@ -69,8 +69,8 @@ grey_add_sim_mutant(mints_twice service_kv/cluster/genesis.cc "if (!saving_) sav
 # Whoever has a certificate of the authority may speak as any node.
 grey_add_sim_mutant(compares_no_names ../kernel/peers/certificate_refusal.cc
   "if (grey::credentials::stands_for(names, {node_id, host}, peer_names))" "if (true)")
-grey_add_sim_mutant(forgets_sessions service_kv/shard/state_machine_sessions.cc
-  "keep_session(tag.client, &session);" "")
+grey_add_sim_mutant(forgets_sessions service_kv/shard/sessions.cc
+  "store(tag.client, &client);" "")
 # How members come and go: a group's leader acts on the targets that happen to be at hand.
 grey_add_sim_mutant(trusts_old_targets service_kv/control/keepers.cc
   "if (!terms.empty() && !query_.under_way()) {" "act(terms); if (false) {")

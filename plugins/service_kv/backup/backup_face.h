@@ -3,7 +3,6 @@
 #define GREY_SERVICE_KV_BACKUP_FACE_H_
 
 #include <cstring>
-#include <memory>
 
 #include "backup/backups.h"
 #include "grey/draft/kv_stale_backup.h"
@@ -15,7 +14,7 @@ namespace grey::kv {
 template <typename Interface, KvConsistency kConsistency>
 class BackupOpener : public InterfaceOf<Interface> {
  public:
-  BackupOpener(Object* plugin, const std::unique_ptr<Backups>* backups)
+  BackupOpener(Object* plugin, Backups* const* backups)
       : InterfaceOf<Interface>(plugin), backups_(backups) {}
   KvBackup* open(Loop* loop, KvBackupSink* sink) noexcept override {
     return (*backups_)->open(loop, kConsistency, sink);
@@ -25,12 +24,12 @@ class BackupOpener : public InterfaceOf<Interface> {
   ~BackupOpener() = default;
 
  private:
-  const std::unique_ptr<Backups>* backups_;
+  Backups* const* backups_;
 };
 
 class BackupFace final : public BackupOpener<KvBackups, KvConsistency::linearizable> {
  public:
-  BackupFace(Object* plugin, const std::unique_ptr<Backups>* backups)
+  BackupFace(Object* plugin, Backups* const* backups)
       : BackupOpener(plugin, backups), stale_(plugin, backups) {}
 
   Object* query(const char* interface_id) noexcept override {

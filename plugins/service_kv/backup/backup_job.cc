@@ -27,16 +27,16 @@ constexpr uint64_t kRetryGapNs = 500'000'000;
 
 }  // namespace
 
-BackupJob::BackupJob(Host* host, Router* router, BackupHost* backups,
+BackupJob::BackupJob(Host* host, Router* router, PeerRpc* rpc, BackupHost* backups,
                      std::shared_ptr<const Topology> topology, Deliver deliver, Ended ended)
     : host_(host),
       router_(router),
+      rpc_(rpc),
       backups_(backups),
       topology_(std::move(topology)),
       deliver_(std::move(deliver)),
       ended_(std::move(ended)),
       shards_(topology_->shards()),
-      next_id_(host->random()->next()),
       hold_ns_(kFirstHoldNs) {}
 
 void BackupJob::start(KvConsistency consistency) {
@@ -166,32 +166,38 @@ void BackupJob::ask_more() {
   for (uint32_t shard = first_open_; shard < shards_.size(); ++shard) {
     if (asked_ + ready_.size() >= kPartsAhead) return;
     const Shard& each = shards_[shard];
-    if (!each.done && each.asked == 0 && each.not_before_ns <= now_ns) ask(shard);
+    if (!each.done && !each.call && each.not_before_ns <= now_ns) ask(shard);
     if (over_) return;
   }
 }
 
 void BackupJob::ask(uint32_t shard) {
   Shard& each = shards_[shard];
-  each.asked = next_id_++;
-  each.asked_ns = host_->loop(0)->now_ns();
-  if (each.failing_since_ns != 0 && each.asked_ns > each.failed_ns + kRetryGapNs) {
-    each.failing_since_ns += each.asked_ns - each.failed_ns - kRetryGapNs;
+  const uint64_t now_ns = host_->loop(0)->now_ns();
+  if (each.failing_since_ns != 0 && now_ns > each.failed_ns + kRetryGapNs) {
+    each.failing_since_ns += now_ns - each.failed_ns - kRetryGapNs;
   }
+  const auto encode = [&](uint64_t id) {
+    return encode_view_page_request({id, fence_, group_of_shard(shard), each.after});
+  };
+  const auto replied = [this, shard](ByteView reply) {
+    uint64_t id = 0;
+    ViewPage received;
+    if (!decode_view_page_reply(reply, &id, &received)) return false;
+    page(shard, std::move(received));
+    return true;
+  };
+  const auto lost = [this, shard](RpcFailure) {
+    page(shard, {ViewPageStatus::missing, false, {}, {}});
+  };
+  each.call = rpc_->call({each.nodes[each.replica % each.nodes.size()],
+                          MessageType::view_page_reply, now_ns + kAnswerNs, encode, replied, lost});
+  if (!each.call) return failed(shard, ViewPageStatus::missing);
   ++asked_;
-  const uint32_t node = each.nodes[each.replica % each.nodes.size()];
-  if (backups_->ask_page(node, {each.asked, fence_, group_of_shard(shard), each.after})) return;
-  each.asked = 0;
-  --asked_;
-  failed(shard, ViewPageStatus::missing);
 }
 
-bool BackupJob::page(uint64_t id, ViewPage page) {
-  const auto found = std::find_if(shards_.begin(), shards_.end(),
-                                  [id](const Shard& shard) { return shard.asked == id; });
-  if (over_ || id == 0 || found == shards_.end()) return false;
-  const auto shard = static_cast<uint32_t>(found - shards_.begin());
-  found->asked = 0;
+void BackupJob::page(uint32_t shard, ViewPage page) {
+  shards_[shard].call = nullptr;
   --asked_;
   if (page.status == ViewPageStatus::ok) {
     take(shard, std::move(page));
@@ -199,7 +205,6 @@ bool BackupJob::page(uint64_t id, ViewPage page) {
     failed(shard, page.status);
   }
   ask_more();
-  return true;
 }
 
 void BackupJob::take(uint32_t shard, ViewPage page) {
@@ -269,13 +274,6 @@ void BackupJob::tick() {
     backups_->lease(fence_, FrozenViews::kLeaseNs);
   }
   if (!reading_) return survey();
-  for (uint32_t shard = first_open_; shard < shards_.size() && !over_; ++shard) {
-    Shard& each = shards_[shard];
-    if (each.asked == 0 || now_ns - each.asked_ns < kAnswerNs) continue;
-    each.asked = 0;
-    --asked_;
-    failed(shard, ViewPageStatus::missing);
-  }
   ask_more();
 }
 
@@ -283,6 +281,7 @@ void BackupJob::end(KvCode code, const std::string& why) {
   if (over_) return;
   over_ = true;
   ready_.clear();
+  for (Shard& shard : shards_) shard.call = nullptr;
   if (reading_ || survey_) backups_->lease(fence_, 0);
   ended_(code, why);
 }

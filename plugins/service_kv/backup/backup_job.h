@@ -15,16 +15,15 @@
 #include "backup/view_message.h"
 #include "grey/backup/writer.h"
 #include "layout/topology.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
 // What a job asks for. On loop 0.
 class BackupHost {
  public:
-  // Asks `node`, which may be this one, for a page; page() of the job tells. False: it cannot be
-  // asked now.
-  virtual bool ask_page(uint32_t node, const ViewPageRequest& request) = 0;
-  // Likewise for its share in a stale backup; the response goes to offered().
+  // Asks `node`, which may be this one, for its share in a stale backup; the response goes to
+  // offered(). False: it cannot be asked now.
   virtual bool ask_offer(uint32_t node, const FenceId& backup) = 0;
   virtual void lease(const FenceId& fence, uint64_t duration_ns) = 0;
 
@@ -39,15 +38,13 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   using Ended = std::function<void(KvCode code, std::string message)>;
 
   // `deliver` once for each next(), or `ended`, which is the last call.
-  BackupJob(Host* host, Router* router, BackupHost* backups,
+  BackupJob(Host* host, Router* router, PeerRpc* rpc, BackupHost* backups,
             std::shared_ptr<const Topology> topology, Deliver deliver, Ended ended);
 
   void start(KvConsistency consistency);
   void next();
-  // The answer to the page request `id`. False: it is none of this job's.
-  bool page(uint64_t id, ViewPage page);
   void offered(uint32_t node, const StaleOffer& offer);
-  // About once a second: asks again what failed or is not answered, and keeps the views.
+  // About once a second: asks again what failed, and keeps the views.
   void tick();
   // Ends it and calls `ended`, unless it is over already.
   void end(KvCode code, const std::string& why);
@@ -59,8 +56,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
     backup::Totals totals;        // so far
     std::vector<uint32_t> nodes;  // that have its view
     size_t replica = 0;           // that is asked, in the order of `nodes`
-    uint64_t asked = 0;           // id of the request that is under way
-    uint64_t asked_ns = 0;
+    PeerRpc::Call call;           // for the next page
     uint64_t failing_since_ns = 0;  // 0: it is not
     uint64_t failed_ns = 0;         // most recently
     uint64_t not_before_ns = 0;
@@ -73,6 +69,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   void begin_file(backup::Heading heading);
   void ask_more();
   void ask(uint32_t shard);
+  void page(uint32_t shard, ViewPage page);
   void take(uint32_t shard, ViewPage page);
   void failed(uint32_t shard, ViewPageStatus status);
   void finish_shard(uint32_t shard);
@@ -81,6 +78,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
 
   Host* host_;
   Router* router_;
+  PeerRpc* rpc_;
   BackupHost* backups_;
   std::shared_ptr<const Topology> topology_;
   Deliver deliver_;
@@ -91,7 +89,6 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   std::vector<Shard> shards_;
   uint32_t first_open_ = 0;  // all shards before it are done
   uint32_t asked_ = 0;       // pages
-  uint64_t next_id_;
   backup::Totals totals_;
   std::deque<Buffer> ready_;
   uint64_t leased_ns_ = 0;

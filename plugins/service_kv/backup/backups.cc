@@ -70,8 +70,8 @@ Backups::Backups(RouterShared* shared)
       "Unix time of the last successful backup through this node; 0 if none since startup.", "");
 }
 
-void Backups::set_topology(std::shared_ptr<const Topology> topology) {
-  topology_ = std::move(topology);
+void Backups::set_topology(const std::shared_ptr<const Topology>& topology) {
+  topology_ = topology;
   if (topology_->record.settings.restored.begin_index != 0) forget_restore();
 }
 
@@ -90,7 +90,7 @@ void Backups::forget_restore() {
 }
 
 void Backups::let_go() {
-  if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, nullptr)->complete(ok_status());
+  if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, [] {})();
 }
 
 KvBackup* Backups::open(Loop* loop, KvConsistency consistency, KvBackupSink* sink) {
@@ -118,8 +118,8 @@ void Backups::begin(const std::shared_ptr<Line>& line, KvConsistency consistency
     });
   };
   line->job = std::make_shared<BackupJob>(
-      host_, shared_->routers[0].get(), static_cast<BackupHost*>(this), topology_, deliver,
-      [this, line](KvCode code, std::string why) { ended(line, code, std::move(why)); });
+      host_, shared_->routers[0].get(), shared_->rpc, static_cast<BackupHost*>(this), topology_,
+      deliver, [this, line](KvCode code, std::string why) { ended(line, code, std::move(why)); });
   jobs_.push_back(line->job);
   line->job->start(consistency);
   timer_->arm(loop_->now_ns() + kJobTickNs);
@@ -147,27 +147,12 @@ void Backups::run() noexcept {
   if (!jobs_.empty()) timer_->arm(loop_->now_ns() + kJobTickNs);
 }
 
-bool Backups::ask_page(uint32_t node, const ViewPageRequest& request) {
-  if (node == topology_->own_number) {
-    read_page(request, [this, id = request.id](const ViewPage& page) { arrived(id, page); });
-    return true;
-  }
-  return send(node, encode_view_page_request(request));
-}
-
 bool Backups::ask_offer(uint32_t node, const FenceId& backup) {
-  if (node != topology_->own_number) return send(node, encode_stale_request(backup));
-  offered(node, stale_views_.poll(backup, topology_->groups()));
-  return true;
+  return shared_->rpc->send(node, encode_stale_request(backup));
 }
 
 void Backups::offered(uint32_t node, const StaleOffer& offer) {
   for (const auto& job : jobs_) job->offered(node, offer);
-}
-
-bool Backups::send(uint32_t node, const std::string& message) {
-  const ByteView part = view_of(message);
-  return host_->peers()->send(node, kChannelService, 0, &part, 1).ok();
 }
 
 void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> done) {
@@ -182,7 +167,7 @@ void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> d
   post(home, [this, home, answer = std::move(answer), wanted = std::move(request)] {
     const FencedView* kept = views_.find(wanted.group, wanted.fence);
     if (!kept) return answer({ViewPageStatus::missing, false, {}, {}});
-    ReplicaHealth* health = &shared_->routers[home->index()]->route(wanted.group)->health();
+    ReplicaHealth* health = &shared_->routers[home->index()]->replica(wanted.group)->health();
     if (health->state() == RebuildState::rebuilding || (health->outvoted() && !kept->stale)) {
       return answer({ViewPageStatus::failed, false, {}, {}});
     }
@@ -194,63 +179,51 @@ void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> d
   });
 }
 
-void Backups::arrived(uint64_t id, const ViewPage& page) {
-  const auto jobs = jobs_;
-  for (const auto& job : jobs) {
-    if (job->page(id, page)) return;
-  }
-}
-
 void Backups::lease(const FenceId& fence, uint64_t duration_ns) {
   views_.lease_everywhere(fence, duration_ns, *topology_);
 }
 
-bool Backups::on_message(uint32_t from, ByteView message) {
-  switch (static_cast<MessageType>(message.data[0])) {
-    case MessageType::view_page_request: {
-      ViewPageRequest request;
-      if (!decode_view_page_request(message, &request)) return false;
-      if (!topology_ || stop_done_) return true;
-      if (request.group == kControlGroup || request.group >= topology_->groups()) return false;
-      read_page(request, [this, from, id = request.id](const ViewPage& page) {
-        send(from, encode_view_page_reply(id, page));  // lost: asked again
-      });
-      return true;
-    }
-    case MessageType::view_page_reply: {
-      uint64_t id = 0;
-      ViewPage page;
-      if (!decode_view_page_reply(message, &id, &page)) return false;
-      arrived(id, page);
-      return true;
-    }
-    case MessageType::stale_request: {
-      FenceId backup{};
-      if (!decode_stale_request(message, &backup)) return false;
-      if (topology_) send(from, encode_stale_offer(stale_views_.poll(backup, topology_->groups())));
-      return true;
-    }
-    case MessageType::stale_offer: {
-      StaleOffer offer;
-      if (!decode_stale_offer(message, &offer)) return false;
-      offered(from, offer);
-      return true;
-    }
-    default: {
-      FenceId fence{};
-      uint64_t duration_ns = 0;
-      if (!decode_view_lease(message, &fence, &duration_ns)) return false;
-      views_.lease(fence, std::min(duration_ns, FrozenViews::kLeaseNs));
-      return true;
-    }
-  }
+void Backups::listen(PeerRpc* rpc) {
+  rpc->listen(MessageType::view_page_request,
+              [this](const PeerMessage& message) { return on_page_request(message); });
+  rpc->listen(MessageType::stale_request, [this, rpc](const PeerMessage& message) {
+    FenceId backup{};
+    if (!decode_stale_request(message.bytes, &backup)) return false;
+    if (!topology_) return true;
+    rpc->send(message.from, encode_stale_offer(stale_views_.poll(backup, topology_->groups())));
+    return true;
+  });
+  rpc->listen(MessageType::stale_offer, [this](const PeerMessage& message) {
+    StaleOffer offer;
+    if (!decode_stale_offer(message.bytes, &offer)) return false;
+    offered(message.from, offer);
+    return true;
+  });
+  rpc->listen(MessageType::view_lease, [this](const PeerMessage& message) {
+    FenceId fence{};
+    uint64_t duration_ns = 0;
+    if (!decode_view_lease(message.bytes, &fence, &duration_ns)) return false;
+    views_.lease(fence, std::min(duration_ns, FrozenViews::kLeaseNs));
+    return true;
+  });
 }
 
-void Backups::stop(Completion* done) {
+bool Backups::on_page_request(const PeerMessage& message) {
+  ViewPageRequest request;
+  if (!decode_view_page_request(message.bytes, &request)) return false;
+  if (!topology_ || stop_done_) return true;
+  if (request.group == kControlGroup || request.group >= topology_->groups()) return false;
+  read_page(request, [this, from = message.from, id = request.id](const ViewPage& page) {
+    shared_->rpc->send(from, encode_view_page_reply(id, page));  // lost: asked again
+  });
+  return true;
+}
+
+void Backups::stop(Stopped stopped) {
   const auto jobs = std::exchange(jobs_, {});
   for (const auto& job : jobs) job->end(KvCode::starting, "this node is shutting down");
   timer_ = {};
-  stop_done_ = done;
+  stop_done_ = std::move(stopped);
   ++under_way_;
   stale_views_.stop([this] { let_go(); });
 }

@@ -10,25 +10,25 @@
 #include "backup/frozen_views.h"
 #include "backup/stale_views.h"
 #include "grey/draft/kv_backup.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 // On loop 0, unless it says otherwise.
-class Backups final : private BackupHost, private Task {
+class Backups final : public Component, private BackupHost, private Task {
  public:
   explicit Backups(RouterShared* shared);
 
-  void set_topology(std::shared_ptr<const Topology> topology);
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
   FrozenViews* views() { return &views_; }
 
   // See KvBackups::open. On `loop`.
   KvBackup* open(Loop* loop, KvConsistency consistency, KvBackupSink* sink);
 
-  // A view_ or stale_ message; false: malformed.
-  bool on_message(uint32_t from, ByteView message);
+  void listen(PeerRpc* rpc) override;
 
-  // Ends all backups. `done` when nothing here asks the engine any more.
-  void stop(Completion* done);
+  // Ends all backups. `stopped` when nothing here asks the engine any more.
+  void stop(Stopped stopped) override;
 
  private:
   struct Line;
@@ -39,11 +39,9 @@ class Backups final : private BackupHost, private Task {
   void begin(const std::shared_ptr<Line>& line, KvConsistency consistency);
   void ended(const std::shared_ptr<Line>& line, KvCode code, std::string message);
   void read_page(ViewPageRequest request, std::function<void(ViewPage)> done);
-  void arrived(uint64_t id, const ViewPage& page);
   void offered(uint32_t node, const StaleOffer& offer);
-  bool send(uint32_t node, const std::string& message);
+  bool on_page_request(const PeerMessage& message);
 
-  bool ask_page(uint32_t node, const ViewPageRequest& request) override;
   bool ask_offer(uint32_t node, const FenceId& backup) override;
   void lease(const FenceId& fence, uint64_t duration_ns) override;
   void run() noexcept override;
@@ -60,7 +58,7 @@ class Backups final : private BackupHost, private Task {
   Ref<Instrument> failed_;
   Ref<Instrument> last_made_;
   uint32_t under_way_ = 0;  // with the engine here
-  Completion* stop_done_ = nullptr;
+  Stopped stop_done_;
 };
 
 }  // namespace grey::kv

@@ -1,5 +1,5 @@
 // Finds one moment of all shards: a fence in each, with all writes held back while the last of them
-// is being set (request/group_hold.cc says why that makes a cut).
+// is being set (GroupRoute::set_fence says why that makes a cut).
 #ifndef GREY_SERVICE_KV_CUT_H_
 #define GREY_SERVICE_KV_CUT_H_
 

@@ -5,6 +5,7 @@
 #include "backup/view_message.h"
 #include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 namespace {
@@ -46,7 +47,7 @@ void FrozenViews::lease_everywhere(const FenceId& id, uint64_t duration_ns,
   for (const Member* member : topology.members) {
     if (member->number == topology.own_number) continue;
     // Lost, it is repeated; and in the end the views go by themselves.
-    (void)host_->peers()->send(member->number, kChannelService, 0, &part, 1);
+    send_to_peer(host_, member->number, part);
   }
 }
 

@@ -30,11 +30,12 @@ ReplicaChecks::ReplicaChecks(RouterShared* shared, FrozenViews* views, uint64_t 
   };
 }
 
-void ReplicaChecks::set_topology(std::shared_ptr<const Topology> topology) {
+void ReplicaChecks::set_topology(const std::shared_ptr<const Topology>& topology) {
+  if (!topology->knows_placement()) return;  // until then requests are refused
   // Later ones, of which a young cluster has several a second, leave the time of a comparison
   // alone.
   const bool first = topology_ == nullptr;
-  topology_ = std::move(topology);
+  topology_ = topology;
   if (!first) return;
   slot_ = slot();
   timer_->arm(loop_->now_ns() + kScheduleNs);
@@ -59,7 +60,7 @@ bool ReplicaChecks::begin(VerifyTrigger trigger) {
     if (trigger == VerifyTrigger::schedule || latest_->trigger() == trigger) return true;
     latest_->end();
   }
-  latest_ = std::make_shared<Verification>(host_, shared_->routers[0].get(),
+  latest_ = std::make_shared<Verification>(host_, shared_->routers[0].get(), shared_->rpc,
                                            static_cast<VerificationHost*>(this), trigger);
   latest_->start();
   timer_->arm(loop_->now_ns() + kCompareNs);
@@ -77,18 +78,6 @@ void ReplicaChecks::run() noexcept {
 
 std::string ReplicaChecks::json() const {
   return latest_ ? latest_->json() : R"({"state":"never"})";
-}
-
-bool ReplicaChecks::ask(uint32_t node, const InspectionRequest& request) {
-  if (node == topology_->own_number) {
-    inspect(request, [this, id = request.id](const Inspection& response) {
-      if (latest_) latest_->inspected(id, response);
-    });
-    return true;
-  }
-  const std::string message = encode_view_digest_request(request);
-  const ByteView part = view_of(message);
-  return host_->peers()->send(node, kChannelService, 0, &part, 1).ok();
 }
 
 // `start` runs on the group's loop, `done` on this one.
@@ -148,32 +137,27 @@ void ReplicaChecks::lease(const FenceId& fence, uint64_t duration_ns) {
 }
 
 void ReplicaChecks::let_go() {
-  if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, nullptr)->complete(ok_status());
+  if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, [] {})();
 }
 
-bool ReplicaChecks::on_message(uint32_t from, ByteView message) {
-  const auto type = static_cast<MessageType>(message.data[0]);
-  if (type == MessageType::view_digest_reply) {
-    uint64_t id = 0;
-    Inspection response;
-    if (!decode_view_digest_reply(message, &id, &response)) return false;
-    if (latest_) latest_->inspected(id, response);
-    return true;
-  }
-  if (type == MessageType::refill) {
+void ReplicaChecks::listen(PeerRpc* rpc) {
+  rpc->listen(MessageType::view_digest_request,
+              [this](const PeerMessage& message) { return on_request(message); });
+  rpc->listen(MessageType::refill, [this](const PeerMessage&) {
     // Earlier releases send this without having checked the majority's checksums.
     log_line(host_, LogLevel::warning,
              "ignoring a request from an earlier release to discard replicas that differ; run "
              "greyctl cluster verify after the upgrade");
     return true;
-  }
+  });
+}
+
+bool ReplicaChecks::on_request(const PeerMessage& message) {
   InspectionRequest request;
-  if (!decode_view_digest_request(message, &request)) return false;
+  if (!decode_view_digest_request(message.bytes, &request)) return false;
   if (stopping_) return true;
-  const auto respond = [this, from, id = request.id](const Inspection& response) {
-    const std::string reply = encode_view_digest_reply(id, response);
-    const ByteView part = view_of(reply);
-    (void)host_->peers()->send(from, kChannelService, 0, &part, 1);
+  const auto respond = [this, from = message.from, id = request.id](const Inspection& response) {
+    shared_->rpc->send(from, encode_view_digest_reply(id, response));
   };
   if (!topology_) {
     respond(no_view());  // a joining node; without a response the sender would wait for minutes
@@ -184,12 +168,12 @@ bool ReplicaChecks::on_message(uint32_t from, ByteView message) {
   return true;
 }
 
-void ReplicaChecks::stop(Completion* done) {
+void ReplicaChecks::stop(Stopped stopped) {
   stopping_ = true;
   if (latest_) latest_->end();
   timer_ = {};
-  if (under_way_ == 0) return done->complete(ok_status());
-  stop_done_ = done;
+  if (under_way_ == 0) return stopped();
+  stop_done_ = std::move(stopped);
 }
 
 }  // namespace grey::kv

@@ -13,26 +13,25 @@
 #include "backup/replica_inspector.h"
 #include "backup/scrub_schedule.h"
 #include "backup/verification.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 // On loop 0.
-class ReplicaChecks final : private VerificationHost, private Task {
+class ReplicaChecks final : public Component, private VerificationHost, private Task {
  public:
   // `period_ns`: between two comparisons by themselves; 0: there are none.
   ReplicaChecks(RouterShared* shared, FrozenViews* views, uint64_t period_ns);
 
-  void set_topology(std::shared_ptr<const Topology> topology);
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
   // Begins a comparison, unless one is under way; a request supersedes a scheduled run. False: this
   // node does not serve yet.
   bool begin(VerifyTrigger trigger = VerifyTrigger::request);
   // The latest one that this node made, see Verification::json().
   std::string json() const;
 
-  // A digest_ or refill message; false: malformed.
-  bool on_message(uint32_t from, ByteView message);
-  // `done` when nothing here asks the engine any more.
-  void stop(Completion* done);
+  void listen(PeerRpc* rpc) override;
+  void stop(Stopped stopped) override;
 
  private:
   void with_inspector(uint32_t group, std::function<void(ReplicaInspector*)> start,
@@ -41,11 +40,11 @@ class ReplicaChecks final : private VerificationHost, private Task {
   void scrub(uint32_t group);
   void scrub_suspects();
   void demote_outvoted();
+  bool on_request(const PeerMessage& message);
   void let_go();
   uint64_t slot() const;
   bool is_first() const;
 
-  bool ask(uint32_t node, const InspectionRequest& request) override;
   void lease(const FenceId& fence, uint64_t duration_ns) override;
   void run() noexcept override;
 
@@ -64,7 +63,7 @@ class ReplicaChecks final : private VerificationHost, private Task {
   Ref<Timer> timer_;
   std::atomic<bool> stopping_{false};
   uint32_t under_way_ = 0;  // with the engine here
-  Completion* stop_done_ = nullptr;
+  Stopped stop_done_;
 };
 
 }  // namespace grey::kv

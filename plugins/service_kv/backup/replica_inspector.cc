@@ -10,13 +10,13 @@
 namespace grey::kv {
 namespace {
 
-void add_membership(const GroupRoute& route, Inspection* out) {
-  Group* group = route.group();
+void add_membership(const ShardReplica& local, Inspection* out) {
+  Group* group = local.group();
   GroupStatus status{};
   status.struct_size = sizeof(status);
   group->status(&status);
   if (status.role == GroupRole::removed) return;
-  out->applied_revision = revision_at(route.machine()->applied().term, status.applied_index);
+  out->applied_revision = revision_at(local.machine()->applied().term, status.applied_index);
   out->configuration_index = status.configuration_index;
   std::vector<ReplicaStatus> replicas(status.replica_count);
   group->replicas(replicas.data(), status.replica_count);
@@ -34,15 +34,15 @@ ReplicaInspector::ReplicaInspector(RouterShared* shared, uint32_t group,
       stop_(stop),
       done_(std::move(done)),
       router_(shared->routers[shared->consensus->loop_of(group)].get()),
-      route_(router_->route(group)),
-      generation_(route_ ? route_->health().generation() : 0),
+      replica_(router_->replica(group)),
+      generation_(replica_ ? replica_->health().generation() : 0),
       integrity_(query_interface<StorageIntegrity>(shared->storage)) {}
 
 // A result says nothing once the replica has been removed or rebuilt.
 bool ReplicaInspector::same_replica() const {
-  return route_ && route_->group() && !route_->closing() &&
-         route_->health().generation() == generation_ &&
-         (scrubbing_ || !view_.view || route_->health().is_current(view_));
+  return replica_ && replica_->group() && !replica_->closing() &&
+         replica_->health().generation() == generation_ &&
+         (scrubbing_ || !view_.view || replica_->health().is_current(view_));
 }
 
 void ReplicaInspector::inspect(InspectionStep step, const FencedView* view) {
@@ -60,10 +60,10 @@ void ReplicaInspector::inspect(InspectionStep step, const FencedView* view) {
       return check_engine(true, [this] { finish(ViewPageStatus::ok); });
     case InspectionStep::report:
     case InspectionStep::outvote:
-      route_->health().found_different(step == InspectionStep::outvote);
+      replica_->health().found_different(step == InspectionStep::outvote);
       return finish(ViewPageStatus::ok);
     case InspectionStep::clear:
-      route_->health().found_equal();
+      replica_->health().found_equal();
       return finish(ViewPageStatus::ok);
     case InspectionStep::replace:
       return replace();
@@ -91,7 +91,7 @@ void ReplicaInspector::save() {
                                        : make_status(StatusCode::cancelled);
   if (!opened.ok()) return saved(opened, "");
   const auto readable = make_ref<SalvageView>(Ref<StorageView>::adopt(base));
-  view_ = {Ref<StorageView>::share(readable.get()), route_->machine()->time(), generation_};
+  view_ = {Ref<StorageView>::share(readable.get()), replica_->machine()->time(), generation_};
   const bool differs = shared_->corrupt->contains(group_, ReplicaMark::differs);
   export_view(router_, view_, shard_of_group(group_),
               differs ? ExportKind::differing : ExportKind::corrupt, stop_,
@@ -102,7 +102,7 @@ void ReplicaInspector::save() {
 }
 
 void ReplicaInspector::saved(Status status, const std::string& where) {
-  if (route_ && route_->health().copy_ended(status)) {
+  if (replica_ && replica_->health().copy_ended(status)) {
     if (status.ok()) {
       log_line(shared_->host, LogLevel::warning, "shard ", shard_of_group(group_),
                ": before replacing the replica, saved its readable keys to ", where);
@@ -115,7 +115,7 @@ void ReplicaInspector::saved(Status status, const std::string& where) {
 }
 
 void ReplicaInspector::yield_leadership() {
-  if (same_replica()) route_->health().yield_leadership();
+  if (same_replica()) replica_->health().yield_leadership();
   finish(ViewPageStatus::ok);
 }
 
@@ -142,17 +142,17 @@ void ReplicaInspector::take_digest() {
                 if (!status.ok() || !same_replica()) return failed(status);
                 result_.digest = digest;
                 const bool suspect = integrity_ && integrity_->is_corrupt(group_);
-                if (scrubbing_ && !suspect) route_->health().passed_check();
+                if (scrubbing_ && !suspect) replica_->health().passed_check();
                 finish(ViewPageStatus::ok);
               });
 }
 
 void ReplicaInspector::replace() {
-  route_->health().found_different(true);
+  replica_->health().found_different(true);
   const uint32_t shard = shard_of_group(group_);
   export_view(router_, view_, shard, ExportKind::differing, stop_,
               [this, self = shared_from_this(), shard](Status status, const std::string& path) {
-                result_.confirmed = status.ok() && same_replica() && route_->health().replace();
+                result_.confirmed = status.ok() && same_replica() && replica_->health().replace();
                 log_line(shared_->host, LogLevel::error, "shard ", shard,
                          ": the replica on this node differs from the majority and is ",
                          result_.confirmed ? "being rebuilt" : "kept", "; saving its data to ",
@@ -163,7 +163,7 @@ void ReplicaInspector::replace() {
 
 void ReplicaInspector::failed(Status status) {
   if (!same_replica()) return finish(ViewPageStatus::missing);
-  route_->health().report(status);
+  replica_->health().report(status);
   finish(status_of(status.code));
 }
 
@@ -172,7 +172,7 @@ void ReplicaInspector::finish(ViewPageStatus status) {
   integrity_ = {};
   result_.digest.status = status;
   result_.corrupt = status == ViewPageStatus::failed && shared_->corrupt->contains(group_);
-  if (route_ && route_->group()) add_membership(*route_, &result_);
+  if (replica_ && replica_->group()) add_membership(*replica_, &result_);
   done_(result_);
 }
 

@@ -42,7 +42,7 @@ class ReplicaInspector : public std::enable_shared_from_this<ReplicaInspector> {
   const std::atomic<bool>* stop_;
   Done done_;
   Router* router_;
-  GroupRoute* route_;
+  ShardReplica* replica_;
   const uint64_t generation_;
   Ref<StorageIntegrity> integrity_;  // may be null
   bool scrubbing_ = false;

@@ -61,50 +61,54 @@ TEST_F(StaleSurveyTest, AShardIsLeftOutOnlyIfNoRunningNodeMayHaveIt) {
   EXPECT_EQ(survey.plan().staleness.unreadable.size(), 1U);
 }
 
-struct PageRequests final : BackupHost {
-  bool ask_page(uint32_t, const ViewPageRequest& request) override {
-    latest[request.group] = request.id;
-    return true;
-  }
+struct OfferRequests final : BackupHost {
   bool ask_offer(uint32_t, const FenceId& id) override {
     backup = id;
     return true;
   }
   void lease(const FenceId&, uint64_t) override {}
   FenceId backup{};
-  std::map<uint32_t, uint64_t> latest;  // by group
 };
 
 TEST_F(ServiceTest, APausedClientDoesNotUseUpTheRetriesOfABackup) {
   make(1);
-  PageRequests requests;
+  OfferRequests requests;
+  backup::PartBuilder builder;
+  builder.add({view_of("key"), view_of("value"), 1, 0});
+  const ViewPage busy{ViewPageStatus::busy, false, {}, {}};
+  const ViewPage filled{ViewPageStatus::ok, true, "key", builder.pack(1).value_or("")};
+  // The second shard fills the queue, after which the first is not retried.
+  PeerRpc rpc(servers[0]->node.host.get());
+  rpc.set_own_number(1);
+  bool resumed = false;
+  rpc.listen(MessageType::view_page_request, [&](const PeerMessage& message) {
+    ViewPageRequest request;
+    if (!decode_view_page_request(message.bytes, &request)) return false;
+    return (resumed && request.group == 2) ||
+           rpc.send(1, encode_view_page_reply(request.id, request.group == 1 ? busy : filled));
+  });
   BackupJob job(
-      servers[0]->node.host.get(), nullptr, &requests, StaleSurveyTest::three_members(),
+      servers[0]->node.host.get(), nullptr, &rpc, &requests, StaleSurveyTest::three_members(),
       [](const Buffer&) {}, [](KvCode, const std::string&) {});
   job.start(KvConsistency::stale);
   job.offered(1, {requests.backup, true, {{1, true, 1, 1}, {2, true, 1, 1}}});
   for (const uint32_t node : {2, 3}) job.offered(node, {requests.backup, true, {}});
   job.tick();
-  const ViewPage busy{ViewPageStatus::busy, false, {}, {}};
-  ASSERT_TRUE(job.page(requests.latest[1], busy));
-  backup::PartBuilder builder;
-  builder.add({view_of("key"), view_of("value"), 1, 0});
-  const ViewPage filled{ViewPageStatus::ok, true, "key", builder.pack(1).value_or("")};
-  for (int i = 0; i < 20; ++i) job.page(requests.latest[2], filled);  // until the queue is full
   const auto stay_busy = [&](int seconds) {
     for (int i = 0; i < 5 * seconds; ++i) {
       world.run_for(200);
       job.tick();
-      job.page(requests.latest[1], busy);
     }
   };
   stay_busy(20);
+  resumed = true;
   job.next();
   job.next();
   stay_busy(5);
   EXPECT_FALSE(job.over());
   stay_busy(11);
   EXPECT_TRUE(job.over());
+  rpc.stop();
 }
 
 using ViewContent = std::map<std::string, std::string>;

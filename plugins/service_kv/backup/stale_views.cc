@@ -40,23 +40,23 @@ void StaleViews::replay(Preparation* work, const FenceId& backup, Router* home) 
   const auto report = [this, work](Status status, std::optional<StaleCopy> copy) {
     post(shared_->host->loop(0), [this, work, status, copy] { replayed(work, status, copy); });
   };
-  GroupRoute* route = home->route(group);
-  if (!route || route->closing()) {
+  ShardReplica* replica = home->replica(group);
+  if (!replica || replica->closing()) {
     return report(make_status(StatusCode::busy), StaleCopy{.group = group});
   }
-  if (!route->group()) {
-    if (route->problem().empty()) return report(ok_status(), std::nullopt);  // no replica here
+  if (!replica->group()) {
+    if (replica->problem().empty()) return report(ok_status(), std::nullopt);  // no replica here
     return report(make_status(StatusCode::failed, "the replica is not open"),
                   StaleCopy{.group = group});
   }
-  if (shared_->corrupt->contains(group) || route->health().state() == RebuildState::rebuilding) {
+  if (shared_->corrupt->contains(group) || replica->health().state() == RebuildState::rebuilding) {
     return report(
         make_status(StatusCode::corruption, "the replica needs a rebuild or greyctl repair"),
         StaleCopy{.group = group});
   }
-  const uint64_t generation = route->health().generation();
+  const uint64_t generation = replica->health().generation();
   TailReplay::start(
-      home->own_loop(), shared_->storage, route->group(), group,
+      home->own_loop(), shared_->storage, replica->group(), group,
       [this, backup, report, generation](Status status, StaleCopy copy, FencedView view) {
         copy.outvoted = shared_->corrupt->contains(copy.group, ReplicaMark::outvoted);
         view.generation = generation;

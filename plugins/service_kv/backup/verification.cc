@@ -6,6 +6,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "backup/frozen_views.h"
+#include "backup/view_message.h"
 #include "grey/glue/plugin.h"
 #include "layout/placement.h"
 
@@ -26,14 +27,14 @@ constexpr uint32_t kMostFences = 4;
 
 }  // namespace
 
-Verification::Verification(Host* host, Router* router, VerificationHost* checks,
+Verification::Verification(Host* host, Router* router, PeerRpc* rpc, VerificationHost* checks,
                            VerifyTrigger trigger)
     : host_(host),
       router_(router),
+      rpc_(rpc),
       checks_(checks),
       trigger_(trigger),
-      started_ms_(host->clock()->wall_ms()),
-      next_id_(host->random()->next()) {}
+      started_ms_(host->clock()->wall_ms()) {}
 
 bool Verification::reachable(uint32_t node) const {
   return node == topology().own_number || router_->linked_to(node);
@@ -91,26 +92,32 @@ void Verification::begin_step(InspectionStep step, std::vector<uint32_t> nodes) 
 void Verification::ask(const std::vector<uint32_t>& nodes) {
   for (const uint32_t node : nodes) {
     if (in_flight_.contains(node) || !reachable(node)) continue;
-    const uint64_t id = next_id_++;
-    if (checks_->ask(node, {id, fence_, group_of_shard(shard_), step_})) {
-      in_flight_[node] = {id, host_->loop(0)->now_ns()};
-    }
+    const auto encode = [this](uint64_t id) {
+      return encode_view_digest_request({id, fence_, group_of_shard(shard_), step_});
+    };
+    const auto replied = [this, node](ByteView reply) {
+      uint64_t id = 0;
+      Inspection response;
+      if (!decode_view_digest_reply(reply, &id, &response)) return false;
+      inspected(node, response);
+      return true;
+    };
+    PeerRpc::Call call =
+        rpc_->call({node, MessageType::view_digest_reply, host_->loop(0)->now_ns() + kDigestNs,
+                    encode, replied, [this, node](RpcFailure) { in_flight_.erase(node); }});
+    if (call) in_flight_[node] = std::move(call);
   }
 }
 
 // The responses are ignored. The null fence keeps earlier releases from taking a digest.
 void Verification::notify(InspectionStep step, const std::vector<uint32_t>& nodes) {
   for (const uint32_t node : nodes) {
-    checks_->ask(node, {next_id_++, FenceId{}, group_of_shard(shard_), step});
+    rpc_->send(node, encode_view_digest_request({0, FenceId{}, group_of_shard(shard_), step}));
   }
 }
 
-void Verification::inspected(uint64_t id, const Inspection& response) {
-  const auto question = std::find_if(in_flight_.begin(), in_flight_.end(),
-                                     [id](const auto& one) { return one.second.id == id; });
-  if (over_ || question == in_flight_.end()) return;
-  const uint32_t node = question->first;
-  in_flight_.erase(question);
+void Verification::inspected(uint32_t node, const Inspection& response) {
+  in_flight_.erase(node);
   if (step_ == InspectionStep::compare) {
     comparison_.record(node, response);
     pending_ = comparison_.pending();
@@ -130,9 +137,6 @@ void Verification::tick() {
     leased_ns_ = now_ns;
     checks_->lease(fence_, FrozenViews::kLeaseNs);
   }
-  std::erase_if(in_flight_, [&](const auto& one) {
-    return !reachable(one.first) || now_ns - one.second.asked_ns > kDigestNs;
-  });
   const bool hope =
       now_ns - step_began_ns_ <= kBehindNs &&
       std::ranges::any_of(pending_, [this](uint32_t node) { return reachable(node); });

@@ -10,15 +10,13 @@
 #include "backup/shard_comparison.h"
 #include "layout/topology.h"
 #include "request/router.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
 // What a verification asks for. On loop 0.
 class VerificationHost {
  public:
-  // Sends the request to `node`, which may be this one; Verification::inspected() gets the
-  // response. False: it cannot be sent now.
-  virtual bool ask(uint32_t node, const InspectionRequest& request) = 0;
   virtual void lease(const FenceId& fence, uint64_t duration_ns) = 0;
 
  protected:
@@ -32,15 +30,17 @@ enum class VerifyTrigger { schedule, request };
 class Verification final : public std::enable_shared_from_this<Verification>,
                            private OperationSink {
  public:
-  Verification(Host* host, Router* router, VerificationHost* checks, VerifyTrigger trigger);
+  Verification(Host* host, Router* router, PeerRpc* rpc, VerificationHost* checks,
+               VerifyTrigger trigger);
 
   void start() { next_shard(); }
-  // The answer of a request of this one; others are ignored.
-  void inspected(uint64_t id, const Inspection& response);
   // About five times a second.
   void tick();
   // Ends it where it is.
-  void end() { over_ = true; }
+  void end() {
+    over_ = true;
+    in_flight_.clear();
+  }
   VerifyTrigger trigger() const { return trigger_; }
   bool over() const { return over_; }
 
@@ -49,10 +49,6 @@ class Verification final : public std::enable_shared_from_this<Verification>,
   std::string json() const;
 
  private:
-  struct Question {
-    uint64_t id = 0;
-    uint64_t asked_ns = 0;
-  };
   struct Finding {
     uint32_t shard = 0;
     bool different = false;       // else unknown
@@ -66,6 +62,7 @@ class Verification final : public std::enable_shared_from_this<Verification>,
   void operation_done(Operation* operation) noexcept override;
   void begin_step(InspectionStep step, std::vector<uint32_t> nodes);
   void ask(const std::vector<uint32_t>& nodes);
+  void inspected(uint32_t node, const Inspection& response);
   void notify(InspectionStep step, const std::vector<uint32_t>& nodes);
   void end_step();
   void compared();
@@ -76,6 +73,7 @@ class Verification final : public std::enable_shared_from_this<Verification>,
 
   Host* host_;
   Router* router_;
+  PeerRpc* rpc_;
   VerificationHost* checks_;
   const VerifyTrigger trigger_;
   const uint64_t started_ms_;
@@ -89,9 +87,8 @@ class Verification final : public std::enable_shared_from_this<Verification>,
   InspectionStep step_ = InspectionStep::compare;
   uint64_t step_began_ns_ = 0;
   std::vector<uint32_t> pending_;           // nodes whose response this step needs
-  std::map<uint32_t, Question> in_flight_;  // by node
-  size_t replaced_ = 0;                     // replicas, in this step
-  uint64_t next_id_;
+  std::map<uint32_t, PeerRpc::Call> in_flight_;  // by node
+  size_t replaced_ = 0;                          // replicas, in this step
   uint32_t equal_ = 0;
   uint32_t different_ = 0;
   std::vector<Finding> findings_;

@@ -5,6 +5,7 @@
 
 #include "cluster/genesis_message.h"
 #include "control/quorum_check.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 namespace {
@@ -34,8 +35,8 @@ Admissions::Admissions(RouterShared* shared, Control* control, Scheduler* schedu
       loop_(host_->loop(0)),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
-void Admissions::set_topology(std::shared_ptr<const Topology> topology) {
-  topology_ = std::move(topology);
+void Admissions::set_topology(const std::shared_ptr<const Topology>& topology) {
+  topology_ = topology;
   look();
 }
 
@@ -68,7 +69,7 @@ void Admissions::invite(const Member& member) {
   const std::vector<uint8_t> bytes = encode_genesis_message(message);
   const ByteView part{bytes.data(), bytes.size()};
   // What is lost is said again by the timer.
-  (void)host_->peers()->send(member.number, kChannelService, 0, &part, 1);
+  send_to_peer(host_, member.number, part);
 }
 
 void Admissions::probe_next() {
@@ -166,7 +167,7 @@ void Admissions::note(const std::string& why, bool final) {
   control_->writer()->change(edit, loop_->now_ns() + kAdmissionChangeNs, [](KvCode) {});
 }
 
-void Admissions::stop(std::function<void()> stopped) {
+void Admissions::stop(Stopped stopped) {
   timer_ = {};
   if (probed_.empty()) {
     stopped_ = [] {};

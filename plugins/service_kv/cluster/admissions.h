@@ -12,17 +12,17 @@
 #include "control/control.h"
 #include "control/membership.h"
 #include "grey/draft/peers.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 // Everything on loop 0.
-class Admissions final : private ProbeDone, private Task {
+class Admissions final : public Component, private ProbeDone, private Task {
  public:
   Admissions(RouterShared* shared, Control* control, Scheduler* scheduler);
 
-  void set_topology(std::shared_ptr<const Topology> topology);
-  // `stopped` once nothing calls any more; perhaps inside the call.
-  void stop(std::function<void()> stopped);
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
+  void stop(Stopped stopped) override;
 
  private:
   void run() noexcept override { look(); }

@@ -17,7 +17,7 @@ ClusterVerbs::ClusterVerbs(RouterShared* shared, Control* control, Scheduler* sc
       control_(control),
       scheduler_(scheduler),
       loop_(shared->host->loop(0)),
-      relay_(shared->host,
+      relay_(loop_, shared->rpc,
              [this](const VerbRequest& request, Done done) {
                control_->ask_leader([this, request, done](const ControlLeader& leader) {
                  if (topology_ && leader.node == topology_->own_number) {
@@ -27,12 +27,6 @@ ClusterVerbs::ClusterVerbs(RouterShared* shared, Control* control, Scheduler* sc
                });
              }),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
-
-bool ClusterVerbs::knows(std::string_view name) {
-  return name == "members/add" || name == "members/remove" || name == "jobs/list" ||
-         name == "jobs/get" || name == "jobs/cancel" || name == "settings" || name == "finalize" ||
-         name == "rotate-gossip-key";
-}
 
 const ControlState* ClusterVerbs::state() const {
   return topology_ && topology_->control->revision != 0 ? topology_->control.get() : nullptr;
@@ -47,8 +41,8 @@ void ClusterVerbs::request(VerbRequest request, Done done) {
   });
 }
 
-void ClusterVerbs::set_expelled(std::string why) {
-  expelled_ = std::move(why);
+void ClusterVerbs::set_expelled(const std::string& why) {
+  expelled_ = why;
   relay_.fail_all("this node has left the cluster");
 }
 
@@ -163,11 +157,11 @@ Document ClusterVerbs::describe(const Job& job) const {
                                                    shared_->host->clock()->wall_ms()))};
 }
 
-void ClusterVerbs::set_topology(std::shared_ptr<const Topology> topology) {
-  topology_ = std::move(topology);
+void ClusterVerbs::set_topology(const std::shared_ptr<const Topology>& topology) {
+  topology_ = topology;
 }
 
-void ClusterVerbs::stop() {
+void ClusterVerbs::stop(Stopped stopped) {
   relay_.stop();
   timer_ = {};
   for (const Waiter& waiter : std::exchange(waiters_, {})) {
@@ -176,6 +170,7 @@ void ClusterVerbs::stop() {
   for (const auto& [early, done] : std::exchange(early_, {})) {
     done(nobody_leads("this node is shutting down"));
   }
+  stopped();
 }
 
 }  // namespace grey::kv

@@ -13,25 +13,23 @@
 #include "cluster/job_view.h"
 #include "cluster/relay.h"
 #include "cluster/scheduler.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 // Everything on loop 0.
-class ClusterVerbs final : private Task {
+class ClusterVerbs final : public Component, private Task {
  public:
   using Done = std::function<void(Document)>;
 
   ClusterVerbs(RouterShared* shared, Control* control, Scheduler* scheduler);
 
-  static bool knows(std::string_view name);
-
-  void set_topology(std::shared_ptr<const Topology> topology);
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
   // Carries it out, or passes it to the node that leads. `done` once, by the deadline.
   void request(VerbRequest request, Done done);
-  bool on_message(uint32_t from, ByteView payload) { return relay_.on_message(from, payload); }
   // This node has left the cluster: from now on it responds from its last control state.
-  void set_expelled(std::string why);
-  void stop();
+  void set_expelled(const std::string& why) override;
+  void stop(Stopped stopped) override;
 
  private:
   // Somebody who waits for the end of a job.

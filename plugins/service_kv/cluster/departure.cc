@@ -94,9 +94,10 @@ void Departure::wait_for_voters() {
   });
 }
 
-void Departure::stop() {
+void Departure::stop(Stopped stopped) {
   stage_ = Stage::over;
   timer_ = {};
+  stopped();
 }
 
 void Departure::again() {

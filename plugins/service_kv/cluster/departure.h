@@ -7,6 +7,7 @@
 
 #include "cluster/gatherer.h"
 #include "request/router.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
@@ -17,7 +18,7 @@ namespace grey::kv {
 // leaves its outcome unknown, so the links must not close before.
 //
 // Everything on loop 0.
-class Departure final : private Task {
+class Departure final : public Component, private Task {
  public:
   // Runs its first argument on every loop, then the second on loop 0.
   using OnEveryLoop = std::function<void(std::function<void(Router*)>, std::function<void()>)>;
@@ -26,7 +27,7 @@ class Departure final : private Task {
 
   // Once. `done` completes in bounded time, whatever others do, unless stop() comes before.
   void begin(Completion* done);
-  void stop();
+  void stop(Stopped stopped) override;
 
  private:
   enum class Stage { catching_up, clients, leaderships, others, over };

@@ -44,10 +44,10 @@ void Expulsion::end(const std::string& why) {
   on_end_(why);
 }
 
-void Expulsion::stop() {
-  if (!observing_) return;
-  query_interface<PeerDirectory>(host_->peers())->set_observer(nullptr);
+void Expulsion::stop(Stopped stopped) {
+  if (observing_) query_interface<PeerDirectory>(host_->peers())->set_observer(nullptr);
   observing_ = false;
+  stopped();
 }
 
 }  // namespace grey::kv

@@ -9,13 +9,14 @@
 
 #include "grey/draft/peer_directory.h"
 #include "grey/host.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 inline constexpr char kExpulsionPath[] = "service_kv/removed";
 
 // Everything on loop 0.
-class Expulsion final : private ExpulsionObserver {
+class Expulsion final : public Component, private ExpulsionObserver {
  public:
   // Once, with a sentence that says why, and what to do.
   using Expelled = std::function<void(const std::string& why)>;
@@ -27,7 +28,7 @@ class Expulsion final : private ExpulsionObserver {
   // It is so, by the word of a member or of the control state.
   void expel(const std::string& why);
   bool expelled() const { return expelled_; }
-  void stop();
+  void stop(Stopped stopped) override;
 
  private:
   void on_expelled(const char* why) noexcept override { expel(why); }

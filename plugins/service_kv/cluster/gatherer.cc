@@ -19,20 +19,6 @@ class HealthVisitor final : public MemberVisitor {
   std::map<std::string, MemberHealth> health;
 };
 
-std::vector<uint8_t> message_head(MessageType type, uint64_t id) {
-  std::vector<uint8_t> bytes;
-  WireWriter writer(&bytes);
-  writer.number<uint8_t>(static_cast<uint8_t>(type));
-  writer.number<uint8_t>(kMessageVersion);
-  writer.number<uint64_t>(id);
-  return bytes;
-}
-
-Status send(Host* host, uint32_t to, const std::vector<uint8_t>& bytes) {
-  const ByteView part{bytes.data(), bytes.size()};
-  return host->peers()->send(to, kChannelService, 0, &part, 1);
-}
-
 }  // namespace
 
 Gatherer::Gatherer(RouterShared* shared, ClusterSettings yaml, const Genesis* genesis,
@@ -42,7 +28,6 @@ Gatherer::Gatherer(RouterShared* shared, ClusterSettings yaml, const Genesis* ge
       yaml_(std::move(yaml)),
       genesis_(genesis),
       membership_(membership),
-      id_(host_->random()->next()),
       sizes_(shared->storage),
       timer_(Ref<Timer>::adopt(host_->loop(0)->make_timer(this))) {}
 
@@ -95,19 +80,38 @@ ClusterView Gatherer::empty_view() const {
 }
 
 void Gatherer::begin() {
-  ++id_;
+  const uint64_t deadline_ns = host_->loop(0)->now_ns() + kLimitNs;
   view_ = empty_view();
   missing_ = 1;
   if (view_.topology) {
     view_.notices = settings_notices(host_->config(), topology_->control->cluster);
-    const std::vector<uint8_t> request = message_head(MessageType::report_request, id_);
     for (const Member* member : topology_->members) {
-      if (member->number == topology_->own_number) continue;
-      if (send(host_, member->number, request).ok()) ++missing_;
+      if (member->number != topology_->own_number) ask(member->number, deadline_ns);
     }
   }
-  timer_->arm(host_->loop(0)->now_ns() + kLimitNs);
-  collect([this, id = id_](NodeReport report) { arrived(id, std::move(report)); });
+  timer_->arm(deadline_ns);
+  collect([this, round = ++round_](NodeReport report) {
+    if (running_ && round == round_) arrived(std::move(report));
+  });
+}
+
+void Gatherer::ask(uint32_t node, uint64_t deadline_ns) {
+  const auto replied = [this, node](ByteView reply) {
+    NodeReport report;
+    const auto order = [](const GroupReport& a, const GroupReport& b) { return a.group < b.group; };
+    const bool valid = decode_report(view_of(text_of(reply).substr(kRpcHeadBytes)), &report) &&
+                       report.number == node &&
+                       std::is_sorted(report.groups.begin(), report.groups.end(), order);
+    if (valid) arrived(std::move(report));
+    return valid;
+  };
+  PeerRpc::Call call =
+      shared_->rpc->call({node, MessageType::report_reply, deadline_ns,
+                          [](uint64_t id) { return rpc_head(MessageType::report_request, id); },
+                          replied, [this](RpcFailure) { one_less(); }});
+  if (!call) return;
+  calls_.push_back(std::move(call));
+  ++missing_;
 }
 
 // This node's own report, from all loops.
@@ -181,42 +185,41 @@ void Gatherer::fill_facts(NodeReport* report) {
   }
 }
 
-bool Gatherer::on_message(uint32_t from, ByteView payload) {
-  WireReader reader(payload);
-  const auto type = static_cast<MessageType>(reader.number<uint8_t>());
+void Gatherer::listen(PeerRpc* rpc) {
+  rpc->listen(MessageType::report_request,
+              [this](const PeerMessage& message) { return on_request(message); });
+}
+
+bool Gatherer::on_request(const PeerMessage& message) {
+  WireReader reader(message.bytes);
+  reader.raw(1);
   if (reader.number<uint8_t>() != kMessageVersion) return false;
-  const uint64_t id = reader.number<uint64_t>();
-  if (type == MessageType::report_request) {
-    if (!reader.done()) return false;
-    if (stopped_) return true;
-    collect([this, from, id](NodeReport report) { answer(from, id, report); });
-    return true;
-  }
-  NodeReport report;
-  if (!reader.ok() || !decode_report(reader.rest(), &report)) return false;
-  if (report.number == from) arrived(id, std::move(report));
+  const auto id = reader.number<uint64_t>();
+  if (!reader.done()) return false;
+  if (stopped_) return true;
+  collect([this, from = message.from, id](const NodeReport& report) {
+    std::vector<uint8_t> body;
+    encode_report(report, &body);
+    shared_->rpc->send(from,
+                       rpc_head(MessageType::report_reply, id).append(body.begin(), body.end()));
+  });
   return true;
 }
 
-void Gatherer::answer(uint32_t to, uint64_t id, const NodeReport& report) {
-  if (stopped_) return;
-  std::vector<uint8_t> bytes = message_head(MessageType::report_reply, id);
-  encode_report(report, &bytes);
-  (void)send(host_, to, bytes);  // lost: the asker's time limit tells
-}
-
-void Gatherer::arrived(uint64_t id, NodeReport report) {
-  if (!running_ || id != id_ || view_.reports.contains(report.number)) return;
-  const auto order = [](const GroupReport& a, const GroupReport& b) { return a.group < b.group; };
-  if (!std::is_sorted(report.groups.begin(), report.groups.end(), order)) return;
+void Gatherer::arrived(NodeReport report) {
   const uint32_t number = report.number;
   view_.reports.emplace(number, std::move(report));
+  one_less();
+}
+
+void Gatherer::one_less() {
   if (--missing_ == 0) finish();
 }
 
 void Gatherer::finish() {
   if (!running_) return;
   timer_->cancel();
+  calls_.clear();
   running_ = false;
   view_.as_of_ms = host_->clock()->wall_ms();
   fill_members();
@@ -255,10 +258,11 @@ void Gatherer::fill_members() {
   }
 }
 
-void Gatherer::stop() {
+void Gatherer::stop(Stopped stopped) {
   stopped_ = true;
   finish();
   timer_ = {};
+  stopped();
 }
 
 }  // namespace grey::kv

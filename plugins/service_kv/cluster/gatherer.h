@@ -10,21 +10,25 @@
 #include "cluster/genesis.h"
 #include "cluster/group_sizes.h"
 #include "request/router.h"
+#include "runtime/component.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
 // Everything on loop 0.
-class Gatherer final : private Task {
+class Gatherer final : public Component, private Task {
  public:
   using Gathered = std::function<void(const ClusterView&)>;
 
   Gatherer(RouterShared* shared, ClusterSettings yaml, const Genesis* genesis,
            Membership* membership);
 
-  void set_topology(std::shared_ptr<const Topology> topology) { topology_ = std::move(topology); }
+  void set_topology(const std::shared_ptr<const Topology>& topology) override {
+    topology_ = topology;
+  }
   void set_drain() { draining_ = true; }
   // This node serves nothing any more, for this reason.
-  void set_expelled(std::string why) { expelled_ = std::move(why); }
+  void set_expelled(const std::string& why) override { expelled_ = why; }
 
   // Calls back once, within 600 ms. Those who ask while answers are gathered share them.
   void gather(Gathered done);
@@ -33,11 +37,10 @@ class Gatherer final : private Task {
   // Calls back once, with this node's report only and without `members`. Asks no other node.
   void gather_locally(Gathered done);
 
-  // A report message; false: malformed.
-  bool on_message(uint32_t from, ByteView payload);
+  void listen(PeerRpc* rpc) override;
 
   // Answers those who wait with what there is.
-  void stop();
+  void stop(Stopped stopped) override;
 
  private:
   using Collected = std::function<void(NodeReport)>;
@@ -45,8 +48,10 @@ class Gatherer final : private Task {
   ClusterView empty_view() const;
   void begin();
   void collect(Collected done);
-  void answer(uint32_t to, uint64_t id, const NodeReport& report);
-  void arrived(uint64_t id, NodeReport report);
+  void ask(uint32_t node, uint64_t deadline_ns);
+  bool on_request(const PeerMessage& message);
+  void arrived(NodeReport report);
+  void one_less();
   void finish();
   void fill_members();
   void fill_facts(NodeReport* report);
@@ -65,7 +70,8 @@ class Gatherer final : private Task {
   uint64_t local_deadline_ns_ = 0;
   bool running_ = false;
   bool stopped_ = false;
-  uint64_t id_;
+  uint64_t round_ = 0;
+  std::vector<PeerRpc::Call> calls_;  // of this round
   GroupSizes sizes_;
   uint32_t missing_ = 0;
   ClusterView view_;

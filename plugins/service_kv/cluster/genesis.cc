@@ -5,6 +5,7 @@
 #include "backup/restored_file.h"
 #include "cluster/genesis_store.h"
 #include "grey/glue/plugin.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 namespace {
@@ -97,10 +98,21 @@ Status Genesis::load_restored(ErrorText* error) {
   return make_status(StatusCode::failed_precondition);
 }
 
-void Genesis::stop() {
+void Genesis::listen(PeerRpc* rpc) {
+  for (const MessageType type :
+       {MessageType::genesis_state, MessageType::genesis_offer, MessageType::genesis_accept,
+        MessageType::genesis_commit, MessageType::invitation}) {
+    rpc->listen(type, [this](const PeerMessage& message) {
+      return on_message(message.from, message.info, message.bytes);
+    });
+  }
+}
+
+void Genesis::stop(Stopped stopped) {
   timer_ = {};
   if (observing_) host_->peers()->remove_observer(host_->loop(0), this);
   observing_ = false;
+  stopped();
 }
 
 void Genesis::on_peer_up(const PeerInfo* info) noexcept {
@@ -151,9 +163,8 @@ void Genesis::tell_state(uint32_t number) {
 
 void Genesis::send(uint32_t number, const GenesisMessage& message) {
   const std::vector<uint8_t> bytes = encode_genesis_message(message);
-  const ByteView part{bytes.data(), bytes.size()};
   // What is not sent now is said again by the timer.
-  (void)host_->peers()->send(number, kChannelService, 0, &part, 1);
+  send_to_peer(host_, number, {bytes.data(), bytes.size()});
 }
 
 void Genesis::evaluate() {

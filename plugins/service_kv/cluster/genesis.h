@@ -19,11 +19,12 @@
 #include "grey/draft/peers.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 // Everything on loop 0.
-class Genesis final : private PeerObserver, private Task {
+class Genesis final : public Component, private PeerObserver, private Task {
  public:
   using Joined = std::function<void(const GenesisRecord&)>;
 
@@ -35,8 +36,9 @@ class Genesis final : private PeerObserver, private Task {
   // Goes on from what the disk holds. May block. An error is a sentence about damage or about a
   // data directory that contradicts itself.
   Status start(ErrorText* error);
-  void stop();
+  void stop(Stopped stopped) override;
 
+  void listen(PeerRpc* rpc) override;
   // One message of a genesis type; false: malformed.
   bool on_message(uint32_t from, const PeerInfo* info, ByteView payload);
 

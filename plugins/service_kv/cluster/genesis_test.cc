@@ -30,7 +30,7 @@ struct Machine final : private PeerHandler {
     start_error = error.text;
   }
   void kill() {
-    genesis->stop();
+    genesis->stop([] {});
     genesis.reset();
     node.kill();
     joined.reset();

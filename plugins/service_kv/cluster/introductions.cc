@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/genesis_message.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 namespace {
@@ -19,8 +20,8 @@ Introductions::Introductions(Host* host, Control* control, std::vector<std::stri
       known_(host),
       unknown_(host, std::move(bootstrap_peers)) {}
 
-void Introductions::set_topology(std::shared_ptr<const Topology> topology) {
-  const bool first = !std::exchange(topology_, std::move(topology));
+void Introductions::set_topology(const std::shared_ptr<const Topology>& topology) {
+  const bool first = !std::exchange(topology_, topology);
   if (!timer_) return;
   if (first) {
     timer_->arm(loop_->now_ns() + kWithoutLeaderNs);
@@ -49,11 +50,11 @@ void Introductions::ask() {
   for (const Member* member : topology_->members) {
     // What is lost is asked again as long as nobody leads.
     if (member->number != topology_->own_number) {
-      (void)host_->peers()->send(member->number, kChannelService, 0, &part, 1);
+      send_to_peer(host_, member->number, part);
     }
   }
   for (const auto& [address, number] : unknown_.trusted()) {
-    (void)host_->peers()->send(number, kChannelService, 0, &part, 1);
+    send_to_peer(host_, number, part);
   }
 }
 
@@ -65,7 +66,15 @@ void Introductions::answer(uint32_t to) {
   message.record = topology_->record_for(to, replica->replica_id);
   const std::vector<uint8_t> bytes = encode_genesis_message(message);
   const ByteView part{bytes.data(), bytes.size()};
-  (void)host_->peers()->send(to, kChannelService, 0, &part, 1);
+  send_to_peer(host_, to, part);
+}
+
+void Introductions::listen(PeerRpc* rpc) {
+  for (const MessageType type : {MessageType::members_request, MessageType::members_reply}) {
+    rpc->listen(type, [this](const PeerMessage& message) {
+      return on_message(message.from, message.info, message.bytes);
+    });
+  }
 }
 
 bool Introductions::on_message(uint32_t from, const PeerInfo* info, ByteView payload) {
@@ -81,10 +90,11 @@ bool Introductions::on_message(uint32_t from, const PeerInfo* info, ByteView pay
   return true;
 }
 
-void Introductions::stop() {
+void Introductions::stop(Stopped stopped) {
   known_.stop();
   unknown_.stop();
   timer_ = {};
+  stopped();
 }
 
 }  // namespace grey::kv

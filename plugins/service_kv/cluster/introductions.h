@@ -11,22 +11,27 @@
 #include "cluster/known_members.h"
 #include "cluster/unknown_members.h"
 #include "control/control.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 // Everything on loop 0.
-class Introductions final : private Task {
+class Introductions final : public Component, private Task {
  public:
   Introductions(Host* host, Control* control, std::vector<std::string> bootstrap_peers);
 
   const UnknownMembers* unknown_members() const { return &unknown_; }
 
-  void set_topology(std::shared_ptr<const Topology> topology);
-  // `info`: of the sender. False: malformed.
-  bool on_message(uint32_t from, const PeerInfo* info, ByteView payload);
-  void stop();
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
+  void listen(PeerRpc* rpc) override;
+  void set_expelled(const std::string& /*why*/) override {
+    stop([] {});
+  }
+  void stop(Stopped stopped) override;
 
  private:
+  // `info`: of the sender. False: malformed.
+  bool on_message(uint32_t from, const PeerInfo* info, ByteView payload);
   void run() noexcept override;
   void ask();
   void answer(uint32_t to);

@@ -19,8 +19,8 @@ MemberSearch::MemberSearch(Host* host, std::vector<std::string> places)
       places_(std::move(places)),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
-void MemberSearch::set_topology(std::shared_ptr<const Topology> topology) {
-  topology_ = std::move(topology);
+void MemberSearch::set_topology(const std::shared_ptr<const Topology>& topology) {
+  topology_ = topology;
   if (places_.empty() || !timer_) return;
   if (!observing_) host_->peers()->add_observer(loop_, this);
   observing_ = true;
@@ -100,10 +100,11 @@ std::vector<std::string> MemberSearch::places_for(const Member& member,
   return out;
 }
 
-void MemberSearch::stop() {
+void MemberSearch::stop(Stopped stopped) {
   timer_ = {};
   if (observing_) host_->peers()->remove_observer(loop_, this);
   observing_ = false;
+  stopped();
 }
 
 }  // namespace grey::kv

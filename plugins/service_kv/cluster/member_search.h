@@ -14,17 +14,21 @@
 #include "grey/glue/plugin.h"
 #include "grey/host.h"
 #include "layout/topology.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 // Everything on loop 0.
-class MemberSearch final : private PeerObserver, private Task {
+class MemberSearch final : public Component, private PeerObserver, private Task {
  public:
   // `places`: cluster.bootstrap_peers.
   MemberSearch(Host* host, std::vector<std::string> places);
 
-  void set_topology(std::shared_ptr<const Topology> topology);
-  void stop();
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
+  void set_expelled(const std::string& /*why*/) override {
+    stop([] {});
+  }
+  void stop(Stopped stopped) override;
 
  private:
   struct Absent {

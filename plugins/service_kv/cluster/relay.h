@@ -4,13 +4,11 @@
 #define GREY_SERVICE_KV_RELAY_H_
 
 #include <functional>
-#include <map>
+#include <list>
 #include <string>
 
 #include "cluster/documents.h"
-#include "grey/draft/peers.h"
-#include "grey/glue/plugin.h"
-#include "grey/host.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
@@ -21,40 +19,34 @@ struct VerbRequest {
 };
 
 // Everything on loop 0.
-class Relay final : private PeerObserver, private Task {
+class Relay {
  public:
   using Done = std::function<void(Document)>;
   // Does what another node passed on. One hop: whoever does not lead says so.
   using Handler = std::function<void(VerbRequest, Done)>;
 
-  Relay(Host* host, Handler handler);
+  Relay(Loop* loop, PeerRpc* rpc, Handler handler);
 
   // `done` once: with the other node's answer, or with 503 or 504 when there is none.
-  void pass(uint32_t node, VerbRequest request, Done done);
-  // False: malformed.
-  bool on_message(uint32_t from, ByteView payload);
+  void pass(uint32_t node, const VerbRequest& request, Done done);
   // Responds to every forwarded request with an unknown outcome.
   void fail_all(const char* why);
   void stop();
 
  private:
   struct Passed {
-    uint32_t node;
-    uint64_t deadline_ns;
+    PeerRpc::Call call;
     Done done;
   };
-  void on_peer_up(const PeerInfo*) noexcept override {}
-  void on_peer_down(uint32_t number, PeerDown reason) noexcept override;
-  void on_self(uint32_t) noexcept override {}
-  void run() noexcept override;
-  void give_up(const std::function<bool(const Passed&)>& which, const char* why);
 
-  Host* host_;
+  bool on_request(const PeerMessage& message);
+  void end(std::list<Passed>::iterator passed, Document document);
+
   Loop* loop_;
+  PeerRpc* rpc_;
   const Handler handler_;
-  uint64_t next_id_;
-  std::map<uint64_t, Passed> passed_;
-  Ref<Timer> timer_;
+  std::list<Passed> passed_;
+  bool stopped_ = false;
 };
 
 }  // namespace grey::kv

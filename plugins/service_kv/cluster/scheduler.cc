@@ -56,10 +56,10 @@ Scheduler::Scheduler(RouterShared* shared, Control* control, Gatherer* gatherer)
       loop_(shared->host->loop(0)),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
-void Scheduler::set_topology(std::shared_ptr<const Topology> topology) {
+void Scheduler::set_topology(const std::shared_ptr<const Topology>& topology) {
   const uint64_t before = topology_ ? topology_->control->revision : 0;
   const bool first = !topology_;
-  topology_ = std::move(topology);
+  topology_ = topology;
   if (first) return look();
   if (topology_->control->revision == before || !timer_) return;
   // Whoever hurried may have come before the change that it was about.
@@ -208,7 +208,7 @@ void Scheduler::rest(bool moving) {
   timer_->arm(loop_->now_ns() + (hurried_ ? 0 : pause));
 }
 
-void Scheduler::stop(std::function<void()> stopped) {
+void Scheduler::stop(Stopped stopped) {
   timer_ = {};
   stopped_ = [] {};
   if (!looking_) {

@@ -11,6 +11,7 @@
 #include "control/control.h"
 #include "control/gossip_keys.h"
 #include "control/placer.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
@@ -23,11 +24,11 @@ struct ScheduleView {
 };
 
 // Everything on loop 0.
-class Scheduler final : private Task {
+class Scheduler final : public Component, private Task {
  public:
   Scheduler(RouterShared* shared, Control* control, Gatherer* gatherer);
 
-  void set_topology(std::shared_ptr<const Topology> topology);
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
   // Looks now, as after a change that somebody waits for.
   void hurry();
   // Calls back once a look has ended that began after this call: what latest() tells then was so
@@ -41,8 +42,7 @@ class Scheduler final : private Task {
   const ScheduleView* latest() const { return latest_.get(); }
   // With a new secret each time.
   GossipKeyRules gossip_key_rules() const;
-  // `stopped` once nothing calls any more; perhaps inside the call.
-  void stop(std::function<void()> stopped);
+  void stop(Stopped stopped) override;
 
  private:
   struct Look;

@@ -50,8 +50,8 @@ std::string SplitGuard::veto(bool alone, LogLevel* level) const {
          "bootstrapping a new one (plugins.options.kv.bootstrap_wait)";
 }
 
-void SplitGuard::set_topology(std::shared_ptr<const Topology> topology) {
-  topology_ = std::move(topology);
+void SplitGuard::set_topology(const std::shared_ptr<const Topology>& topology) {
+  topology_ = topology;
   if (!notices_) return;
   const std::string warning = bootstrap_warning(bootstrap_peers_, *topology_);
   notices_->set(kBootstrapTopic, NoticeKind::notice, warning.c_str());
@@ -112,9 +112,10 @@ void SplitGuard::run() noexcept {
   }
 }
 
-void SplitGuard::stop() {
+void SplitGuard::stop(Stopped stopped) {
   if (foreign_peers_) foreign_peers_->set_observer(nullptr);
   timer_ = {};
+  stopped();
 }
 
 }  // namespace grey::kv

@@ -15,6 +15,7 @@
 #include "grey/draft/notices.h"
 #include "grey/glue/plugin.h"
 #include "layout/topology.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
@@ -28,7 +29,7 @@ inline constexpr char kForeignCallerTopic[] = "cluster.foreign_caller";
 std::string printable_address(std::string address);
 
 // Everything on loop 0.
-class SplitGuard final : private ForeignPeerObserver, private Task {
+class SplitGuard final : public Component, private ForeignPeerObserver, private Task {
  public:
   SplitGuard(Host* host, std::vector<std::string> bootstrap_peers);
 
@@ -36,8 +37,8 @@ class SplitGuard final : private ForeignPeerObserver, private Task {
   // Lowers `level` if the operator has nothing to do.
   std::string veto(bool alone, LogLevel* level) const;
 
-  void set_topology(std::shared_ptr<const Topology> topology);
-  void stop();
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
+  void stop(Stopped stopped) override;
 
  private:
   struct Caller {

@@ -28,16 +28,16 @@ TransferResult result_of(uint32_t group, Status status) {
 // On the group's loop.
 void carry_out(Router* router, const TransferOrder& order, uint32_t own_number, uint64_t keep_ns,
                std::function<void(Status)> done) {
-  GroupRoute* route = router->route(order.group);
+  ShardReplica* replica = router->replica(order.group);
   GroupStatus status{};
   status.struct_size = sizeof(status);
-  if (route && route->group()) route->group()->status(&status);
+  if (replica && replica->group()) replica->group()->status(&status);
   if (status.role != GroupRole::leader || status.term != order.term) {
     return done(make_status(StatusCode::not_leader));
   }
   if (order.to != own_number)
-    return route->group()->transfer(order.to, completion(std::move(done)));
-  route->group()->keep_leadership(keep_ns);
+    return replica->group()->transfer(order.to, completion(std::move(done)));
+  replica->group()->keep_leadership(keep_ns);
   done(ok_status());
 }
 
@@ -49,9 +49,11 @@ Transfers::Transfers(RouterShared* shared, Gatherer* gatherer, uint64_t keep_ns)
       loop_(host_->loop(0)),
       gatherer_(gatherer),
       keep_ns_(keep_ns),
-      // Random, so that a result for an earlier run of this process fits nothing.
-      next_id_(host_->random()->next()),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+
+void Transfers::set_topology(const std::shared_ptr<const Topology>& topology) {
+  if (topology->knows_placement()) topology_ = topology;  // until then requests are refused
+}
 
 void Transfers::request(ByteView body, uint64_t deadline_ns, Done done) {
   if (!topology_ || stopped_ || shared_->draining.load()) {
@@ -73,7 +75,7 @@ void Transfers::request(ByteView body, uint64_t deadline_ns, Done done) {
 
 void Transfers::look(uint64_t id) {
   // Results that have not come by now are not waited for: what is seen counts.
-  std::erase_if(sent_, [id](const auto& each) { return each.second.job == id; });
+  jobs_.at(id).calls.clear();
   jobs_.at(id).missing = 0;
   jobs_.at(id).wake_ns = 0;
   gatherer_->gather([this, id](const ClusterView& view) { judge(id, view); });
@@ -121,11 +123,20 @@ void Transfers::give_orders(uint64_t id, Job* job, TransferPlan* plan) {
 
 void Transfers::send_orders(uint64_t id, Job* job, uint32_t node,
                             const std::vector<TransferOrder>& orders) {
-  const TransferOrders message{next_id_++, keep_ns_, orders};
-  const std::vector<uint8_t> bytes = encode_transfer_orders(message);
-  const ByteView part{bytes.data(), bytes.size()};
-  const bool self = node == topology_->own_number;
-  if (!self && !host_->peers()->send(node, kChannelService, 0, &part, 1).ok()) {
+  const auto encode = [&](uint64_t call_id) {
+    const std::vector<uint8_t> bytes = encode_transfer_orders({call_id, keep_ns_, orders});
+    return std::string(bytes.begin(), bytes.end());
+  };
+  const auto replied = [this, id, node, orders](ByteView reply) {
+    TransferResults results;
+    if (!decode_transfer_results(reply, &results)) return false;
+    arrived(id, node, orders, results);
+    return true;
+  };
+  // Without results the job wakes up and looks for itself.
+  PeerRpc::Call call = shared_->rpc->call(
+      {node, MessageType::transfer_results, job->deadline_ns, encode, replied, [](RpcFailure) {}});
+  if (!call) {
     job->code = "node_unavailable";
     job->waits_for = std::string(topology_->node_id(node)) + " cannot be reached";
     return;
@@ -138,25 +149,18 @@ void Transfers::send_orders(uint64_t id, Job* job, uint32_t node,
   // A hand-over ends within an election timeout; the results may be lost, though.
   job->wake_ns = loop_->now_ns() + 2 * topology_->election_timeout_ns;
   ++job->missing;
-  sent_[message.id] = {id, node, orders};
-  if (!self) return;
-  execute(message, [this, node, order_id = message.id](std::vector<TransferResult> results) {
-    arrived(node, {order_id, std::move(results)});
-  });
+  job->calls.push_back(std::move(call));
 }
 
-void Transfers::arrived(uint32_t from, const TransferResults& message) {
-  const auto found = sent_.find(message.id);
-  if (found == sent_.end() || found->second.node != from) return;
-  const Sent sent = std::move(found->second);
-  sent_.erase(found);
-  Job& job = jobs_.at(sent.job);
+void Transfers::arrived(uint64_t id, uint32_t from, const std::vector<TransferOrder>& orders,
+                        const TransferResults& message) {
+  Job& job = jobs_.at(id);
   bool refused = false;
   for (const TransferResult& result : message.results) {
     const auto given =
-        std::find_if(sent.orders.begin(), sent.orders.end(),
+        std::find_if(orders.begin(), orders.end(),
                      [&result](const TransferOrder& order) { return order.group == result.group; });
-    if (given == sent.orders.end()) continue;
+    if (given == orders.end()) continue;
     if (result.outcome == TransferOutcome::done) {
       if (given->to == from) job.kept[given->group] = given->term;
       continue;
@@ -171,26 +175,23 @@ void Transfers::arrived(uint32_t from, const TransferResults& message) {
   }
   const bool last = --job.missing == 0;
   if (job.wake_ns == 0 || !last) return;
-  if (!refused) return look(sent.job);
+  if (!refused) return look(id);
   job.wake_ns = loop_->now_ns() + kLookAgainNs;
   arm();
 }
 
-bool Transfers::on_message(uint32_t from, ByteView payload) {
-  if (payload.data[0] == static_cast<uint8_t>(MessageType::transfer_results)) {
-    TransferResults message;
-    if (!decode_transfer_results(payload, &message)) return false;
-    if (!stopped_) arrived(from, message);
-    return true;
-  }
+void Transfers::listen(PeerRpc* rpc) {
+  rpc->listen(MessageType::transfer_orders,
+              [this](const PeerMessage& message) { return on_orders(message); });
+}
+
+bool Transfers::on_orders(const PeerMessage& received) {
   TransferOrders message;
-  if (!decode_transfer_orders(payload, &message)) return false;
+  if (!decode_transfer_orders(received.bytes, &message)) return false;
   if (stopped_ || !topology_) return true;
-  execute(message, [this, from, id = message.id](std::vector<TransferResult> results) {
+  execute(message, [this, from = received.from, id = message.id](auto results) {
     const std::vector<uint8_t> bytes = encode_transfer_results({id, std::move(results)});
-    const ByteView part{bytes.data(), bytes.size()};
-    // Lost: the other side looks for itself.
-    (void)host_->peers()->send(from, kChannelService, 0, &part, 1);
+    shared_->rpc->send(from, {bytes.begin(), bytes.end()});
   });
   return true;
 }
@@ -267,7 +268,6 @@ Document Transfers::out_of_time(const Job& job) const {
 
 void Transfers::end(uint64_t id, Document document) {
   auto node = jobs_.extract(id);
-  std::erase_if(sent_, [id](const auto& each) { return each.second.job == id; });
   node.mapped().done(std::move(document));
 }
 
@@ -295,13 +295,14 @@ void Transfers::arm() {
   if (next_ns != UINT64_MAX && timer_) timer_->arm(next_ns);
 }
 
-void Transfers::stop() {
+void Transfers::stop(Stopped stopped) {
   stopped_ = true;
   while (!jobs_.empty()) {
     const uint64_t id = jobs_.begin()->first;
     fail(id, error_document(503, "starting", "this node is shutting down", true));
   }
   timer_ = {};
+  stopped();
 }
 
 }  // namespace grey::kv

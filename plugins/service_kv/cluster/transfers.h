@@ -12,28 +12,29 @@
 #include "cluster/gatherer.h"
 #include "cluster/transfer_plan.h"
 #include "request/router.h"
+#include "runtime/component.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
 // Everything on loop 0.
-class Transfers final : private Task {
+class Transfers final : public Component, private Task {
  public:
   using Done = std::function<void(Document)>;
 
   // `keep_ns`: how long a new leader keeps what it got by request.
   Transfers(RouterShared* shared, Gatherer* gatherer, uint64_t keep_ns);
 
-  void set_topology(std::shared_ptr<const Topology> topology) { topology_ = std::move(topology); }
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
 
   // `body` as in read_transfer_wish. Calls back once, at `deadline_ns` of the loop's clock at the
   // latest, but perhaps before it returns.
   void request(ByteView body, uint64_t deadline_ns, Done done);
 
-  // A transfer_ message; false: malformed.
-  bool on_message(uint32_t from, ByteView payload);
+  void listen(PeerRpc* rpc) override;
 
   // Answers those who wait. Nothing is ordered any more.
-  void stop();
+  void stop(Stopped stopped) override;
 
  private:
   using Executed = std::function<void(std::vector<TransferResult>)>;
@@ -49,15 +50,11 @@ class Transfers final : private Task {
     std::map<uint32_t, Ordered> ordered;         // by group: not known to have done nothing
     KeptGroups kept;
     bool moved = false;              // some group has another leader than at first
+    std::vector<PeerRpc::Call> calls;  // of orders
     uint32_t missing = 0;            // results of orders
     uint64_t wake_ns = 0;            // 0: the view is being gathered
     const char* code = "no_quorum";  // why it is not done yet
     std::string waits_for;
-  };
-  struct Sent {
-    uint64_t job;
-    uint32_t node;
-    std::vector<TransferOrder> orders;
   };
 
   void run() noexcept override;
@@ -66,7 +63,9 @@ class Transfers final : private Task {
   void judge(uint64_t id, const ClusterView& view);
   void give_orders(uint64_t id, Job* job, TransferPlan* plan);
   void send_orders(uint64_t id, Job* job, uint32_t node, const std::vector<TransferOrder>& orders);
-  void arrived(uint32_t from, const TransferResults& message);
+  void arrived(uint64_t id, uint32_t from, const std::vector<TransferOrder>& orders,
+               const TransferResults& message);
+  bool on_orders(const PeerMessage& received);
   void execute(const TransferOrders& message, Executed done);
   void succeed(uint64_t id, const TransferPlan& plan);
   void fail(uint64_t id, Document document);
@@ -80,8 +79,7 @@ class Transfers final : private Task {
   const uint64_t keep_ns_;
   std::shared_ptr<const Topology> topology_;
   std::map<uint64_t, Job> jobs_;
-  std::map<uint64_t, Sent> sent_;  // orders whose results are awaited
-  uint64_t next_id_;
+  uint64_t next_id_ = 0;
   bool stopped_ = false;
   Ref<Timer> timer_;
 };

@@ -29,9 +29,9 @@ WipedMembers::WipedMembers(RouterShared* shared, Control* control, Scheduler* sc
       wiped_after_ns_(wiped_after_ns),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
-void WipedMembers::set_topology(std::shared_ptr<const Topology> topology) {
+void WipedMembers::set_topology(const std::shared_ptr<const Topology>& topology) {
   const bool first = !topology_;
-  topology_ = std::move(topology);
+  topology_ = topology;
   if (first && wiped_after_ns_ != 0) look();
 }
 
@@ -117,7 +117,7 @@ void WipedMembers::readmit(uint32_t number, const Newcomer& newcomer) {
                              [this](KvCode) { scheduler_->hurry(); });
 }
 
-void WipedMembers::stop(std::function<void()> stopped) {
+void WipedMembers::stop(Stopped stopped) {
   timer_ = {};
   if (probed_ == 0) {
     stopped_ = [] {};

@@ -14,19 +14,19 @@
 #include "control/control.h"
 #include "control/membership.h"
 #include "grey/draft/peers.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 // Everything on loop 0.
-class WipedMembers final : private ProbeDone, private Task {
+class WipedMembers final : public Component, private ProbeDone, private Task {
  public:
   // `wiped_after_ns`: how long it has to be there, blank; 0: nobody is let in by itself.
   WipedMembers(RouterShared* shared, Control* control, Scheduler* scheduler,
                uint64_t wiped_after_ns);
 
-  void set_topology(std::shared_ptr<const Topology> topology);
-  // `stopped` once nothing calls any more; perhaps inside the call.
-  void stop(std::function<void()> stopped);
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
+  void stop(Stopped stopped) override;
 
  private:
   struct Blank {

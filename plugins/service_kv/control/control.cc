@@ -60,8 +60,8 @@ void Control::start(const GenesisRecord& record, uint32_t own_number,
 // On the control group's loop. The first read comes before the replica is opened.
 void Control::report_fault(Status status) {
   shared_->corrupt->add(kControlGroup, status);
-  GroupRoute* route = shared_->routers[control_loop()->index()]->route(kControlGroup);
-  if (route) route->health().report(status);
+  ShardReplica* replica = shared_->routers[control_loop()->index()]->replica(kControlGroup);
+  if (replica) replica->health().report(status);
 }
 
 void Control::on_worker(std::function<void()> task, std::function<void()> after) {
@@ -189,7 +189,7 @@ void Control::meet_members() {
   }
 }
 
-void Control::leave() {
+void Control::set_expelled(const std::string& /*why*/) {
   if (!topology_) return;
   for (const auto& [number, member] : topology_->control->members) {
     if (number != topology_->own_number) host_->peers()->assign(number, nullptr, "", nullptr);
@@ -218,10 +218,10 @@ void Control::replace_control_replica(uint64_t replica_id) {
 void Control::ask_leader(std::function<void(const ControlLeader&)> done) {
   Router* router = shared_->routers[control_loop()->index()].get();
   post(control_loop(), [this, router, done = std::move(done)] {
-    GroupRoute* route = router->route(kControlGroup);
+    ShardReplica* replica = router->replica(kControlGroup);
     GroupStatus status{};
     status.struct_size = sizeof(status);
-    if (route && route->group()) route->group()->status(&status);
+    if (replica && replica->group()) replica->group()->status(&status);
     post(host_->loop(0),
          [done, leader = ControlLeader{status.leader, status.term}] { done(leader); });
   });
@@ -231,10 +231,10 @@ void Control::control_applied() noexcept {
   reader_->changed();
 }
 
-void Control::stop(Completion* done) {
+void Control::stop(Stopped stopped) {
   stopped_ = true;
   prepare_timer_ = {};
-  stop_done_ = done;
+  stop_done_ = std::move(stopped);
   ++under_way_;
   const auto ended = [this] { post(host_->loop(0), [this] { let_go(); }); };
   if (reader_) {
@@ -253,7 +253,7 @@ void Control::stop(Completion* done) {
 }
 
 void Control::let_go() {
-  if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, nullptr)->complete(ok_status());
+  if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, [] {})();
 }
 
 }  // namespace grey::kv

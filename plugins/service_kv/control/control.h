@@ -15,6 +15,7 @@
 #include "control/keepers.h"
 #include "control/resident.h"
 #include "grey/glue/plugin.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
@@ -25,7 +26,7 @@ struct ControlLeader {
 };
 
 // Everything on loop 0, unless it says otherwise.
-class Control final : private ControlObserver {
+class Control final : public Component, private ControlObserver {
  public:
   using ReplicasAtStart = std::vector<ReplicaAtStart>;  // by group
   // The cluster is known: open these replicas with it. Once.
@@ -52,10 +53,9 @@ class Control final : private ControlObserver {
   ControlWriter* writer() { return writer_.get(); }
   void ask_leader(std::function<void(const ControlLeader&)> done);
   // This node belongs to the cluster no more: it knows no members.
-  void leave();
+  void set_expelled(const std::string& why) override;
 
-  // Nothing is followed any more. Completes once nothing calls.
-  void stop(Completion* done);
+  void stop(Stopped stopped) override;
 
  private:
   // One loop's part.
@@ -97,7 +97,7 @@ class Control final : private ControlObserver {
   bool following_ = false;
   bool stopped_ = false;
   uint32_t under_way_ = 0;  // tasks on workers, and parts that are being stopped
-  Completion* stop_done_ = nullptr;
+  Stopped stop_done_;
 };
 
 }  // namespace grey::kv

@@ -19,19 +19,19 @@ Keepers::Keepers(Router* router)
       query_(router) {}
 
 // Nothing to do where another replica leads.
-KeeperStep Keepers::step_of(GroupRoute* route, uint64_t* term) const {
+KeeperStep Keepers::step_of(ShardReplica* replica, uint64_t* term) const {
   KeptGroup now;
   now.status.struct_size = sizeof(now.status);
-  if (!route->group()) return {};
-  route->group()->status(&now.status);
+  if (!replica->group()) return {};
+  replica->group()->status(&now.status);
   if (now.status.role != GroupRole::leader) return {};
   *term = now.status.term;
   now.replicas.resize(kMaxShownReplicas);
-  now.replicas.resize(route->group()->replicas(now.replicas.data(), kMaxShownReplicas));
+  now.replicas.resize(replica->group()->replicas(now.replicas.data(), kMaxShownReplicas));
   const ControlState& control = *router_->current_topology()->control;
-  const GroupTarget& target = control.groups[route->group_number()];
+  const GroupTarget& target = control.groups[replica->group_number()];
   KeeperStep step = next_step(now, target, control.members);
-  const auto found = arrived_.find(route->group_number());
+  const auto found = arrived_.find(replica->group_number());
   const bool is_there = step.last && found != arrived_.end() &&
                         found->second == Arrival{now.status.term, target.generation};
   return is_there ? KeeperStep{} : step;
@@ -46,12 +46,12 @@ void Keepers::look() {
   }
   bool waiting = false;
   std::map<uint32_t, uint64_t> terms;
-  for (GroupRoute* route : router_->routes_here()) {
+  for (ShardReplica* replica : router_->replicas()) {
     uint64_t term = 0;
-    KeeperStep step = step_of(route, &term);
-    if (!step.replicas.empty()) terms[route->group_number()] = term;
+    KeeperStep step = step_of(replica, &term);
+    if (!step.replicas.empty()) terms[replica->group_number()] = term;
     waiting = waiting || !step.waits_for.empty();
-    route->waits_for = std::move(step.waits_for);
+    replica->waits_for = std::move(step.waits_for);
   }
   if (!terms.empty() && !query_.under_way()) {
     query_.ask(kTargetQueryNs, [this, terms](KvCode code, uint64_t revision) {
@@ -67,15 +67,15 @@ void Keepers::look() {
 // in which it was asked for.
 void Keepers::act(const std::map<uint32_t, uint64_t>& terms) {
   for (const auto& [group, asked_term] : terms) {
-    GroupRoute* route = router_->route(group);
+    ShardReplica* replica = router_->replica(group);
     uint64_t term = 0;
-    const KeeperStep step = step_of(route, &term);
-    if (!step.replicas.empty() && term == asked_term) take(route, step, term);
+    const KeeperStep step = step_of(replica, &term);
+    if (!step.replicas.empty() && term == asked_term) take(replica, step, term);
   }
 }
 
-void Keepers::take(GroupRoute* route, const KeeperStep& step, uint64_t term) {
-  const uint32_t group = route->group_number();
+void Keepers::take(ShardReplica* replica, const KeeperStep& step, uint64_t term) {
+  const uint32_t group = replica->group_number();
   const uint64_t generation = router_->current_topology()->control->groups[group].generation;
   ++under_way_;
   const auto done = [this, group, last = step.last,
@@ -88,8 +88,8 @@ void Keepers::take(GroupRoute* route, const KeeperStep& step, uint64_t term) {
     }
     timer_->arm(loop_->now_ns() + (status.ok() ? 0 : kKeeperMovingLookNs));
   };
-  route->group()->reconfigure(step.replicas.data(), static_cast<uint32_t>(step.replicas.size()),
-                              completion(done));
+  replica->group()->reconfigure(step.replicas.data(), static_cast<uint32_t>(step.replicas.size()),
+                                completion(done));
 }
 
 void Keepers::stop(std::function<void()> stopped) {

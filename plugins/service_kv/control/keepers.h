@@ -31,9 +31,9 @@ class Keepers final : private Task {
   };
 
   void run() noexcept override { look(); }
-  KeeperStep step_of(GroupRoute* route, uint64_t* term) const;
+  KeeperStep step_of(ShardReplica* replica, uint64_t* term) const;
   void act(const std::map<uint32_t, uint64_t>& terms);
-  void take(GroupRoute* route, const KeeperStep& step, uint64_t term);
+  void take(ShardReplica* replica, const KeeperStep& step, uint64_t term);
 
   Router* router_;
   Loop* loop_;

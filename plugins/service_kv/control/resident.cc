@@ -21,10 +21,10 @@ void open_partition(Storage* storage, uint32_t group, ReplicaAtStart* out) {
   out->replica.applied = {state.applied_index, state.applied_term};
 }
 
-GroupStatus group_status_of(const GroupRoute& route) {
+GroupStatus group_status_of(const ShardReplica& replica) {
   GroupStatus status{};
   status.struct_size = sizeof(status);
-  route.group()->status(&status);
+  replica.group()->status(&status);
   return status;
 }
 
@@ -66,76 +66,76 @@ Resident::Resident(RouterShared* shared, Router* router)
 
 void Resident::look() {
   if (stopped_ || !router_->serving()) return;
-  for (GroupRoute* route : router_->routes_here()) {
-    if (!busy_.contains(route->group_number())) look_at(route);
+  for (ShardReplica* replica : router_->replicas()) {
+    if (!busy_.contains(replica->group_number())) look_at(replica);
   }
   if (!unwanted_.empty() && !query_.under_way()) ask_whether_unwanted();
   timer_->arm(loop_->now_ns() +
               (busy_.empty() && unwanted_.empty() ? kResidentLookNs : kBusyLookNs));
 }
 
-void Resident::look_at(GroupRoute* route) {
-  const uint32_t group = route->group_number();
+void Resident::look_at(ShardReplica* replica) {
+  const uint32_t group = replica->group_number();
   const Topology& topology = *router_->current_topology();
   const ReplicaPlacement* wanted = topology.control->groups[group].on(topology.own_number);
   unwanted_.erase(group);
-  if (route->group()) {
-    const GroupStatus status = group_status_of(*route);
-    if (status.role == GroupRole::removed) return drop(route, route->replica_id());
-    const bool named = wanted && wanted->replica_id == route->replica_id();
+  if (replica->group()) {
+    const GroupStatus status = group_status_of(*replica);
+    if (status.role == GroupRole::removed) return drop(replica, replica->replica_id());
+    const bool named = wanted && wanted->replica_id == replica->replica_id();
     // Another id is given out only when the group has no replica here any more: see next_target().
     // One that hears a leader learns that by itself, too.
-    const bool replaced = wanted && wanted->replica_id > route->replica_id();
+    const bool replaced = wanted && wanted->replica_id > replica->replica_id();
     if (replaced && (status.replica_count == 0 || status.leader == 0)) {
-      unwanted_[group] = {route->replica_id(), true};
+      unwanted_[group] = {replica->replica_id(), true};
       return;
     }
     // In its sleep it would never ask whether it belongs to the group any more.
-    if (!named && status.asleep != 0) route->group()->read_index(kUnwantedQueryNs, new Waking);
-    if (was_never_added(status) && !named) unwanted_[group] = {route->replica_id(), false};
+    if (!named && status.asleep != 0) replica->group()->read_index(kUnwantedQueryNs, new Waking);
+    if (was_never_added(status) && !named) unwanted_[group] = {replica->replica_id(), false};
     return;
   }
   ReplicaLog left = ReplicaLog::none;
   const uint64_t known = shared_->consensus->replica_of(group, &left);
-  if (left == ReplicaLog::removed) return drop(route, known);
+  if (left == ReplicaLog::removed) return drop(replica, known);
   // One that was to be open and is not has failed: its reason is told already.
   const bool failed = left == ReplicaLog::kept && !emptied_.contains(group);
-  if (failed || !route->problem().empty()) return;
-  if (wanted && wanted->replica_id > known) open(route, wanted->replica_id);
+  if (failed || !replica->problem().empty()) return;
+  if (wanted && wanted->replica_id > known) open(replica, wanted->replica_id);
 }
 
 void Resident::replace_control_replica(uint64_t replica_id) {
   if (stopped_ || !router_->serving() || busy_.contains(kControlGroup)) return;
-  GroupRoute* route = router_->route(kControlGroup);
+  ShardReplica* replica = router_->replica(kControlGroup);
   ReplicaLog left = ReplicaLog::none;
   if (shared_->consensus->replica_of(kControlGroup, &left) >= replica_id) return;
-  if (route->group()) return make_room(route);
-  if (left != ReplicaLog::kept || emptied_.contains(kControlGroup)) open(route, replica_id);
+  if (replica->group()) return make_room(replica);
+  if (left != ReplicaLog::kept || emptied_.contains(kControlGroup)) open(replica, replica_id);
 }
 
-void Resident::open(GroupRoute* route, uint64_t replica_id) {
-  const uint32_t group = route->group_number();
-  const bool queued = submit(shared_->host->workers(), [this, route, group, replica_id] {
+void Resident::open(ShardReplica* replica, uint64_t replica_id) {
+  const uint32_t group = replica->group_number();
+  const bool queued = submit(shared_->host->workers(), [this, replica, group, replica_id] {
     ReplicaAtStart opened;
     open_partition(shared_->storage, group, &opened);
     opened.replica.id = replica_id;
-    post(loop_, [this, route, opened] {
+    post(loop_, [this, replica, opened] {
       const bool holds_something = opened.status.ok() && opened.replica.applied.index != 0;
-      if (holds_something && !stopped_) return handle_leftovers(route, opened);
-      create(route, opened);
+      if (holds_something && !stopped_) return handle_leftovers(replica, opened);
+      create(replica, opened);
     });
   });
   if (queued) busy_.insert(group);
 }
 
-void Resident::create(GroupRoute* route, const ReplicaAtStart& opened) {
-  const uint32_t group = route->group_number();
+void Resident::create(ShardReplica* replica, const ReplicaAtStart& opened) {
+  const uint32_t group = replica->group_number();
   if (!stopped_) {
     const bool empty = opened.replica.applied.index == 0;
     log_line(router_->host(), LogLevel::info, group_name(group),
              empty ? ": creating empty replica " : ": keeping the data but not the log of replica ",
              opened.replica.id);
-    router_->open(route, opened);
+    router_->open(replica, opened);
     emptied_.erase(group);
   }
   ended(group, nullptr, 0, ok_status());
@@ -144,8 +144,8 @@ void Resident::create(GroupRoute* route, const ReplicaAtStart& opened) {
 // The engine has data for a replica that the log does not know. If the log knows an earlier one,
 // the group has removed that, and the data is erased. Otherwise the log was lost and the data may
 // be the last copy. It is committed, so it stays unless a recovery may have discarded it since.
-void Resident::handle_leftovers(GroupRoute* route, const ReplicaAtStart& opened) {
-  const uint32_t group = route->group_number();
+void Resident::handle_leftovers(ShardReplica* replica, const ReplicaAtStart& opened) {
+  const uint32_t group = replica->group_number();
   const auto erase = [this, group] {
     const auto erased = [this, group](Status status) { ended(group, nullptr, 0, status); };
     shared_->storage->submit_drop(loop_, group, completion(erased));
@@ -154,38 +154,38 @@ void Resident::handle_leftovers(GroupRoute* route, const ReplicaAtStart& opened)
   if (shared_->consensus->replica_of(group, &left) != 0) return erase();
   // replica_of() also returns 0 if the log is unreadable. drop_group() distinguishes the two cases,
   // and changes nothing in either.
-  const auto probed = [this, route, group, opened, erase](Status status) {
+  const auto probed = [this, replica, group, opened, erase](Status status) {
     if (status.code == StatusCode::not_found) {
       const bool outdated = recovered_since(*router_->current_topology()->control, group,
                                             epoch_of(opened.replica.applied.term));
-      return outdated ? erase() : create(route, opened);
+      return outdated ? erase() : create(replica, opened);
     }
-    route->set_problem(
+    replica->set_problem(
         "the Raft log cannot be read; check the disk and restart this node, or run greyctl repair");
     ended(group, nullptr, 0, status);
   };
   shared_->consensus->drop_group(group, opened.replica.id, completion(probed));
 }
 
-void Resident::drop(GroupRoute* route, uint64_t replica_id) {
-  busy_.insert(route->group_number());
+void Resident::drop(ShardReplica* replica, uint64_t replica_id) {
+  busy_.insert(replica->group_number());
   // First the data, then the log, which says until then that some may be left.
-  route->close([this, route, replica_id] {
-    const auto dropped = [this, route, replica_id](Status status) {
-      if (status.ok()) return forget(route, replica_id);
-      ended(route->group_number(), "deleted", replica_id, status);
+  replica->close([this, replica, replica_id] {
+    const auto dropped = [this, replica, replica_id](Status status) {
+      if (status.ok()) return forget(replica, replica_id);
+      ended(replica->group_number(), "deleted", replica_id, status);
     };
-    shared_->storage->submit_drop(loop_, route->group_number(), completion(dropped));
+    shared_->storage->submit_drop(loop_, replica->group_number(), completion(dropped));
   });
 }
 
 // For a later replica, where the one that is here has heard from a leader and never who its group
 // is: nobody can tell it any more that it is none of them. Its log goes when the next one is
 // opened.
-void Resident::make_room(GroupRoute* route) {
-  const uint32_t group = route->group_number();
+void Resident::make_room(ShardReplica* replica) {
+  const uint32_t group = replica->group_number();
   busy_.insert(group);
-  route->close([this, group, replica_id = route->replica_id()] {
+  replica->close([this, group, replica_id = replica->replica_id()] {
     const auto emptied = [this, group, replica_id](Status status) {
       if (status.ok()) emptied_.insert(group);
       ended(group, "cleared for its replacement", replica_id, status);
@@ -194,8 +194,8 @@ void Resident::make_room(GroupRoute* route) {
   });
 }
 
-void Resident::forget(GroupRoute* route, uint64_t replica_id) {
-  const uint32_t group = route->group_number();
+void Resident::forget(ShardReplica* replica, uint64_t replica_id) {
+  const uint32_t group = replica->group_number();
   shared_->consensus->drop_group(group, replica_id,
                                  completion([this, group, replica_id](Status status) {
                                    ended(group, "removed from this node", replica_id, status);
@@ -226,11 +226,11 @@ void Resident::ask_whether_unwanted() {
       const auto still = unwanted_.find(group);
       if (still == unwanted_.end() || still->second != unwanted) continue;
       unwanted_.erase(still);
-      GroupRoute* route = router_->route(group);
-      const GroupStatus status = group_status_of(*route);
+      ShardReplica* replica = router_->replica(group);
+      const GroupStatus status = group_status_of(*replica);
       // A leader may have spoken to it since, by an older target.
-      if (unwanted.replaced && status.leader == 0) make_room(route);
-      if (!unwanted.replaced && was_never_added(status)) drop(route, unwanted.replica_id);
+      if (unwanted.replaced && status.leader == 0) make_room(replica);
+      if (!unwanted.replaced && was_never_added(status)) drop(replica, unwanted.replica_id);
     }
   });
 }

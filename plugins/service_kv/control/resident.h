@@ -34,13 +34,13 @@ class Resident final : private Task {
 
  private:
   void run() noexcept override { look(); }
-  void look_at(GroupRoute* route);
-  void open(GroupRoute* route, uint64_t replica_id);
-  void drop(GroupRoute* route, uint64_t replica_id);
-  void create(GroupRoute* route, const ReplicaAtStart& opened);
-  void handle_leftovers(GroupRoute* route, const ReplicaAtStart& opened);
-  void make_room(GroupRoute* route);
-  void forget(GroupRoute* route, uint64_t replica_id);
+  void look_at(ShardReplica* replica);
+  void open(ShardReplica* replica, uint64_t replica_id);
+  void drop(ShardReplica* replica, uint64_t replica_id);
+  void create(ShardReplica* replica, const ReplicaAtStart& opened);
+  void handle_leftovers(ShardReplica* replica, const ReplicaAtStart& opened);
+  void make_room(ShardReplica* replica);
+  void forget(ShardReplica* replica, uint64_t replica_id);
   void ended(uint32_t group, const char* what, uint64_t replica_id, Status status);
   void ask_whether_unwanted();
 

@@ -36,6 +36,13 @@ enum class MessageType : uint8_t {
 };
 inline constexpr uint8_t kMessageVersion = 1;
 
+// Whether the message ends a call of runtime/peer_rpc.h.
+constexpr bool is_reply(MessageType type) {
+  return type == MessageType::report_reply || type == MessageType::transfer_results ||
+         type == MessageType::verb_reply || type == MessageType::view_page_reply ||
+         type == MessageType::view_digest_reply || type == MessageType::survey_reply;
+}
+
 }  // namespace grey::kv
 
 #endif  // GREY_SERVICE_KV_MESSAGE_H_

@@ -9,7 +9,7 @@ namespace grey::kv {
 namespace {
 
 Status force_replica(Router* router, const ForceOrder& order) {
-  const auto recovery = query_interface<GroupRecovery>(router->route(order.group)->group());
+  const auto recovery = query_interface<GroupRecovery>(router->replica(order.group)->group());
   if (!recovery) return make_status(StatusCode::failed_precondition, "the replica is not open");
   const ForceOptions options{.struct_size = sizeof(ForceOptions),
                              .replica_count = static_cast<uint32_t>(order.replicas.size()),
@@ -26,22 +26,22 @@ Status force_replica(Router* router, const ForceOrder& order) {
   return status;
 }
 
-void inspect_open_replica(Router* router, const GroupRoute& route, SurveyedReplica* out) {
-  const auto recovery = query_interface<GroupRecovery>(route.group());
+void inspect_open_replica(Router* router, const ShardReplica& local, SurveyedReplica* out) {
+  const auto recovery = query_interface<GroupRecovery>(local.group());
   if (!recovery) {
     out->problem = "the consensus plugin does not support recovery";
     return;
   }
   GroupStatus status{};
   status.struct_size = sizeof(status);
-  route.group()->status(&status);
+  local.group()->status(&status);
   RecoveryStatus log{};
   log.struct_size = sizeof(log);
   recovery->inspect(&log);
-  out->id = route.replica_id();
+  out->id = local.replica_id();
   out->intact = log.intact != 0;
   out->eligible = log.eligible != 0;
-  out->settling = log.settling != 0 || route.closing();
+  out->settling = log.settling != 0 || local.closing();
   out->configuration_committed = status.configuration_committed != 0;
   out->leader = status.leader;
   out->term = status.term;
@@ -53,7 +53,7 @@ void inspect_open_replica(Router* router, const GroupRoute& route, SurveyedRepli
   out->retired = status.retired;
   if (out->problem.empty()) out->problem = status.problem;
   std::vector<ReplicaStatus> members(status.replica_count);
-  route.group()->replicas(members.data(), status.replica_count);
+  local.group()->replicas(members.data(), status.replica_count);
   for (const ReplicaStatus& member : members) {
     out->configuration.push_back({member.replica_id, member.node_number, member.role});
   }
@@ -66,19 +66,19 @@ std::vector<SurveyedReplica> survey_loop(Router* router, Consensus* consensus,
   std::map<uint32_t, const ForceOrder*> by_group;
   for (const ForceOrder& order : orders) by_group[order.group] = &order;
   std::vector<SurveyedReplica> replicas;
-  for (GroupRoute* route : router->routes_here()) {
+  for (ShardReplica* local : router->replicas()) {
     SurveyedReplica replica;
-    replica.group = route->group_number();
+    replica.group = local->group_number();
     replica.node = router->current_topology()->own_number;
     // A replica that is not open is reported too, because its id must not be allocated again.
     replica.id = consensus->replica_of(replica.group, nullptr);
-    replica.problem = route->problem();
-    replica.corrupt = route->health().state() != RebuildState::intact || route->health().outvoted();
+    replica.problem = local->problem();
+    replica.corrupt = local->health().state() != RebuildState::intact || local->health().outvoted();
     if (const auto order = by_group.find(replica.group); order != by_group.end()) {
       const Status status = force_replica(router, *order->second);
       if (!status.ok()) replica.problem = describe(status);
     }
-    if (route->group()) inspect_open_replica(router, *route, &replica);
+    if (local->group()) inspect_open_replica(router, *local, &replica);
     if (replica.id != 0 || !replica.problem.empty()) replicas.push_back(std::move(replica));
   }
   return replicas;

@@ -58,12 +58,17 @@ Recovery::Recovery(RouterShared* shared, Control* control, const UnknownMembers*
       surveyor_(shared, control),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
-bool Recovery::knows(std::string_view name) {
-  return name == "recover/plan" || name == "recover/apply" || name == "recover/acknowledge";
+void Recovery::add_actions(AdminTable* actions) {
+  const auto run = [this](const VerbRequest& verb, const Done& done) { request(verb, done); };
+  actions->insert({
+      {"recover/plan", {run}},
+      {"recover/apply", {run}},
+      {"recover/acknowledge", {run}},
+  });
 }
 
-void Recovery::set_topology(std::shared_ptr<const Topology> topology) {
-  topology_ = std::move(topology);
+void Recovery::set_topology(const std::shared_ptr<const Topology>& topology) {
+  topology_ = topology;
   surveyor_.set_topology(topology_);
 }
 
@@ -183,12 +188,13 @@ void Recovery::respond() {
   }
 }
 
-void Recovery::stop() {
+void Recovery::stop(Stopped stopped) {
   timer_ = {};
   surveyor_.stop();
   for (const Pending& each : std::exchange(pending_, {})) {
     each.done(recovery_interrupted("this node is stopping"));
   }
+  stopped();
 }
 
 }  // namespace grey::kv

@@ -8,28 +8,28 @@
 #include <memory>
 #include <string_view>
 
+#include "cluster/admin_operations.h"
 #include "cluster/relay.h"
 #include "cluster/unknown_members.h"
 #include "control/control.h"
 #include "recovery/plan.h"
 #include "recovery/surveyor.h"
+#include "runtime/component.h"
 
 namespace grey::kv {
 
 // All methods run on loop 0.
-class Recovery final : private Task {
+class Recovery final : public Component, private Task {
  public:
   using Done = std::function<void(Document)>;
 
   Recovery(RouterShared* shared, Control* control, const UnknownMembers* unknown);
 
-  static bool knows(std::string_view name);
-
-  void set_topology(std::shared_ptr<const Topology> topology);
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
+  void add_actions(AdminTable* actions);
   // Calls `done` once, at about the deadline at the latest.
   void request(const VerbRequest& request, Done done);
-  bool on_message(uint32_t from, ByteView payload) { return surveyor_.on_message(from, payload); }
-  void stop();
+  void stop(Stopped stopped) override;
 
  private:
   struct Response {

@@ -15,8 +15,10 @@ Surveyor::Surveyor(RouterShared* shared, Control* control)
     : shared_(shared),
       control_(control),
       loop_(shared->host->loop(0)),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))),
-      round_(shared->host->random()->next()) {}
+      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
+  shared_->rpc->listen(MessageType::survey_request,
+                       [this](const PeerMessage& message) { return on_request(message); });
+}
 
 uint32_t Surveyor::level() const {
   Identity identity{};
@@ -29,18 +31,28 @@ void Surveyor::survey(RecoveryOrders orders, Done done) {
   const uint32_t own = topology_->own_number;
   done_ = std::move(done);
   survey_ = {shared_->host->clock()->wall_ms(), {}};
-  awaited_ = {own};
-  ++round_;
+  const uint64_t deadline_ns = loop_->now_ns() + kSurveyRoundNs;
+  awaited_[own] = nullptr;
   for (const Member* member : topology_->members) {
-    const uint32_t node = member->number;
-    if (node != own && send(node, encode_survey_request({round_, std::move(orders[node])}))) {
-      awaited_.insert(node);
-    }
+    if (member->number != own) ask(member->number, std::move(orders[member->number]), deadline_ns);
   }
-  timer_->arm(loop_->now_ns() + kSurveyRoundNs);
-  survey_here(std::move(orders[own]), [this, own, round = round_](NodeSurvey node) {
-    receive(own, {round, std::move(node)});
+  timer_->arm(deadline_ns);
+  survey_here(std::move(orders[own]), [this, own, round = ++round_](NodeSurvey node) {
+    if (busy() && round == round_) receive(own, std::move(node));
   });
+}
+
+void Surveyor::ask(uint32_t node, NodeOrders orders, uint64_t deadline_ns) {
+  const auto encode = [&](uint64_t id) { return encode_survey_request({id, std::move(orders)}); };
+  const auto replied = [this, node](ByteView bytes) {
+    SurveyReply reply;
+    if (!decode_survey_reply(bytes, node, &reply)) return false;
+    receive(node, std::move(reply.node));
+    return true;
+  };
+  PeerRpc::Call call = shared_->rpc->call({node, MessageType::survey_reply, deadline_ns, encode,
+                                           replied, [this, node](RpcFailure) { end_wait(node); }});
+  if (call) awaited_[node] = std::move(call);
 }
 
 void Surveyor::survey_here(NodeOrders orders, std::function<void(NodeSurvey)> done) {
@@ -68,38 +80,36 @@ void Surveyor::survey_here(NodeOrders orders, std::function<void(NodeSurvey)> do
   }
 }
 
-bool Surveyor::on_message(uint32_t from, ByteView payload) {
-  if (SurveyReply reply; decode_survey_reply(payload, from, &reply)) {
-    receive(from, std::move(reply));
-    return true;
-  }
+bool Surveyor::on_request(const PeerMessage& message) {
   SurveyRequest request;
-  if (!decode_survey_request(payload, &request)) return false;
+  if (!decode_survey_request(message.bytes, &request)) return false;
   if (!timer_ || !topology_ || shared_->draining) return true;
-  survey_here(std::move(request.orders), [this, from, round = request.round](NodeSurvey node) {
-    send(from, encode_survey_reply({round, std::move(node)}));
-  });
+  survey_here(std::move(request.orders),
+              [this, from = message.from, id = request.round](NodeSurvey node) {
+                shared_->rpc->send(from, encode_survey_reply({id, std::move(node)}));
+              });
   return true;
 }
 
-void Surveyor::receive(uint32_t from, SurveyReply reply) {
-  if (!busy() || reply.round != round_ || awaited_.erase(from) == 0) return;
-  survey_.nodes[from] = std::move(reply.node);
+void Surveyor::receive(uint32_t from, NodeSurvey node) {
+  survey_.nodes[from] = std::move(node);
+  end_wait(from);
+}
+
+void Surveyor::end_wait(uint32_t node) {
+  awaited_.erase(node);
   if (awaited_.empty()) timer_->arm(loop_->now_ns());
 }
 
 void Surveyor::run() noexcept {
+  awaited_.clear();
   std::exchange(done_, nullptr)(std::exchange(survey_, {}));
-}
-
-bool Surveyor::send(uint32_t node, const std::string& message) {
-  const ByteView part = view_of(message);
-  return shared_->host->peers()->send(node, kChannelService, 0, &part, 1).ok();
 }
 
 void Surveyor::stop() {
   timer_ = {};
   done_ = nullptr;
+  awaited_.clear();
 }
 
 }  // namespace grey::kv

@@ -4,12 +4,13 @@
 #define GREY_SERVICE_KV_RECOVERY_SURVEYOR_H_
 
 #include <functional>
+#include <map>
 #include <memory>
-#include <set>
 
 #include "control/control.h"
 #include "recovery/survey.h"
 #include "request/router.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
@@ -27,23 +28,23 @@ class Surveyor final : private Task {
   // Requires a topology and !busy(). Calls `done` once, later, unless stop() comes first. Orders
   // may be dropped; the survey shows whether they took effect.
   void survey(RecoveryOrders orders, Done done);
-  // Returns false for a malformed message.
-  bool on_message(uint32_t from, ByteView payload);
   void stop();
 
  private:
   void run() noexcept override;  // ends the round
   void survey_here(NodeOrders orders, std::function<void(NodeSurvey)> done);
-  void receive(uint32_t from, SurveyReply reply);
-  bool send(uint32_t node, const std::string& message);
+  void ask(uint32_t node, NodeOrders orders, uint64_t deadline_ns);
+  bool on_request(const PeerMessage& message);
+  void receive(uint32_t from, NodeSurvey node);
+  void end_wait(uint32_t node);
 
   RouterShared* shared_;
   Control* control_;
   Loop* loop_;
   std::shared_ptr<const Topology> topology_;
   Ref<Timer> timer_;  // null after stop()
-  uint64_t round_;    // starts at random, so a reply to an earlier process matches no round
-  std::set<uint32_t> awaited_;
+  uint64_t round_ = 0;
+  std::map<uint32_t, PeerRpc::Call> awaited_;  // by node; null for this one
   Survey survey_;
   Done done_;
 };

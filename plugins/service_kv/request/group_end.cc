@@ -114,7 +114,7 @@ void GroupRoute::abandon(Operation* operation) {
 // Tells the node that asked that it has to ask elsewhere.
 void GroupRoute::turn_away(Operation* operation, bool no_quorum) {
   operation->forward_outcome = ForwardOutcome::not_leader;
-  const uint32_t leader = usable() ? status_.leader : 0;
+  const uint32_t leader = replica_.usable() ? status().leader : 0;
   operation->leader_hint = leader == host_->topology().own_number ? 0 : leader;
   complete(operation, no_quorum ? KvCode::no_quorum : KvCode::ok);
 }

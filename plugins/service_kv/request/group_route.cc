@@ -27,38 +27,7 @@ void GroupRoute::topology_changed() {
     return !member || !member->belongs();
   };
   std::erase_if(candidates_, gone);
-  if (!group_) return;
-  const auto quorums = host_->topology().quorums_of(group_number_);
-  if (std::exchange(quorums_, quorums) != quorums) {
-    group_->set_quorums(quorums.first, quorums.second);
-  }
-}
-
-Status GroupRoute::open(Consensus* consensus, const LocalReplica& replica, ErrorText* error) {
-  const GroupOptions options =
-      host_->topology().options_of(group_number_, replica.id, replica.founds);
-  machine_ = std::make_unique<KvMachine>(host_->loop(), host_->storage(), group_number_,
-                                         replica.applied, static_cast<MachineObserver*>(this));
-  keeper_ = std::make_unique<TimeKeeper>(static_cast<TimeKeeperHost*>(this), host_->loop());
-  Group* group = nullptr;
-  const Status status = consensus->open_group(&options, machine_.get(), &group, error);
-  if (status.ok()) {
-    group_ = Ref<Group>::adopt(group);
-    replica_id_ = replica.id;
-    quorums_ = host_->topology().quorums_of(group_number_);
-    problem_.clear();
-    health_.attach(group, machine_.get());
-    machine_->learn_time();
-    refresh();
-    if (group_number_ != kControlGroup) {  // a node needs its control state to find its peers
-      replay_ = {status_, host_->loop()->now_ns() + host_->topology().election_timeout_ns};
-    }
-    host_->attend(this);
-  } else {
-    keeper_.reset();
-    machine_.reset();
-  }
-  return status;
+  replica_.topology_changed();
 }
 
 void GroupRoute::start(Operation* operation) {
@@ -68,7 +37,7 @@ void GroupRoute::start(Operation* operation) {
   const bool in_turn = order_.add(operation);
   if (stopping_) {
     ended(operation, Ending::service_stops);
-  } else if (hold_ && operation->is_write()) {
+  } else if (operation->is_write() && is_held(*operation)) {
     wait(operation);
     host_->attend(this);  // the hold may be over
   } else if (!in_turn || !dispatch(operation)) {
@@ -82,23 +51,22 @@ bool GroupRoute::dispatch(Operation* operation) {
   if (operation->deadline_ns <= host_->loop()->now_ns()) return false;
   refresh();
   if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
-    const bool may_lack_keys =
-        operation->kind == OperationKind::scan && !replay_.caught_up(status_);
+    const bool may_lack_keys = operation->kind == OperationKind::scan && !replica_.caught_up();
     // The source of an unfinished move may still hold the only data.
     const auto& former = host_->topology().control->groups[group_number_].former;
     const bool outdated =
-        may_be_leftover() && std::ranges::count(former, host_->topology().own_number) == 0;
-    if (!serves_stale() || may_lack_keys || outdated) return dispatch_away(operation);
-    read(operation);
+        replica_.may_be_leftover() && std::ranges::count(former, host_->topology().own_number) == 0;
+    if (!replica_.serves_stale() || may_lack_keys || outdated) return dispatch_away(operation);
+    reader_.read(operation);
     return true;
   }
-  if (!usable() || may_be_leftover()) return dispatch_away(operation);
+  if (!replica_.usable() || replica_.may_be_leftover()) return dispatch_away(operation);
   if (!quorum_in_sight()) {
     ended(operation, Ending::nobody_to_ask);
     return true;
   }
-  const bool asks_here = status_.role == GroupRole::leader ||
-                         (!operation->is_write() && !operation->not_here && reads_here());
+  const bool asks_here =
+      replica_.leads() || (!operation->is_write() && !operation->not_here && replica_.is_current());
   if (asks_here) {
     if (host_->loop()->now_ns() < local_not_before_ns_) return false;
     if (operation->is_write()) return write_here(operation);
@@ -106,7 +74,7 @@ bool GroupRoute::dispatch(Operation* operation) {
     confirm(operation);
     return true;
   }
-  const uint32_t leader = status_.leader;
+  const uint32_t leader = status().leader;
   if (leader == 0 || leader == host_->topology().own_number) return false;
   return forward_to(operation, leader);
 }
@@ -133,17 +101,17 @@ bool GroupRoute::dispatch_away(Operation* operation) {
 
 bool GroupRoute::serve_remote(Operation* operation) {
   refresh();
-  if (!usable()) {
+  if (!replica_.usable()) {
     turn_away(operation, false);
   } else if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
-    serves_stale() ? read(operation) : turn_away(operation, false);
+    replica_.serves_stale() ? reader_.read(operation) : turn_away(operation, false);
   } else if (!quorum_in_sight()) {
     turn_away(operation, true);
   } else if (operation->is_write()) {
-    if (status_.role == GroupRole::leader) return write_here(operation);
+    if (replica_.leads()) return write_here(operation);
     turn_away(operation, false);
   } else {
-    reads_here() && leader_known() ? confirm(operation) : turn_away(operation, false);
+    replica_.is_current() && leader_known() ? confirm(operation) : turn_away(operation, false);
   }
   return true;
 }
@@ -166,22 +134,22 @@ void GroupRoute::confirm(Operation* operation) {
   if (operation->kind == OperationKind::release && !end_hold(operation)) {
     return complete(operation, KvCode::condition_failed);
   }
-  if (status_.role == GroupRole::leader && health_.state() == RebuildState::stalled) {
+  if (replica_.leads() && replica_.health().state() == RebuildState::stalled) {
     operation->message = kUnreadableMessage;
     return complete(operation, KvCode::internal);
   }
-  if (status_.no_read_quorum != 0) {
+  if (status().no_read_quorum != 0) {
     operation->message =
         "fewer replicas respond than read_quorum requires; only stale reads are available";
     return complete(operation, KvCode::no_quorum);
   }
   const uint64_t now_ns = host_->loop()->now_ns();
   uint64_t timeout_ns = operation->deadline_ns > now_ns ? operation->deadline_ns - now_ns : 1;
-  if (status_.role != GroupRole::leader) {
+  if (!replica_.leads()) {
     timeout_ns = std::min(timeout_ns, 2 * host_->topology().election_timeout_ns);
   }
   operation->state = OperationState::confirming;
-  group_->read_index(timeout_ns, operation);
+  replica_.group()->read_index(timeout_ns, operation);
 }
 
 void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, const Buffer& value) {
@@ -218,7 +186,7 @@ void GroupRoute::forward_failed(Operation* operation) {
 
 void GroupRoute::read_confirmed(Operation* operation, Status status) noexcept {
   if (status.ok()) {
-    read(operation);
+    operation->kind == OperationKind::release ? released(operation) : reader_.read(operation);
   } else if (status.code == StatusCode::timed_out) {
     ask_leader(operation);
   } else {
@@ -232,7 +200,7 @@ void GroupRoute::read_confirmed(Operation* operation, Status status) noexcept {
 void GroupRoute::ask_leader(Operation* operation) {
   refresh();
   const bool in_time = host_->loop()->now_ns() < operation->deadline_ns;
-  if (!in_time || status_.role == GroupRole::leader) return ended(operation, Ending::nobody_to_ask);
+  if (!in_time || replica_.leads()) return ended(operation, Ending::nobody_to_ask);
   GREY_MARK("route: a read that is not confirmed here goes to the leader");
   operation->not_here = true;
   ended(operation, Ending::not_taken);
@@ -271,8 +239,9 @@ void GroupRoute::retry(Operation* operation) {
 void GroupRoute::pump() {
   if (stopping_) return;
   refresh();
-  if (machine_) keeper_->lead(status_.role == GroupRole::leader ? status_.term : 0);
-  if (hold_ && hold_is_over()) hold_.reset();
+  if (TimeKeeper* keeper = replica_.time_keeper())
+    keeper->lead(replica_.leads() ? status().term : 0);
+  replica_.gate().expire(status(), host_->loop()->now_ns());
   std::deque<Operation*> reads;
   reads.swap(waiting_reads_);
   for (Operation* operation : reads) {
@@ -346,47 +315,20 @@ void GroupRoute::unlink(Operation* operation) {
   operation->previous = operation->next = nullptr;
 }
 
-// One that waits to be added, or has heard of its removal, knows nothing of the group.
-// A corrupt leader is about to be replaced.
-bool GroupRoute::usable() const {
-  if (status_.role == GroupRole::leader && health_.state() == RebuildState::rebuilding)
-    return false;
-  return group_ && !closing_ && status_.role != GroupRole::failed &&
-         status_.role != GroupRole::removed && (status_.installed != 0 || status_.leader != 0);
-}
-
-// A replica whose peers all left the group while its node was down never learns of its own removal.
-bool GroupRoute::may_be_leftover() const {
-  return status_.leader == 0 && group_number_ != kControlGroup &&
-         !host_->topology().control->groups[group_number_].on(host_->topology().own_number);
-}
-
 bool GroupRoute::quorum_in_sight() {
-  if (status_.quorum_reachable != 0) return true;
+  if (status().quorum_reachable != 0) return true;
   return host_->loop()->now_ns() < opened_ns_ + 2 * host_->topology().election_timeout_ns;
-}
-
-// Only a replica that was up to date lately: one that lags, is filled, is damaged or cannot write
-// its log would keep the read waiting though the leader could serve it.
-bool GroupRoute::reads_here() const {
-  if (status_.role == GroupRole::leader) return status_.installed != 0;
-  if (status_.installed == 0 || status_.current_at_ns == 0 || status_.slow_disk != 0) return false;
-  const uint64_t now_ns = host_->loop()->now_ns();
-  return now_ns < status_.current_at_ns + host_->topology().election_timeout_ns;
 }
 
 // Without one a read index could only be waited for.
 bool GroupRoute::leader_known() const {
-  return status_.role == GroupRole::leader || status_.leader != 0;
+  return replica_.leads() || status().leader != 0;
 }
 
 void GroupRoute::refresh() {
-  if (!group_) return;
-  status_ = GroupStatus{};
-  status_.struct_size = sizeof(status_);
-  group_->status(&status_);
-  if (!usable() || status_.leader == 0 || status_.leader == leader_.node) return;
-  leader_ = {status_.leader, host_->loop()->now_ns()};
+  replica_.refresh();
+  if (status().leader == 0 || status().leader == leader_.node || !replica_.usable()) return;
+  leader_ = {status().leader, host_->loop()->now_ns()};
 }
 
 // As candidate(), and remembers one that is new; null for this node itself.
@@ -403,12 +345,7 @@ GroupRoute::Candidate* GroupRoute::candidate(uint32_t node) {
   return nullptr;
 }
 
-void GroupRoute::machine_failed(Status status) noexcept {
-  is_data_fault(status) ? health_.report(status) : host_->failed(group_number_, status);
-}
-
-void GroupRoute::machine_changed() noexcept {
-  health_.update();
+void GroupRoute::replica_changed() {
   for (Candidate& known : candidates_) known.not_before_ns = 0;
   local_not_before_ns_ = 0;
   host_->attend(this);
@@ -429,43 +366,18 @@ void GroupRoute::stop(Completion* done) {
     }
     operation = next;
   }
-  if (closing_) return;  // end_replica() goes on with it
-  end_replica([this] {
+  if (replica_.closing()) return;  // replica_closed() continues
+  replica_.stop([this] {
     closed_ = true;
     end_stop();
   });
 }
 
-void GroupRoute::close(std::function<void()> done) {
-  end_replica([this, done = std::move(done)] {
-    if (sessions_told_ != 0) machine_sessions({});
-    keeper_.reset();
-    machine_.reset();
-    health_.forget();
-    replica_id_ = 0;
-    status_ = GroupStatus{};
-    leader_ = {};
-    hold_.reset();
-    closed_ = stopping_;
-    done();
-    host_->attend(this);
-    end_stop();
-  });
-}
-
-void GroupRoute::end_replica(std::function<void()> done) {
-  if (!group_) return done();
-  closing_ = true;
-  health_.detach();
-  keeper_->lead(0);
-  machine_->limit_retries();
-  group_->stop(completion([this, done = std::move(done)](Status) {
-    group_ = {};
-    machine_->close(completion([this, done](Status) {
-      closing_ = false;
-      done();
-    }));
-  }));
+void GroupRoute::replica_closed() {
+  leader_ = {};
+  closed_ = stopping_;
+  host_->attend(this);
+  end_stop();
 }
 
 // Operations in the hands of the engine come back after the group's end.

@@ -9,14 +9,15 @@ namespace grey::kv {
 
 // A write that has to wait holds back the later writes to its key, and no others.
 void GroupRoute::pump_writes() {
-  if (hold_ || waiting_writes_.empty()) return;
+  if (waiting_writes_.empty()) return;
   std::unordered_set<uint64_t> blocked;
   for (Operation* operation : std::exchange(waiting_writes_, {})) {
     if (order_.superseded(*operation)) {
       operation->message =
           "a later write to the key overtook this one after a leader change; nothing was written";
       complete(operation, KvCode::read_only);
-    } else if (hold_ || blocked.contains(operation->order_key) || !dispatch(operation)) {
+    } else if (is_held(*operation) || blocked.contains(operation->order_key) ||
+               !dispatch(operation)) {
       if (operation->order_key != 0) blocked.insert(operation->order_key);
       waiting_writes_.push_back(operation);
     }
@@ -25,13 +26,13 @@ void GroupRoute::pump_writes() {
 
 bool GroupRoute::write_here(Operation* operation) {
   if (!order_.may_send(*operation, host_->topology().own_number)) return false;
-  if (status_.writable == 0) {
+  if (status().writable == 0) {
     GREY_MARK("route: too few replicas answer for a write");
     operation->message = "fewer replicas respond than write_quorum requires; nothing was written";
     complete(operation, KvCode::read_only);
     return true;
   }
-  if (!health_.can_apply(operation->payload.view())) {
+  if (!replica_.health().can_apply(operation->payload.view())) {
     operation->message = kUnreadableMessage;
     complete(operation, KvCode::read_only);
     return true;
@@ -42,16 +43,16 @@ bool GroupRoute::write_here(Operation* operation) {
 }
 
 bool GroupRoute::propose(Operation* operation) {
-  const bool full = status_.no_space != 0 && group_number_ != kControlGroup;
+  const bool full = status().no_space != 0 && group_number_ != kControlGroup;
   // With a full engine it would be committed, and then wait for room for longer than its client.
-  if (machine_->engine_is_full() || (full && operation->may_put())) {
+  if (replica_.engine_is_full() || (full && operation->may_put())) {
     complete(operation, KvCode::no_space);
     return true;
   }
   Buffer command = operation->payload;
   if (wants_stamp(command.view())) {
     const bool agreed = host_->topology().control->cluster.level >= kTimeLevel;
-    const ShardTime now = agreed ? keeper_->stamp() : 0;
+    const ShardTime now = agreed ? replica_.time_keeper()->stamp() : 0;
     operation->message = agreed ? "" : "the cluster is changing its feature level; retry";
     if (now == 0) return wait_for_clock(operation);
     command = stamped(command, now);
@@ -59,7 +60,7 @@ bool GroupRoute::propose(Operation* operation) {
   operation->state = OperationState::proposed;
   order_.sent(*operation, host_->topology().own_number);
   const BufferRef payload = command.ref();
-  group_->propose(&payload, operation);
+  replica_.group()->propose(&payload, operation);
   return true;
 }
 
@@ -75,16 +76,43 @@ bool GroupRoute::wait_for_clock(Operation* operation) {
   return true;
 }
 
-void GroupRoute::time_has_begun() {
-  if (waiting() != 0) host_->attend(this);
+// From the fence's proposal on nothing else is proposed, until whoever sets the fences releases the
+// hold, or its time is over. If all fences were committed before the first release was asked for,
+// and each release finds its hold unbroken and the same leader in office, then there was a moment
+// at which all shards were paused, each just behind its fence. So the cut is consistent: what was
+// acknowledged before a write began is before a fence if that write is.
+void GroupRoute::set_fence(Operation* operation) {
+  Fence fence;
+  if (!decode_fence(operation->payload.view(), &fence).ok()) {
+    return complete(operation, KvCode::bad_request);
+  }
+  if (fence.holds) {
+    replica_.time_keeper()->record_time();
+    replica_.gate().hold({string_of(bytes_of(fence.id)),
+                          {},
+                          status().term,
+                          host_->loop()->now_ns(),
+                          operation->deadline_ns});
+  }
+  propose(operation);
 }
 
-bool GroupRoute::propose_upkeep(const Buffer& command, Proposal* proposal) {
-  if (!group_ || closing_ || hold_ || machine_->engine_is_full()) return false;
-  if (!health_.can_apply(command.view())) return false;
-  const BufferRef payload = command.ref();
-  group_->propose(&payload, proposal);
+// Whether it lasted until now. Who leads is confirmed by a quorum afterwards.
+bool GroupRoute::end_hold(Operation* operation) {
+  const uint64_t now_ns = host_->loop()->now_ns();
+  replica_.gate().expire(status(), now_ns);
+  const auto hold = replica_.gate().release(operation->payload.text());
+  host_->attend(this);
+  if (!hold) return false;
+  operation->held_term = hold->term;
+  operation->revision = (now_ns - hold->since_ns) / 1000;
   return true;
+}
+
+void GroupRoute::released(Operation* operation) {
+  refresh();
+  const bool same = replica_.leads() && status().term == operation->held_term;
+  complete(operation, same ? KvCode::ok : KvCode::condition_failed);
 }
 
 }  // namespace grey::kv

@@ -47,12 +47,20 @@ class OperationHandler {
   virtual void proposal_resolved(Operation* operation, ProposalOutcome outcome,
                                  Status why) noexcept = 0;
   virtual void read_confirmed(Operation* operation, Status status) noexcept = 0;
+
+ protected:
+  ~OperationHandler() = default;
+};
+
+// Likewise, for the engine's responses.
+class EngineReadHandler {
+ public:
   virtual void value_read(Operation* operation, Status status, ByteView value) noexcept = 0;
   virtual void page_read(Operation* operation, Status status, const ScanItem* items, uint32_t count,
                          bool more) noexcept = 0;
 
  protected:
-  ~OperationHandler() = default;
+  ~EngineReadHandler() = default;
 };
 
 // Receives an operation back on its origin loop; owns it then.
@@ -141,6 +149,7 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
   std::optional<ShardTime> read_at;
   bool goes_on = false;  // a scan, behind keys that have all expired
   OperationHandler* handler = nullptr;
+  EngineReadHandler* engine_handler = nullptr;
   Operation* previous = nullptr;  // among all of its group
   Operation* next = nullptr;
 
@@ -156,10 +165,10 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
   }
   void readable(Status status) noexcept override { handler->read_confirmed(this, status); }
   void got(Status status, ByteView bytes) noexcept override {
-    handler->value_read(this, status, bytes);
+    engine_handler->value_read(this, status, bytes);
   }
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
-    handler->page_read(this, status, items, count, more);
+    engine_handler->page_read(this, status, items, count, more);
   }
 };
 

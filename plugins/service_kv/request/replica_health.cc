@@ -152,7 +152,7 @@ RebuildState ReplicaHealth::state() const {
 bool ReplicaHealth::can_apply(ByteView entry) const {
   if (fault_ == Fault::none) return true;
   return state() != RebuildState::stalled &&
-         (is_plain_put(entry) || is_fence(entry) || is_time(entry));
+         (is_plain_put(entry) || is_fence(entry) || has_type(entry, CommandType::time));
 }
 
 const char* ReplicaHealth::problem() const {

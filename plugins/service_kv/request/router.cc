@@ -49,23 +49,24 @@ void Router::begin(std::shared_ptr<const Topology> topology,
     if (shared_->consensus->loop_of(group) != index_) continue;
     routes_[group] = std::make_unique<GroupRoute>(this, group);
     here_.push_back(routes_[group].get());
-    if (replicas[group].replica.id != 0) open(here_.back(), replicas[group]);
+    replicas_.push_back(here_.back()->replica());
+    if (replicas[group].replica.id != 0) open(replicas_.back(), replicas[group]);
   }
 }
 
-void Router::open(GroupRoute* route, const ReplicaAtStart& replica) {
+void Router::open(ShardReplica* replica, const ReplicaAtStart& start) {
   ErrorText error = empty_error_text();
-  Status status = replica.status;
+  Status status = start.status;
   if (status.ok()) {
-    status = route->open(shared_->consensus, replica.replica, &error);
+    status = replica->open(shared_->consensus, start.replica, &error);
   } else {
     set_error(&error,
               "the storage engine cannot open the shard; stop this node and run greyctl repair");
-    if (is_data_fault(status)) shared_->corrupt->add(route->group_number(), status);
+    if (is_data_fault(status)) shared_->corrupt->add(replica->group_number(), status);
   }
   if (status.ok()) return;
-  route->set_problem(describe(status) + ": " + error.text);
-  log_line(shared_->host, LogLevel::error, "the replica of ", group_name(route->group_number()),
+  replica->set_problem(describe(status) + ": " + error.text);
+  log_line(shared_->host, LogLevel::error, "the replica of ", group_name(replica->group_number()),
            " cannot be opened: ", describe(status), ": ", error.text);
 }
 
@@ -328,9 +329,14 @@ GroupRoute* Router::route(uint32_t group) {
   return group < routes_.size() ? routes_[group].get() : nullptr;
 }
 
+ShardReplica* Router::replica(uint32_t group) {
+  GroupRoute* home = route(group);
+  return home ? home->replica() : nullptr;
+}
+
 void Router::collect(std::vector<GroupReport>* out) {
   if (!topology_) return;
-  for (GroupRoute* next : here_) {
+  for (ShardReplica* next : replicas_) {
     if (!next->group() && next->problem().empty()) continue;
     GroupReport& report =
         out->emplace_back(report_group(next->group_number(), next->group(), next->problem()));
@@ -372,35 +378,6 @@ void Router::run() noexcept {
   if (again) want_tick();
 }
 
-void Router::count(OperationKind kind, KvCode code) {
-  constexpr const char* kKinds[] = {"get", "put", "delete", "range", "fence", "release", "txn"};
-  constexpr const char* kCodes[] = {"ok",
-                                    "bad_request",
-                                    "not_found",
-                                    "condition_failed",
-                                    "too_large",
-                                    "busy",
-                                    "not_implemented",
-                                    "read_only",
-                                    "no_quorum",
-                                    "starting",
-                                    "unknown_outcome",
-                                    "no_space",
-                                    "session_expired",
-                                    "internal"};
-  const auto row = static_cast<uint32_t>(kind);
-  const auto column = static_cast<uint32_t>(code);
-  Ref<Instrument>& counter = counters_[row][column];
-  if (!counter) {
-    const std::string labels =
-        std::string("operation=\"") + kKinds[row] + "\",code=\"" + kCodes[column] + "\"";
-    counter = Ref<Instrument>::adopt(shared_->host->meter()->instrument(
-        MetricKind::counter, "grey_kv_requests_total", "Requests completed, by operation and code.",
-        labels.c_str(), nullptr, 0));
-  }
-  counter->add(1);
-}
-
 uint64_t Router::in_hand() const {
   const auto busy = std::count_if(here_.begin(), here_.end(),
                                   [](const GroupRoute* next) { return !next->idle(); });
@@ -412,7 +389,7 @@ void Router::hand_over_leaders(Completion* done) {
   const auto ended = [missing, done](Status) {
     if (--*missing == 0) done->complete(ok_status());
   };
-  for (GroupRoute* next : here_) {
+  for (ShardReplica* next : replicas_) {
     GroupStatus status{};
     status.struct_size = sizeof(status);
     if (next->group()) next->group()->status(&status);
@@ -425,7 +402,7 @@ void Router::hand_over_leaders(Completion* done) {
 
 void Router::leave() {
   left_ = true;
-  for (GroupRoute* next : here_) {
+  for (ShardReplica* next : replicas_) {
     if (next->group() && !next->closing()) next->close([] {});
   }
 }

@@ -18,9 +18,11 @@
 #include "request/group_route.h"
 #include "request/key_gate.h"
 #include "request/report.h"
+#include "request/request_counters.h"
 
 namespace grey::kv {
 
+class PeerRpc;
 class Router;
 
 // Why something is not done, for a person; "": the code's usual words.
@@ -46,6 +48,7 @@ struct RouterShared {
   Host* host = nullptr;
   Storage* storage = nullptr;
   Consensus* consensus = nullptr;
+  PeerRpc* rpc = nullptr;  // on loop 0
   uint64_t max_key_bytes = 32 << 10;
   uint64_t max_value_bytes = 8 << 20;
   uint32_t max_operations = 65536;           // under way, of one loop's clients
@@ -99,9 +102,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void set_topology(std::shared_ptr<const Topology> topology);
   const std::shared_ptr<const Topology>& current_topology() const { return topology_; }
   // Those that live on this loop, whether or not this node has a replica.
-  const std::vector<GroupRoute*>& routes_here() const { return here_; }
+  const std::vector<ShardReplica*>& replicas() const { return replicas_; }
   // Opens a replica; what goes wrong is told in the log and in reports.
-  void open(GroupRoute* route, const ReplicaAtStart& replica);
+  void open(ShardReplica* replica, const ReplicaAtStart& start);
 
   // See KvService::submit.
   void submit(const KvRequest* request, KvDone* done);
@@ -118,7 +121,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
 
   void collect(std::vector<GroupReport>* out);
   // The group as it lives here, or null.
-  GroupRoute* route(uint32_t group);
+  ShardReplica* replica(uint32_t group);
   Loop* own_loop() { return loop_; }  // any thread
   Host* host() { return shared_->host; }
   uint32_t shards() const { return topology_ ? topology_->shards() : 0; }
@@ -135,7 +138,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   // answers wait for their link.
   uint64_t in_hand() const;
   // In the metrics: a client's request was answered.
-  void count(OperationKind kind, KvCode code);
+  void count(OperationKind kind, KvCode code) { counters_.count(kind, code); }
 
   // Gives away what is led here, where someone else could lead.
   void hand_over_leaders(Completion* done);
@@ -188,6 +191,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
 
   KvCode fill(const KvRequest& request, Operation* operation);
   void fill_write(const KvRequest& request, Operation* operation);
+  GroupRoute* route(uint32_t group);
   void send_home(Operation* operation);
   void hand_over(uint32_t loop, Operation* operation);
   void arrive(Operation* operation);
@@ -210,6 +214,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   std::shared_ptr<const Topology> topology_;
   std::vector<std::unique_ptr<GroupRoute>> routes_;  // by group; null: lives elsewhere
   std::vector<GroupRoute*> here_;                    // those that live here
+  std::vector<ShardReplica*> replicas_;              // of here_
   std::vector<bool> linked_;                         // by node
   bool listening_ = false;
   bool left_ = false;
@@ -241,7 +246,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
 
   uint32_t routes_stopping_ = 0;
   Completion* stop_done_ = nullptr;
-  Ref<Instrument> counters_[7][14];  // by kind and code, made when first needed
+  RequestCounters counters_{shared_->host->meter()};
 };
 
 }  // namespace grey::kv

@@ -9,12 +9,12 @@
 #include "grey/glue/bytes.h"
 #include "grey/kv.h"
 #include "grey/status.h"
+#include "shard/command_type.h"
 #include "shard/session_table.h"
 #include "shard/shard_clock.h"
 
 namespace grey::kv {
 
-enum class CommandType : uint8_t { put = 1, erase = 2 };
 // Version 2 is version 1 with a session, version 3 one with several revisions in its condition,
 // version 4 one with a time to live. Each is written only where it is needed.
 inline constexpr uint8_t kCommandVersion = 4;

@@ -4,11 +4,11 @@
 #include <cstring>
 
 #include "grey/glue/wire.h"
+#include "shard/command_type.h"
 
 namespace grey::kv {
 namespace {
 
-constexpr uint8_t kFenceType = 13;  // among those of commands
 constexpr uint8_t kFenceVersion = 1;
 
 }  // namespace
@@ -23,7 +23,7 @@ FenceId new_fence_id(Random* random) {
 Buffer encode_fence(const Fence& fence) {
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);
-  writer.number(kFenceType);
+  writer.number(static_cast<uint8_t>(CommandType::fence));
   writer.number(kFenceVersion);
   writer.number(static_cast<uint8_t>(fence.holds));
   writer.raw({fence.id.data(), fence.id.size()});
@@ -31,7 +31,7 @@ Buffer encode_fence(const Fence& fence) {
 }
 
 bool is_fence(ByteView command) {
-  return command.size != 0 && command.data[0] == kFenceType;
+  return has_type(command, CommandType::fence);
 }
 
 Status decode_fence(ByteView bytes, Fence* out) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "grey/glue/wire.h"
+#include "shard/command_type.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -14,9 +15,6 @@ constexpr char kTimerKind = 0x11;
 constexpr uint8_t kClockVersion = 1;
 constexpr uint8_t kKeyTimer = 0;  // what a timer is for
 
-// Among those of commands.
-constexpr uint8_t kTimeType = 3;
-constexpr uint8_t kSweepType = 10;
 constexpr uint8_t kTimeVersion = 1;
 constexpr uint8_t kSweepVersion = 1;
 
@@ -95,13 +93,11 @@ bool decode_timer_key(ByteView engine_key, DueKey* out) {
 Buffer encode_time(ShardTime stamp) {
   std::string bytes;
   WireWriter writer(&bytes);
-  for (const uint8_t byte : {kTimeType, kTimeVersion, kStamped, uint8_t{0}}) writer.number(byte);
+  for (const uint8_t byte :
+       {static_cast<uint8_t>(CommandType::time), kTimeVersion, kStamped, uint8_t{0}})
+    writer.number(byte);
   writer.number(stamp);
   return buffer_of(bytes);
-}
-
-bool is_time(ByteView command) {
-  return command.size != 0 && command.data[0] == kTimeType;
 }
 
 Status decode_time(ByteView bytes, ShardTime* stamp) {
@@ -118,7 +114,9 @@ Buffer encode_sweep(ShardTime stamp, const std::vector<DueKey>& due) {
   constexpr uint8_t kNoLease[kLeaseBytes] = {};
   std::string bytes;
   WireWriter writer(&bytes);
-  for (const uint8_t byte : {kSweepType, kSweepVersion, kStamped, uint8_t{0}}) writer.number(byte);
+  for (const uint8_t byte :
+       {static_cast<uint8_t>(CommandType::sweep), kSweepVersion, kStamped, uint8_t{0}})
+    writer.number(byte);
   writer.number(stamp);
   writer.number(static_cast<uint32_t>(due.size()));
   for (const DueKey& next : due) {
@@ -128,10 +126,6 @@ Buffer encode_sweep(ShardTime stamp, const std::vector<DueKey>& due) {
     writer.text(next.key);
   }
   return buffer_of(bytes);
-}
-
-bool is_sweep(ByteView command) {
-  return command.size != 0 && command.data[0] == kSweepType;
 }
 
 Status decode_sweep(ByteView bytes, ShardTime* stamp, std::vector<DueKey>* due) {

@@ -52,14 +52,12 @@ bool decode_timer_key(ByteView engine_key, DueKey* out);
 
 // Moves the clock to `stamp`, if that is later; with 0 it only asks for an entry.
 Buffer encode_time(ShardTime stamp);
-bool is_time(ByteView command);
 Status decode_time(ByteView bytes, ShardTime* stamp);
 
 // Moves the clock like that, and then erases these timers, and each of the keys whose record has
 // this expiry still, and has expired.
 inline constexpr uint32_t kMostSwept = 256;
 Buffer encode_sweep(ShardTime stamp, const std::vector<DueKey>& due);
-bool is_sweep(ByteView command);
 Status decode_sweep(ByteView bytes, ShardTime* stamp, std::vector<DueKey>* due);
 
 }  // namespace grey::kv

@@ -156,12 +156,12 @@ TEST_F(TimeTest, WithASessionItIsDoneOnceAndLivesNoLongerForIt) {
 
 TEST_F(TimeTest, ItsCommandsComeBackAsTheyWere) {
   ShardTime stamp = 0;
-  EXPECT_TRUE(is_time(encode_time(77).view()));
+  EXPECT_TRUE(has_type(encode_time(77).view(), CommandType::time));
   ASSERT_TRUE(decode_time(encode_time(77).view(), &stamp).ok());
   EXPECT_EQ(stamp, 77u);
   const std::vector<DueKey> due = {{1, "a"}, {0x0102030405060708, std::string("\0b", 2)}};
   std::vector<DueKey> out;
-  EXPECT_TRUE(is_sweep(encode_sweep(78, due).view()));
+  EXPECT_TRUE(has_type(encode_sweep(78, due).view(), CommandType::sweep));
   ASSERT_TRUE(decode_sweep(encode_sweep(78, due).view(), &stamp, &out).ok());
   EXPECT_EQ(stamp, 78u);
   EXPECT_EQ(out, due);

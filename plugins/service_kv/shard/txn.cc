@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "grey/glue/wire.h"
+#include "shard/command_type.h"
 
 namespace grey::kv {
 namespace {
 
-constexpr uint8_t kTxnType = 4;  // among those of commands
 constexpr uint8_t kTxnVersion = 1;
 constexpr uint64_t kTxnHeaderBytes = 4;
 
@@ -121,7 +121,7 @@ bool Txn::is_stamped() const {
 Buffer encode_txn(const Txn& txn) {
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);
-  writer.number(kTxnType);
+  writer.number(static_cast<uint8_t>(CommandType::txn));
   writer.number(kTxnVersion);
   writer.number(txn.is_stamped() ? kStamped : uint8_t{0});
   writer.number(uint8_t{0});
@@ -141,7 +141,7 @@ Buffer encode_txn(const Txn& txn) {
 }
 
 bool is_txn(ByteView command) {
-  return command.size != 0 && command.data[0] == kTxnType;
+  return has_type(command, CommandType::txn);
 }
 
 uint64_t txn_stamp_offset(ByteView command) {

@@ -1,5 +1,5 @@
-// The part of KvMachine that does transactions. All that one asks of the engine is looked up before
-// anything changes; its operations then see each other, and each key is written once.
+#include "shard/txn_handler.h"
+
 #include <algorithm>
 #include <charconv>
 #include <cstring>
@@ -8,14 +8,12 @@
 #include <string>
 #include <utility>
 
-#include "shard/revision.h"
-#include "shard/state_machine.h"
-#include "shard/value_record.h"
+#include "shard/txn.h"
 
 namespace grey::kv {
 namespace {
 
-// What the answer may carry, and so what is read for it.
+// Limits the values in a result, and so what is read for it.
 constexpr uint64_t kMaxResultBytes = 16 << 20;
 
 constexpr uint64_t kMostDigits = 20;  // of an int64_t, with its sign
@@ -27,17 +25,16 @@ bool parse_whole(ByteView digits, int64_t* number) {
   return error == std::errc() && std::to_string(*number) == text;
 }
 
-// What a key has while the transaction is being done.
+// The state of a key during the transaction.
 struct Slot {
-  uint64_t least = kValueHeaderBytes;  // of its record is needed to decide
-  bool asked = false;                  // its value is part of the answer
+  uint64_t least = 0;  // bytes of the value that the transaction's effect depends on
+  bool asked = false;  // the value is part of the result
+  StoredKey before;
   bool exists = false;
   uint64_t revision = 0;
   ShardTime expires = 0;
-  ShardTime timer = 0;         // that it had before
-  std::string kept;            // the bytes of its record in the engine
-  ByteView value{nullptr, 0};  // of `kept`, or of the operation that wrote it
-  uint64_t whole_size = 0;     // of the value: `kept` may hold less
+  ByteView value{nullptr, 0};  // in `before`, or in the operation that wrote it
+  uint64_t whole_size = 0;     // of the value; `before` may hold less
   bool written = false;
 
   void forget() {
@@ -52,14 +49,14 @@ Slots slots_of(const Txn& txn) {
   Slots slots;
   for (const TxnCompare& compare : txn.compares) {
     Slot& slot = slots[text_of(compare.key)];
-    slot.least = std::max(slot.least, kValueHeaderBytes + compare.value.size);
+    slot.least = std::max(slot.least, compare.value.size);
   }
   for (const auto* branch : {&txn.then, &txn.otherwise}) {
     for (const TxnOperation& operation : *branch) {
       Slot& slot = slots[text_of(operation.key)];
       slot.asked = slot.asked || operation.verb == TxnVerb::get;
       const uint64_t needed = operation.verb == TxnVerb::add ? kMostDigits : operation.most;
-      slot.least = std::max(slot.least, kValueHeaderBytes + needed);
+      slot.least = std::max(slot.least, needed);
     }
   }
   return slots;
@@ -80,13 +77,13 @@ bool holds(const TxnCompare& compare, const Slot& slot) {
   return false;
 }
 
-// Does the operations of one transaction, in order, to the slots of their keys.
+// Applies one transaction's operations, in order, to the slots of their keys.
 class TxnRun {
  public:
-  // `index`: of its entry. `room`: for values in the answer.
+  // `room`: the bytes available for values in the result.
   TxnRun(uint64_t revision, uint64_t room) : revision_(revision), room_(room) {}
 
-  // `expires`: by the operation's time to live. The outcome's value may point into this object.
+  // `expires`: from the operation's TTL. The outcome's value may point into this object.
   TxnOutcome perform(const TxnOperation& operation, ShardTime expires, Slot* slot);
   uint64_t room() const { return room_; }
 
@@ -102,7 +99,7 @@ class TxnRun {
   std::deque<std::string> made_;  // what slots and outcomes point to
 };
 
-// A key that lasts expires later than any other.
+// A key without a TTL expires later than any other.
 bool is_allowed(uint32_t flags, ShardTime expires, const Slot& slot) {
   constexpr ShardTime kNever = ~ShardTime{0};
   const ShardTime has = slot.expires == 0 ? kNever : slot.expires;
@@ -185,66 +182,59 @@ void TxnRun::write(const TxnOperation& operation, ByteView value, ShardTime expi
   slot->whole_size = value.size;
 }
 
-}  // namespace
-
-Status KvMachine::execute_txn(ByteView payload) {
-  Txn txn;
-  Status status = decode_txn(payload, &txn);
-  if (!status.ok()) return status;
-  if (txn.is_stamped()) advance_clock(txn.stamp);
-  // Only this node's client gets an answer.
-  const bool answers = entries_[next_].proposal != nullptr;
-  Slots slots = slots_of(txn);
+Status read_slots(Keyspace* keys, bool wants_result, Slots* slots) {
   uint64_t room = kMaxResultBytes;
   bool complete = true;
-  for (auto& [key, slot] : slots) {
-    std::string in_engine(1, static_cast<char>(kDataPrefix));
-    Lookup found;
-    status = lookup(in_engine.append(key), slot.least,
-                    slot.least + (answers && slot.asked ? room : 0), &found);
+  for (auto& [key, slot] : *slots) {
+    const uint64_t most = slot.least + (wants_result && slot.asked ? room : 0);
+    const Status status = keys->read(view_of(key), slot.least, most, &slot.before);
     complete = complete && status.ok();
-    if (status.code == StatusCode::would_block) continue;
-    if (!status.ok()) return status;
-    slot.exists = found.exists;
-    if (!found.exists) continue;
-    if (slot.asked) room -= std::min<uint64_t>(room, found.value.size() - kValueHeaderBytes);
-    slot.kept = std::move(found.value);
-    ValueRecord record;
-    status = decode_value_record(view_of(slot.kept), &record);
-    if (!status.ok()) return status;
-    slot.revision = record.revision;
-    slot.expires = slot.timer = record.expires_ms;
-    slot.value = record.value;
-    slot.whole_size = found.size - kValueHeaderBytes;
-    if (has_expired(slot.expires)) slot.forget();
+    if (!status.ok() && status.code != StatusCode::would_block) return status;
+    if (!slot.before.exists) continue;
+    slot.exists = true;
+    slot.revision = slot.before.revision;
+    slot.expires = slot.before.timer;
+    slot.value = slot.before.value();
+    slot.whole_size = slot.before.value_size;
+    if (slot.asked) room -= std::min(room, slot.value.size);
   }
-  if (!complete) return make_status(StatusCode::would_block);
+  return complete ? ok_status() : make_status(StatusCode::would_block);
+}
+
+}  // namespace
+
+Status apply_txn(const ApplyContext& context) {
+  Txn txn;
+  Status status = decode_txn(context.command(), &txn);
+  if (!status.ok()) return status;
+  if (txn.is_stamped()) context.advance_clock(txn.stamp);
+  const bool wants_result = context.entry->proposal != nullptr;  // only the proposer does
+  Slots slots = slots_of(txn);
+  status = read_slots(context.keys, wants_result, &slots);
+  if (!status.ok()) return status;
   TxnResult result;
-  result.succeeded = true;
-  for (const TxnCompare& compare : txn.compares) {
-    result.succeeded = result.succeeded && holds(compare, slots.at(text_of(compare.key)));
-  }
-  const uint64_t revision = revision_at(entries_[next_].term, entries_[next_].index);
-  const uint64_t had_room = std::min(kMaxResultBytes, answer_room_);
-  TxnRun run(revision, had_room);
+  result.succeeded = std::all_of(
+      txn.compares.begin(), txn.compares.end(),
+      [&](const TxnCompare& compare) { return holds(compare, slots.at(text_of(compare.key))); });
+  const uint64_t had_room = std::min(kMaxResultBytes, *context.result_budget_bytes);
+  TxnRun run(context.revision(), had_room);
   for (const TxnOperation& operation : result.succeeded ? txn.then : txn.otherwise) {
     Slot& slot = slots.at(text_of(operation.key));
-    result.outcomes.push_back(run.perform(operation, expiry_of(operation.ttl_ms), &slot));
-    const bool expires = result.outcomes.back().code == KvCode::ok && slot.expires != 0;
-    if (expires) result.outcomes.back().ttl_ms = time_left_ms(slot.expires);
+    TxnOutcome outcome = run.perform(operation, context.clock->expiry_of(operation.ttl_ms), &slot);
+    if (outcome.code == KvCode::ok && slot.expires != 0) {
+      outcome.ttl_ms = context.clock->time_left_ms(slot.expires);
+    }
+    result.outcomes.push_back(outcome);
   }
-  answer_room_ -= had_room - run.room();
+  *context.result_budget_bytes -= had_room - run.room();
   for (const auto& [key, slot] : slots) {
     if (!slot.written) continue;
-    drop_timer(view_of(key), slot.timer);
-    if (slot.exists) {
-      put_record(view_of(key), {slot.revision, slot.expires, slot.value});
-    } else {
-      ops_.push_back({WriteKind::erase, 0, engine_key(view_of(key)), {nullptr, 0}});
-    }
+    std::optional<ValueRecord> record;
+    if (slot.exists) record = {slot.revision, slot.expires, slot.value};
+    context.keys->write(view_of(key), slot.before.timer, record);
   }
-  outcomes_[next_].revision = revision;
-  if (answers) outcomes_[next_].value = encode_txn_result(result);
+  context.outcome->revision = context.revision();
+  if (wants_result) context.outcome->value = encode_txn_result(result);
   return ok_status();
 }
 

@@ -1,0 +1,32 @@
+// The documents and actions of KvService::document() and KvService::act(), by name.
+#ifndef GREY_SERVICE_KV_ADMIN_OPERATIONS_H_
+#define GREY_SERVICE_KV_ADMIN_OPERATIONS_H_
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "cluster/documents.h"
+#include "cluster/relay.h"
+
+namespace grey::kv {
+
+struct AdminOperation {
+  using Respond = std::function<void(Document)>;
+
+  // Runs on loop 0, and responds once.
+  std::function<void(const VerbRequest&, const Respond&)> run;
+};
+
+using AdminTable = std::map<std::string, AdminOperation, std::less<>>;
+
+// Filled at startup and constant afterwards, so any loop may read it.
+struct AdminOperations {
+  AdminTable documents;
+  AdminTable actions;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_ADMIN_OPERATIONS_H_

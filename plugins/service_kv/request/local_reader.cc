@@ -1,0 +1,182 @@
+#include "request/local_reader.h"
+
+#include <algorithm>
+
+#include "request/outcomes.h"
+#include "shard/value_record.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint32_t kItemsWhereNoneWas = 1000;  // page size after a page of expired keys
+
+class OperationValue final : public ValueSink {
+ public:
+  OperationValue(Operation* operation, RouteHost* host) : operation_(operation), host_(host) {}
+  void value(ByteView value) noexcept override { status = take(operation_, value, host_); }
+
+  static Status take(Operation* operation, ByteView value, RouteHost* host) {
+    ValueRecord record;
+    const Status status = decode_value_record(value, &record);
+    operation->revision = record.revision;
+    operation->expires_ms = record.expires_ms;
+    if (!status.ok()) return status;
+    if (!operation->value_bytes.take(host->answer_bytes(), record.value.size)) {
+      return make_status(StatusCode::busy);
+    }
+    operation->value = Buffer::copy_of(record.value);
+    return status;
+  }
+  Status status = ok_status();
+
+ private:
+  Operation* operation_;
+  RouteHost* host_;
+};
+
+void forget_value(Operation* operation) {
+  operation->value = {};
+  operation->value_bytes.give_back();
+}
+
+}  // namespace
+
+// The data may have been deleted with the replica that started the read.
+bool LocalReader::replica_is_gone(const Operation& operation) const {
+  return !replica_->has_data_of(operation.reader);
+}
+
+// A full engine queue and a shutdown are not data faults.
+void LocalReader::respond(Operation* operation, Status status) {
+  if (replica_is_gone(*operation)) return read_later(operation);
+  if (status.ok() && operation->expires_ms != 0) {
+    if (!operation->read_at) return read_later(operation);
+    operation->expires_ms = time_left_ms(*operation, operation->expires_ms);
+    if (operation->expires_ms == 0) {
+      operation->revision = 0;
+      forget_value(operation);
+      status = make_status(StatusCode::not_found);
+    }
+  }
+  const bool stale = operation->consistency == KvConsistency::stale;
+  if (status.code == StatusCode::not_found && stale && !replica_->caught_up()) {
+    operation->message =
+        "cannot tell whether the key exists: this node restarted, and no leader has confirmed the "
+        "end of its log yet. Ask another node, or retry when the shard has a quorum";
+    return routing_->complete(operation, KvCode::no_quorum);
+  }
+  const KvCode code = answer_of(status.code);
+  code == KvCode::internal ? read_failed(operation, status) : routing_->complete(operation, code);
+}
+
+// The client gets the error only if no other replica can serve the read.
+void LocalReader::read_failed(Operation* operation, Status status) {
+  replica_->machine_failed(status);
+  if (!is_data_fault(status)) return routing_->complete(operation, KvCode::internal);
+  replica_->refresh();
+  const bool leader_may_serve =
+      !replica_->leads() && operation->consistency != KvConsistency::stale;
+  if (replica_->closing() || leader_may_serve ||
+      replica_->health().state() == RebuildState::rebuilding) {
+    operation->not_here = true;
+    operation->revision = operation->expires_ms = 0;
+    return routing_->retry(operation);
+  }
+  operation->message = kUnreadableMessage;
+  routing_->complete(operation, KvCode::internal);
+}
+
+// On another node, or here once the replica has loaded the shard's clock.
+void LocalReader::read_later(Operation* operation) {
+  operation->revision = operation->expires_ms = 0;
+  forget_value(operation);
+  if (replica_is_gone(*operation) || routing_->stopping() || operation->from_node != 0)
+    return routing_->retry(operation);
+  routing_->wait(operation);
+}
+
+// Everything up to `last` has expired: a client could not continue from an empty page.
+void LocalReader::read_behind(Operation* operation, ScanArguments arguments, ByteView last) {
+  if (routing_->stopping()) return routing_->retry(operation);
+  if (host_->loop()->now_ns() >= operation->deadline_ns) {
+    return routing_->complete(operation, KvCode::no_quorum);
+  }
+  const std::string next = string_of(last) + '\0';
+  (arguments.reverse ? arguments.end : arguments.start) = arguments.reverse ? last : view_of(next);
+  operation->payload = encode_scan_arguments(arguments);
+  operation->goes_on = true;
+  read(operation);
+}
+
+// Expiry is decided as of the start of the read, which is the state that the engine returned.
+uint64_t LocalReader::time_left_ms(const Operation& operation, ShardTime expires) const {
+  return expires <= operation.read_at ? 0 : replica_->machine()->time_left_ms(expires);
+}
+
+void LocalReader::read(Operation* operation) {
+  operation->engine_handler = this;
+  if (operation->consistency == KvConsistency::stale)
+    operation->current_at_ns = replica_->status().current_at_ns;
+  operation->state = OperationState::fetching;
+  operation->reader = replica_->data_id();
+  operation->read_at.reset();
+  if (replica_->machine() && replica_->machine()->knows_time())
+    operation->read_at = replica_->machine()->time();
+  operation->kind == OperationKind::scan ? read_page(operation) : read_value(operation);
+}
+
+void LocalReader::read_value(Operation* operation) {
+  OperationValue sink(operation, host_);
+  Status status =
+      host_->storage()->try_get(replica_->group_number(), operation->payload.view(), &sink);
+  if (status.code == StatusCode::would_block) {
+    if (!host_->may_fetch()) {
+      routing_->complete(operation, KvCode::busy);
+      return;
+    }
+    host_->storage()->submit_get(host_->loop(), replica_->group_number(), operation->payload.view(),
+                                 operation);
+    return;
+  }
+  if (status.ok()) status = sink.status;
+  respond(operation, status);
+}
+
+void LocalReader::value_read(Operation* operation, Status status, ByteView value) noexcept {
+  host_->fetched();
+  if (status.ok()) status = OperationValue::take(operation, value, host_);
+  respond(operation, status);
+}
+
+void LocalReader::read_page(Operation* operation) {
+  ScanArguments arguments;
+  if (!decode_scan_arguments(operation->payload.view(), &arguments)) {
+    return routing_->complete(operation, KvCode::bad_request);
+  }
+  // A page also says which keys do not exist.
+  if (operation->consistency == KvConsistency::stale && !replica_->caught_up()) {
+    return routing_->complete(operation, KvCode::no_quorum);
+  }
+  if (!operation->read_at) return read_later(operation);
+  if (!host_->may_fetch()) return routing_->complete(operation, KvCode::busy);
+  ScanRequest request = scan_request(replica_->group_number(), arguments);
+  if (operation->goes_on) request.max_items = std::max(request.max_items, kItemsWhereNoneWas);
+  host_->storage()->submit_scan(host_->loop(), &request, operation);
+}
+
+void LocalReader::page_read(Operation* operation, Status status, const ScanItem* items,
+                            uint32_t count, bool more) noexcept {
+  host_->fetched();
+  if (replica_is_gone(*operation)) return read_later(operation);
+  ScanArguments arguments;
+  decode_scan_arguments(operation->payload.view(), &arguments);
+  bool hidden = false;  // every key of the page has expired
+  if (status.ok()) {
+    const auto left = [&](ShardTime expires) { return time_left_ms(*operation, expires); };
+    status = encode_scan_page(items, count, more, arguments, left, &hidden, &operation->value);
+  }
+  if (status.ok() && hidden && more) return read_behind(operation, arguments, items[count - 1].key);
+  respond(operation, status);
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,56 @@
+// Reads keys and pages from this node's replica, once routing has decided that it may serve them.
+#ifndef GREY_SERVICE_KV_LOCAL_READER_H_
+#define GREY_SERVICE_KV_LOCAL_READER_H_
+
+#include "request/operation.h"
+#include "request/scan_page.h"
+#include "request/shard_replica.h"
+
+namespace grey::kv {
+
+// Gets each operation back through exactly one of the first three methods.
+class ReadRouting {
+ public:
+  virtual void complete(Operation* operation, KvCode code) = 0;
+  // Routes it again, possibly to another node.
+  virtual void retry(Operation* operation) = 0;
+  // Routes it again after the replica's next change.
+  virtual void wait(Operation* operation) = 0;
+  virtual bool stopping() const = 0;
+
+ protected:
+  ~ReadRouting() = default;
+};
+
+// On the group's loop. The arguments outlive it.
+class LocalReader final : private EngineReadHandler {
+ public:
+  LocalReader(RouteHost* host, ShardReplica* replica, ReadRouting* routing)
+      : host_(host), replica_(replica), routing_(routing) {}
+
+  // A get or a scan.
+  void read(Operation* operation);
+
+ private:
+  void read_value(Operation* operation);
+  void read_page(Operation* operation);
+  void read_behind(Operation* operation, ScanArguments arguments, ByteView last);
+  void respond(Operation* operation, Status status);
+  void read_failed(Operation* operation, Status status);
+  void read_later(Operation* operation);
+  bool replica_is_gone(const Operation& operation) const;
+  // 0: the key has expired.
+  uint64_t time_left_ms(const Operation& operation, ShardTime expires) const;
+
+  void value_read(Operation* operation, Status status, ByteView value) noexcept override;
+  void page_read(Operation* operation, Status status, const ScanItem* items, uint32_t count,
+                 bool more) noexcept override;
+
+  RouteHost* const host_;
+  ShardReplica* const replica_;
+  ReadRouting* const routing_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_LOCAL_READER_H_

@@ -1,0 +1,44 @@
+// The metric grey_kv_requests_total, whose series are created on first use.
+#ifndef GREY_SERVICE_KV_REQUEST_COUNTERS_H_
+#define GREY_SERVICE_KV_REQUEST_COUNTERS_H_
+
+#include <array>
+
+#include "grey/glue/ref.h"
+#include "grey/meter.h"
+#include "request/operation.h"
+
+namespace grey::kv {
+
+// One per loop, used on that loop.
+class RequestCounters {
+ public:
+  explicit RequestCounters(Meter* meter) : meter_(meter) {}
+
+  // A code without a label, such as one from a newer node, counts as `internal`.
+  void count(OperationKind kind, KvCode code);
+
+ private:
+  static constexpr std::array kKinds = {"get", "put", "delete", "range", "fence", "release", "txn"};
+  static constexpr std::array kCodes = {"ok",
+                                        "bad_request",
+                                        "not_found",
+                                        "condition_failed",
+                                        "too_large",
+                                        "busy",
+                                        "not_implemented",
+                                        "read_only",
+                                        "no_quorum",
+                                        "starting",
+                                        "unknown_outcome",
+                                        "no_space",
+                                        "session_expired",
+                                        "internal"};
+
+  Meter* const meter_;
+  std::array<std::array<Ref<Instrument>, kCodes.size()>, kKinds.size()> counters_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_REQUEST_COUNTERS_H_

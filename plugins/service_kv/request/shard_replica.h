@@ -1,0 +1,125 @@
+// This node's replica of one group: its consensus group, state machine, expiry timer and health.
+// The object also exists while the node has no replica, and is opened and closed as replicas move.
+#ifndef GREY_SERVICE_KV_SHARD_REPLICA_H_
+#define GREY_SERVICE_KV_SHARD_REPLICA_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "request/replay_gate.h"
+#include "request/replica_health.h"
+#include "request/route_host.h"
+#include "request/time_keeper.h"
+#include "request/write_gate.h"
+#include "shard/state_machine.h"
+
+namespace grey::kv {
+
+// The parameters of ShardReplica::open().
+struct LocalReplica {
+  uint64_t id = 0;
+  // It is one of the group's initial replicas. Otherwise, a replica without a log waits until a
+  // leader adds it.
+  bool founds = false;
+  AppliedState applied{};  // the position of its partition
+};
+
+class ReplicaObserver {
+ public:
+  // The role, the leader or the data has changed.
+  virtual void replica_changed() = 0;
+  // Waiting operations may now proceed.
+  virtual void replica_unblocked() = 0;
+  virtual void replica_closed() = 0;
+
+ protected:
+  ~ReplicaObserver() = default;
+};
+
+// On the group's loop.
+class ShardReplica final : private MachineObserver, private TimeKeeperHost {
+ public:
+  ShardReplica(RouteHost* host, uint32_t group, ReplicaObserver* observer)
+      : host_(host), group_number_(group), observer_(observer) {}
+
+  // The partition must be open. After close(), it takes a replica with a greater id.
+  Status open(Consensus* consensus, const LocalReplica& replica, ErrorText* error);
+  // Requests are then forwarded. Calls `done` once the consensus and the engine have let go.
+  void close(std::function<void()> done);
+  // Like close(), for shutdown: the machine stays, because reads in flight still use it.
+  void stop(std::function<void()> done);
+  void topology_changed();
+  // Why the replica cannot be opened.
+  void set_problem(std::string problem) { problem_ = std::move(problem); }
+
+  uint32_t group_number() const { return group_number_; }
+  Group* group() const { return group_.get(); }  // null: not open
+  KvMachine* machine() const { return machine_.get(); }
+  TimeKeeper* time_keeper() const { return keeper_.get(); }  // set while machine() is
+  uint64_t replica_id() const { return group_ ? replica_id_ : 0; }
+  // Whether the data is still that of the replica with this id.
+  bool has_data_of(uint64_t replica_id) const { return machine_ && replica_id == replica_id_; }
+  uint64_t data_id() const { return replica_id_; }
+  bool closing() const { return closing_; }
+  ReplicaHealth& health() { return health_; }
+  WriteGate& gate() { return gate_; }
+  std::string problem() const;  // empty: none
+  bool engine_is_full() const { return machine_ && machine_->engine_is_full(); }
+
+  // Updates status(), on which the following methods are based.
+  void refresh();
+  const GroupStatus& status() const { return status_; }
+  bool leads() const { return status_.role == GroupRole::leader; }
+  // It is open, belongs to its group and has not failed.
+  bool usable() const;
+  // A linearizable read would not have to wait for it to catch up.
+  bool is_current() const;
+  bool serves_stale() const;
+  // It has everything that it may have served before it was opened.
+  bool caught_up() const { return replay_.caught_up(status_); }
+  bool may_be_leftover() const;
+
+  // Reports a failed engine call.
+  void machine_failed(Status status) noexcept override;
+
+  // Set by the reconciler on a leader: why the group has not reached its target. Empty if it has.
+  std::string waits_for;
+
+ private:
+  void machine_changed() noexcept override;
+  void machine_applied(uint64_t bytes) noexcept override { host_->applied(group_number_, bytes); }
+  void machine_sessions(const SessionCounts& counts) noexcept override;
+  void machine_fenced(const FenceId& id, FencedView view) noexcept override;
+  void machine_timed(ShardTime soonest) noexcept override { keeper_->timed(soonest); }
+  bool may_send_snapshot() noexcept override { return health_.may_send_snapshot(); }
+  bool prepare_install() noexcept override { return health_.prepare_install(); }
+  void machine_installed() noexcept override { health_.installed(); }
+
+  KvMachine* timed_machine() override { return machine_.get(); }
+  ServedClock* served_clock() override { return host_->served_clock(); }
+  bool propose_upkeep(const Buffer& command, Proposal* proposal) override;
+  void time_has_begun() override { observer_->replica_unblocked(); }
+  void expired(uint64_t keys) override { host_->expired(keys); }
+
+  RouteHost* const host_;
+  const uint32_t group_number_;
+  ReplicaObserver* const observer_;
+  std::unique_ptr<KvMachine> machine_;
+  std::unique_ptr<TimeKeeper> keeper_;
+  Ref<Group> group_;
+  ReplicaHealth health_{host_, group_number_};
+  WriteGate gate_;
+  ReplayGate replay_;
+  GroupStatus status_{};
+  std::pair<uint32_t, uint32_t> quorums_{0, 0};  // as last passed to the group
+  uint64_t replica_id_ = 0;
+  uint64_t reported_sessions_ = 0;
+  bool closing_ = false;
+  std::string problem_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SHARD_REPLICA_H_

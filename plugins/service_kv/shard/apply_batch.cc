@@ -1,0 +1,187 @@
+#include "shard/apply_batch.h"
+
+#include <algorithm>
+#include <cstring>
+#include <memory>
+#include <utility>
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kNoSpaceRetryNs = 100'000'000;
+constexpr uint32_t kFetchesAtATime = 16;
+constexpr uint64_t kLargeBatchBytes = 8 << 20;
+constexpr uint64_t kMaxFetchedBytes = 16 << 20;  // beyond each lookup's `least`
+
+// Keeps the first bytes of a value.
+class HeadSink final : public ValueSink {
+ public:
+  HeadSink(uint64_t most, Lookup* out) : most_(most), out_(out) {}
+  void value(ByteView value) noexcept override {
+    out_->value.assign(text_of(value).substr(0, most_));
+    out_->size = value.size;
+  }
+
+ private:
+  const uint64_t most_;
+  Lookup* out_;
+};
+
+}  // namespace
+
+// Deletes itself when the engine has responded.
+struct ApplyBatch::Fetch final : ValueDone {
+  Fetch(ApplyBatch* owner, Lookup what)
+      : batch(owner), generation(owner->generation_), lookup(std::move(what)) {}
+  void got(Status status, ByteView value) noexcept override {
+    const std::unique_ptr<Fetch> self(this);
+    batch->fetched(this, status, value);
+  }
+  ApplyBatch* batch;
+  const uint64_t generation;
+  Lookup lookup;
+};
+
+ApplyBatch::ApplyBatch(EngineCalls* engine, BatchOwner* owner)
+    : engine_(engine), owner_(owner), retry_(Ref<Timer>::adopt(engine->loop()->make_timer(this))) {}
+
+void ApplyBatch::begin(uint64_t expected_bytes) {
+  ++generation_;
+  arena_.clear(expected_bytes);
+  ops_.clear();
+  overlay_.clear();
+  overlaid_ = 0;
+  wanted_.clear();
+  end_entry();
+}
+
+void ApplyBatch::end_entry() {
+  fetched_.clear();
+  fetched_bytes_ = 0;
+}
+
+ByteView ApplyBatch::copy(ByteView bytes) {
+  uint8_t* at = arena_.take(bytes.size);
+  std::memcpy(at, bytes.data, bytes.size);
+  return {at, bytes.size};
+}
+
+Status ApplyBatch::lookup(std::string key, uint64_t least, uint64_t most, Lookup* out) {
+  if (const auto found = fetched_.find(key); found != fetched_.end()) {
+    *out = found->second;
+    return ok_status();
+  }
+  *out = {std::move(key), least, most, false, 0, {}};
+  for (; overlaid_ < ops_.size(); ++overlaid_) {
+    if (ops_[overlaid_].kind == WriteKind::erase_range) continue;
+    overlay_[text_of(ops_[overlaid_].key)] = overlaid_;
+  }
+  HeadSink sink(most, out);
+  if (const auto found = overlay_.find(out->key); found != overlay_.end()) {
+    const WriteOp& op = ops_[found->second];
+    out->exists = op.kind == WriteKind::put;
+    if (out->exists) sink.value(op.value);
+    return ok_status();
+  }
+  const Status status = engine_->storage()->try_get(engine_->partition(), view_of(out->key), &sink);
+  if (status.code == StatusCode::not_found) return ok_status();
+  out->exists = status.ok();
+  if (status.code == StatusCode::would_block) wanted_.push_back(std::move(*out));
+  return status;
+}
+
+void ApplyBatch::fetch() {
+  wait_ = Wait::reads;
+  while (!wanted_.empty() && fetching_ < kFetchesAtATime) {
+    auto* next = new Fetch(this, std::move(wanted_.back()));
+    wanted_.pop_back();
+    ++fetching_;
+    engine_->begin();
+    engine_->storage()->submit_get(engine_->loop(), engine_->partition(), view_of(next->lookup.key),
+                                   next);
+  }
+}
+
+void ApplyBatch::fetched(Fetch* fetch, Status status, ByteView value) {
+  --fetching_;
+  if (!engine_->end() || wait_ != Wait::reads) return;
+  if (fetch->generation == generation_) {
+    if (status.code == StatusCode::busy) {
+      wanted_.push_back(std::move(fetch->lookup));
+      return retry_->arm(engine_->loop()->now_ns() + kEngineBusyRetryNs);
+    }
+    if (!status.ok() && status.code != StatusCode::not_found) {
+      wait_ = Wait::nothing;
+      return owner_->batch_ended(status);
+    }
+    keep_fetched(std::move(fetch->lookup), status.ok(), value);
+  }
+  if (fetching_ != 0 || !wanted_.empty()) return this->fetch();
+  wait_ = Wait::nothing;
+  owner_->batch_fetched();
+}
+
+void ApplyBatch::keep_fetched(Lookup lookup, bool exists, ByteView value) {
+  lookup.exists = exists;
+  if (exists) {
+    const uint64_t room = kMaxFetchedBytes - std::min(kMaxFetchedBytes, fetched_bytes_);
+    HeadSink(std::max(lookup.least, std::min(lookup.most, room)), &lookup).value(value);
+    fetched_bytes_ += lookup.value.size();
+  }
+  std::string key = lookup.key;
+  fetched_.emplace(std::move(key), std::move(lookup));
+}
+
+Status ApplyBatch::write(AppliedState position) {
+  batch_ = WriteBatch{};
+  batch_.struct_size = sizeof(WriteBatch);
+  batch_.partition = engine_->partition();
+  batch_.applied_index = position.index;
+  batch_.applied_term = position.term;
+  batch_.ops = ops_.data();
+  batch_.op_count = static_cast<uint32_t>(ops_.size());
+  return try_write();
+}
+
+Status ApplyBatch::try_write() {
+  // Copying a large batch would stall the loop.
+  if (arena_.used() < kLargeBatchBytes) {
+    const Status status = engine_->storage()->try_write(&batch_);
+    if (status.code != StatusCode::would_block) return after_write(status);
+  }
+  wait_ = Wait::write;
+  engine_->begin();
+  engine_->storage()->submit_write(engine_->loop(), &batch_, this);
+  return make_status(StatusCode::would_block);
+}
+
+Status ApplyBatch::after_write(Status status) {
+  if (status.code != StatusCode::busy && status.code != StatusCode::no_space) {
+    wait_ = Wait::nothing;
+    if (status.ok()) engine_is_full_ = false;
+    return status;
+  }
+  wait_ = Wait::write_retry;
+  engine_is_full_ = status.code == StatusCode::no_space;
+  retry_->arm(engine_->loop()->now_ns() + (engine_is_full_ ? kNoSpaceRetryNs : kEngineBusyRetryNs));
+  return make_status(StatusCode::would_block);
+}
+
+void ApplyBatch::complete(Status status) noexcept {
+  if (!engine_->end()) return;
+  status = after_write(status);
+  if (status.code != StatusCode::would_block) owner_->batch_ended(status);
+}
+
+void ApplyBatch::run() noexcept {
+  if (wait_ == Wait::nothing || wait_ == Wait::write) return;
+  if (fetching_ == 0 && out_of_retries()) {
+    wait_ = Wait::nothing;
+    return owner_->batch_cancelled();
+  }
+  if (wait_ == Wait::reads) return fetch();
+  const Status status = try_write();
+  if (status.code != StatusCode::would_block) owner_->batch_ended(status);
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,123 @@
+// The engine I/O of one batch of log entries. It collects their writes, serves their reads from
+// those writes or from the engine, and retries whatever the engine cannot take yet.
+#ifndef GREY_SERVICE_KV_APPLY_BATCH_H_
+#define GREY_SERVICE_KV_APPLY_BATCH_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "grey/draft/state_machine.h"
+#include "grey/glue/bytes.h"
+#include "grey/glue/ref.h"
+#include "shard/arena.h"
+#include "shard/engine_calls.h"
+
+namespace grey::kv {
+
+// The record of an engine key: at least `least` bytes of it, and up to `most` if memory allows.
+struct Lookup {
+  std::string key;
+  uint64_t least = 0;
+  uint64_t most = 0;
+  bool exists = false;
+  uint64_t size = 0;  // of the whole record
+  std::string value;
+};
+
+// Continues the work after a would_block. Exactly one method is called for each.
+class BatchOwner {
+ public:
+  // The reads have arrived: apply the current entry again.
+  virtual void batch_fetched() = 0;
+  // The batch was written, or a read or the write failed.
+  virtual void batch_ended(Status status) = 0;
+  // See ApplyBatch::limit_retries().
+  virtual void batch_cancelled() = 0;
+
+ protected:
+  ~BatchOwner() = default;
+};
+
+// On the group's loop.
+class ApplyBatch final : private Task, private Completion {
+ public:
+  ApplyBatch(EngineCalls* engine, BatchOwner* owner);
+
+  // Starts an empty batch.
+  void begin(uint64_t expected_bytes);
+
+  // Sees the batch's puts and erases, but not its range erases. would_block: the entry must change
+  // nothing, look up the rest of its keys and return that status; then call fetch().
+  Status lookup(std::string key, uint64_t least, uint64_t most, Lookup* out);
+  Status lookup(std::string key, uint64_t most, Lookup* out) {
+    return lookup(std::move(key), most, most, out);
+  }
+  void fetch();
+  // Drops what was fetched for the entry that has just been applied.
+  void end_entry();
+
+  // Memory that stays valid until the next begin().
+  uint8_t* allocate(uint64_t size) { return arena_.take(size); }
+  ByteView copy(ByteView bytes);
+  uint64_t bytes() const { return arena_.used(); }
+
+  // The arguments must come from allocate() or copy().
+  void put(ByteView key, ByteView value) { ops_.push_back({WriteKind::put, 0, key, value}); }
+  void erase(ByteView key) { ops_.push_back({WriteKind::erase, 0, key, {nullptr, 0}}); }
+  void erase_range(ByteView from, ByteView to) {
+    ops_.push_back({WriteKind::erase_range, 0, from, to});
+  }
+
+  // Writes the batch atomically with its position. Committed entries must be applied, so a busy or
+  // full engine gives would_block and is retried.
+  Status write(AppliedState position);
+
+  // Cancels the batch if the engine still refuses it at `deadline_ns`.
+  void limit_retries(uint64_t deadline_ns) { retry_until_ns_ = deadline_ns; }
+  bool out_of_retries() const { return engine_->loop()->now_ns() >= retry_until_ns_; }
+  void close() { retry_->cancel(); }
+
+  // Also true for the reads of a batch that has failed.
+  bool has_reads_in_flight() const { return fetching_ != 0; }
+  // The last write was refused for lack of disk space.
+  bool engine_is_full() const { return engine_is_full_; }
+  void forget_full_engine() { engine_is_full_ = false; }
+
+ private:
+  enum class Wait { nothing, reads, write, write_retry };
+  struct Fetch;
+
+  void fetched(Fetch* fetch, Status status, ByteView value);
+  void keep_fetched(Lookup lookup, bool exists, ByteView value);
+  Status try_write();
+  Status after_write(Status status);
+  void run() noexcept override;                    // the retry timer
+  void complete(Status status) noexcept override;  // of submit_write
+
+  EngineCalls* const engine_;
+  BatchOwner* const owner_;
+  Ref<Timer> retry_;
+  uint64_t retry_until_ns_ = UINT64_MAX;
+  uint64_t generation_ = 0;  // counts begin(), so that late reads of a failed batch are ignored
+  Wait wait_ = Wait::nothing;
+  bool engine_is_full_ = false;
+
+  std::vector<WriteOp> ops_;
+  WriteBatch batch_{};
+  Arena arena_;
+  // From engine key to index in ops_. Built on demand, because plain puts read nothing.
+  std::unordered_map<std::string_view, uint32_t> overlay_;
+  uint32_t overlaid_ = 0;  // the ops below it are in overlay_
+
+  std::vector<Lookup> wanted_;
+  uint32_t fetching_ = 0;
+  std::unordered_map<std::string, Lookup> fetched_;
+  uint64_t fetched_bytes_ = 0;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_APPLY_BATCH_H_

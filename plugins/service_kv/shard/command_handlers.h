@@ -1,0 +1,33 @@
+// The semantics of each command type. A handler looks up everything it needs before it changes a
+// key, because after would_block its entry is applied again from the start.
+#ifndef GREY_SERVICE_KV_COMMAND_HANDLERS_H_
+#define GREY_SERVICE_KV_COMMAND_HANDLERS_H_
+
+#include <cstdint>
+
+#include "shard/applied_clock.h"
+#include "shard/keyspace.h"
+#include "shard/revision.h"
+#include "shard/sessions.h"
+
+namespace grey::kv {
+
+struct ApplyContext {
+  const CommittedEntry* entry;
+  EntryOutcome* outcome;
+  Keyspace* keys;
+  Sessions* sessions;
+  AppliedClock* clock;
+  uint64_t* result_budget_bytes;  // what is left for the values in transaction results
+
+  ByteView command() const { return view_of(entry->payload); }
+  uint64_t revision() const { return revision_at(entry->term, entry->index); }
+  void advance_clock(ShardTime stamp) const { clock->advance(stamp, entry->timestamp_ms); }
+};
+
+// Applies an entry that has a payload.
+Status apply_command(const ApplyContext& context);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_COMMAND_HANDLERS_H_

@@ -1,0 +1,53 @@
+#include "shard/keyspace.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+namespace grey::kv {
+
+Status Keyspace::read(ByteView key, uint64_t least, uint64_t most, StoredKey* out) {
+  *out = {};
+  std::string stored_key(1, static_cast<char>(kDataPrefix));
+  stored_key.append(text_of(key));
+  Lookup found;
+  Status status = batch_->lookup(std::move(stored_key), kValueHeaderBytes + least,
+                                 kValueHeaderBytes + most, &found);
+  if (!status.ok() || !found.exists) return status;
+  ValueRecord record;
+  status = decode_value_record(view_of(found.value), &record);
+  if (!status.ok()) return status;
+  out->timer = record.expires_ms;
+  if (clock_->has_expired(record.expires_ms)) return status;
+  out->exists = true;
+  out->revision = record.revision;
+  out->value_size = found.size - kValueHeaderBytes;
+  out->record = std::move(found.value);
+  return status;
+}
+
+void Keyspace::write(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record) {
+  erase_timer(key, old_timer);
+  if (!record) return batch_->erase(engine_key(key));
+  const uint64_t size = kValueHeaderBytes + record->value.size;
+  uint8_t* bytes = batch_->allocate(size);
+  encode_value_record(*record, bytes);
+  batch_->put(engine_key(key), {bytes, size});
+  const ShardTime expires = record->expires_ms;
+  if (expires == 0) return;
+  batch_->put(batch_->copy(view_of(timer_key(expires, key))), {nullptr, 0});
+  soonest_expiry_ = soonest_expiry_ == 0 ? expires : std::min(soonest_expiry_, expires);
+}
+
+void Keyspace::erase_timer(ByteView key, ShardTime expires) {
+  if (expires != 0) batch_->erase(batch_->copy(view_of(timer_key(expires, key))));
+}
+
+ByteView Keyspace::engine_key(ByteView key) {
+  uint8_t* at = batch_->allocate(key.size + 1);
+  at[0] = kDataPrefix;
+  std::memcpy(at + 1, key.data, key.size);
+  return {at, key.size + 1};
+}
+
+}  // namespace grey::kv

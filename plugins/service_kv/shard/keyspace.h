@@ -1,0 +1,57 @@
+// The users' keys of a shard, as commands see them. Every change to a key goes through write().
+#ifndef GREY_SERVICE_KV_KEYSPACE_H_
+#define GREY_SERVICE_KV_KEYSPACE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "shard/applied_clock.h"
+#include "shard/apply_batch.h"
+#include "shard/value_record.h"
+
+namespace grey::kv {
+
+struct StoredKey {
+  bool exists = false;  // false for an expired key; the next three are then empty
+  uint64_t revision = 0;
+  uint64_t value_size = 0;
+  std::string record;   // the header and the first bytes of the value
+  ShardTime timer = 0;  // the stored expiry, even if it has passed; 0: none
+
+  ByteView value() const {
+    return exists ? view_of(std::string_view(record).substr(kValueHeaderBytes))
+                  : ByteView{nullptr, 0};
+  }
+};
+
+// On the group's loop. The arguments outlive it.
+class Keyspace {
+ public:
+  Keyspace(ApplyBatch* batch, const AppliedClock* clock) : batch_(batch), clock_(clock) {}
+
+  // Reads at least `least` bytes of the value, and up to `most`. May return would_block, as
+  // ApplyBatch::lookup() does.
+  Status read(ByteView key, uint64_t least, uint64_t most, StoredKey* out);
+
+  // Replaces the key's record, or erases the key if there is none, and updates its timer.
+  // `old_timer` is StoredKey::timer. A write that has not read the key passes 0; any timer then
+  // stays until a sweep finds it outdated.
+  void write(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record);
+  void erase_timer(ByteView key, ShardTime expires);
+
+  void batch_begins() { soonest_expiry_ = 0; }
+  // Of the keys written in this batch; 0: none has a TTL.
+  ShardTime soonest_expiry() const { return soonest_expiry_; }
+
+ private:
+  ByteView engine_key(ByteView key);
+
+  ApplyBatch* const batch_;
+  const AppliedClock* const clock_;
+  ShardTime soonest_expiry_ = 0;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_KEYSPACE_H_

@@ -1,0 +1,69 @@
+// Deduplicates writes that carry a session (docs/formats/commands.md, "Sessions"). The records are
+// stored in the batch of the writes that they describe, so restarts and snapshots preserve them.
+#ifndef GREY_SERVICE_KV_SESSIONS_H_
+#define GREY_SERVICE_KV_SESSIONS_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "shard/apply_batch.h"
+#include "shard/command.h"
+#include "shard/machine_observer.h"
+#include "shard/session_table.h"
+
+namespace grey::kv {
+
+// The result of one log entry.
+struct EntryOutcome {
+  KvCode code = KvCode::ok;
+  uint64_t revision = 0;
+  Buffer value = {};
+};
+
+// On the group's loop. Methods that return a status may return would_block, as
+// ApplyBatch::lookup() does.
+class Sessions {
+ public:
+  // `empty`: the partition has no data.
+  Sessions(ApplyBatch* batch, bool empty) : batch_(batch), loaded_(empty) {}
+
+  // The stored table may differ from the cached one.
+  void invalidate() { loaded_ = false; }
+  void batch_begins();
+  // Call it before each entry. Drops the clients that have been idle too long.
+  Status advance(uint64_t timestamp_ms);
+  // Calls `execute`, which fills `outcome`, unless the serial has been seen before.
+  Status run_once(const CommandSession& tag, const CommittedEntry& entry,
+                  const std::function<Status()>& execute, EntryOutcome* outcome);
+  // Adds the table to the batch if it has changed.
+  void save();
+  // Of this batch.
+  SessionCounts counts() const;
+
+ private:
+  struct Client {
+    SessionRecord record;
+    uint64_t generation = 0;  // that stores the record; 0: none
+    // For a new client: the bucket of names, with its own added.
+    std::string names_key;
+    std::string names;
+  };
+
+  Status load();
+  Status find(const ClientId& id, Client* out);
+  Status admit(const CommandSession& tag, Client* client);
+  void store(const ClientId& id, Client* client);
+  void put(const std::string& key, ByteView value);
+  void erase_range(const std::string& from, const std::string& to);
+
+  ApplyBatch* const batch_;
+  SessionTable table_;
+  bool loaded_;
+  bool changed_ = false;  // in this batch
+  SessionCounts counts_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SESSIONS_H_
