@@ -34,7 +34,8 @@ add_library(greyctl_core STATIC
   api.cc arguments.cc certs/issuer.cc certs/report.cc certs/rotation.cc certs/view.cc child_process.cc context.cc duration.cc
   encoding.cc endpoint.cc greyctl.cc help.cc http_client.cc json_view.cc link.cc new_files.cc
   node_config.cc offline_work.cc progress_line.cc read_file.cc replaced_file.cc resolve.cc snapshot_view.cc suggest.cc table.cc tls/identity.cc
-  tls/server_check.cc tls/session.cc
+  tls/server_check.cc tls/session.cc token.cc
+  verbs/access_api.cc verbs/access_rules.cc verbs/access_state.cc
   verbs/bench.cc verbs/certs_create.cc verbs/certs_status.cc verbs/cluster_add_member.cc
   verbs/cluster_finalize.cc verbs/cluster_jobs.cc verbs/cluster_leader.cc verbs/cluster_members.cc
   verbs/cluster_remove_member.cc verbs/cluster_replace_member.cc verbs/cluster_replication.cc
@@ -74,7 +75,10 @@ if(GREY_BUILD_TESTS)
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py -v)
     add_test(NAME greyctl_certs
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/certs_test.py -v)
-    set_tests_properties(greyctl_end_to_end greyctl_tls greyctl_certs PROPERTIES TIMEOUT 120 LABELS unit
+    add_test(NAME greyctl_access
+             COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/access_test.py -v)
+    set_tests_properties(greyctl_end_to_end greyctl_tls greyctl_certs greyctl_access
+                         PROPERTIES TIMEOUT 120 LABELS unit
                          ENVIRONMENT "GREYCTL=$<TARGET_FILE:greyctl>")
   endif()
 endif()

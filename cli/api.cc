@@ -53,11 +53,15 @@ Failure failure_of(const HttpResponse& response, Missing on_404) {
 }  // namespace
 
 Api::Api(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> identity,
-         std::chrono::milliseconds timeout)
-    : client_(std::move(endpoints), std::move(identity), timeout), timeout_(timeout) {}
+         std::chrono::milliseconds timeout, std::string token)
+    : client_(std::move(endpoints), std::move(identity), timeout),
+      timeout_(timeout),
+      token_(std::move(token)) {}
 
 HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
-  HttpOutcome outcome = client_.exchange(request);
+  HttpRequest authenticated = request;
+  if (!token_.empty()) authenticated.headers["Authorization"] = "Bearer " + token_;
+  HttpOutcome outcome = client_.exchange(authenticated);
   switch (outcome.kind) {
     case HttpOutcome::Kind::unreachable:
       throw Failure(kUnreachable,
@@ -72,6 +76,13 @@ HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
       throw Failure(kFailed, "the response was interrupted: " + outcome.error);
     case HttpOutcome::Kind::answered:
       break;
+  }
+  if (outcome.response.status == 401 || outcome.response.status == 403) {
+    std::string message = failure_of(outcome.response, on_404).what();
+    if (outcome.response.status == 401 && token_.empty()) {
+      message += "; pass a token with --token-file FILE, GREY_TOKEN or GREY_TOKEN_FILE";
+    }
+    throw Failure(kFailed, message).denied();
   }
   if (outcome.response.status < 200 || outcome.response.status > 299) {
     throw failure_of(outcome.response, on_404);

@@ -21,9 +21,9 @@ enum class Missing {
 // Not thread-safe.
 class Api {
  public:
-  // As HttpClient's.
+  // As HttpClient's. `token` is sent with every request as a bearer token, unless it is empty.
   Api(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> identity,
-      std::chrono::milliseconds timeout);
+      std::chrono::milliseconds timeout, std::string token);
 
   // Returns any answer with a 2xx status. Throws Failure with kUnreachable when there is no answer,
   // kNotFound for 412 and, with Missing::thing, for 404, kFailed for everything else, including a
@@ -40,6 +40,7 @@ class Api {
  private:
   HttpClient client_;
   std::chrono::milliseconds timeout_;
+  std::string token_;
 };
 
 // Parses a document of the API. Throws Failure(kFailed) when it is not JSON.

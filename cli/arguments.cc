@@ -102,49 +102,47 @@ void refuse_unknown_flags(const std::vector<Flag>& flags, const std::vector<std:
   }
 }
 
-// "get" alone is meant as "kv get" when only one group has it.
-std::string full_name_hint(const std::vector<Command>& commands, const std::string& word) {
-  std::string found;
+// Suggests the full name for a word that exists in exactly one place deeper below `group`, which
+// has `depth` words: "kv get" for "get", "access token create" for "access create".
+std::string full_name_hint(const std::vector<Command>& commands, const std::string& group,
+                           size_t depth, const std::string& word) {
+  std::set<std::string> found;
   for (const Command& command : commands) {
-    if (command.words.size() < 2 || command.words[1] != word) continue;
-    if (!found.empty()) return "";
-    found = name_of(command);
+    if (!is_in_group(command, group)) continue;
+    std::string name = command.words[0];
+    for (size_t i = 1; i < command.words.size(); ++i) {
+      name += " " + command.words[i];
+      if (i > depth && command.words[i] == word) found.insert(name);
+    }
   }
-  return found.empty() ? "" : "; did you mean '" + found + "'?";
+  return found.size() == 1 ? "; did you mean '" + *found.begin() + "'?" : "";
 }
 
 // Finds the command or group that the plain words name, and how many of them it takes.
 size_t find_command(const std::vector<Command>& commands, const std::vector<std::string>& words,
                     bool lenient, Arguments& result) {
-  if (words.empty()) return 0;
-  std::vector<std::string> firsts;
-  std::vector<std::string> seconds;
-  for (const Command& command : commands) {
-    firsts.push_back(command.words[0]);
-    if (command.words[0] != words[0]) continue;
-    if (command.words.size() == 1) {
-      result.command = &command;
-      return 1;
+  for (size_t depth = 0; depth < words.size(); ++depth) {
+    const std::string& word = words[depth];
+    const std::string parent = result.group.empty() ? "" : result.group + " ";
+    std::vector<std::string> known;
+    for (const Command& command : commands) {
+      if (!is_in_group(command, result.group)) continue;
+      if (command.words.size() == depth + 1 && command.words[depth] == word) {
+        result.command = &command;
+        return depth + 1;
+      }
+      known.push_back(command.words[depth]);
     }
-    result.group = words[0];
-    seconds.push_back(command.words[1]);
-    if (words.size() > 1 && command.words[1] == words[1]) {
-      result.command = &command;
-      return 2;
+    if (std::find(known.begin(), known.end(), word) == known.end()) {
+      if (lenient) return depth;
+      std::string hint = full_name_hint(commands, result.group, depth, word);
+      if (hint.empty()) hint = did_you_mean(word, known);
+      hint += " (see 'greyctl " + parent + "--help')";
+      throw Failure(kUsage, "unknown command " + quoted(parent + word) + hint);
     }
+    result.group = parent + word;
   }
-  if (result.group.empty()) {
-    if (lenient) return 0;
-    std::string hint = full_name_hint(commands, words[0]);
-    if (hint.empty()) hint = did_you_mean(words[0], firsts);
-    throw Failure(kUsage, "unknown command " + quoted(words[0]) + hint + " (see 'greyctl --help')");
-  }
-  if (words.size() > 1 && !lenient) {
-    throw Failure(kUsage, "unknown command " + quoted(words[0] + " " + words[1]) +
-                              did_you_mean(words[1], seconds) + " (see 'greyctl " + words[0] +
-                              " --help')");
-  }
-  return 1;
+  return words.size();
 }
 
 std::string help_hint(const Command& command) {

@@ -13,7 +13,8 @@ namespace greyctl {
 struct Arguments {
   // Null when only help or the version is asked for, or for a bare `greyctl` or `greyctl kv`.
   const Command* command = nullptr;
-  // The group that was named when there is no command: "kv", or empty for the top level.
+  // The group that was named when there is no command: "kv", "access role", or empty for the top
+  // level.
   std::string group;
   bool help = false;
   bool version = false;

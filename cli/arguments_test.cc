@@ -118,6 +118,36 @@ TEST(Arguments, AsksForHelpAtEveryLevel) {
   EXPECT_FALSE(parse({"kv"}).help);
 }
 
+TEST(Arguments, FindsThreeWordCommands) {
+  const Arguments arguments =
+      parse({"access", "--read", "set", "role", "-o", "json", "set", "list", "--read", ""});
+  ASSERT_NE(arguments.command, nullptr);
+  EXPECT_EQ(name_of(*arguments.command), "access role set");
+  EXPECT_THAT(arguments.values, ElementsAre("list"));
+  EXPECT_THAT(arguments.flags.at("read"), ElementsAre("set", ""));
+  EXPECT_EQ(name_of(*parse({"access", "token", "revoke", "a"}).command), "access token revoke");
+  EXPECT_EQ(name_of(*parse({"access", "revoke", "token"}).command), "access revoke");
+  EXPECT_EQ(name_of(*parse({"access", "grants"}).command), "access grants");
+}
+
+TEST(Arguments, FindsNestedGroups) {
+  EXPECT_EQ(parse({"access", "--help"}).group, "access");
+  EXPECT_EQ(parse({"help", "access", "token"}).group, "access token");
+  EXPECT_EQ(parse({"access", "role"}).group, "access role");
+  EXPECT_EQ(parse({"access", "role"}).command, nullptr);
+  EXPECT_TRUE(parse({"access", "role", "bogus", "--version"}).version);
+}
+
+TEST(Arguments, SuggestsWordsInNestedGroups) {
+  EXPECT_EQ(refusal({"access", "token", "craete"}),
+            "unknown command 'access token craete'; did you mean 'create'? "
+            "(see 'greyctl access token --help')");
+  EXPECT_THAT(refusal({"access", "tokens"}), HasSubstr("did you mean 'token'?"));
+  EXPECT_THAT(refusal({"access", "create"}), HasSubstr("did you mean 'access token create'?"));
+  EXPECT_THAT(refusal({"token", "list"}), HasSubstr("did you mean 'access token'?"));
+  EXPECT_THAT(refusal({"access", "list"}), testing::Not(HasSubstr("did you mean")));
+}
+
 // The words of the verb are found before its own flags are known, which works only when a flag's
 // name means the same shape everywhere.
 TEST(Commands, AgreeOnTheShapeOfTheirFlags) {

@@ -25,7 +25,7 @@ struct Example {
 };
 
 struct Command {
-  std::vector<std::string> words;  // {"kv", "get"} or {"fsck"}.
+  std::vector<std::string> words;  // {"fsck"}, {"kv", "get"} or {"access", "role", "set"}.
   std::string arguments;           // "KEY [VALUE]", for help.
   size_t min_arguments = 0;
   size_t max_arguments = 0;
@@ -44,6 +44,12 @@ inline std::string name_of(const Command& command) {
   std::string name;
   for (const std::string& word : command.words) name += (name.empty() ? "" : " ") + word;
   return name;
+}
+
+// Whether the command is below `group`, such as "access" or "access role". Every command is below
+// the empty group.
+inline bool is_in_group(const Command& command, const std::string& group) {
+  return group.empty() || name_of(command).starts_with(group + " ");
 }
 
 // The flags that every command takes.

@@ -1,11 +1,13 @@
 #include "context.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "duration.h"
 #include "encoding.h"
 #include "failure.h"
 #include "tls/identity.h"
+#include "token.h"
 
 namespace greyctl {
 
@@ -40,6 +42,18 @@ std::vector<std::string> Context::all(const std::string& flag) const {
   return found == arguments_.flags.end() ? std::vector<std::string>() : found->second;
 }
 
+uint64_t Context::number(const std::string& name, uint64_t usual, uint64_t least,
+                         uint64_t most) const {
+  const auto text = flag(name);
+  if (!text) return usual;
+  uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), value);
+  if (error == std::errc() && end == text->data() + text->size() && value >= least && value <= most)
+    return value;
+  throw Failure(kUsage, "--" + name + " must be a number from " + std::to_string(least) + " to " +
+                            std::to_string(most) + ", not '" + escape_for_display(*text) + "'");
+}
+
 // Whoever gives certificates means an encrypted connection; to speak plaintext instead would be
 // the opposite.
 void Context::refuse_idle_certificates(const std::vector<Endpoint>& endpoints) const {
@@ -63,7 +77,9 @@ Api& Context::api() {
       identity_ = TlsIdentity::load({flag("cacert"), flag("cert"), flag("key")},
                                     read_node_config(config, environment_.variable));
     }
-    api_ = std::make_unique<Api>(endpoints_, identity_, timeout_);
+    token_ = choose_token({.file = flag("token-file"), .local = has("local-token")},
+                          environment_.variable);
+    api_ = std::make_unique<Api>(endpoints_, identity_, timeout_, token_);
   }
   return *api_;
 }
@@ -76,6 +92,11 @@ const std::vector<Endpoint>& Context::endpoints() {
 const std::shared_ptr<const TlsIdentity>& Context::identity() {
   (void)api();
   return identity_;
+}
+
+const std::string& Context::token() {
+  (void)api();
+  return token_;
 }
 
 void Context::print_verbatim(const std::string& document) const {

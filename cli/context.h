@@ -2,6 +2,7 @@
 #ifndef GREY_CLI_CONTEXT_H_
 #define GREY_CLI_CONTEXT_H_
 
+#include <cstdint>
 #include <istream>
 #include <memory>
 #include <optional>
@@ -48,13 +49,19 @@ class Context {
   std::optional<std::string> flag(const std::string& name) const;
   // What a repeatable flag was given.
   std::vector<std::string> all(const std::string& flag) const;
+  // A flag's value as an integer, or `usual` if the flag is absent. Throws Failure(kUsage) if it is
+  // not between `least` and `most`.
+  uint64_t number(const std::string& name, uint64_t usual, uint64_t least, uint64_t most) const;
 
   // Made at its first use, so that commands that never call it need no endpoint. Throws
-  // Failure(kUsage) for an endpoint that cannot be, or certificates without an https endpoint.
+  // Failure(kUsage) for an endpoint that cannot be, certificates without an https endpoint, or an
+  // unusable token.
   Api& api();
   // Where that is, and with what it is spoken to over https (else null).
   const std::vector<Endpoint>& endpoints();
   const std::shared_ptr<const TlsIdentity>& identity();
+  // The secret of the caller's access token; empty if there is none.
+  const std::string& token();
 
   // Prints a document of the API as it came, with a line break at its end. Throws Failure(kFailed)
   // when it is not JSON: then it may hold anything, and a terminal obeys.
@@ -72,6 +79,7 @@ class Context {
   std::chrono::milliseconds timeout_{5000};
   std::vector<Endpoint> endpoints_;
   std::shared_ptr<const TlsIdentity> identity_;
+  std::string token_;
   std::unique_ptr<Api> api_;
 };
 

@@ -34,9 +34,17 @@ class Failure : public std::runtime_error {
   }
   bool passes() const { return passes_; }
 
+  // The node rejected the caller's credentials or permissions (401 or 403).
+  Failure denied() && {
+    is_denial_ = true;
+    return std::move(*this);
+  }
+  bool is_denial() const { return is_denial_; }
+
  private:
   ExitCode exit_code_;
   bool passes_ = false;
+  bool is_denial_ = false;
 };
 
 }  // namespace greyctl

@@ -119,7 +119,8 @@ def closed_url():
 
 
 def run(*words, stdin=b"", env=None, greyctl=GREYCTL, cwd=None):
-    environment = {k: v for k, v in os.environ.items() if k not in ("GREY_ENDPOINTS", "NO_COLOR")}
+    ignored = ("GREY_ENDPOINTS", "GREY_TOKEN", "GREY_TOKEN_FILE", "NO_COLOR")
+    environment = {k: v for k, v in os.environ.items() if k not in ignored}
     environment.update(env or {})
     return subprocess.run([greyctl, *words], input=stdin, capture_output=True, env=environment, cwd=cwd,
                           timeout=DEADLINE_S, check=False)

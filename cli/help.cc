@@ -74,6 +74,14 @@ const std::vector<Flag>& common_flags() {
        .value = "FILE",
        .help = "private key for --cert (default: the --cert file if given,\n"
                "otherwise security.tls.key_file)"},
+      {.name = "token-file",
+       .value = "FILE",
+       .help = "file with the secret of an access token (default: the\n"
+               "secret in GREY_TOKEN, then the file in GREY_TOKEN_FILE)"},
+      {.name = "local-token",
+       .value = "",
+       .help = "authenticate as admin with the token of the node on this\n"
+               "machine, service_kv/admin.token in its node.data_dir"},
       {.name = "timeout",
        .value = "TIME",
        .help = "timeout per endpoint, such as 500ms (default: 5s)"},
@@ -106,7 +114,7 @@ void print_group(std::ostream& out, const std::vector<Command>& commands,
   std::vector<const Command*> members;
   std::vector<Example> examples;
   for (const Command& command : commands) {
-    if (command.words[0] != group) continue;
+    if (!is_in_group(command, group)) continue;
     members.push_back(&command);
     examples.push_back(command.examples.front());
   }

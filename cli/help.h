@@ -15,7 +15,7 @@ extern const char kExitCodes[];  // what greyctl's exit codes mean
 // All commands, the common flags, the exit codes.
 void print_overview(std::ostream& out, const std::vector<Command>& commands);
 
-// The commands of one group, such as "kv".
+// The commands of one group, such as "kv" or "access role".
 void print_group(std::ostream& out, const std::vector<Command>& commands, const std::string& group);
 
 void print_command(std::ostream& out, const Command& command);

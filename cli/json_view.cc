@@ -1,6 +1,7 @@
 #include "json_view.h"
 
 #include <boost/json.hpp>
+#include <ctime>
 
 #include "encoding.h"
 #include "failure.h"
@@ -23,6 +24,16 @@ const json::value* member(const json::value& object, const char* name) {
 std::string field(const json::value& object, const char* name) {
   const json::value* value = member(object, name);
   return value == nullptr ? "" : display(*value);
+}
+
+std::string time_field(const json::value& object, const char* name) {
+  const json::value* value = member(object, name);
+  if (value == nullptr || !value->is_int64()) return "";
+  const std::time_t seconds = value->get_int64() / 1000;
+  std::tm parts{};
+  char text[32];
+  if (gmtime_r(&seconds, &parts) == nullptr) return "";
+  return std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0 ? "" : text;
 }
 
 const json::array& array_field(const json::value& object, const char* name) {

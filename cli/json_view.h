@@ -16,6 +16,9 @@ std::string display(const boost::json::value& value);
 // display() of the member, or an empty string.
 std::string field(const boost::json::value& object, const char* name);
 
+// The member, in milliseconds since 1970, as a UTC time. Empty if it is not such a number.
+std::string time_field(const boost::json::value& object, const char* name);
+
 // The member, or null when there is none.
 const boost::json::value* member(const boost::json::value& object, const char* name);
 

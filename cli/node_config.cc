@@ -51,12 +51,15 @@ std::optional<NodeConfig> read_node_config(const std::string& path,
       return expand(scalar_at(root, {"security", "tls", key}), environment);
     };
     const std::string enabled = tls("enabled");
+    std::string data_dir = scalar_at(root, {"node", "data_dir"});
+    if (data_dir.empty()) data_dir = kDefaultDataDir;
     return NodeConfig{.api_addr = expand(scalar_at(root, {"network", "api_addr"}), environment),
                       .tls = enabled == "true" || enabled == "True" || enabled == "TRUE",
                       .cert_file = tls("cert_file"),
                       .key_file = tls("key_file"),
                       .ca_file = tls("ca_file"),
-                      .crl_file = tls("crl_file")};
+                      .crl_file = tls("crl_file"),
+                      .data_dir = expand(data_dir, environment)};
   } catch (const YAML::Exception&) {
     return std::nullopt;
   }

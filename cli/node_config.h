@@ -12,6 +12,7 @@ namespace greyctl {
 using EnvironmentLookup = std::function<const char*(const char* name)>;
 
 inline constexpr char kDefaultConfigFile[] = "/etc/grey/grey.yaml";
+inline constexpr char kDefaultDataDir[] = "/var/lib/grey";
 
 // The file that GREY_CONFIG names, else /etc/grey/grey.yaml.
 std::string config_path(const EnvironmentLookup& environment);
@@ -25,6 +26,7 @@ struct NodeConfig {
   std::string key_file;
   std::string ca_file;
   std::string crl_file;
+  std::string data_dir = kDefaultDataDir;  // node.data_dir; the default if the file omits it
 };
 
 // Null when the file cannot be read or is no YAML: greyd, not greyctl, is to complain about it.

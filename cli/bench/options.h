@@ -38,6 +38,7 @@ struct Endpoint {
 
 struct Options {
   std::vector<Endpoint> endpoints;
+  std::string token;  // sent as a bearer token unless empty; must be printable ASCII
   Operation operation = Operation::kPut;
   int connections = 64;
   int threads = 1;

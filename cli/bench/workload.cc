@@ -58,6 +58,7 @@ void Workload::append_to(const Request& request, const Endpoint& endpoint, std::
     out->append("?consistency=stale");
   }
   out->append(" HTTP/1.1\r\nHost: ").append(endpoint.text);
+  if (!options_.token.empty()) out->append("\r\nAuthorization: Bearer ").append(options_.token);
   if (!request.is_put) {
     out->append("\r\n\r\n");
     return;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <charconv>
 #include <csignal>
 #include <cstdio>
 #include <memory>
@@ -41,18 +40,6 @@ void interrupt(int signal_number) {
   std::signal(signal_number, SIG_DFL);
 }
 
-uint64_t number(Context& context, const char* name, uint64_t usual, uint64_t least, uint64_t most) {
-  const auto text = context.flag(name);
-  if (!text) return usual;
-  uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), value);
-  if (error == std::errc() && end == text->data() + text->size() && value >= least && value <= most)
-    return value;
-  throw Failure(kUsage, std::string("--") + name + " must be a number from " +
-                            std::to_string(least) + " to " + std::to_string(most) + ", not '" +
-                            escape_for_display(*text) + "'");
-}
-
 std::vector<Operation> operations(Context& context) {
   std::vector<Operation> chosen;
   for (const std::string& word : context.values()) {
@@ -83,7 +70,9 @@ class Targets {
       if (!all.empty()) found = std::move(all);
     }
     for (const Endpoint& endpoint : found) add(context, endpoint);
-    if (endpoints_.empty()) throw Failure(kUnreachable, "no reachable node to benchmark");
+    if (!endpoints_.empty()) return;
+    if (was_denied_) throw Failure(kFailed, "no node to benchmark: access was denied");
+    throw Failure(kUnreachable, "no reachable node to benchmark");
   }
 
   const std::vector<grey::bench::Endpoint>& endpoints() const { return endpoints_; }
@@ -94,11 +83,13 @@ class Targets {
     target.text = endpoint.authority();
     try {
       // For the sentence about what is wrong.
-      Api({endpoint}, context.identity(), std::chrono::seconds(5)).get("/v1/cluster/status");
+      Api({endpoint}, context.identity(), std::chrono::seconds(5), context.token())
+          .get("/v1/cluster/status");
       if (!target.resolve())
         throw Failure(kUnreachable, endpoint.url() + " does not accept connections");
     } catch (const Failure& failure) {
       context.err() << "greyctl: skipping " << endpoint.url() << ": " << failure.what() << '\n';
+      was_denied_ = was_denied_ || failure.is_denial();
       return;
     }
     if (endpoint.tls) {
@@ -110,6 +101,7 @@ class Targets {
 
   std::vector<std::unique_ptr<TlsSession>> sessions_;
   std::vector<grey::bench::Endpoint> endpoints_;
+  bool was_denied_ = false;
 };
 
 grey::bench::Options options_of(Context& context, const Targets& targets) {
@@ -119,16 +111,17 @@ grey::bench::Options options_of(Context& context, const Targets& targets) {
     throw Failure(kUsage, "--duration must be a duration like 10s or 5m");
   }
   options.endpoints = targets.endpoints();
-  options.connections = static_cast<int>(number(context, "connections", 64, 1, 10'000));
-  options.rate = static_cast<double>(number(context, "rate", 0, 1, 10'000'000));
+  options.connections = static_cast<int>(context.number("connections", 64, 1, 10'000));
+  options.rate = static_cast<double>(context.number("rate", 0, 1, 10'000'000));
   // They are written and deleted at that rate, too.
   const auto usual_keys =
       options.rate == 0 ? 10'000
                         : std::clamp<uint64_t>(static_cast<uint64_t>(options.rate) * 5, 10, 10'000);
-  options.keys = number(context, "keys", usual_keys, 1, 1'000'000'000);
-  options.value_size = number(context, "size", 256, 0, grey::bench::kMaxValueSize);
+  options.keys = context.number("keys", usual_keys, 1, 1'000'000'000);
+  options.value_size = context.number("size", 256, 0, grey::bench::kMaxValueSize);
   options.seconds = std::chrono::duration<double>(*duration).count();
   options.key_prefix = kKeyPrefix;
+  options.token = context.token();
   options.seed = static_cast<uint64_t>(grey::bench::now_ns());
   options.failover = true;
   options.pause_seconds = 0.1;  // a cluster in trouble is not to be flooded
@@ -250,7 +243,9 @@ Command bench_command() {
           "loop). With --rate, requests follow a fixed schedule and latency includes\n"
           "queueing time (open loop). Latencies cover successful requests; GAP is the\n"
           "longest time without one. The default operations are put and get; mixed is 90%\n"
-          "gets and 10% puts. -o json prints more statistics.",
+          "gets and 10% puts. -o json prints more statistics.\n"
+          "With access control enabled, the caller needs only a role with\n"
+          "--read greyctl-bench/ --write greyctl-bench/ --cluster read.",
       .flags = {{.name = "connections", .value = "N", .help = "concurrent clients (default: 64)"},
                 {.name = "rate", .value = "N", .help = "requests per second (default: unlimited)"},
                 {.name = "duration", .value = "TIME", .help = "time per operation (default: 10s)"},

@@ -1,6 +1,5 @@
 #include <boost/json.hpp>
 #include <chrono>
-#include <ctime>
 #include <thread>
 
 #include "context.h"
@@ -13,16 +12,6 @@ namespace greyctl {
 namespace {
 
 constexpr char kStatusPath[] = "/v1/cluster/status";
-
-// Milliseconds since 1970 as UTC. Empty when it is no such number.
-std::string utc_time(const boost::json::value* value) {
-  if (value == nullptr || !value->is_int64()) return "";
-  const std::time_t seconds = value->get_int64() / 1000;
-  std::tm parts{};
-  char text[32];
-  if (gmtime_r(&seconds, &parts) == nullptr) return "";
-  return std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0 ? "" : text;
-}
 
 std::string or_dash(const std::string& text) {
   return text.empty() ? "-" : text;
@@ -78,7 +67,7 @@ int cluster_status(Context& context) {
   list.add("Fault tolerance", field(document, "fault_tolerance"));
   list.add("Shards", shards_summary(member(document, "shards")));
   list.add("Cluster id", field(document, "cluster_id"));
-  list.add("As of", utc_time(member(document, "as_of_ms")));
+  list.add("As of", time_field(document, "as_of_ms"));
   if (problems == nullptr || !problems->is_array()) {
     list.add("Problems", "");
   } else if (problems->get_array().empty()) {

@@ -1,4 +1,4 @@
-// Every verb of greyctl, each in a file of its own.
+// Every command of greyctl.
 #ifndef GREY_CLI_VERBS_VERBS_H_
 #define GREY_CLI_VERBS_VERBS_H_
 
@@ -29,6 +29,20 @@ Command kv_put_command();
 Command kv_del_command();
 Command kv_scan_command();
 Command kv_watch_command();
+Command access_role_set_command();
+Command access_role_list_command();
+Command access_role_delete_command();
+Command access_token_create_command();
+Command access_token_list_command();
+Command access_token_revoke_command();
+Command access_grant_command();
+Command access_grants_command();
+Command access_revoke_command();
+Command access_enable_command();
+Command access_disable_command();
+Command access_status_command();
+Command access_whoami_command();
+Command access_audit_command();
 Command plugin_list_command();
 Command plugin_inspect_command();
 Command plugin_new_command();

@@ -81,7 +81,9 @@ std::string greyctl_completion() {
       if ((words + " ").find(" " + word + " ") == std::string::npos) words += " " + word;
       before += (before.empty() ? "" : " ") + word;
     }
-    flags += "      '" + before + "'*) words='" + flags_of(command.flags) + "' ;;\n";
+    // Whole words only: "access grant" must not match "access grants".
+    flags += "      '" + before + "' | '";
+    flags += before + " '*) words='" + flags_of(command.flags) + "' ;;\n";
   }
   std::string words;
   for (const auto& [before, after] : next) {

@@ -2,6 +2,7 @@
 
 #include <openssl/ssl.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdlib>
 #include <functional>
@@ -129,6 +130,10 @@ ParsedOptions parse_options(int argc, char** argv) {
     }
   }
   for (Endpoint& endpoint : options.endpoints) endpoint.tls = tls ? credulous() : nullptr;
+  if (const char* token = std::getenv("GREY_TOKEN")) options.token = token;
+  if (!std::ranges::all_of(options.token, [](char c) { return c > ' ' && c <= '~'; })) {
+    parsed.error = "GREY_TOKEN must not contain whitespace, control or non-ASCII characters";
+  }
   if (options.threads > options.connections) {
     parsed.error = "--threads must not be more than --connections";
   }
@@ -154,6 +159,7 @@ const char* usage_text() {
   --seed N            of keys and values (0: from the clock)
   --tls               encrypts, and believes any certificate
   --json              one JSON object on standard output, the line for humans on standard error
+If GREY_TOKEN is set, every request sends it as a bearer token.
 Exit status: 0 if any request succeeded, 1 if none did, 2 for usage.
 )";
 }
