@@ -27,7 +27,7 @@ x-environment: &environment
   # Prevents DNS rebinding through the published ports. IP addresses and localhost always work.
   GREY_HTTP_HOSTS: node-1,node-2,node-3
 
-# Clients are not authenticated, so the ports are published on loopback only.
+# TLS is off, and so is access control until you enable it, so the ports are published on loopback only.
 services:
   node-1:
     <<: *node

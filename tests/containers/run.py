@@ -17,7 +17,7 @@ import runtime
 
 PROGRAMS = ["docker-compose", "etcd", "helm", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler"]
 CONDA_PACKAGES = ["docker-compose", "etcd", "kubernetes-helm", "kubernetes-client", "kubernetes-server"]
-SUITES = ["script_test", "template_test", "image_test", "compose_test", "chart_test", "kubernetes_test"]
+SUITES = ["script_test", "probe_test", "template_test", "image_test", "compose_test", "chart_test", "kubernetes_test"]
 
 
 def install_tools() -> None:

@@ -116,6 +116,26 @@ class TemplateTest(unittest.TestCase):
             for probe in ("startupProbe", "livenessProbe"):
                 self.assertEqual(container[probe]["httpGet"], {"path": "/healthz", "port": "metrics", "scheme": scheme})
 
+    def test_token_secret_reaches_the_nodes_and_the_drain_job(self):
+        token = nested("access.tokenSecret", "123")
+        for values in (token, {**TLS, **token}):
+            objects = self.render(values)
+            for key in [("StatefulSet", "grey"), ("Job", "grey-drain")]:
+                with self.subTest(values=values, key=key):
+                    pod = objects[key]["spec"]["template"]["spec"]
+                    container, = pod["containers"]
+                    path, = (Path(item["value"]) for item in container["env"] if item["name"] == "GREY_TOKEN_FILE")
+                    name, = (item["name"] for item in container["volumeMounts"]
+                             if Path(item["mountPath"]) == path.parent)
+                    secret, = (volume["secret"] for volume in pod["volumes"] if volume["name"] == name)
+                    self.assertEqual(secret, {"secretName": "123", "items": [{"key": "token", "path": path.name}],
+                                              "defaultMode": 0o440})
+        self.assertIn("tokenSecret", self.refusal(nested("access.tokenSecret", "a\nb: c")))
+
+    def test_no_token_is_mounted_by_default(self):
+        for values in ({}, {"access": None}):
+            self.assertNotRegex(str(self.render(values)), "GREY_TOKEN|'access'")
+
     def test_managed_keys_are_refused_with_advice(self):
         for key, value, advice in [
                 ("network.api_addr", "0.0.0.0:1", "use service"), ("network.metrics_addr", "0.0.0.0:1", "is fixed"),

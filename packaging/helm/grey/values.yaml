@@ -28,8 +28,15 @@ tls:
   secretName: ""
   clientAuth: require
 
+access:
+  # A secret whose key `token` holds a token with a role that has --cluster write. With access control
+  # enforced, scaling needs it unless the pods' certificate is an admin. Without TLS, it also needs
+  # greyctl access enable --allow-plaintext.
+  tokenSecret: ""
+
 service:
-  # Without TLS, anyone who reaches the service has full access.
+  # Any client that reaches the service has full access, unless access control is enforced or TLS
+  # requires a client certificate.
   type: ClusterIP
   annotations: {}
 # Host names that clients use besides the services' names. Other names get HTTP 421.

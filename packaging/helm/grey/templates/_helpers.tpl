@@ -131,6 +131,11 @@ securityContext:
     drop: [ALL]
 {{- end -}}
 
+{{/* After helm upgrade --reuse-values from an older chart, access is missing. */}}
+{{- define "grey.tokenSecret" -}}
+{{- (.Values.access).tokenSecret | default "" -}}
+{{- end -}}
+
 {{- define "grey.env" -}}
 - name: GREY_CONFIG
   value: /etc/grey/chart/grey.yaml
@@ -143,12 +148,19 @@ securityContext:
 - name: DESIRED_REPLICAS
   valueFrom:
     configMapKeyRef: {name: {{ include "grey.name" . }}-scale, key: replicas}
+{{- if include "grey.tokenSecret" . }}
+- name: GREY_TOKEN_FILE
+  value: /etc/grey/access/token
+{{- end }}
 {{- end -}}
 
 {{- define "grey.mounts" -}}
 - {name: chart, mountPath: /etc/grey/chart, readOnly: true}
 {{- if .Values.tls.secretName }}
 - {name: tls, mountPath: /etc/grey/tls, readOnly: true}
+{{- end }}
+{{- if include "grey.tokenSecret" . }}
+- {name: access, mountPath: /etc/grey/access, readOnly: true}
 {{- end }}
 {{- end -}}
 
@@ -157,6 +169,17 @@ securityContext:
 - name: tls
   secret:
     secretName: {{ . | quote }}
+    defaultMode: 288  # 0440
+{{- end -}}
+{{- end -}}
+
+{{/* Unlike a variable, the file follows the secret, so rotating the token restarts no pod. */}}
+{{- define "grey.accessVolume" -}}
+{{- with include "grey.tokenSecret" . -}}
+- name: access
+  secret:
+    secretName: {{ . | quote }}
+    items: [{key: token, path: token}]
     defaultMode: 288  # 0440
 {{- end -}}
 {{- end -}}

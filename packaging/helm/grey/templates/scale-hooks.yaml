@@ -56,3 +56,4 @@ spec:
       volumes:
         - {name: chart, configMap: {name: {{ $name }}-scale}}
         {{- include "grey.tlsVolume" . | nindent 8 }}
+        {{- with include "grey.accessVolume" . }}{{ nindent 8 . }}{{ end }}

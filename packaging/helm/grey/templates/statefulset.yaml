@@ -107,6 +107,7 @@ spec:
               - {path: node.sh, fieldRef: {fieldPath: "metadata.annotations['grey/script']"}}
         - {name: scale, configMap: {name: {{ $name }}-scale}}
         {{- include "grey.tlsVolume" . | nindent 8 }}
+        {{- with include "grey.accessVolume" . }}{{ nindent 8 . }}{{ end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
