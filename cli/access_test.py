@@ -224,7 +224,7 @@ class StateTest(AccessTest):
         for method, path in (("POST", "enable"), ("POST", "disable"), ("GET", "status")):
             self.respond(method, path, ACCESS_STATUS)
             self.assertEqual(self.lines(path), [
-                "Mode:              enforced", "Plaintext tokens:  from loopback only", "Roles:             2",
+                "Mode:              enforced", "Plaintext tokens:  from the node itself only", "Roles:             2",
                 "Tokens:            3", "Grants:            0", "Rules confirmed:   yes"])
         self.lines("disable")
         self.assertEqual(self.sent_body(), {})

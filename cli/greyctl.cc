@@ -3,6 +3,7 @@
 #include <exception>
 
 #include "failure.h"
+#include "grey/common/client_identity.h"
 #include "help.h"
 #include "verbs/verbs.h"
 #include "version.h"
@@ -44,7 +45,7 @@ int run(const std::vector<std::string>& words, const Environment& environment) {
     exit_code = run_or_throw(words, environment);
   } catch (const Failure& failure) {
     environment.out.flush();
-    environment.err << "greyctl: " << failure.what() << '\n';
+    environment.err << "greyctl: " << grey::redact_secrets(failure.what(), SIZE_MAX) << '\n';
     exit_code = failure.exit_code();
   } catch (const std::exception& error) {
     environment.out.flush();

@@ -135,6 +135,7 @@ void SnapshotView::print(Context& context, const std::string& path) const {
                                     {"shards", heading_.shards},
                                     {"replication_factor", heading_.replication_factor},
                                     {"writes_held_ms", held_ms},
+                                    {"access_rules", !heading_.access_rules.empty()},
                                     {"consistency", heading_.stale ? "stale" : "linearizable"}};
     if (heading_.stale) document["stale"] = stale_json(*heading_.stale);
     context.out() << boost::json::serialize(document) << '\n';
@@ -152,6 +153,9 @@ void SnapshotView::print(Context& context, const std::string& path) const {
                 << " shards, " << heading_.replication_factor << " replicas\n"
                 << "Id         " << id_text(heading_.id) << '\n'
                 << "Writes     paused for " << held << " at the start of the backup\n";
+  if (!heading_.access_rules.empty()) {
+    context.out() << "Access     includes roles, grants and token hashes\n";
+  }
   if (heading_.stale) context.out() << "Logs end   " << log_ends_text(*heading_.stale) << '\n';
   print_warnings(context.out());
 }

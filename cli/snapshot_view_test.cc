@@ -2,8 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <sstream>
+
 #include "grey/backup/part.h"
 #include "grey/backup/writer.h"
+#include "verbs/verbs.h"
 
 namespace greyctl {
 namespace {
@@ -59,6 +62,28 @@ TEST(SnapshotViewTest, ProgressGoesByBytesAndNotByShardsThatHaveEnded) {
     before = view.part();
     EXPECT_DOUBLE_EQ(before, first == 0 ? 0.5 : 1);
   }
+}
+
+std::string printed_summary(const std::string& access_rules, const std::string& format) {
+  grey::backup::Heading heading;
+  heading.shards = 1;
+  heading.access_rules = access_rules;
+  SnapshotView view;
+  EXPECT_TRUE(view.feed(grey::backup::Writer().begin(heading)));
+  std::stringstream stream;
+  const Environment environment{stream, stream, stream, false, [](const char*) { return nullptr; }};
+  const Arguments arguments =
+      parse_arguments(all_commands(), {"snapshot", "inspect", "file", "-o", format});
+  Context context(arguments, environment);
+  view.print(context, "file");
+  return stream.str();
+}
+
+TEST(SnapshotViewTest, ReportsWhetherTheBackupHasAccessRules) {
+  EXPECT_NE(printed_summary("rules", "table").find("\nAccess "), std::string::npos);
+  EXPECT_EQ(printed_summary("", "table").find("\nAccess "), std::string::npos);
+  EXPECT_NE(printed_summary("rules", "json").find("\"access_rules\":true"), std::string::npos);
+  EXPECT_NE(printed_summary("", "json").find("\"access_rules\":false"), std::string::npos);
 }
 
 }  // namespace

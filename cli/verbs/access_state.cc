@@ -27,7 +27,7 @@ void print_access_status(Context& context, const json::value& status) {
   FieldList list;
   list.add("Mode", mode, mode == "enforced" ? Style::good : Style::warning);
   list.add("Plaintext tokens",
-           boolean_field(status, "allow_plaintext", "allowed", "from loopback only"));
+           boolean_field(status, "allow_plaintext", "allowed", "from the node itself only"));
   list.add("Roles", field(status, "roles"));
   list.add("Tokens", field(status, "tokens"));
   list.add("Grants", field(status, "grants"));
@@ -97,24 +97,25 @@ int access_audit(Context& context) {
 }  // namespace
 
 Command access_enable_command() {
-  return {.words = {"access", "enable"},
-          .arguments = "",
-          .summary = "Require authentication and authorization for requests",
-          .details =
-              "To prevent a lockout, the caller must be an admin. Use a token with the built-in\n"
-              "role admin, a node's certificate, or --local-token. Tokens sent over plain HTTP\n"
-              "are accepted only from loopback, unless --allow-plaintext is given. Each run\n"
-              "sets both options: an omitted flag is turned off.",
-          .flags = {{.name = "audit-only",
-                     .value = "",
-                     .help = "log what would be denied, but deny nothing"},
-                    {.name = "allow-plaintext",
-                     .value = "",
-                     .help = "accept tokens without TLS from any address"}},
-          .examples = {{"greyctl access enable --audit-only --token-file ops.token",
-                        "find the clients that would be denied"},
-                       {"greyctl access enable --token-file ops.token", "enforce the rules"}},
-          .run = access_enable};
+  return {
+      .words = {"access", "enable"},
+      .arguments = "",
+      .summary = "Require authentication and authorization for requests",
+      .details =
+          "To prevent a lockout, the caller must be an admin. Use a token with the built-in\n"
+          "role admin, a node's certificate, or --local-token. Tokens sent over plain HTTP\n"
+          "are accepted only from the node itself, unless --allow-plaintext is given. Each run\n"
+          "sets both options: an omitted flag is turned off.",
+      .flags = {{.name = "audit-only",
+                 .value = "",
+                 .help = "log what would be denied, but deny nothing"},
+                {.name = "allow-plaintext",
+                 .value = "",
+                 .help = "accept tokens without TLS from any address"}},
+      .examples = {{"greyctl access enable --audit-only --token-file ops.token",
+                    "find the clients that would be denied"},
+                   {"greyctl access enable --token-file ops.token", "enforce the rules"}},
+      .run = access_enable};
 }
 
 Command access_disable_command() {

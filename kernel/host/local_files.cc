@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "grey/draft/host_extras.h"
 #include "grey/glue/status.h"
 #include "host/io_threads.h"
 #include "host/local_file.h"
@@ -102,7 +103,7 @@ grey::Status LocalFiles::open(const char* path, uint32_t flags, grey::File** out
   if (flags & grey::kFileExclusive) mode |= O_EXCL;
   int fd = -1;
   do {
-    fd = ::open(whole.value().c_str(), mode, kFileMode);
+    fd = ::open(whole.value().c_str(), mode, (flags & grey::kFilePrivate) ? 0600 : kFileMode);
   } while (fd < 0 && errno == EINTR);
   if (fd < 0) return status_of_errno(errno, "opening the file failed");
   struct stat facts {};

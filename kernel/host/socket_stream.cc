@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cassert>
 #include <cerrno>
+#include <cstring>
 #include <utility>
 
 #include "host/os_status.h"
@@ -310,6 +311,18 @@ void SocketStream::shut() {
 void SocketStream::abort() noexcept {
   loop_->assert_usable_here();
   shut();
+}
+
+grey::Object* SocketStream::query(const char* interface_id) noexcept {
+  if (std::strcmp(interface_id, grey::StreamEndpoint::kInterfaceId) != 0)
+    return LoopObject::query(interface_id);
+  retain();
+  return &endpoint_;
+}
+
+const char* SocketStream::Endpoint::local_address() noexcept {
+  text = stream->watch_ ? bound_address(stream->watch_->fd()) : "";
+  return text.c_str();
 }
 
 }  // namespace greyd

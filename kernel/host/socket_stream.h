@@ -7,7 +7,9 @@
 #include <optional>
 #include <string>
 
+#include "grey/draft/host_extras.h"
 #include "grey/glue/loop_object.h"
+#include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
 #include "grey/net.h"
 #include "host/connection_quota.h"
@@ -52,10 +54,18 @@ class SocketStream final : public grey::LoopObject<grey::Stream>,
   void close() noexcept override;
   void abort() noexcept override;
   const char* remote_address() noexcept override { return remote_address_.c_str(); }
+  grey::Object* query(const char* interface_id) noexcept override;
 
  private:
   enum class State { open, closing, lingering, closed };
   class TimeoutTask;
+  struct Endpoint final : grey::InterfaceOf<grey::StreamEndpoint> {
+    explicit Endpoint(SocketStream* owner)
+        : InterfaceOf(static_cast<grey::Stream*>(owner)), stream(owner) {}
+    const char* local_address() noexcept override;
+    SocketStream* stream;
+    std::string text;
+  };
 
   SocketStream(LoopThread* loop, int fd, const StreamOptions& options, ConnectionPlace place);
   ~SocketStream() override;
@@ -92,6 +102,7 @@ class SocketStream final : public grey::LoopObject<grey::Stream>,
   LoopThread* const loop_;
   const StreamOptions options_;
   std::string remote_address_;
+  Endpoint endpoint_{this};
   ConnectionPlace place_;
   std::unique_ptr<FdWatch> watch_;  // null once closed
   grey::StreamHandler* handler_ = nullptr;

@@ -1,6 +1,7 @@
 find_package(Boost 1.81 REQUIRED COMPONENTS json url)
 grey_add_plugin(api_http ENTRY plugin.cc
-  SOURCES backup_exchange.cc batch_exchange.cc body_reader.cc call.cc cluster_routes.cc cursor.cc
+  SOURCES admin_routes.cc backup_exchange.cc batch_exchange.cc body_reader.cc call.cc
+          connection_identity.cc cursor.cc key_routes.cc route_table.cc
           document_exchange.cc exchange.cc head_reader.cc
           http_api.cc json_body.cc json_text.cc kv_exchange.cc latency_window.cc pipeline.cc plain_request.cc preconditions.cc
           range_exchange.cc request_metrics.cc request_parser.cc response.cc routes.cc session.cc

@@ -7,6 +7,15 @@ namespace {
 
 constexpr uint64_t kMaxTimeoutMs = 30'000;
 
+bool has_word(std::string_view words, std::string_view word) {
+  while (!words.empty()) {
+    const std::string_view first = words.substr(0, words.find(' '));
+    if (first == word) return true;
+    words.remove_prefix(std::min(words.size(), first.size() + 1));
+  }
+  return false;
+}
+
 }  // namespace
 
 ExchangePtr fixed(Response response) {
@@ -19,17 +28,16 @@ ExchangePtr not_implemented(std::string_view what) {
   return fixed(error_response(501, "not_implemented",
                               std::string(what) + " is not implemented in this version"));
 }
-ExchangePtr method_not_allowed(const char* allowed) {
-  Response response =
-      error_response(405, "method_not_allowed", std::string("this path allows ") + allowed);
-  response.fields = std::string("Allow: ") + allowed + "\r\n";
+ExchangePtr method_not_allowed(const std::string& allowed) {
+  Response response = error_response(405, "method_not_allowed", "this path allows " + allowed);
+  response.fields = "Allow: " + allowed + "\r\n";
   return fixed(std::move(response));
 }
 
-bool Call::check_query(std::initializer_list<std::string_view> known) {
+bool Call::check_query(std::string_view known) {
   for (size_t i = 0; i < target->query.size(); ++i) {
     const std::string& name = target->query[i].first;
-    if (std::find(known.begin(), known.end(), name) == known.end()) {
+    if (!has_word(known, name)) {
       error = "unknown parameter \"" + name + "\"";
       return false;
     }

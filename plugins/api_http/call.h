@@ -3,7 +3,6 @@
 #ifndef GREY_PLUGINS_API_HTTP_CALL_H_
 #define GREY_PLUGINS_API_HTTP_CALL_H_
 
-#include <initializer_list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -20,22 +19,22 @@ using ExchangePtr = std::shared_ptr<Exchange>;
 ExchangePtr fixed(Response response);
 ExchangePtr bad_request(std::string_view message);
 ExchangePtr not_implemented(std::string_view what);
-ExchangePtr method_not_allowed(const char* allowed);
+ExchangePtr method_not_allowed(const std::string& allowed);
 
 struct Call {
   const ApiContext* context;
   Loop* loop;
   Request* request;
   const Target* target;
-  std::string error;  // set by the checks below
+  const char* operation = nullptr;       // of the route
+  std::string_view path_parameter = {};  // what stands for the route's {placeholder}
+  std::string error = {};                // set by the checks below
   uint64_t timeout_ms = 5000;
-  KeyStates if_match;
-  KeyStates if_none_match;
+  KeyStates if_match = {};
+  KeyStates if_none_match = {};
 
-  bool reads() const { return request->method == Method::get || request->method == Method::head; }
-
-  // Every query name must be one of `known`: a misspelt one must not be ignored.
-  bool check_query(std::initializer_list<std::string_view> known);
+  // Every query name must be one of the words in `known`: a misspelt one must not be ignored.
+  bool check_query(std::string_view known);
   bool read_timeout();
   bool read_boolean(std::string_view name, bool* value);
   bool read_consistency(KvConsistency* value);

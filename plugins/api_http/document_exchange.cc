@@ -16,7 +16,10 @@ void DocumentExchange::run() {
 void DocumentExchange::done(uint32_t http_status, ByteView json) noexcept {
   std::string text = to_utf8(string_of(json));
   if (!text.ends_with('\n')) text.push_back('\n');
-  finish(json_response(static_cast<int>(http_status), std::move(text)));
+  Response response = json_response(static_cast<int>(http_status), std::move(text));
+  if (std::string_view(name_).starts_with("access/"))
+    response.fields += "Cache-Control: no-store\r\n";
+  finish(std::move(response));
 }
 
 }  // namespace grey::http

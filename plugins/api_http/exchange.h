@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "grey/draft/kv_access.h"
 #include "grey/draft/kv_backup.h"
 #include "grey/draft/kv_txn.h"
 #include "grey/glue/byte_budget.h"
@@ -17,12 +18,14 @@
 
 namespace grey::http {
 
-// What exchanges work with. Lives as long as the plugin.
+// What exchanges work with. The plugin has one, and each identity of a connection a copy.
 struct ApiContext {
   Host* host = nullptr;
   KvService* kv = nullptr;
   KvTxns* txns = nullptr;        // null: the service has none
   KvBackups* backups = nullptr;  // null: the service makes none
+  KvAccess* access = nullptr;    // null: the service has no access control
+  KvCaller* caller = nullptr;    // in a copy: the client, to which the interfaces above are bound
   uint64_t max_key_bytes = 32 << 10;
   uint64_t max_value_bytes = 8 << 20;
   uint64_t max_batch_bytes = 16 << 20;
@@ -72,6 +75,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   // Whether it must wait for `earlier`, which came before it on the same connection.
   bool conflicts_with(const Exchange& earlier) const;
 
+  std::shared_ptr<const ApiContext> bound_context;  // keeps the one it was routed with alive
   const char* operation = "other";  // for metrics: a literal
   Access access = Access::none;
   std::string key;  // for read and write

@@ -16,6 +16,7 @@ struct KnownField {
 constexpr KnownField kKnownFields[] = {
     {"If-Match", &Request::if_match, true},
     {"If-None-Match", &Request::if_none_match, true},
+    {"Authorization", &Request::authorization, true},
     {"Grey-Client-Id", &Request::client_id},
     {"Grey-Serial", &Request::serial},
     {"Host", &Request::host},

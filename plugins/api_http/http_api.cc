@@ -20,6 +20,7 @@ Status HttpApi::start(ErrorText* error) noexcept {
   context_.kv = static_cast<KvService*>(host()->interface_of(KvService::kInterfaceId));
   context_.txns = static_cast<KvTxns*>(host()->interface_of(KvTxns::kInterfaceId));
   context_.backups = static_cast<KvBackups*>(host()->interface_of(KvBackups::kInterfaceId));
+  context_.access = query_interface<KvAccess>(context_.kv).get();  // lives as long as the service
   context_.max_key_bytes = config->size_bytes("limits.key", 32 << 10);
   context_.max_value_bytes = config->size_bytes("limits.value", 8 << 20);
   context_.max_batch_bytes = config->size_bytes("limits.batch", 16 << 20);

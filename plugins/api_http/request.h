@@ -18,10 +18,11 @@ struct Request {
   bool takes_chunks = true;  // not with HTTP/1.0
   Buffer body;
   uint64_t held_bytes = 0;  // of memory, for target and body
-  // Header fields that mean something here, as sent. Of the two that are lists, all lines, joined
+  // Header fields that mean something here, as sent. Of the first three, all lines, joined
   // by commas; the others stand there once.
   std::optional<std::string> if_match;
   std::optional<std::string> if_none_match;
+  std::optional<std::string> authorization;
   std::optional<std::string> client_id;
   std::optional<std::string> serial;
   std::optional<std::string> host;

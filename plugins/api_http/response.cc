@@ -6,6 +6,7 @@
 #include <ctime>
 #include <utility>
 
+#include "grey/common/client_identity.h"
 #include "grey/common/text.h"
 
 namespace grey::http {
@@ -23,6 +24,8 @@ const char* reason_of(int status) {
       return "Not Modified";
     case 400:
       return "Bad Request";
+    case 401:
+      return "Unauthorized";
     case 403:
       return "Forbidden";
     case 404:
@@ -83,20 +86,27 @@ constexpr CodeRow kCodes[] = {
     {507, "no_space"},
     {409, "session_expired"},
     {500, "internal"},
+    {401, "unauthenticated"},
+    {403, "forbidden"},
 };
+
+const CodeRow& row_of(KvCode code) {
+  const bool known = static_cast<size_t>(code) < std::size(kCodes);
+  return kCodes[static_cast<size_t>(known ? code : KvCode::internal)];
+}
 
 }  // namespace
 
 int status_of(KvCode code) {
-  return kCodes[static_cast<uint32_t>(code)].status;
+  return row_of(code).status;
 }
 const char* code_text(KvCode code) {
-  return kCodes[static_cast<uint32_t>(code)].text;
+  return row_of(code).text;
 }
 
 std::string error_text(int status, std::string_view code, std::string_view message) {
   const bool retryable = status == 408 || status == 429 || status == 503 || status == 507;
-  const std::string text = to_utf8(std::string(message.substr(0, kLongestMessage)));
+  const std::string text = to_utf8(redact_secrets(message, kLongestMessage));
   const boost::json::value document = {
       {"error",
        {{"code", boost::json::string_view(code.data(), code.size())},
@@ -118,6 +128,8 @@ Response json_response(int status, std::string text) {
   response.status = status;
   response.content_type = "application/json";
   response.text = std::move(text);
+  if (status == 401) response.fields = "WWW-Authenticate: Bearer\r\n";
+  if (status == 429) response.fields = "Retry-After: 1\r\n";
   return response;
 }
 

@@ -58,7 +58,11 @@ bool Session::parse(ByteView* bytes) {
     return false;
   }
   request_began_ns_ = 0;
-  enqueue(route(context_, loop(), parser_.take_request()));
+  Request request = parser_.take_request();
+  const auto& context = identity_.context_for(stream(), request.authorization);
+  std::shared_ptr<Exchange> exchange = route(context.get(), loop(), std::move(request));
+  exchange->bound_context = context;
+  enqueue(std::move(exchange));
   return true;
 }
 

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "connection_identity.h"
 #include "exchange.h"
 #include "grey/common/pipelined_connection.h"
 #include "pipeline.h"
@@ -75,6 +76,7 @@ class Session final : public PipelinedConnection, private ExchangeOwner, private
   RequestMetrics* metrics_;
   const SessionLimits* limits_;
 
+  ConnectionIdentity identity_{context_};
   RequestParser parser_;
   uint64_t request_began_ns_ = 0;  // 0: none is half read
   bool asked_ = false;             // for anything so far

@@ -11,8 +11,6 @@ namespace {
 
 // Clients look at it to learn what they may use.
 constexpr std::string_view kRedisVersion = "7.2.4";
-constexpr std::string_view kNoPasswords =
-    "ERR AUTH <password> called without any password configured: connect without a password";
 constexpr std::string_view kNoScripts =
     "ERR only known lock scripts are supported; use DELIFEQ key value to release a lock, or MULTI "
     "with WATCH to change several keys";
@@ -38,15 +36,25 @@ void Dialog::hello(const Arguments& words) {
     protocol = static_cast<uint32_t>(*asked);
   }
   std::string name = name_;
+  size_t user = 0;  // the index of that word
   for (size_t i = 2; i < words.size(); ++i) {
     const std::string option = lower_case(words[i].text());
-    if (option == "auth") return refuse(kNoPasswords);
+    if (option == "auth" && i + 2 < words.size()) {
+      user = i + 1;
+      i += 2;
+      continue;
+    }
     if (option != "setname" || ++i == words.size()) {
-      return refuse("ERR syntax error in HELLO option '" + printable(option) + "'");
+      return refuse("ERR syntax error in HELLO option '" +
+                    printable(redact_secrets(option, option.size())) + "'");
     }
     if (!is_client_name(words[i].text())) return refuse(kBadName);
     name = words[i].text();
   }
+  const std::string error =
+      user != 0 ? authentication_.authenticate(words[user].text(), words[user + 1].text())
+                : authentication_.check_command(*find_command("hello"));
+  if (!error.empty()) return refuse(error);
   protocol_ = protocol;
   name_ = name;
   answer(saying([id = id_, protocol](Reply* reply) {
@@ -68,8 +76,12 @@ void Dialog::hello(const Arguments& words) {
   }));
 }
 
-void Dialog::auth(const Arguments&) {
-  refuse(kNoPasswords);
+// AUTH [user] secret
+void Dialog::auth(const Arguments& words) {
+  if (words.size() > 3) return refuse(kSyntax);
+  const auto user = words.size() == 3 ? std::optional(words[1].text()) : std::nullopt;
+  const std::string error = authentication_.authenticate(user, words.back().text());
+  error.empty() ? say("OK") : refuse(error);
 }
 
 void Dialog::client(const Arguments& words) {
@@ -139,6 +151,7 @@ void Dialog::reset(const Arguments&) {
   protocol_ = 2;
   name_.clear();
   stale_ = false;
+  authentication_.reset();
   say("RESET");
 }
 
@@ -163,10 +176,12 @@ void Dialog::scan(const Arguments& words) {
   if (!cursor || *cursor < 0) return refuse("ERR invalid cursor");
   KeyWalk::Options options;
   if (*cursor != 0) {
-    const auto place = context_->places.find(static_cast<uint64_t>(*cursor));
+    const auto place =
+        context_->places.find(static_cast<uint64_t>(*cursor), authentication_.login().identity());
     if (!place) {
       return refuse(
-          "ERR unknown cursor: it has expired or belongs to another node; restart with SCAN 0");
+          "ERR unknown cursor: it has expired or belongs to another node or identity; restart with "
+          "SCAN 0");
     }
     options.start = *place;
   }
@@ -202,7 +217,9 @@ void Dialog::walk(KeyWalk::Options options) {
     return refuse("ERR pattern exceeds " + std::to_string(kMostPattern) + " bytes");
   }
   options.stale = stale_;
-  call_.work = std::make_shared<KeyWalk>(context_, loop_, protocol_, std::move(options));
+  options.owner = authentication_.login().identity();
+  call_.work = std::make_shared<KeyWalk>(context_, authentication_.login(), loop_, protocol_,
+                                         std::move(options));
   call_.is_alone = call_.reads = true;
 }
 

@@ -8,17 +8,30 @@
 #include <memory>
 #include <string>
 
+#include "grey/draft/kv_access.h"
 #include "grey/draft/kv_txn.h"
 #include "grey/glue/kv_calls.h"
+#include "grey/glue/ref.h"
 #include "grey/host.h"
 #include "lock_scripts.h"
 #include "scan_places.h"
 
 namespace grey::resp {
 
+// The service as one identity sees it.
+struct Login {
+  Ref<KvCaller> caller;  // owns the interfaces; null if the service has no access control
+  KvService* kv = nullptr;
+  KvTxns* txns = nullptr;
+
+  std::string identity() const { return caller ? caller->identity() : ""; }
+};
+
 struct Context {
   Host* host = nullptr;
+  KvService* kv = nullptr;
   KvTxns* txns = nullptr;
+  KvAccess* access = nullptr;  // null: the service has no access control
   std::unique_ptr<KvCalls> calls;
   uint64_t most_bytes = 16 << 20;  // of one command, and of an answer of many values
   std::string version;             // of greyd

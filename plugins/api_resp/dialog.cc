@@ -14,22 +14,38 @@ constexpr uint64_t kNotSeen = ~uint64_t{0};
 
 // One with more keys is not compared with others: it waits for all before it.
 constexpr size_t kMostCompared = 64;
+constexpr size_t kShownBytes = 256;  // more than printable() keeps
+
+// HELLO checks for itself, because it may authenticate.
+bool works_unauthenticated(std::string_view name) {
+  return name == "auth" || name == "hello" || name == "quit" || name == "reset";
+}
 
 }  // namespace
 
-Dialog::Dialog(Context* context, Loop* loop, std::string address)
-    : context_(context), loop_(loop), address_(std::move(address)), id_(++context->last_id) {}
+Dialog::Dialog(Context* context, Stream* stream)
+    : context_(context),
+      loop_(stream->loop()),
+      address_(stream->remote_address()),
+      id_(++context->last_id),
+      authentication_(context, stream) {}
 
 Call Dialog::next(const Arguments& words) {
   call_ = {};
   for (const Buffer& word : words) call_.held_bytes += word.size() + sizeof(Buffer);
   const std::string name = lower_case(words[0].text());
   const Command* command = find_command(name);
-  if (!command) {
-    std::string error =
-        "ERR unknown command '" + printable(words[0].text()) + "', with args beginning with: ";
+  const std::string denial =
+      command && !works_unauthenticated(name) ? authentication_.check_command(*command) : "";
+  if (!denial.empty()) {
+    refuse(denial);
+    if (name == "exec") forget_transaction();
+  } else if (!command) {
+    std::string error = "ERR unknown command '" +
+                        printable(redact_secrets(words[0].text(), kShownBytes)) +
+                        "', with args beginning with: ";
     for (size_t i = 1; i < std::min<size_t>(words.size(), 4); ++i) {
-      error += "'" + printable(words[i].text()) + "' ";
+      error += "'" + printable(redact_secrets(words[i].text(), kShownBytes)) + "' ";
     }
     refuse(error);
   } else if (!command->takes(words.size())) {
@@ -40,7 +56,12 @@ Call Dialog::next(const Arguments& words) {
     (this->*command->say)(words);
   } else {
     Plan plan = command->plan(words, context_->host->clock()->wall_ms());
-    in_multi_ ? queue(*command, std::move(plan)) : answer(std::move(plan));
+    const bool several = in_multi_ || plan.steps.size() > 1;
+    if (const std::string error = several ? authentication_.check_keys(plan) : ""; !error.empty()) {
+      refuse(error);
+    } else {
+      in_multi_ ? queue(*command, std::move(plan)) : answer(std::move(plan));
+    }
   }
   return std::exchange(call_, {});
 }
@@ -67,8 +88,8 @@ void Dialog::answer(Plan plan, PlanWork::Before before) {
     call_.keys.push_back(std::hash<std::string_view>{}(each.key.text()));
   }
   call_.is_direct = PlanWork::is_direct(plan);
-  call_.work = std::make_shared<PlanWork>(context_, loop_, protocol_, stale_, std::move(plan),
-                                          std::move(before));
+  call_.work = std::make_shared<PlanWork>(context_, authentication_.login(), loop_, protocol_,
+                                          stale_, std::move(plan), std::move(before));
 }
 
 void Dialog::say(std::string_view simple) {

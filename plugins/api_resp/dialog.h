@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "authentication.h"
 #include "command.h"
 #include "context.h"
 #include "key_walk.h"
@@ -22,7 +23,7 @@ namespace grey::resp {
 // Of one connection, on its loop.
 class Dialog {
  public:
-  Dialog(Context* context, Loop* loop, std::string address);
+  Dialog(Context* context, Stream* stream);
 
   // Commands in the order in which they came; each call is begun in that order, too.
   Call next(const Arguments& words);
@@ -67,6 +68,7 @@ class Dialog {
   Loop* loop_;
   const std::string address_;
   const uint64_t id_;
+  Authentication authentication_;
   uint32_t protocol_ = 2;
   std::string name_;
   bool stale_ = false;  // READONLY: reads may be

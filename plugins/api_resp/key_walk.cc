@@ -18,8 +18,12 @@ constexpr uint64_t kPageSteps = 4 << 20;
 
 }  // namespace
 
-KeyWalk::KeyWalk(Context* context, Loop* loop, uint32_t protocol, Options options)
-    : Work(protocol), context_(context), loop_(loop), options_(std::move(options)) {
+KeyWalk::KeyWalk(Context* context, Login login, Loop* loop, uint32_t protocol, Options options)
+    : Work(protocol),
+      context_(context),
+      login_(std::move(login)),
+      loop_(loop),
+      options_(std::move(options)) {
   const std::string prefix = literal_prefix(options_.pattern);
   if (options_.start < prefix) options_.start = prefix;
   end_ = behind_prefix(prefix);
@@ -40,7 +44,7 @@ void KeyWalk::ask() {
   request.limit = options_.page_keys;
   request.keys_only = 1;
   request.max_bytes = std::min(kPageBytes, kPageSteps / (options_.pattern.size() + 1));
-  context_->calls->submit(loop_, request,
+  context_->calls->submit(loop_, login_.kv, request,
                           [this, self = shared_from_this()](
                               KvCode code, const char* message, std::span<const KvItem> items,
                               bool more) { page(code, message, items, more); });
@@ -69,8 +73,9 @@ void KeyWalk::page(KvCode code, const char* message, std::span<const KvItem> ite
 
 void KeyWalk::finish(bool more) {
   if (!options_.whole) {
-    const uint64_t cursor =
-        more ? context_->places.keep(options_.start, loop_->now_ns(), context_->seed) : 0;
+    const uint64_t cursor = more ? context_->places.keep(options_.start, options_.owner,
+                                                         loop_->now_ns(), context_->seed)
+                                 : 0;
     reply.array(2);
     reply.bulk(std::to_string(cursor));
   }

@@ -19,10 +19,11 @@ class KeyWalk final : public Work {
     std::string start;         // the first key that may come
     uint32_t page_keys = 100;  // looked at in one go
     bool whole = false;        // KEYS: to the end, and without a cursor
+    std::string owner;         // the identity that may use the cursor
     bool stale = false;
     bool none = false;  // nothing is of the type asked for
   };
-  KeyWalk(Context* context, Loop* loop, uint32_t protocol, Options options);
+  KeyWalk(Context* context, Login login, Loop* loop, uint32_t protocol, Options options);
 
   void begin(std::function<void()> done) override;
 
@@ -32,6 +33,7 @@ class KeyWalk final : public Work {
   void finish(bool more);
 
   Context* context_;
+  const Login login_;
   Loop* loop_;
   Options options_;
   std::string end_;  // behind all keys that begin as the pattern does; empty: there is none

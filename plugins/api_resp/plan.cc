@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "grey/common/client_identity.h"
+
 namespace grey::resp {
 namespace {
 
@@ -34,6 +36,8 @@ std::string error_text(KvCode code, const char* message, bool of_several) {
   if (code == KvCode::busy) word = "TRYAGAIN";
   if (code == KvCode::read_only || code == KvCode::no_quorum) word = "CLUSTERDOWN";
   if (code == KvCode::starting) word = "LOADING";
+  if (code == kUnauthenticated) word = "NOAUTH";
+  if (code == kForbidden) word = "NOPERM";
   if (code == KvCode::no_space) word = "OOM";
   if (code == KvCode::unknown_outcome) word = "UNCERTAIN";
   if (code == KvCode::not_implemented && of_several) word = "CROSSSLOT";

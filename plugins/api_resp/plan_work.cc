@@ -21,10 +21,11 @@ bool is_about_several_keys(const Plan& plan) {
 
 }  // namespace
 
-PlanWork::PlanWork(Context* context, Loop* loop, uint32_t protocol, bool stale, Plan plan,
-                   Before before)
+PlanWork::PlanWork(Context* context, Login login, Loop* loop, uint32_t protocol, bool stale,
+                   Plan plan, Before before)
     : Work(protocol),
       context_(context),
+      login_(std::move(login)),
       loop_(loop),
       stale_(stale),
       plan_(std::move(plan)),
@@ -56,7 +57,7 @@ void PlanWork::read_first() {
   request.operation = KvOperation::get;
   request.key = step.key.ref();
   context_->calls->submit(
-      loop_, request, [this, self = shared_from_this()](const KvResponse& response) {
+      loop_, login_.kv, request, [this, self = shared_from_this()](const KvResponse& response) {
         const bool found = response.code == KvCode::ok;
         if (!is_expected(response.code)) fail(response.code, response.message);
         if (++tries_ > kMostTries) fail(KvCode::busy, "too much contention on the key");
@@ -97,7 +98,7 @@ void PlanWork::submit_transaction(size_t first) {
   request.then_count = static_cast<uint32_t>(operations.size());
   const auto self = shared_from_this();
   context_->calls->submit(
-      loop_, context_->txns, request,
+      loop_, login_.txns, request,
       [this, self, first](KvCode code, const char* message, bool held,
                           std::span<const KvTxnResult> results) {
         if (code == KvCode::ok && !held && first != 0) return read_first();
@@ -135,7 +136,7 @@ void PlanWork::submit(size_t index) {
   request.value = step.value.ref();
   ++under_way_;
   if (step.verb == KvTxnVerb::get) answers_.begin();
-  context_->calls->submit(loop_, request,
+  context_->calls->submit(loop_, login_.kv, request,
                           [this, self = shared_from_this(), index](const KvResponse& response) {
                             step_done(index, response);
                           });

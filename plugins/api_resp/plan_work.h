@@ -18,7 +18,7 @@ class PlanWork final : public Work {
   // `before` may still change the plan when its turn has come.
   using Before = std::function<void(Plan*)>;
 
-  PlanWork(Context* context, Loop* loop, uint32_t protocol, bool stale, Plan plan,
+  PlanWork(Context* context, Login login, Loop* loop, uint32_t protocol, bool stale, Plan plan,
            Before before = {});
 
   void begin(std::function<void()> done) override;
@@ -38,6 +38,7 @@ class PlanWork final : public Work {
   void finish();
 
   Context* context_;
+  const Login login_;
   Loop* loop_;
   const bool stale_;
   Plan plan_;

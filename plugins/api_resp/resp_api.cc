@@ -19,6 +19,8 @@ Status RespApi::start(ErrorText* error) noexcept {
   ConfigView* config = host()->config();
   context_.host = host();
   auto* kv = static_cast<KvService*>(host()->interface_of(KvService::kInterfaceId));
+  context_.kv = kv;
+  context_.access = query_interface<KvAccess>(kv).get();  // lives as long as the service
   context_.txns = static_cast<KvTxns*>(host()->interface_of(KvTxns::kInterfaceId));
   context_.calls = std::make_unique<KvCalls>(host(), kv);
   context_.most_bytes = config->size_bytes("limits.batch", 16 << 20);

@@ -18,26 +18,29 @@ class ScanPlaces {
 
   // Another cursor for each call, never 0. `seed`: so that those of another node, or of this one
   // before its last start, are hardly ever taken for these.
-  uint64_t keep(std::string key, uint64_t now_ns, uint64_t seed) {
+  uint64_t keep(std::string key, std::string owner, uint64_t now_ns, uint64_t seed) {
     const std::lock_guard lock(mutex_);
     if (last_ == 0) last_ = (seed >> 16) << 15;
     while (!places_.empty() &&
            (places_.size() >= kMost || now_ns > places_.begin()->second.since_ns + kKeptNs)) {
       places_.erase(places_.begin());
     }
-    places_.emplace(++last_, Place{std::move(key), now_ns});
+    places_.emplace(++last_, Place{std::move(key), std::move(owner), now_ns});
     return last_;
   }
-  // It stays: a client may ask for the same again.
-  std::optional<std::string> find(uint64_t cursor) const {
+  // It stays: a client may ask for the same again. Cursors are easy to guess, and the place is a
+  // key that another identity may not be allowed to see.
+  std::optional<std::string> find(uint64_t cursor, const std::string& owner) const {
     const std::lock_guard lock(mutex_);
     const auto found = places_.find(cursor);
-    return found == places_.end() ? std::nullopt : std::optional(found->second.key);
+    if (found == places_.end() || found->second.owner != owner) return std::nullopt;
+    return found->second.key;
   }
 
  private:
   struct Place {
     std::string key;
+    std::string owner;
     uint64_t since_ns;
   };
   mutable std::mutex mutex_;

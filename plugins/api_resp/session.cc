@@ -21,7 +21,7 @@ Session::Session(Context* context, RequestMetrics* metrics, ByteBudget* budget, 
       context_(context),
       metrics_(metrics),
       parser_(context->most_bytes),
-      dialog_(context, loop(), stream->remote_address()),
+      dialog_(context, stream),
       answers_(context->most_bytes) {
   metrics_->connections(1);
 }

@@ -15,6 +15,7 @@ class RespSessionTest : public testing::Test {
  protected:
   RespSessionTest() {
     context_.host = &host_;
+    context_.kv = &kv_;
     context_.txns = &txns_;
     context_.seed = uint64_t{7} << 50;
     context_.calls = std::make_unique<KvCalls>(&host_, &kv_);
@@ -246,7 +247,7 @@ TEST_F(RespSessionTest, VersionThreeHasItsOwnWords) {
   EXPECT_TRUE(say("HELLO 3 SETNAME me\n").starts_with("%7|$6|server|$5|redis|"));
   EXPECT_EQ(say("GET a\nCLIENT GETNAME\n"), "_|$2|me|");
   EXPECT_TRUE(say("HELLO 4\n").starts_with("-NOPROTO"));
-  EXPECT_TRUE(say("HELLO 3 AUTH a b\n").starts_with("-ERR AUTH"));
+  EXPECT_TRUE(say("HELLO 3 AUTH a b\n").starts_with("-WRONGPASS"));
   EXPECT_EQ(say("RESET\nGET a\n"), "+RESET|$-1|");
 }
 

@@ -1,9 +1,11 @@
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(OpenSSL 3.0 REQUIRED)
 
 grey_add_plugin(service_kv ENTRY plugin.cc
   SOURCES layout/control_state.cc layout/genesis_record.cc layout/gossip_ring.cc layout/placement.cc
+          layout/access_file.cc layout/access_rules.cc layout/small_file.cc
           layout/settings.cc layout/slots.cc layout/topology.cc
-          runtime/component.cc runtime/peer_rpc.cc
+          runtime/broadcasts.cc runtime/component.cc runtime/peer_rpc.cc
           shard/command.cc shard/fence.cc shard/session_names.cc shard/session_table.cc shard/shard_clock.cc shard/snapshot.cc
           shard/applied_clock.cc shard/apply_batch.cc shard/command_handlers.cc shard/due_scan.cc
           shard/keyspace.cc shard/sessions.cc shard/state_machine.cc shard/txn_handler.cc
@@ -35,8 +37,12 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           cluster/transfer_message.cc cluster/transfer_plan.cc cluster/transfers.cc cluster/unknown_members.cc
           recovery/apply_step.cc recovery/control_edits.cc recovery/local_survey.cc recovery/plan.cc
           recovery/planner.cc recovery/recovery.cc recovery/survey.cc recovery/surveyor.cc recovery/survivors.cc
+          access/access_admin.cc access/admin_requests.cc access/audit_file.cc access/audit_log.cc
+          access/audit_query.cc access/authorizer.cc access/client_gateway.cc access/key_requests.cc
+          access/policy.cc access/rate_limiter.cc access/rule_documents.cc access/rule_edits.cc
+          access/rule_store.cc access/rule_sync.cc access/rule_wait.cc access/secrets.cc
           upkeep/accepted_loss.cc upkeep/log_replay.cc upkeep/record_upkeep.cc upkeep/shard_names.cc service.cc
-  LIBRARIES Boost::json grey::backup)
+  LIBRARIES Boost::json OpenSSL::Crypto grey::backup grey::common grey::credentials)
 
 grey_add_test(service_kv_test
   SOURCES testing/placed_cluster.cc testing/placement_model.cc testing/testing.cc testing/testing_consensus.cc
@@ -55,6 +61,7 @@ grey_add_test(service_kv_test
           cluster/cluster_view_test.cc cluster/departure_test.cc cluster/documents_test.cc cluster/job_blockers_test.cc
           cluster/body_syntax_test.cc cluster/genesis_test.cc cluster/transfer_message_test.cc cluster/transfer_plan_test.cc
           recovery/recovery_test.cc
+          access/audit_file_test.cc access/policy_test.cc service_access_test.cc
           backup/stale_backup_test.cc
           backup/gap_search_test.cc backup/shard_comparison_test.cc
           service_backup_test.cc service_sessions_test.cc service_silence_test.cc service_stale_test.cc service_test.cc service_time_test.cc

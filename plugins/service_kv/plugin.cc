@@ -46,6 +46,13 @@ GREY_PLUGIN_DESCRIPTOR(
           .documentation = "How long a member that restarts with an empty data directory waits "
                            "before it automatically rejoins as a new member; 0s: require greyctl "
                            "cluster replace-member. Allow time for a disk that is mounted late."},
+         {.name = "access_grace",
+          .type = "duration",
+          .default_text = "5m",
+          .allowed = "1s..720h",
+          .documentation = "With access control enabled, how long a node that cannot reach the "
+                           "control group's quorum keeps serving by its last rules. Afterwards it "
+                           "serves only stale reads, status and recovery."},
          {.name = "verify_period",
           .type = "duration",
           .default_text = "168h",

@@ -2,11 +2,11 @@
 
 #include <utility>
 
+#include "access/access_admin.h"
+#include "access/audit_query.h"
 #include "backup/replica_checks.h"
 #include "cluster/admissions.h"
-#include "cluster/body_syntax.h"
 #include "cluster/cluster_operations.h"
-#include "cluster/documents.h"
 #include "cluster/genesis_store.h"
 #include "cluster/introductions.h"
 #include "cluster/member_search.h"
@@ -15,8 +15,6 @@
 #include "cluster/wiped_members.h"
 #include "recovery/recovery.h"
 #include "request/engine_flusher.h"
-#include "request/range.h"
-#include "request/txn_job.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -30,15 +28,6 @@ constexpr uint64_t kComplaintNs = 1'000'000'000;
 template <typename Interface>
 Interface* needed(Host* host) {
   return static_cast<Interface*>(host->interface_of(Interface::kInterfaceId));
-}
-
-// Tells `done` on its loop; callable on any.
-auto answer_on(Loop* loop, KvDocumentDone* done) {
-  return [loop, done](Document document) {
-    post(loop, [done, document = std::move(document)] {
-      done->done(document.http_status, view_of(document.json));
-    });
-  };
 }
 
 // Better said at the start than by a replica that stops at a write which the others have taken.
@@ -64,9 +53,6 @@ Status check_limits(Storage* storage, uint64_t key, uint64_t value, ErrorText* e
 KvPlugin::KvPlugin(Host* host)
     : PluginBase(host), restorer_(this, host), upkeep_(this, host), loss_(this, host) {
   expose(Service::kInterfaceId, &service_face_);
-  expose(KvService::kInterfaceId, &kv_face_);
-  expose(KvTxns::kInterfaceId, &txn_face_);
-  expose(KvBackups::kInterfaceId, &backup_face_);
   expose(Restorer::kInterfaceId, &restorer_);
   expose(Maintenance::kInterfaceId, &upkeep_);
   expose(ClusterRecord::kInterfaceId, upkeep_.record());
@@ -76,7 +62,17 @@ KvPlugin::KvPlugin(Host* host)
 
 KvPlugin::~KvPlugin() = default;
 
+Object* KvPlugin::query(const char* interface_id) noexcept {
+  Object* found = gateway_.find(interface_id);
+  if (!found) return PluginBase::query(interface_id);
+  retain();
+  return found;
+}
+
 Status KvPlugin::start(ErrorText* error) noexcept {
+  gateway_.open({&shared_, &backups_, &operations_, &stopping_}, [this] {
+    if (!stopping_ && rule_sync_) rule_sync_->hurry();
+  });
   shared_.storage = needed<Storage>(host());
   shared_.consensus = needed<Consensus>(host());
   if (!shared_.storage || !shared_.consensus) {
@@ -103,6 +99,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
     post(router->own_loop(), [listener = router.get()] { listener->listen(); });
   }
   make_components();
+  make_access_components();
   host()->peers()->set_handler(kChannelService, this);
   host()->metrics_hub()->add_refresher(this);
   return expulsion_->start() ? ok_status() : genesis_->start(error);
@@ -114,6 +111,8 @@ void KvPlugin::make_components() {
   shared_.rpc = rpc_.get();
   components_ = std::make_unique<Components>(rpc_.get());
   Components& parts = *components_;
+  // First, so that it stops last and records the actions that the others abort.
+  gateway_.access()->audit = parts.add<AuditLog>(host());
   parts.add<EngineFlusher>(&shared_, this);
   control_ = parts.add<Control>(
       &shared_, [this](auto topology, auto replicas) { begin(topology, std::move(replicas)); },
@@ -143,6 +142,25 @@ void KvPlugin::make_components() {
   add_cluster_documents(gatherer_, checks, &operations_.documents);
   add_cluster_actions(verbs, transfers, checks, &operations_.actions);
   recovery->add_actions(&operations_.actions);
+}
+
+void KvPlugin::make_access_components() {
+  Identity identity{};
+  identity.struct_size = sizeof(identity);
+  host()->identity(&identity);
+  was_member_ = identity.number != 0;
+  Components& parts = *components_;
+  AccessShared* access = gateway_.access();
+  auto* store = parts.add<RuleStore>(host());
+  rule_sync_ = parts.add<RuleSync>(&shared_, control_, &access->active, store,
+                                   [this] { gateway_.attempt_ended(); });
+  shared_.access_rules = [access] {
+    const std::shared_ptr<const Policy> policy = access->active.get();
+    return policy->rules().generation != 0 ? encode_access_rules(policy->rules()) : "";
+  };
+  parts.add<AccessAdmin>(&shared_, control_, &access->active, rule_sync_, store)
+      ->add_actions(&operations_.actions);
+  parts.add<AuditQuery>(rpc_.get(), access->audit)->add_actions(&operations_.actions);
 }
 
 void KvPlugin::make_instruments() {
@@ -176,6 +194,7 @@ void KvPlugin::joined(const GenesisRecord& record) {
   identity.struct_size = sizeof(identity);
   host()->identity(&identity);
   rpc_->set_own_number(identity.number);
+  if (!was_member_) rule_sync_->joined(record);
   control_->start(record, identity.number,
                   host()->config()->duration_ns("consensus.election_timeout", 1'000'000'000));
 }
@@ -293,6 +312,7 @@ void KvPlugin::stop(Completion* done) noexcept {
   components_->stop(stopped);
   for (auto& router : shared_.routers) {
     post(router->own_loop(), [this, one = router.get(), stopped] {
+      gateway_.stop(one->own_loop());
       backups_->views()->stop(one->own_loop());
       one->stop(completion([stopped](Status) { stopped(); }));
     });
@@ -308,6 +328,8 @@ void KvPlugin::finish_stop(Completion* done) {
   };
   const auto end = [this, done] {
     shared_.routers.clear();
+    gatherer_ = nullptr;  // drain() tests these two
+    departure_ = nullptr;
     components_.reset();
     rpc_.reset();
     done->complete(ok_status());
@@ -315,55 +337,6 @@ void KvPlugin::finish_stop(Completion* done) {
   on_every_loop(nothing, [this, nothing, destroy, end] {
     on_every_loop(nothing, [this, destroy, end] { on_every_loop(destroy, end); });
   });
-}
-
-void KvPlugin::KvFace::submit(Loop* loop, const KvRequest* request, KvDone* done) noexcept {
-  plugin_->shared_.routers[loop->index()]->submit(request, done);
-}
-
-void KvPlugin::TxnFace::submit(Loop* loop, const KvTxnRequest* request, KvTxnDone* done) noexcept {
-  TxnJob::start(&plugin_->shared_, plugin_->shared_.routers[loop->index()].get(), loop, *request,
-                done);
-}
-
-void KvPlugin::KvFace::submit_range(Loop* loop, const KvRangeRequest* request,
-                                    KvRangeDone* done) noexcept {
-  RangeJob::start(&plugin_->shared_, plugin_->shared_.routers[loop->index()].get(), loop, *request,
-                  done);
-}
-
-void KvPlugin::KvFace::document(Loop* loop, const char* name, KvDocumentDone* done) noexcept {
-  const AdminTable& documents = plugin_->operations_.documents;
-  if (const auto found = documents.find(name); found != documents.end()) {
-    return plugin_->administer(found->second, {name, "", 0}, loop, done);
-  }
-  answer_on(loop, done)(documents.empty()  // after a failed start
-                            ? error_document(503, "starting", "this node is shutting down", true)
-                            : error_document(404, "not_found", "no such document", false));
-}
-
-void KvPlugin::KvFace::act(Loop* loop, const char* name, ByteView arguments, uint64_t deadline_ns,
-                           KvDocumentDone* done) noexcept {
-  const AdminTable& actions = plugin_->operations_.actions;
-  if (const auto found = actions.find(name); found != actions.end()) {
-    return plugin_->administer(found->second, {name, string_of(arguments), deadline_ns}, loop,
-                               done);
-  }
-  const std::string text =
-      std::string("this version does not implement the operation \"") + name + "\"";
-  answer_on(loop, done)(error_document(501, "not_implemented", text, false));
-}
-
-void KvPlugin::administer(const AdminOperation& operation, VerbRequest request, Loop* loop,
-                          KvDocumentDone* done) {
-  post(host()->loop(0),
-       [this, &operation, request = std::move(request), answer = answer_on(loop, done)] {
-         if (stopping_)
-           return answer(error_document(503, "starting", "this node is shutting down", true));
-         if (auto refusal = check_body_syntax(request.name, request.body))
-           return answer(std::move(*refusal));
-         operation.run(request, answer);
-       });
 }
 
 }  // namespace grey::kv

@@ -6,7 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "backup/backup_face.h"
+#include "access/client_gateway.h"
+#include "access/rule_sync.h"
+#include "backup/backups.h"
 #include "backup/restore.h"
 #include "cluster/admin_operations.h"
 #include "cluster/departure.h"
@@ -32,6 +34,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
  public:
   explicit KvPlugin(Host* host);
 
+  Object* query(const char* interface_id) noexcept override;
   Status start(ErrorText* error) noexcept override;
   void drain(Completion* done) noexcept override;
   void stop(Completion* done) noexcept override;
@@ -47,28 +50,6 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
    private:
     KvPlugin* plugin_;
   };
-  class KvFace final : public InterfaceOf<KvService> {
-   public:
-    explicit KvFace(KvPlugin* plugin) : InterfaceOf(plugin), plugin_(plugin) {}
-    void submit(Loop* loop, const KvRequest* request, KvDone* done) noexcept override;
-    void submit_range(Loop* loop, const KvRangeRequest* request,
-                      KvRangeDone* done) noexcept override;
-    void document(Loop* loop, const char* name, KvDocumentDone* done) noexcept override;
-    void act(Loop* loop, const char* name, ByteView arguments, uint64_t deadline_ns,
-             KvDocumentDone* done) noexcept override;
-
-   private:
-    KvPlugin* plugin_;
-  };
-
-  class TxnFace final : public InterfaceOf<KvTxns> {
-   public:
-    explicit TxnFace(KvPlugin* plugin) : InterfaceOf(plugin), plugin_(plugin) {}
-    void submit(Loop* loop, const KvTxnRequest* request, KvTxnDone* done) noexcept override;
-
-   private:
-    KvPlugin* plugin_;
-  };
 
   // PeerHandler.
   uint32_t loop_of(uint32_t route) noexcept override;
@@ -79,20 +60,18 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
 
   void make_instruments();
   void make_components();
+  void make_access_components();
   void joined(const GenesisRecord& record);
   void begin(std::shared_ptr<const Topology> topology, Control::ReplicasAtStart replicas);
   void serve(const Topology& topology);
   void set_topology(const std::shared_ptr<const Topology>& topology);
   void expelled(const std::string& why);
-  void administer(const AdminOperation& operation, VerbRequest request, Loop* loop,
-                  KvDocumentDone* done);
   // Runs on every loop, then `after` on loop 0.
   void on_every_loop(std::function<void(Router*)> each, std::function<void()> after);
   void finish_stop(Completion* done);
 
   ServiceFace service_face_{this};
-  KvFace kv_face_{this};
-  TxnFace txn_face_{this};
+  ClientGateway gateway_{this};
   BackupRestorer restorer_;
   RecordUpkeep upkeep_;
   AcceptedLoss loss_;
@@ -107,10 +86,11 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   Expulsion* expulsion_ = nullptr;
   Departure* departure_ = nullptr;
   Backups* backups_ = nullptr;
-  BackupFace backup_face_{this, &backups_};
+  RuleSync* rule_sync_ = nullptr;
   AdminOperations operations_;
   std::atomic<bool> ready_{false};
   bool stopping_ = false;
+  bool was_member_ = false;  // when it started
   bool grown_ = false;  // and said so on disk, see note_growth()
   std::atomic<uint64_t> malformed_logged_ns_{0};
   Ref<Instrument> used_bytes_;

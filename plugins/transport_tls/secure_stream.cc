@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/draft/host_extras.h"
 #include "grey/glue/string_buffer.h"
 #include "verified_streams.h"
 
@@ -227,6 +228,12 @@ void SecureStream::disown() {
 Object* SecureStream::query(const char* interface_id) noexcept {
   if (certificate_ && std::strcmp(interface_id, PeerCertificate::kInterfaceId) == 0) {
     return certificate_->query(interface_id);
+  }
+  if (raw_ && std::strcmp(interface_id, StreamEndpoint::kInterfaceId) == 0)
+    return raw_->query(interface_id);
+  if (is_encrypted() && std::strcmp(interface_id, EncryptedStream::kInterfaceId) == 0) {
+    retain();
+    return &encryption_;
   }
   return LoopObject::query(interface_id);
 }

@@ -75,6 +75,9 @@ class SecureStream final : public LoopObject<Stream>, private StreamHandler, pri
  private:
   enum class State { greeting, shaking, refusing, open, closing, over };
   class ShownCertificate;
+  struct Encryption final : InterfaceOf<EncryptedStream> {
+    using InterfaceOf::InterfaceOf;
+  };
 
   ~SecureStream() override;
   void on_unused() noexcept override { abort(); }
@@ -115,6 +118,7 @@ class SecureStream final : public LoopObject<Stream>, private StreamHandler, pri
   PlainConnections* const plain_connections_;
   std::unique_ptr<TlsSession> session_;  // null once the other side speaks without TLS
   HandshakeQueue* const handshakes_;
+  Encryption encryption_{static_cast<Stream*>(this)};
 
   State state_ = State::greeting;
   StreamHandler* handler_ = nullptr;

@@ -101,7 +101,7 @@ void TlsTransport::say_what_is_open() {
     notices->set(topic, NoticeKind::notice, text);
   };
   if (says("security.tls.client_auth", "none")) {
-    notice("tls.clients", "clients are not authenticated (security.tls.client_auth)");
+    notice("tls.clients", "clients need no certificate (security.tls.client_auth)");
   }
   if (!says("security.mtls.verify_client", "true")) {
     notice("tls.nodes", "nodes are not authenticated (security.mtls)");

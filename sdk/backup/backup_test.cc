@@ -108,8 +108,8 @@ TEST(BackupTest, ForeignFilesAndNewerOnesAreToldApart) {
   Kept kept;
   EXPECT_EQ(read("PK\3\4 something else", 100, &kept), "is not a Grey Distributed backup");
   std::string newer = example();
-  newer[8] = 3;
-  EXPECT_NE(read(newer, 100, &kept).find("has format 3"), std::string::npos);
+  newer[8] = 4;
+  EXPECT_NE(read(newer, 100, &kept).find("has format 4"), std::string::npos);
 }
 
 TEST(BackupTest, AMissingShardIsFound) {
@@ -137,6 +137,21 @@ TEST(BackupTest, APartThatIsNoneIsRefused) {
   for (size_t i = 0; i < bytes.size(); ++i) {
     std::string bad = bytes.substr(0, i);
     EXPECT_FALSE(unpack_part(view_of(bad), &part)) << i;
+  }
+}
+
+TEST(Backup, AccessRulesTakeAFormatThatOlderReleasesRefuse) {
+  for (const bool stale : {false, true}) {
+    Heading heading;
+    heading.shards = 1;
+    heading.access_rules = "rules";
+    if (stale) heading.stale = Staleness{{{"node-1", 5, 2}}, {}, {}};
+    const std::string bytes = Writer().begin(heading);
+    EXPECT_EQ(bytes[8], 3);
+    Kept kept;
+    EXPECT_TRUE(Reader(&kept).feed(view_of(bytes)));
+    EXPECT_EQ(kept.header.access_rules, "rules");
+    EXPECT_EQ(kept.header.stale.has_value(), stale);
   }
 }
 

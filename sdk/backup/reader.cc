@@ -92,11 +92,10 @@ bool Reader::read_preamble() {
     return fail("is not a Grey Distributed backup");
   }
   WireReader reader(view_of(std::string_view(held_).substr(sizeof(kMagic))));
-  const auto version = reader.number<uint32_t>();
-  stale_ = version == kStaleBackupVersion;
-  if (version != kBackupVersion && !stale_) {
-    return fail("has format " + std::to_string(version) + "; this version reads up to format " +
-                std::to_string(kStaleBackupVersion) + "; use a newer greyctl");
+  version_ = reader.number<uint32_t>();
+  if (version_ < kBackupVersion || version_ > kRulesBackupVersion) {
+    return fail("has format " + std::to_string(version_) + "; this version reads up to format " +
+                std::to_string(kRulesBackupVersion) + "; use a newer greyctl");
   }
   checksum_ = crc32c(view_of(held_));
   want(Stage::head, kBlockHeadBytes);
@@ -154,7 +153,13 @@ bool Reader::read_heading(ByteView body) {
   heading.read_quorum = reader.number<uint32_t>();
   heading.highest_index = reader.number<uint64_t>();
   heading.held_us = reader.number<uint64_t>();
-  if (stale_) heading.stale = read_staleness(&reader, std::min(heading.shards, kMaxShards));
+  bool stale = version_ == kStaleBackupVersion;
+  if (version_ == kRulesBackupVersion) {
+    heading.access_rules = reader.text();
+    stale = reader.number<uint8_t>() != 0;
+    if (heading.access_rules.empty()) reader.spoil();
+  }
+  if (stale) heading.stale = read_staleness(&reader, std::min(heading.shards, kMaxShards));
   if (!reader.done() || heading.shards == 0 || heading.shards > kMaxShards) {
     return damaged("invalid header");
   }

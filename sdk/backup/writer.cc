@@ -38,7 +38,9 @@ std::string Writer::head(BlockType type, ByteView body) {
 
 std::string Writer::begin(const Heading& heading) {
   std::string preamble(kMagic, sizeof(kMagic));
-  WireWriter(&preamble).number(heading.stale ? kStaleBackupVersion : kBackupVersion);
+  const bool has_rules = !heading.access_rules.empty();
+  const uint32_t version = heading.stale ? kStaleBackupVersion : kBackupVersion;
+  WireWriter(&preamble).number(has_rules ? kRulesBackupVersion : version);
   checksum_ = crc32c(view_of(preamble));
   std::string body;
   WireWriter writer(&body);
@@ -52,6 +54,10 @@ std::string Writer::begin(const Heading& heading) {
   writer.number(heading.read_quorum);
   writer.number(heading.highest_index);
   writer.number(heading.held_us);
+  if (has_rules) {
+    writer.text(heading.access_rules);
+    writer.number(static_cast<uint8_t>(heading.stale.has_value()));
+  }
   if (heading.stale) write_staleness(*heading.stale, &writer);
   return preamble + head(BlockType::heading, view_of(body)) + body;
 }

@@ -1,7 +1,7 @@
 # Code shared by the kernel, the bundled plugins and greyctl. It is not installed, so it may change.
 find_package(Boost 1.81 REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
-add_library(grey_common STATIC base64.cc elf_reader.cc pipelined_connection.cc text.cc)
+add_library(grey_common STATIC base64.cc client_identity.cc elf_reader.cc pipelined_connection.cc text.cc)
 add_library(grey::common ALIAS grey_common)
 target_include_directories(grey_common PUBLIC include)
 target_link_libraries(grey_common PUBLIC grey::sdk PRIVATE Boost::headers OpenSSL::Crypto)

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "grey/common/base64.h"
+#include "grey/common/client_identity.h"
 #include "grey/common/text.h"
 
 namespace grey {
@@ -47,6 +48,13 @@ TEST(Utf8, TellsTextFromBytes) {
 TEST(JsonString, EscapesAndRepairs) {
   EXPECT_EQ(json_string("a\"b\\c\n\x01\x7f"), R"("a\"b\\c\n\u0001\u007f")");
   EXPECT_EQ(json_string("\xC3\xBC\xFF"), "\"\xC3\xBC\xEF\xBF\xBD\"");
+}
+
+TEST(RedactSecrets, MasksSecretsBeforeItTruncates) {
+  const std::string secret = "grey_" + std::string(64, 'a');
+  EXPECT_EQ(redact_secrets("x " + secret + " y", 100), "x [secret] y");
+  EXPECT_EQ(redact_secrets(secret.substr(0, 50), 10), "[secret]");
+  EXPECT_EQ(redact_secrets("grey_cafe and more", 9), "grey_cafe...");
 }
 
 TEST(EditDistance, CountsEachKindOfEdit) {

@@ -7,6 +7,8 @@ namespace {
 
 // Leadership transfers need the rest of the shutdown timeout.
 constexpr uint64_t kDrainLimitNs = 4'000'000'000;
+// The budget does not count what an idle connection keeps.
+constexpr size_t kKeptOutputBytes = 4096;
 
 }  // namespace
 
@@ -101,7 +103,7 @@ void PipelinedConnection::flush() {
   if (output_.empty()) return;
   if (write(output_).code == StatusCode::busy) blocked_ = true;
   output_.clear();
-  if (output_.capacity() > kCopyLimitBytes) std::string().swap(output_);
+  if (output_.capacity() > kKeptOutputBytes) std::string().swap(output_);
 }
 
 void PipelinedConnection::writable() {

@@ -92,8 +92,9 @@ std::string requests_in(std::string_view bytes, size_t first_piece) {
     if (outcome != RequestParser::Outcome::request) continue;
     const Request request = parser.take_request();
     seen += std::to_string(static_cast<int>(request.method)) + request.target + "\n" +
-            request.host.value_or("none") + "\n" + std::string(request.body.text()) + "\n" +
-            (request.keep_alive ? "kept" : "closed") + (request.takes_chunks ? "1.1\n" : "1.0\n");
+            request.host.value_or("none") + "\n" + request.authorization.value_or("none") + "\n" +
+            std::string(request.body.text()) + "\n" + (request.keep_alive ? "kept" : "closed") +
+            (request.takes_chunks ? "1.1\n" : "1.0\n");
   }
   return seen;
 }

@@ -47,6 +47,7 @@ std::string serve(const std::string& bytes, size_t piece) {
   Context context;
   context.host = &host;
   context.txns = &txns;
+  context.kv = &kv;
   context.calls = std::make_unique<grey::KvCalls>(&host, &kv);
   context.most_bytes = 50'000;
   grey::ByteBudget budget(1 << 20);

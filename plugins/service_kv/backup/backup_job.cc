@@ -126,6 +126,7 @@ void BackupJob::begin_file(backup::Heading heading) {
   heading.replication_factor = settings.replication_factor;
   heading.write_quorum = settings.write_quorum;
   heading.read_quorum = settings.read_quorum;
+  heading.access_rules = backups_->access_rules();
   put(writer_.begin(heading));
   for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
     // This node's replica first, since that costs no network.

@@ -26,6 +26,7 @@ class BackupHost {
   // offered(). False: it cannot be asked now.
   virtual bool ask_offer(uint32_t node, const FenceId& backup) = 0;
   virtual void lease(const FenceId& fence, uint64_t duration_ns) = 0;
+  virtual std::string access_rules() = 0;
 
  protected:
   ~BackupHost() = default;

@@ -44,6 +44,7 @@ class Backups final : public Component, private BackupHost, private Task {
 
   bool ask_offer(uint32_t node, const FenceId& backup) override;
   void lease(const FenceId& fence, uint64_t duration_ns) override;
+  std::string access_rules() override { return shared_->access_rules(); }
   void run() noexcept override;
 
   RouterShared* shared_;

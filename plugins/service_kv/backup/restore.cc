@@ -11,6 +11,7 @@
 #include "grey/backup/staleness.h"
 #include "grey/glue/status.h"
 #include "grey/offline.h"
+#include "layout/access_file.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
 
@@ -46,6 +47,7 @@ class Restoration final : private backup::ReaderHandler {
     if (status.ok() && !filler_->is_durable()) {
       return "the storage engine is not persistent; choose another storage.engine";
     }
+    if (status.ok() && !rules_.empty()) status = save_access_file(host_->files(), rules_);
     if (status.ok()) status = save_restored_file(host_->files(), file_);
     return status.ok() ? "" : failure(status);
   }
@@ -69,6 +71,17 @@ class Restoration final : private backup::ReaderHandler {
       warnings_ = ". Warning:";
       for (const std::string& text : backup::stale_warnings(*heading.stale))
         warnings_ += " " + text;
+    }
+    rules_ = heading.access_rules;
+    AccessRules rules;
+    const Status readable =
+        rules_.empty() ? ok_status() : decode_access_rules(view_of(rules_), &rules);
+    if (!readable.ok()) {
+      problem_ = "the snapshot's access rules cannot be read: " + describe(readable);
+      return false;
+    }
+    if (rules.mode == KvAccessMode::enforced) {
+      warnings_ = ". Access control stays enabled, with the tokens of the backup" + warnings_;
     }
     RestoredFrom& from = file_.settings.restored;
     from.backup = heading.id;
@@ -124,6 +137,7 @@ class Restoration final : private backup::ReaderHandler {
   uint64_t items_ = 0;
   uint64_t all_items_ = 0;
   uint32_t shards_ = 0;
+  std::string rules_;
   std::string problem_;
   std::string warnings_;
 };

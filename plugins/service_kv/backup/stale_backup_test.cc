@@ -67,6 +67,7 @@ struct OfferRequests final : BackupHost {
     return true;
   }
   void lease(const FenceId&, uint64_t) override {}
+  std::string access_rules() override { return ""; }
   FenceId backup{};
 };
 

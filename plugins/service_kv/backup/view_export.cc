@@ -51,6 +51,7 @@ backup::Heading export_heading(Router* router, StorageView* view) {
   heading.replication_factor = topology.record.settings.replication_factor;
   heading.write_quorum = topology.record.settings.write_quorum;
   heading.read_quorum = topology.record.settings.read_quorum;
+  heading.access_rules = router->access_rules();
   uint64_t term = 0;
   uint64_t index = 0;
   view->position(&index, &term);

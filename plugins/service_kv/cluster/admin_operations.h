@@ -9,12 +9,21 @@
 
 #include "cluster/documents.h"
 #include "cluster/relay.h"
+#include "grey/draft/kv_access.h"
 
 namespace grey::kv {
+
+enum class AdminKind : uint8_t {
+  report,    // changes nothing
+  change,    // is audited, and needs access rules that the control group has confirmed
+  recovery,  // is audited, and works without a quorum
+};
 
 struct AdminOperation {
   using Respond = std::function<void(Document)>;
 
+  KvPermission permission;
+  AdminKind kind;
   // Runs on loop 0, and responds once.
   std::function<void(const VerbRequest&, const Respond&)> run;
 };

@@ -23,13 +23,13 @@ void add_cluster_documents(Gatherer* gatherer, ReplicaChecks* checks, AdminTable
     respond({200, checks->json()});
   };
   documents->insert({
-      {"readyz", {gathered}},
-      {"readyz/node", {node_ready}},
-      {"cluster/status", {gathered}},
-      {"cluster/members", {gathered}},
-      {"cluster/leader", {gathered}},
-      {"cluster/replication", {gathered}},
-      {"cluster/verify", {verified}},
+      {"readyz", {KvPermission::none, AdminKind::report, gathered}},
+      {"readyz/node", {KvPermission::none, AdminKind::report, node_ready}},
+      {"cluster/status", {KvPermission::cluster_read, AdminKind::report, gathered}},
+      {"cluster/members", {KvPermission::cluster_read, AdminKind::report, gathered}},
+      {"cluster/leader", {KvPermission::cluster_read, AdminKind::report, gathered}},
+      {"cluster/replication", {KvPermission::cluster_read, AdminKind::report, gathered}},
+      {"cluster/verify", {KvPermission::cluster_read, AdminKind::report, verified}},
   });
 }
 
@@ -47,16 +47,16 @@ void add_cluster_actions(ClusterVerbs* verbs, Transfers* transfers, ReplicaCheck
                 : error_document(503, "starting", "this node has not joined a cluster yet", true));
   };
   actions->insert({
-      {"jobs/list", {on_leader}},
-      {"jobs/get", {on_leader}},
-      {"jobs/cancel", {on_leader}},
-      {"members/add", {on_leader}},
-      {"members/remove", {on_leader}},
-      {"settings", {on_leader}},
-      {"finalize", {on_leader}},
-      {"rotate-gossip-key", {on_leader}},
-      {"transfer", {transfer}},
-      {"verify", {verify}},
+      {"jobs/list", {KvPermission::cluster_read, AdminKind::report, on_leader}},
+      {"jobs/get", {KvPermission::cluster_read, AdminKind::report, on_leader}},
+      {"jobs/cancel", {KvPermission::cluster_write, AdminKind::change, on_leader}},
+      {"members/add", {KvPermission::cluster_write, AdminKind::change, on_leader}},
+      {"members/remove", {KvPermission::cluster_write, AdminKind::change, on_leader}},
+      {"settings", {KvPermission::cluster_write, AdminKind::change, on_leader}},
+      {"finalize", {KvPermission::cluster_write, AdminKind::change, on_leader}},
+      {"rotate-gossip-key", {KvPermission::cluster_write, AdminKind::change, on_leader}},
+      {"transfer", {KvPermission::cluster_write, AdminKind::change, transfer}},
+      {"verify", {KvPermission::cluster_write, AdminKind::change, verify}},
   });
 }
 

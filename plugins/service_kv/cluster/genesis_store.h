@@ -8,10 +8,10 @@
 #include "grey/files.h"
 #include "grey/host.h"
 #include "layout/genesis_record.h"
+#include "layout/small_file.h"
 
 namespace grey::kv {
 
-inline constexpr char kGenesisFolder[] = "service_kv";
 inline constexpr char kGenesisPath[] = "service_kv/genesis";
 // Of the record that counts, once the node has joined: without it a node knows nothing any more.
 inline constexpr char kGenesisCopyPath[] = "service_kv/genesis.copy";
@@ -19,12 +19,6 @@ inline constexpr char kGenesisCopyPath[] = "service_kv/genesis.copy";
 // There once the cluster of a node that founded it alone has had other members: what this node lost
 // may be theirs to have. Its content is for people.
 inline constexpr char kGrownPath[] = "service_kv/grown";
-
-// A small file of kGenesisFolder. Saving: whole or not at all, and on stable storage when it
-// returns ok: written beside, synced, renamed, folder synced. Loading: `not_found` when there is
-// none.
-Status save_small_file(Files* files, const std::string& path, const std::vector<uint8_t>& bytes);
-Status load_small_file(Files* files, const char* path, std::vector<uint8_t>* bytes);
 
 // `not_found` when there is none.
 Status load_genesis_record(Files* files, GenesisRecord* out, const char* path = kGenesisPath);

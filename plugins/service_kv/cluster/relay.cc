@@ -47,7 +47,8 @@ void Relay::pass(uint32_t node, const VerbRequest& request, Done done) {
                                       ? "the control group leader did not respond in time"
                                       : "lost the connection to the control group leader"));
   };
-  passed->call = rpc_->call({node, MessageType::verb_reply, request.deadline_ns + kReplyGraceNs,
+  passed->call = rpc_->call({node, MessageType::verb_reply,
+                             std::max(request.deadline_ns, request.deadline_ns + kReplyGraceNs),
                              encode, replied, failed});
   if (passed->call) return;
   end(passed, error_document(503, "no_quorum",

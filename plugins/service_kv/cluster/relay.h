@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <list>
+#include <memory>
 #include <string>
 
 #include "cluster/documents.h"
@@ -12,10 +13,13 @@
 
 namespace grey::kv {
 
+struct Presented;
+
 struct VerbRequest {
   std::string name;
   std::string body;  // JSON
   uint64_t deadline_ns = 0;
+  std::shared_ptr<const Presented> client = nullptr;  // its credentials; not relayed
 };
 
 // Everything on loop 0.

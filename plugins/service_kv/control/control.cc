@@ -6,6 +6,7 @@
 #include "control/membership.h"
 #include "grey/draft/peer_directory.h"
 #include "grey/glue/address.h"
+#include "layout/access_rules.h"
 
 namespace grey::kv {
 namespace {
@@ -36,8 +37,12 @@ void Control::start(const GenesisRecord& record, uint32_t own_number,
   Identity own{};
   own.struct_size = sizeof(own);
   host_->identity(&own);
-  writer_ = std::make_unique<ControlWriter>(shared_->routers[0].get(),
-                                            control_state_of(record, own.level));
+  ControlState initial = control_state_of(record, own.level);
+  // Those of a backup, or of a control state that was lost.
+  if (std::string rules = shared_->access_rules(); !rules.empty()) {
+    initial.others[kAccessRecordKey] = std::move(rules);
+  }
+  writer_ = std::make_unique<ControlWriter>(shared_->routers[0].get(), std::move(initial));
   reader_ = std::make_unique<ControlReader>(
       control_loop(), shared_->storage,
       [this](Status status, const std::shared_ptr<const ControlState>& state) {

@@ -33,6 +33,10 @@ enum class MessageType : uint8_t {
   survey_reply = 57,
   stale_request = 70,
   stale_offer = 71,
+  rules_request = 80,
+  rules_reply = 81,
+  audit_request = 82,
+  audit_reply = 83,
 };
 inline constexpr uint8_t kMessageVersion = 1;
 
@@ -40,7 +44,8 @@ inline constexpr uint8_t kMessageVersion = 1;
 constexpr bool is_reply(MessageType type) {
   return type == MessageType::report_reply || type == MessageType::transfer_results ||
          type == MessageType::verb_reply || type == MessageType::view_page_reply ||
-         type == MessageType::view_digest_reply || type == MessageType::survey_reply;
+         type == MessageType::view_digest_reply || type == MessageType::survey_reply ||
+         type == MessageType::rules_reply || type == MessageType::audit_reply;
 }
 
 }  // namespace grey::kv

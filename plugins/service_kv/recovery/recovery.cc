@@ -61,9 +61,9 @@ Recovery::Recovery(RouterShared* shared, Control* control, const UnknownMembers*
 void Recovery::add_actions(AdminTable* actions) {
   const auto run = [this](const VerbRequest& verb, const Done& done) { request(verb, done); };
   actions->insert({
-      {"recover/plan", {run}},
-      {"recover/apply", {run}},
-      {"recover/acknowledge", {run}},
+      {"recover/plan", {KvPermission::cluster_write, AdminKind::recovery, run}},
+      {"recover/apply", {KvPermission::cluster_write, AdminKind::recovery, run}},
+      {"recover/acknowledge", {KvPermission::cluster_write, AdminKind::recovery, run}},
   });
 }
 

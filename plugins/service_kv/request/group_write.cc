@@ -9,7 +9,7 @@ namespace grey::kv {
 
 // A write that has to wait holds back the later writes to its key, and no others.
 void GroupRoute::pump_writes() {
-  if (waiting_writes_.empty()) return;
+  if (waiting_writes_.empty() || replica_.gate().blocks_all()) return;
   std::unordered_set<uint64_t> blocked;
   for (Operation* operation : std::exchange(waiting_writes_, {})) {
     if (order_.superseded(*operation)) {

@@ -33,7 +33,9 @@ class RequestCounters {
                                         "unknown_outcome",
                                         "no_space",
                                         "session_expired",
-                                        "internal"};
+                                        "internal",
+                                        "unauthenticated",
+                                        "forbidden"};
 
   Meter* const meter_;
   std::array<std::array<Ref<Instrument>, kCodes.size()>, kKinds.size()> counters_;

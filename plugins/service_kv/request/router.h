@@ -60,6 +60,7 @@ struct RouterShared {
   std::vector<std::unique_ptr<Router>> routers;  // by loop
   std::unique_ptr<CorruptionMarks> corrupt;
   std::function<void(uint32_t group)> save_replica;  // any loop; see RouteHost
+  std::function<std::string()> access_rules;  // any loop; encoded, or empty if there are none
   std::atomic<bool> draining{false};
   std::atomic<uint64_t> unflushed_bytes{0};
   std::atomic<uint64_t> answer_bytes{0};  // see AnswerBytes
@@ -124,6 +125,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   ShardReplica* replica(uint32_t group);
   Loop* own_loop() { return loop_; }  // any thread
   Host* host() { return shared_->host; }
+  std::string access_rules() const { return shared_->access_rules(); }
   uint32_t shards() const { return topology_ ? topology_->shards() : 0; }
   // Of what has a time to live, or came with it: not all nodes may know what that is.
   Refusal refusal_of_time() const;

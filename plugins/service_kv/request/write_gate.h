@@ -34,6 +34,7 @@ class WriteGate {
   void clear() { holds_.clear(); }
 
   bool empty() const { return holds_.empty(); }
+  bool blocks_all() const;
   // Whether a write to `key` must wait. An empty key stands for a write that may touch any key.
   bool blocks(std::string_view key) const;
 

@@ -38,10 +38,10 @@ PeerRpc::PeerRpc(Host* host)
   host_->peers()->add_observer(loop_, this);
 }
 
-bool PeerRpc::send(uint32_t node, const std::string& message) {
+bool PeerRpc::send(uint32_t node, std::string message) {
   if (!calls_) return false;
   if (node != own_number_) return send_to_peer(host_, node, view_of(message));
-  post(loop_, [this, running = std::weak_ptr(calls_), message] {
+  post(loop_, [this, running = std::weak_ptr(calls_), message = std::move(message)] {
     if (!running.expired()) on_message({own_number_, nullptr, view_of(message)});
   });
   return true;

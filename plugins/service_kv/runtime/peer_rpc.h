@@ -62,7 +62,7 @@ class PeerRpc final : private PeerObserver, private Task {
   void listen(MessageType type, Handler handler) { handlers_[type] = std::move(handler); }
 
   // False: it was not queued. Delivery is never guaranteed.
-  bool send(uint32_t node, const std::string& message);
+  bool send(uint32_t node, std::string message);
   // Null: the request was not sent, and no callback follows.
   [[nodiscard]] Call call(RpcRequest request);
 

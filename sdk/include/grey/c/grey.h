@@ -106,6 +106,7 @@ struct grey_log_remains;
 struct grey_salvage;
 struct grey_loss_acceptance;
 struct grey_peer_certificate;
+struct grey_encrypted_stream;
 struct grey_renewal_handler;
 struct grey_peer_info;
 struct grey_peer_observer;
@@ -121,6 +122,11 @@ struct grey_group_rebuild;
 struct grey_recovery_status;
 struct grey_force_options;
 struct grey_group_recovery;
+struct grey_stream_endpoint;
+struct grey_kv_credentials;
+struct grey_kv_check;
+struct grey_kv_caller;
+struct grey_kv_access;
 struct grey_kv_backup_sink;
 struct grey_kv_backup;
 struct grey_kv_backups;
@@ -1404,6 +1410,16 @@ struct grey_peer_certificate {
   const struct grey_peer_certificate_functions *functions;
 };
 
+#define GREY_ENCRYPTED_STREAM_ID "grey.encrypted_stream/1"
+struct grey_encrypted_stream_functions {
+  struct grey_object *(*query)(struct grey_encrypted_stream *self, const char *interface_id);
+  void (*retain)(struct grey_encrypted_stream *self);
+  void (*release)(struct grey_encrypted_stream *self);
+};
+struct grey_encrypted_stream {
+  const struct grey_encrypted_stream_functions *functions;
+};
+
 #define GREY_RENEWAL_HANDLER_ID "grey.renewal/1"
 struct grey_renewal_handler_functions {
   void (*on_renewal_wanted)(struct grey_renewal_handler *self);
@@ -1603,6 +1619,91 @@ struct grey_group_recovery_functions {
 };
 struct grey_group_recovery {
   const struct grey_group_recovery_functions *functions;
+};
+
+#define GREY_FILE_PRIVATE 8
+
+#define GREY_STREAM_ENDPOINT_ID "grey.stream_endpoint/1"
+struct grey_stream_endpoint_functions {
+  struct grey_object *(*query)(struct grey_stream_endpoint *self, const char *interface_id);
+  void (*retain)(struct grey_stream_endpoint *self);
+  void (*release)(struct grey_stream_endpoint *self);
+  const char *(*local_address)(struct grey_stream_endpoint *self);
+};
+struct grey_stream_endpoint {
+  const struct grey_stream_endpoint_functions *functions;
+};
+
+enum {
+  GREY_KV_ACCESS_CODE_KKVUNAUTHENTICATED = 14,
+  GREY_KV_ACCESS_CODE_KKVFORBIDDEN = 15
+};
+typedef uint32_t grey_kv_access_code;
+
+enum {
+  GREY_KV_ACCESS_MODE_OFF = 0,
+  GREY_KV_ACCESS_MODE_AUDIT_ONLY = 1,
+  GREY_KV_ACCESS_MODE_ENFORCED = 2
+};
+typedef uint32_t grey_kv_access_mode;
+
+enum {
+  GREY_KV_PERMISSION_NONE = 0,
+  GREY_KV_PERMISSION_CONNECT = 1,
+  GREY_KV_PERMISSION_READ_KEY = 2,
+  GREY_KV_PERMISSION_WRITE_KEY = 3,
+  GREY_KV_PERMISSION_CLUSTER_READ = 4,
+  GREY_KV_PERMISSION_CLUSTER_WRITE = 5,
+  GREY_KV_PERMISSION_READ_ALL = 6,
+  GREY_KV_PERMISSION_ADMIN = 7
+};
+typedef uint32_t grey_kv_permission;
+
+struct grey_kv_credentials {
+  uint32_t struct_size;
+  uint32_t encrypted;
+  const char *remote_address;
+  const char *local_address;
+  struct grey_peer_certificate *certificate;
+  uint32_t has_token;
+  uint32_t reserved;
+  struct grey_byte_view token;
+  struct grey_byte_view token_name;
+};
+
+struct grey_kv_check {
+  uint32_t struct_size;
+  uint32_t permission;
+  const char *operation;
+  struct grey_byte_view key;
+  uint32_t is_final;
+  uint32_t reserved;
+};
+
+#define GREY_KV_CALLER_ID "grey.kv_caller/1"
+struct grey_kv_caller_functions {
+  struct grey_object *(*query)(struct grey_kv_caller *self, const char *interface_id);
+  void (*retain)(struct grey_kv_caller *self);
+  void (*release)(struct grey_kv_caller *self);
+  uint32_t (*check)(struct grey_kv_caller *self, const struct grey_kv_check *check, const char
+      **message);
+  uint32_t (*mode)(struct grey_kv_caller *self);
+  const char *(*identity)(struct grey_kv_caller *self);
+};
+struct grey_kv_caller {
+  const struct grey_kv_caller_functions *functions;
+};
+
+#define GREY_KV_ACCESS_ID "grey.kv_access/1"
+struct grey_kv_access_functions {
+  struct grey_object *(*query)(struct grey_kv_access *self, const char *interface_id);
+  void (*retain)(struct grey_kv_access *self);
+  void (*release)(struct grey_kv_access *self);
+  struct grey_kv_caller *(*sign_in)(struct grey_kv_access *self, struct grey_loop *loop, const
+      struct grey_kv_credentials *credentials);
+};
+struct grey_kv_access {
+  const struct grey_kv_access_functions *functions;
 };
 
 struct grey_kv_backup_sink_functions {

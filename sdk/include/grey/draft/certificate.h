@@ -27,6 +27,16 @@ class PeerCertificate : public Object {
   ~PeerCertificate() = default;
 };
 
+// Answered by query() of a Stream that is encrypted, whether or not the other side has shown a
+// certificate. It has no methods.
+class EncryptedStream : public Object {
+ public:
+  static constexpr char kInterfaceId[] = "grey.encrypted_stream/1";
+
+ protected:
+  ~EncryptedStream() = default;
+};
+
 // An extension of the StreamHandler that has dialled: what was shown on the stream when it was
 // opened has been replaced, and the other side may soon believe it no more. Who opens another
 // stream by then loses nothing.

@@ -41,16 +41,23 @@ class KvCalls {
   }
   // For conditions, deadlines, stale reads.
   void submit(Loop* loop, const KvRequest& request, Answer answer) {
+    submit(loop, kv_, request, std::move(answer));
+  }
+  // To the service of one client (grey/draft/kv_access.h).
+  void submit(Loop* loop, KvService* kv, const KvRequest& request, Answer answer) {
     ++open_;
-    kv_->submit(loop, &request, new Call(this, std::move(answer)));
+    kv->submit(loop, &request, new Call(this, std::move(answer)));
   }
   void submit(Loop* loop, KvTxns* txns, const KvTxnRequest& request, TxnAnswer answer) {
     ++open_;
     txns->submit(loop, &request, new TxnCall(this, std::move(answer)));
   }
   void submit(Loop* loop, const KvRangeRequest& request, RangeAnswer answer) {
+    submit(loop, kv_, request, std::move(answer));
+  }
+  void submit(Loop* loop, KvService* kv, const KvRangeRequest& request, RangeAnswer answer) {
     ++open_;
-    kv_->submit_range(loop, &request, new RangeCall(this, std::move(answer)));
+    kv->submit_range(loop, &request, new RangeCall(this, std::move(answer)));
   }
 
   // In stop(): `done` on loop 0 once everything has been answered. No request may follow.

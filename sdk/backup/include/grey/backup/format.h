@@ -15,6 +15,8 @@ namespace grey::backup {
 inline constexpr uint32_t kBackupVersion = 1;
 // Only stale backups have it, so that an older release cannot restore one without a warning.
 inline constexpr uint32_t kStaleBackupVersion = 2;
+// Only backups with access rules have it, so that an older release cannot restore one unprotected.
+inline constexpr uint32_t kRulesBackupVersion = 3;
 
 using Id = std::array<uint8_t, 16>;
 
@@ -43,6 +45,7 @@ struct Heading {
   uint64_t highest_index = 0;      // no revision in it is above this one
   uint64_t held_us = 0;            // for how long writes waited, at most
   std::optional<Staleness> stale;  // none: a point-in-time backup
+  std::string access_rules;        // as the service encodes them; empty: the cluster has none
 };
 
 struct Item {

@@ -64,7 +64,7 @@ class Reader {
   uint8_t type_ = 0;       // of the block
   uint32_t expected_ = 0;  // its checksum
   bool begun_ = false;     // the heading was there
-  bool stale_ = false;     // by its format
+  uint32_t version_ = 0;
   bool ended_ = false;
   bool failed_ = false;
   std::string error_;

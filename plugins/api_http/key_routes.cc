@@ -1,0 +1,223 @@
+#include "key_routes.h"
+
+#include <algorithm>
+
+#include "backup_exchange.h"
+#include "batch_exchange.h"
+#include "cursor.h"
+#include "grey/draft/kv_stale_backup.h"
+#include "grey/glue/prefix.h"
+#include "grey/glue/ref.h"
+#include "kv_exchange.h"
+#include "range_exchange.h"
+#include "txn_exchange.h"
+
+namespace grey::http {
+namespace {
+
+bool read_conditions(Call& call) {
+  auto if_match = states_of_if_match(call.request->if_match);
+  auto if_none_match = states_of_if_none_match(call.request->if_none_match);
+  if (!if_match || !if_none_match) {
+    call.error = std::string(if_match ? "If-None-Match" : "If-Match") +
+                 " must be * or a list of quoted ETags, such as \"12\", \"15\"";
+    return false;
+  }
+  call.if_match = std::move(*if_match);
+  call.if_none_match = std::move(*if_none_match);
+  return true;
+}
+
+// Both headers or neither. Reads ignore them.
+bool read_session(Call& call, KvRequest* request) {
+  const Request& sent = *call.request;
+  if (!sent.client_id && !sent.serial) return true;
+  if (!sent.client_id || !sent.serial) {
+    call.error =
+        sent.serial ? "Grey-Serial requires Grey-Client-Id" : "Grey-Client-Id requires Grey-Serial";
+    return false;
+  }
+  if (sent.client_id->size() != 32 ||
+      sent.client_id->find_first_not_of("0123456789abcdefABCDEF") != std::string::npos) {
+    call.error = "Grey-Client-Id must be 16 bytes in hex: 32 digits";
+    return false;
+  }
+  const auto serial = parse_number(*sent.serial);
+  if (!serial || *serial == 0) {
+    call.error = "Grey-Serial must be a number from 1 to 18446744073709551615";
+    return false;
+  }
+  for (size_t i = 0; i < 16; ++i) {
+    request->session_id[i] =
+        static_cast<uint8_t>(std::stoul(sent.client_id->substr(2 * i, 2), nullptr, 16));
+  }
+  request->serial = *serial;
+  request->has_session = 1;
+  return true;
+}
+
+ExchangePtr make_kv(Call& call, const KvRequest& request, Buffer value) {
+  std::string key(call.path_parameter);
+  if (key.size() > call.context->max_key_bytes) {
+    return fixed(error_response(
+        413, "too_large",
+        "the key is larger than " + std::to_string(call.context->max_key_bytes) + " bytes"));
+  }
+  if (value.size() > call.context->max_value_bytes) {
+    return fixed(error_response(
+        413, "too_large",
+        "the value is larger than " + std::to_string(call.context->max_value_bytes) + " bytes"));
+  }
+  auto exchange = std::make_shared<KvExchange>(call.context, call.loop, request, std::move(value));
+  const bool reads = request.operation == KvOperation::get;
+  exchange->allowed = reads ? call.if_match : intersection(call.if_match, call.if_none_match);
+  if (reads) exchange->news = call.if_none_match;
+  exchange->key = std::move(key);
+  exchange->operation = call.operation;
+  exchange->access = reads ? Access::read : Access::write;
+  exchange->large_answer = reads;
+  exchange->timeout_ms = call.timeout_ms;
+  return exchange;
+}
+
+// Combines prefix, start, end and cursor into one range.
+bool read_bounds(Call& call, RangeParameters* range) {
+  const auto text = [&](const char* name) {
+    const std::string* value = call.target->find(name);
+    return value ? *value : std::string();
+  };
+  const std::string prefix = text("prefix");
+  range->start = std::max(text("start"), prefix);
+  range->end = behind_prefix(prefix);
+  range->bounded = !range->end.empty();
+  const std::string end = text("end");
+  if (!end.empty() && (!range->bounded || end < range->end)) range->end = end;
+  range->bounded = range->bounded || !end.empty();
+  for (const char* name :
+       {"prefix", "start", "end", "limit", "keys_only", "reverse", "consistency"}) {
+    range->fingerprint.append(text(name)).push_back('\0');
+  }
+  const std::string* cursor = call.target->find("cursor");
+  if (!cursor) return true;
+  const auto last = decode_cursor(range->fingerprint, *cursor);
+  if (!last) {
+    call.error = "invalid cursor; use the same parameters as for the previous page";
+    return false;
+  }
+  // Even a forged cursor can only narrow the range.
+  if (!range->reverse) {
+    range->start = std::max(range->start, *last + '\0');
+  } else if (!range->bounded || *last < range->end) {
+    range->end = *last;
+    range->bounded = true;
+  }
+  return true;
+}
+
+ExchangePtr over_many_keys(const Call& call, ExchangePtr exchange) {
+  exchange->operation = call.operation;
+  exchange->access = Access::everything;
+  exchange->large_answer = true;
+  return exchange;
+}
+
+}  // namespace
+
+ExchangePtr get_key(Call& call) {
+  KvRequest request = {};
+  request.operation = KvOperation::get;
+  if (!call.read_consistency(&request.consistency) || !read_conditions(call))
+    return bad_request(call.error);
+  return make_kv(call, request, Buffer());
+}
+
+ExchangePtr put_key(Call& call) {
+  KvRequest request = {};
+  request.operation = KvOperation::put;
+  // RFC 9110, 14.5: a partial value must not be stored as the whole.
+  if (call.request->content_range)
+    return bad_request("Content-Range is not supported; send the whole value");
+  if (!read_conditions(call) || !read_session(call, &request)) return bad_request(call.error);
+  if (const std::string* text = call.target->find("ttl")) {
+    const auto ttl = parse_duration_ms(*text);
+    if (!ttl || *ttl == 0) return bad_request(kBadTtl);
+    request.ttl_ms = *ttl;
+  }
+  return make_kv(call, request, std::move(call.request->body));
+}
+
+ExchangePtr delete_key(Call& call) {
+  KvRequest request = {};
+  request.operation = KvOperation::erase;
+  if (!read_conditions(call) || !read_session(call, &request)) return bad_request(call.error);
+  return make_kv(call, request, Buffer());
+}
+
+ExchangePtr list_keys(Call& call) {
+  RangeParameters range;
+  if (!call.read_boolean("keys_only", &range.keys_only) ||
+      !call.read_boolean("reverse", &range.reverse) || !call.read_consistency(&range.consistency)) {
+    return bad_request(call.error);
+  }
+  if (const std::string* text = call.target->find("limit")) {
+    const auto limit = parse_number(*text);
+    if (!limit || *limit < 1 || *limit > 10'000) return bad_request("limit must be 1 to 10000");
+    range.limit = static_cast<uint32_t>(*limit);
+  }
+  if (!read_bounds(call, &range)) return bad_request(call.error);
+  range.timeout_ms = call.timeout_ms;
+  return over_many_keys(call,
+                        std::make_shared<RangeExchange>(call.context, call.loop, std::move(range)));
+}
+
+ExchangePtr run_batch(Call& call) {
+  // Ignoring these headers would break what they promise.
+  if (call.request->client_id || call.request->serial)
+    return not_implemented("a batch in a session");
+  if (call.request->if_match || call.request->if_none_match) {
+    return bad_request("a batch cannot use conditional headers; set if_match per operation");
+  }
+  auto exchange =
+      std::make_shared<BatchExchange>(call.context, call.loop, std::move(call.request->body));
+  exchange->timeout_ms = call.timeout_ms;
+  return over_many_keys(call, std::move(exchange));
+}
+
+ExchangePtr run_txn(Call& call) {
+  if (!call.context->txns) return not_implemented("POST /v1/txn");
+  if (call.request->client_id || call.request->serial)
+    return not_implemented("a transaction in a session");
+  if (call.request->if_match || call.request->if_none_match) {
+    return bad_request("transaction conditions must be in \"if\"");
+  }
+  auto exchange =
+      std::make_shared<TxnExchange>(call.context, call.loop, std::move(call.request->body));
+  exchange->timeout_ms = call.timeout_ms;
+  return over_many_keys(call, std::move(exchange));
+}
+
+ExchangePtr watch_keys(Call& /*call*/) {
+  return not_implemented("GET /v1/watch");
+}
+
+ExchangePtr take_backup(Call& call) {
+  KvConsistency consistency = KvConsistency::linearizable;
+  if (!call.read_consistency(&consistency)) return bad_request(call.error);
+  KvBackups* backups = call.context->backups;
+  if (!backups) return not_implemented("GET /v1/snapshot");
+  Ref<KvStaleBackups> stale;
+  if (consistency == KvConsistency::stale) {
+    stale = query_interface<KvStaleBackups>(backups);
+    if (!stale) return not_implemented("a stale backup");
+  }
+  const auto open = [backups, stale, loop = call.loop](KvBackupSink* sink) {
+    return stale ? stale->open(loop, sink) : backups->open(loop, sink);
+  };
+  if (!call.request->takes_chunks) call.request->keep_alive = false;  // it ends with the connection
+  if (call.request->method == Method::head) return fixed(backup_head(call.request->takes_chunks));
+  auto exchange = std::make_shared<BackupExchange>(open, call.request->takes_chunks);
+  exchange->operation = call.operation;
+  return exchange;
+}
+
+}  // namespace grey::http

@@ -1,0 +1,102 @@
+#include "route_table.h"
+
+#include "admin_routes.h"
+#include "key_routes.h"
+
+namespace grey::http {
+namespace {
+
+using Needs = KvPermission;
+using Body = BodySchema;
+
+constexpr std::string_view kRangeQuery =
+    "prefix start end limit cursor keys_only reverse consistency timeout";
+
+// The most frequent routes come first. Allow headers list the methods in this order.
+constexpr Route kRoutes[] = {
+    {Method::get, "/v1/kv/{key}", Needs::read_key, "consistency timeout", Body::none, get_key,
+     "get"},
+    {Method::put, "/v1/kv/{key}", Needs::write_key, "ttl timeout", Body::value, put_key, "put"},
+    {Method::erase, "/v1/kv/{key}", Needs::write_key, "timeout", Body::none, delete_key, "delete"},
+    {Method::get, "/v1/kv", Needs::connect, kRangeQuery, Body::none, list_keys, "range"},
+    {Method::post, "/v1/batch", Needs::connect, "timeout", Body::batch, run_batch, "batch"},
+    {Method::post, "/v1/txn", Needs::connect, "timeout", Body::batch, run_txn, "txn"},
+    {Method::get, "/v1/watch", Needs::connect, kAnyQuery, Body::none, watch_keys, nullptr},
+    {Method::get, "/v1/snapshot", Needs::read_all, "consistency", Body::none, take_backup,
+     "backup"},
+    {Method::get, "/healthz", Needs::none, "timeout", Body::none, report_alive, nullptr},
+    {Method::get, "/readyz", Needs::none, "scope timeout", Body::none, report_readiness, "readyz"},
+    {Method::get, "/v1/plugins", Needs::cluster_read, "timeout", Body::none, list_plugins, nullptr},
+    {Method::get, "/v1/cluster/status", Needs::cluster_read, "timeout", Body::none, get_document,
+     "cluster/status"},
+    {Method::get, "/v1/cluster/leader", Needs::cluster_read, "timeout", Body::none, get_document,
+     "cluster/leader"},
+    {Method::get, "/v1/cluster/replication", Needs::cluster_read, "timeout", Body::none,
+     get_document, "cluster/replication"},
+    {Method::get, "/v1/cluster/members", Needs::cluster_read, "timeout", Body::none, get_document,
+     "cluster/members"},
+    {Method::post, "/v1/cluster/members", Needs::cluster_write, "timeout", Body::action,
+     act_on_body, "members/add"},
+    {Method::erase, "/v1/cluster/members/{id}", Needs::cluster_write, "force plan timeout",
+     Body::none, remove_member, "members/remove"},
+    {Method::get, "/v1/cluster/jobs", Needs::cluster_read, "timeout", Body::none,
+     act_without_arguments, "jobs/list"},
+    {Method::get, "/v1/cluster/jobs/{id}", Needs::cluster_read, "timeout", Body::none, act_on_job,
+     "jobs/get"},
+    {Method::erase, "/v1/cluster/jobs/{id}", Needs::cluster_write, "timeout", Body::none,
+     act_on_job, "jobs/cancel"},
+    {Method::post, "/v1/cluster/finalize", Needs::cluster_write, "timeout", Body::action,
+     act_on_body, "finalize"},
+    {Method::post, "/v1/cluster/rotate-gossip-key", Needs::cluster_write, "timeout", Body::action,
+     act_on_body, "rotate-gossip-key"},
+    {Method::post, "/v1/cluster/transfer", Needs::cluster_write, "timeout", Body::action,
+     act_on_body, "transfer"},
+    {Method::post, "/v1/cluster/recover/plan", Needs::cluster_write, "timeout", Body::action,
+     act_on_body, "recover/plan"},
+    {Method::post, "/v1/cluster/recover/apply", Needs::cluster_write, "timeout", Body::plan,
+     act_on_body, "recover/apply"},
+    {Method::post, "/v1/cluster/recover/acknowledge", Needs::cluster_write, "timeout", Body::action,
+     act_on_body, "recover/acknowledge"},
+    {Method::patch, "/v1/cluster/settings", Needs::cluster_write, "timeout", Body::action,
+     act_on_body, "settings"},
+    {Method::get, "/v1/cluster/verify", Needs::cluster_read, "timeout", Body::none, get_document,
+     "cluster/verify"},
+    {Method::post, "/v1/cluster/verify", Needs::cluster_write, "", Body::action, act_on_body,
+     "verify"},
+    {Method::get, "/v1/access/whoami", Needs::connect, "timeout", Body::none, act_without_arguments,
+     "access/whoami"},
+    {Method::get, "/v1/access/status", Needs::cluster_read, "timeout", Body::none,
+     act_without_arguments, "access/status"},
+    {Method::post, "/v1/access/enable", Needs::admin, "timeout", Body::action, act_on_body,
+     "access/enable"},
+    {Method::post, "/v1/access/disable", Needs::admin, "timeout", Body::action, act_on_body,
+     "access/disable"},
+    {Method::get, "/v1/access/roles", Needs::admin, "timeout", Body::none, act_without_arguments,
+     "access/roles/list"},
+    {Method::post, "/v1/access/roles", Needs::admin, "timeout", Body::action, act_on_body,
+     "access/roles/set"},
+    {Method::erase, "/v1/access/roles/{name}", Needs::admin, "timeout", Body::none, act_on_name,
+     "access/roles/delete"},
+    {Method::get, "/v1/access/tokens", Needs::admin, "timeout", Body::none, act_without_arguments,
+     "access/tokens/list"},
+    {Method::post, "/v1/access/tokens", Needs::admin, "timeout", Body::action, act_on_body,
+     "access/tokens/create"},
+    {Method::erase, "/v1/access/tokens/{name}", Needs::admin, "timeout", Body::none, act_on_name,
+     "access/tokens/revoke"},
+    {Method::get, "/v1/access/grants", Needs::admin, "timeout", Body::none, act_without_arguments,
+     "access/grants/list"},
+    {Method::post, "/v1/access/grants", Needs::admin, "timeout", Body::action, act_on_body,
+     "access/grants/add"},
+    {Method::erase, "/v1/access/grants/{identity}", Needs::admin, "role timeout", Body::none,
+     revoke_grant, "access/grants/revoke"},
+    {Method::get, "/v1/access/audit", Needs::admin, "kind limit timeout", Body::none,
+     read_audit_log, "access/audit"},
+};
+
+}  // namespace
+
+std::span<const Route> all_routes() {
+  return kRoutes;
+}
+
+}  // namespace grey::http

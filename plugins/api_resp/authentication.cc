@@ -1,0 +1,64 @@
+#include "authentication.h"
+
+namespace grey::resp {
+namespace {
+
+constexpr std::string_view kDefaultUser = "default";
+
+}  // namespace
+
+Login Authentication::login_with(const std::optional<Token>& token) const {
+  if (!context_->access) return {{}, context_->kv, context_->txns};
+  const Ref<KvCaller> caller = sign_in(context_->access, stream_, token);
+  return {caller, query_interface<KvService>(caller.get()).get(),
+          query_interface<KvTxns>(caller.get()).get()};
+}
+
+std::string Authentication::authenticate(std::optional<std::string_view> user,
+                                         std::string_view secret) {
+  const bool any_name = user.value_or(kDefaultUser) == kDefaultUser;
+  Login candidate = login_with(Token{secret, any_name ? "" : *user});
+  KvCaller* caller = candidate.caller.get();
+  if (const auto denial = check_permission(caller, KvPermission::connect, "auth", true)) {
+    if (denial->code == kUnauthenticated) return "WRONGPASS " + denial->message;
+    return error_text(denial->code, denial->message.c_str(), false);
+  }
+  if (!caller ||
+      (caller->mode() == KvAccessMode::off && candidate.identity() == kUnknownIdentity)) {
+    // As a Redis without a password responds. A valid token is accepted, so that clients can have
+    // theirs before access control is enabled.
+    if (!user)
+      return "ERR AUTH <password> called without any password configured: connect without a "
+             "password";
+    if (!any_name) return "WRONGPASS invalid username-password pair or user is disabled.";
+  }
+  login_ = std::move(candidate);
+  return "";
+}
+
+std::string Authentication::check_command(const Command& command) const {
+  const bool has_keys = command.first_key != 0;
+  const auto denial =
+      check_permission(login_.caller.get(), KvPermission::connect, command.name.data(), !has_keys);
+  if (!denial) return "";
+  // Clients recognize Redis's own wording.
+  if (denial->code == kUnauthenticated && login_.identity() != kUnknownIdentity)
+    return "NOAUTH Authentication required.";
+  return error_text(denial->code, denial->message.c_str(), false);
+}
+
+std::string Authentication::check_keys(const Plan& plan) const {
+  for (const Step& step : plan.steps) {
+    const bool reads = step.verb == KvTxnVerb::get;
+    const auto denial = check_permission(login_.caller.get(),
+                                         reads ? KvPermission::read_key : KvPermission::write_key,
+                                         reads                           ? "get"
+                                         : step.verb == KvTxnVerb::erase ? "delete"
+                                                                         : "put",
+                                         false, step.key.text());
+    if (denial) return error_text(denial->code, denial->message.c_str(), false);
+  }
+  return "";
+}
+
+}  // namespace grey::resp

@@ -1,0 +1,42 @@
+// The identity of one connection, and Redis's rules for changing it.
+#ifndef GREY_PLUGINS_API_RESP_AUTHENTICATION_H_
+#define GREY_PLUGINS_API_RESP_AUTHENTICATION_H_
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "command.h"
+#include "context.h"
+#include "grey/common/client_identity.h"
+
+namespace grey::resp {
+
+// On the connection's loop. Methods that return a string return a Redis error, or nothing.
+class Authentication {
+ public:
+  // `stream` is borrowed; no method is called after the client has gone.
+  Authentication(const Context* context, Stream* stream)
+      : context_(context), stream_(stream), login_(login_with(std::nullopt)) {}
+
+  const Login& login() const { return login_; }
+  // AUTH [user] secret. After a failure the connection keeps its identity.
+  std::string authenticate(std::optional<std::string_view> user, std::string_view secret);
+  void reset() { login_ = login_with(std::nullopt); }
+
+  // Whether the connection may send the command at all.
+  std::string check_command(const Command& command) const;
+  // Checks all keys of a plan before any is changed. The service checks each again.
+  std::string check_keys(const Plan& plan) const;
+
+ private:
+  Login login_with(const std::optional<Token>& token) const;
+
+  const Context* const context_;
+  Stream* const stream_;
+  Login login_;
+};
+
+}  // namespace grey::resp
+
+#endif  // GREY_PLUGINS_API_RESP_AUTHENTICATION_H_

@@ -1,0 +1,252 @@
+#include "access/access_admin.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "access/rule_documents.h"
+#include "access/secrets.h"
+#include "cluster/verb_fields.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kLevelRetryNs = 100'000'000;
+constexpr uint64_t kRefreshNs = 1'500'000'000;  // for the members to load a change
+constexpr char kRulesStored = 1;
+constexpr std::string_view kCreateToken = "access/tokens/create";
+
+bool requires_mtls(ConfigView* config) {
+  const char* plaintext = config->text("security.tls.plaintext");
+  return config->boolean("security.tls.enabled", false) &&
+         config->boolean("security.mtls.enabled", false) &&
+         (!plaintext || std::string_view(plaintext) != "accept");
+}
+
+Document edit_error_document(const EditError& error) {
+  const std::map<uint32_t, const char*> codes = {
+      {400, "bad_request"}, {403, "forbidden"}, {404, "not_found"},      {409, "unsafe"},
+      {413, "too_large"},   {500, "internal"},  {501, "not_implemented"}};
+  return error_document(error.http_status, codes.at(error.http_status), error.message, false);
+}
+
+// The control state may have lost changes; see RuleSync::write_back().
+AccessRules stored_rules(const ControlState& state, const AccessRules& local) {
+  const auto record = state.others.find(kAccessRecordKey);
+  if (record == state.others.end()) return local;
+  AccessRules rules;
+  const Status status = decode_access_rules(view_of(record->second), &rules);
+  if (!status.ok()) throw EditError{500, describe(status)};
+  return rules.generation >= local.generation ? rules : local;
+}
+
+}  // namespace
+
+struct AccessAdmin::Change {
+  VerbRequest request;
+  Respond respond;
+  RuleEdit edit;
+  std::string secret;  // of a new token
+  // Of the latest attempt.
+  std::optional<EditError> error;
+  bool too_early = false;  // the cluster is still raising its feature level
+  AccessRules result;
+  bool ends_plaintext = false;
+  bool proposed = false;  // in any attempt
+};
+
+AccessAdmin::AccessAdmin(RouterShared* shared, Control* control, const ActivePolicy* active,
+                         RuleSync* sync, RuleStore* store)
+    : host_(shared->host),
+      control_(control),
+      active_(active),
+      mtls_(requires_mtls(host_->config())),
+      refreshes_(shared->rpc, MessageType::rules_request, MessageType::rules_reply),
+      timer_(Ref<Timer>::adopt(host_->loop(0)->make_timer(this))) {
+  refreshes_.serve([sync, store](ByteView body, const Broadcasts::Reply& reply) {
+    if (body.size != 0) return false;
+    sync->refresh([store, reply](bool confirmed) {
+      store->when_saved(
+          [confirmed, reply](bool saved) { reply({confirmed && saved ? kRulesStored : '\0'}); });
+    });
+    return true;
+  });
+}
+
+void AccessAdmin::add_actions(AdminTable* actions) {
+  const auto change = [this](const VerbRequest& request, const Respond& respond) {
+    begin(request, respond);
+  };
+  for (const char* name : {"access/enable", "access/disable", "access/roles/set",
+                           "access/roles/delete", "access/tokens/create", "access/tokens/revoke",
+                           "access/grants/add", "access/grants/revoke"}) {
+    actions->insert({name, {KvPermission::admin, AdminKind::change, change}});
+  }
+  add_reports(actions);
+}
+
+void AccessAdmin::add_reports(AdminTable* actions) {
+  const auto add = [this, actions](const char* name, KvPermission permission, auto describe) {
+    const auto run = [this, describe](const VerbRequest&, const Respond& respond) {
+      respond({200, boost::json::serialize(describe(active_->get()->rules()))});
+    };
+    actions->insert({name, {permission, AdminKind::report, run}});
+  };
+  add("access/status", KvPermission::cluster_read, [this](const AccessRules& rules) {
+    boost::json::object out = status_json(rules, active_->is_confirmed(host_->loop(0)->now_ns()));
+    out["warnings"] = boost::json::value_from(rule_warnings(rules, mtls_));
+    return out;
+  });
+  add("access/roles/list", KvPermission::admin, roles_json);
+  add("access/grants/list", KvPermission::admin, grants_json);
+  add("access/tokens/list", KvPermission::admin,
+      [this](const AccessRules& rules) { return tokens_json(rules, now_ms()); });
+  // Reports invalid credentials in every mode, so that they can be tested before they are needed.
+  const auto whoami = [this](const VerbRequest& request, const Respond& respond) {
+    const std::shared_ptr<const Policy> policy = active_->get();
+    const Principal principal = policy->authenticate(*request.client, now_ms());
+    if (principal.rejection)
+      return respond(error_document(401, "unauthenticated", principal.rejection, false));
+    respond({200, boost::json::serialize(whoami_json(principal, policy->rules().mode))});
+  };
+  actions->insert({"access/whoami", {KvPermission::connect, AdminKind::report, whoami}});
+}
+
+void AccessAdmin::set_topology(const std::shared_ptr<const Topology>& topology) {
+  const Member* own = topology->control->member(topology->own_number);
+  if (!own || own->belongs()) topology_ = topology;
+}
+
+void AccessAdmin::begin(const VerbRequest& request, const Respond& respond) {
+  auto change = std::make_shared<Change>();
+  change->request = request;
+  change->respond = respond;
+  if (request.name == kCreateToken) {
+    change->secret = make_secret();
+    if (change->secret.empty()) {
+      return respond(error_document(500, "internal", "no random bytes are available", false));
+    }
+  }
+  try {
+    change->edit = parse_rule_edit(request.name, request.body, {sha256(change->secret), now_ms()});
+  } catch (const EditError& error) {
+    return respond(edit_error_document(error));
+  }
+  write(change);
+}
+
+void AccessAdmin::write(const std::shared_ptr<Change>& change) {
+  if (!topology_)
+    return change->respond(
+        error_document(503, "starting", "this node is not serving as a member", true));
+  control_->writer()->change(
+      [this, change](ControlState* state) { return edit(change.get(), state); },
+      change->request.deadline_ns, [this, change](KvCode code) { written(change, code); });
+}
+
+bool AccessAdmin::edit(Change* change, ControlState* state) const {
+  change->error.reset();
+  const bool has_level = state->cluster.level >= kAccessLevel;
+  change->too_early =
+      state->revision == 0 || (!has_level && state->cluster.next_level >= kAccessLevel);
+  if (change->too_early) return false;
+  try {
+    if (!has_level) {
+      throw EditError{501,
+                      "access control requires feature level 3; upgrade all nodes, then run "
+                      "greyctl cluster finalize"};
+    }
+    const std::shared_ptr<const Policy> local = active_->get();
+    const AccessRules before = stored_rules(*state, local->rules());
+    change->result = before;
+    change->edit(&change->result);
+    if (before.allow_plaintext && !change->result.allow_plaintext) change->ends_plaintext = true;
+    check_rule_change({before, local->operators()}, {change->result, local->operators()},
+                      *change->request.client, change->request.name == "access/enable", now_ms());
+    if (change->result == before) return false;
+    ++change->result.generation;
+    std::string record = encode_access_rules(change->result);
+    if (record.size() > kMaxAccessRulesBytes) {
+      throw EditError{
+          413, "the access rules would exceed 512 KiB; revoke unused tokens or delete roles"};
+    }
+    state->others[kAccessRecordKey] = std::move(record);
+    return change->proposed = true;
+  } catch (const EditError& error) {
+    // An earlier attempt may have made the removal without a response.
+    if (!change->proposed || error.http_status != 404) change->error = error;
+    return false;
+  }
+}
+
+void AccessAdmin::written(const std::shared_ptr<Change>& change, KvCode code) {
+  const uint64_t now_ns = host_->loop(0)->now_ns();
+  const bool in_time = topology_ && now_ns + kLevelRetryNs < change->request.deadline_ns;
+  if (code == KvCode::ok && change->too_early && in_time) {
+    early_.push_back(change);
+    return timer_->arm(now_ns + kLevelRetryNs);
+  }
+  if (code != KvCode::ok || change->too_early || !topology_) {
+    if (!change->proposed) {
+      return change->respond(nobody_leads(change->too_early
+                                              ? "the cluster is still raising its feature level, "
+                                                "which needs every member to be running"
+                                              : "the control group has no leader with a quorum"));
+    }
+    return change->respond(error_document(
+        504, "unknown_outcome",
+        change->secret.empty()
+            ? "the control group did not confirm the change in time; it is safe to retry"
+            : "the control group did not confirm the token in time; revoke it if it is listed, "
+              "then retry",
+        false));
+  }
+  if (change->error) return change->respond(edit_error_document(*change->error));
+  refreshes_.start(*topology_, "", std::min(change->request.deadline_ns, now_ns + kRefreshNs),
+                   [this, change, topology = topology_](const Broadcasts::Replies& replies) {
+                     change->respond(result_of(*change, *topology, replies));
+                   });
+}
+
+Document AccessAdmin::result_of(const Change& change, const Topology& topology,
+                                const Broadcasts::Replies& replies) const {
+  const std::string& name = change.request.name;
+  boost::json::object out;
+  std::vector<std::string> warnings;
+  if (name == "access/enable" || name == "access/disable") {
+    out = status_json(change.result, true);
+    warnings = rule_warnings(change.result, mtls_);
+    if (change.ends_plaintext)
+      warnings.emplace_back(
+          "tokens are no longer accepted over unencrypted connections; to keep them, repeat with "
+          "--allow-plaintext");
+  } else if (name == kCreateToken) {
+    const std::string token = text_at(fields_of(change.request.body), "name");
+    out = token_json(token, change.result.tokens.at(token), now_ms());
+    out["secret"] = change.secret;
+  }
+  for (const Member* member : topology.members) {
+    const auto reply = replies.find(member->number);
+    if (reply != replies.end() && reply->second == std::string{kRulesStored}) continue;
+    warnings.push_back(member->node_id +
+                       " has not confirmed the change; it keeps its previous rules until it "
+                       "reaches the control group");
+  }
+  out["warnings"] = boost::json::value_from(warnings);
+  return {200, boost::json::serialize(out)};
+}
+
+void AccessAdmin::run() noexcept {
+  for (const auto& change : std::exchange(early_, {})) write(change);
+}
+
+void AccessAdmin::stop(Stopped stopped) {
+  topology_ = nullptr;
+  timer_ = {};
+  run();
+  refreshes_.stop();
+  stopped();
+}
+
+}  // namespace grey::kv

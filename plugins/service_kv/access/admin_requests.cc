@@ -1,0 +1,192 @@
+#include "access/admin_requests.h"
+
+#include <memory>
+#include <string>
+
+#include "cluster/body_syntax.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kDocumentWaitNs = 350'000'000;
+
+// Callable on any loop.
+AdminOperation::Respond responder(Loop* loop, KvDocumentDone* done) {
+  return [loop, done](Document document) {
+    if (document.http_status != 200) document.json = redact_secrets(document.json, SIZE_MAX);
+    post(loop, [done, document = std::move(document)] {
+      done->done(document.http_status, view_of(document.json));
+    });
+  };
+}
+
+Document denial_document(const Denial& denial) {
+  if (denial.code == kUnauthenticated)
+    return error_document(401, "unauthenticated", denial.message, false);
+  if (denial.code == kForbidden) return error_document(403, "forbidden", denial.message, false);
+  return error_document(503, denial.code == KvCode::starting ? "starting" : "no_quorum",
+                        denial.message, true);
+}
+
+Document not_started() {
+  return error_document(503, "starting", "this node is shutting down", true);
+}
+
+AdminOperation::Respond audited(ClientContext* client, const VerbRequest& request,
+                                AdminOperation::Respond respond) {
+  return [audit = client->access->audit, identity = client->authorizer.principal().identity,
+          request, respond = std::move(respond)](Document document) {
+    const uint32_t status = document.http_status;
+    const char* failure = status == 504 ? "unknown" : "failed";
+    audit->record({AuditKind::action, identity, request.client->address, request.name, request.body,
+                   status == 200 ? "ok" : failure, status});
+    respond(std::move(document));
+  };
+}
+
+void run_operation(ClientContext* client, const AdminOperation& operation,
+                   const VerbRequest& request, KvDocumentDone* done) {
+  const AdminOperation::Respond plain = responder(client->loop, done);
+  const AdminOperation::Respond respond =
+      operation.kind == AdminKind::report ? plain : audited(client, request, plain);
+  post(client->access->host->loop(0),
+       [stopping = client->service->stopping, &operation, request, plain, respond] {
+         if (*stopping) return plain(not_started());
+         if (auto refusal = check_body_syntax(request.name, request.body))
+           return respond(std::move(*refusal));
+         operation.run(request, respond);
+       });
+}
+
+void authorize_operation(ClientContext* client, const AdminOperation& operation,
+                         const VerbRequest& request, KvDocumentDone* done) {
+  Authorizer& authorizer = client->authorizer;
+  authorizer.update();
+  if (authorizer.allow(operation.permission, request.name.c_str(), request.body)) {
+    return run_operation(client, operation, request, done);
+  }
+  responder(client->loop, done)(denial_document(authorizer.denial()));
+}
+
+void serve_action(ClientContext* client, const AdminOperation& operation,
+                  const VerbRequest& request, KvDocumentDone* done) {
+  Authorizer& authorizer = client->authorizer;
+  const KvCode unavailable = client->access->active.loaded ? KvCode::no_quorum : KvCode::starting;
+  if (authorizer.rules_suffice(operation.kind != AdminKind::change, unavailable)) {
+    return authorize_operation(client, operation, request, done);
+  }
+  responder(client->loop, done)(denial_document(authorizer.denial()));
+}
+
+// Checks the permission before each piece, so that revocation ends a download.
+class GuardedBackup final : public Implements<KvBackup> {
+ public:
+  struct State : std::enable_shared_from_this<State> {
+    void begin() {
+      if (!sink) return;
+      Authorizer& authorizer = client->authorizer;
+      const bool stale = consistency == KvConsistency::stale;
+      const KvCode unavailable =
+          client->access->active.loaded ? KvCode::no_quorum : KvCode::starting;
+      if (!authorizer.rules_suffice(stale, unavailable) || !allowed()) return refuse();
+      authorizer.record_action("backup", stale ? "stale" : "linearizable", "started");
+      backup =
+          Ref<KvBackup>::adopt((*client->service->backups)->open(client->loop, consistency, sink));
+      if (wanted) backup->next();
+    }
+    bool allowed() const { return client->authorizer.allow(KvPermission::read_all, "backup", ""); }
+    void next() {
+      wanted = true;
+      if (!backup) return;
+      client->authorizer.update();
+      const bool enforced = client->authorizer.mode() == KvAccessMode::enforced;
+      !enforced || allowed() ? backup->next() : refuse();
+    }
+    void refuse() {
+      backup = {};
+      post(client->loop, [self = shared_from_this(), denial = client->denial()] {
+        KvBackupSink* last = std::exchange(self->sink, nullptr);
+        if (last) last->ended(denial.code, denial.message.c_str());
+      });
+    }
+
+    ClientContext* client = nullptr;
+    KvConsistency consistency = KvConsistency::linearizable;
+    KvBackupSink* sink = nullptr;  // null: released or ended
+    Ref<KvBackup> backup;
+    bool wanted = false;
+  };
+
+  GuardedBackup(ClientContext* client, KvConsistency consistency, KvBackupSink* sink)
+      : owner_(Ref<Object>::share(client->owner)) {
+    state_->client = client;
+    state_->consistency = consistency;
+    state_->sink = sink;
+  }
+  void next() noexcept override { state_->next(); }
+  const std::shared_ptr<State>& state() const { return state_; }
+
+ private:
+  ~GuardedBackup() override {
+    state_->sink = nullptr;
+    state_->backup = {};
+  }
+
+  const Ref<Object> owner_;
+  const std::shared_ptr<State> state_ = std::make_shared<State>();
+};
+
+}  // namespace
+
+void request_document(ClientContext* client, const char* name, KvDocumentDone* done) {
+  const AdminTable& documents = client->service->operations->documents;
+  const auto found = documents.find(name);
+  if (documents.empty()) return responder(client->loop, done)(not_started());
+  if (found == documents.end()) {
+    return responder(client->loop,
+                     done)(error_document(404, "not_found", "no such document", false));
+  }
+  const AdminOperation* operation = &found->second;
+  const VerbRequest request{name, "", 0};
+  if (operation->permission == KvPermission::none)
+    return run_operation(client, *operation, request, done);
+  // A document is due within a second, so it is then decided by the last known rules.
+  const auto serve = [client, operation, request, done] {
+    if (!client->access->active.blind)
+      return authorize_operation(client, *operation, request, done);
+    serve_action(client, *operation, request, done);
+  };
+  if (!client->rules_are_in_doubt(true) || !client->router()->serving()) return serve();
+  client->hold(client->loop->now_ns() + kDocumentWaitNs, serve);
+}
+
+void request_action(ClientContext* client, VerbRequest request, KvDocumentDone* done) {
+  const AdminTable& actions = client->service->operations->actions;
+  const auto found = actions.find(request.name);
+  if (actions.empty()) return responder(client->loop, done)(not_started());
+  if (found == actions.end()) {
+    const std::string text =
+        "this version does not implement the operation \"" + request.name + "\"";
+    return responder(client->loop, done)(error_document(501, "not_implemented", text, false));
+  }
+  const AdminOperation* operation = &found->second;
+  request.client = client->authorizer.presented();
+  if (!client->rules_are_in_doubt(operation->kind != AdminKind::change)) {
+    return serve_action(client, *operation, request, done);
+  }
+  client->hold(request.deadline_ns, [=] { serve_action(client, *operation, request, done); });
+}
+
+KvBackup* open_backup(ClientContext* client, KvConsistency consistency, KvBackupSink* sink) {
+  auto* backup = new GuardedBackup(client, consistency, sink);
+  const auto begin = [state = backup->state()] { state->begin(); };
+  if (client->rules_are_in_doubt(consistency == KvConsistency::stale) &&
+      client->router()->serving()) {
+    client->hold(client->loop->now_ns() + kDefaultTimeoutNs, begin);
+  } else {
+    begin();
+  }
+  return backup;
+}
+
+}  // namespace grey::kv

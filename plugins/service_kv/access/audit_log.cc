@@ -1,0 +1,162 @@
+#include "access/audit_log.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "access/secrets.h"
+#include "grey/common/text.h"
+#include "layout/access_rules.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint32_t kDenialsPerSecond = 10;  // per identity
+constexpr uint64_t kDenialBurstSeconds = 100;
+constexpr size_t kMaxQueuedEvents = 4096;
+constexpr size_t kMaxReadings = 16;
+constexpr size_t kMaxAuditFieldBytes = 512;
+constexpr uint64_t kAuditRetryNs = 50'000'000;
+
+void add_audit_field(std::string* line, std::string_view name, std::string_view text) {
+  line->append(",\"").append(name).append("\":");
+  line->append(json_string(redact_secrets(text, kMaxAuditFieldBytes)));
+}
+
+}  // namespace
+
+struct AuditLog::Work {
+  std::array<std::vector<std::string>, 2> events;
+  std::optional<Reading> reading;
+  std::vector<std::string> lines;
+  Status write_status = ok_status();
+  Status read_status = ok_status();
+};
+
+AuditLog::AuditLog(Host* host)
+    : host_(host),
+      dropped_(Ref<Instrument>::adopt(host->meter()->instrument(
+          MetricKind::counter, "grey_audit_dropped_total",
+          "Audit events missing from the audit files: denials over the rate limit, and events that "
+          "could not be written.",
+          "", nullptr, 0))),
+      files_{AuditFile(host->files(), "service_kv/audit-actions.log"),
+             AuditFile(host->files(), "service_kv/audit-denials.log")},
+      timer_(Ref<Timer>::adopt(host->loop(0)->make_timer(this))) {
+  Identity identity{};
+  identity.struct_size = sizeof(identity);
+  host->identity(&identity);
+  node_id_ = identity.node_id;
+  stores_ = identity.level >= kAccessLevel && identity.number != 0;
+}
+
+void AuditLog::set_topology(const std::shared_ptr<const Topology>& topology) {
+  if (topology->control->cluster.level >= kAccessLevel) stores_ = true;
+}
+
+bool AuditLog::admit_denial(std::string_view identity, uint64_t* suppressed) {
+  const uint64_t now_ns = host_->clock()->monotonic_ns();
+  const std::string name(identity);
+  const bool admitted =
+      denial_rates_.of(name, now_ns)->take(kDenialsPerSecond, now_ns, kDenialBurstSeconds);
+  const std::lock_guard lock(mutex_);
+  if (!admitted) {
+    if (suppressed_.size() < kMaxQueuedEvents || suppressed_.contains(name)) ++suppressed_[name];
+    dropped_->add(1);
+  } else if (const auto count = suppressed_.extract(name)) {
+    *suppressed = count.mapped();
+  }
+  return admitted;
+}
+
+void AuditLog::record(const AuditEvent& event) {
+  const bool is_action = event.kind == AuditKind::action;
+  uint64_t suppressed = 0;
+  if (!is_action && !admit_denial(event.identity, &suppressed)) return;
+  std::string line = R"({"time_ms":)" + std::to_string(host_->clock()->wall_ms());
+  add_audit_field(&line, "node", node_id_);
+  add_audit_field(&line, "kind", is_action ? "action" : "denial");
+  add_audit_field(&line, "identity", event.identity);
+  add_audit_field(&line, "address", event.address);
+  add_audit_field(&line, "operation", event.operation);
+  add_audit_field(&line, "object", event.object);
+  add_audit_field(&line, "outcome", event.outcome);
+  if (event.status != 0) line += R"(,"status":)" + std::to_string(event.status);
+  if (suppressed != 0) line += R"(,"suppressed":)" + std::to_string(suppressed);
+  line += '}';
+  log_line(host_, LogLevel::info, "audit ", line);
+  if (!stores_) return;
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string>& queue = queued_.at(static_cast<size_t>(event.kind));
+  if (closed_ || queue.size() >= kMaxQueuedEvents) return dropped_->add(1);
+  queue.push_back(std::move(line));
+  if (queue.size() == 1) post(host_->loop(0), [this] { run(); });
+}
+
+void AuditLog::read(std::vector<AuditKind> kinds, size_t count, Lines done) {
+  if (!timer_ || readings_.size() >= kMaxReadings) return done(make_status(StatusCode::busy), {});
+  readings_.push_back({std::move(kinds), count, std::move(done)});
+  run();
+}
+
+void AuditLog::run() noexcept {
+  if (working_) return;
+  auto work = std::make_shared<Work>();
+  const std::lock_guard lock(mutex_);
+  if (queued_[0].empty() && queued_[1].empty() && readings_.empty()) return;
+  work->events.swap(queued_);
+  if (!readings_.empty()) work->reading = readings_.front();
+  working_ = submit(host_->workers(), [this, work] {
+    carry_out(work.get());
+    post(host_->loop(0), [this, work] { finished(*work); });
+  });
+  if (working_ && work->reading) readings_.pop_front();
+  if (working_) return;
+  queued_.swap(work->events);
+  if (timer_) timer_->arm(host_->loop(0)->now_ns() + kAuditRetryNs);
+}
+
+void AuditLog::carry_out(Work* work) {
+  for (size_t kind = 0; kind < files_.size(); ++kind) {
+    const std::vector<std::string>& events = work->events.at(kind);
+    const Status status = events.empty() ? ok_status() : files_.at(kind).append(events);
+    if (status.ok()) continue;
+    work->write_status = status;
+    dropped_->add(static_cast<double>(events.size()));
+  }
+  if (!work->reading) return;
+  for (const AuditKind kind : work->reading->kinds) {
+    const Status status =
+        files_.at(static_cast<size_t>(kind)).read_last(work->reading->count, &work->lines);
+    if (!status.ok()) work->read_status = status;
+  }
+}
+
+void AuditLog::finished(const Work& work) {
+  working_ = false;
+  if (!std::exchange(failing_, !work.write_status.ok()) && failing_) {
+    log_line(host_, LogLevel::error, "cannot write the audit file: ", describe(work.write_status),
+             "; the events are only in this log");
+  }
+  if (work.reading) work.reading->done(work.read_status, work.lines);
+  run();
+  if (!working_ && stopped_) std::exchange(stopped_, nullptr)();
+}
+
+// Writes what is queued first.
+void AuditLog::stop(Stopped stopped) {
+  timer_ = {};
+  for (const Reading& reading : std::exchange(readings_, {})) {
+    reading.done(make_status(StatusCode::cancelled), {});
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    closed_ = true;
+  }
+  run();
+  if (!working_) return stopped();
+  stopped_ = std::move(stopped);
+}
+
+}  // namespace grey::kv

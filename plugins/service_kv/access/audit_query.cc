@@ -1,0 +1,122 @@
+#include "access/audit_query.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <string>
+#include <vector>
+
+#include "cluster/verb_fields.h"
+#include "grey/glue/wire.h"
+#include "layout/access_rules.h"
+
+namespace grey::kv {
+namespace {
+
+namespace json = boost::json;
+
+constexpr int64_t kDefaultAuditEvents = 100;
+constexpr int64_t kMaxAuditEvents = 1000;
+constexpr uint8_t kActionsBit = 1;
+constexpr uint8_t kDenialsBit = 2;
+
+// False if the node could not read all of its files. A line that a crash has cut off is skipped.
+bool read_audit_reply(const std::string& reply, std::vector<json::object>* events) {
+  WireReader reader(view_of(reply));
+  const bool complete = reader.number<uint8_t>() != 0;
+  while (reader.remaining() != 0) {
+    json::object event = fields_of(std::string(reader.text()));
+    const json::value* time = event.if_contains("time_ms");
+    if (time && time->is_int64()) events->push_back(std::move(event));
+  }
+  return complete && reader.ok();
+}
+
+Document merge_audit_replies(const Topology& topology, const Broadcasts::Replies& replies,
+                             size_t limit) {
+  std::vector<json::object> events;
+  json::array warnings;
+  for (const Member* member : topology.members) {
+    const auto reply = replies.find(member->number);
+    if (reply != replies.end() && read_audit_reply(reply->second, &events)) continue;
+    warnings.emplace_back("the events of " + member->node_id +
+                          " are missing: it did not respond or cannot read its audit files");
+  }
+  std::stable_sort(events.begin(), events.end(), [](const json::object& a, const json::object& b) {
+    return a.at("time_ms").get_int64() < b.at("time_ms").get_int64();
+  });
+  json::array newest;
+  for (size_t i = events.size() - std::min(limit, events.size()); i < events.size(); ++i) {
+    newest.emplace_back(std::move(events[i]));
+  }
+  return {200, json::serialize(
+                   json::object{{"events", std::move(newest)}, {"warnings", std::move(warnings)}})};
+}
+
+}  // namespace
+
+AuditQuery::AuditQuery(PeerRpc* rpc, AuditLog* log)
+    : queries_(rpc, MessageType::audit_request, MessageType::audit_reply) {
+  queries_.serve([log](ByteView body, const Broadcasts::Reply& reply) {
+    WireReader reader(body);
+    const auto limit = reader.number<uint32_t>();
+    const auto mask = reader.number<uint8_t>();
+    if (!reader.done() || limit > kMaxAuditEvents) return false;
+    std::vector<AuditKind> kinds;
+    if ((mask & kActionsBit) != 0) kinds.push_back(AuditKind::action);
+    if ((mask & kDenialsBit) != 0) kinds.push_back(AuditKind::denial);
+    log->read(std::move(kinds), limit,
+              [reply](Status status, const std::vector<std::string>& lines) {
+                std::string bytes;
+                WireWriter writer(&bytes);
+                writer.number(static_cast<uint8_t>(status.ok()));
+                for (const std::string& line : lines) writer.text(line);
+                reply(bytes);
+              });
+    return true;
+  });
+}
+
+void AuditQuery::add_actions(AdminTable* actions) {
+  const auto run = [this](const VerbRequest& request, const AdminOperation::Respond& respond) {
+    query(request, respond);
+  };
+  actions->insert({"access/audit", {KvPermission::admin, AdminKind::report, run}});
+}
+
+void AuditQuery::query(const VerbRequest& request, const AdminOperation::Respond& respond) {
+  const json::object fields = fields_of(request.body);
+  const json::value* given = fields.if_contains("limit");
+  const int64_t limit = !given ? kDefaultAuditEvents : given->is_int64() ? given->get_int64() : 0;
+  const std::string kind = text_at(fields, "kind");
+  if (limit < 1 || limit > kMaxAuditEvents ||
+      (!kind.empty() && kind != "action" && kind != "denial")) {
+    return respond(error_document(
+        400, "bad_request", "limit must be 1 to 1000, and kind must be action or denial", false));
+  }
+  if (!topology_)
+    return respond(error_document(503, "starting", "this node is not serving as a member", true));
+  const ClusterWish& cluster = topology_->control->cluster;
+  if (std::max(cluster.level, cluster.next_level) < kAccessLevel) {
+    return respond(error_document(501, "not_implemented",
+                                  "the audit files require feature level 3 (greyctl cluster "
+                                  "finalize); until then the events are only in the node logs",
+                                  false));
+  }
+  std::string body;
+  WireWriter writer(&body);
+  writer.number(static_cast<uint32_t>(limit));
+  writer.number(static_cast<uint8_t>((kind != "denial" ? kActionsBit : 0) |
+                                     (kind != "action" ? kDenialsBit : 0)));
+  queries_.start(*topology_, body, request.deadline_ns,
+                 [respond, limit, topology = topology_](const Broadcasts::Replies& replies) {
+                   respond(merge_audit_replies(*topology, replies, static_cast<size_t>(limit)));
+                 });
+}
+
+void AuditQuery::stop(Stopped stopped) {
+  topology_ = nullptr;
+  queries_.stop();
+  stopped();
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,84 @@
+// Decides one client's requests by the node's current policy, and records the denials.
+#ifndef GREY_SERVICE_KV_AUTHORIZER_H_
+#define GREY_SERVICE_KV_AUTHORIZER_H_
+
+#include <array>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "access/active_policy.h"
+#include "access/audit_log.h"
+#include "access/rate_limiter.h"
+#include "grey/common/client_identity.h"
+#include "grey/draft/kv_txn.h"
+
+namespace grey::kv {
+
+// What the authorizers of a node share. Any loop.
+struct AccessShared {
+  enum Reason : uint8_t { unauthenticated, forbidden, rate_limited, rules_unconfirmed };
+
+  explicit AccessShared(Host* owner);
+
+  Host* const host;
+  ActivePolicy active;
+  RateBuckets rates;
+  AuditLog* audit = nullptr;
+  std::array<Ref<Instrument>, 4> denied;  // by reason
+};
+
+// On one loop. The methods return whether the request may proceed; if not, denial() says why.
+class Authorizer {
+ public:
+  Authorizer(AccessShared* shared, Loop* loop, Presented presented);
+
+  // Call it before the other methods, for each request. It costs one atomic load unless the policy
+  // has changed or the token has an expiry.
+  void update() {
+    if (version_ != shared_->active.version() || has_expired()) authenticate();
+  }
+  KvAccessMode mode() const { return mode_; }
+  const Principal& principal() const { return principal_; }
+  const std::shared_ptr<const Presented>& presented() const { return presented_; }
+  const Denial& denial() const { return denial_; }
+
+  // `object`: the key for read_key and write_key; otherwise only for the audit log.
+  bool allow(KvPermission permission, const char* operation, std::string_view object) {
+    return mode_ == KvAccessMode::off || principal_.may(permission, object) ||
+           deny(permission, operation, object);
+  }
+  bool allow_range(std::string_view start, std::string_view end);
+  bool allow_txn(const KvTxnRequest& request);
+  // Counts one key request against the identity's rate.
+  bool within_rate();
+  // Whether the rules are recent enough. `survives_cutoff`: the request is served even by a node
+  // that cannot reach the control group. Includes update().
+  bool rules_suffice(bool survives_cutoff, KvCode otherwise);
+  // Always false.
+  bool refuse_for_rules(KvCode code);
+
+  void record_action(const char* operation, std::string_view object, std::string_view outcome);
+
+ private:
+  bool has_expired() const {
+    return principal_.expires_ms != 0 && shared_->host->clock()->wall_ms() >= principal_.expires_ms;
+  }
+  void authenticate();
+  // True in audit-only mode.
+  bool deny(KvPermission permission, const char* operation, std::string_view object,
+            std::string missing = "");
+
+  AccessShared* const shared_;
+  Loop* const loop_;
+  const std::shared_ptr<const Presented> presented_;
+  uint64_t version_ = 0;
+  KvAccessMode mode_ = KvAccessMode::off;
+  Principal principal_;
+  std::shared_ptr<RateBucket> bucket_;  // null: unlimited
+  Denial denial_{KvCode::ok, ""};
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_AUTHORIZER_H_

@@ -1,0 +1,55 @@
+// What the interfaces of one caller share.
+#ifndef GREY_SERVICE_KV_CLIENT_CONTEXT_H_
+#define GREY_SERVICE_KV_CLIENT_CONTEXT_H_
+
+#include <utility>
+
+#include "access/authorizer.h"
+#include "access/rule_wait.h"
+#include "backup/backups.h"
+#include "cluster/admin_operations.h"
+#include "request/router.h"
+
+namespace grey::kv {
+
+// The parts of the service that clients reach. They outlive every request.
+struct ServiceParts {
+  RouterShared* shared = nullptr;
+  Backups* const* backups = nullptr;
+  const AdminOperations* operations = nullptr;
+  const bool* stopping = nullptr;  // on loop 0
+};
+
+// On `loop`.
+struct ClientContext {
+  Object* owner;  // retained while a request is held
+  const ServiceParts* service;
+  AccessShared* access;
+  Loop* loop;
+  RuleWait* wait;
+  Authorizer authorizer;
+  bool knows_access_codes;  // false for the unbound interfaces of SDK 1.0
+
+  Router* router() const { return service->shared->routers[loop->index()].get(); }
+
+  bool rules_are_in_doubt(bool survives_cutoff) const {
+    return !access->active.is_confirmed(loop->now_ns()) &&
+           !(survives_cutoff && access->active.loaded);
+  }
+  template <typename Resume>
+  void hold(uint64_t deadline_ns, Resume resume) {
+    wait->hold(deadline_ns,
+               [alive = Ref<Object>::share(owner), resume = std::move(resume)] { resume(); });
+  }
+  // The authorizer's last one, as this client can understand it.
+  Denial denial() const {
+    Denial denied = authorizer.denial();
+    const bool is_new = denied.code == kUnauthenticated || denied.code == kForbidden;
+    if (is_new && !knows_access_codes) denied.code = KvCode::bad_request;
+    return denied;
+  }
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_CLIENT_CONTEXT_H_

@@ -1,0 +1,138 @@
+#include "access/client_gateway.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "access/secrets.h"
+#include "grey/glue/address.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr size_t kLongestKeptName = 65;  // longer than any token's
+
+bool is_loopback(std::string_view host) {
+  return host.starts_with("127.") || host == "::1" || host.starts_with("::ffff:127.");
+}
+
+Presented read_credentials(const KvCredentials& credentials) {
+  Presented presented;
+  presented.address = credentials.remote_address ? credentials.remote_address : "";
+  presented.encrypted = credentials.encrypted != 0;
+  // A connection to one of the machine's own addresses comes from that address.
+  const std::string host = host_of(presented.address);
+  presented.local = is_loopback(host) || (!host.empty() && credentials.local_address &&
+                                          host == host_of(credentials.local_address));
+  if (credentials.has_token != 0) {
+    presented.token = sha256(text_of(credentials.token));
+    presented.token_name = text_of(credentials.token_name).substr(0, kLongestKeptName);
+  }
+  PeerCertificate* certificate = credentials.certificate;
+  for (uint32_t i = 0; certificate && i < certificate->name_count(); ++i) {
+    std::string& name = presented.certificate_names.emplace_back(certificate->name(i));
+    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  }
+  return presented;
+}
+
+class BoundCaller final : public Implements<KvCaller>, private ClientSource {
+ public:
+  explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
+
+  Object* query(const char* interface_id) noexcept override {
+    Object* found = interfaces_.find(interface_id);
+    if (!found) return Implements::query(interface_id);
+    retain();
+    return found;
+  }
+
+  KvCode check(const KvCheck* check, const char** message) noexcept override {
+    const Authorizer& authorizer = client_.authorizer;
+    if (passes(*check)) return KvCode::ok;
+    *message = authorizer.denial().message.c_str();
+    return authorizer.denial().code;
+  }
+
+  KvAccessMode mode() noexcept override {
+    client_.authorizer.update();
+    return client_.authorizer.mode();
+  }
+
+  const char* identity() noexcept override {
+    client_.authorizer.update();
+    return client_.authorizer.principal().identity.c_str();
+  }
+
+ private:
+  ~BoundCaller() override = default;
+  ClientContext* client_on(Loop* /*loop*/) override { return &client_; }
+
+  bool passes(const KvCheck& check) {
+    Authorizer& authorizer = client_.authorizer;
+    const ActivePolicy& active = client_.access->active;
+    const bool is_final = check.is_final != 0;
+    if (is_final && check.permission != KvPermission::none && active.blind)
+      return authorizer.refuse_for_rules(KvCode::starting);
+    authorizer.update();
+    const std::string_view key = text_of(check.key);
+    if (authorizer.mode() == KvAccessMode::off || authorizer.principal().may(check.permission, key))
+      return true;
+    // Rules that are not confirmed may lack the client's token.
+    const bool enforced = authorizer.mode() == KvAccessMode::enforced;
+    const bool has_token = authorizer.presented()->token.has_value();
+    const bool certain =
+        has_token ? active.is_confirmed(client_.loop->now_ns()) : active.loaded.load();
+    if (!is_final && !(enforced && certain)) return true;
+    if (enforced && has_token && !active.loaded)
+      return authorizer.refuse_for_rules(KvCode::starting);
+    return authorizer.allow(check.permission, check.operation, key);
+  }
+
+  ClientContext client_;
+  ServiceInterfaces interfaces_{this, this};
+};
+
+}  // namespace
+
+Object* ClientGateway::find(const char* interface_id) {
+  if (std::strcmp(interface_id, KvAccess::kInterfaceId) == 0) return &access_face_;
+  return unbound_.find(interface_id);
+}
+
+void ClientGateway::open(const ServiceParts& parts, const std::function<void()>& hurry) {
+  Host* host = parts.shared->host;
+  parts_ = parts;
+  access_ = std::make_unique<AccessShared>(host);
+  for (uint32_t i = 0; i < host->loop_count(); ++i) {
+    waits_.push_back(std::make_unique<RuleWait>(host->loop(i), &access_->active,
+                                                [host, hurry] { post(host->loop(0), hurry); }));
+    Presented nothing;
+    nothing.address = "plugin";
+    anonymous_.push_back(make_client(plugin_, host->loop(i), std::move(nothing), false));
+  }
+}
+
+void ClientGateway::attempt_ended() {
+  for (uint32_t i = 0; i < waits_.size(); ++i) {
+    post(access_->host->loop(i), [wait = waits_[i].get()] { wait->attempt_ended(); });
+  }
+}
+
+ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented presented,
+                                         bool bound) {
+  return {owner,
+          &parts_,
+          access_.get(),
+          loop,
+          waits_[loop->index()].get(),
+          Authorizer(access_.get(), loop, std::move(presented)),
+          bound};
+}
+
+KvCaller* ClientGateway::AccessFace::sign_in(Loop* loop,
+                                             const KvCredentials* credentials) noexcept {
+  return new BoundCaller(gateway->make_client(nullptr, loop, read_credentials(*credentials), true));
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,51 @@
+// Where clients enter the service: signs them in, and has the anonymous client of each loop.
+#ifndef GREY_SERVICE_KV_CLIENT_GATEWAY_H_
+#define GREY_SERVICE_KV_CLIENT_GATEWAY_H_
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "access/service_interfaces.h"
+#include "grey/draft/kv_access.h"
+
+namespace grey::kv {
+
+// It lives as long as the plugin, so the interfaces exist before start() and after stop().
+class ClientGateway final : private ClientSource {
+ public:
+  explicit ClientGateway(Object* plugin) : plugin_(plugin) {}
+
+  // The unbound interfaces and KvAccess. Not retained; null for other ids.
+  Object* find(const char* interface_id);
+
+  // Comes before any request and any of the following calls. `hurry` is called on loop 0.
+  void open(const ServiceParts& parts, const std::function<void()>& hurry);
+  AccessShared* access() { return access_.get(); }
+  // Resumes the requests that wait for the rules. On loop 0.
+  void attempt_ended();
+  // On `loop`, before its router stops.
+  void stop(Loop* loop) { waits_[loop->index()]->stop(); }
+
+ private:
+  struct AccessFace final : InterfaceOf<KvAccess> {
+    AccessFace(Object* plugin, ClientGateway* owner) : InterfaceOf(plugin), gateway(owner) {}
+    KvCaller* sign_in(Loop* loop, const KvCredentials* credentials) noexcept override;
+    ClientGateway* gateway;
+  };
+
+  ClientContext* client_on(Loop* loop) override { return &anonymous_[loop->index()]; }
+  ClientContext make_client(Object* owner, Loop* loop, Presented presented, bool bound);
+
+  Object* const plugin_;
+  std::unique_ptr<AccessShared> access_;
+  ServiceParts parts_;
+  std::vector<std::unique_ptr<RuleWait>> waits_;  // by loop
+  std::vector<ClientContext> anonymous_;          // by loop
+  ServiceInterfaces unbound_{plugin_, this};
+  AccessFace access_face_{plugin_, this};
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_CLIENT_GATEWAY_H_

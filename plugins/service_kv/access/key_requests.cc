@@ -1,0 +1,158 @@
+#include "access/key_requests.h"
+
+#include <memory>
+#include <vector>
+
+#include "request/range.h"
+#include "request/txn_job.h"
+
+namespace grey::kv {
+namespace {
+
+struct KeyRequestCopy {
+  explicit KeyRequestCopy(const KvRequest& original) : request(original), key(original.key) {
+    if (request.operation == KvOperation::put) value = Buffer(original.value);
+    if (request.condition == KvCondition::one_of || request.condition == KvCondition::none_of) {
+      revisions.assign(original.revisions, original.revisions + original.revision_count);
+    }
+    request.key = key.ref();
+    request.value = value.ref();
+    request.revisions = revisions.data();
+  }
+
+  KvRequest request;
+  Buffer key;
+  Buffer value;
+  std::vector<uint64_t> revisions;
+};
+
+struct TxnRequestCopy {
+  explicit TxnRequestCopy(const KvTxnRequest& original) : request(original) {
+    request.compares = keep(original.compares, original.compare_count, &compares);
+    request.then_operations = keep(original.then_operations, original.then_count, &then);
+    request.else_operations = keep(original.else_operations, original.else_count, &otherwise);
+  }
+
+  template <typename Part>
+  const Part* keep(const Part* parts, uint32_t count, std::vector<Part>* out) {
+    out->assign(parts, parts + count);
+    for (Part& part : *out) {
+      part.key = bytes.emplace_back(Buffer::copy_of(view_of(part.key))).ref();
+      part.value = bytes.emplace_back(Buffer::copy_of(view_of(part.value))).ref();
+    }
+    return out->data();
+  }
+
+  KvTxnRequest request;
+  std::vector<KvCompare> compares;
+  std::vector<KvTxnOperation> then;
+  std::vector<KvTxnOperation> otherwise;
+  std::vector<Buffer> bytes;
+};
+
+bool is_stale_read(const KvRequest& request) {
+  return request.operation == KvOperation::get && request.consistency == KvConsistency::stale;
+}
+
+// A request also waits behind held ones, which preserves the order of requests for one key.
+bool must_wait(const ClientContext& client, bool stale) {
+  return (!client.wait->empty() || client.rules_are_in_doubt(stale)) && client.router()->serving();
+}
+
+uint64_t deadline_of(const ClientContext& client, uint64_t deadline_ns) {
+  return deadline_ns != 0 ? deadline_ns : client.loop->now_ns() + kDefaultTimeoutNs;
+}
+
+// A router that is not serving refuses every request itself, with the reason. Rules that are not
+// loaded or have lapsed may lack a new token, so they are examined before the permission.
+template <typename HasPermission>
+bool admit(ClientContext* client, OperationKind kind, bool stale, HasPermission has_permission) {
+  if (!client->router()->serving()) return true;
+  Authorizer& authorizer = client->authorizer;
+  const bool reads = kind == OperationKind::get || kind == OperationKind::scan;
+  const KvCode unavailable = reads ? KvCode::no_quorum : KvCode::read_only;
+  // A request that reaches its deadline while earlier ones are held must not overtake them.
+  const bool ready = client->wait->empty() ? authorizer.rules_suffice(stale, unavailable)
+                                           : authorizer.refuse_for_rules(unavailable);
+  if (ready && has_permission(authorizer) && authorizer.within_rate()) return true;
+  client->router()->count(kind, authorizer.denial().code);
+  return false;
+}
+
+void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
+  // Other values would be taken for the service's internal operations.
+  const bool valid = request.operation <= KvOperation::erase;
+  const auto has_permission = [&request](Authorizer& authorizer) {
+    const bool reads = request.operation == KvOperation::get;
+    const char* write = request.operation == KvOperation::put ? "put" : "delete";
+    return authorizer.allow(reads ? KvPermission::read_key : KvPermission::write_key,
+                            reads ? "get" : write, text_of(request.key));
+  };
+  const auto kind = static_cast<OperationKind>(request.operation);
+  if (valid && admit(client, kind, is_stale_read(request), has_permission)) {
+    return client->router()->submit(&request, done);
+  }
+  const Denial denial = valid ? client->denial() : Denial{KvCode::bad_request, "unknown operation"};
+  post(client->loop, [denial, done] {
+    KvResponse response{};
+    response.struct_size = sizeof(response);
+    response.code = denial.code;
+    response.age_ms = kAgeUnknown;
+    response.message = denial.message.c_str();
+    done->done(&response);
+  });
+}
+
+void serve_range(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done) {
+  const auto has_permission = [&request](Authorizer& authorizer) {
+    return authorizer.allow_range(text_of(request.start), text_of(request.end));
+  };
+  if (admit(client, OperationKind::scan, request.consistency == KvConsistency::stale,
+            has_permission)) {
+    return RangeJob::start(client->service->shared, client->router(), client->loop, request, done);
+  }
+  post(client->loop, [denial = client->denial(), done] {
+    done->done(denial.code, denial.message.c_str(), nullptr, 0, false, kAgeUnknown);
+  });
+}
+
+void serve_txn(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done) {
+  const auto has_permission = [&request](Authorizer& authorizer) {
+    return authorizer.allow_txn(request);
+  };
+  if (admit(client, OperationKind::txn, false, has_permission)) {
+    return TxnJob::start(client->service->shared, client->router(), client->loop, request, done);
+  }
+  post(client->loop, [denial = client->denial(), done] {
+    done->done(denial.code, denial.message.c_str(), 0, nullptr, 0);
+  });
+}
+
+}  // namespace
+
+void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done) {
+  if (!must_wait(*client, is_stale_read(request))) return serve_key(client, request, done);
+  auto copy = std::make_shared<KeyRequestCopy>(request);
+  copy->request.deadline_ns = deadline_of(*client, request.deadline_ns);
+  client->hold(copy->request.deadline_ns,
+               [client, copy, done] { serve_key(client, copy->request, done); });
+}
+
+void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done) {
+  if (!must_wait(*client, request.consistency == KvConsistency::stale)) {
+    return serve_range(client, request, done);
+  }
+  KvRangeRequest copy = request;  // the bounds stay valid until `done`
+  copy.deadline_ns = deadline_of(*client, request.deadline_ns);
+  client->hold(copy.deadline_ns, [client, copy, done] { serve_range(client, copy, done); });
+}
+
+void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done) {
+  if (!must_wait(*client, false)) return serve_txn(client, request, done);
+  auto copy = std::make_shared<TxnRequestCopy>(request);
+  copy->request.deadline_ns = deadline_of(*client, request.deadline_ns);
+  client->hold(copy->request.deadline_ns,
+               [client, copy, done] { serve_txn(client, copy->request, done); });
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,17 @@
+// The only way from a client to the keys. Each function authorizes a request and passes it on.
+#ifndef GREY_SERVICE_KV_KEY_REQUESTS_H_
+#define GREY_SERVICE_KV_KEY_REQUESTS_H_
+
+#include "access/client_context.h"
+#include "grey/draft/kv_txn.h"
+
+namespace grey::kv {
+
+// As the methods of KvService and KvTxns.
+void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done);
+void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done);
+void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_KEY_REQUESTS_H_

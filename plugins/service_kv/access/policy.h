@@ -1,0 +1,72 @@
+// Decides who a client is and what it may do. Does no I/O.
+#ifndef GREY_SERVICE_KV_POLICY_H_
+#define GREY_SERVICE_KV_POLICY_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "grey/credentials/node_names.h"
+#include "layout/access_rules.h"
+
+namespace grey::kv {
+
+// What a client has presented. Holds no secret.
+struct Presented {
+  std::optional<TokenHash> token;
+  std::string token_name;  // empty: any
+  std::vector<std::string> certificate_names;
+  std::string address;
+  bool encrypted = false;
+  bool local = false;  // the client runs on this machine
+};
+
+struct Principal {
+  std::string identity = kAnonymous;
+  const char* rejection = nullptr;  // why the credentials are invalid; it then has no rights
+  NameSet roles;
+  Role rights;  // of all its roles together
+  bool admin = false;
+  uint64_t expires_ms = 0;  // of its token; 0: never
+
+  bool authenticated() const { return !rejection && identity != kAnonymous; }
+  // `key` matters only for read_key and write_key.
+  bool may(KvPermission permission, std::string_view key = {}) const;
+  // Whether one prefix covers the range. An empty `end` is unbounded.
+  bool may_read_range(std::string_view start, std::string_view end) const;
+};
+
+// What confers the admin role without a rule.
+struct Operators {
+  std::optional<TokenHash> local_token;
+  std::vector<credentials::NodeNames> nodes;  // the members, for their certificates
+  std::vector<std::string> peer_names;        // security.tls.peer_names
+};
+
+// Immutable, so all loops share it.
+class Policy {
+ public:
+  Policy(AccessRules rules, Operators operators);
+
+  const AccessRules& rules() const { return rules_; }
+  const Operators& operators() const { return operators_; }
+  Principal authenticate(const Presented& presented, uint64_t now_ms) const;
+
+ private:
+  void identify_token(const Presented& presented, uint64_t now_ms, Principal* out) const;
+  void identify_certificate(const std::vector<std::string>& names, Principal* out) const;
+
+  const AccessRules rules_;
+  const Operators operators_;
+  std::map<TokenHash, std::string> token_names_;
+};
+
+// The rights of the built-in role.
+Role admin_role();
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_POLICY_H_

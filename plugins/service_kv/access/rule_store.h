@@ -1,0 +1,57 @@
+// Keeps a node's copy of the access rules and its local admin token on disk.
+#ifndef GREY_SERVICE_KV_RULE_STORE_H_
+#define GREY_SERVICE_KV_RULE_STORE_H_
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "grey/glue/plugin.h"
+#include "grey/glue/ref.h"
+#include "layout/access_rules.h"
+#include "runtime/component.h"
+
+namespace grey::kv {
+
+inline constexpr char kLocalTokenPath[] = "service_kv/admin.token";
+
+// On loop 0.
+class RuleStore final : public Component, private Task {
+ public:
+  // Reads the files, so it blocks.
+  explicit RuleStore(Host* host);
+
+  // What the constructor found: `not_found` if the node has never had rules.
+  Status load_status() const { return load_status_; }
+  const AccessRules& loaded_rules() const { return loaded_rules_; }
+  // Empty until the node has had rules.
+  const std::optional<TokenHash>& local_token() const { return local_token_; }
+
+  // Writes the rules in the background, and retries after a failure. Creates the local token first.
+  void save(const AccessRules& rules);
+  // Calls back after the next write has ended, or at once if none is due. False: the write failed.
+  void when_saved(std::function<void(bool)> done);
+  void stop(Stopped stopped) override;
+
+ private:
+  void create_local_token();
+  void run() noexcept override;  // starts a write
+  void written(Status status);
+
+  Host* const host_;
+  Ref<Timer> timer_;  // null after stop()
+  Status load_status_ = ok_status();
+  AccessRules loaded_rules_;
+  std::optional<TokenHash> local_token_;
+  std::string unsaved_secret_;
+  std::string rules_;  // encoded
+  bool dirty_ = false;
+  bool writing_ = false;
+  std::vector<std::function<void(bool)>> waiting_;
+  Stopped stopped_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_RULE_STORE_H_

@@ -1,0 +1,94 @@
+// The client-facing SDK interfaces. Each request runs as the client that `Source` selects.
+#ifndef GREY_SERVICE_KV_SERVICE_INTERFACES_H_
+#define GREY_SERVICE_KV_SERVICE_INTERFACES_H_
+
+#include <cstring>
+
+#include "access/admin_requests.h"
+#include "access/key_requests.h"
+#include "grey/draft/kv_stale_backup.h"
+#include "grey/glue/plugin.h"
+
+namespace grey::kv {
+
+class ClientSource {
+ public:
+  virtual ClientContext* client_on(Loop* loop) = 0;
+
+ protected:
+  ~ClientSource() = default;
+};
+
+// Their references are those of `owner`, whose query() must call find().
+class ServiceInterfaces {
+ public:
+  ServiceInterfaces(Object* owner, ClientSource* source)
+      : service_(owner, source),
+        txns_(owner, source),
+        backups_(owner, source),
+        stale_(owner, source) {}
+
+  // Not retained; null for other ids.
+  Object* find(const char* interface_id) {
+    if (std::strcmp(interface_id, KvService::kInterfaceId) == 0) return &service_;
+    if (std::strcmp(interface_id, KvTxns::kInterfaceId) == 0) return &txns_;
+    if (std::strcmp(interface_id, KvBackups::kInterfaceId) == 0) return &backups_;
+    return std::strcmp(interface_id, KvStaleBackups::kInterfaceId) == 0 ? &stale_ : nullptr;
+  }
+
+ private:
+  template <typename Interface>
+  class Face : public InterfaceOf<Interface> {
+   public:
+    Face(Object* owner, ClientSource* source) : InterfaceOf<Interface>(owner), source_(source) {}
+
+   protected:
+    ~Face() = default;
+    ClientContext* client(Loop* loop) const { return source_->client_on(loop); }
+
+   private:
+    ClientSource* const source_;
+  };
+
+  struct Keys final : Face<KvService> {
+    using Face::Face;
+    void submit(Loop* loop, const KvRequest* request, KvDone* done) noexcept override {
+      submit_key_request(client(loop), *request, done);
+    }
+    void submit_range(Loop* loop, const KvRangeRequest* request,
+                      KvRangeDone* done) noexcept override {
+      submit_range_request(client(loop), *request, done);
+    }
+    void document(Loop* loop, const char* name, KvDocumentDone* done) noexcept override {
+      request_document(client(loop), name, done);
+    }
+    void act(Loop* loop, const char* name, ByteView arguments, uint64_t deadline_ns,
+             KvDocumentDone* done) noexcept override {
+      request_action(client(loop), {name, string_of(arguments), deadline_ns}, done);
+    }
+  };
+
+  struct Txns final : Face<KvTxns> {
+    using Face::Face;
+    void submit(Loop* loop, const KvTxnRequest* request, KvTxnDone* done) noexcept override {
+      submit_txn_request(client(loop), *request, done);
+    }
+  };
+
+  template <typename Interface, KvConsistency kConsistency>
+  struct Opener final : Face<Interface> {
+    using Face<Interface>::Face;
+    KvBackup* open(Loop* loop, KvBackupSink* sink) noexcept override {
+      return open_backup(this->client(loop), kConsistency, sink);
+    }
+  };
+
+  Keys service_;
+  Txns txns_;
+  Opener<KvBackups, KvConsistency::linearizable> backups_;
+  Opener<KvStaleBackups, KvConsistency::stale> stale_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SERVICE_INTERFACES_H_

@@ -1,0 +1,84 @@
+// Access control as the SDK interfaces of whole nodes show it.
+#include "access/secrets.h"
+#include "layout/access_file.h"
+#include "testing/service_fixture.h"
+
+namespace grey::kv {
+namespace {
+
+// The nodes start with enforced rules, as after a restore.
+struct AccessTest : ServiceTest {
+  void SetUp() override {
+    settings["access_grace"] = "2000000000";
+    prepare = [](Server& server) {
+      AccessRules rules{1, KvAccessMode::enforced, false, {}, {}, {}};
+      rules.roles["app"] = {{"app/"}, {"app/"}};
+      rules.tokens["app"] = {sha256("secret"), {"app"}, 0, 0};
+      ASSERT_TRUE(save_access_file(&server.node.files, encode_access_rules(rules)).ok());
+    };
+    make(3);
+  }
+  void TearDown() override {
+    ServiceTest::TearDown();
+    caller = {};
+  }
+
+  void sign_in(const char* address) {
+    KvCredentials credentials{};
+    credentials.struct_size = sizeof(credentials);
+    credentials.remote_address = address;
+    credentials.has_token = 1;
+    credentials.token = view_of("secret");
+    const auto access = query_interface<KvAccess>(servers[0]->kv.get());
+    caller = Ref<KvCaller>::adopt(access->sign_in(servers[0]->loop(), &credentials));
+  }
+  KvCode as_caller(const KvRequest& request) {
+    Answer answer;
+    query_interface<KvService>(caller.get())->submit(servers[0]->loop(), &request, &answer);
+    EXPECT_TRUE(world.run_until([&] { return answer.calls != 0; }));
+    return answer.code;
+  }
+
+  Ref<KvCaller> caller;
+};
+
+TEST_F(AccessTest, TheUnboundInterfacesAreAnonymousAndUseOnlyReleasedCodes) {
+  EXPECT_EQ(put(1, "app/a", "1").code, KvCode::bad_request);
+  EXPECT_EQ(document(1, "cluster/status").status, 401U);
+  EXPECT_EQ(transfer(1, "{}").status, 401U);
+  sign_in("127.0.0.1:5");
+  EXPECT_EQ(as_caller(request_for(KvOperation::get, "app/a", "")), KvCode::not_found);
+  EXPECT_EQ(as_caller(request_for(KvOperation::get, "other", "")), kForbidden);
+}
+
+TEST_F(AccessTest, APlaintextTokenFromAnotherMachineIsRefused) {
+  sign_in("192.0.2.1:5");
+  EXPECT_EQ(as_caller(request_for(KvOperation::put, "app/a", "1")), kUnauthenticated);
+  sign_in("[::1]:5");
+  EXPECT_EQ(as_caller(request_for(KvOperation::put, "app/a", "1")), KvCode::ok);
+}
+
+TEST_F(AccessTest, InternalOperationsCannotBeRequested) {
+  sign_in("127.0.0.1:5");
+  const auto scan = static_cast<KvOperation>(OperationKind::scan);
+  EXPECT_EQ(as_caller(request_for(scan, "app/a", "")), KvCode::bad_request);
+}
+
+// The shards keep their leader, so only the rules can stop the requests.
+TEST_F(AccessTest, WithoutTheControlGroupTheRulesLastForTheGracePeriod) {
+  sign_in("127.0.0.1:5");
+  world.run_for(1000);
+  decree.lead(kControlGroup, 0);
+  KvRequest read = request_for(KvOperation::get, "app/a", "");
+  EXPECT_EQ(as_caller(request_for(KvOperation::put, "app/a", "1")), KvCode::ok);
+  world.run_for(3000);
+  EXPECT_EQ(as_caller(request_for(KvOperation::put, "app/a", "2")), KvCode::read_only);
+  EXPECT_EQ(as_caller(read), KvCode::no_quorum);
+  read.consistency = KvConsistency::stale;
+  EXPECT_EQ(as_caller(read), KvCode::ok);
+  decree.lead(kControlGroup, 1);
+  EXPECT_EQ(as_caller(request_for(KvOperation::put, "app/a", "3")), KvCode::ok);
+}
+
+}  // namespace
+}  // namespace grey::kv
