@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures three nodes on this machine with a large data set, several event loops and TLS.
+"""Measures three nodes on this machine with a large data set, several event loops, TLS and tokens.
 
 The data set is loaded once into --data and reused. 100 million keys take about 27 GB, and the phases
 "backup" and "add-member" need as much again. "add-member" leaves the cluster with three nodes.
@@ -106,6 +106,23 @@ class Benchmark:
         with ExitStack() as stack:
             yield from self.compare({"no TLS": self.small(stack, 0), "TLS": self.small(stack, 1, tls=True)})
 
+    def tokens(self) -> Rows:
+        """One cluster in both modes, because two clusters differ by more than the effect."""
+        with ExitStack() as stack:
+            cluster = self.small(stack, 0)
+            cluster.call("/v1/access/roles", {"name": "load", "read": [""], "write": [""]})
+            admin, load = (cluster.call("/v1/access/tokens", {"name": role, "roles": [role], "ttl": "1d"})["secret"]
+                           for role in ("admin", "load"))
+
+            def switch(name: str) -> None:
+                cluster.call("/v1/access/enable" if name == "tokens" else "/v1/access/disable", {}, admin)
+                cluster.token = load if name == "tokens" else ""
+
+            for operation in ("get", "put"):
+                modes = {"no access control": cluster, "tokens": cluster}
+                for name, figures in alternate(modes, operation, self.options.rounds, switch).items():
+                    yield f"{operation}, {name}", figures
+
     def get(self) -> Rows:
         with ExitStack() as stack:
             small = self.small(stack, 1)
@@ -202,7 +219,7 @@ class Benchmark:
 PHASES: dict[str, Callable[[Benchmark], Rows]] = {
     "get": Benchmark.get, "mixed": Benchmark.mixed, "restart": Benchmark.restart, "deletes": Benchmark.deletes,
     "backup": Benchmark.backup, "fsck": Benchmark.fsck, "add-member": Benchmark.add_member,
-    "loops": Benchmark.loops, "tls": Benchmark.tls}
+    "loops": Benchmark.loops, "tls": Benchmark.tls, "tokens": Benchmark.tokens}
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -234,7 +251,7 @@ def main() -> int:
     options = parse_arguments()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     phases = {name: PHASES[name] for name in options.phases or PHASES}
-    if set(phases) - {"loops", "tls"}:
+    if set(phases) - {"loops", "tls", "tokens"}:
         phases = {"load": Benchmark.load, **phases}
     try:
         benchmark = Benchmark(options)

@@ -64,6 +64,7 @@ class ScaleCluster(GreyCluster):
         super().__init__(str(folder), build_dir, tls and str(tls), engine)
         self.engine, self.keys = engine, keys
         self.grey_bench = os.path.join(build_dir, "bin", "grey_bench")
+        self.token = ""  # of the load generator
 
     def configure(self, memory: str, loops: int = 1, block_cache: str | None = None) -> None:
         """Writes the files of three nodes and a spare one."""
@@ -80,10 +81,12 @@ class ScaleCluster(GreyCluster):
     def config_file(self, node: int) -> str:
         return self._config(node)
 
-    def call(self, path: str, body: object = None) -> Any:
+    def call(self, path: str, body: object = None, token: str = "") -> Any:
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(f"http://{self.endpoints()[0]}{path}", data,
                                          {"Content-Type": "application/json"})
+        if token:
+            request.add_header("Authorization", f"Bearer {token}")
         with urllib.request.urlopen(request, timeout=60) as response:
             return json.load(response)
 
@@ -140,7 +143,8 @@ class ScaleCluster(GreyCluster):
     def bench(self, operation: str, *arguments: object, warmup: float = 0) -> Figures:
         """One run of grey_bench, and what the nodes used per request after the warm-up."""
         command = self.bench_command(operation, "--warmup", warmup, *arguments)
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as client:
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                              env={**os.environ, "GREY_TOKEN": self.token}) as client:
             try:
                 time.sleep(warmup)
                 before = self.usage()
@@ -167,11 +171,13 @@ class ScaleCluster(GreyCluster):
         return {name.replace(" ", "_"): totals[name] / requests for name in EVENTS.values() if name in totals}
 
 
-def alternate(clusters: dict[str, ScaleCluster], operation: str, rounds: int) -> dict[str, Figures]:
+def alternate(clusters: dict[str, ScaleCluster], operation: str, rounds: int,
+              prepare: Callable[[str], None] = lambda name: None) -> dict[str, Figures]:
     """Medians of short runs that take turns, because the speed of a shared machine drifts."""
     runs: dict[str, list[Figures]] = {name: [] for name in clusters}
     for _ in range(rounds):
         for name, cluster in clusters.items():
+            prepare(name)
             runs[name].append(cluster.bench(operation, "--seconds", 2, warmup=1.5 if cluster.tls else 0.5))
     return {name: {**{key: statistics.median(run[key] for run in results) for key in results[0]},
                    "errors": sum(run["errors"] for run in results)} for name, results in runs.items()}
