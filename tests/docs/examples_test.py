@@ -23,14 +23,15 @@ class Examples(ClusterTest):
         (build / "package").symlink_to(Settings.build_dir)
         for node in cluster.nodes:
             (build / "quickstart" / f"{node.id}.pid").write_text(str(node.process.pid))
+            (build / "quickstart" / f"{node.id}.yaml").symlink_to(node.config_file)
         return cluster
 
-    def check(self, page):
+    def check(self, page, languages=("console", "bash")):
         cluster = self.start_quickstart_cluster()
         ports = {f"808{node.index + 1}": node.api_port for node in cluster.nodes}
         ports["9084"] = Ports.take()  # a fourth node that is never started
         text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda port: str(ports[port[0]]), (ROOT / page).read_text("utf-8"))
-        examples = transcript.parse(text)
+        examples = transcript.parse(text, languages)
         self.assertTrue(examples, f"{page} has no examples")
         environment = {"PATH": f"{Settings.build_dir}/bin:{os.environ['PATH']}",
                        "GREY_ENDPOINTS": f"http://127.0.0.1:{ports['8081']}"}
@@ -48,6 +49,9 @@ class Examples(ClusterTest):
 
     def test_http_api(self):
         self.check("docs/http-api.md")
+
+    def test_security(self):
+        self.check("docs/security.md", ("console",))  # tests/guide runs the others, on several machines
 
 
 if __name__ == "__main__":

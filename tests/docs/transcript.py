@@ -23,9 +23,9 @@ class Example(NamedTuple):
         return re.fullmatch(".*".join(map(re.escape, expected.split("..."))), actual, re.S) is not None
 
 
-def parse(page: str) -> list[Example]:
+def parse(page: str, languages: tuple[str, ...] = ("console", "bash")) -> list[Example]:
     examples = []
-    for language, block in re.findall(r"^```(console|bash)\n(.*?)^```$", page, re.M | re.S):
+    for language, block in re.findall(rf"^```({'|'.join(languages)})\n(.*?)^```$", page, re.M | re.S):
         if language == "bash":
             examples.append(Example(block, ""))
         elif block.startswith("$ "):

@@ -199,7 +199,7 @@ def main():
         there = blocks.read(file)
         if not there:
             sys.exit(f"{file} has no code blocks that name their language")
-        found += there
+        found += [block for block in there if block.language != "console"]  # tests/docs runs those
     machine.skip_unless_available()
 
     with tempfile.TemporaryDirectory(prefix="grey-repository-") as repository:
