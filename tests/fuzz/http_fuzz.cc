@@ -74,7 +74,7 @@ void serve(const std::string& bytes, size_t piece) {
   }
   (void)host.fake_loop().run_until([] { return true; });
   expect(budget.used() == 0);
-  expect(is_utf8(stream.sent));
+  expect(grey::is_utf8(stream.sent));
   kv = FakeKv();
 }
 
@@ -119,7 +119,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   (void)parse_target(text);
   (void)decode_cursor("", text);
   (void)states_of_if_match(text);
-  expect(is_utf8(to_utf8(text)));
+  expect(grey::is_utf8(grey::to_utf8(text)));
   std::string error;
   bool too_many = false;
   expect(parse_batch({data, size}, &error, &too_many) || too_many || !error.empty());
