@@ -1,0 +1,248 @@
+#!/usr/bin/env python3
+"""Runs every HTTP route and Redis command with no, wrong and expired credentials, and as each of several roles.
+
+A row states the rights that it needs. It must be denied to every role that lacks one of them and allowed to all
+others. A new route or command fails this test until it has a row."""
+import collections
+import hashlib
+import pathlib
+import re
+
+from access_fixture import PATIENCE_S, WRONG_SECRET, AccessTest, Redis, error_code
+from harness import SOURCE_DIR, main, wait_until
+
+# Sets of rights. READ and WRITE refer to the prefix app/.
+PUBLIC = frozenset()
+CONNECT = frozenset({"connect"})
+READ = CONNECT | {"read"}
+WRITE = CONNECT | {"write"}
+READ_WRITE = READ | WRITE
+READ_ALL = READ | {"read all"}
+CLUSTER_READ = CONNECT | {"cluster read"}
+CLUSTER_WRITE = CLUSTER_READ | {"cluster write"}
+ALL_BUT_ADMIN = READ_ALL | WRITE | CLUSTER_WRITE
+ADMIN = ALL_BUT_ADMIN | {"admin"}
+
+ROLES = {
+    "no-rights": (CONNECT, {}),
+    "other-prefixes": (CONNECT, {"read": ["other/", "app/sub/"], "write": ["other/", "app/sub/"]}),
+    "reader": (READ, {"read": ["app/"]}),
+    "writer": (WRITE, {"write": ["app/"]}),
+    "reader-writer": (READ_WRITE, {"read": ["app/"], "write": ["app/"]}),
+    "reads-all": (READ_ALL, {"read": [""]}),
+    "monitor": (CLUSTER_READ, {"cluster": "read"}),
+    "operator": (CLUSTER_WRITE, {"cluster": "write"}),
+    "all-but-admin": (ALL_BUT_ADMIN, {"read": [""], "write": [""], "cluster": "write"}),
+}
+
+# `target` defaults to `path`. A denied caller sends `body`. An allowed caller sends the body `harmless` instead, if
+# there is one, and must get one of `statuses`.
+Route = collections.namedtuple("Route", "method path needs target body harmless statuses",
+                               defaults=(None, None, None, (200,)))
+REJECTED = (400, 404, 409)
+
+ROUTES = [
+    Route("GET", "/v1/kv/{key}", READ, "/v1/kv/app/key"),
+    Route("GET", "/v1/kv/{key}", READ, "/v1/kv/app/key?consistency=stale"),
+    Route("PUT", "/v1/kv/{key}", WRITE, "/v1/kv/app/key", "changed"),
+    Route("DELETE", "/v1/kv/{key}", WRITE, "/v1/kv/app/key", statuses=(204,)),
+    Route("GET", "/v1/kv", READ, "/v1/kv?prefix=app/"),
+    Route("GET", "/v1/kv", READ_ALL),
+    Route("POST", "/v1/batch", READ, body={"ops": [{"get": {"key": "app/key"}}]}),
+    Route("POST", "/v1/batch", WRITE, body={"ops": [{"put": {"key": "app/key", "value": "changed"}}]}),
+    Route("POST", "/v1/batch", WRITE, body={"ops": [{"delete": {"key": "app/key"}}]}),
+    Route("POST", "/v1/txn", READ, body={"then": [{"get": {"key": "app/key"}}]}),
+    Route("POST", "/v1/txn", WRITE, body={"then": [{"put": {"key": "app/key", "value": "changed"}}]}),
+    Route("POST", "/v1/txn", WRITE, body={"then": [{"delete": {"key": "app/key"}}]}),
+    Route("POST", "/v1/txn", WRITE, body={"then": [{"touch": {"key": "app/key", "ttl": None}}]}),
+    Route("POST", "/v1/txn", READ_WRITE, body={"then": [{"add": {"key": "app/key", "by": 1}}]}),
+    Route("POST", "/v1/txn", READ_WRITE, body={"then": [{"append": {"key": "app/key", "value": "1"}}]}),
+    # It needs READ once it is implemented.
+    Route("GET", "/v1/watch", CONNECT, "/v1/watch?prefix=app/", statuses=(501,)),
+    Route("GET", "/v1/snapshot", READ_ALL),
+    Route("GET", "/v1/snapshot", READ_ALL, "/v1/snapshot?consistency=stale"),
+    Route("GET", "/healthz", PUBLIC),
+    Route("GET", "/readyz", PUBLIC),
+    Route("GET", "/readyz", PUBLIC, "/readyz?scope=node"),
+    Route("GET", "/v1/plugins", CLUSTER_READ),
+    Route("GET", "/v1/cluster/status", CLUSTER_READ),
+    Route("GET", "/v1/cluster/leader", CLUSTER_READ),
+    Route("GET", "/v1/cluster/replication", CLUSTER_READ),
+    Route("GET", "/v1/cluster/members", CLUSTER_READ),
+    Route("POST", "/v1/cluster/members", CLUSTER_WRITE, body={}, statuses=REJECTED),
+    Route("DELETE", "/v1/cluster/members/{id}", CLUSTER_WRITE, "/v1/cluster/members/node-9", statuses=REJECTED),
+    Route("GET", "/v1/cluster/jobs", CLUSTER_READ),
+    Route("GET", "/v1/cluster/jobs/{id}", CLUSTER_READ, "/v1/cluster/jobs/999", statuses=REJECTED),
+    Route("DELETE", "/v1/cluster/jobs/{id}", CLUSTER_WRITE, "/v1/cluster/jobs/999", statuses=REJECTED),
+    Route("POST", "/v1/cluster/finalize", CLUSTER_WRITE, body={}),
+    Route("POST", "/v1/cluster/rotate-gossip-key", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
+    Route("POST", "/v1/cluster/transfer", CLUSTER_WRITE, body={"to": "node-9"}, statuses=REJECTED),
+    Route("POST", "/v1/cluster/recover/plan", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
+    Route("POST", "/v1/cluster/recover/apply", CLUSTER_WRITE, body={}, statuses=REJECTED),
+    Route("POST", "/v1/cluster/recover/acknowledge", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
+    Route("PATCH", "/v1/cluster/settings", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
+    Route("GET", "/v1/cluster/verify", CLUSTER_READ, statuses=(200, 404)),
+    Route("POST", "/v1/cluster/verify", CLUSTER_WRITE, body={}, statuses=(200, 409)),
+    Route("GET", "/v1/access/whoami", CONNECT),
+    Route("GET", "/v1/access/status", CLUSTER_READ),
+    Route("POST", "/v1/access/enable", ADMIN, body={"audit_only": True}, harmless={}),
+    Route("POST", "/v1/access/disable", ADMIN, body={}, harmless={"unknown": 1}, statuses=(400,)),
+    Route("GET", "/v1/access/roles", ADMIN),
+    Route("POST", "/v1/access/roles", ADMIN, body={"name": "new", "read": [""]}),
+    Route("DELETE", "/v1/access/roles/{name}", ADMIN, "/v1/access/roles/unused"),
+    Route("GET", "/v1/access/tokens", ADMIN),
+    Route("POST", "/v1/access/tokens", ADMIN, body={"name": "new", "roles": ["admin"]}),
+    Route("DELETE", "/v1/access/tokens/{name}", ADMIN, "/v1/access/tokens/unused"),
+    Route("GET", "/v1/access/grants", ADMIN),
+    Route("POST", "/v1/access/grants", ADMIN, body={"identity": "cert:new", "roles": ["admin"]}),
+    Route("DELETE", "/v1/access/grants/{identity}", ADMIN, "/v1/access/grants/cert:unused"),
+    Route("GET", "/v1/access/audit", ADMIN),
+]
+
+RELEASE_LOCK = 'if redis.call("get",KEYS[1]) == ARGV[1] then return redis.call("del",KEYS[1]) else return 0 end'
+PLACEHOLDERS = {"LOCK_SCRIPT": RELEASE_LOCK, "LOCK_SHA": hashlib.sha1(RELEASE_LOCK.encode()).hexdigest()}
+
+# A row is about its last command; those before a semicolon prepare the connection. The keys app/key and
+# app/{app/key} are in one shard. ADMIN_SECRET is a valid secret.
+COMMANDS = {
+    PUBLIC: ["AUTH ADMIN_SECRET", "AUTH root ADMIN_SECRET", "HELLO 3 AUTH default ADMIN_SECRET", "QUIT", "RESET"],
+    CONNECT: [
+        "CLIENT ID", "COMMAND COUNT", "CONFIG GET save", "ECHO hello", "HELLO 3", "INFO", "MULTI", "MULTI; DISCARD",
+        "MULTI; EXEC", "PING", "READONLY", "READWRITE", "SCRIPT LOAD LOCK_SCRIPT", "SELECT 0", "TIME", "UNWATCH"],
+    READ: [
+        "EXISTS app/key", "EXPIRETIME app/key", "GET app/key", "READONLY; GET app/key", "GETEX app/key",
+        "GETRANGE app/key 0 1", "KEYS app/*", "MGET app/key app/other", "PEXPIRETIME app/key", "PTTL app/key",
+        "SCAN 0 MATCH app/*", "STRLEN app/key", "SUBSTR app/key 0 1", "TOUCH app/key", "TTL app/key", "TYPE app/key",
+        "WATCH app/key"],
+    READ_ALL: ["KEYS *", "SCAN 0"],
+    WRITE: [
+        "DEL app/key", "EXPIRE app/key 0", "EXPIREAT app/key 1", "MSET app/key 2 app/{app/key} 2", "MSETNX app/new 2",
+        "PERSIST app/key", "PEXPIRE app/key 0", "PEXPIREAT app/key 1", "PSETEX app/key 900000 2", "SET app/key 2",
+        "SET app/key 2 XX", "SETEX app/key 900 2", "SETNX app/new 2", "UNLINK app/key"],
+    READ_WRITE: [
+        "APPEND app/key 2", "DECR app/key", "DECRBY app/key 2", "DELIFEQ app/key 1", "EVAL LOCK_SCRIPT 1 app/key 1",
+        "SCRIPT LOAD LOCK_SCRIPT; EVALSHA LOCK_SHA 1 app/key 1", "GETDEL app/key", "GETEX app/key PERSIST",
+        "GETSET app/key 2", "INCR app/key", "INCRBY app/key 2", "SET app/key 2 GET", "SET app/key 2 IFEQ 1"],
+}
+COMMAND_ROWS = [(needs, row) for needs, rows in COMMANDS.items() for row in rows]
+
+# `rights` is PUBLIC if the credentials are missing or invalid.
+Caller = collections.namedtuple("Caller", "name secret rights")
+
+
+def routes_in_source():
+    source = pathlib.Path(SOURCE_DIR, "plugins/api_http/route_table.cc").read_text(encoding="utf-8")
+    rows = re.findall(r'\{\s*Method::(\w+),\s*"([^"]+)"', source)
+    assert len(rows) == source.count("Method::"), "route_table.cc has a row that this test cannot parse"
+    return {("DELETE" if method == "erase" else method.upper(), path) for method, path in rows}
+
+
+def status_of(route, response):
+    """A batch reports a denial in the result of its operation."""
+    if route.path != "/v1/batch" or response.status != 200:
+        return response.status
+    error = response.json()["results"][0].get("error")
+    return {"unauthenticated": 401, "forbidden": 403}[error["code"]] if error else 200
+
+
+class PermissionTable(AccessTest):
+    @classmethod
+    def setUpClass(cls):
+        cluster = cls.start_shared_cluster(1)
+        cls.node = cluster.nodes[0]
+        cluster.enable()
+        expired = cluster.create_token("expired", "admin", ttl="1ms")
+        cls.callers = [Caller("none", None, PUBLIC), Caller("wrong", WRONG_SECRET, PUBLIC),
+                       Caller("expired", expired, PUBLIC), Caller("admin", cluster.admin, ADMIN)]
+        cls.callers += [Caller(name, cluster.create_identity(name, **role), rights)
+                        for name, (rights, role) in ROLES.items()]
+        cls.create_unused_rules()
+        wait_until(lambda: b"has expired" in cls.node.call(expired, "GET", "/v1/access/whoami").body, PATIENCE_S,
+                   "the token's expiry")
+
+    @classmethod
+    def create_unused_rules(cls):
+        """For the DELETE routes."""
+        cls.cluster.set_role("unused")
+        cls.cluster.create_token("unused", "reader")
+        cls.cluster.administer("POST", "/v1/access/grants", {"identity": "cert:unused", "roles": ["reader"]})
+
+    def setUp(self):
+        self.reset_key()
+
+    def reset_key(self):
+        self.cluster.put("app/key?ttl=1h", "1")
+
+    def state(self):
+        """What a request could change. The audit log lists every administrative action that ran."""
+        documents = ("access/status", "access/roles", "access/tokens", "access/grants", "access/audit?kind=action")
+        return self.cluster.contents(), [self.cluster.administer("GET", f"/v1/{name}") for name in documents]
+
+    def run_row(self, caller, row):
+        """Returns the reply to the row's last command."""
+        values = {**PLACEHOLDERS, "ADMIN_SECRET": self.cluster.admin}
+        with Redis(self.node) as redis:
+            if caller.secret:
+                self.assertEqual(error_code(redis("AUTH", caller.secret)), None if caller.rights else "WRONGPASS")
+            return [redis(*(values.get(word, word) for word in command.split())) for command in row.split(";")][-1]
+
+    def test_every_route_has_a_row(self):
+        self.assertEqual({(route.method, route.path) for route in ROUTES}, routes_in_source())
+
+    def test_every_command_has_a_row(self):
+        with Redis(self.node, self.cluster.admin) as redis:
+            served = {command[0].upper() for command in redis("COMMAND")}
+        self.assertEqual({row.split(";")[-1].split()[0] for _, row in COMMAND_ROWS}, served)
+
+    def test_every_row_is_run_with_exactly_the_rights_that_it_needs(self):
+        needed = {route.needs for route in ROUTES} | set(COMMANDS)
+        self.assertLessEqual(needed, {caller.rights for caller in self.callers})
+
+    def test_routes_are_denied_and_change_nothing(self):
+        before = self.state()
+        for route in ROUTES:
+            target = route.target or route.path
+            for caller in (caller for caller in self.callers if not route.needs <= caller.rights):
+                for method in (route.method, "HEAD") if route.method == "GET" else (route.method,):
+                    with self.subTest(method=method, target=target, body=route.body, caller=caller.name):
+                        response = self.node.call(caller.secret, method, target, route.body)
+                        self.assertEqual(status_of(route, response), 403 if caller.rights else 401, response)
+                        if response.status == 401:
+                            self.assertRegex(response.headers.get("WWW-Authenticate", ""), "^Bearer")
+        self.assertEqual(self.state(), before)
+
+    def test_routes_are_allowed(self):
+        for route in ROUTES:
+            target, body = route.target or route.path, route.body if route.harmless is None else route.harmless
+            for caller in (caller for caller in self.callers if route.needs <= caller.rights):
+                with self.subTest(method=route.method, target=target, body=body, caller=caller.name):
+                    response = self.node.served(caller.secret, route.method, target, body)
+                    if "write" in route.needs:
+                        self.reset_key()
+                    self.assertIn(status_of(route, response), route.statuses, response)
+        self.create_unused_rules()
+        for path in ("roles/new", "tokens/new", "grants/cert:new"):
+            self.cluster.administer("DELETE", f"/v1/access/{path}")
+
+    def test_commands_are_denied_and_change_nothing(self):
+        self.node.call(self.cluster.admin, "DELETE", "/v1/kv/app/new")
+        before = self.state()
+        for needs, row in COMMAND_ROWS:
+            for caller in (caller for caller in self.callers if not needs <= caller.rights):
+                with self.subTest(command=row, caller=caller.name):
+                    reply = self.run_row(caller, row)
+                    self.assertEqual(error_code(reply), "NOPERM" if caller.rights else "NOAUTH", reply)
+        self.assertEqual(self.state(), before)
+
+    def test_commands_are_allowed(self):
+        for needs, row in COMMAND_ROWS:
+            for caller in (caller for caller in self.callers if needs <= caller.rights):
+                with self.subTest(command=row, caller=caller.name):
+                    reply = self.run_row(caller, row)
+                    if "write" in needs:
+                        self.reset_key()
+                    self.assertIsNone(error_code(reply), reply)
+
+
+if __name__ == "__main__":
+    main()
