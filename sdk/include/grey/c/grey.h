@@ -137,6 +137,10 @@ struct grey_kv_txn_result;
 struct grey_kv_txn_request;
 struct grey_kv_txn_done;
 struct grey_kv_txns;
+struct grey_kv_txn_options;
+struct grey_kv_txn_response;
+struct grey_kv_transaction_done;
+struct grey_kv_transactions;
 struct grey_member_state;
 struct grey_member_visitor;
 struct grey_membership;
@@ -1839,6 +1843,55 @@ struct grey_kv_txns_functions {
 };
 struct grey_kv_txns {
   const struct grey_kv_txns_functions *functions;
+};
+
+enum {
+  GREY_KV_INTEGER_COMPARE_KKVATLEAST = 5,
+  GREY_KV_INTEGER_COMPARE_KKVATMOST = 6
+};
+typedef uint32_t grey_kv_integer_compare;
+
+struct grey_kv_txn_options {
+  uint32_t struct_size;
+  uint32_t abort_on_error;
+  uint32_t has_session;
+  uint32_t reserved;
+  uint8_t session_id[16];
+  uint64_t serial;
+};
+
+struct grey_kv_txn_response {
+  uint32_t struct_size;
+  uint32_t code;
+  const char *message;
+  uint32_t held;
+  uint32_t repeated;
+  uint32_t aborted;
+  uint32_t failed_operation;
+  const struct grey_kv_txn_result *results;
+  uint32_t result_count;
+  uint32_t reserved;
+};
+
+struct grey_kv_transaction_done_functions {
+  void *(*extension)(struct grey_kv_transaction_done *self, const char *interface_id);
+  void (*done)(struct grey_kv_transaction_done *self, const struct grey_kv_txn_response *response);
+};
+struct grey_kv_transaction_done {
+  const struct grey_kv_transaction_done_functions *functions;
+};
+
+#define GREY_KV_TRANSACTIONS_ID "grey.kv_txn/2"
+struct grey_kv_transactions_functions {
+  struct grey_object *(*query)(struct grey_kv_transactions *self, const char *interface_id);
+  void (*retain)(struct grey_kv_transactions *self);
+  void (*release)(struct grey_kv_transactions *self);
+  void (*submit)(struct grey_kv_transactions *self, struct grey_loop *loop, const struct
+      grey_kv_txn_request *request, const struct grey_kv_txn_options *options, struct
+      grey_kv_transaction_done *done);
+};
+struct grey_kv_transactions {
+  const struct grey_kv_transactions_functions *functions;
 };
 
 enum {
