@@ -30,9 +30,18 @@ add_library(greyctl_bench STATIC
 target_include_directories(greyctl_bench PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(greyctl_bench PUBLIC OpenSSL::SSL Threads::Threads)
 
+# The parsers of kv import, which tests/fuzz links without the rest.
+add_library(greyctl_parsers STATIC
+  duration.cc encoding.cc import/json_records.cc import/json_stream.cc import/resp_reader.cc)
+target_include_directories(greyctl_parsers PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
+target_link_libraries(greyctl_parsers PUBLIC grey::common Boost::json Boost::headers)
+
 add_library(greyctl_core STATIC
-  api.cc arguments.cc certs/issuer.cc certs/report.cc certs/rotation.cc certs/view.cc child_process.cc context.cc duration.cc
-  encoding.cc endpoint.cc greyctl.cc help.cc http_client.cc json_view.cc link.cc new_files.cc
+  aliases.cc import/batch_writer.cc import/redis_records.cc import/redis_url.cc input_file.cc key_progress.cc
+  verbs/kv_count.cc verbs/kv_export.cc verbs/kv_import.cc verbs/kv_incr.cc verbs/kv_range.cc
+  verbs/kv_transaction.cc verbs/kv_ttl.cc verbs/kv_txn.cc verbs/txn_syntax.cc
+  api.cc arguments.cc certs/issuer.cc certs/report.cc certs/rotation.cc certs/view.cc child_process.cc context.cc
+  endpoint.cc greyctl.cc help.cc http_client.cc json_view.cc link.cc new_files.cc
   node_config.cc offline_work.cc progress_line.cc read_file.cc replaced_file.cc resolve.cc snapshot_view.cc suggest.cc table.cc tls/identity.cc
   tls/server_check.cc tls/session.cc token.cc
   verbs/access_api.cc verbs/access_rules.cc verbs/access_state.cc
@@ -49,7 +58,7 @@ add_library(greyctl_core STATIC
   verbs/snapshot_restore.cc verbs/verbs.cc ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc)
 target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}
                                                ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(greyctl_core PUBLIC greyctl_elf grey::common grey::credentials grey::backup Boost::json Boost::headers
+target_link_libraries(greyctl_core PUBLIC greyctl_elf greyctl_parsers grey::common grey::credentials grey::backup Boost::json Boost::headers
                                    PRIVATE greyctl_bench OpenSSL::SSL Boost::program_options yaml-cpp
                                            Threads::Threads)
 
@@ -65,7 +74,7 @@ if(GREY_BUILD_TESTS)
   grey_add_test(greyctl_unit_test
     SOURCES arguments_test.cc certs/issuer_test.cc certs/rotation_test.cc descriptor_test.cc duration_test.cc
             encoding_test.cc endpoint_test.cc greyctl_test.cc snapshot_view_test.cc suggest_test.cc
-            table_test.cc
+            aliases_test.cc import/json_records_test.cc import/redis_url_test.cc table_test.cc
             tls/server_check_test.cc
     LIBRARIES greyctl_core grey_credentials_testing grey::sdk)
   if(Python3_Interpreter_FOUND)
@@ -77,7 +86,9 @@ if(GREY_BUILD_TESTS)
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/certs_test.py -v)
     add_test(NAME greyctl_access
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/access_test.py -v)
-    set_tests_properties(greyctl_end_to_end greyctl_tls greyctl_certs greyctl_access
+    add_test(NAME greyctl_data
+             COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/data_test.py -v)
+    set_tests_properties(greyctl_end_to_end greyctl_tls greyctl_certs greyctl_access greyctl_data
                          PROPERTIES TIMEOUT 120 LABELS unit
                          ENVIRONMENT "GREYCTL=$<TARGET_FILE:greyctl>")
   endif()

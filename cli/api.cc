@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <optional>
 
 #include "encoding.h"
 #include "failure.h"
@@ -47,7 +48,7 @@ Failure failure_of(const HttpResponse& response, Missing on_404) {
     if (!suggests_recovery) sentence += ", try again later";
     return Failure(code, sentence).passing();
   }
-  return status == 504 ? Failure(code, sentence).passing() : Failure(code, sentence);
+  return status == 504 ? Failure(code, sentence).passing().uncertain() : Failure(code, sentence);
 }
 
 }  // namespace
@@ -71,12 +72,14 @@ HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
       throw Failure(
           kFailed,
           outcome.error + "; it is unknown whether the change was made, read before retrying")
-          .passing();
+          .passing()
+          .uncertain();
     case HttpOutcome::Kind::broken:
       throw Failure(kFailed, "the response was interrupted: " + outcome.error);
     case HttpOutcome::Kind::answered:
       break;
   }
+  has_responded_ = true;
   if (outcome.response.status == 401 || outcome.response.status == 403) {
     std::string message = failure_of(outcome.response, on_404).what();
     if (outcome.response.status == 401 && token_.empty()) {
@@ -88,6 +91,32 @@ HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
     throw failure_of(outcome.response, on_404);
   }
   return std::move(outcome.response);
+}
+
+void Api::retry(const std::function<void()>& attempt) {
+  constexpr int kTimeouts = 3;
+  constexpr std::chrono::milliseconds kLongestPause{1000};
+  const auto deadline = std::chrono::steady_clock::now() + kTimeouts * timeout_;
+  std::optional<Failure> uncertain;
+  for (std::chrono::milliseconds pause{50};; pause = std::min(2 * pause, kLongestPause)) {
+    try {
+      return attempt();
+    } catch (const Failure& failure) {
+      if (!failure.passes() && !failure.is_denial()) throw;
+      if (failure.is_uncertain()) uncertain = failure;
+      const bool may_recover = failure.passes() && (has_responded_ || uncertain);
+      if (!may_recover || std::chrono::steady_clock::now() >= deadline) {
+        throw uncertain.value_or(failure);
+      }
+    }
+    client_.fail_over(pause);
+  }
+}
+
+HttpResponse Api::call_with_retries(const HttpRequest& request) {
+  HttpResponse response;
+  retry([&] { response = call(request); });
+  return response;
 }
 
 std::string Api::get(const std::string& target) {

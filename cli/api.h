@@ -4,6 +4,7 @@
 
 #include <boost/json/value.hpp>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -30,6 +31,14 @@ class Api {
   // write of unknown outcome.
   HttpResponse call(const HttpRequest& request, Missing on_404 = Missing::path);
 
+  // Runs `attempt` until it no longer throws a transient Failure, for up to three timeouts, moving
+  // to the next endpoint each time. Fails immediately if no endpoint has ever responded. If an
+  // attempt had an unknown outcome and no later one settled it, that attempt's Failure is thrown.
+  void retry(const std::function<void()>& attempt);
+
+  // call() with retry(), for a request that is idempotent or carries a session.
+  HttpResponse call_with_retries(const HttpRequest& request);
+
   // GET of a JSON document, as its text.
   std::string get(const std::string& target);
 
@@ -41,6 +50,7 @@ class Api {
   HttpClient client_;
   std::chrono::milliseconds timeout_;
   std::string token_;
+  bool has_responded_ = false;
 };
 
 // Parses a document of the API. Throws Failure(kFailed) when it is not JSON.

@@ -4,6 +4,7 @@
 #include <boost/program_options.hpp>
 #include <set>
 
+#include "aliases.h"
 #include "encoding.h"
 #include "failure.h"
 #include "suggest.h"
@@ -220,16 +221,14 @@ void check_count(const Command& command, const std::vector<std::string>& values)
 
 Arguments parse_arguments(const std::vector<Command>& commands,
                           const std::vector<std::string>& words) {
-  const std::vector<std::string> completed = complete_if_none_match(words);
   const std::vector<Flag> all_flags = flags_of_all(commands);
-  std::vector<size_t> positions = plain_words(all_flags, completed);
+  const std::vector<std::string> completed =
+      expand_aliases(complete_if_none_match(words),
+                     [&](const std::string& word) { return takes_next_word(all_flags, word); });
+  const std::vector<size_t> positions = plain_words(all_flags, completed);
   Arguments result;
   result.version = asks(all_flags, completed, "--version", "");
   result.help = asks(all_flags, completed, "--help", "-h");
-  if (!positions.empty() && completed[positions[0]] == "help") {
-    result.help = true;
-    positions.erase(positions.begin());
-  }
   std::vector<std::string> plain;
   for (const size_t position : positions) plain.push_back(completed[position]);
   if (plain.empty() && !result.help && !result.version) refuse_unknown_flags(all_flags, completed);

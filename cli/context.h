@@ -23,6 +23,8 @@ struct Environment {
   std::ostream& err;
   bool out_is_terminal = false;
   EnvironmentLookup variable;
+  bool in_is_terminal = false;
+  bool err_is_terminal = false;
 };
 
 // Not thread-safe. Refers to the arguments and the environment it was made with.
@@ -40,6 +42,8 @@ class Context {
   bool json() const { return json_; }
   bool colour() const { return colour_; }
   bool out_is_terminal() const { return environment_.out_is_terminal; }
+  bool in_is_terminal() const { return environment_.in_is_terminal; }
+  bool err_is_terminal() const { return environment_.err_is_terminal; }
   const char* variable(const char* name) const { return environment_.variable(name); }
   // Of the node on this machine.
   std::string config_path() const { return greyctl::config_path(environment_.variable); }

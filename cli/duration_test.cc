@@ -29,5 +29,11 @@ TEST(Duration, RefusesEverythingElse) {
   }
 }
 
+TEST(Duration, PrintsReadableUnits) {
+  EXPECT_EQ(duration_text(std::chrono::milliseconds(882)), "882ms");
+  EXPECT_EQ(duration_text(std::chrono::milliseconds(3'599'882)), "59m59s");
+  EXPECT_EQ(duration_text(std::chrono::hours(49)), "2d1h");
+}
+
 }  // namespace
 }  // namespace greyctl

@@ -50,6 +50,8 @@ std::optional<Endpoint> endpoint_at(const std::string& address) {
   }
 }
 
+}  // namespace
+
 std::vector<std::string> split_list(std::string_view text) {
   std::vector<std::string> parts;
   while (!text.empty()) {
@@ -62,8 +64,6 @@ std::vector<std::string> split_list(std::string_view text) {
   }
   return parts;
 }
-
-}  // namespace
 
 std::string Endpoint::authority() const {
   const bool v6 = host.find(':') != std::string::npos;

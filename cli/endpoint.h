@@ -29,6 +29,9 @@ inline constexpr uint16_t kDefaultApiPort = 8080;
 // 8080. Throws Failure(kUsage) with a sentence that names the text and the fault.
 Endpoint parse_endpoint(std::string_view text);
 
+// Splits a comma-separated list, dropping spaces around the entries and empty entries.
+std::vector<std::string> split_list(std::string_view text);
+
 // The endpoint of the node configured by this file: its network.api_addr, a wildcard address
 // replaced by loopback, and https when security.tls is enabled. With TLS and without a usable
 // address it is https://127.0.0.1:8080. Null when the file cannot be read, is no YAML or says

@@ -41,10 +41,18 @@ class Failure : public std::runtime_error {
   }
   bool is_denial() const { return is_denial_; }
 
+  // The request may have changed something.
+  Failure uncertain() && {
+    is_uncertain_ = true;
+    return std::move(*this);
+  }
+  bool is_uncertain() const { return is_uncertain_; }
+
  private:
   ExitCode exit_code_;
   bool passes_ = false;
   bool is_denial_ = false;
+  bool is_uncertain_ = false;
 };
 
 }  // namespace greyctl

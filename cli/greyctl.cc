@@ -5,6 +5,7 @@
 #include "failure.h"
 #include "grey/common/client_identity.h"
 #include "help.h"
+#include "import/redis_url.h"
 #include "verbs/verbs.h"
 #include "version.h"
 
@@ -45,7 +46,8 @@ int run(const std::vector<std::string>& words, const Environment& environment) {
     exit_code = run_or_throw(words, environment);
   } catch (const Failure& failure) {
     environment.out.flush();
-    environment.err << "greyctl: " << grey::redact_secrets(failure.what(), SIZE_MAX) << '\n';
+    const std::string message = redact_redis_password(failure.what());
+    environment.err << "greyctl: " << grey::redact_secrets(message, SIZE_MAX) << '\n';
     exit_code = failure.exit_code();
   } catch (const std::exception& error) {
     environment.out.flush();

@@ -265,4 +265,10 @@ HttpOutcome HttpClient::exchange(const HttpRequest& request) {
   return outcome;
 }
 
+void HttpClient::fail_over(std::chrono::milliseconds pause) {
+  connection_.reset();
+  current_ = (current_ + 1) % endpoints_.size();
+  std::this_thread::sleep_for(pause);
+}
+
 }  // namespace greyctl

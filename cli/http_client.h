@@ -67,6 +67,9 @@ class HttpClient {
   // answer. When all fail and one of them answered 503, that answer is the outcome.
   HttpOutcome exchange(const HttpRequest& request);
 
+  // Closes the connection and waits for `pause`. The next exchange starts at the next endpoint.
+  void fail_over(std::chrono::milliseconds pause);
+
  private:
   class Connection;
   std::vector<Endpoint> endpoints_;

@@ -3,9 +3,11 @@
 #include <boost/json.hpp>
 #include <ctime>
 
+#include "duration.h"
 #include "encoding.h"
 #include "failure.h"
 #include "grey/common/base64.h"
+#include "grey/common/text.h"
 
 namespace greyctl {
 
@@ -54,6 +56,34 @@ std::string bytes_field(const json::value& object, const std::string& name) {
     if (auto bytes = grey::from_base64(std::string(encoded->get_string()))) return *bytes;
   }
   throw Failure(kFailed, "a response item has no valid '" + name + "'");
+}
+
+void set_bytes_field(json::object& object, const std::string& name, std::string_view bytes) {
+  if (grey::is_utf8(bytes)) {
+    object[name] = bytes;
+  } else {
+    object[name + "_base64"] = grey::to_base64(bytes);
+  }
+}
+
+uint64_t count_field(const json::value& object, const char* name) {
+  const json::value* value = member(object, name);
+  if (value == nullptr || !value->is_int64() || value->get_int64() < 0) {
+    throw Failure(kFailed,
+                  std::string("the response has no number '") + name + "'; is it a Grey API?");
+  }
+  return static_cast<uint64_t>(value->get_int64());
+}
+
+bool is_true(const json::value& object, const char* name) {
+  const json::value* value = member(object, name);
+  return value != nullptr && value->is_bool() && value->get_bool();
+}
+
+std::string ttl_field(const json::value& object) {
+  const std::string text = field(object, "ttl");
+  const auto ttl = parse_duration(text);
+  return ttl ? duration_text(*ttl) : text;
 }
 
 }  // namespace greyctl

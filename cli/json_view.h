@@ -4,6 +4,7 @@
 #define GREY_CLI_JSON_VIEW_H_
 
 #include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
 #include <string>
 
@@ -28,6 +29,18 @@ const boost::json::array& array_field(const boost::json::value& object, const ch
 
 // The bytes of an item's NAME, or of its NAME_base64. Throws Failure(kFailed) when it has neither.
 std::string bytes_field(const boost::json::value& object, const std::string& name);
+
+// The reverse: sets NAME, or NAME_base64 if the bytes are not UTF-8.
+void set_bytes_field(boost::json::object& object, const std::string& name, std::string_view bytes);
+
+// The member as a count. Throws Failure(kFailed) if it is not one.
+uint64_t count_field(const boost::json::value& object, const char* name);
+
+// Whether the member is `true`.
+bool is_true(const boost::json::value& object, const char* name);
+
+// The member "ttl" in readable units, or an empty string.
+std::string ttl_field(const boost::json::value& object);
 
 }  // namespace greyctl
 

@@ -12,7 +12,8 @@ namespace greyctl {
 class ProgressLine {
  public:
   explicit ProgressLine(Context& context)
-      : out_(context.out()), shown_(context.out_is_terminal() && !context.json()) {}
+      : ProgressLine(context.out(), context.out_is_terminal() && !context.json()) {}
+  ProgressLine(std::ostream& out, bool shown) : out_(out), shown_(shown) {}
   ~ProgressLine() { clear(); }
 
   // `part` from 0 to 1; below 0: not known. At most ten times a second, what comes between is

@@ -1,5 +1,6 @@
 #include "verbs/kv_conditions.h"
 
+#include "duration.h"
 #include "encoding.h"
 #include "failure.h"
 
@@ -21,9 +22,31 @@ Flag consistency_flag() {
           .help = "linearizable (default), or stale to read from any replica"};
 }
 
-std::string kv_target(const std::string& key) {
+std::string consistency_of(const Context& context) {
+  std::string consistency = context.flag("consistency").value_or("linearizable");
+  if (consistency != "linearizable" && consistency != "stale") {
+    throw Failure(kUsage, "--consistency must be linearizable or stale, not '" +
+                              escape_for_display(consistency) + "'");
+  }
+  return consistency;
+}
+
+const std::string& checked_ttl(const std::string& text, const std::string& what) {
+  const auto duration = parse_duration(text);
+  if (!duration || duration->count() == 0) {
+    throw Failure(kUsage, what + " must be a positive duration like 30s, 1h30m or 7d, not '" +
+                              escape_for_display(text) + "'");
+  }
+  return text;
+}
+
+const std::string& checked_key(const std::string& key) {
   if (key.empty()) throw Failure(kUsage, "a key must not be empty");
-  return "/v1/kv/" + percent_encode(key);
+  return key;
+}
+
+std::string kv_target(const std::string& key) {
+  return "/v1/kv/" + percent_encode(checked_key(key));
 }
 
 std::map<std::string, std::string> condition_headers(const Context& context) {

@@ -14,6 +14,15 @@ Flag if_match_flag();
 Flag if_none_match_flag();
 Flag consistency_flag();
 
+// The value of --consistency, or its default. Throws Failure(kUsage) for an unknown one.
+std::string consistency_of(const Context& context);
+
+// Returns `text`. Throws Failure(kUsage), naming `what`, if it is not a positive duration.
+const std::string& checked_ttl(const std::string& text, const std::string& what);
+
+// Returns `key`. Throws Failure(kUsage) if it is empty.
+const std::string& checked_key(const std::string& key);
+
 // `/v1/kv/KEY` percent-encoded. Throws Failure(kUsage) for an empty key.
 std::string kv_target(const std::string& key);
 

@@ -1,12 +1,20 @@
 #include "context.h"
+#include "encoding.h"
 #include "failure.h"
+#include "json_view.h"
+#include "key_progress.h"
 #include "verbs/kv_conditions.h"
+#include "verbs/kv_range.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
 namespace {
 
-int kv_del(Context& context) {
+int delete_key(Context& context) {
+  if (context.values().empty()) {
+    throw Failure(kUsage, "an argument is missing; pass a KEY or --prefix TEXT");
+  }
+  if (context.has("dry-run")) throw Failure(kUsage, "--dry-run requires --prefix or --all");
   const std::string target = kv_target(context.values()[0]);
   const auto headers = condition_headers(context);
   Api& api = context.api();
@@ -18,20 +26,107 @@ int kv_del(Context& context) {
   return kDone;
 }
 
+std::string prefix_to_delete(const Context& context) {
+  if (context.has("if-match")) throw Failure(kUsage, "--if-match applies only to a single key");
+  std::string prefix = prefix_of(context).value_or("");
+  if (prefix.empty() && !context.has("all")) {
+    throw Failure(kUsage, "the prefix is missing or empty; to delete every key, pass --all");
+  }
+  if (!prefix.empty() && context.has("all")) {
+    throw Failure(kUsage, "--all deletes every key and cannot be combined with a key or prefix");
+  }
+  return prefix;
+}
+
+// Returns false if there is nothing to delete. Throws Failure unless the user agrees.
+bool confirm_deletion(Context& context, const std::string& prefix) {
+  if (!context.in_is_terminal()) {
+    throw Failure(kUsage,
+                  "cannot ask for confirmation without a terminal; pass --yes to delete the keys, "
+                  "or --dry-run to count them");
+  }
+  const uint64_t count = count_keys(context, "&prefix=" + percent_encode(prefix));
+  if (count == 0) return false;
+  context.err() << "Delete " << keys_text(count)
+                << (prefix.empty() ? " (all keys)"
+                                   : " with the prefix '" + escape_for_display(prefix) + "'")
+                << "? [y/N] " << std::flush;
+  std::string reply;
+  std::getline(context.in(), reply);
+  if (reply == "y" || reply == "Y" || reply == "yes") return true;
+  throw Failure(kFailed, "cancelled; nothing was deleted");
+}
+
+uint64_t delete_in_steps(Context& context, const std::string& prefix) {
+  Api& api = context.api();
+  const std::string target = "/v1/kv?prefix=" + percent_encode(prefix) +
+                             (prefix.empty() ? "&all=true&" : "&") + api.timeout_parameter();
+  KeyProgress progress(context, "Deleted");
+  uint64_t deleted = 0;
+  try {
+    for (bool more = true; more; progress.show(deleted)) {
+      const boost::json::value step = parse_document(
+          api.call_with_retries({.method = "DELETE", .target = target, .headers = {}, .body = ""})
+              .body);
+      deleted += count_field(step, "deleted");
+      more = is_true(step, "more");
+    }
+  } catch (const Failure& failure) {
+    if (deleted == 0) throw;
+    throw Failure(kFailed, "stopped after deleting at least " + keys_text(deleted) +
+                               "; the last request failed: " + failure.what());
+  }
+  return deleted;
+}
+
+int delete_prefix(Context& context) {
+  const std::string prefix = prefix_to_delete(context);
+  const bool is_dry_run = context.has("dry-run");
+  uint64_t count = 0;
+  if (is_dry_run) {
+    count = count_keys(context, "&prefix=" + percent_encode(prefix));
+  } else if (context.has("yes") || confirm_deletion(context, prefix)) {
+    count = delete_in_steps(context, prefix);
+  }
+  if (context.json()) {
+    context.out() << (is_dry_run ? "{\"would_delete\":" : "{\"deleted\":") << count << "}\n";
+  } else {
+    context.out() << (is_dry_run ? "Would delete " : "Deleted ") << keys_text(count) << '\n';
+  }
+  return kDone;
+}
+
+int kv_del(Context& context) {
+  const bool is_bulk = context.has("prefix") || context.has("recurse") || context.has("all");
+  return is_bulk ? delete_prefix(context) : delete_key(context);
+}
+
 }  // namespace
 
 Command kv_del_command() {
-  return {.words = {"kv", "del"},
-          .arguments = "KEY",
-          .min_arguments = 1,
-          .max_arguments = 1,
-          .summary = "Delete a key",
-          .details = "Prints nothing. Exits 4 if the key does not exist or the condition fails.",
-          .flags = {if_match_flag()},
-          .examples = {{"greyctl kv del config/limits", "delete a key"},
-                       {"greyctl kv del config/limits --if-match 42",
-                        "only if it is still revision 42"}},
-          .run = kv_del};
+  return {
+      .words = {"kv", "del"},
+      .arguments = "[KEY]",
+      .min_arguments = 0,
+      .max_arguments = 1,
+      .summary = "Delete a key, or all keys with a prefix",
+      .details =
+          "For one key it prints nothing, and exits 4 if the key does not exist or the\n"
+          "condition fails. For a prefix it asks for confirmation, which requires a\n"
+          "terminal or --yes, and prints the number of deleted keys. Deleting a prefix is\n"
+          "not atomic; if it is interrupted, run it again.",
+      .flags = {if_match_flag(),
+                {.name = "prefix", .value = "TEXT", .help = "delete all keys with this prefix"},
+                {.name = "recurse", .value = "", .help = "treat KEY as a prefix"},
+                {.name = "all", .value = "", .help = "delete every key (the empty prefix)"},
+                {.name = "dry-run", .value = "", .help = "only count the keys to be deleted"},
+                {.name = "yes", .value = "", .help = "do not ask for confirmation", .letter = 'y'}},
+      .examples = {{"greyctl kv del config/limits", "delete a key"},
+                   {"greyctl kv del config/limits --if-match 42",
+                    "only if it is still revision 42"},
+                   {"greyctl kv del --prefix session/ --dry-run", "count what would be deleted"},
+                   {"greyctl kv del --prefix session/ --yes", "delete a prefix from a script"}},
+      .run = kv_del};
 }
 
 }  // namespace greyctl

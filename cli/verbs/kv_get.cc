@@ -3,8 +3,7 @@
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
-#include "grey/common/base64.h"
-#include "grey/common/text.h"
+#include "json_view.h"
 #include "verbs/kv_conditions.h"
 #include "verbs/verbs.h"
 
@@ -14,15 +13,8 @@ namespace {
 // The API answers the bare value, so the JSON form is that of an item of a scan.
 boost::json::object item_of(const std::string& key, const HttpResponse& response) {
   boost::json::object item;
-  const auto add = [&item](const std::string& name, const std::string& bytes) {
-    if (grey::is_utf8(bytes)) {
-      item[name] = bytes;
-    } else {
-      item[name + "_base64"] = grey::to_base64(bytes);
-    }
-  };
-  add("key", key);
-  add("value", response.body);
+  set_bytes_field(item, "key", key);
+  set_bytes_field(item, "value", response.body);
   item["revision"] = revision_of(response);
   const auto ttl = response.headers.find("grey-ttl-ms");
   if (ttl != response.headers.end()) item["ttl"] = ttl->second + "ms";
@@ -31,11 +23,7 @@ boost::json::object item_of(const std::string& key, const HttpResponse& response
 
 int kv_get(Context& context) {
   const std::string& key = context.values()[0];
-  const std::string consistency = context.flag("consistency").value_or("linearizable");
-  if (consistency != "linearizable" && consistency != "stale") {
-    throw Failure(kUsage, "--consistency must be linearizable or stale, not '" +
-                              escape_for_display(consistency) + "'");
-  }
+  const std::string consistency = consistency_of(context);
   Api& api = context.api();
   const std::string query = "?consistency=" + consistency + "&" + api.timeout_parameter();
   const HttpResponse response =
@@ -62,7 +50,8 @@ Command kv_get_command() {
           .details =
               "A pipe or file gets the exact bytes. On a terminal, control characters and\n"
               "invalid UTF-8 are escaped, as in \\x1B, and a newline is added. -o json prints\n"
-              "the key, value, revision and remaining TTL. Exits 4 if the key does not exist.",
+              "the key, value, revision and remaining TTL. Exits 4 if the key does not exist.\n"
+              "With --prefix or --recurse, as in etcdctl and consul, it runs kv scan.",
           .flags = {consistency_flag()},
           .examples = {{"greyctl kv get config/limits", "print a value"},
                        {"greyctl kv get photo > photo.jpg", "save a binary value"},

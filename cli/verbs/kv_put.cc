@@ -1,32 +1,13 @@
 #include <boost/json.hpp>
-#include <fstream>
-#include <iterator>
 
 #include "context.h"
-#include "duration.h"
-#include "encoding.h"
 #include "failure.h"
+#include "input_file.h"
 #include "verbs/kv_conditions.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
 namespace {
-
-std::string read_all(std::istream& in, const std::string& name) {
-  std::string bytes{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-  if (in.bad()) throw Failure(kFailed, name + " cannot be read");
-  return bytes;
-}
-
-std::string read_file(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  // Opening a directory succeeds; reading it does not.
-  if (!file || (file.peek(), file.bad())) {
-    throw Failure(kFailed, "'" + escape_for_display(path) + "' cannot be read");
-  }
-  file.clear();
-  return read_all(file, path);
-}
 
 std::string value_of(const Context& context) {
   const auto file = context.flag("file");
@@ -38,8 +19,7 @@ std::string value_of(const Context& context) {
     throw Failure(kUsage, "the value is missing: pass an argument, --file, or '-' for stdin");
   }
   const std::string& source = file ? *file : context.values()[1];
-  if (source == "-") return read_all(context.in(), "the standard input");
-  return file ? read_file(source) : source;
+  return file || source == "-" ? InputFile(context, source).read_all() : source;
 }
 
 int kv_put(Context& context) {
@@ -47,14 +27,7 @@ int kv_put(Context& context) {
   auto headers = condition_headers(context);
   headers["Content-Type"] = "application/octet-stream";
   std::string query;
-  if (const auto ttl = context.flag("ttl")) {
-    const auto duration = parse_duration(*ttl);
-    if (!duration || duration->count() == 0) {
-      throw Failure(kUsage, "--ttl must be a positive duration like 30s, 1h30m or 7d, not '" +
-                                escape_for_display(*ttl) + "'");
-    }
-    query = "&ttl=" + *ttl;
-  }
+  if (const auto ttl = context.flag("ttl")) query = "&ttl=" + checked_ttl(*ttl, "--ttl");
   std::string value = value_of(context);
   Api& api = context.api();
   const HttpResponse response = api.call({.method = "PUT",

@@ -26,11 +26,6 @@ std::string text_at(const json::value& object, const char* name) {
   return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
 }
 
-bool is_true(const json::value& object, const char* name) {
-  const json::value* value = member(object, name);
-  return value != nullptr && value->is_bool() && value->get_bool();
-}
-
 const json::array& list_at(const json::value& object, const char* name) {
   static const json::array none;
   const json::value* value = member(object, name);

@@ -7,6 +7,7 @@
 #include "progress_line.h"
 #include "replaced_file.h"
 #include "snapshot_view.h"
+#include "verbs/kv_conditions.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
@@ -54,12 +55,7 @@ int snapshot_create(Context& context) {
   if (!output || output->empty()) {
     throw Failure(kUsage, "specify --output FILE, or --output - for standard output");
   }
-  const std::string consistency = context.flag("consistency").value_or("linearizable");
-  if (consistency != "linearizable" && consistency != "stale") {
-    throw Failure(kUsage, "--consistency must be linearizable or stale, not '" +
-                              escape_for_display(consistency) + "'");
-  }
-  const bool stale = consistency == "stale";
+  const bool stale = consistency_of(context) == "stale";
   const bool to_pipe = *output == "-";
   std::optional<ReplacedFile> file;
   if (!to_pipe) file.emplace(*output);

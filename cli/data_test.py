@@ -1,0 +1,143 @@
+"""Checks how greyctl's data commands handle failures, which a fake node can place exactly.
+
+The program is named by the environment variable GREYCTL. tests/cluster/data_commands_test.py uses a real cluster.
+"""
+
+import base64
+import json
+import os
+import pathlib
+import tempfile
+import unittest
+
+from greyctl_test import FakeNode, NodeTest, closed_url, error, query_of, run
+
+LOST = None  # the node takes the request and closes the connection
+
+
+def ok(**document):
+    return 200, {}, json.dumps(document).encode()
+
+
+def failed(code, retryable):
+    return {"error": {"code": code, "message": code, "retryable": retryable}}
+
+
+def lines(*pairs):
+    return "".join(json.dumps({"key": key, "value": value}) + "\n" for key, value in pairs).encode()
+
+
+def puts_of(request):
+    puts = [operation["put"] for operation in json.loads(request[3])["ops"]]
+    return [tuple(base64.b64decode(put[name]).decode() for name in ("key_base64", "value_base64")) for put in puts]
+
+
+class ScriptedTest(NodeTest):
+    def script(self, method, path, *responses):
+        """Gives the responses in turn, and then repeats the last one."""
+        left = list(responses)
+        self.node.answers[method, path] = lambda _: left.pop(0) if len(left) > 1 else left[0]
+
+
+class TransactionTest(ScriptedTest):
+    def test_retries_on_the_next_endpoint_in_the_same_session(self):
+        other = FakeNode()
+        self.addCleanup(other.stop)
+        self.script("POST", "/v1/txn", LOST)
+        other.answers["POST", "/v1/txn"] = ok(succeeded=True, repeated=True)
+        result = run("kv", "incr", "n", "--endpoints", f"{self.node.url},{other.url}")
+        self.assertEqual((result.returncode, result.stdout), (0, b""))
+        self.assertIn(b"incremented once", result.stderr)
+        (first,), (second,) = self.node.requests, other.requests
+        self.assertRegex(first[2]["Grey-Client-Id"], "^[0-9a-f]{32}$")
+        for header in ("Grey-Client-Id", "Grey-Serial"):
+            self.assertEqual(first[2][header], second[2][header])
+        self.assertEqual(first[3], second[3])
+
+    def test_each_run_has_a_new_session(self):
+        self.script("POST", "/v1/txn", ok(succeeded=True, results=[{"value": "1"}]))
+        for _ in range(2):
+            self.assertEqual(self.run_ok("kv", "incr", "n"), b"1\n")
+        self.assertEqual(len({request[2]["Grey-Client-Id"] for request in self.node.requests}), 2)
+
+    def test_a_later_refusal_does_not_hide_an_unknown_outcome(self):
+        self.script("POST", "/v1/txn", LOST, error(401, "unauthenticated", "revoked"))
+        self.assertIn("unknown whether", self.run_failing(1, "kv", "txn", "--then", "add n 1"))
+
+    def test_a_repeated_failed_condition_is_4(self):
+        self.script("POST", "/v1/txn", error(504, "unknown_outcome", "x"), ok(succeeded=False, repeated=True))
+        result = run("kv", "txn", "--if", "a exists", "--else", "get a", "--endpoint", self.node.url)
+        self.assertEqual((result.returncode, result.stdout), (4, b"Condition failed\n"))
+
+    def test_no_endpoint_is_3(self):
+        self.assertEqual(run("kv", "incr", "n", "--endpoint", closed_url()).returncode, 3)
+
+    def test_bad_usage_sends_nothing(self):
+        for words in (("txn", "--if", "a > 1"), ("txn", "--if", "a >= 1.5"), ("txn", "--then", "put a"),
+                      ("txn", "--then", "del a b"), ("txn", "--then", "get"), ("txn", "--then", "get", "a"),
+                      ("incr", "a", "1", "--by", "2"), ("incr", "a", str(2**63)), ("ttl", "a", "0s"),
+                      ("ttl", "a", "1s", "--remove"), ("del",), ("del", "a", "--dry-run"), ("del", "--prefix", "a"),
+                      ("del", "--prefix", "", "--yes"), ("del", "--prefix", "--yes"), ("del", "a", "--all", "--yes"),
+                      ("del", "--prefix", "a", "--yes", "--if-match", "1"), ("count", "a", "--prefix", "b"),
+                      ("import", "--format", "csv")):
+            with self.subTest(words):
+                self.run_failing(2, "kv", *words)
+        self.assertEqual(self.node.requests, [])
+
+
+class BulkTest(ScriptedTest):
+    def test_count_and_delete_add_up_their_steps(self):
+        self.script("GET", "/v1/kv", ok(count=2, next="c"), error(429, "busy", "x", True), ok(count=3))
+        self.assertEqual(self.run_ok("kv", "count", "a"), b"5\n")
+        self.assertEqual(query_of(self.node.requests[-1])["cursor"], ["c"])
+        self.script("DELETE", "/v1/kv", ok(deleted=2, more=True), ok(deleted=1, more=False))
+        self.assertEqual(self.run_ok("kv", "del", "--prefix", "a", "--yes"), b"Deleted 3 keys\n")
+        self.script("DELETE", "/v1/kv", ok(deleted=2, more=True), error(500, "internal", "x"))
+        self.assertIn("at least 2 keys", self.run_failing(1, "kv", "del", "--prefix", "a", "--yes"))
+
+    def test_scan_merges_the_groups_of_all_pages(self):
+        pages = (ok(items=[{"key": "b"}], prefixes=["a/"], next="c"),
+                 ok(items=[{"key": "d"}], prefixes=["c/"], prefixes_base64=["/y8="]))
+        self.script("GET", "/v1/kv", *pages)
+        self.assertEqual(self.run_ok("kv", "scan", "--separator", "/", "--keys-only"), b"a/\nb\nc/\nd\n\\xFF/\n")
+        self.script("GET", "/v1/kv", *pages)
+        self.assertEqual(json.loads(self.run_ok("kv", "scan", "--separator", "/", "--limit", "3", "-o", "json")),
+                         {"items": [{"key": "b"}], "prefixes": ["a/", "c/"]})
+
+    def test_a_failed_export_keeps_the_old_file(self):
+        self.script("GET", "/v1/kv", ok(items=[{"key": "a", "value": "1"}], next="c"), error(500, "internal", "x"))
+        with tempfile.TemporaryDirectory() as directory:
+            path = pathlib.Path(directory, "keys.jsonl")
+            path.write_text("old")
+            self.run_failing(1, "kv", "export", "--output", path)
+            self.assertEqual((os.listdir(directory), path.read_text()), (["keys.jsonl"], "old"))
+        self.assertIn("the export is incomplete", self.run_failing(1, "kv", "export"))
+
+    def test_import_resends_failed_records_in_order(self):
+        self.script("POST", "/v1/batch", ok(results=[failed("busy", True), {}, {}]), ok(results=[{}, {}]))
+        out = self.run_ok("kv", "import", stdin=lines(("a", "old"), ("b", "1"), ("a", "new")))
+        self.assertEqual(out, b"Imported 3 keys\n")
+        self.assertEqual(puts_of(self.node.requests[1]), [("a", "old"), ("a", "new")])
+
+    def test_import_names_the_rejected_record(self):
+        self.script("POST", "/v1/batch", ok(results=[{}, failed("forbidden", False), {}]))
+        message = self.run_failing(1, "kv", "import", stdin=lines(("a", "1"), ("b", "1"), ("c", "1")))
+        self.assertRegex(message, "line 2, key 'b': forbidden.*Imported 2 keys")
+
+    def test_import_halves_a_batch_that_is_too_large(self):
+        accepted = []
+
+        def batch(request):
+            if len(puts_of(request)) > 2:
+                return error(413, "too_large", "x")
+            accepted.extend(puts_of(request))
+            return ok(results=[{}, {}])
+
+        self.node.answers["POST", "/v1/batch"] = batch
+        records = [(f"k{i}", "v") for i in range(8)]
+        self.run_ok("kv", "import", stdin=lines(*records))
+        self.assertEqual(accepted, records)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,107 @@
+#include "import/batch_writer.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "failure.h"
+#include "grey/common/base64.h"
+#include "json_view.h"
+#include "verbs/kv_conditions.h"
+
+namespace greyctl {
+namespace {
+
+constexpr size_t kBatchBytes = 512 * 1024;  // Of keys and values.
+
+// Always base64: JSON escapes could make a value six times as long.
+std::string batch_body(std::span<const ImportRecord> records) {
+  std::string body = R"({"ops":[)";
+  for (const ImportRecord& record : records) {
+    body.append(R"({"put":{"key_base64":")").append(grey::to_base64(record.key));
+    body.append(R"(","value_base64":")").append(grey::to_base64(record.value));
+    if (record.ttl_ms != 0) body += R"(","ttl":")" + std::to_string(record.ttl_ms) + "ms";
+    body += R"("}},)";
+  }
+  body.back() = ']';
+  return body + "}";
+}
+
+Failure failure_of_put(const boost::json::value& error) {
+  const std::string code = field(error, "code");
+  Failure failure(kFailed, field(error, "message") + " (" + code + ")");
+  const bool is_transient = is_true(error, "retryable") || code == "unknown_outcome";
+  return is_transient ? std::move(failure).passing() : failure;
+}
+
+}  // namespace
+
+void BatchWriter::add(ImportRecord record) {
+  const size_t bytes = record.key.size() + record.value.size();
+  if (pending_.size() >= batch_records_ || pending_bytes_ + bytes > kBatchBytes) flush();
+  pending_bytes_ += bytes;
+  pending_.push_back(std::move(record));
+}
+
+void BatchWriter::flush() {
+  while (!pending_.empty()) {
+    const size_t count = std::min(pending_.size(), batch_records_);
+    api_.retry([&] { count == 1 ? send_single() : send_batch(count); });
+  }
+  pending_bytes_ = 0;
+}
+
+// A large value is always alone. In base64 it might exceed limits.batch.
+void BatchWriter::send_single() {
+  const ImportRecord& record = pending_[0];
+  std::string target = kv_target(record.key) + "?" + api_.timeout_parameter();
+  if (record.ttl_ms != 0) target += "&ttl=" + std::to_string(record.ttl_ms) + "ms";
+  api_.call({.method = "PUT",
+             .target = target,
+             .headers = {{"Content-Type", "application/octet-stream"}},
+             .body = record.value});
+  pending_.erase(pending_.begin());
+  ++written_;
+}
+
+// Returns if it made progress, so that a slow cluster gets a new retry period.
+void BatchWriter::send_batch(size_t count) {
+  HttpResponse response;
+  try {
+    response = api_.call({.method = "POST",
+                          .target = "/v1/batch?" + api_.timeout_parameter(),
+                          .headers = {{"Content-Type", "application/json"}},
+                          .body = batch_body(std::span(pending_).first(count))});
+  } catch (const Failure& failure) {
+    if (failure.passes()) throw;
+    // Halving finds a size within limits.batch, or the record that the node rejects.
+    batch_records_ = count / 2;
+    return;
+  }
+  const boost::json::value document = parse_document(response.body);
+  const boost::json::array& results = array_field(document, "results");
+  if (results.size() != count) {
+    throw Failure(kFailed, "the response does not have one result per record");
+  }
+  std::vector<ImportRecord> remaining;
+  std::set<std::string> failed_keys;
+  const boost::json::value* first_error = nullptr;
+  for (size_t i = 0; i < pending_.size(); ++i) {
+    const boost::json::value* error = i < count ? member(results[i], "error") : nullptr;
+    if (first_error == nullptr) first_error = error;
+    if (error != nullptr) failed_keys.insert(pending_[i].key);
+    // A later record for a failed key is sent again, or the retry would overwrite it.
+    if (i >= count || failed_keys.contains(pending_[i].key)) {
+      remaining.push_back(std::move(pending_[i]));
+    }
+  }
+  const size_t acknowledged = pending_.size() - remaining.size();
+  written_ += acknowledged;
+  pending_ = std::move(remaining);
+  if (first_error == nullptr) return;
+  const Failure failure = failure_of_put(*first_error);
+  if (acknowledged == 0 || !failure.passes()) throw Failure(failure);
+}
+
+}  // namespace greyctl

@@ -1,0 +1,42 @@
+// Writes imported records to the cluster in batches.
+#ifndef GREY_CLI_IMPORT_BATCH_WRITER_H_
+#define GREY_CLI_IMPORT_BATCH_WRITER_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "api.h"
+#include "import/record.h"
+
+namespace greyctl {
+
+// Holds at most one batch. Retries transient errors; of two records with the same key, the later
+// one wins. add() and flush() throw Failure, after which the writer only reports its state.
+class BatchWriter {
+ public:
+  explicit BatchWriter(Api& api) : api_(api) {}
+
+  void add(ImportRecord record);
+  // Returns when the cluster has acknowledged every record.
+  void flush();
+
+  // The number of acknowledged records.
+  uint64_t written() const { return written_; }
+  // The first record that is not acknowledged, or null.
+  const ImportRecord* first_pending() const { return pending_.empty() ? nullptr : &pending_[0]; }
+
+ private:
+  void send_single();
+  void send_batch(size_t count);
+
+  Api& api_;
+  std::vector<ImportRecord> pending_;
+  size_t batch_records_ = 4000;
+  size_t pending_bytes_ = 0;
+  uint64_t written_ = 0;
+};
+
+}  // namespace greyctl
+
+#endif  // GREY_CLI_IMPORT_BATCH_WRITER_H_

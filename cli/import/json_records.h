@@ -1,0 +1,29 @@
+// The file formats of kv import.
+#ifndef GREY_CLI_IMPORT_JSON_RECORDS_H_
+#define GREY_CLI_IMPORT_JSON_RECORDS_H_
+
+#include <optional>
+#include <string_view>
+
+#include "import/record.h"
+
+namespace greyctl {
+
+enum class ImportFormat {
+  detect,
+  jsonl,   // kv export
+  scan,    // kv scan -o json
+  etcd,    // etcdctl get -w json
+  consul,  // consul kv export
+};
+
+// Null for an unknown name.
+std::optional<ImportFormat> parse_import_format(std::string_view name);
+
+// Passes each record to `sink` as soon as it is read. Throws SourceError, with a message that
+// begins with the line, at the first bad record.
+ImportNotes read_json_records(ByteSource source, ImportFormat format, const RecordSink& sink);
+
+}  // namespace greyctl
+
+#endif  // GREY_CLI_IMPORT_JSON_RECORDS_H_

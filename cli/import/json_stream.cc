@@ -1,0 +1,86 @@
+#include "import/json_stream.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "encoding.h"
+
+namespace greyctl {
+namespace {
+
+constexpr size_t kJsonReadBytes = 64 * 1024;
+constexpr size_t kLookaheadBytes = 256;
+// The largest value that a cluster can store is 43 MiB in base64, and the parser holds it twice.
+constexpr size_t kParserMemoryBytes = 192 << 20;
+constexpr char kTruncated[] = "the input ends in the middle of the JSON; is it truncated?";
+
+}  // namespace
+
+void* JsonStream::BoundedMemory::do_allocate(size_t size, size_t /*alignment*/) {
+  if (size > kParserMemoryBytes - used_) throw SourceError("the record is too large");
+  used_ += size;
+  return ::operator new(size);
+}
+
+void JsonStream::BoundedMemory::do_deallocate(void* block, size_t size, size_t /*alignment*/) {
+  used_ -= size;
+  ::operator delete(block);
+}
+
+bool JsonStream::BoundedMemory::do_is_equal(const memory_resource& other) const noexcept {
+  return this == &other;
+}
+
+JsonStream::JsonStream(ByteSource source)
+    : source_(std::move(source)), parser_(&memory_, boost::json::parse_options()) {}
+
+std::string_view JsonStream::peek() {
+  do {
+    consume(std::min(unread().find_first_not_of(" \t\r\n"), unread().size()));
+  } while (unread().size() < kLookaheadBytes && refill());
+  return unread();
+}
+
+bool JsonStream::accept(std::string_view token) {
+  if (!peek().starts_with(token)) return false;
+  consume(token.size());
+  return true;
+}
+
+void JsonStream::expect(std::string_view token) {
+  if (accept(token)) return;
+  if (at_end()) throw SourceError(kTruncated);
+  throw SourceError("expected '" + std::string(token) + "' but found '" +
+                    escape_for_display(peek().substr(0, 1)) + "'");
+}
+
+boost::json::value JsonStream::value() {
+  parser_.reset(&memory_);
+  while (!parser_.done()) {
+    if (unread().empty() && !refill()) throw SourceError(kTruncated);
+    boost::json::error_code error;
+    consume(parser_.write_some(unread().data(), unread().size(), error));
+    if (!error) continue;
+    const bool is_ascii = unread().empty() || static_cast<uint8_t>(unread()[0]) < 0x80;
+    throw SourceError("invalid JSON: " + error.message() +
+                      (is_ascii ? "" : "; the text must be UTF-8"));
+  }
+  return parser_.release();
+}
+
+bool JsonStream::refill() {
+  if (has_ended_) return false;
+  buffer_.erase(0, std::exchange(offset_, 0));
+  const size_t kept = buffer_.size();
+  buffer_.resize(kept + kJsonReadBytes);
+  buffer_.resize(kept + source_(buffer_.data() + kept, kJsonReadBytes));
+  has_ended_ = buffer_.size() == kept;
+  return !has_ended_;
+}
+
+void JsonStream::consume(size_t count) {
+  line_ += static_cast<uint64_t>(std::ranges::count(unread().substr(0, count), '\n'));
+  offset_ += count;
+}
+
+}  // namespace greyctl

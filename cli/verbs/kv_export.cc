@@ -1,0 +1,92 @@
+#include <boost/json/serialize.hpp>
+#include <functional>
+
+#include "context.h"
+#include "encoding.h"
+#include "failure.h"
+#include "json_view.h"
+#include "key_progress.h"
+#include "replaced_file.h"
+#include "terminal_json.h"
+#include "verbs/kv_range.h"
+#include "verbs/verbs.h"
+
+namespace greyctl {
+namespace {
+
+// Passes the lines of each page to `write`, and returns the number of keys.
+uint64_t export_lines(Context& context, bool shows_progress,
+                      const std::function<void(const std::string&)>& write) {
+  const std::string query = range_query(context) + "&limit=10000";
+  RangePages pages(context.api(), query, RangePages::Retries::yes);
+  KeyProgress progress(context, "Exported");
+  uint64_t count = 0;
+  while (const auto page = pages.next()) {
+    std::string lines;
+    for (const boost::json::value& item : array_field(page->document, "items")) {
+      boost::json::object record;
+      set_bytes_field(record, "key", bytes_field(item, "key"));
+      set_bytes_field(record, "value", bytes_field(item, "value"));
+      if (const boost::json::value* ttl = member(item, "ttl")) record["ttl"] = *ttl;
+      lines.append(boost::json::serialize(record)).push_back('\n');
+      ++count;
+    }
+    write(lines);
+    if (shows_progress) progress.show(count);
+  }
+  return count;
+}
+
+void export_to_stdout(Context& context) {
+  TerminalJsonBuffer escaping(context.out());
+  std::ostream terminal(&escaping);
+  std::ostream& out = context.out_is_terminal() ? terminal : context.out();
+  try {
+    export_lines(context, !context.out_is_terminal(), [&out](const std::string& lines) {
+      if (!(out << lines)) throw Failure(kFailed, "cannot write to standard output");
+    });
+  } catch (const Failure& failure) {
+    if (failure.exit_code() == kUsage) throw;
+    throw Failure(failure.exit_code(), std::string("the export is incomplete: ") + failure.what());
+  }
+}
+
+int kv_export(Context& context) {
+  const std::string path = context.flag("output").value_or("-");
+  if (path.empty()) throw Failure(kUsage, "--output must be a file, or - for standard output");
+  if (path == "-") {
+    export_to_stdout(context);
+    return kDone;
+  }
+  ReplacedFile file(path);
+  const uint64_t count =
+      export_lines(context, true, [&file](const std::string& lines) { file.write(lines); });
+  file.commit();
+  if (context.json()) {
+    context.out() << "{\"exported\":" << count << "}\n";
+  } else {
+    context.out() << "Exported " << keys_text(count) << " to " << escape_for_display(path) << '\n';
+  }
+  return kDone;
+}
+
+}  // namespace
+
+Command kv_export_command() {
+  return {.words = {"kv", "export"},
+          .arguments = "[PREFIX]",
+          .max_arguments = 1,
+          .summary = "Write keys, values and TTLs as JSON Lines",
+          .details =
+              "The export is not a point-in-time view; for that, use snapshot create. With\n"
+              "--output, FILE is replaced only when the export is complete and synced, and only\n"
+              "its owner can read it. On standard output, check the exit code.",
+          .flags = range_flags(
+              {{.name = "output", .value = "FILE", .help = "output file (default: stdout)"}}),
+          .examples = {{"greyctl kv export config/ --output config.jsonl", "export a prefix"},
+                       {"greyctl kv export | greyctl kv import --endpoint http://other:8080",
+                        "copy all keys to another cluster"}},
+          .run = kv_export};
+}
+
+}  // namespace greyctl
