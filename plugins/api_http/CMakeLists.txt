@@ -1,14 +1,16 @@
 find_package(Boost 1.81 REQUIRED COMPONENTS json url)
 grey_add_plugin(api_http ENTRY plugin.cc
   SOURCES admin_routes.cc backup_exchange.cc batch_exchange.cc body_reader.cc call.cc
-          connection_identity.cc cursor.cc key_routes.cc route_table.cc
+          connection_identity.cc count_exchange.cc cursor.cc key_routes.cc route_table.cc
           document_exchange.cc exchange.cc head_reader.cc
           http_api.cc json_body.cc json_text.cc kv_exchange.cc latency_window.cc pipeline.cc plain_request.cc preconditions.cc
+          prefix_delete_exchange.cc range_parameters.cc range_walk.cc
           range_exchange.cc request_metrics.cc request_parser.cc response.cc routes.cc session.cc
           target.cc txn_exchange.cc web_page.cc
   LIBRARIES Boost::headers Boost::json Boost::url grey::common)
 grey_add_test(api_http_test
   SOURCES backup_exchange_test.cc batch_exchange_test.cc http_api_test.cc latency_window_test.cc preconditions_test.cc
+          range_walk_test.cc
           request_metrics_test.cc request_parser_test.cc routes_test.cc session_test.cc target_test.cc
           txn_exchange_test.cc web_page_test.cc
   LIBRARIES api_http_objects grey::testkit)

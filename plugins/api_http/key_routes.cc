@@ -4,11 +4,14 @@
 
 #include "backup_exchange.h"
 #include "batch_exchange.h"
+#include "count_exchange.h"
 #include "cursor.h"
+#include "grey/common/client_identity.h"
 #include "grey/draft/kv_stale_backup.h"
 #include "grey/glue/prefix.h"
 #include "grey/glue/ref.h"
 #include "kv_exchange.h"
+#include "prefix_delete_exchange.h"
 #include "range_exchange.h"
 #include "txn_exchange.h"
 
@@ -81,12 +84,13 @@ ExchangePtr make_kv(Call& call, const KvRequest& request, Buffer value) {
 }
 
 // Combines prefix, start, end and cursor into one range.
-bool read_bounds(Call& call, RangeParameters* range) {
+bool read_bounds(Call& call, bool count_only, RangeParameters* range) {
   const auto text = [&](const char* name) {
     const std::string* value = call.target->find(name);
     return value ? *value : std::string();
   };
   const std::string prefix = text("prefix");
+  range->prefix_size = prefix.size();
   range->start = std::max(text("start"), prefix);
   range->end = behind_prefix(prefix);
   range->bounded = !range->end.empty();
@@ -97,6 +101,9 @@ bool read_bounds(Call& call, RangeParameters* range) {
        {"prefix", "start", "end", "limit", "keys_only", "reverse", "consistency"}) {
     range->fingerprint.append(text(name)).push_back('\0');
   }
+  // Appended only when used, so that plain cursors stay valid on nodes of other versions.
+  if (count_only) range->fingerprint.append("count");
+  if (!range->separator.empty()) range->fingerprint.append("separator=").append(range->separator);
   const std::string* cursor = call.target->find("cursor");
   if (!cursor) return true;
   const auto last = decode_cursor(range->fingerprint, *cursor);
@@ -104,13 +111,7 @@ bool read_bounds(Call& call, RangeParameters* range) {
     call.error = "invalid cursor; use the same parameters as for the previous page";
     return false;
   }
-  // Even a forged cursor can only narrow the range.
-  if (!range->reverse) {
-    range->start = std::max(range->start, *last + '\0');
-  } else if (!range->bounded || *last < range->end) {
-    range->end = *last;
-    range->bounded = true;
-  }
+  range->advance_past(*last);
   return true;
 }
 
@@ -118,6 +119,15 @@ ExchangePtr over_many_keys(const Call& call, ExchangePtr exchange) {
   exchange->operation = call.operation;
   exchange->access = Access::everything;
   exchange->large_answer = true;
+  return exchange;
+}
+
+// These can run for seconds, but their responses are small and must not hold up large ones.
+template <typename Walk>
+ExchangePtr make_bulk(const Call& call, const char* operation, RangeParameters range) {
+  auto exchange = std::make_shared<Walk>(call.context, call.loop, std::move(range));
+  exchange->operation = operation;
+  exchange->access = Access::everything;
   return exchange;
 }
 
@@ -155,7 +165,9 @@ ExchangePtr delete_key(Call& call) {
 
 ExchangePtr list_keys(Call& call) {
   RangeParameters range;
+  bool count_only = false;
   if (!call.read_boolean("keys_only", &range.keys_only) ||
+      !call.read_boolean("count_only", &count_only) ||
       !call.read_boolean("reverse", &range.reverse) || !call.read_consistency(&range.consistency)) {
     return bad_request(call.error);
   }
@@ -164,10 +176,43 @@ ExchangePtr list_keys(Call& call) {
     if (!limit || *limit < 1 || *limit > 10'000) return bad_request("limit must be 1 to 10000");
     range.limit = static_cast<uint32_t>(*limit);
   }
-  if (!read_bounds(call, &range)) return bad_request(call.error);
+  if (const std::string* separator = call.target->find("separator")) {
+    if (separator->empty()) return bad_request("separator must not be empty");
+    range.separator = *separator;
+  }
+  if (count_only && (call.target->find("limit") || !range.separator.empty())) {
+    return bad_request("count_only cannot be combined with limit or separator");
+  }
+  if (!read_bounds(call, count_only, &range)) return bad_request(call.error);
   range.timeout_ms = call.timeout_ms;
+  if (count_only) return make_bulk<CountExchange>(call, "count", std::move(range));
   return over_many_keys(call,
                         std::make_shared<RangeExchange>(call.context, call.loop, std::move(range)));
+}
+
+ExchangePtr delete_prefix(Call& call) {
+  if (call.request->client_id || call.request->serial) {
+    return not_implemented("a prefix delete in a session");
+  }
+  if (call.request->if_match || call.request->if_none_match) {
+    return bad_request("a prefix delete cannot use conditional headers");
+  }
+  bool all = false;
+  RangeParameters range;
+  if (!call.read_boolean("all", &all) || !read_bounds(call, false, &range)) {
+    return bad_request(call.error);
+  }
+  if (range.prefix_size == 0 && !all) {
+    return bad_request("prefix is missing or empty; to delete every key, add all=true");
+  }
+  // The service checks each key. This check keeps a client that may write only a part of the prefix
+  // from deleting that part before it is denied.
+  if (const auto denial = check_permission(call.context->caller, KvPermission::write_key,
+                                           call.operation, false, range.start)) {
+    return fixed(kv_error_response(denial->code, denial->message));
+  }
+  range.timeout_ms = call.timeout_ms;
+  return make_bulk<PrefixDeleteExchange>(call, call.operation, std::move(range));
 }
 
 ExchangePtr run_batch(Call& call) {

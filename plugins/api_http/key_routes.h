@@ -10,6 +10,7 @@ ExchangePtr get_key(Call& call);
 ExchangePtr put_key(Call& call);
 ExchangePtr delete_key(Call& call);
 ExchangePtr list_keys(Call& call);
+ExchangePtr delete_prefix(Call& call);
 ExchangePtr run_batch(Call& call);
 ExchangePtr run_txn(Call& call);
 ExchangePtr watch_keys(Call& call);

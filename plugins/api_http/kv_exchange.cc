@@ -9,8 +9,12 @@ constexpr char kValueFields[] =
     "Cache-Control: no-cache\r\n"
     "X-Content-Type-Options: nosniff\r\n";
 
-Response condition_failed() {
-  return kv_error_response(KvCode::condition_failed, "the key does not meet the condition");
+// `revision` is the key's current one, or 0 if it is missing.
+Response condition_failed(uint64_t revision) {
+  Response response =
+      kv_error_response(KvCode::condition_failed, "the key does not meet the condition");
+  if (revision != 0) response.fields = etag_field(revision);
+  return response;
 }
 
 }  // namespace
@@ -24,8 +28,11 @@ std::string age_field(uint64_t age_ms) {
 }
 
 void KvExchange::run() {
-  if (request_.operation != KvOperation::get) {
-    if (allowed.empty()) return finish(condition_failed());
+  if (request_.operation != KvOperation::get && allowed.empty()) {
+    // No key has this revision. The write is submitted only to learn the current ETag.
+    request_.condition = KvCondition::revision_is;
+    request_.revision = UINT64_MAX;
+  } else if (request_.operation != KvOperation::get) {
     set_condition(allowed, &request_);
   }
   key_buffer_ = Buffer::copy_of(key);
@@ -45,7 +52,9 @@ void KvExchange::done(const KvResponse* answer) noexcept {
     return;
   }
   Response response;
-  if (answer->code != KvCode::ok) {
+  if (answer->code == KvCode::condition_failed) {
+    response = condition_failed(answer->revision);
+  } else if (answer->code != KvCode::ok) {
     response = kv_error_response(answer->code, answer->message);
   } else if (request_.operation == KvOperation::put) {
     response.fields = etag_field(answer->revision);
@@ -58,7 +67,7 @@ void KvExchange::done(const KvResponse* answer) noexcept {
 // Conditions are for what would be sent without them: a key that is missing is just that.
 Response KvExchange::answer_of_get(const KvResponse& answer) const {
   if (answer.code != KvCode::ok) return kv_error_response(answer.code, answer.message);
-  if (!allowed.contains(answer.revision)) return condition_failed();
+  if (!allowed.contains(answer.revision)) return condition_failed(answer.revision);
   Response response;
   response.fields = etag_field(answer.revision) + kValueFields;
   if (answer.expires_ms != 0) {

@@ -1,61 +1,81 @@
 #include "range_exchange.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
 #include "cursor.h"
+#include "grey/common/base64.h"
+#include "grey/common/text.h"
 #include "json_text.h"
-#include "kv_exchange.h"
 
 namespace grey::http {
 namespace {
 
 constexpr uint64_t kMaxPageBytes = 8 << 20;
+// A read that runs into a large group is wasted after the group's first key. With a separator,
+// reads therefore start small, and grow only while they yield many entries.
+constexpr uint32_t kSmallestRead = 16;
+constexpr uint32_t kReadGrowth = 4;
 
 }  // namespace
 
-void RangeExchange::run() {
-  if (parameters_.bounded && parameters_.end <= parameters_.start) {
-    done(KvCode::ok, "", nullptr, 0, false, kAgeUnknown);  // an empty range is empty
-    return;
-  }
-  KvRangeRequest request = {};
-  request.struct_size = sizeof(request);
-  request.consistency = parameters_.consistency;
-  request.start = view_of(parameters_.start);
-  if (parameters_.bounded) request.end = view_of(parameters_.end);
-  request.limit = parameters_.limit;
-  request.reverse = parameters_.reverse ? 1 : 0;
-  request.keys_only = parameters_.keys_only ? 1 : 0;
-  request.max_bytes = kMaxPageBytes;
-  request.deadline_ns = loop_->now_ns() + parameters_.timeout_ms * 1'000'000;
-  context_->kv->submit_range(loop_, &request, this);
+void RangeExchange::start() {
+  if (range_.separator.empty()) return read_page(range_.limit, kMaxPageBytes, deadline_ns());
+  read_page(kSmallestRead, kMaxPageBytes, step_deadline_ns());
 }
 
-void RangeExchange::done(KvCode code, const char* message, const KvItem* items, uint32_t count,
-                         bool more, uint64_t age_ms) noexcept {
-  if (code != KvCode::ok) {
-    finish(kv_error_response(code, message));
-    return;
+void RangeExchange::page_read(std::span<const KvItem> items, bool more) {
+  const uint32_t entries_before = entries_;
+  const uint64_t bytes_before = bytes_;
+  for (const KvItem& item : items) {
+    if (!add(item)) return respond(true);
   }
-  boost::json::array list;
-  list.reserve(count);
-  for (uint32_t i = 0; i < count; ++i) {
-    boost::json::object item;
-    add_bytes(&item, "key", text_of(items[i].key));
-    if (!parameters_.keys_only) add_bytes(&item, "value", text_of(items[i].value));
-    item.emplace("revision", std::to_string(items[i].revision));
-    add_ttl(&item, items[i].expires_ms);
-    list.push_back(std::move(item));
+  if (!more || range_.separator.empty() || !may_continue()) return respond(more);
+  hold(bytes_ - bytes_before);
+  range_.advance_past(last_);
+  // One entry beyond the limit shows whether there is a next page.
+  const uint32_t wanted =
+      std::min(kReadGrowth * (entries_ - entries_before), range_.limit - entries_ + 1);
+  read_page(std::max(wanted, kSmallestRead), kMaxPageBytes, step_deadline_ns());
+}
+
+// After progress, the client gets a short page. A lasting failure shows on the next one.
+void RangeExchange::page_failed(KvCode code, const char* message) {
+  entries_ > 0 ? respond(true) : finish(kv_error_response(code, message));
+}
+
+bool RangeExchange::add(const KvItem& item) {
+  const std::string_view name = text_of(item.key);
+  const std::string_view group = range_.group_of(name);
+  if (!group.empty() && group == last_) return true;
+  const uint64_t size = group.empty() ? item.key.size + item.value.size : group.size();
+  if (entries_ == range_.limit || (entries_ > 0 && bytes_ + size > kMaxPageBytes)) return false;
+  ++entries_;
+  bytes_ += size;
+  last_ = group.empty() ? name : group;
+  if (group.empty()) {
+    boost::json::object fields;
+    add_bytes(&fields, "key", name);
+    if (!range_.keys_only) add_bytes(&fields, "value", text_of(item.value));
+    fields.emplace("revision", std::to_string(item.revision));
+    add_ttl(&fields, item.expires_ms);
+    items_.push_back(std::move(fields));
+  } else if (is_utf8(group)) {
+    groups_.emplace_back(last_);
+  } else {
+    binary_groups_.emplace_back(to_base64(group));
   }
+  return true;
+}
+
+void RangeExchange::respond(bool more) {
   boost::json::object document;
-  document.emplace("items", std::move(list));
-  if (more && count > 0) {
-    document.emplace("next", encode_cursor(parameters_.fingerprint, text_of(items[count - 1].key)));
-  }
-  Response response = json_response(200, boost::json::serialize(document) + "\n");
-  if (parameters_.consistency == KvConsistency::stale) response.fields += age_field(age_ms);
-  finish_read(std::move(response));
+  document.emplace("items", std::move(items_));
+  if (!range_.separator.empty()) document.emplace("prefixes", std::move(groups_));
+  if (!binary_groups_.empty()) document.emplace("prefixes_base64", std::move(binary_groups_));
+  if (more) document.emplace("next", encode_cursor(range_.fingerprint, last_));
+  finish_read(response_with_age(boost::json::serialize(document) + "\n"));
 }
 
 }  // namespace grey::http

@@ -1,36 +1,31 @@
-// GET /v1/kv: a page of keys.
+// GET /v1/kv: a page of keys. With a separator, keys below the prefix's level appear as groups.
 #ifndef GREY_PLUGINS_API_HTTP_RANGE_EXCHANGE_H_
 #define GREY_PLUGINS_API_HTTP_RANGE_EXCHANGE_H_
 
-#include "exchange.h"
+#include <boost/json/array.hpp>
+
+#include "range_walk.h"
 
 namespace grey::http {
 
-struct RangeParameters {
-  std::string start;
-  std::string end;
-  bool bounded = false;  // whether `end` counts
-  uint32_t limit = 1000;
-  bool keys_only = false;
-  bool reverse = false;
-  KvConsistency consistency = KvConsistency::linearizable;
-  std::string fingerprint;  // what a cursor of this listing is bound to
-  uint64_t timeout_ms = 5000;
-};
-
-class RangeExchange final : public Exchange, private KvRangeDone {
+class RangeExchange final : public RangeWalk {
  public:
-  RangeExchange(const ApiContext* context, Loop* loop, RangeParameters parameters)
-      : context_(context), loop_(loop), parameters_(std::move(parameters)) {}
+  using RangeWalk::RangeWalk;
 
  private:
-  void run() override;
-  void done(KvCode code, const char* message, const KvItem* items, uint32_t count, bool more,
-            uint64_t age_ms) noexcept override;
+  void start() override;
+  void page_read(std::span<const KvItem> items, bool more) override;
+  void page_failed(KvCode code, const char* message) override;
+  // False if the item belongs on the next page.
+  bool add(const KvItem& item);
+  void respond(bool more);
 
-  const ApiContext* context_;
-  Loop* loop_;
-  RangeParameters parameters_;
+  boost::json::array items_;
+  boost::json::array groups_;
+  boost::json::array binary_groups_;  // in base64
+  std::string last_;                  // the latest key or group
+  uint32_t entries_ = 0;              // keys and groups
+  uint64_t bytes_ = 0;
 };
 
 }  // namespace grey::http

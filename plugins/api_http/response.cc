@@ -104,14 +104,17 @@ const char* code_text(KvCode code) {
   return row_of(code).text;
 }
 
-std::string error_text(int status, std::string_view code, std::string_view message) {
+boost::json::object error_object(int status, std::string_view code, std::string_view message) {
   const bool retryable = status == 408 || status == 429 || status == 503 || status == 507;
   const std::string text = to_utf8(redact_secrets(message, kLongestMessage));
-  const boost::json::value document = {
-      {"error",
-       {{"code", boost::json::string_view(code.data(), code.size())},
-        {"message", boost::json::string_view(text.data(), text.size())},
-        {"retryable", retryable}}}};
+  return {{"code", boost::json::string_view(code.data(), code.size())},
+          {"message", boost::json::string_view(text.data(), text.size())},
+          {"retryable", retryable}};
+}
+
+std::string error_text(int status, std::string_view code, std::string_view message) {
+  boost::json::object document;
+  document.emplace("error", error_object(status, code, message));
   return boost::json::serialize(document);
 }
 

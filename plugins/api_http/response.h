@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_API_HTTP_RESPONSE_H_
 #define GREY_PLUGINS_API_HTTP_RESPONSE_H_
 
+#include <boost/json/object.hpp>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -28,6 +29,8 @@ struct Response {
 // {"error":{"code","message","retryable"}}, without a line break. The message may hold what a
 // client sent: it is cut where it is very long, and made UTF-8.
 std::string error_text(int status, std::string_view code, std::string_view message);
+// The value of "error" alone, for responses that have further fields.
+boost::json::object error_object(int status, std::string_view code, std::string_view message);
 Response error_response(int status, std::string_view code, std::string_view message);
 // The same for an outcome of the service.
 Response kv_error_response(KvCode code, std::string_view message);

@@ -10,7 +10,7 @@ using Needs = KvPermission;
 using Body = BodySchema;
 
 constexpr std::string_view kRangeQuery =
-    "prefix start end limit cursor keys_only reverse consistency timeout";
+    "prefix start end limit cursor keys_only count_only separator reverse consistency timeout";
 
 // The most frequent routes come first. Allow headers list the methods in this order.
 constexpr Route kRoutes[] = {
@@ -19,6 +19,8 @@ constexpr Route kRoutes[] = {
     {Method::put, "/v1/kv/{key}", Needs::write_key, "ttl timeout", Body::value, put_key, "put"},
     {Method::erase, "/v1/kv/{key}", Needs::write_key, "timeout", Body::none, delete_key, "delete"},
     {Method::get, "/v1/kv", Needs::connect, kRangeQuery, Body::none, list_keys, "range"},
+    {Method::erase, "/v1/kv", Needs::connect, "prefix all timeout", Body::none, delete_prefix,
+     "delete_prefix"},
     {Method::post, "/v1/batch", Needs::connect, "timeout", Body::batch, run_batch, "batch"},
     {Method::post, "/v1/txn", Needs::connect, "timeout", Body::batch, run_txn, "txn"},
     {Method::get, "/v1/watch", Needs::connect, kAnyQuery, Body::none, watch_keys, nullptr},

@@ -88,14 +88,29 @@ TEST_F(Routes, ConditionsReachTheService) {
   request.if_none_match = "*";
   ask(request);
   EXPECT_EQ(kv_.requests.back().condition, KvCondition::missing);
-  const size_t served = kv_.requests.size();
   request.if_match = "W/\"7\"";
-  EXPECT_EQ(ask(request).status, 412) << "it can match nothing";
+  ask(request);
+  EXPECT_EQ(kv_.requests.back().condition, KvCondition::revision_is);
+  EXPECT_EQ(kv_.requests.back().revision, UINT64_MAX) << "it can match nothing";
+  const size_t served = kv_.requests.size();
   request.if_match = "7";
   const Response response = ask(request);
   EXPECT_EQ(response.status, 400);
   EXPECT_NE(response.text.find("If-Match"), std::string::npos) << response.text;
   EXPECT_EQ(kv_.requests.size(), served);
+}
+
+TEST_F(Routes, AFailedConditionReportsTheCurrentETag) {
+  Request request;
+  request.target = "/v1/kv/k";
+  request.if_match = "\"7\"";
+  for (const Method method : {Method::get, Method::put, Method::erase}) {
+    request.method = method;
+    kv_.code = method == Method::get ? KvCode::ok : KvCode::condition_failed;
+    const Response response = ask(request);
+    EXPECT_EQ(response.status, 412);
+    EXPECT_EQ(response.fields, "ETag: \"12\"\r\n");
+  }
 }
 
 TEST_F(Routes, AReadThatBringsNothingNewIs304) {
@@ -341,7 +356,7 @@ TEST_F(Routes, BatchesAndTransactionsHaveALimit) {
 TEST_F(Routes, APathSaysWhichMethodsItTakes) {
   const std::tuple<Method, const char*, const char*> cases[] = {
       {Method::post, "/v1/kv/k", "GET, HEAD, PUT, DELETE"},
-      {Method::post, "/v1/kv", "GET, HEAD"},
+      {Method::post, "/v1/kv", "GET, HEAD, DELETE"},
       {Method::get, "/v1/batch", "POST"},
       {Method::put, "/v1/cluster/status", "GET, HEAD"},
       {Method::put, "/v1/cluster/members", "GET, HEAD, POST"},

@@ -18,9 +18,10 @@ READ = CONNECT | {"read"}
 WRITE = CONNECT | {"write"}
 READ_WRITE = READ | WRITE
 READ_ALL = READ | {"read all"}
+READ_WRITE_ALL = READ_ALL | WRITE | {"write all"}
 CLUSTER_READ = CONNECT | {"cluster read"}
 CLUSTER_WRITE = CLUSTER_READ | {"cluster write"}
-ALL_BUT_ADMIN = READ_ALL | WRITE | CLUSTER_WRITE
+ALL_BUT_ADMIN = READ_WRITE_ALL | CLUSTER_WRITE
 ADMIN = ALL_BUT_ADMIN | {"admin"}
 
 ROLES = {
@@ -30,6 +31,8 @@ ROLES = {
     "writer": (WRITE, {"write": ["app/"]}),
     "reader-writer": (READ_WRITE, {"read": ["app/"], "write": ["app/"]}),
     "reads-all": (READ_ALL, {"read": [""]}),
+    "reads-all-writes-app": (READ_ALL | WRITE, {"read": [""], "write": ["app/"]}),
+    "reads-and-writes-all": (READ_WRITE_ALL, {"read": [""], "write": [""]}),
     "monitor": (CLUSTER_READ, {"cluster": "read"}),
     "operator": (CLUSTER_WRITE, {"cluster": "write"}),
     "all-but-admin": (ALL_BUT_ADMIN, {"read": [""], "write": [""], "cluster": "write"}),
@@ -48,6 +51,12 @@ ROUTES = [
     Route("DELETE", "/v1/kv/{key}", WRITE, "/v1/kv/app/key", statuses=(204,)),
     Route("GET", "/v1/kv", READ, "/v1/kv?prefix=app/"),
     Route("GET", "/v1/kv", READ_ALL),
+    Route("GET", "/v1/kv", READ, "/v1/kv?prefix=app/&separator=/"),
+    Route("GET", "/v1/kv", READ_ALL, "/v1/kv?separator=/"),
+    Route("GET", "/v1/kv", READ, "/v1/kv?prefix=app/&count_only=true"),
+    Route("GET", "/v1/kv", READ_ALL, "/v1/kv?count_only=true"),
+    Route("DELETE", "/v1/kv", READ_WRITE, "/v1/kv?prefix=app/"),
+    Route("DELETE", "/v1/kv", READ_WRITE_ALL, "/v1/kv?prefix=&all=true"),
     Route("POST", "/v1/batch", READ, body={"ops": [{"get": {"key": "app/key"}}]}),
     Route("POST", "/v1/batch", WRITE, body={"ops": [{"put": {"key": "app/key", "value": "changed"}}]}),
     Route("POST", "/v1/batch", WRITE, body={"ops": [{"delete": {"key": "app/key"}}]}),

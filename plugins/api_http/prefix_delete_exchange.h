@@ -1,0 +1,30 @@
+// DELETE /v1/kv?prefix=P: lists a page of keys, deletes them, and repeats until the timeout.
+#ifndef GREY_PLUGINS_API_HTTP_PREFIX_DELETE_EXCHANGE_H_
+#define GREY_PLUGINS_API_HTTP_PREFIX_DELETE_EXCHANGE_H_
+
+#include "range_walk.h"
+
+namespace grey::http {
+
+class PrefixDeleteExchange final : public RangeWalk, private KvDone {
+ public:
+  using RangeWalk::RangeWalk;
+
+ private:
+  void start() override;
+  void page_read(std::span<const KvItem> items, bool more) override;
+  void page_failed(KvCode code, const char* message) override;
+  void done(const KvResponse* response) noexcept override;
+  void read_next();
+  void respond();
+
+  uint64_t deleted_ = 0;  // acknowledged deletes only
+  size_t in_flight_ = 0;
+  bool more_ = true;
+  KvCode failure_ = KvCode::ok;
+  std::string failure_message_;
+};
+
+}  // namespace grey::http
+
+#endif  // GREY_PLUGINS_API_HTTP_PREFIX_DELETE_EXCHANGE_H_

@@ -1,0 +1,63 @@
+#include "range_walk.h"
+
+#include <algorithm>
+
+#include "kv_exchange.h"
+
+namespace grey::http {
+namespace {
+
+// Without it, the step that starts just before the timeout would fail on a healthy cluster, and a
+// prefix delete would end with an unknown outcome.
+constexpr uint64_t kLeastStepNs = 2'000'000'000;
+
+}  // namespace
+
+void RangeWalk::run() {
+  deadline_ns_ = loop_->now_ns() + range_.timeout_ms * 1'000'000;
+  start();
+}
+
+void RangeWalk::read_page(uint32_t limit, uint64_t max_bytes, uint64_t deadline_ns) {
+  if (range_.empty()) return page_read({}, false);
+  KvRangeRequest request = {};
+  request.struct_size = sizeof(request);
+  request.consistency = range_.consistency;
+  request.start = view_of(range_.start);
+  if (range_.bounded) request.end = view_of(range_.end);
+  request.limit = limit;
+  request.reverse = range_.reverse ? 1 : 0;
+  request.keys_only = range_.keys_only ? 1 : 0;
+  request.max_bytes = max_bytes;
+  request.deadline_ns = deadline_ns;
+  context_->kv->submit_range(loop_, &request, this);
+}
+
+void RangeWalk::done(KvCode code, const char* message, const KvItem* items, uint32_t count,
+                     bool more, uint64_t age_ms) noexcept {
+  const uint64_t now_ns = loop_->now_ns();
+  if (age_ms_ && *age_ms_ != kAgeUnknown) *age_ms_ += (now_ns - aged_at_ns_ + 999'999) / 1'000'000;
+  aged_at_ns_ = now_ns;
+  if (code != KvCode::ok) return page_failed(code, message);
+  age_ms_ = std::max(age_ms_.value_or(0), age_ms);  // kAgeUnknown is the greatest
+  page_read({items, count}, more && count > 0);
+}
+
+bool RangeWalk::may_continue() const {
+  const uint64_t now_ns = loop_->now_ns();
+  return now_ns < deadline_ns_ && may_begin_more(now_ns);
+}
+
+uint64_t RangeWalk::step_deadline_ns() const {
+  return std::max(deadline_ns_, loop_->now_ns() + kLeastStepNs);
+}
+
+Response RangeWalk::response_with_age(std::string json) const {
+  Response response = json_response(200, std::move(json));
+  if (range_.consistency == KvConsistency::stale) {
+    response.fields += age_field(age_ms_.value_or(kAgeUnknown));
+  }
+  return response;
+}
+
+}  // namespace grey::http

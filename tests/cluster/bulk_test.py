@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+"""Requests that span shards, through both client APIs: counts, prefix deletes, listings by separator, transactions."""
+from access_fixture import AccessTest, TokenClient
+from harness import main, shard_of
+
+SHARDS = 8
+
+
+class SharedCluster(AccessTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.start_shared_cluster(3, SHARDS).enable()
+
+    def setUp(self):
+        self.clients = [node.client(60) for node in self.cluster.nodes]
+        self.client = self.clients[0]
+        for client in self.clients:
+            self.addCleanup(client.close)
+
+    def ok(self, response):
+        self.assertEqual(response.status, 200, response)
+        return response.json()
+
+    def fill(self, keys):
+        self.assertGreater(len({shard_of(key, SHARDS) for key in keys}), 1)
+        for first in range(0, len(keys), 5000):
+            batch = {"ops": [{"put": {"key": key, "value": "v"}} for key in keys[first:first + 5000]]}
+            results = self.ok(self.client.request("POST", "/v1/batch?timeout=30s", batch))["results"]
+            self.assertEqual([result for result in results if "error" in result], [])
+
+
+class Bulk(SharedCluster):
+    def pages(self, **parameters):
+        """Each page comes from the next node."""
+        pages = [self.ok(self.client.scan(**parameters))]
+        while "next" in pages[-1]:
+            pages.append(self.ok(self.clients[len(pages) % 3].scan(**parameters, cursor=pages[-1]["next"])))
+        return pages
+
+    def count(self, prefix, **parameters):
+        return sum(page["count"] for page in self.pages(prefix=prefix, count_only="true", **parameters))
+
+    def test_count_and_delete_make_progress_with_any_timeout(self):
+        self.fill([f"many/{number}" for number in range(12000)] + ["many", "many0"])
+        self.assertEqual(self.count("many/"), 12000)
+        self.assertEqual(self.count("many/", timeout="1ms"), 12000)
+        first = self.ok(self.client.request("DELETE", "/v1/kv?prefix=many/&timeout=1ms"))
+        self.assertTrue(first["more"])
+        self.assertGreater(first["deleted"], 0)
+        self.assertEqual(self.count("many/"), 12000 - first["deleted"])
+        steps = [first]
+        while steps[-1]["more"]:
+            steps.append(self.ok(self.clients[1].request("DELETE", "/v1/kv?prefix=many/&timeout=30s")))
+        self.assertEqual(sum(step["deleted"] for step in steps), 12000)
+        self.assertEqual([item["key"] for item in self.client.scan_all(prefix="many")[0]], ["many", "many0"])
+
+    def test_a_separator_lists_each_entry_once_and_in_order(self):
+        keys = [f"tree/{group}/{number}" for group in range(30) for number in range(group * 7)]
+        keys += [f"tree/{number}" for number in range(50)]
+        self.fill(keys)
+        level = sorted({key[:key.find("/", 5) + 1] or key for key in keys})
+        for limit in (1, 7, 1000):
+            for reverse in (False, True):
+                with self.subTest(limit=limit, reverse=reverse):
+                    pages = self.pages(prefix="tree/", separator="/", limit=limit, reverse=str(reverse).lower(),
+                                       timeout="30s")
+                    listed = [sorted([item["key"] for item in page["items"]] + page["prefixes"], reverse=reverse)
+                              for page in pages]
+                    ordered = sorted(level, reverse=reverse)
+                    self.assertEqual(listed, [ordered[at:at + limit] for at in range(0, len(ordered), limit)])
+
+    def test_a_delete_needs_write_permission_for_the_whole_prefix(self):
+        self.fill([f"team/{part}/{number}" for part in ("own", "other") for number in range(5)])
+        secret = self.cluster.create_identity("part", read=["team/"], write=["team/own/"])
+        with TokenClient(self.cluster.nodes[1], secret) as client:
+            self.assertEqual(client.request("DELETE", "/v1/kv?prefix=team/").status, 403)
+            self.assertEqual(self.count("team/"), 10)
+            self.assertEqual(self.ok(client.request("DELETE", "/v1/kv?prefix=team/own/")),
+                             {"deleted": 5, "more": False})
+
+    def test_a_delete_that_hits_the_rate_limit_reports_its_progress(self):
+        self.fill([f"limited/{number}" for number in range(1000)])
+        secret = self.cluster.create_identity("limited", read=["limited/"], write=["limited/"], rate=20)
+        with TokenClient(self.cluster.nodes[0], secret) as client:
+            response = client.request("DELETE", "/v1/kv?prefix=limited/")
+        self.assertEqual((response.status, response.json()["more"]), (429, True), response)
+        self.assertGreater(response.json()["deleted"], 0)
+        self.assertEqual(self.count("limited/"), 1000 - response.json()["deleted"])
+
+    def test_a_failed_condition_reports_the_current_etag(self):
+        etag = self.client.put("conditional", "v").etag
+        for client in self.clients:
+            for response in (client.put("conditional", "w", headers={"If-None-Match": "*"}),
+                             client.put("conditional", "w", headers={"If-Match": '"foreign"'}),
+                             client.delete("conditional", headers={"If-Match": '"999999999"'}),
+                             client.request("GET", "/v1/kv/conditional", headers={"If-Match": '"999999999"'})):
+                self.assertEqual((response.status, response.etag), (412, etag), response)
+            missing = client.put("missing", "w", headers={"If-Match": "*"})
+            self.assertEqual((missing.status, missing.etag), (412, None))
+
+
+if __name__ == "__main__":
+    main()
