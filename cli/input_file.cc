@@ -31,7 +31,7 @@ size_t InputFile::read(char* into, size_t size) {
 
 std::string InputFile::read_all() {
   std::string bytes;
-  char piece[16 * 1024];
+  char piece[16 << 10];
   while (const size_t count = read(piece, sizeof piece)) bytes.append(piece, count);
   return bytes;
 }

@@ -13,7 +13,7 @@
 namespace greyctl {
 namespace {
 
-constexpr size_t kBatchBytes = 512 * 1024;  // Of keys and values.
+constexpr size_t kBatchBytes = 512 << 10;  // Of keys and values.
 
 // Always base64: JSON escapes could make a value six times as long.
 std::string batch_body(std::span<const ImportRecord> records) {

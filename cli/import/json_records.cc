@@ -129,6 +129,7 @@ class RecordReader {
     if (format_ == ImportFormat::etcd && !has_values_) {
       warn(records_, "no record has a value, as with etcdctl --keys-only; keys with empty values");
     }
+    if (records_ == 0) notes.warnings.emplace_back("the input has no records");
     if (is_partial_) notes.warnings.emplace_back("the input is only one page of a longer listing");
     return notes;
   }

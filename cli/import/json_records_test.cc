@@ -42,7 +42,7 @@ TEST(JsonRecords, ReadsJsonLines) {
                      "\r\n\r\n\xEF\xBB\xBF"
                      R"({"value_base64":"gA==","key_base64":"/w==","revision":"7","ttl":null})"),
             "a=+90000|\xFF=\x80|");
-  EXPECT_EQ(imported(" \n"), "");
+  EXPECT_EQ(imported(" \n"), "the input has no records|");
 }
 
 TEST(JsonRecords, ReportsTheLineOfABadRecord) {
@@ -72,7 +72,7 @@ TEST(JsonRecords, ReadsEtcdOutput) {
                        R"({"key":"YQ==","version":1,"value":"/w==","lease":7587},{"key":"Yg=="}],)"
                        R"("more":true,"count":3})"),
               testing::MatchesRegex("a=.\\|b=\\|.*lease.*: 1\\|.*one page.*\\|"));
-  EXPECT_EQ(imported(R"({"header":{}})"), "");
+  EXPECT_EQ(imported(R"({"header":{}})"), "the input has no records|");
   EXPECT_THAT(imported(R"({"count":1,"kvs":[{"key":"YQ=="}]})"), testing::HasSubstr("--keys-only"));
   EXPECT_THAT(imported(R"({"header":{},"kvs":[{"key":"YQ==","value":"MQ=="})"),
               testing::StartsWith("a=1|line 1: the input ends in the middle"));

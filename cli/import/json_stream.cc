@@ -8,7 +8,7 @@
 namespace greyctl {
 namespace {
 
-constexpr size_t kJsonReadBytes = 64 * 1024;
+constexpr size_t kJsonReadBytes = 64 << 10;
 constexpr size_t kLookaheadBytes = 256;
 // The largest value that a cluster can store is 43 MiB in base64, and the parser holds it twice.
 constexpr size_t kParserMemoryBytes = 192 << 20;

@@ -6,8 +6,8 @@
 namespace greyctl {
 namespace {
 
-constexpr size_t kRespReadBytes = 64 * 1024;
-constexpr size_t kLongestRespLine = 64 * 1024;
+constexpr size_t kRespReadBytes = 64 << 10;
+constexpr size_t kLongestRespLine = 64 << 10;
 constexpr int64_t kLongestRespString = 32 << 20;  // The upper bound of limits.value.
 constexpr char kNotResp[] = "the server does not speak the Redis protocol";
 
