@@ -10,12 +10,17 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           shard/applied_clock.cc shard/apply_batch.cc shard/command_handlers.cc shard/due_scan.cc
           shard/keyspace.cc shard/sessions.cc shard/state_machine.cc shard/txn_handler.cc
           shard/txn.cc shard/value_record.cc
+          shard/applied_txns.cc shard/key_claims.cc shard/txn_evaluation.cc shard/txn_records.cc
+          shard/txn_steps.cc shard/txn_table.cc
           request/forward_message.cc request/group_end.cc request/group_route.cc request/group_write.cc
           request/key_gate.cc request/operation.cc request/range.cc request/report.cc request/router.cc
           request/router_forward.cc request/scan_page.cc request/served_clock.cc request/time_keeper.cc
           request/corruption_marks.cc request/engine_flusher.cc request/replica_health.cc
           request/local_reader.cc request/request_counters.cc request/shard_replica.cc
-          request/txn_job.cc request/write_gate.cc request/write_order.cc
+          request/write_gate.cc request/write_order.cc
+          request/internal_calls.cc request/lock_keeper.cc request/lock_queue.cc request/lock_settler.cc
+          request/txn_read.cc request/txn_resolver.cc request/txn_shared.cc
+          txn/atomic_read.cc txn/coordinator.cc txn/txn_draft.cc txn/txn_job.cc txn/txn_plan.cc
           control/control.cc control/control_query.cc control/control_reader.cc control/control_writer.cc
           control/control_group.cc control/gossip_keys.cc control/keeper.cc control/keepers.cc control/levels.cc
           control/membership.cc control/next_target.cc control/quorum_check.cc
@@ -25,7 +30,7 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           backup/replica_checks.cc backup/verification.cc backup/view_digest.cc
           backup/replica_inspector.cc backup/salvage_view.cc backup/shard_comparison.cc backup/view_export.cc
           backup/overlay_storage.cc backup/overlay_view.cc backup/stale_message.cc backup/stale_survey.cc
-          backup/stale_views.cc backup/tail_replay.cc
+          backup/open_txns.cc backup/stale_views.cc backup/tail_replay.cc
           backup/restore.cc backup/restored_file.cc backup/view_message.cc backup/view_page.cc
           cluster/admissions.cc cluster/expulsion.cc cluster/introductions.cc cluster/member_search.cc
           cluster/wiped_members.cc cluster/cluster_view.cc cluster/departure.cc cluster/documents.cc
@@ -50,7 +55,7 @@ grey_add_test(service_kv_test
           runtime/peer_rpc_test.cc
           shard/command_test.cc shard/session_names_test.cc shard/session_table_test.cc
           shard/state_machine_sessions_test.cc shard/state_machine_test.cc shard/state_machine_time_test.cc
-          shard/txn_test.cc
+          shard/txn_protocol_test.cc shard/txn_test.cc request/lock_queue_test.cc
           shard/value_record_test.cc
           request/forward_message_test.cc request/key_gate_test.cc request/operation_test.cc request/range_test.cc
           request/replay_gate_test.cc request/report_test.cc request/scan_page_test.cc request/write_gate_test.cc
@@ -65,7 +70,7 @@ grey_add_test(service_kv_test
           backup/stale_backup_test.cc
           backup/gap_search_test.cc backup/shard_comparison_test.cc
           service_backup_test.cc service_sessions_test.cc service_silence_test.cc service_stale_test.cc service_test.cc service_time_test.cc
-          service_order_test.cc service_transfer_test.cc service_txn_test.cc
+          service_cross_shard_test.cc service_order_test.cc service_transfer_test.cc service_txn_test.cc
   LIBRARIES service_kv_objects storage_memory_objects grey::testkit)
 if(GREY_BUILD_TESTS)  # the fixture abandons the memory of the nodes that it kills
   set_tests_properties(service_kv_test PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)

@@ -168,6 +168,11 @@ void KvPlugin::make_instruments() {
   const auto make = [meter](MetricKind kind, const char* name, const char* help) {
     return Ref<Instrument>::adopt(meter->instrument(kind, name, help, "", nullptr, 0));
   };
+  shared_.txns.start(host());
+  shared_.txns.report_partial = [this](const PartialTxn& txn) {
+    log_line(host(), LogLevel::warning, "transaction ", txn.id.text(), " in ",
+             group_name(txn.group), " was open during a recovery and may be partial");
+  };
   used_bytes_ = make(MetricKind::gauge, "grey_storage_used_bytes",
                      "Bytes that the storage engine uses on disk.");
   shared_.forwarded = make(MetricKind::counter, "grey_kv_forwarded_total",

@@ -74,7 +74,7 @@ TEST_F(TxnServiceTest, WhatCannotBeDoneWritesNothing) {
   make(3);
   TxnAnswer answer = create(1, "a", "b");
   EXPECT_EQ(answer.code, KvCode::not_implemented);
-  EXPECT_NE(answer.message.find("cross-shard"), std::string::npos) << answer.message;
+  EXPECT_NE(answer.message.find("cluster finalize"), std::string::npos) << answer.message;
   EXPECT_EQ(create(1, "{x}a", "").code, KvCode::bad_request);
   EXPECT_EQ(get(1, "a").code, KvCode::not_found);
   decree.lead_all(10, 0);

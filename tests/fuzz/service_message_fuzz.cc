@@ -2,6 +2,7 @@
 // a genesis file: decoders refuse it or read it, within its bounds.
 #include <cstdlib>
 
+#include "backup/open_txns.h"
 #include "backup/stale_message.h"
 #include "backup/view_message.h"
 #include "cluster/genesis_message.h"
@@ -9,11 +10,13 @@
 #include "request/forward_message.h"
 #include "request/report.h"
 #include "request/scan_page.h"
+#include "request/txn_read.h"
 #include "shard/command.h"
 #include "shard/fence.h"
 #include "shard/session_names.h"
 #include "shard/session_table.h"
 #include "shard/snapshot.h"
+#include "shard/txn_table.h"
 #include "shard/value_record.h"
 
 namespace {
@@ -94,10 +97,37 @@ void decode_stored(ByteView input) {
   (void)decode_genesis_record(input, &genesis);
 }
 
+void decode_transactions(ByteView input) {
+  TxnPart part;
+  if (decode_program(input, &part)) {
+    for (const KeyClaim& claim : claims_of(part.program)) touch(view_of(claim.key));
+    (void)stamped(Buffer::copy_of(input), 1);
+  }
+  TxnList list;
+  if (decode_txn_list(input, &list).ok() && encode_txn_list(list).text() != text_of(input)) {
+    std::abort();
+  }
+  TxnReply reply;
+  if (decode_txn_reply(input, &reply)) {
+    for (const TxnOutcome& outcome : reply.outcomes[1]) touch(outcome.value);
+  }
+  TxnReadRequest read;
+  (void)decode_txn_read(input, &read);
+  TxnTable table;
+  if (table.add_lock({}, string_of(input)).ok()) table.erase_lock({});
+  Decision decision;
+  (void)decode_decision(input, &decision);
+  Floor floor;
+  (void)decode_floor(input, &floor);
+  OpenTxns open;
+  if (open.add(1, input)) (void)open.maybe_partial();
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   decode_messages({data, size});
   decode_stored({data, size});
+  decode_transactions({data, size});
   return 0;
 }

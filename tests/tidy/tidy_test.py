@@ -17,7 +17,7 @@ SDK = re.compile(r"^grey/")
 # Within a plugin, where its README says so: what stands below does not know what stands above.
 LAYERS = {
     "plugins/consensus_raft": ["core", "log", "driver", "upkeep"],
-    "plugins/service_kv": ["layout", "runtime", "shard", "request", "control", "backup", "cluster", "upkeep",
+    "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "control", "backup", "cluster", "upkeep",
                            "recovery", "access"],
 }
 

@@ -91,7 +91,7 @@ bool Authorizer::allow_txn(const KvTxnRequest& request) {
   for (const KvCompare& compare : std::span(request.compares, request.compare_count)) {
     const std::string_view key = text_of(compare.key);
     // A writer learns existence and revision from any conditional write.
-    if (compare.kind != KvCompareKind::value_is && principal_.may(KvPermission::write_key, key))
+    if (compare.kind < KvCompareKind::value_is && principal_.may(KvPermission::write_key, key))
       continue;
     if (!allow(KvPermission::read_key, "txn", key)) return false;
   }

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "request/range.h"
-#include "request/txn_job.h"
+#include "txn/txn_job.h"
 
 namespace grey::kv {
 namespace {
@@ -116,17 +116,29 @@ void serve_range(ClientContext* client, const KvRangeRequest& request, KvRangeDo
   });
 }
 
-void serve_txn(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done) {
+void serve_txn(ClientContext* client, const KvTxnRequest& request, const KvTxnOptions& options,
+               KvTransactionDone* done) {
   const auto has_permission = [&request](Authorizer& authorizer) {
     return authorizer.allow_txn(request);
   };
   if (admit(client, OperationKind::txn, false, has_permission)) {
-    return TxnJob::start(client->service->shared, client->router(), client->loop, request, done);
+    return TxnJob::start(client->service->shared, client->router(), request, options, done);
   }
   post(client->loop, [denial = client->denial(), done] {
-    done->done(denial.code, denial.message.c_str(), 0, nullptr, 0);
+    deliver_txn_answer({denial.code, denial.message.c_str()}, done);
   });
 }
+
+// Passes a response to a caller of grey.kv_txn/1. Deletes itself.
+struct FirstVersionDone final : KvTransactionDone {
+  explicit FirstVersionDone(KvTxnDone* target) : caller(target) {}
+  void done(const KvTxnResponse* response) noexcept override {
+    const std::unique_ptr<FirstVersionDone> self(this);
+    caller->done(response->code, response->message, response->held, response->results,
+                 response->result_count);
+  }
+  KvTxnDone* caller;
+};
 
 }  // namespace
 
@@ -148,11 +160,16 @@ void submit_range_request(ClientContext* client, const KvRangeRequest& request, 
 }
 
 void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done) {
-  if (!must_wait(*client, false)) return serve_txn(client, request, done);
+  submit_txn_request(client, request, {}, new FirstVersionDone(done));
+}
+
+void submit_txn_request(ClientContext* client, const KvTxnRequest& request,
+                        const KvTxnOptions& options, KvTransactionDone* done) {
+  if (!must_wait(*client, false)) return serve_txn(client, request, options, done);
   auto copy = std::make_shared<TxnRequestCopy>(request);
   copy->request.deadline_ns = deadline_of(*client, request.deadline_ns);
   client->hold(copy->request.deadline_ns,
-               [client, copy, done] { serve_txn(client, copy->request, done); });
+               [client, copy, options, done] { serve_txn(client, copy->request, options, done); });
 }
 
 }  // namespace grey::kv

@@ -3,14 +3,16 @@
 #define GREY_SERVICE_KV_KEY_REQUESTS_H_
 
 #include "access/client_context.h"
-#include "grey/draft/kv_txn.h"
+#include "grey/draft/kv_transactions.h"
 
 namespace grey::kv {
 
-// As the methods of KvService and KvTxns.
+// As the methods of KvService, KvTxns and KvTransactions.
 void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done);
 void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done);
 void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done);
+void submit_txn_request(ClientContext* client, const KvTxnRequest& request,
+                        const KvTxnOptions& options, KvTransactionDone* done);
 
 }  // namespace grey::kv
 

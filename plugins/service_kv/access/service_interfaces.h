@@ -25,6 +25,7 @@ class ServiceInterfaces {
   ServiceInterfaces(Object* owner, ClientSource* source)
       : service_(owner, source),
         txns_(owner, source),
+        transactions_(owner, source),
         backups_(owner, source),
         stale_(owner, source) {}
 
@@ -32,6 +33,7 @@ class ServiceInterfaces {
   Object* find(const char* interface_id) {
     if (std::strcmp(interface_id, KvService::kInterfaceId) == 0) return &service_;
     if (std::strcmp(interface_id, KvTxns::kInterfaceId) == 0) return &txns_;
+    if (std::strcmp(interface_id, KvTransactions::kInterfaceId) == 0) return &transactions_;
     if (std::strcmp(interface_id, KvBackups::kInterfaceId) == 0) return &backups_;
     return std::strcmp(interface_id, KvStaleBackups::kInterfaceId) == 0 ? &stale_ : nullptr;
   }
@@ -75,6 +77,14 @@ class ServiceInterfaces {
     }
   };
 
+  struct Transactions final : Face<KvTransactions> {
+    using Face::Face;
+    void submit(Loop* loop, const KvTxnRequest* request, const KvTxnOptions* options,
+                KvTransactionDone* done) noexcept override {
+      submit_txn_request(client(loop), *request, options ? *options : KvTxnOptions{}, done);
+    }
+  };
+
   template <typename Interface, KvConsistency kConsistency>
   struct Opener final : Face<Interface> {
     using Face<Interface>::Face;
@@ -85,6 +95,7 @@ class ServiceInterfaces {
 
   Keys service_;
   Txns txns_;
+  Transactions transactions_;
   Opener<KvBackups, KvConsistency::linearizable> backups_;
   Opener<KvStaleBackups, KvConsistency::stale> stale_;
 };

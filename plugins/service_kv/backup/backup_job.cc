@@ -25,6 +25,13 @@ constexpr uint64_t kGiveUpNs = 15'000'000'000;
 // A longer wait for a retry means that the client was not reading, which does not count.
 constexpr uint64_t kRetryGapNs = 500'000'000;
 
+Identity identity_of_node(Host* host) {
+  Identity identity{};
+  identity.struct_size = sizeof(identity);
+  host->identity(&identity);
+  return identity;
+}
+
 }  // namespace
 
 BackupJob::BackupJob(Host* host, Router* router, PeerRpc* rpc, BackupHost* backups,
@@ -86,7 +93,7 @@ void BackupJob::cut_made(const CutResult& cut) {
   heading.held_us = held_before_us_ + cut.held_us;
   log_line(host_, LogLevel::info, "backup started; writes were paused for ", heading.held_us,
            " us");
-  begin_file(std::move(heading));
+  begin_reading(std::move(heading));
 }
 
 void BackupJob::survey() {
@@ -105,18 +112,46 @@ void BackupJob::survey() {
   heading.highest_index = plan.highest_revision;
   heading.stale = std::move(plan.staleness);
   log_line(host_, LogLevel::info, "stale backup started");
-  begin_file(std::move(heading));
+  begin_reading(std::move(heading));
 }
 
 void BackupJob::offered(uint32_t node, const StaleOffer& offer) {
   if (survey_ && offer.backup == fence_) survey_->offered(node, offer, host_->loop(0)->now_ns());
 }
 
-void BackupJob::begin_file(backup::Heading heading) {
+void BackupJob::begin_reading(backup::Heading heading) {
   reading_ = true;
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host_->identity(&identity);
+  for (Shard& shard : shards_) {
+    // This node's replica first, since that costs no network.
+    const auto own = std::ranges::find(shard.nodes, topology_->own_number);
+    if (own != shard.nodes.end()) std::rotate(shard.nodes.begin(), own, own + 1);
+    shard.listed = heading.stale && shard.nodes.empty();
+  }
+  // Every data directory has the level before any node uses it. The control state here may lag.
+  if (identity_of_node(host_).level < kTxnLevel || std::ranges::all_of(shards_, &Shard::listed)) {
+    return begin_file(std::move(heading));
+  }
+  pending_heading_ = std::move(heading);
+  ask_more();
+}
+
+void BackupJob::listed(uint32_t shard, const ViewPage& page) {
+  if (!txns_.add(group_of_shard(shard), view_of(page.part))) {
+    return failed(shard, ViewPageStatus::failed);
+  }
+  shards_[shard].listed = true;
+  shards_[shard].failing_since_ns = 0;
+  if (!pending_heading_ || !std::ranges::all_of(shards_, &Shard::listed)) return;
+  backup::Heading heading = std::move(*pending_heading_);
+  pending_heading_.reset();
+  if (const size_t count = heading.stale ? txns_.maybe_partial().size() : 0; count != 0) {
+    log_line(host_, LogLevel::warning, count, " transactions may be partial in the stale backup");
+  }
+  begin_file(std::move(heading));
+}
+
+void BackupJob::begin_file(backup::Heading heading) {
+  const Identity identity = identity_of_node(host_);
   const ClusterSettings& settings = topology_->record.settings;
   heading.id = fence_;
   heading.cluster_id = topology_->record.cluster_id;
@@ -129,11 +164,7 @@ void BackupJob::begin_file(backup::Heading heading) {
   heading.access_rules = backups_->access_rules();
   put(writer_.begin(heading));
   for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
-    // This node's replica first, since that costs no network.
-    std::vector<uint32_t>& nodes = shards_[shard].nodes;
-    const auto own = std::find(nodes.begin(), nodes.end(), topology_->own_number);
-    if (own != nodes.end()) std::rotate(nodes.begin(), own, own + 1);
-    if (heading.stale && nodes.empty()) finish_shard(shard);
+    if (heading.stale && shards_[shard].nodes.empty()) finish_shard(shard);
   }
   ask_more();
 }
@@ -167,7 +198,8 @@ void BackupJob::ask_more() {
   for (uint32_t shard = first_open_; shard < shards_.size(); ++shard) {
     if (asked_ + ready_.size() >= kPartsAhead) return;
     const Shard& each = shards_[shard];
-    if (!each.done && !each.call && each.not_before_ns <= now_ns) ask(shard);
+    const bool wanted = pending_heading_ ? !each.listed : !each.done;
+    if (wanted && !each.call && each.not_before_ns <= now_ns) ask(shard);
     if (over_) return;
   }
 }
@@ -179,7 +211,9 @@ void BackupJob::ask(uint32_t shard) {
     each.failing_since_ns += now_ns - each.failed_ns - kRetryGapNs;
   }
   const auto encode = [&](uint64_t id) {
-    return encode_view_page_request({id, fence_, group_of_shard(shard), each.after});
+    const uint32_t group = group_of_shard(shard);
+    return encode_view_page_request(
+        {id, fence_, group, each.after, pending_heading_.has_value(), txns_.committed_in(group)});
   };
   const auto replied = [this, shard](ByteView reply) {
     uint64_t id = 0;
@@ -201,7 +235,7 @@ void BackupJob::page(uint32_t shard, ViewPage page) {
   shards_[shard].call = nullptr;
   --asked_;
   if (page.status == ViewPageStatus::ok) {
-    take(shard, std::move(page));
+    pending_heading_ ? listed(shard, page) : take(shard, std::move(page));
   } else {
     failed(shard, page.status);
   }

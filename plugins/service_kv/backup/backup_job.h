@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "backup/cut.h"
+#include "backup/open_txns.h"
 #include "backup/stale_survey.h"
 #include "backup/view_message.h"
 #include "grey/backup/writer.h"
@@ -61,12 +62,15 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
     uint64_t failing_since_ns = 0;  // 0: it is not
     uint64_t failed_ns = 0;         // most recently
     uint64_t not_before_ns = 0;
+    bool listed = false;  // its open transactions are known
     bool done = false;
   };
 
   void make_cut();
   void cut_made(const CutResult& cut);
   void survey();
+  void begin_reading(backup::Heading heading);
+  void listed(uint32_t shard, const ViewPage& page);
   void begin_file(backup::Heading heading);
   void ask_more();
   void ask(uint32_t shard);
@@ -86,6 +90,9 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   Ended ended_;
   FenceId fence_{};
   std::optional<StaleSurvey> survey_;  // of a stale backup
+  // Set while the open transactions are listed, which precedes the file.
+  std::optional<backup::Heading> pending_heading_;
+  OpenTxns txns_;
   backup::Writer writer_;
   std::vector<Shard> shards_;
   uint32_t first_open_ = 0;  // all shards before it are done

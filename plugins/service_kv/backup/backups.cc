@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "backup/open_txns.h"
 #include "backup/restored_file.h"
 #include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
@@ -171,11 +172,13 @@ void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> d
     if (health->state() == RebuildState::rebuilding || (health->outvoted() && !kept->stale)) {
       return answer({ViewPageStatus::failed, false, {}, {}});
     }
-    read_view_page(host_, home, *kept, shard_of_group(wanted.group), wanted.after,
-                   [health, view = *kept, answer](ViewPage page) {
-                     if (health->is_current(view)) health->report(page.fault);
-                     answer(std::move(page));
-                   });
+    const auto read = [health, view = *kept, answer](ViewPage page) {
+      if (health->is_current(view)) health->report(page.fault);
+      answer(std::move(page));
+    };
+    if (wanted.lists_txns) return list_open_txns(home, *kept, read);
+    read_resolved_page(host_, home, *kept, shard_of_group(wanted.group), wanted.after,
+                       wanted.committed, read);
   });
 }
 

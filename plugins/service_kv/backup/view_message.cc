@@ -4,6 +4,7 @@
 
 #include "grey/glue/wire.h"
 #include "layout/message.h"
+#include "shard/txn_steps.h"
 
 namespace grey::kv {
 namespace {
@@ -34,6 +35,9 @@ std::string encode_request(MessageType type, const ViewPageRequest& request) {
   writer.raw(bytes_of(request.fence));
   writer.number(request.group);
   writer.text(request.after);
+  if (!request.lists_txns && request.committed.empty()) return out;
+  writer.number(static_cast<uint8_t>(request.lists_txns));
+  write_resolutions(request.committed, &writer);
   return out;
 }
 
@@ -43,6 +47,10 @@ bool decode_request(MessageType type, ByteView message, ViewPageRequest* out) {
   read_fence(&reader, &out->fence);
   out->group = reader.number<uint32_t>();
   out->after = std::string(reader.text());
+  if (reader.remaining() != 0) {
+    out->lists_txns = reader.number<uint8_t>() != 0;
+    out->committed = read_resolutions(&reader);
+  }
   return reader.done();
 }
 

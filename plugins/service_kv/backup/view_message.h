@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "backup/inspection.h"
 #include "backup/view_page.h"
 #include "shard/fence.h"
+#include "shard/txn_id.h"
 
 namespace grey::kv {
 
@@ -16,6 +18,9 @@ struct ViewPageRequest {
   FenceId fence{};
   uint32_t group = 0;
   std::string after;  // engine key
+  // From feature level 3; see open_txns.h.
+  bool lists_txns = false;
+  std::vector<Resolution> committed = {};
 };
 std::string encode_view_page_request(const ViewPageRequest& request);
 bool decode_view_page_request(ByteView message, ViewPageRequest* out);

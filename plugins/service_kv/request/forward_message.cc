@@ -93,7 +93,7 @@ bool decode_forward_requests(ByteView message, uint32_t* reply_route,
     const uint8_t consistency = reader.number<uint8_t>();
     request.remaining_ns = reader.number<uint64_t>();
     request.payload = reader.bytes();
-    if (kind > static_cast<uint8_t>(OperationKind::txn) || consistency > 1) return false;
+    if (kind > static_cast<uint8_t>(OperationKind::decisions) || consistency > 1) return false;
     request.kind = static_cast<OperationKind>(kind);
     request.consistency = static_cast<KvConsistency>(consistency);
     if (reader.ok()) out->push_back(request);
@@ -117,12 +117,11 @@ bool decode_forward_replies(ByteView message, std::vector<ForwardedReply>* out) 
     reply.expires_ms = reader.number<uint64_t>();
     reply.age_ms = reader.number<uint64_t>();
     reply.value = reader.bytes();
-    if (outcome > static_cast<uint8_t>(ForwardOutcome::rejected) ||
-        code > static_cast<uint8_t>(KvCode::internal)) {
-      return false;
-    }
-    reply.outcome = static_cast<ForwardOutcome>(outcome);
     reply.code = static_cast<KvCode>(code);
+    const bool known_code =
+        reply.code <= KvCode::internal || reply.code == kKeyLocked || reply.code == kLockUndecided;
+    if (outcome > static_cast<uint8_t>(ForwardOutcome::rejected) || !known_code) return false;
+    reply.outcome = static_cast<ForwardOutcome>(outcome);
     if (reader.ok()) out->push_back(reply);
   }
   return reader.done();

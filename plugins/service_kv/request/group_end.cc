@@ -14,6 +14,7 @@ bool is_final(KvCode code) {
 
 void GroupRoute::proposal_resolved(Operation* operation, ProposalOutcome outcome,
                                    Status why) noexcept {
+  replica_.lock_queue().leave(operation);
   if (operation->abandoned) {
     unlink(operation);
     delete operation;
@@ -24,6 +25,10 @@ void GroupRoute::proposal_resolved(Operation* operation, ProposalOutcome outcome
   order_.attempt_ended(*operation);
   switch (outcome) {
     case ProposalOutcome::committed:
+      // Behind a lock that an earlier leader proposed. A coordinator restarts its own steps.
+      if (operation->code == kKeyLocked && operation->kind != OperationKind::txn_step) {
+        return ended(operation, Ending::not_taken);
+      }
       return complete(operation, operation->code);
     case ProposalOutcome::unknown:
       return ended(operation, Ending::silence);
@@ -120,6 +125,7 @@ void GroupRoute::turn_away(Operation* operation, bool no_quorum) {
 }
 
 void GroupRoute::complete(Operation* operation, KvCode code) {
+  replica_.lock_queue().leave(operation);
   conclude(operation, code);
   order_.remove(*operation, operation->code);
   unlink(operation);
@@ -135,6 +141,14 @@ void GroupRoute::conclude(Operation* operation, KvCode code) {
   if (unknown) operation->message = "";
   if (operation->is_write() && operation->code == KvCode::bad_request) {
     operation->message = "another write already used this session serial; nothing was written";
+  }
+  if (operation->from_node != 0) return;
+  if (operation->code == kKeyLocked && operation->kind != OperationKind::txn_step) {
+    operation->code = KvCode::busy;
+    operation->message = kLockedMessage;
+  } else if (operation->code == kLockUndecided) {
+    operation->code = KvCode::no_quorum;
+    operation->message = host_->undecided_message(std::exchange(operation->revision, 0));
   }
 }
 

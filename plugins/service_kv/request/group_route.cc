@@ -37,7 +37,7 @@ void GroupRoute::start(Operation* operation) {
   const bool in_turn = order_.add(operation);
   if (stopping_) {
     ended(operation, Ending::service_stops);
-  } else if (operation->is_write() && is_held(*operation)) {
+  } else if (operation->is_write() && is_held()) {
     wait(operation);
     host_->attend(this);  // the hold may be over
   } else if (!in_turn || !dispatch(operation)) {
@@ -46,6 +46,7 @@ void GroupRoute::start(Operation* operation) {
 }
 
 bool GroupRoute::dispatch(Operation* operation) {
+  replica_.lock_queue().leave(operation);
   if (operation->from_node != 0) return serve_remote(operation);
   // Nobody waits for it any more: the tick ends it. A write must not be done long after its time.
   if (operation->deadline_ns <= host_->loop()->now_ns()) return false;
@@ -152,6 +153,11 @@ void GroupRoute::confirm(Operation* operation) {
   replica_.group()->read_index(timeout_ns, operation);
 }
 
+void GroupRoute::confirm_again(Operation* operation) {
+  if (stopping_) return ended(operation, Ending::service_stops);
+  if (!dispatch(operation)) wait(operation);
+}
+
 void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, const Buffer& value) {
   order_.attempt_ended(*operation);
   if (reply.outcome == ForwardOutcome::done) {
@@ -239,8 +245,7 @@ void GroupRoute::retry(Operation* operation) {
 void GroupRoute::pump() {
   if (stopping_) return;
   refresh();
-  if (TimeKeeper* keeper = replica_.time_keeper())
-    keeper->lead(replica_.leads() ? status().term : 0);
+  replica_.update_keepers();
   replica_.gate().expire(status(), host_->loop()->now_ns());
   std::deque<Operation*> reads;
   reads.swap(waiting_reads_);

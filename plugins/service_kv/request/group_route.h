@@ -78,13 +78,12 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   bool propose(Operation* operation);
   bool wait_for_clock(Operation* operation);
   void set_fence(Operation* operation);
-  bool is_held(const Operation& operation) {
-    return !replica_.gate().empty() && replica_.gate().blocks(text_of(operation.key));
-  }
+  bool is_held() { return !replica_.gate().empty(); }
   bool end_hold(Operation* operation);
   void released(Operation* operation);
   bool write_here(Operation* operation);
   void confirm(Operation* operation);
+  void confirm_again(Operation* operation) override;
   void wait(Operation* operation) override;
   void unwait(Operation* operation);
   void retry(Operation* operation) override;
@@ -131,7 +130,7 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   Operation* last_ = nullptr;
   uint64_t next_sequence_ = 1;
   std::deque<Operation*> waiting_reads_;
-  // In order of sequence. Those of other nodes wait only for a hold or for the shard's clock.
+  // In order of sequence. Those of other nodes wait only for a hold, a lock or the shard's clock.
   std::deque<Operation*> waiting_writes_;
   WriteOrder order_;
   bool stopping_ = false;

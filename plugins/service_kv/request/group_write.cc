@@ -9,15 +9,14 @@ namespace grey::kv {
 
 // A write that has to wait holds back the later writes to its key, and no others.
 void GroupRoute::pump_writes() {
-  if (waiting_writes_.empty() || replica_.gate().blocks_all()) return;
+  if (waiting_writes_.empty() || is_held()) return;
   std::unordered_set<uint64_t> blocked;
   for (Operation* operation : std::exchange(waiting_writes_, {})) {
     if (order_.superseded(*operation)) {
       operation->message =
           "a later write to the key overtook this one after a leader change; nothing was written";
       complete(operation, KvCode::read_only);
-    } else if (is_held(*operation) || blocked.contains(operation->order_key) ||
-               !dispatch(operation)) {
+    } else if (is_held() || blocked.contains(operation->order_key) || !dispatch(operation)) {
       if (operation->order_key != 0) blocked.insert(operation->order_key);
       waiting_writes_.push_back(operation);
     }
@@ -49,6 +48,16 @@ bool GroupRoute::propose(Operation* operation) {
     complete(operation, KvCode::no_space);
     return true;
   }
+  LockQueue& locks = replica_.lock_queue();
+  switch (locks.admit(operation, replica_.machine()->txns().table(), host_->loop()->now_ns())) {
+    case LockAdmission::proceed:
+      break;
+    case LockAdmission::wait:
+      return false;
+    case LockAdmission::refuse:
+      complete(operation, kKeyLocked);
+      return true;
+  }
   Buffer command = operation->payload;
   if (wants_stamp(command.view())) {
     const bool agreed = host_->topology().control->cluster.level >= kTimeLevel;
@@ -59,8 +68,11 @@ bool GroupRoute::propose(Operation* operation) {
   }
   operation->state = OperationState::proposed;
   order_.sent(*operation, host_->topology().own_number);
+  locks.proposed(operation);
   const BufferRef payload = command.ref();
   replica_.group()->propose(&payload, operation);
+  // Writes that wait for a lock can follow its resolve at once.
+  if (operation->kind == OperationKind::txn_step && !waiting_writes_.empty()) host_->attend(this);
   return true;
 }
 
@@ -88,10 +100,7 @@ void GroupRoute::set_fence(Operation* operation) {
   }
   if (fence.holds) {
     replica_.time_keeper()->record_time();
-    replica_.gate().hold({string_of(bytes_of(fence.id)),
-                          {},
-                          status().term,
-                          host_->loop()->now_ns(),
+    replica_.gate().hold({string_of(bytes_of(fence.id)), status().term, host_->loop()->now_ns(),
                           operation->deadline_ns});
   }
   propose(operation);

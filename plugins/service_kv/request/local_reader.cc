@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "request/lock_settler.h"
 #include "request/outcomes.h"
+#include "request/txn_read.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -39,6 +41,24 @@ void forget_value(Operation* operation) {
   operation->value_bytes.give_back();
 }
 
+// Calls `visit(claim, lock)` for every lock on a key that the operation reads.
+template <typename Visit>
+void for_each_lock(const Operation& operation, const TxnTable& table, Visit visit) {
+  const auto of_key = [&](std::string_view key) {
+    table.keys.for_each_in(key, std::string(key) + '\0', visit);
+  };
+  ScanArguments scan;
+  TxnReadRequest txn;
+  const ByteView payload = operation.payload.view();
+  if (operation.kind == OperationKind::get) {
+    of_key(text_of(operation.key));
+  } else if (operation.kind == OperationKind::scan && decode_scan_arguments(payload, &scan)) {
+    table.keys.for_each_in(text_of(scan.start).substr(1), text_of(scan.end).substr(1), visit);
+  } else if (operation.kind == OperationKind::txn_read && decode_txn_read(payload, &txn)) {
+    for (const KeyClaim& claim : claims_of(txn.program)) of_key(claim.key);
+  }
+}
+
 }  // namespace
 
 // The data may have been deleted with the replica that started the read.
@@ -51,7 +71,7 @@ void LocalReader::respond(Operation* operation, Status status) {
   if (replica_is_gone(*operation)) return read_later(operation);
   if (status.ok() && operation->expires_ms != 0) {
     if (!operation->read_at) return read_later(operation);
-    operation->expires_ms = time_left_ms(*operation, operation->expires_ms);
+    operation->expires_ms = time_left_ms(*operation, operation->key, operation->expires_ms);
     if (operation->expires_ms == 0) {
       operation->revision = 0;
       forget_value(operation);
@@ -109,8 +129,50 @@ void LocalReader::read_behind(Operation* operation, ScanArguments arguments, Byt
 }
 
 // Expiry is decided as of the start of the read, which is the state that the engine returned.
-uint64_t LocalReader::time_left_ms(const Operation& operation, ShardTime expires) const {
-  return expires <= operation.read_at ? 0 : replica_->machine()->time_left_ms(expires);
+uint64_t LocalReader::time_left_ms(const Operation& operation, ByteView key,
+                                   ShardTime expires) const {
+  const auto suspends = [&](const auto& lock) {
+    return lock.first == text_of(key) && lock.second < expires;
+  };
+  if (expires <= operation.read_at && std::ranges::none_of(operation.suspended, suspends)) return 0;
+  return replica_->machine()->time_left_ms(expires);
+}
+
+// Also notes how the locks affect expiry and the age of a stale read.
+bool LocalReader::waits_for_locks(Operation* operation, const TxnTable& table) {
+  LocksByHome blocking;
+  for_each_lock(*operation, table, [&](const KeyClaim& claim, const Lock& lock) {
+    if (lock.time < operation->read_at) operation->suspended.emplace_back(claim.key, lock.time);
+    if (!claim.exclusive) return;
+    operation->current_at_ns = std::min(operation->current_at_ns, lock.current_at_ns);
+    blocking[lock.home].insert(lock.id);
+  });
+  if (blocking.empty() || operation->locks_settled ||
+      operation->consistency == KvConsistency::stale) {
+    return false;
+  }
+  const auto settled = [this, operation](KvCode code, uint32_t failed_group) {
+    if (code != KvCode::ok && !routing_->stopping()) {
+      operation->revision = failed_group;
+      return routing_->complete(operation, code);
+    }
+    operation->locks_settled = code == KvCode::ok;
+    routing_->confirm_again(operation);
+  };
+  settle_locks(host_, replica_->group_number(), blocking, operation->deadline_ns, settled);
+  return true;
+}
+
+void LocalReader::read_for_txn(Operation* operation) {
+  if (operation->kind == OperationKind::decisions) {
+    operation->value =
+        look_up_decisions(replica_->machine()->txns().table(), operation->payload.view());
+    return routing_->complete(operation, KvCode::ok);
+  }
+  if (!operation->read_at) return read_later(operation);
+  serve_txn_read(host_, replica_, operation, [this, operation](Status status) {
+    status.code == StatusCode::cancelled ? read_later(operation) : respond(operation, status);
+  });
 }
 
 void LocalReader::read(Operation* operation) {
@@ -122,7 +184,17 @@ void LocalReader::read(Operation* operation) {
   operation->read_at.reset();
   if (replica_->machine() && replica_->machine()->knows_time())
     operation->read_at = replica_->machine()->time();
-  operation->kind == OperationKind::scan ? read_page(operation) : read_value(operation);
+  operation->suspended.clear();
+  const KvMachine* machine = replica_->machine();
+  if (!machine || !machine->txns().known()) {
+    if (operation->consistency != KvConsistency::stale) return read_later(operation);
+    operation->current_at_ns = 0;
+  } else if (const TxnTable& table = machine->txns().table();
+             !table.keys.empty() && waits_for_locks(operation, table)) {
+    return;
+  }
+  if (operation->kind == OperationKind::get) return read_value(operation);
+  operation->kind == OperationKind::scan ? read_page(operation) : read_for_txn(operation);
 }
 
 void LocalReader::read_value(Operation* operation) {
@@ -172,7 +244,9 @@ void LocalReader::page_read(Operation* operation, Status status, const ScanItem*
   decode_scan_arguments(operation->payload.view(), &arguments);
   bool hidden = false;  // every key of the page has expired
   if (status.ok()) {
-    const auto left = [&](ShardTime expires) { return time_left_ms(*operation, expires); };
+    const auto left = [&](ByteView key, ShardTime expires) {
+      return time_left_ms(*operation, key, expires);
+    };
     status = encode_scan_page(items, count, more, arguments, left, &hidden, &operation->value);
   }
   if (status.ok() && hidden && more) return read_behind(operation, arguments, items[count - 1].key);

@@ -8,7 +8,7 @@
 
 namespace grey::kv {
 
-// Gets each operation back through exactly one of the first three methods.
+// Gets each operation back through exactly one of the first four methods.
 class ReadRouting {
  public:
   virtual void complete(Operation* operation, KvCode code) = 0;
@@ -16,6 +16,8 @@ class ReadRouting {
   virtual void retry(Operation* operation) = 0;
   // Routes it again after the replica's next change.
   virtual void wait(Operation* operation) = 0;
+  // Starts it again with a new read index, here if possible.
+  virtual void confirm_again(Operation* operation) = 0;
   virtual bool stopping() const = 0;
 
  protected:
@@ -28,10 +30,12 @@ class LocalReader final : private EngineReadHandler {
   LocalReader(RouteHost* host, ShardReplica* replica, ReadRouting* routing)
       : host_(host), replica_(replica), routing_(routing) {}
 
-  // A get or a scan.
+  // Any kind of operation that only reads.
   void read(Operation* operation);
 
  private:
+  bool waits_for_locks(Operation* operation, const TxnTable& table);
+  void read_for_txn(Operation* operation);
   void read_value(Operation* operation);
   void read_page(Operation* operation);
   void read_behind(Operation* operation, ScanArguments arguments, ByteView last);
@@ -40,7 +44,7 @@ class LocalReader final : private EngineReadHandler {
   void read_later(Operation* operation);
   bool replica_is_gone(const Operation& operation) const;
   // 0: the key has expired.
-  uint64_t time_left_ms(const Operation& operation, ShardTime expires) const;
+  uint64_t time_left_ms(const Operation& operation, ByteView key, ShardTime expires) const;
 
   void value_read(Operation* operation, Status status, ByteView value) noexcept override;
   void page_read(Operation* operation, Status status, const ScanItem* items, uint32_t count,

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "shard/txn_steps.h"
+
 namespace grey::kv {
 
 bool Operation::may_put() const {
-  Txn txn;
-  return kind == OperationKind::put ||
-         (kind == OperationKind::txn && decode_txn(payload.view(), &txn).ok() && txn.puts());
+  if (kind == OperationKind::put) return true;
+  TxnPart part;
+  return decode_program(payload.view(), &part) && part.program.puts();
 }
 
 uint64_t age_ms(uint64_t current_at_ns, uint64_t now_ns) {

@@ -7,7 +7,11 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "grey/draft/consensus.h"
 #include "grey/glue/bytes.h"
@@ -25,6 +29,10 @@ enum class OperationKind : uint8_t {
   fence = 4,    // sets one, see shard/fence.h
   release = 5,  // ends the hold that came with it
   txn = 6,      // see shard/txn.h; the outcome's value is its result
+  // See shard/txn_steps.h. The outcome's value is a TxnReply, if the step has one.
+  txn_step = 7,
+  txn_read = 8,   // see txn_read.h; the outcome's value is a TxnReply
+  decisions = 9,  // a list of resolutions; the outcome's value is the list with the branches
 };
 
 enum class OperationState : uint8_t {
@@ -40,6 +48,17 @@ enum class OperationState : uint8_t {
 enum class ForwardOutcome : uint8_t { done = 0, not_leader = 1, rejected = 2 };
 
 struct Operation;
+
+// The keys that a write needs, once its leader has compared them with locks (lock_queue.h).
+struct WriteClaims : Claimant {
+  enum class Place { none, waiting, proposed };
+
+  bool takes_locks = false;
+  bool holds_locks = false;  // in other shards
+  std::vector<TxnId> resolves;
+  Place place = Place::none;
+  uint64_t give_up_ns = 0;  // when it stops waiting for locks; 0: it has not waited
+};
 
 // Told on the operation's home loop.
 class OperationHandler {
@@ -131,7 +150,7 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
   AnswerBytes value_bytes;  // of a get here
   uint64_t expires_ms = 0;
   uint64_t current_at_ns = 0;  // of a stale read, see age_ms()
-  const char* message = "";    // lives as long as the process; "": the code's usual one
+  const char* message = "";    // lives as long as the service; "": the code's usual one
 
   // At home.
   OperationState state = OperationState::fresh;
@@ -148,6 +167,11 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
   uint64_t reader = 0;
   std::optional<ShardTime> read_at;
   bool goes_on = false;  // a scan, behind keys that have all expired
+  // The locks that this read met are resolved or were undecided, so it may ignore all locks.
+  bool locks_settled = false;
+  // Of a read: keys that a lock keeps from expiring, and the shard time that applies to them.
+  std::vector<std::pair<std::string, ShardTime>> suspended;
+  std::unique_ptr<WriteClaims> claims;
   OperationHandler* handler = nullptr;
   EngineReadHandler* engine_handler = nullptr;
   Operation* previous = nullptr;  // among all of its group
@@ -155,7 +179,8 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
 
   bool is_write() const {
     return kind == OperationKind::put || kind == OperationKind::erase ||
-           kind == OperationKind::fence || kind == OperationKind::txn;
+           kind == OperationKind::fence || kind == OperationKind::txn ||
+           kind == OperationKind::txn_step;
   }
   // Whether it may add to what is stored: deletes make room.
   bool may_put() const;
@@ -176,6 +201,10 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
 // loops; the moment before which one of that age was complete. 0 and kAgeUnknown: not known.
 uint64_t age_ms(uint64_t current_at_ns, uint64_t now_ns);
 uint64_t moment_of(uint64_t age_ms, uint64_t now_ns);
+
+inline constexpr char kLockedMessage[] =
+    "other transactions kept a key locked until the timeout; nothing was written. Retry, and if "
+    "this persists, see greyctl cluster status";
 
 // What a client reads with a code when nothing better is known.
 const char* usual_message(KvCode code);

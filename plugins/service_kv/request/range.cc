@@ -115,6 +115,7 @@ void RangeJob::operation_done(Operation* operation) noexcept {
   --awaited_;
   if (operation->code != KvCode::ok) {
     code_ = operation->code;
+    message_ = operation->message;
   } else {
     current_at_ns_ = std::min(current_at_ns_, operation->current_at_ns);
     take(&parts_[operation->group - group_of_shard(first_shard_)], std::move(operation->value));
@@ -142,7 +143,7 @@ void RangeJob::answer() {
     more_ = false;
   }
   router_->count(OperationKind::scan, code_);
-  const char* message = usual_message(code_);
+  const char* message = *message_ != '\0' ? message_ : usual_message(code_);
   if (code_ == KvCode::no_quorum && consistency_ == KvConsistency::stale) {
     message =
         "cannot list all keys: a shard has no reachable replica, or its replica restarted and no "

@@ -65,6 +65,7 @@ class RangeJob final : private OperationSink {
   uint32_t awaited_ = 0;                 // answers
   uint64_t current_at_ns_ = UINT64_MAX;  // the least; 0, unknown, is below all
   KvCode code_ = KvCode::ok;
+  const char* message_ = "";
 
   // The page so far.
   std::vector<KvItem> items_;

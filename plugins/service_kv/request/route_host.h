@@ -13,6 +13,9 @@ namespace grey::kv {
 
 class CorruptionMarks;
 class GroupRoute;
+class InternalCalls;
+class TxnResolver;
+class TxnShared;
 
 class RouteHost {
  public:
@@ -44,6 +47,11 @@ class RouteHost {
   virtual void fenced(uint32_t group, const FenceId& id, FencedView view) = 0;
   virtual ServedClock* served_clock() = 0;
   virtual void expired(uint64_t keys) = 0;  // and were erased
+  virtual InternalCalls* calls() = 0;
+  virtual TxnResolver* resolver() = 0;
+  virtual TxnShared* txn_shared() = 0;
+  // For a read that needs a transaction's outcome from `group`. Valid as long as the service.
+  virtual const char* undecided_message(uint64_t group) = 0;
 
  protected:
   ~RouteHost() = default;

@@ -300,6 +300,16 @@ void Router::failed(uint32_t group, Status status) {
   log_line(shared_->host, LogLevel::error, group_name(group), ": ", describe(status));
 }
 
+const char* Router::undecided_message(uint64_t group) {
+  std::string& message = undecided_messages_[std::min<uint64_t>(group, topology_->groups())];
+  if (message.empty()) {
+    message = "a key is locked by a transaction whose outcome needs " +
+              group_name(static_cast<uint32_t>(group)) +
+              ", which has no leader with a quorum; only stale reads of the key are available";
+  }
+  return message.c_str();
+}
+
 void Router::want_local_flush() {
   if (local_flush_due_) return;
   local_flush_due_ = true;
@@ -411,12 +421,13 @@ void Router::stop(Completion* done) {
   stop_done_ = done;
   if (listening_) shared_->host->peers()->remove_observer(loop_, this);
   listening_ = false;
+  calls_.stop();
   routes_stopping_ = 1;
   auto stopped = [this](Status) {
     if (--routes_stopping_ != 0) return;
     tick_ = {};
     // One turn later, so that what was handed over meanwhile is delivered.
-    post(loop_, [this] { stop_done_->complete(ok_status()); });
+    calls_.drain([this] { post(loop_, [this] { stop_done_->complete(ok_status()); }); });
   };
   for (GroupRoute* next : here_) {
     ++routes_stopping_;

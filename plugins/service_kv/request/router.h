@@ -9,7 +9,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "grey/draft/membership_keys.h"
 #include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
 #include "grey/kv.h"
@@ -19,11 +18,10 @@
 #include "request/key_gate.h"
 #include "request/report.h"
 #include "request/request_counters.h"
+#include "request/router_shared.h"
+#include "request/txn_resolver.h"
 
 namespace grey::kv {
-
-class PeerRpc;
-class Router;
 
 // Why something is not done, for a person; "": the code's usual words.
 struct Refusal {
@@ -33,48 +31,6 @@ struct Refusal {
 
 // Of a request without a deadline.
 inline constexpr uint64_t kDefaultTimeoutNs = 5'000'000'000;
-
-// Told of changes in the partition of the control group, on its loop.
-class ControlObserver {
- public:
-  virtual void control_applied() noexcept = 0;
-
- protected:
-  ~ControlObserver() = default;
-};
-
-// What all loops share; outlives them.
-struct RouterShared {
-  Host* host = nullptr;
-  Storage* storage = nullptr;
-  Consensus* consensus = nullptr;
-  PeerRpc* rpc = nullptr;  // on loop 0
-  uint64_t max_key_bytes = 32 << 10;
-  uint64_t max_value_bytes = 8 << 20;
-  uint32_t max_operations = 65536;           // under way, of one loop's clients
-  uint64_t max_operation_bytes = 256 << 20;  // of their keys and values
-  // Clients' reads that wait for the disk at once, of all loops together. It is half of what the
-  // workers queue, so that what the replicas themselves read always finds room.
-  uint32_t max_fetches = 512;
-  uint64_t session_retention_ms = 86'400'000;    // what commands with a session carry
-  std::vector<std::unique_ptr<Router>> routers;  // by loop
-  std::unique_ptr<CorruptionMarks> corrupt;
-  std::function<void(uint32_t group)> save_replica;  // any loop; see RouteHost
-  std::function<std::string()> access_rules;  // any loop; encoded, or empty if there are none
-  std::atomic<bool> draining{false};
-  std::atomic<uint64_t> unflushed_bytes{0};
-  std::atomic<uint64_t> answer_bytes{0};  // see AnswerBytes
-  Ref<Instrument> forwarded;
-  Ref<Instrument> malformed;
-  Ref<Instrument> waiting;
-  Ref<Instrument> sessions;
-  Ref<Instrument> repeated;
-  Ref<Instrument> crowded_out;
-  Ref<Instrument> expired;
-  FenceObserver* fences = nullptr;  // both set before the first group is opened
-  ControlObserver* control = nullptr;
-  MembershipKeys* membership_keys = nullptr;  // null: the membership plugin cannot seal
-};
 
 // What the range requests of one loop weigh.
 struct RangeLoad {
@@ -116,6 +72,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void ended(uint64_t bytes);
   // An operation of a part of this service, with its `sink`, on the loop it is to come back to.
   void submit_internal(Operation* operation);
+  InternalCalls* calls() override { return &calls_; }
+  TxnResolver* resolver() override { return &resolver_; }
+  TxnShared* txn_shared() override { return &shared_->txns; }
 
   // A forward_ message from a member; false: malformed.
   bool on_message(uint32_t from, const BufferRef* payload);
@@ -185,6 +144,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void fenced(uint32_t group, const FenceId& id, FencedView view) override {
     if (shared_->fences) shared_->fences->fenced(group, id, std::move(view));
   }
+  const char* undecided_message(uint64_t group) override;
 
   void on_peer_up(const PeerInfo* info) noexcept override;
   void on_peer_down(uint32_t number, PeerDown reason) noexcept override;
@@ -245,6 +205,10 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   FunctionTask forward_flush_;
   uint64_t next_id_;
   bool forward_flush_due_ = false;
+
+  InternalCalls calls_{loop_, [this](Operation* operation) { submit_internal(operation); }};
+  TxnResolver resolver_{&calls_};
+  std::map<uint64_t, std::string> undecided_messages_;  // by group
 
   uint32_t routes_stopping_ = 0;
   Completion* stop_done_ = nullptr;

@@ -6,6 +6,7 @@
 #include "layout/slots.h"
 #include "request/router.h"
 #include "request/scan_page.h"
+#include "request/txn_read.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -152,6 +153,19 @@ bool is_of_shard(const Txn& txn, uint32_t group, uint32_t shards) {
          std::all_of(txn.otherwise.begin(), txn.otherwise.end(), ours);
 }
 
+bool is_valid_step(const Operation& operation, uint32_t shards) {
+  const ByteView payload = operation.payload.view();
+  TxnList list;
+  if (is_txn_list(payload)) return decode_txn_list(payload, &list).ok();
+  TxnPart part;
+  const auto is_shard = [shards](uint32_t group) {
+    return group != kControlGroup && group <= shards;
+  };
+  return operation.kind == OperationKind::txn_step && decode_txn_part(payload, &part).ok() &&
+         is_of_shard(part.program, operation.group, shards) && is_shard(part.home) &&
+         std::ranges::all_of(part.participants, is_shard, &Participant::group);
+}
+
 // Whether the payload is what its kind says, of the group's own keys. Finds the key.
 bool understand(Operation* operation, uint32_t shards) {
   const ByteView payload = operation->payload.view();
@@ -181,6 +195,14 @@ bool understand(Operation* operation, uint32_t shards) {
       Txn txn;
       if (!is_txn(payload) || !decode_txn(payload, &txn).ok()) return false;
       return operation->group == kControlGroup || is_of_shard(txn, operation->group, shards);
+    }
+    case OperationKind::txn_step:
+    case OperationKind::decisions:
+      return is_valid_step(*operation, shards);
+    case OperationKind::txn_read: {
+      TxnReadRequest request;
+      return decode_txn_read(payload, &request) &&
+             is_of_shard(request.program, operation->group, shards);
     }
   }
   return operation->group == kControlGroup ||

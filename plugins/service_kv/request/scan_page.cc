@@ -85,7 +85,7 @@ Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
     if (items[i].key.size < 2)
       return make_status(StatusCode::corruption, "truncated storage engine key");
     if (record.expires_ms != 0) {
-      record.expires_ms = left(record.expires_ms);
+      record.expires_ms = left({items[i].key.data + 1, items[i].key.size - 1}, record.expires_ms);
       if (record.expires_ms == 0) continue;
     }
     all.push_back({&items[i], record});

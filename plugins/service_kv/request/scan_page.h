@@ -33,7 +33,7 @@ Buffer encode_scan_arguments(const ScanArguments& arguments);
 bool decode_scan_arguments(ByteView bytes, ScanArguments* out);
 
 // Milliseconds that are left of a value which expires then; 0: it has.
-using TimeLeft = std::function<uint64_t(uint64_t expires)>;
+using TimeLeft = std::function<uint64_t(ByteView key, uint64_t expires)>;
 
 // Takes the engine's answer to scan_request(); strips prefixes, record headers and values that were
 // not asked for, and leaves out what has expired: `hidden` when nothing else is there. `corruption`

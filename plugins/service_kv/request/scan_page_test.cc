@@ -11,7 +11,7 @@ namespace grey::kv {
 namespace {
 
 bool hidden = false;
-const TimeLeft kAll = [](uint64_t expires) { return expires; };
+const TimeLeft kAll = [](ByteView, uint64_t expires) { return expires; };
 
 std::vector<uint8_t> bytes_of(const Buffer& buffer) {
   return {buffer.data(), buffer.data() + buffer.size()};
@@ -79,7 +79,9 @@ TEST(ScanPage, WhatHasExpiredIsLeftOut) {
   encode_value_record({7, 130, view_of("w")}, young.data());
   const ScanItem items[] = {{view_of("\x01key"), {over.data(), over.size()}},
                             {view_of("\x01later"), {young.data(), young.size()}}};
-  const auto left = [](uint64_t expires) { return expires - std::min<uint64_t>(expires, 100); };
+  const auto left = [](ByteView, uint64_t expires) {
+    return expires - std::min<uint64_t>(expires, 100);
+  };
   ScanArguments arguments;
   arguments.limit = 10;
   arguments.max_bytes = 1000;

@@ -22,7 +22,7 @@ Status ShardReplica::open(Consensus* consensus, const LocalReplica& replica, Err
   quorums_ = topology.quorums_of(group_number_);
   problem_.clear();
   health_.attach(group, machine_.get());
-  machine_->learn_time();
+  machine_->load_metadata();
   refresh();
   if (group_number_ != kControlGroup) {  // a node needs its control state to find its peers
     replay_ = {status_, host_->loop()->now_ns() + topology.election_timeout_ns};
@@ -50,6 +50,7 @@ void ShardReplica::stop(std::function<void()> done) {
   closing_ = true;
   health_.detach();
   keeper_->lead(0);
+  lock_keeper_.lead(nullptr);
   machine_->limit_retries();
   group_->stop(completion([this, done = std::move(done)](Status) {
     group_ = {};
@@ -79,6 +80,19 @@ void ShardReplica::refresh() {
   status_ = GroupStatus{};
   status_.struct_size = sizeof(status_);
   group_->status(&status_);
+}
+
+void ShardReplica::update_keepers() {
+  if (!machine_) return;
+  keeper_->lead(leads() ? status_.term : 0);
+  lock_keeper_.lead(leads() && group_ && !closing_ ? &machine_->txns().table() : nullptr);
+}
+
+uint64_t ShardReplica::current_at_ns() noexcept {
+  GroupStatus status{};
+  status.struct_size = sizeof(status);
+  if (group_) group_->status(&status);
+  return status.current_at_ns;
 }
 
 // A replica that waits to be added or knows of its removal has no information about the group. A

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "request/lock_keeper.h"
 #include "request/replay_gate.h"
 #include "request/replica_health.h"
 #include "request/route_host.h"
@@ -65,13 +66,17 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   bool closing() const { return closing_; }
   ReplicaHealth& health() { return health_; }
   WriteGate& gate() { return gate_; }
-  std::string problem() const;  // empty: none
+  LockQueue& lock_queue() { return lock_queue_; }
+  const StuckLocks& stuck_locks() const { return lock_keeper_.stuck(); }  // of a leader
+  std::string problem() const;                                            // empty: none
   bool engine_is_full() const { return machine_ && machine_->engine_is_full(); }
 
   // Updates status(), on which the following methods are based.
   void refresh();
   const GroupStatus& status() const { return status_; }
   bool leads() const { return status_.role == GroupRole::leader; }
+  // Starts or stops the background work of a leader.
+  void update_keepers();
   // It is open, belongs to its group and has not failed.
   bool usable() const;
   // A linearizable read would not have to wait for it to catch up.
@@ -96,6 +101,8 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   bool may_send_snapshot() noexcept override { return health_.may_send_snapshot(); }
   bool prepare_install() noexcept override { return health_.prepare_install(); }
   void machine_installed() noexcept override { health_.installed(); }
+  void machine_txns_changed() noexcept override { lock_keeper_.wake(); }
+  uint64_t current_at_ns() noexcept override;
 
   KvMachine* timed_machine() override { return machine_.get(); }
   ServedClock* served_clock() override { return host_->served_clock(); }
@@ -111,6 +118,8 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   Ref<Group> group_;
   ReplicaHealth health_{host_, group_number_};
   WriteGate gate_;
+  LockQueue lock_queue_;
+  LockKeeper lock_keeper_{host_, group_number_, &lock_queue_};
   ReplayGate replay_;
   GroupStatus status_{};
   std::pair<uint32_t, uint32_t> quorums_{0, 0};  // as last passed to the group

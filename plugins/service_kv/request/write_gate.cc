@@ -19,15 +19,4 @@ std::optional<WriteHold> WriteGate::release(std::string_view owner) {
   return released;
 }
 
-bool WriteGate::blocks_all() const {
-  return std::any_of(holds_.begin(), holds_.end(),
-                     [](const WriteHold& hold) { return hold.keys.empty(); });
-}
-
-bool WriteGate::blocks(std::string_view key) const {
-  return std::any_of(holds_.begin(), holds_.end(), [key](const WriteHold& hold) {
-    return key.empty() || hold.keys.empty() || hold.keys.contains(key);
-  });
-}
-
 }  // namespace grey::kv

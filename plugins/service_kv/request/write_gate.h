@@ -1,11 +1,10 @@
-// Holds writes back at a shard's leader, before they are proposed. A backup holds the whole shard
-// while it sets its fences; a hold can also cover single keys.
+// Holds all writes back at a shard's leader, before they are proposed, as a backup requires while
+// it sets its fences. lock_queue.h does the same for single keys.
 #ifndef GREY_SERVICE_KV_WRITE_GATE_H_
 #define GREY_SERVICE_KV_WRITE_GATE_H_
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,9 +15,8 @@
 namespace grey::kv {
 
 struct WriteHold {
-  std::string owner;                        // identifies it for release()
-  std::set<std::string, std::less<>> keys;  // empty: the whole shard
-  uint64_t term = 0;                        // in which this replica leads
+  std::string owner;  // identifies it for release()
+  uint64_t term = 0;  // in which this replica leads
   uint64_t since_ns = 0;
   uint64_t until_ns = 0;
 };
@@ -34,9 +32,6 @@ class WriteGate {
   void clear() { holds_.clear(); }
 
   bool empty() const { return holds_.empty(); }
-  bool blocks_all() const;
-  // Whether a write to `key` must wait. An empty key stands for a write that may touch any key.
-  bool blocks(std::string_view key) const;
 
  private:
   std::vector<WriteHold> holds_;

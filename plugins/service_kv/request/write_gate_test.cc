@@ -12,23 +12,21 @@ GroupStatus status_of(GroupRole role, uint64_t term) {
   return status;
 }
 
-TEST(WriteGate, HoldsCoverTheirKeysOrTheWholeShard) {
+TEST(WriteGate, StaysClosedUntilEveryHoldIsReleased) {
   WriteGate gate;
-  gate.hold({"lock", {"a"}, 3, 0, 100});
-  EXPECT_TRUE(gate.blocks("a"));
-  EXPECT_FALSE(gate.blocks("b"));
-  EXPECT_TRUE(gate.blocks("")) << "a write with unknown keys";
-  gate.hold({"backup", {}, 3, 7, 100});
-  EXPECT_TRUE(gate.blocks("b"));
-  EXPECT_EQ(gate.release("backup")->since_ns, 7U);
-  EXPECT_FALSE(gate.release("backup"));
-  EXPECT_FALSE(gate.blocks("b"));
+  gate.hold({"first", 3, 0, 100});
+  gate.hold({"second", 3, 7, 100});
+  EXPECT_EQ(gate.release("second")->since_ns, 7U);
+  EXPECT_FALSE(gate.release("second"));
+  EXPECT_FALSE(gate.empty());
+  EXPECT_TRUE(gate.release("first"));
+  EXPECT_TRUE(gate.empty());
 }
 
 TEST(WriteGate, AHoldEndsWithItsDeadlineOrTerm) {
   const auto survives = [](GroupRole role, uint64_t term, uint64_t now_ns) {
     WriteGate gate;
-    gate.hold({"backup", {}, 3, 0, 100});
+    gate.hold({"backup", 3, 0, 100});
     gate.expire(status_of(role, term), now_ns);
     return gate.release("backup").has_value();
   };

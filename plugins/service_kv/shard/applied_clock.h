@@ -33,6 +33,7 @@ class AppliedClock final : private Task {
   // The rest is for applying entries. load() comes first and may return would_block.
   Status load();
   void advance(ShardTime stamp, uint64_t entry_timestamp_ms);
+  ShardTime now() const { return now_; }
   bool has_expired(ShardTime expires) const { return expires != 0 && expires <= now_; }
   // 0 for no TTL.
   ShardTime expiry_of(uint64_t ttl_ms) const;

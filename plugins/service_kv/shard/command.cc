@@ -6,19 +6,15 @@
 
 #include "grey/glue/crc32c.h"
 #include "grey/glue/wire.h"
-#include "shard/txn.h"
+#include "shard/txn_steps.h"
 
 namespace grey::kv {
 namespace {
 
 // type, version, condition, flags, revision, time to live, key length
 constexpr uint64_t kHeaderBytes = 1 + 1 + 1 + 1 + 8 + 8 + 4;
-// client, serial, retention, fingerprint
-constexpr uint64_t kSessionBytes = 16 + 8 + 8 + 4;
 // Behind the header in version 4.
 constexpr uint64_t kStampBytes = 8;
-// Flags.
-constexpr uint8_t kWithSession = 1;
 
 bool has_list(KvCondition condition) {
   return condition == KvCondition::one_of || condition == KvCondition::none_of;
@@ -63,7 +59,19 @@ bool fits_version(uint8_t version, uint8_t flags, uint64_t ttl_ms) {
 uint64_t stamp_offset(ByteView command) {
   const bool timed = command.size >= kHeaderBytes + kStampBytes && command.data[1] == 4 &&
                      command.data[0] == static_cast<uint8_t>(CommandType::put);
-  return timed ? kHeaderBytes : txn_stamp_offset(command);
+  if (timed) return kHeaderBytes;
+  return is_txn_part(command) ? part_stamp_offset(command) : txn_stamp_offset(command);
+}
+
+}  // namespace
+
+void write_session(const CommandSession& session, uint8_t* out) {
+  WireMemory memory(out);
+  WireWriter writer(&memory);
+  writer.raw({session.client.data(), session.client.size()});
+  writer.number(session.serial);
+  writer.number(session.retention_ms);
+  writer.number(session.fingerprint);
 }
 
 CommandSession read_session(WireReader* reader) {
@@ -75,8 +83,6 @@ CommandSession read_session(WireReader* reader) {
   session.fingerprint = reader->number<uint32_t>();
   return session;
 }
-
-}  // namespace
 
 bool condition_holds(const Command& command, uint64_t revision) {
   switch (command.condition) {
@@ -128,10 +134,9 @@ Buffer encode_command(const Command& command) {
   writer.number(static_cast<uint32_t>(command.key.size));
   if (command.ttl_ms != 0) writer.number(command.stamp);
   if (command.session) {
-    writer.raw({command.session->client.data(), command.session->client.size()});
-    writer.number(command.session->serial);
-    writer.number(command.session->retention_ms);
-    writer.number(command.session->fingerprint);
+    uint8_t session[kSessionBytes];
+    write_session(*command.session, session);
+    writer.raw({session, kSessionBytes});
   }
   writer.raw({list.data(), list.size()});
   writer.raw(command.key);

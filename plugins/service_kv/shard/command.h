@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "grey/glue/bytes.h"
+#include "grey/glue/wire.h"
 #include "grey/kv.h"
 #include "grey/status.h"
 #include "shard/command_type.h"
@@ -26,6 +27,12 @@ struct CommandSession {
   uint64_t retention_ms = 0;  // not 0; of the node that the client spoke to
   uint32_t fingerprint = 0;   // of all of the command but its session
 };
+
+inline constexpr uint8_t kWithSession = 1;  // a command's flag
+inline constexpr uint64_t kSessionBytes = 16 + 8 + 8 + 4;
+// Writes kSessionBytes bytes.
+void write_session(const CommandSession& session, uint8_t* out);
+CommandSession read_session(WireReader* reader);
 
 // Key and value are borrowed from what it was decoded from.
 struct Command {

@@ -40,6 +40,11 @@ Status apply_write(const ApplyContext& context) {
   const Status status = decode_command(context.command(), &command);
   if (!status.ok()) return status;
   if (command.ttl_ms != 0) context.advance_clock(command.stamp);
+  if (context.txns->conflicts({text_of(command.key), true})) {
+    GREY_MARK("txn: an entry meets a lock when it is applied");
+    context.outcome->code = kKeyLocked;
+    return status;
+  }
   if (!command.session) return write_key(context, command);
   return context.sessions->run_once(
       *command.session, *context.entry, [&] { return write_key(context, command); },
@@ -72,6 +77,7 @@ Status apply_sweep(const ApplyContext& context) {
   uint64_t erased = 0;
   for (size_t i = 0; i < due.size(); ++i) {
     if (!context.clock->has_expired(due[i].expires)) continue;
+    if (context.txns->suspends_expiry(due[i].key, due[i].expires)) continue;
     if (stored_timers[i] == due[i].expires) {
       context.keys->write(view_of(due[i].key), due[i].expires, std::nullopt);
       ++erased;
@@ -98,9 +104,12 @@ struct CommandHandler {
 };
 
 constexpr CommandHandler kCommandHandlers[] = {
-    {CommandType::put, apply_write},   {CommandType::erase, apply_write},
-    {CommandType::txn, apply_txn},     {CommandType::time, apply_time},
-    {CommandType::sweep, apply_sweep}, {CommandType::fence, apply_fence},
+    {CommandType::put, apply_write},       {CommandType::erase, apply_write},
+    {CommandType::txn, apply_txn},         {CommandType::time, apply_time},
+    {CommandType::sweep, apply_sweep},     {CommandType::fence, apply_fence},
+    {CommandType::prepare, apply_prepare}, {CommandType::commit, apply_commit},
+    {CommandType::resolve, apply_resolve}, {CommandType::verdict, apply_verdict},
+    {CommandType::finish, apply_finish},
 };
 
 }  // namespace

@@ -18,6 +18,7 @@ struct ApplyContext {
   Keyspace* keys;
   Sessions* sessions;
   AppliedClock* clock;
+  AppliedTxns* txns;
   uint64_t* result_budget_bytes;  // what is left for the values in transaction results
 
   ByteView command() const { return view_of(entry->payload); }

@@ -8,7 +8,19 @@
 
 namespace grey::kv {
 
-enum class CommandType : uint8_t { put = 1, erase = 2, time = 3, txn = 4, sweep = 10, fence = 13 };
+enum class CommandType : uint8_t {
+  put = 1,
+  erase = 2,
+  time = 3,
+  txn = 4,
+  prepare = 5,
+  commit = 6,
+  resolve = 7,
+  verdict = 8,
+  finish = 9,
+  sweep = 10,
+  fence = 13,
+};
 
 inline bool has_type(ByteView command, CommandType type) {
   return command.size != 0 && command.data[0] == static_cast<uint8_t>(type);

@@ -18,7 +18,9 @@ Status Keyspace::read(ByteView key, uint64_t least, uint64_t most, StoredKey* ou
   status = decode_value_record(view_of(found.value), &record);
   if (!status.ok()) return status;
   out->timer = record.expires_ms;
-  if (clock_->has_expired(record.expires_ms)) return status;
+  if (clock_->has_expired(out->timer) && !txns_->suspends_expiry(text_of(key), out->timer)) {
+    return status;
+  }
   out->exists = true;
   out->revision = record.revision;
   out->value_size = found.size - kValueHeaderBytes;
@@ -27,6 +29,7 @@ Status Keyspace::read(ByteView key, uint64_t least, uint64_t most, StoredKey* ou
 }
 
 void Keyspace::write(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record) {
+  changes_->record(text_of(key), position_);
   erase_timer(key, old_timer);
   if (!record) return batch_->erase(engine_key(key));
   const uint64_t size = kValueHeaderBytes + record->value.size;
@@ -36,6 +39,10 @@ void Keyspace::write(ByteView key, ShardTime old_timer, const std::optional<Valu
   const ShardTime expires = record->expires_ms;
   if (expires == 0) return;
   batch_->put(batch_->copy(view_of(timer_key(expires, key))), {nullptr, 0});
+  recheck_timer(expires);
+}
+
+void Keyspace::recheck_timer(ShardTime expires) {
   soonest_expiry_ = soonest_expiry_ == 0 ? expires : std::min(soonest_expiry_, expires);
 }
 

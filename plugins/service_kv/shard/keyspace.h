@@ -7,7 +7,9 @@
 #include <string>
 
 #include "shard/applied_clock.h"
+#include "shard/applied_txns.h"
 #include "shard/apply_batch.h"
+#include "shard/recent_changes.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -28,7 +30,9 @@ struct StoredKey {
 // On the group's loop. The arguments outlive it.
 class Keyspace {
  public:
-  Keyspace(ApplyBatch* batch, const AppliedClock* clock) : batch_(batch), clock_(clock) {}
+  Keyspace(ApplyBatch* batch, const AppliedClock* clock, const AppliedTxns* txns,
+           RecentChanges* changes)
+      : batch_(batch), clock_(clock), txns_(txns), changes_(changes) {}
 
   // Reads at least `least` bytes of the value, and up to `most`. May return would_block, as
   // ApplyBatch::lookup() does.
@@ -40,7 +44,11 @@ class Keyspace {
   void write(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record);
   void erase_timer(ByteView key, ShardTime expires);
 
+  // Includes the time in soonest_expiry(), so that the leader sweeps from there.
+  void recheck_timer(ShardTime expires);
+
   void batch_begins() { soonest_expiry_ = 0; }
+  void entry_begins(uint64_t revision) { position_ = revision; }
   // Of the keys written in this batch; 0: none has a TTL.
   ShardTime soonest_expiry() const { return soonest_expiry_; }
 
@@ -49,6 +57,9 @@ class Keyspace {
 
   ApplyBatch* const batch_;
   const AppliedClock* const clock_;
+  const AppliedTxns* const txns_;
+  RecentChanges* const changes_;
+  uint64_t position_ = 0;
   ShardTime soonest_expiry_ = 0;
 };
 

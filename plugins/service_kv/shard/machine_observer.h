@@ -31,6 +31,10 @@ class MachineObserver {
   virtual bool may_send_snapshot() noexcept { return true; }
   virtual bool prepare_install() noexcept { return true; }
   virtual void machine_installed() noexcept {}  // a snapshot has replaced the data
+  // Locks or decisions were added, released or loaded.
+  virtual void machine_txns_changed() noexcept {}
+  // See GroupStatus::current_at_ns.
+  virtual uint64_t current_at_ns() noexcept { return 0; }
 
  protected:
   ~MachineObserver() = default;

@@ -17,6 +17,15 @@ constexpr uint64_t kStopPatienceNs = 3'000'000'000;
 constexpr uint64_t kMostBatchBytes = 32 << 20;
 constexpr uint64_t kMaxAnswersBytes = 64 << 20;
 
+std::optional<std::string_view> key_of_plain_put(ByteView payload) {
+  Command command;
+  if (!has_type(payload, CommandType::put) || !decode_command(payload, &command).ok() ||
+      command.session || command.ttl_ms != 0 || command.condition != KvCondition::none) {
+    return std::nullopt;
+  }
+  return text_of(command.key);
+}
+
 }  // namespace
 
 KvMachine::KvMachine(Loop* loop, Storage* storage, uint32_t partition, AppliedState applied,
@@ -44,13 +53,14 @@ Status KvMachine::apply(const CommittedEntry* entries, uint32_t count, Completio
 }
 
 bool is_plain_put(ByteView payload) {
-  Command command;
-  if (!has_type(payload, CommandType::put) || !decode_command(payload, &command).ok()) return false;
-  return !command.session && command.ttl_ms == 0 && command.condition == KvCondition::none;
+  return key_of_plain_put(payload).has_value();
 }
 
+// An earlier leader's entries may take locks, so they must be applied first.
 bool KvMachine::foretell(const CommittedEntry* entry) noexcept {
-  if (!is_plain_put(view_of(entry->payload))) return false;
+  const auto key = key_of_plain_put(view_of(entry->payload));
+  if (!key || applied_.term != entry->term) return false;
+  if (!txns_.known() || txns_.conflicts({*key, true})) return false;
   auto* proposal = static_cast<WriteProposal*>(entry->proposal);
   proposal->code = KvCode::ok;
   proposal->revision = revision_at(entry->term, entry->index);
@@ -75,6 +85,9 @@ void KvMachine::begin_batch() {
 
 // Ok: all applied. would_block: an engine operation or a timer goes on with it.
 Status KvMachine::proceed() {
+  txns_.read();
+  awaits_txns_ = !txns_.known();
+  if (awaits_txns_) return make_status(StatusCode::would_block);
   while (next_ < batch_end_) {
     const Status status = apply_next();
     if (status.code == StatusCode::would_block) batch_.fetch();
@@ -96,8 +109,9 @@ Status KvMachine::apply_next() {
   Status status = clock_.load();
   if (status.ok()) status = sessions_.advance(entry.timestamp_ms);
   if (!status.ok() || entry.payload.size == 0) return status;  // empty: the consensus's own entry
+  keys_.entry_begins(revision_at(entry.term, entry.index));
   return apply_command(
-      {&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &result_budget_bytes_});
+      {&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &txns_, &result_budget_bytes_});
 }
 
 Status KvMachine::finish_batch() {
@@ -113,6 +127,7 @@ Status KvMachine::finish_batch() {
   observer_->machine_applied(batch_.bytes());
   observer_->machine_sessions(sessions_.counts());
   clock_.batch_written();
+  txns_.batch_written();
   if (keys_.soonest_expiry() != 0) observer_->machine_timed(keys_.soonest_expiry());
   if (!is_fence(view_of(last.payload))) return next_batch();
   view_by_ns_ = engine_.loop()->now_ns() + kViewPatienceNs;
@@ -159,11 +174,30 @@ void KvMachine::batch_cancelled() {
 void KvMachine::abort_batch(Status status) {
   sessions_.invalidate();
   clock_.invalidate();
+  txns_.invalidate();
   observer_->machine_failed(status);
 }
 
-void KvMachine::retry_reads() {
+void KvMachine::load_metadata() {
   clock_.read();
+  txns_.read();
+}
+
+void KvMachine::txns_loaded(Status status) {
+  const bool cancelled = status.code == StatusCode::cancelled;
+  if (status.ok()) {
+    observer_->machine_txns_changed();
+    observer_->machine_changed();
+  }
+  if (std::exchange(awaits_txns_, false)) {
+    cancelled ? batch_cancelled() : resume(status.ok() ? proceed() : status);
+  } else if (!status.ok() && !cancelled) {
+    observer_->machine_failed(status);
+  }
+}
+
+void KvMachine::retry_reads() {
+  load_metadata();
   observer_->machine_applied(0);
 }
 
@@ -207,6 +241,8 @@ void KvMachine::installed(AppliedState state) noexcept {
   batch_.forget_full_engine();
   sessions_.invalidate();
   clock_.invalidate();
+  txns_.invalidate();
+  changes_ = RecentChanges(position());
   report_installed_sessions();
   observer_->machine_applied(0);  // an import is already durable, so it adds nothing to flush
 }
@@ -240,6 +276,7 @@ void KvMachine::limit_retries() {
 void KvMachine::close(Completion* done) noexcept {
   batch_.close();
   clock_.close();
+  txns_.close();
   view_timer_->cancel();
   engine_.close(done);
 }

@@ -18,6 +18,7 @@
 #include "shard/fence.h"
 #include "shard/keyspace.h"
 #include "shard/machine_observer.h"
+#include "shard/revision.h"
 #include "shard/sessions.h"
 #include "shard/txn.h"
 
@@ -53,7 +54,8 @@ class KvMachine final : public StateMachine, private BatchOwner {
   Status begin_install(AppliedState state, ByteView label, SnapshotWriter** out) noexcept override;
   ByteView installed_label() noexcept override;
   void group_changed() noexcept override { observer_->machine_changed(); }
-  // Of a put without condition and session: its entry's index is the revision.
+  // Of a put without condition and session, unless a lock may refuse it. A leader must not propose
+  // a put behind its own unapplied prepare of the same key.
   bool foretell(const CommittedEntry* entry) noexcept override;
 
   // Call before stopping the group, which waits for the apply in progress: if the engine keeps
@@ -63,15 +65,22 @@ class KvMachine final : public StateMachine, private BatchOwner {
   // waits for what the engine was asked to do. `done` may come inside the call.
   void close(Completion* done) noexcept;
 
-  // The time of the shard, by the entries applied so far. Before the engine has told it nothing
-  // that expires can be judged: machine_changed() follows learn_time().
-  void learn_time() { clock_.read(); }
+  // Reads the shard's clock and transaction table. machine_changed() follows.
+  void load_metadata();
+  // The time of the shard, by the entries applied so far. Until it is known, nothing that expires
+  // can be read.
   bool knows_time() const { return clock_.known(); }
   ShardTime time() const { return clock_.stored(); }
   // What is probably left of a key that is there, 1 or more: the log has the word.
   uint64_t time_left_ms(ShardTime expires) const { return clock_.time_left_ms(expires); }
   // See scan_due_keys().
   void find_due(ShardTime from, ShardTime now, DueDone done);
+
+  const AppliedClock& clock() const { return clock_; }
+  const AppliedTxns& txns() const { return txns_; }
+  RecentChanges& changes() { return changes_; }
+  // The revision of the last entry that the engine has.
+  uint64_t position() const { return revision_at(applied_.term, applied_.index); }
 
   // The engine has no room for what is being applied: nothing is applied until it has.
   bool engine_is_full() const { return batch_.engine_is_full(); }
@@ -91,6 +100,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   void resume(Status status);
   void abort_batch(Status status);
   void report_installed_sessions();
+  void txns_loaded(Status status);
 
   void batch_fetched() override { resume(proceed()); }
   void batch_ended(Status status) override { resume(status.ok() ? finish_batch() : status); }
@@ -101,7 +111,10 @@ class KvMachine final : public StateMachine, private BatchOwner {
   EngineCalls engine_;
   ApplyBatch batch_{&engine_, this};
   AppliedClock clock_{&engine_, &batch_, observer_, applied_.index == 0};
-  Keyspace keys_{&batch_, &clock_};
+  AppliedTxns txns_{&engine_, &batch_, observer_, applied_.index == 0,
+                    [this](Status status) { txns_loaded(status); }};
+  RecentChanges changes_{position()};
+  Keyspace keys_{&batch_, &clock_, &txns_, &changes_};
   Sessions sessions_{&batch_, applied_.index == 0};
 
   // The apply() in progress. entries_ is null when there is none.
@@ -113,6 +126,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   uint32_t batch_end_ = 0;
   uint32_t next_ = 0;
   Completion* later_ = nullptr;
+  bool awaits_txns_ = false;
   std::vector<EntryOutcome> outcomes_;
   uint64_t result_budget_bytes_ = 0;
 

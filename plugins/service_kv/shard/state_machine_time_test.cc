@@ -117,7 +117,7 @@ TEST_F(TimeTest, ARestartAndASnapshotBringTheTimeAlong) {
   pass(7'050);
   reopen(1, machine->applied());
   EXPECT_FALSE(machine->knows_time());
-  machine->learn_time();
+  machine->load_metadata();
   EXPECT_TRUE(world.run_until([&] { return machine->knows_time(); }));
   EXPECT_EQ(machine->time(), 7'050u);
   int chunks = 0;

@@ -80,7 +80,7 @@ void take_compares(uint32_t count, WireReader* reader, std::vector<TxnCompare>* 
     compare.key = reader->bytes();
     compare.value = reader->bytes();
     if (kind < static_cast<uint8_t>(CompareKind::revision_is) ||
-        kind > static_cast<uint8_t>(CompareKind::value_is) || compare.key.size == 0) {
+        kind > static_cast<uint8_t>(CompareKind::at_most) || compare.key.size == 0) {
       reader->spoil();
     }
     out->push_back(compare);
@@ -107,6 +107,12 @@ bool Txn::puts() const {
   };
   return std::any_of(then.begin(), then.end(), put) ||
          std::any_of(otherwise.begin(), otherwise.end(), put);
+}
+
+bool Txn::only_reads() const {
+  const auto get = [](const TxnOperation& operation) { return operation.verb == TxnVerb::get; };
+  return std::all_of(then.begin(), then.end(), get) &&
+         std::all_of(otherwise.begin(), otherwise.end(), get);
 }
 
 bool needs_time_level(const TxnOperation& operation) {
@@ -175,38 +181,44 @@ Status decode_txn(ByteView bytes, Txn* out) {
   return make_status(StatusCode::corruption, "malformed transaction");
 }
 
+void write_outcomes(const std::vector<TxnOutcome>& outcomes, VectorWriter* writer) {
+  writer->number(static_cast<uint32_t>(outcomes.size()));
+  for (const TxnOutcome& outcome : outcomes) {
+    writer->number(static_cast<uint8_t>(outcome.code));
+    writer->number(outcome.revision);
+    writer->number(outcome.ttl_ms);
+    writer->bytes(outcome.value);
+  }
+}
+
+std::vector<TxnOutcome> read_outcomes(WireReader* reader) {
+  std::vector<TxnOutcome> outcomes;
+  const auto count = reader->number<uint32_t>();
+  for (uint32_t i = 0; i < count && reader->ok(); ++i) {
+    TxnOutcome& outcome = outcomes.emplace_back();
+    outcome.code = static_cast<KvCode>(reader->number<uint8_t>());
+    outcome.revision = reader->number<uint64_t>();
+    outcome.ttl_ms = reader->number<uint64_t>();
+    outcome.value = reader->bytes();
+    if (outcome.code > KvCode::internal) reader->spoil();
+  }
+  return outcomes;
+}
+
 Buffer encode_txn_result(const TxnResult& result) {
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(result.succeeded ? 1 : 2));
   writer.number(uint8_t{0});  // repeated
-  writer.number(static_cast<uint32_t>(result.outcomes.size()));
-  for (const TxnOutcome& outcome : result.outcomes) {
-    writer.number(static_cast<uint8_t>(outcome.code));
-    writer.number(outcome.revision);
-    writer.number(outcome.ttl_ms);
-    writer.bytes(outcome.value);
-  }
+  write_outcomes(result.outcomes, &writer);
   return Buffer::copy_of(ByteView{bytes.data(), bytes.size()});
 }
 
 bool decode_txn_result(ByteView bytes, TxnResult* out) {
-  *out = TxnResult{};
   WireReader reader(bytes);
   const auto branch = reader.number<uint8_t>();
   reader.number<uint8_t>();
-  const auto count = reader.number<uint32_t>();
-  out->succeeded = branch == 1;
-  for (uint32_t i = 0; i < count && reader.ok(); ++i) {
-    TxnOutcome outcome;
-    const auto code = reader.number<uint8_t>();
-    outcome.code = static_cast<KvCode>(code);
-    outcome.revision = reader.number<uint64_t>();
-    outcome.ttl_ms = reader.number<uint64_t>();
-    outcome.value = reader.bytes();
-    if (code > static_cast<uint8_t>(KvCode::internal)) return false;
-    out->outcomes.push_back(outcome);
-  }
+  *out = {branch == 1, read_outcomes(&reader)};
   return reader.done() && (branch == 1 || branch == 2);
 }
 

@@ -8,18 +8,26 @@
 
 #include "grey/draft/kv_txn.h"
 #include "grey/glue/bytes.h"
+#include "grey/glue/wire.h"
 #include "grey/status.h"
 #include "shard/shard_clock.h"
 
 namespace grey::kv {
 
-enum class CompareKind : uint8_t { revision_is = 1, exists = 2, missing = 3, value_is = 4 };
+enum class CompareKind : uint8_t {
+  revision_is = 1,
+  exists = 2,
+  missing = 3,
+  value_is = 4,
+  at_least = 5,
+  at_most = 6,
+};
 enum class TxnVerb : uint8_t { get = 0, put = 1, erase = 2, add = 3, append = 4, touch = 5 };
 
 // Keys and values are borrowed from what it was decoded from.
 struct TxnCompare {
   CompareKind kind = CompareKind::exists;
-  uint64_t revision = 0;  // for revision_is, else zero
+  uint64_t revision = 0;  // for revision_is; the int64_t bound of at_least and at_most
   ByteView key{nullptr, 0};
   ByteView value{nullptr, 0};  // for value_is, else empty
 };
@@ -48,6 +56,7 @@ struct Txn {
 
   // Whether any of its operations may write a value: what a full disk has no room for.
   bool puts() const;
+  bool only_reads() const;
   // All that feature level 2 has brought comes with a stamp: so its leader waits for that level,
   // and judges by the time of now what has expired.
   bool is_stamped() const;
@@ -67,7 +76,12 @@ struct TxnOutcome {
   uint64_t revision = 0;  // of the key now, or that which was erased; 0: it was missing
   ByteView value{nullptr, 0};
   uint64_t ttl_ms = 0;  // that is left of it then; 0: it stays
+  ShardTime expires = 0;  // from which `ttl_ms` is computed; not encoded
 };
+
+void write_outcomes(const std::vector<TxnOutcome>& outcomes, VectorWriter* writer);
+// Spoils the reader if they are malformed. Values borrow from its bytes.
+std::vector<TxnOutcome> read_outcomes(WireReader* reader);
 
 // What the proposer gets in place of a value.
 struct TxnResult {

@@ -1,204 +1,99 @@
 #include "shard/txn_handler.h"
 
 #include <algorithm>
-#include <charconv>
-#include <cstring>
-#include <deque>
-#include <map>
-#include <string>
 #include <utility>
 
-#include "shard/txn.h"
+#include "grey/glue/mark.h"
+#include "shard/txn_evaluation.h"
+#include "shard/txn_steps.h"
 
 namespace grey::kv {
 namespace {
 
-// Limits the values in a result, and so what is read for it.
-constexpr uint64_t kMaxResultBytes = 16 << 20;
+constexpr size_t kReportedKeyBytes = 128;
 
-constexpr uint64_t kMostDigits = 20;  // of an int64_t, with its sign
-
-// Exactly as std::to_string() writes it.
-bool parse_whole(ByteView digits, int64_t* number) {
-  const std::string_view text = text_of(digits);
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number);
-  return error == std::errc() && std::to_string(*number) == text;
-}
-
-// The state of a key during the transaction.
-struct Slot {
-  uint64_t least = 0;  // bytes of the value that the transaction's effect depends on
-  bool asked = false;  // the value is part of the result
-  StoredKey before;
-  bool exists = false;
-  uint64_t revision = 0;
-  ShardTime expires = 0;
-  ByteView value{nullptr, 0};  // in `before`, or in the operation that wrote it
-  uint64_t whole_size = 0;     // of the value; `before` may hold less
-  bool written = false;
-
-  void forget() {
-    exists = false;
-    revision = expires = whole_size = 0;
-    value = {nullptr, 0};
-  }
-};
-using Slots = std::map<std::string_view, Slot>;
-
-Slots slots_of(const Txn& txn) {
-  Slots slots;
-  for (const TxnCompare& compare : txn.compares) {
-    Slot& slot = slots[text_of(compare.key)];
-    slot.least = std::max(slot.least, compare.value.size);
-  }
-  for (const auto* branch : {&txn.then, &txn.otherwise}) {
-    for (const TxnOperation& operation : *branch) {
-      Slot& slot = slots[text_of(operation.key)];
-      slot.asked = slot.asked || operation.verb == TxnVerb::get;
-      const uint64_t needed = operation.verb == TxnVerb::add ? kMostDigits : operation.most;
-      slot.least = std::max(slot.least, needed);
-    }
-  }
-  return slots;
-}
-
-bool holds(const TxnCompare& compare, const Slot& slot) {
-  switch (compare.kind) {
-    case CompareKind::revision_is:
-      return slot.exists && slot.revision == compare.revision;
-    case CompareKind::exists:
-      return slot.exists;
-    case CompareKind::missing:
-      return !slot.exists;
-    case CompareKind::value_is:
-      return slot.exists && slot.whole_size == compare.value.size &&
-             text_of(slot.value).starts_with(text_of(compare.value));
-  }
-  return false;
-}
-
-// Applies one transaction's operations, in order, to the slots of their keys.
-class TxnRun {
+// Evaluates a program for a log entry. Only the proposer reads the values that gets return.
+class EntryEvaluation {
  public:
-  // `room`: the bytes available for values in the result.
-  TxnRun(uint64_t revision, uint64_t room) : revision_(revision), room_(room) {}
+  EntryEvaluation(const ApplyContext& context, const Txn* program, uint64_t result_bytes)
+      : context_(context),
+        evaluation_(program, context.entry->proposal
+                                 ? std::min(result_bytes, *context.result_budget_bytes)
+                                 : 0) {}
 
-  // `expires`: from the operation's TTL. The outcome's value may point into this object.
-  TxnOutcome perform(const TxnOperation& operation, ShardTime expires, Slot* slot);
-  uint64_t room() const { return room_; }
+  Status read() { return evaluation_.read(context_.keys); }
+  bool compares_hold() const { return evaluation_.compares_hold(); }
+  ShardTime soonest_expiry() const { return evaluation_.soonest_expiry(); }
+  BranchEffect run(Branch branch) {
+    const uint64_t before = evaluation_.result_bytes_left();
+    BranchEffect effect = evaluation_.run(branch, context_.revision(), *context_.clock);
+    *context_.result_budget_bytes -= before - evaluation_.result_bytes_left();
+    return effect;
+  }
 
  private:
-  TxnOutcome read(const Slot& slot);
-  TxnOutcome add(const TxnOperation& operation, ShardTime expires, Slot* slot);
-  TxnOutcome append(const TxnOperation& operation, ShardTime expires, Slot* slot);
-  void write(const TxnOperation& operation, ByteView value, ShardTime expires, Slot* slot);
-  ByteView keep(std::string text) { return view_of(made_.emplace_back(std::move(text))); }
-
-  const uint64_t revision_;
-  uint64_t room_;
-  std::deque<std::string> made_;  // what slots and outcomes point to
+  const ApplyContext& context_;
+  TxnEvaluation evaluation_;
 };
 
-// A key without a TTL expires later than any other.
-bool is_allowed(uint32_t flags, ShardTime expires, const Slot& slot) {
-  constexpr ShardTime kNever = ~ShardTime{0};
-  const ShardTime has = slot.expires == 0 ? kNever : slot.expires;
-  const ShardTime gets = expires == 0 ? kNever : expires;
-  return !((flags & kOnlyIfMissing) != 0 && slot.exists) &&
-         !((flags & kOnlyIfPresent) != 0 && !slot.exists) &&
-         !((flags & kOnlyIfLasting) != 0 && has != kNever) &&
-         !((flags & kOnlyIfExpiring) != 0 && has == kNever) &&
-         !((flags & kOnlyIfLater) != 0 && gets <= has) &&
-         !((flags & kOnlyIfSooner) != 0 && gets >= has);
+// A leader holds such entries back, but it may not have applied its predecessor's locks yet.
+bool refuse_if_locked(const ApplyContext& context, const Txn& program) {
+  if (context.txns->table().keys.empty()) return false;
+  const auto conflicts = [&](const KeyClaim& claim) { return context.txns->conflicts(claim); };
+  if (std::ranges::none_of(claims_of(program), conflicts)) return false;
+  GREY_MARK("txn: an entry meets a lock when it is applied");
+  context.outcome->code = kKeyLocked;
+  return true;
 }
 
-TxnOutcome TxnRun::perform(const TxnOperation& operation, ShardTime expires, Slot* slot) {
-  const TxnOutcome before{slot->exists ? KvCode::ok : KvCode::not_found, slot->revision};
-  if ((operation.flags & kAddTtl) != 0 && slot->expires != 0) {
-    expires = slot->expires + std::min(operation.ttl_ms, ~slot->expires);
+void write_all(const ApplyContext& context, const std::vector<KeyWrite>& writes) {
+  for (const KeyWrite& write : writes) {
+    context.keys->write(view_of(write.key), write.old_timer, write.record);
   }
-  if (operation.verb == TxnVerb::touch && !slot->exists) return before;
-  if (!is_allowed(operation.flags, expires, *slot)) {
-    return {KvCode::condition_failed, slot->revision};
+}
+
+void set_reply(const ApplyContext& context, const TxnReply& reply) {
+  if (context.entry->proposal) context.outcome->value = encode_txn_reply(reply);
+}
+
+// Removes what differs between replicas: the values of gets, and estimates of the time left.
+Decision decision_for(const TxnPart& part, TxnReply reply, ShardTime now) {
+  const Branch branch = branch_for(reply.holds);
+  const auto& operations = reply.holds ? part.program.then : part.program.otherwise;
+  std::vector<TxnOutcome>& outcomes = reply.outcomes.at(index_of(branch));
+  for (size_t i = 0; i < outcomes.size(); ++i) {
+    TxnOutcome& outcome = outcomes[i];
+    if (operations[i].verb == TxnVerb::get && outcome.code != KvCode::not_found) {
+      outcome = {KvCode::busy};
+    }
+    if (outcome.expires != 0) outcome.ttl_ms = outcome.expires > now ? outcome.expires - now : 1;
   }
-  switch (operation.verb) {
-    case TxnVerb::get:
-      return slot->exists ? read(*slot) : before;
-    case TxnVerb::put:
-      write(operation, operation.value, expires, slot);
-      return {KvCode::ok, revision_};
-    case TxnVerb::erase:
-      slot->written = slot->written || slot->exists;
-      slot->forget();
-      return before;
-    case TxnVerb::add:
-      return add(operation, expires, slot);
-    case TxnVerb::append:
-      return append(operation, expires, slot);
-    case TxnVerb::touch:
-      if (slot->whole_size > operation.most) return {KvCode::too_large, slot->revision};
-      slot->expires = expires;
-      slot->written = true;
-      return before;
+  const std::string_view key = operations.empty() ? "" : text_of(operations.front().key);
+  return {branch, part.epoch, part.participants, std::string(key.substr(0, kReportedKeyBytes)),
+          std::string(encode_txn_reply(reply).text())};
+}
+
+// The commit point. Leaves what a session remembers in the outcome: the branch as its code, and
+// revision 0 for an abort.
+Status decide(const ApplyContext& context, const TxnPart& part) {
+  EntryEvaluation evaluation(context, &part.program, part.result_bytes);
+  const Status status = evaluation.read();
+  if (!status.ok()) return status;
+  const bool holds = part.others_hold && evaluation.compares_hold();
+  const size_t branch = index_of(branch_for(holds));
+  BranchEffect effect = evaluation.run(branch_for(holds));
+  const bool aborts = part.abort_on_error && (effect.fails || part.others_fail.at(branch));
+  TxnReply reply{aborts ? TxnState::aborted : TxnState::committed, holds};
+  reply.outcomes.at(branch) = std::move(effect.outcomes);
+  set_reply(context, reply);
+  context.outcome->code = holds ? KvCode::ok : KvCode::condition_failed;
+  context.outcome->revision = aborts ? 0 : context.revision();
+  if (aborts) return status;
+  write_all(context, effect.writes);
+  if (!part.participants.empty()) {
+    context.txns->add_decision(part.id, decision_for(part, std::move(reply), context.clock->now()));
   }
-  return {KvCode::internal};
-}
-
-TxnOutcome TxnRun::read(const Slot& slot) {
-  if (slot.value.size < slot.whole_size || slot.value.size > room_) return {KvCode::too_large};
-  room_ -= slot.value.size;
-  return {KvCode::ok, slot.revision, slot.value};
-}
-
-TxnOutcome TxnRun::add(const TxnOperation& operation, ShardTime expires, Slot* slot) {
-  int64_t number = 0;
-  int64_t by = 0;
-  std::memcpy(&by, operation.value.data, sizeof(by));
-  if (slot->exists && (slot->whole_size > kMostDigits || !parse_whole(slot->value, &number))) {
-    return {KvCode::bad_request, slot->revision};
-  }
-  if (__builtin_add_overflow(number, by, &number)) return {KvCode::too_large, slot->revision};
-  const ByteView digits = keep(std::to_string(number));
-  write(operation, digits, expires, slot);
-  return {KvCode::ok, revision_, digits};
-}
-
-TxnOutcome TxnRun::append(const TxnOperation& operation, ShardTime expires, Slot* slot) {
-  const uint64_t size = slot->whole_size + operation.value.size;
-  if (size > operation.most) return {KvCode::too_large, slot->revision};
-  std::string whole;
-  whole.reserve(size);
-  whole.append(text_of(slot->value)).append(text_of(operation.value));
-  write(operation, keep(std::move(whole)), expires, slot);
-  return {KvCode::ok, revision_, keep(std::to_string(size))};
-}
-
-void TxnRun::write(const TxnOperation& operation, ByteView value, ShardTime expires, Slot* slot) {
-  const bool keeps = slot->exists && (operation.flags & kKeepTtl) != 0;
-  if (!keeps) slot->expires = expires;
-  slot->exists = slot->written = true;
-  slot->revision = revision_;
-  slot->value = value;
-  slot->whole_size = value.size;
-}
-
-Status read_slots(Keyspace* keys, bool wants_result, Slots* slots) {
-  uint64_t room = kMaxResultBytes;
-  bool complete = true;
-  for (auto& [key, slot] : *slots) {
-    const uint64_t most = slot.least + (wants_result && slot.asked ? room : 0);
-    const Status status = keys->read(view_of(key), slot.least, most, &slot.before);
-    complete = complete && status.ok();
-    if (!status.ok() && status.code != StatusCode::would_block) return status;
-    if (!slot.before.exists) continue;
-    slot.exists = true;
-    slot.revision = slot.before.revision;
-    slot.expires = slot.before.timer;
-    slot.value = slot.before.value();
-    slot.whole_size = slot.before.value_size;
-    if (slot.asked) room -= std::min(room, slot.value.size);
-  }
-  return complete ? ok_status() : make_status(StatusCode::would_block);
+  return status;
 }
 
 }  // namespace
@@ -208,34 +103,138 @@ Status apply_txn(const ApplyContext& context) {
   Status status = decode_txn(context.command(), &txn);
   if (!status.ok()) return status;
   if (txn.is_stamped()) context.advance_clock(txn.stamp);
-  const bool wants_result = context.entry->proposal != nullptr;  // only the proposer does
-  Slots slots = slots_of(txn);
-  status = read_slots(context.keys, wants_result, &slots);
+  if (refuse_if_locked(context, txn)) return status;
+  EntryEvaluation evaluation(context, &txn, kMaxResultBytes);
+  status = evaluation.read();
   if (!status.ok()) return status;
-  TxnResult result;
-  result.succeeded = std::all_of(
-      txn.compares.begin(), txn.compares.end(),
-      [&](const TxnCompare& compare) { return holds(compare, slots.at(text_of(compare.key))); });
-  const uint64_t had_room = std::min(kMaxResultBytes, *context.result_budget_bytes);
-  TxnRun run(context.revision(), had_room);
-  for (const TxnOperation& operation : result.succeeded ? txn.then : txn.otherwise) {
-    Slot& slot = slots.at(text_of(operation.key));
-    TxnOutcome outcome = run.perform(operation, context.clock->expiry_of(operation.ttl_ms), &slot);
-    if (outcome.code == KvCode::ok && slot.expires != 0) {
-      outcome.ttl_ms = context.clock->time_left_ms(slot.expires);
-    }
-    result.outcomes.push_back(outcome);
-  }
-  *context.result_budget_bytes -= had_room - run.room();
-  for (const auto& [key, slot] : slots) {
-    if (!slot.written) continue;
-    std::optional<ValueRecord> record;
-    if (slot.exists) record = {slot.revision, slot.expires, slot.value};
-    context.keys->write(view_of(key), slot.before.timer, record);
-  }
+  const bool succeeded = evaluation.compares_hold();
+  BranchEffect effect = evaluation.run(branch_for(succeeded));
+  write_all(context, effect.writes);
   context.outcome->revision = context.revision();
-  if (wants_result) context.outcome->value = encode_txn_result(result);
-  return ok_status();
+  if (context.entry->proposal) {
+    context.outcome->value = encode_txn_result({succeeded, std::move(effect.outcomes)});
+  }
+  return status;
+}
+
+Status apply_prepare(const ApplyContext& context) {
+  TxnPart part;
+  Status status = decode_txn_part(context.command(), &part);
+  if (!status.ok()) return status;
+  if (part.program.is_stamped()) context.advance_clock(part.program.stamp);
+  if (refuse_if_locked(context, part.program)) return status;
+  EntryEvaluation evaluation(context, &part.program, part.result_bytes);
+  status = evaluation.read();
+  if (!status.ok()) return status;
+  Lock lock;
+  lock.keys = claims_of(part.program);
+  lock.soonest_expiry = evaluation.soonest_expiry();
+  // Such a key exists only because of another lock, and would expire under this one.
+  const bool overdue = context.clock->has_expired(lock.soonest_expiry);
+  if (overdue || lock.keys.empty() || context.txns->table().locks.contains(part.id)) {
+    context.outcome->code = kKeyLocked;
+    return status;
+  }
+  if (context.txns->is_full()) {
+    context.outcome->code = KvCode::busy;
+    return status;
+  }
+  TxnReply reply{TxnState::prepared, evaluation.compares_hold(), false, context.revision()};
+  for (const Branch branch : {Branch::then, Branch::otherwise}) {
+    if (branch == Branch::then && !reply.holds) continue;
+    BranchEffect effect = evaluation.run(branch);
+    lock.writes.at(index_of(branch)) = std::move(effect.writes);
+    reply.outcomes.at(index_of(branch)) = std::move(effect.outcomes);
+  }
+  lock.id = part.id;
+  lock.age = part.age;
+  lock.home = part.home;
+  lock.epoch = part.epoch;
+  lock.time = context.clock->now();
+  context.txns->add_lock(lock);
+  set_reply(context, reply);
+  return status;
+}
+
+Status apply_commit(const ApplyContext& context) {
+  TxnPart part;
+  Status status = decode_txn_part(context.command(), &part);
+  if (!status.ok()) return status;
+  if (part.program.is_stamped()) context.advance_clock(part.program.stamp);
+  const Floor floor = context.txns->table().floor_of(part.id.node);
+  if (!part.participants.empty() && part.id.birth <= floor.refused) {
+    GREY_MARK("txn: a commit arrives after its verdict");
+    set_reply(context, {TxnState::dropped, false, false, floor.refused});
+    return status;
+  }
+  if (refuse_if_locked(context, part.program)) return status;
+  bool fresh = false;
+  const auto decide_now = [&] {
+    fresh = true;
+    return decide(context, part);
+  };
+  EntryOutcome& outcome = *context.outcome;
+  status = part.session
+               ? context.sessions->run_once(*part.session, *context.entry, decide_now, &outcome)
+               : decide_now();
+  if (!status.ok() || (outcome.code != KvCode::ok && outcome.code != KvCode::condition_failed)) {
+    return status;
+  }
+  if (!fresh) {
+    const TxnState state = outcome.revision == 0 ? TxnState::aborted : TxnState::committed;
+    set_reply(context, {state, outcome.code == KvCode::ok, true});
+  }
+  outcome.code = KvCode::ok;
+  return status;
+}
+
+Status apply_resolve(const ApplyContext& context) {
+  TxnList list;
+  const Status status = decode_txn_list(context.command(), &list);
+  if (!status.ok()) return status;
+  for (const auto& [id, branch] : list.items) {
+    const Lock* lock = context.txns->table().open_lock(id);
+    if (!lock) continue;
+    if (branch != Branch::none) write_all(context, lock->writes.at(index_of(branch)));
+    // Sweeps skip locked keys.
+    if (context.clock->has_expired(lock->soonest_expiry)) {
+      context.keys->recheck_timer(lock->soonest_expiry);
+    }
+    context.txns->release_lock(id);
+  }
+  return status;
+}
+
+// Without a decision, it makes sure that there never will be one.
+Status apply_verdict(const ApplyContext& context) {
+  TxnList list;
+  const Status status = decode_txn_list(context.command(), &list);
+  if (!status.ok()) return status;
+  const TxnId& id = list.items.front().id;
+  const TxnTable& table = context.txns->table();
+  if (const auto found = table.decisions.find(id); found != table.decisions.end()) {
+    GREY_MARK("txn: a verdict finds the decision");
+    context.outcome->value = Buffer::copy_of(found->second.reply);
+    return status;
+  }
+  GREY_MARK("txn: a verdict drops the transaction");
+  context.txns->raise_floor(id.node, {id.birth, 0});
+  const Floor floor = table.floor_of(id.node);
+  const TxnState state = id.birth <= floor.forgotten ? TxnState::forgotten : TxnState::dropped;
+  set_reply(context, {state, false, false, floor.refused});
+  return status;
+}
+
+Status apply_finish(const ApplyContext& context) {
+  TxnList list;
+  const Status status = decode_txn_list(context.command(), &list);
+  if (!status.ok()) return status;
+  for (const auto& [id, branch] : list.items) {
+    // The coordinator may still ask for the verdict, and must not be told to run it again.
+    if (list.abandoned) context.txns->raise_floor(id.node, {id.birth, id.birth});
+    context.txns->erase_decision(id);
+  }
+  return status;
 }
 
 }  // namespace grey::kv

@@ -1,5 +1,5 @@
-// Transactions with sessions, abort on error and integer compares. The same object as KvService
-// answers query() with this. Requests and results are those of kv_txn.h.
+// Transactions with sessions, abort on error and integer compares. Obtain it with query() on
+// KvService; Host::interface_of() does not offer it. Requests and results are those of kv_txn.h.
 #ifndef GREY_DRAFT_KV_TRANSACTIONS_H_
 #define GREY_DRAFT_KV_TRANSACTIONS_H_
 

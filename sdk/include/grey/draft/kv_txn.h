@@ -104,9 +104,9 @@ class KvTxns : public Object {
 
   // At most kMaxTxnParts in all, and as many bytes of keys and values as two of the largest values.
   // The values that n appends and touches write again have at most 2/n of the largest value each.
-  // Operations see what those before them did. All keys must be of one shard, as keys with the same
-  // {tag} are; for others the answer is not_implemented. Requests under way at the same time take
-  // effect in any order. All is copied. Any loop.
+  // Operations see what those before them did. Below feature level 3, keys of several shards get
+  // not_implemented. Requests under way at the same time take effect in any order.
+  // All is copied. Any loop.
   virtual void submit(Loop* loop, const KvTxnRequest* request, KvTxnDone* done) noexcept = 0;
 
  protected:

@@ -1,0 +1,145 @@
+#include "backup/open_txns.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/overlay_view.h"
+#include "grey/glue/mark.h"
+#include "shard/revision.h"
+#include "shard/txn_steps.h"
+#include "shard/txn_table.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr size_t kListedKeyBytes = 128;
+
+void load_from_view(Loop* loop, const FencedView& view, TxnTableLoaded done) {
+  load_txn_table(
+      [loop, source = view.view](ScanRequest* request, ScanDone* page) {
+        source->submit_scan(loop, request, page);
+      },
+      std::move(done));
+}
+
+ViewPage page_with(Status status) {
+  return {status_of(status.code), false, {}, {}, status};
+}
+
+std::string encode_listing(StorageView* view, const TxnTable& table) {
+  uint64_t index = 0;
+  uint64_t term = 0;
+  view->position(&index, &term);
+  std::vector<uint8_t> bytes;
+  WireWriter writer(&bytes);
+  writer.number(revision_at(term, index));
+  writer.number(static_cast<uint32_t>(table.locks.size()));
+  for (const auto& [id, lock] : table.locks) {
+    write_txn_id(id, &writer);
+    writer.text(lock->keys.front().key.substr(0, kListedKeyBytes));
+  }
+  writer.number(static_cast<uint32_t>(table.decisions.size()));
+  for (const auto& [id, decision] : table.decisions) {
+    write_txn_id(id, &writer);
+    writer.text(decision.first_key);
+    writer.number(static_cast<uint8_t>(decision.branch));
+    write_participants(decision.participants, &writer);
+  }
+  return {bytes.begin(), bytes.end()};
+}
+
+void overlay_write(OverlayView* overlay, const KeyWrite& write) {
+  const std::string key = static_cast<char>(kDataPrefix) + std::string(write.key);
+  std::vector<uint8_t> record(write.record ? kValueHeaderBytes + write.record->value.size : 0);
+  if (write.record) encode_value_record(*write.record, record.data());
+  const WriteOp op{write.record ? WriteKind::put : WriteKind::erase, 0, view_of(key),
+                   ByteView{record.data(), record.size()}};
+  WriteBatch batch{};
+  overlay->position(&batch.applied_index, &batch.applied_term);
+  batch.ops = &op;
+  batch.op_count = 1;
+  overlay->write(batch);
+}
+
+}  // namespace
+
+void list_open_txns(Loop* loop, const FencedView& view, std::function<void(ViewPage)> done) {
+  load_from_view(loop, view, [view, done = std::move(done)](Status status, const TxnTable& table) {
+    ViewPage page = page_with(status);
+    if (status.ok()) page.part = encode_listing(view.view.get(), table);
+    done(std::move(page));
+  });
+}
+
+void read_resolved_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
+                        std::string after, std::vector<Resolution> committed,
+                        std::function<void(ViewPage)> done) {
+  if (committed.empty()) {
+    return read_view_page(host, loop, view, shard, std::move(after), std::move(done));
+  }
+  const auto loaded = [=, committed = std::move(committed)](Status status, const TxnTable& table) {
+    if (!status.ok()) return done(page_with(status));
+    GREY_MARK("txn: a backup includes the writes of a committed lock");
+    const Ref<OverlayView> overlay = make_ref<OverlayView>(view.view);
+    for (const auto& [id, branch] : committed) {
+      const Lock* lock = table.open_lock(id);
+      if (!lock || branch == Branch::none) return done({ViewPageStatus::failed, false, {}, {}});
+      for (const KeyWrite& write : lock->writes.at(index_of(branch)))
+        overlay_write(overlay.get(), write);
+    }
+    FencedView resolved = view;
+    resolved.view = Ref<StorageView>::share(overlay.get());
+    read_view_page(host, loop, resolved, shard, after, done);
+  };
+  load_from_view(loop, view, loaded);
+}
+
+bool OpenTxns::add(uint32_t group, ByteView listing) {
+  WireReader reader(listing);
+  const auto position = reader.number<uint64_t>();
+  std::multimap<uint32_t, PartialTxn> locks;
+  std::map<TxnId, Decided> decisions;
+  for (auto count = reader.number<uint32_t>(); count != 0 && reader.ok(); --count) {
+    locks.emplace(group, PartialTxn{read_txn_id(&reader), group, std::string(reader.text())});
+  }
+  for (auto count = reader.number<uint32_t>(); count != 0 && reader.ok(); --count) {
+    const PartialTxn txn{read_txn_id(&reader), group, std::string(reader.text()), true};
+    decisions[txn.id] = {txn, read_branch(&reader), read_participants(&reader)};
+  }
+  if (!reader.done()) return false;
+  positions_[group] = position;
+  locks_.merge(locks);
+  decisions_.merge(decisions);
+  return true;
+}
+
+std::vector<Resolution> OpenTxns::committed_in(uint32_t group) const {
+  std::vector<Resolution> committed;
+  const auto [first, last] = locks_.equal_range(group);
+  for (auto lock = first; lock != last; ++lock) {
+    const auto found = decisions_.find(lock->second.id);
+    if (found != decisions_.end()) committed.push_back({found->first, found->second.branch});
+  }
+  return committed;
+}
+
+std::vector<PartialTxn> OpenTxns::maybe_partial() const {
+  std::map<TxnId, PartialTxn> found;
+  // The home's view may be from before the decision, or from after it was erased.
+  for (const auto& [group, lock] : locks_) {
+    if (!decisions_.contains(lock.id)) found.emplace(lock.id, lock);
+  }
+  const auto lacks_prepare = [this](const Participant& participant) {
+    const auto position = positions_.find(participant.group);
+    return position == positions_.end() || position->second < participant.revision;
+  };
+  for (const auto& [id, decided] : decisions_) {
+    if (std::ranges::any_of(decided.participants, lacks_prepare)) found.emplace(id, decided.txn);
+  }
+  std::vector<PartialTxn> txns;
+  txns.reserve(found.size());
+  for (const auto& [id, txn] : found) txns.push_back(txn);
+  return txns;
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,51 @@
+// Cross-shard transactions that are open in a backup's views. The backup includes the writes of
+// those whose home has a decision and leaves the others out, so its file holds no locks.
+#ifndef GREY_SERVICE_KV_OPEN_TXNS_H_
+#define GREY_SERVICE_KV_OPEN_TXNS_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "backup/view_page.h"
+#include "request/txn_shared.h"
+#include "shard/txn_id.h"
+
+namespace grey::kv {
+
+// These two run on the view's loop and call `done` once.
+// The page's part lists the view's locks and decisions, for OpenTxns::add().
+void list_open_txns(Loop* loop, const FencedView& view, std::function<void(ViewPage)> done);
+// Like read_view_page(), with the writes of the `committed` locks applied.
+void read_resolved_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
+                        std::string after, std::vector<Resolution> committed,
+                        std::function<void(ViewPage)> done);
+
+// The listings of all shards.
+class OpenTxns {
+ public:
+  // False: the listing is malformed.
+  bool add(uint32_t group, ByteView listing);
+
+  // The group's locks whose transaction has committed.
+  std::vector<Resolution> committed_in(uint32_t group) const;
+  // For views that are not of one point in time: the transactions that some shards may have and
+  // others not. A transaction that no view has open any more cannot be detected.
+  std::vector<PartialTxn> maybe_partial() const;
+
+ private:
+  struct Decided {
+    PartialTxn txn;
+    Branch branch = Branch::none;
+    std::vector<Participant> participants;
+  };
+
+  std::map<uint32_t, uint64_t> positions_;     // by group: the revision of its view's last entry
+  std::multimap<uint32_t, PartialTxn> locks_;  // by group
+  std::map<TxnId, Decided> decisions_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_OPEN_TXNS_H_

@@ -1,0 +1,68 @@
+// The limits, instruments and services that the routers of all loops share.
+#ifndef GREY_SERVICE_KV_ROUTER_SHARED_H_
+#define GREY_SERVICE_KV_ROUTER_SHARED_H_
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "grey/draft/consensus.h"
+#include "grey/draft/membership_keys.h"
+#include "request/corruption_marks.h"
+#include "request/txn_shared.h"
+#include "shard/fence.h"
+
+namespace grey::kv {
+
+class PeerRpc;
+class Router;
+
+// Told of changes in the partition of the control group, on its loop.
+class ControlObserver {
+ public:
+  virtual void control_applied() noexcept = 0;
+
+ protected:
+  ~ControlObserver() = default;
+};
+
+// What all loops share; outlives them.
+struct RouterShared {
+  Host* host = nullptr;
+  Storage* storage = nullptr;
+  Consensus* consensus = nullptr;
+  PeerRpc* rpc = nullptr;  // on loop 0
+  uint64_t max_key_bytes = 32 << 10;
+  uint64_t max_value_bytes = 8 << 20;
+  uint32_t max_operations = 65536;           // under way, of one loop's clients
+  uint64_t max_operation_bytes = 256 << 20;  // of their keys and values
+  // Clients' reads that wait for the disk at once, of all loops together. It is half of what the
+  // workers queue, so that what the replicas themselves read always finds room.
+  uint32_t max_fetches = 512;
+  uint64_t session_retention_ms = 86'400'000;    // what commands with a session carry
+  std::vector<std::unique_ptr<Router>> routers;  // by loop
+  std::unique_ptr<CorruptionMarks> corrupt;
+  std::function<void(uint32_t group)> save_replica;  // any loop; see RouteHost
+  std::function<std::string()> access_rules;  // any loop; encoded, or empty if there are none
+  std::atomic<bool> draining{false};
+  std::atomic<uint64_t> unflushed_bytes{0};
+  std::atomic<uint64_t> answer_bytes{0};  // see AnswerBytes
+  Ref<Instrument> forwarded;
+  Ref<Instrument> malformed;
+  Ref<Instrument> waiting;
+  Ref<Instrument> sessions;
+  Ref<Instrument> repeated;
+  Ref<Instrument> crowded_out;
+  Ref<Instrument> expired;
+  TxnShared txns;
+  FenceObserver* fences = nullptr;  // both set before the first group is opened
+  ControlObserver* control = nullptr;
+  MembershipKeys* membership_keys = nullptr;  // null: the membership plugin cannot seal
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_ROUTER_SHARED_H_

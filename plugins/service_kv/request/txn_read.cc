@@ -1,0 +1,143 @@
+#include "request/txn_read.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "grey/glue/mark.h"
+#include "shard/txn_evaluation.h"
+
+namespace grey::kv {
+namespace {
+
+bool any_changed(KvMachine* machine, const std::vector<KeyClaim>& keys, uint64_t position) {
+  return std::ranges::any_of(keys, [&](const KeyClaim& claim) {
+    return machine->changes().changed_since(claim.key, position);
+  });
+}
+
+// Looks keys up as a log entry does, through a batch that is never written. Deletes itself.
+class FirstRead final : private BatchOwner {
+ public:
+  FirstRead(RouteHost* host, ShardReplica* replica, Operation* operation, TxnReadRequest request,
+            std::function<void(Status)> done)
+      : host_(host),
+        replica_(replica),
+        operation_(operation),
+        request_(std::move(request)),
+        done_(std::move(done)),
+        position_(replica->machine()->position()),
+        engine_(host->loop(), host->storage(), replica->group_number()) {
+    batch_.limit_retries(operation->deadline_ns);
+    for (const KeyClaim& key : keys_) {
+      replica->machine()->txns().table().keys.for_each_conflict(
+          key, [this](const Lock&) { met_lock_ = true; });
+    }
+  }
+
+  void read() {
+    KvMachine* machine = replica_->machine();
+    if (!replica_->has_data_of(operation_->reader) || !machine->knows_time() ||
+        !machine->txns().known()) {
+      return end(make_status(StatusCode::cancelled));
+    }
+    Keyspace keyspace(&batch_, &machine->clock(), &machine->txns(), &machine->changes());
+    const Status status = evaluation_.read(&keyspace);
+    if (status.code != StatusCode::would_block) return end(status.ok() ? reply(machine) : status);
+    if (!fetches_ && !host_->may_fetch()) return end(make_status(StatusCode::busy));
+    fetches_ = true;
+    batch_.fetch();
+  }
+
+ private:
+  Status reply(KvMachine* machine) {
+    TxnReply reply{met_lock_ ? TxnState::read : TxnState::read_atomically,
+                   evaluation_.compares_hold(), false, position_, evaluation_.soonest_expiry()};
+    if (any_changed(machine, keys_, position_)) reply.state = TxnState::changed;
+    for (const Branch branch : {Branch::then, Branch::otherwise}) {
+      if (reply.state == TxnState::changed || (branch == Branch::then && !reply.holds)) continue;
+      reply.outcomes.at(index_of(branch)) = evaluation_.run(branch, 0, machine->clock()).outcomes;
+    }
+    const Buffer bytes = encode_txn_reply(reply);
+    if (!operation_->value_bytes.take(host_->answer_bytes(), bytes.size())) {
+      return make_status(StatusCode::busy);
+    }
+    operation_->value = bytes;
+    return ok_status();
+  }
+
+  void end(Status status) {
+    batch_.close();
+    if (!fetches_) return finish(status);
+    host_->fetched();
+    // Posted, because the batch is the caller.
+    engine_.close(completion(
+        [this, status](Status) { post(host_->loop(), [this, status] { finish(status); }); }));
+  }
+
+  void finish(Status status) {
+    const std::function<void(Status)> done = std::move(done_);
+    delete this;
+    done(status);
+  }
+
+  void batch_fetched() override { read(); }
+  void batch_ended(Status status) override { end(status); }
+  void batch_cancelled() override { end(make_status(StatusCode::busy)); }
+
+  RouteHost* const host_;
+  ShardReplica* const replica_;
+  Operation* const operation_;
+  const TxnReadRequest request_;
+  std::function<void(Status)> done_;
+  const uint64_t position_;
+  const std::vector<KeyClaim> keys_ = claims_of(request_.program);
+  TxnEvaluation evaluation_{&request_.program, request_.result_bytes};
+  EngineCalls engine_;
+  ApplyBatch batch_{&engine_, this};
+  bool met_lock_ = false;
+  bool fetches_ = false;
+};
+
+}  // namespace
+
+Buffer encode_txn_read(const TxnReadRequest& request) {
+  std::vector<uint8_t> bytes;
+  WireWriter writer(&bytes);
+  writer.number(static_cast<uint8_t>(request.validates));
+  writer.number(request.result_bytes);
+  writer.number(request.position);
+  writer.number(request.valid_until);
+  writer.raw(encode_txn(request.program).view());
+  return buffer_from(bytes);
+}
+
+bool decode_txn_read(ByteView bytes, TxnReadRequest* out) {
+  WireReader reader(bytes);
+  out->validates = reader.number<uint8_t>() != 0;
+  out->result_bytes = reader.number<uint32_t>();
+  out->position = reader.number<uint64_t>();
+  out->valid_until = reader.number<uint64_t>();
+  const ByteView program = reader.rest();
+  return is_txn(program) && decode_txn(program, &out->program).ok() && out->program.only_reads() &&
+         out->result_bytes <= kMaxResultBytes;
+}
+
+void serve_txn_read(RouteHost* host, ShardReplica* replica, Operation* operation,
+                    std::function<void(Status)> done) {
+  TxnReadRequest request;
+  if (!decode_txn_read(operation->payload.view(), &request)) {
+    return done(make_status(StatusCode::invalid_argument));
+  }
+  KvMachine* machine = replica->machine();
+  machine->changes().track_keys();
+  if (!request.validates) {
+    return (new FirstRead(host, replica, operation, std::move(request), std::move(done)))->read();
+  }
+  const bool changed = any_changed(machine, claims_of(request.program), request.position) ||
+                       machine->clock().has_expired(request.valid_until);
+  if (changed) GREY_MARK("txn: an atomic read finds a change in its second round");
+  operation->value = encode_txn_reply({changed ? TxnState::changed : TxnState::unchanged});
+  done(ok_status());
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,52 @@
+// What the transactions of all loops of a node share.
+#ifndef GREY_SERVICE_KV_TXN_SHARED_H_
+#define GREY_SERVICE_KV_TXN_SHARED_H_
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "grey/glue/ref.h"
+#include "grey/host.h"
+#include "grey/meter.h"
+#include "shard/txn_id.h"
+
+namespace grey::kv {
+
+// A transaction that was open during a recovery from a lost quorum. Some of its shards may have
+// its writes and others not.
+struct PartialTxn {
+  TxnId id;
+  uint32_t group = 0;      // in which it was found
+  std::string key;         // one of its keys there; may be empty
+  bool committed = false;  // how that group has resolved it
+};
+
+// Any loop.
+class TxnShared {
+ public:
+  // Call it before anything else.
+  void start(Host* host);
+
+  TxnId next_id(uint32_t node);
+  // Later ids get higher births.
+  void pass_floor(uint64_t floor);
+  bool is_of_this_process(const TxnId& id) const { return id.nonce == nonce_; }
+
+  std::function<void(const PartialTxn&)> report_partial;
+  Ref<Instrument> commits;
+  Ref<Instrument> conflicts;
+  Ref<Instrument> abandoned;
+  Ref<Instrument> locks;
+  Ref<Instrument> stuck_locks;
+
+ private:
+  Clock* clock_ = nullptr;
+  uint32_t nonce_ = 0;
+  std::atomic<uint64_t> birth_{0};
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_TXN_SHARED_H_

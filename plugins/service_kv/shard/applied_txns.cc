@@ -1,0 +1,169 @@
+#include "shard/applied_txns.h"
+
+#include <algorithm>
+#include <cassert>
+#include <memory>
+#include <utility>
+
+namespace grey::kv {
+namespace {
+
+struct IgnoredValue final : ValueSink {
+  void value(ByteView) noexcept override {}
+};
+
+}  // namespace
+
+// Deletes itself when the engine has responded.
+struct AppliedTxns::MarkerRead final : ValueDone {
+  explicit MarkerRead(AppliedTxns* owner) : txns(owner), number(++owner->reads_) {}
+  void got(Status status, ByteView) noexcept override {
+    const std::unique_ptr<MarkerRead> self(this);
+    txns->marker_read(number, status);
+  }
+  AppliedTxns* txns;
+  const uint64_t number;
+  const std::string key = txn_record_prefix(TxnRecord::marker);
+};
+
+AppliedTxns::AppliedTxns(EngineCalls* engine, ApplyBatch* batch, MachineObserver* observer,
+                         bool empty, std::function<void(Status)> loaded)
+    : engine_(engine),
+      batch_(batch),
+      observer_(observer),
+      loaded_(std::move(loaded)),
+      retry_(Ref<Timer>::adopt(engine->loop()->make_timer(this))),
+      known_(empty) {}
+
+void AppliedTxns::read() {
+  if (known_ || reading_) return;
+  auto request = std::make_unique<MarkerRead>(this);
+  Storage* storage = engine_->storage();
+  IgnoredValue ignored;
+  const Status status = storage->try_get(engine_->partition(), view_of(request->key), &ignored);
+  known_ = status.code == StatusCode::not_found;
+  if (known_) return;
+  reading_ = true;
+  engine_->begin();
+  MarkerRead* pending = request.release();
+  storage->submit_get(engine_->loop(), engine_->partition(), view_of(pending->key), pending);
+}
+
+void AppliedTxns::invalidate() {
+  known_ = reading_ = marked_ = changed_ = false;
+  table_ = {};
+  released_.clear();
+  open_bytes_ = 0;
+  retry_->cancel();
+  read();
+}
+
+void AppliedTxns::marker_read(uint64_t number, Status status) {
+  if (status.code == StatusCode::not_found) return read_ended(number, ok_status(), {});
+  if (!status.ok() || number != reads_) return read_ended(number, status, {});
+  marked_ = true;
+  load_txn_table(
+      [this](ScanRequest* request, ScanDone* done) {
+        request->partition = engine_->partition();
+        engine_->storage()->submit_scan(engine_->loop(), request, done);
+      },
+      [this, number](Status result, TxnTable table) {
+        read_ended(number, result, std::move(table));
+      });
+}
+
+void AppliedTxns::read_ended(uint64_t number, Status status, TxnTable table) {
+  if (!engine_->end() || number != reads_) return;
+  const uint64_t now_ns = engine_->loop()->now_ns();
+  if (status.code == StatusCode::busy) return retry_->arm(now_ns + kEngineBusyRetryNs);
+  reading_ = false;
+  known_ = status.ok();
+  if (known_) {
+    table_ = std::move(table);
+    for (auto& [id, lock] : table_.locks) {
+      lock->since_ns = now_ns;
+      open_bytes_ += lock->record.size();
+    }
+    for (auto& [id, decision] : table_.decisions) decision.since_ns = now_ns;
+  }
+  loaded_(status);
+}
+
+void AppliedTxns::run() noexcept {
+  reading_ = false;
+  if (batch_->out_of_retries()) return loaded_(make_status(StatusCode::cancelled));
+  read();
+  if (known_) loaded_(ok_status());
+}
+
+bool AppliedTxns::conflicts(const KeyClaim& claim) const {
+  bool found = false;
+  table_.keys.for_each_conflict(claim, [&](const Lock& lock) { found = found || !lock.released; });
+  return found;
+}
+
+bool AppliedTxns::suspends_expiry(std::string_view key, ShardTime expires) const {
+  bool found = false;
+  table_.keys.for_each_conflict({key, true}, [&](const Lock& lock) {
+    found = found || (!lock.released && lock.time < expires);
+  });
+  return found;
+}
+
+bool AppliedTxns::is_full() const {
+  return table_.locks.size() - released_.size() >= kMaxOpenLocks ||
+         open_bytes_ >= kMaxOpenLockBytes;
+}
+
+void AppliedTxns::add_lock(const Lock& lock) {
+  [[maybe_unused]] const Status status = table_.add_lock(lock.id, encode_lock(lock));
+  assert(status.ok());
+  Lock& added = *table_.locks.at(lock.id);
+  added.since_ns = engine_->loop()->now_ns();
+  added.current_at_ns = observer_->current_at_ns();
+  const std::string_view record = added.record;
+  open_bytes_ += record.size();
+  for (uint32_t piece = 0; piece * kLockPieceBytes < record.size(); ++piece) {
+    put(lock_piece_key(lock.id, piece), record.substr(piece * kLockPieceBytes, kLockPieceBytes));
+  }
+}
+
+void AppliedTxns::release_lock(const TxnId& id) {
+  Lock& lock = *table_.locks.at(id);
+  lock.released = changed_ = true;
+  released_.push_back(id);
+  open_bytes_ -= lock.record.size();
+  for (uint32_t piece = 0; piece * kLockPieceBytes < lock.record.size(); ++piece) {
+    batch_->erase(batch_->copy(view_of(lock_piece_key(id, piece))));
+  }
+}
+
+void AppliedTxns::add_decision(const TxnId& id, Decision decision) {
+  put(decision_key(id), encode_decision(decision));
+  decision.since_ns = engine_->loop()->now_ns();
+  table_.decisions[id] = std::move(decision);
+}
+
+void AppliedTxns::erase_decision(const TxnId& id) {
+  if (table_.decisions.erase(id) != 0) batch_->erase(batch_->copy(view_of(decision_key(id))));
+}
+
+void AppliedTxns::raise_floor(uint32_t node, Floor floor) {
+  Floor& stored = table_.floors[node];
+  stored = {std::max(stored.refused, floor.refused), std::max(stored.forgotten, floor.forgotten)};
+  put(floor_key(node), encode_floor(stored));
+}
+
+void AppliedTxns::put(const std::string& key, std::string_view value) {
+  changed_ = true;
+  if (!std::exchange(marked_, true)) put(txn_record_prefix(TxnRecord::marker), "\1");
+  batch_->put(batch_->copy(view_of(key)), batch_->copy(view_of(value)));
+}
+
+void AppliedTxns::batch_written() {
+  if (!std::exchange(changed_, false)) return;
+  for (const TxnId& id : std::exchange(released_, {})) table_.erase_lock(id);
+  observer_->machine_txns_changed();
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,250 @@
+#include "shard/txn_evaluation.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstring>
+#include <utility>
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kMostDigits = 20;  // of an int64_t, with its sign
+
+// Exactly as std::to_string() writes it.
+bool parse_whole(ByteView digits, int64_t* number) {
+  const std::string_view text = text_of(digits);
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number);
+  return error == std::errc() && std::to_string(*number) == text;
+}
+
+// The state of a key during the transaction.
+struct Slot {
+  explicit Slot(const StoredKey& stored)
+      : exists(stored.exists),
+        revision(stored.revision),
+        expires(stored.exists ? stored.timer : 0),
+        value(stored.value()),
+        whole_size(stored.value_size) {}
+
+  void forget() {
+    exists = false;
+    revision = expires = whole_size = 0;
+    value = {nullptr, 0};
+  }
+  // A missing key counts as 0.
+  bool to_integer(int64_t* number) const {
+    *number = 0;
+    return !exists || (whole_size <= kMostDigits && parse_whole(value, number));
+  }
+
+  bool exists;
+  uint64_t revision;
+  ShardTime expires;
+  ByteView value;       // in the stored key, or in the operation that wrote it
+  uint64_t whole_size;  // of the value, of which only the first bytes may have been read
+  bool written = false;
+};
+
+bool holds(const TxnCompare& compare, const Slot& slot) {
+  const auto bound = static_cast<int64_t>(compare.revision);
+  int64_t number = 0;
+  switch (compare.kind) {
+    case CompareKind::at_least:
+      return slot.to_integer(&number) && number >= bound;
+    case CompareKind::at_most:
+      return slot.to_integer(&number) && number <= bound;
+    case CompareKind::revision_is:
+      return slot.exists && slot.revision == compare.revision;
+    case CompareKind::exists:
+      return slot.exists;
+    case CompareKind::missing:
+      return !slot.exists;
+    case CompareKind::value_is:
+      return slot.exists && slot.whole_size == compare.value.size &&
+             text_of(slot.value).starts_with(text_of(compare.value));
+  }
+  return false;
+}
+
+// Applies one transaction's operations, in order, to the slots of their keys.
+class TxnRun {
+ public:
+  // `room`: the bytes available for values in the result.
+  TxnRun(uint64_t revision, uint64_t room, std::deque<std::string>* made)
+      : revision_(revision), room_(room), made_(made) {}
+
+  // `expires`: from the operation's TTL. The outcome's value may point into `made`.
+  TxnOutcome perform(const TxnOperation& operation, ShardTime expires, Slot* slot);
+  uint64_t room() const { return room_; }
+
+ private:
+  TxnOutcome read(const Slot& slot);
+  TxnOutcome add(const TxnOperation& operation, ShardTime expires, Slot* slot);
+  TxnOutcome append(const TxnOperation& operation, ShardTime expires, Slot* slot);
+  void write(const TxnOperation& operation, ByteView value, ShardTime expires, Slot* slot);
+  ByteView keep(std::string text) { return view_of(made_->emplace_back(std::move(text))); }
+
+  const uint64_t revision_;
+  uint64_t room_;
+  std::deque<std::string>* const made_;  // what slots and outcomes point to
+};
+
+// A key without a TTL expires later than any other.
+bool is_allowed(uint32_t flags, ShardTime expires, const Slot& slot) {
+  constexpr ShardTime kNever = ~ShardTime{0};
+  const ShardTime has = slot.expires == 0 ? kNever : slot.expires;
+  const ShardTime gets = expires == 0 ? kNever : expires;
+  return !((flags & kOnlyIfMissing) != 0 && slot.exists) &&
+         !((flags & kOnlyIfPresent) != 0 && !slot.exists) &&
+         !((flags & kOnlyIfLasting) != 0 && has != kNever) &&
+         !((flags & kOnlyIfExpiring) != 0 && has == kNever) &&
+         !((flags & kOnlyIfLater) != 0 && gets <= has) &&
+         !((flags & kOnlyIfSooner) != 0 && gets >= has);
+}
+
+TxnOutcome TxnRun::perform(const TxnOperation& operation, ShardTime expires, Slot* slot) {
+  const TxnOutcome before{slot->exists ? KvCode::ok : KvCode::not_found, slot->revision};
+  if ((operation.flags & kAddTtl) != 0 && slot->expires != 0) {
+    expires = slot->expires + std::min(operation.ttl_ms, ~slot->expires);
+  }
+  if (operation.verb == TxnVerb::touch && !slot->exists) return before;
+  if (!is_allowed(operation.flags, expires, *slot)) {
+    return {KvCode::condition_failed, slot->revision};
+  }
+  switch (operation.verb) {
+    case TxnVerb::get:
+      return slot->exists ? read(*slot) : before;
+    case TxnVerb::put:
+      write(operation, operation.value, expires, slot);
+      return {KvCode::ok, revision_};
+    case TxnVerb::erase:
+      slot->written = slot->written || slot->exists;
+      slot->forget();
+      return before;
+    case TxnVerb::add:
+      return add(operation, expires, slot);
+    case TxnVerb::append:
+      return append(operation, expires, slot);
+    case TxnVerb::touch:
+      if (slot->whole_size > operation.most) return {KvCode::too_large, slot->revision};
+      slot->expires = expires;
+      slot->written = true;
+      return before;
+  }
+  return {KvCode::internal};
+}
+
+TxnOutcome TxnRun::read(const Slot& slot) {
+  if (slot.value.size < slot.whole_size || slot.value.size > room_) return {KvCode::too_large};
+  room_ -= slot.value.size;
+  return {KvCode::ok, slot.revision, slot.value};
+}
+
+TxnOutcome TxnRun::add(const TxnOperation& operation, ShardTime expires, Slot* slot) {
+  int64_t number = 0;
+  int64_t by = 0;
+  std::memcpy(&by, operation.value.data, sizeof(by));
+  if (!slot->to_integer(&number)) return {KvCode::bad_request, slot->revision};
+  if (__builtin_add_overflow(number, by, &number)) return {KvCode::too_large, slot->revision};
+  const ByteView digits = keep(std::to_string(number));
+  write(operation, digits, expires, slot);
+  return {KvCode::ok, revision_, digits};
+}
+
+TxnOutcome TxnRun::append(const TxnOperation& operation, ShardTime expires, Slot* slot) {
+  const uint64_t size = slot->whole_size + operation.value.size;
+  if (size > operation.most) return {KvCode::too_large, slot->revision};
+  std::string whole;
+  whole.reserve(size);
+  whole.append(text_of(slot->value)).append(text_of(operation.value));
+  write(operation, keep(std::move(whole)), expires, slot);
+  return {KvCode::ok, revision_, keep(std::to_string(size))};
+}
+
+void TxnRun::write(const TxnOperation& operation, ByteView value, ShardTime expires, Slot* slot) {
+  const bool keeps = slot->exists && (operation.flags & kKeepTtl) != 0;
+  if (!keeps) slot->expires = expires;
+  slot->exists = slot->written = true;
+  slot->revision = revision_;
+  slot->value = value;
+  slot->whole_size = value.size;
+}
+
+}  // namespace
+
+bool is_failure(TxnVerb verb, KvCode code) {
+  return code != KvCode::ok && verb != TxnVerb::get && verb != TxnVerb::erase;
+}
+
+TxnEvaluation::TxnEvaluation(const Txn* program, uint64_t result_bytes)
+    : program_(program), result_bytes_(result_bytes) {
+  for (const TxnCompare& compare : program->compares) {
+    Key& key = keys_[text_of(compare.key)];
+    const bool numeric = compare.kind >= CompareKind::at_least;
+    key.least = std::max(key.least, numeric ? kMostDigits : compare.value.size);
+  }
+  for (const auto* branch : {&program->then, &program->otherwise}) {
+    for (const TxnOperation& operation : *branch) {
+      Key& key = keys_[text_of(operation.key)];
+      key.asked = key.asked || operation.verb == TxnVerb::get;
+      key.least =
+          std::max(key.least, operation.verb == TxnVerb::add ? kMostDigits : operation.most);
+    }
+  }
+}
+
+Status TxnEvaluation::read(Keyspace* keys) {
+  uint64_t room = result_bytes_;
+  bool complete = true;
+  for (auto& [name, key] : keys_) {
+    const uint64_t most = key.least + (key.asked ? room : 0);
+    const Status status = keys->read(view_of(name), key.least, most, &key.stored);
+    complete = complete && status.ok();
+    if (!status.ok() && status.code != StatusCode::would_block) return status;
+    if (key.asked) room -= std::min(room, key.stored.value().size);
+  }
+  return complete ? ok_status() : make_status(StatusCode::would_block);
+}
+
+bool TxnEvaluation::compares_hold() const {
+  return std::ranges::all_of(program_->compares, [this](const TxnCompare& compare) {
+    return holds(compare, Slot(keys_.at(text_of(compare.key)).stored));
+  });
+}
+
+BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedClock& clock) {
+  BranchEffect effect;
+  std::map<std::string_view, Slot> slots;
+  TxnRun run(revision, result_bytes_, &made_);
+  for (const TxnOperation& operation :
+       branch == Branch::then ? program_->then : program_->otherwise) {
+    const std::string_view key = text_of(operation.key);
+    Slot& slot = slots.try_emplace(key, keys_.at(key).stored).first->second;
+    TxnOutcome outcome = run.perform(operation, clock.expiry_of(operation.ttl_ms), &slot);
+    if (outcome.code == KvCode::ok && slot.expires != 0) {
+      outcome.expires = slot.expires;
+      outcome.ttl_ms = clock.time_left_ms(slot.expires);
+    }
+    effect.fails = effect.fails || is_failure(operation.verb, outcome.code);
+    effect.outcomes.push_back(outcome);
+  }
+  result_bytes_ = run.room();
+  for (const auto& [key, slot] : slots) {
+    if (!slot.written) continue;
+    std::optional<ValueRecord> record;
+    if (slot.exists) record = {slot.revision, slot.expires, slot.value};
+    effect.writes.push_back({key, keys_.at(key).stored.timer, record});
+  }
+  return effect;
+}
+
+ShardTime TxnEvaluation::soonest_expiry() const {
+  ShardTime soonest = 0;
+  for (const auto& [name, key] : keys_) {
+    const ShardTime expires = key.stored.exists ? key.stored.timer : 0;
+    if (expires != 0 && (soonest == 0 || expires < soonest)) soonest = expires;
+  }
+  return soonest;
+}
+
+}  // namespace grey::kv

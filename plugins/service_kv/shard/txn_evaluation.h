@@ -1,0 +1,60 @@
+// Computes what a transaction's program does to a shard, without changing the shard. Operations
+// see each other's effects, and each key is written once.
+#ifndef GREY_SERVICE_KV_TXN_EVALUATION_H_
+#define GREY_SERVICE_KV_TXN_EVALUATION_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "shard/keyspace.h"
+#include "shard/txn.h"
+
+namespace grey::kv {
+
+// Whether the outcome aborts a transaction that asks for that. It is the same on every replica.
+bool is_failure(TxnVerb verb, KvCode code);
+
+// Borrows from the program and the evaluation.
+struct BranchEffect {
+  std::vector<TxnOutcome> outcomes;
+  std::vector<KeyWrite> writes;
+  bool fails = false;  // see is_failure()
+};
+
+class TxnEvaluation {
+ public:
+  // `result_bytes` limits the values that the gets of all runs return; with 0 they are not read.
+  // The program outlives it.
+  TxnEvaluation(const Txn* program, uint64_t result_bytes);
+
+  // Call it first, and again after would_block.
+  Status read(Keyspace* keys);
+
+  bool compares_hold() const;
+  // `revision` is given to the values that it writes.
+  BranchEffect run(Branch branch, uint64_t revision, const AppliedClock& clock);
+
+  uint64_t result_bytes_left() const { return result_bytes_; }
+  // Of the keys that exist; 0: none has a TTL.
+  ShardTime soonest_expiry() const;
+
+ private:
+  struct Key {
+    uint64_t least = 0;  // bytes of the value that the effect depends on
+    bool asked = false;  // the value is part of the result
+    StoredKey stored;
+  };
+
+  const Txn* const program_;
+  uint64_t result_bytes_;
+  std::map<std::string_view, Key> keys_;
+  std::deque<std::string> made_;  // computed values
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_TXN_EVALUATION_H_

@@ -1,0 +1,146 @@
+#include "shard/txn_records.h"
+
+#include "shard/txn_steps.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint8_t kTxnRecordVersion = 1;
+
+Status txn_record_status(uint8_t version, const WireReader& reader) {
+  if (version > kTxnRecordVersion) {
+    return make_status(StatusCode::incompatible,
+                       "a transaction record was written by a newer version; upgrade this node");
+  }
+  if (version == kTxnRecordVersion && reader.done()) return ok_status();
+  return make_status(StatusCode::corruption, "malformed transaction record");
+}
+
+void encode_key_write(const KeyWrite& write, WireWriter<>* writer) {
+  writer->text(write.key);
+  writer->number(write.old_timer);
+  writer->number(static_cast<uint8_t>(write.record.has_value()));
+  if (!write.record) return;
+  writer->number(write.record->revision);
+  writer->number(write.record->expires_ms);
+  writer->bytes(write.record->value);
+}
+
+KeyWrite decode_key_write(WireReader* reader) {
+  KeyWrite write{reader->text(), reader->number<uint64_t>(), std::nullopt};
+  if (reader->number<uint8_t>() != 0) {
+    write.record = {reader->number<uint64_t>(), reader->number<uint64_t>(), reader->bytes()};
+  }
+  return write;
+}
+
+}  // namespace
+
+std::string txn_record_prefix(TxnRecord kind) {
+  return {static_cast<char>(kMetadataPrefix), static_cast<char>(kind)};
+}
+
+std::string lock_piece_key(const TxnId& id, uint32_t piece) {
+  std::string key = txn_record_prefix(TxnRecord::lock);
+  WireWriter writer(&key);
+  write_txn_id(id, &writer);
+  writer.number(__builtin_bswap32(piece));
+  return key;
+}
+
+std::string decision_key(const TxnId& id) {
+  std::string key = txn_record_prefix(TxnRecord::decision);
+  WireWriter writer(&key);
+  write_txn_id(id, &writer);
+  return key;
+}
+
+std::string floor_key(uint32_t node) {
+  std::string key = txn_record_prefix(TxnRecord::floor);
+  WireWriter(&key).number(node);
+  return key;
+}
+
+std::string encode_lock(const Lock& lock) {
+  std::string bytes;
+  WireWriter writer(&bytes);
+  writer.number(kTxnRecordVersion);
+  writer.number(lock.home);
+  writer.number(lock.age);
+  writer.number(lock.epoch);
+  writer.number(lock.time);
+  writer.number(lock.soonest_expiry);
+  writer.number(static_cast<uint32_t>(lock.keys.size()));
+  for (const KeyClaim& claim : lock.keys) {
+    writer.text(claim.key);
+    writer.number(static_cast<uint8_t>(claim.exclusive));
+  }
+  for (const std::vector<KeyWrite>& writes : lock.writes) {
+    writer.number(static_cast<uint32_t>(writes.size()));
+    for (const KeyWrite& write : writes) encode_key_write(write, &writer);
+  }
+  return bytes;
+}
+
+Status decode_lock(Lock* lock) {
+  WireReader reader(view_of(lock->record));
+  const auto version = reader.number<uint8_t>();
+  lock->home = reader.number<uint32_t>();
+  lock->age = reader.number<uint64_t>();
+  lock->epoch = reader.number<uint64_t>();
+  lock->time = reader.number<uint64_t>();
+  lock->soonest_expiry = reader.number<uint64_t>();
+  for (auto count = reader.number<uint32_t>(); count != 0 && reader.ok(); --count) {
+    lock->keys.push_back({reader.text(), reader.number<uint8_t>() != 0});
+  }
+  for (std::vector<KeyWrite>& writes : lock->writes) {
+    for (auto count = reader.number<uint32_t>(); count != 0 && reader.ok(); --count) {
+      writes.push_back(decode_key_write(&reader));
+    }
+  }
+  if (lock->keys.empty()) reader.spoil();
+  return txn_record_status(version, reader);
+}
+
+std::string encode_decision(const Decision& decision) {
+  std::vector<uint8_t> bytes;
+  WireWriter writer(&bytes);
+  writer.number(kTxnRecordVersion);
+  writer.number(static_cast<uint8_t>(decision.branch));
+  writer.number(decision.epoch);
+  write_participants(decision.participants, &writer);
+  writer.text(decision.first_key);
+  writer.text(decision.reply);
+  return {bytes.begin(), bytes.end()};
+}
+
+Status decode_decision(ByteView bytes, Decision* out) {
+  WireReader reader(bytes);
+  const auto version = reader.number<uint8_t>();
+  out->branch = read_branch(&reader);
+  out->epoch = reader.number<uint64_t>();
+  out->participants = read_participants(&reader);
+  out->first_key = reader.text();
+  out->reply = reader.text();
+  if (out->branch == Branch::none) reader.spoil();
+  return txn_record_status(version, reader);
+}
+
+std::string encode_floor(const Floor& floor) {
+  std::string bytes;
+  WireWriter writer(&bytes);
+  writer.number(kTxnRecordVersion);
+  writer.number(floor.refused);
+  writer.number(floor.forgotten);
+  return bytes;
+}
+
+Status decode_floor(ByteView bytes, Floor* out) {
+  WireReader reader(bytes);
+  const auto version = reader.number<uint8_t>();
+  out->refused = reader.number<uint64_t>();
+  out->forgotten = reader.number<uint64_t>();
+  return txn_record_status(version, reader);
+}
+
+}  // namespace grey::kv

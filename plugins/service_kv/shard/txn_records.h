@@ -1,0 +1,78 @@
+// The engine records of open cross-shard transactions (docs/formats/transactions.md).
+#ifndef GREY_SERVICE_KV_TXN_RECORDS_H_
+#define GREY_SERVICE_KV_TXN_RECORDS_H_
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "shard/key_claims.h"
+#include "shard/value_record.h"
+
+namespace grey::kv {
+
+// The second byte of their engine keys.
+enum class TxnRecord : uint8_t { marker = 0x20, lock = 0x21, decision = 0x22, floor = 0x23, end };
+
+// A lock is stored in pieces, because it can exceed what an engine or a snapshot chunk takes.
+inline constexpr uint64_t kLockPieceBytes = 64 << 10;
+
+// A change to one key. Key and value are borrowed.
+struct KeyWrite {
+  std::string_view key;
+  ShardTime old_timer = 0;            // see Keyspace::write()
+  std::optional<ValueRecord> record;  // none: the key is erased
+};
+
+// A prepared transaction, in a participant. It holds the finished writes of both branches, so
+// resolving it reads nothing.
+struct Lock : Claimant {
+  uint32_t home = 0;
+  uint64_t epoch = 0;
+  ShardTime time = 0;            // its keys do not expire after it while they are locked
+  ShardTime soonest_expiry = 0;  // of its keys; 0: none has a TTL
+  std::array<std::vector<KeyWrite>, 2> writes;  // by branch
+  std::string record;                           // what the views point into, once decoded
+
+  // Not replicated.
+  bool released = false;       // by the batch that is being applied
+  uint64_t since_ns = 0;       // when this replica applied or loaded it
+  uint64_t current_at_ns = 0;  // a time at which it was not committed yet; 0: unknown
+};
+
+// A committed transaction, in its home shard, until every participant has resolved it.
+struct Decision {
+  Branch branch = Branch::then;
+  uint64_t epoch = 0;
+  std::vector<Participant> participants;
+  std::string first_key;  // the beginning of one of its keys, for reports
+  std::string reply;      // for a coordinator that missed the commit's own
+  uint64_t since_ns = 0;  // not replicated
+};
+
+// Limits on the births of one coordinator's transactions.
+struct Floor {
+  uint64_t refused = 0;    // those up to it cannot commit any more
+  uint64_t forgotten = 0;  // those up to it may have had a decision
+};
+
+std::string txn_record_prefix(TxnRecord kind);
+std::string lock_piece_key(const TxnId& id, uint32_t piece);
+std::string decision_key(const TxnId& id);
+std::string floor_key(uint32_t node);
+
+std::string encode_lock(const Lock& lock);
+std::string encode_decision(const Decision& decision);
+std::string encode_floor(const Floor& floor);
+// `corruption`, or `incompatible` when a newer version wrote it. A lock is decoded from its own
+// `record` and must not move afterwards.
+Status decode_lock(Lock* lock);
+Status decode_decision(ByteView bytes, Decision* out);
+Status decode_floor(ByteView bytes, Floor* out);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_TXN_RECORDS_H_

@@ -1,0 +1,160 @@
+#include "txn/coordinator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "grey/glue/mark.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kFirstBackoffNs = 2'000'000;
+constexpr uint32_t kBackoffDoublings = 3;
+// The least time that a further attempt gets. One that runs into the deadline may end in doubt.
+constexpr uint64_t kAttemptNs = 100'000'000;
+
+constexpr char kNoResponse[] =
+    "a shard of the transaction did not respond in time; nothing was written. Retry, and if this "
+    "persists, see greyctl cluster status";
+
+TxnAnswer refusal_for(const Operation& answer) {
+  if (answer.code == kKeyLocked) return {KvCode::busy, kLockedMessage};
+  return {answer.code, answer.message};
+}
+
+}  // namespace
+
+Coordinator::Coordinator(Router* router, const TxnPlan* plan, const TxnSettings& settings,
+                         Done done)
+    : router_(router),
+      plan_(plan),
+      settings_(settings),
+      done_(std::move(done)),
+      replies_(plan->parts().size()) {}
+
+// Each attempt has a new id, because a shard must never see two prepares with the same one. It
+// keeps the first attempt's age, so that it eventually wins its conflicts.
+void Coordinator::start() {
+  ++attempts_;
+  refusal_.reset();
+  if (home() == 0) return commit();
+  id_ = router_->txn_shared()->next_id(router_->current_topology()->own_number);
+  if (age_ == 0) age_ = id_.birth;
+  missing_ = home();
+  for (size_t part = 0; part < home(); ++part) prepare(part);
+}
+
+TxnPart Coordinator::part_for(size_t index, CommandType type) const {
+  TxnPart part;
+  part.type = type;
+  part.program = plan_->parts()[index].program;
+  part.id = id_;
+  part.age = age_;
+  part.epoch = router_->current_topology()->control->cluster.epoch;
+  part.home = plan_->parts().back().group;
+  part.result_bytes = plan_->result_bytes();
+  part.holds_locks = home() > (type == CommandType::prepare ? 1U : 0U);
+  return part;
+}
+
+void Coordinator::send(uint32_t group, Buffer command, bool idempotent,
+                       std::function<void(const Operation&)> done) {
+  router_->calls()->call(
+      {OperationKind::txn_step, group, std::move(command), settings_.deadline_ns, idempotent},
+      [self = shared_from_this(), done = std::move(done)](const Operation& answer) {
+        done(answer);
+      });
+}
+
+void Coordinator::prepare(size_t part) {
+  send(plan_->parts()[part].group, encode_txn_part(part_for(part, CommandType::prepare)), false,
+       [this, part](const Operation& answer) { prepared(part, answer); });
+}
+
+void Coordinator::prepared(size_t part, const Operation& answer) {
+  const bool succeeded = replies_[part].take(answer);
+  const bool in_doubt = answer.code == KvCode::ok || answer.code == KvCode::unknown_outcome;
+  if (in_doubt) participants_.push_back({answer.group, replies_[part].revision});
+  if (!succeeded && may_retry_) {
+    may_retry_ = in_doubt || answer.code == kKeyLocked;
+    refusal_ = in_doubt ? TxnAnswer{KvCode::read_only, kNoResponse} : refusal_for(answer);
+  }
+  if (--missing_ != 0) return;
+  if (!refusal_) return commit();
+  drop_locks();
+  may_retry_ ? retry(*refusal_) : done_(*refusal_);
+}
+
+// With participants it is sent only once: if a second copy were refused, the locks would be
+// dropped while the first could still commit.
+void Coordinator::commit() {
+  TxnPart part = part_for(home(), CommandType::commit);
+  part.abort_on_error = settings_.abort_on_error;
+  part.session = settings_.session;
+  part.participants = participants_;
+  for (size_t i = 0; i < home(); ++i) {
+    part.others_hold = part.others_hold && replies_[i].holds;
+    for (const Branch branch : {Branch::then, Branch::otherwise}) {
+      part.others_fail.at(index_of(branch)) |= plan_->fails(i, branch, replies_[i]);
+    }
+  }
+  send(part.home, encode_txn_part(part), part.session && home() == 0,
+       [this](const Operation& answer) { commit_ended(answer); });
+}
+
+void Coordinator::commit_ended(const Operation& answer) {
+  if (replies_.back().take(answer)) return decided();
+  if (answer.code == KvCode::ok || answer.code == KvCode::unknown_outcome) {
+    return home() == 0 ? done_({KvCode::unknown_outcome, answer.message}) : ask_verdict();
+  }
+  drop_locks();
+  answer.code == kKeyLocked ? retry(refusal_for(answer)) : done_(refusal_for(answer));
+}
+
+// If the home does not respond either, the locks stay until their shards get the verdict.
+void Coordinator::ask_verdict() {
+  GREY_MARK("txn: a coordinator asks for the verdict");
+  send(plan_->parts().back().group, encode_txn_list({CommandType::verdict, false, {{id_}}}), true,
+       [this](const Operation& answer) {
+         replies_.back().take(answer) ? decided() : done_({KvCode::unknown_outcome});
+       });
+}
+
+void Coordinator::decided() {
+  const PartReply& reply = replies_.back();
+  if (reply.state != TxnState::committed || reply.repeated) {
+    drop_locks();
+  } else if (home() != 0) {
+    router_->txn_shared()->commits->add(1);
+    router_->resolver()->complete({id_, branch_for(reply.holds)}, plan_->parts().back().group,
+                                  participants_, false, nullptr);
+  }
+  if (reply.state == TxnState::forgotten) return done_({KvCode::unknown_outcome});
+  if (reply.state == TxnState::dropped) {
+    router_->txn_shared()->pass_floor(reply.revision);
+    return retry({KvCode::read_only, kNoResponse});
+  }
+  TxnAnswer answer = reply.repeated ? TxnAnswer{.held = reply.holds, .repeated = true}
+                                    : plan_->merge(reply.holds, replies_);
+  answer.aborted = reply.state == TxnState::aborted;
+  done_(answer);
+}
+
+void Coordinator::drop_locks() {
+  for (const Participant& participant : std::exchange(participants_, {})) {
+    router_->resolver()->resolve(participant.group, {id_, Branch::none}, nullptr);
+  }
+}
+
+// `otherwise` is the answer if there is no time for another attempt.
+void Coordinator::retry(const TxnAnswer& otherwise) {
+  InternalCalls* calls = router_->calls();
+  const uint64_t longest_ns = kFirstBackoffNs << std::min(attempts_ - 1, kBackoffDoublings);
+  const uint64_t pause_ns = router_->host()->random()->next() % longest_ns;
+  const uint64_t next_ns = calls->loop()->now_ns() + pause_ns;
+  if (calls->stopping() || next_ns + kAttemptNs >= settings_.deadline_ns) return done_(otherwise);
+  router_->txn_shared()->conflicts->add(1);
+  calls->after(pause_ns, [self = shared_from_this()] { self->start(); });
+}
+
+}  // namespace grey::kv

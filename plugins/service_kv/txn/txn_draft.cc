@@ -1,0 +1,100 @@
+#include "txn/txn_draft.h"
+
+#include <algorithm>
+
+#include "grey/draft/kv_transactions.h"
+
+namespace grey::kv {
+namespace {
+
+uint64_t count_rewritten(const KvTxnOperation* operations, uint32_t count) {
+  return static_cast<uint64_t>(std::count_if(operations, operations + count, [](const auto& each) {
+    return each.verb == KvTxnVerb::append || each.verb == KvTxnVerb::touch;
+  }));
+}
+
+}  // namespace
+
+Refusal TxnDraft::take(const KvTxnRequest& request) {
+  const uint64_t parts = uint64_t{request.compare_count} + request.then_count + request.else_count;
+  if (parts == 0) return {KvCode::bad_request, "the transaction has no keys"};
+  if (parts > kMaxTxnParts) {
+    return {KvCode::too_large, "a transaction has at most 1024 compares and operations"};
+  }
+  for (uint32_t i = 0; i < request.compare_count; ++i) {
+    const KvCompare& compare = request.compares[i];
+    const bool by_value = compare.kind == KvCompareKind::value_is;
+    const ByteView value = by_value ? view_of(compare.value) : ByteView{nullptr, 0};
+    const ByteView key = take(view_of(compare.key), value);
+    if (compare.kind < KvCompareKind::revision_is || compare.kind > KvCompareKind{kKvAtMost}) {
+      refuse(KvCode::bad_request, "unknown compare kind");
+    }
+    txn_.compares.push_back({static_cast<CompareKind>(compare.kind), compare.revision, key, value});
+  }
+  // What an entry makes replicas read and write again is bounded like what it brings.
+  const uint64_t rewritten = count_rewritten(request.then_operations, request.then_count) +
+                             count_rewritten(request.else_operations, request.else_count);
+  const uint64_t most = shared_->max_value_bytes;
+  most_rewritten_ = std::min(most, 2 * most / std::max<uint64_t>(rewritten, 1));
+  take(request.then_operations, request.then_count, &txn_.then);
+  take(request.else_operations, request.else_count, &txn_.otherwise);
+  return refusal_;
+}
+
+void TxnDraft::take(const KvTxnOperation* operations, uint32_t count,
+                    std::vector<TxnOperation>* out) {
+  for (uint32_t i = 0; i < count; ++i) {
+    const KvTxnOperation& asked = operations[i];
+    constexpr uint8_t kNoLease[sizeof(asked.lease)] = {};
+    if (!std::equal(std::begin(kNoLease), std::end(kNoLease), asked.lease)) {
+      refuse(KvCode::not_implemented,
+             "leases are not implemented in this version: nothing was written");
+    }
+    if (asked.verb > KvTxnVerb::touch) {
+      refuse(KvCode::bad_request, "unknown operation");
+      continue;
+    }
+    TxnOperation operation{static_cast<TxnVerb>(asked.verb)};
+    const bool writes = (flags_of(operation.verb) & kKeepTtl) != 0;
+    operation.value = writes ? view_of(asked.value) : ByteView{nullptr, 0};
+    operation.key = take(view_of(asked.key), operation.value);
+    operation.flags = asked.flags;
+    operation.ttl_ms = asked.ttl_ms;
+    if (operation.verb == TxnVerb::append || operation.verb == TxnVerb::touch) {
+      operation.most = most_rewritten_;
+    }
+    check(operation);
+    out->push_back(operation);
+  }
+}
+
+void TxnDraft::check(const TxnOperation& operation) {
+  if (needs_time_level(operation)) refuse(of_time_.code, of_time_.message);
+  if (operation.ttl_ms != 0 && flags_of(operation.verb) == 0) {
+    refuse(KvCode::bad_request, "this operation does not accept a TTL");
+  }
+  if ((operation.flags & ~flags_of(operation.verb)) != 0) {
+    refuse(KvCode::bad_request, "invalid flag for this operation");
+  }
+  if (operation.verb == TxnVerb::add && operation.value.size != sizeof(int64_t)) {
+    refuse(KvCode::bad_request, "the increment must be a 64-bit integer");
+  }
+}
+
+ByteView TxnDraft::take(ByteView key, ByteView value) {
+  if (key.size == 0) refuse(KvCode::bad_request, "a key is empty");
+  bytes_ += key.size + value.size;
+  if (key.size > shared_->max_key_bytes || value.size > shared_->max_value_bytes) {
+    refuse(KvCode::too_large, usual_message(KvCode::too_large));
+  }
+  if (bytes_ > 2 * shared_->max_value_bytes) {
+    refuse(KvCode::too_large, "the transaction's keys and values exceed twice limits.value");
+  }
+  return key;
+}
+
+void TxnDraft::refuse(KvCode code, const char* message) {
+  if (refusal_.code == KvCode::ok) refusal_ = {code, message};
+}
+
+}  // namespace grey::kv

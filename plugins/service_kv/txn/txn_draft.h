@@ -1,0 +1,41 @@
+// Validates a client's transaction and converts it to the form that the log has.
+#ifndef GREY_SERVICE_KV_TXN_DRAFT_H_
+#define GREY_SERVICE_KV_TXN_DRAFT_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "grey/draft/kv_txn.h"
+#include "request/router.h"
+#include "shard/txn.h"
+
+namespace grey::kv {
+
+// It borrows the request's keys and values.
+class TxnDraft {
+ public:
+  TxnDraft(const RouterShared* shared, const Router& router)
+      : shared_(shared), of_time_(router.refusal_of_time()) {}
+
+  // Returns the first reason to refuse it, or ok.
+  Refusal take(const KvTxnRequest& request);
+  const Txn& txn() const { return txn_; }
+  uint64_t bytes() const { return bytes_; }  // of keys and values
+
+ private:
+  void take(const KvTxnOperation* operations, uint32_t count, std::vector<TxnOperation>* out);
+  ByteView take(ByteView key, ByteView value);
+  void check(const TxnOperation& operation);
+  void refuse(KvCode code, const char* message);
+
+  const RouterShared* shared_;
+  const Refusal of_time_;
+  Txn txn_;
+  uint64_t most_rewritten_ = 0;  // of one value, by an append or a touch
+  uint64_t bytes_ = 0;
+  Refusal refusal_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_TXN_DRAFT_H_

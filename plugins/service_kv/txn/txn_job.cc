@@ -1,0 +1,151 @@
+#include "txn/txn_job.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "grey/glue/crc32c.h"
+#include "txn/atomic_read.h"
+#include "txn/txn_draft.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kLevelPollNs = 20'000'000;
+constexpr char kLevelIsChanging[] =
+    "the cluster is changing its feature level, which needs all nodes; nothing was written. Retry, "
+    "and if this persists, see greyctl cluster status";
+constexpr char kLevelIsTooLow[] =
+    "transactions across shards, with a session, with abort on error or with integer compares "
+    "require feature level 3; upgrade all nodes, then run greyctl cluster finalize. Nothing was "
+    "written";
+
+// The fingerprint leaves out the limits, which may differ between the nodes that a client tries.
+CommandSession session_for(Txn txn, const KvTxnOptions& options, const RouterShared& shared) {
+  for (auto* branch : {&txn.then, &txn.otherwise}) {
+    for (TxnOperation& operation : *branch) operation.most = 0;
+  }
+  CommandSession session;
+  std::memcpy(session.client.data(), options.session_id, session.client.size());
+  session.serial = options.serial;
+  session.retention_ms = shared.session_retention_ms;
+  session.fingerprint = crc32c(encode_txn(txn).view(), options.abort_on_error != 0 ? 1 : 0);
+  return session;
+}
+
+}  // namespace
+
+void deliver_txn_answer(const TxnAnswer& answer, KvTransactionDone* done) {
+  std::vector<KvTxnResult> results;
+  results.reserve(answer.outcomes.size());
+  for (const TxnOutcome& outcome : answer.outcomes) {
+    results.push_back({outcome.code, 0, outcome.revision, outcome.ttl_ms, outcome.value});
+  }
+  KvTxnResponse response{};
+  response.struct_size = sizeof(response);
+  response.code = answer.code;
+  response.message = *answer.message != '\0' ? answer.message : usual_message(answer.code);
+  response.held = answer.held ? 1 : 0;
+  response.repeated = answer.repeated ? 1 : 0;
+  response.aborted = answer.aborted ? 1 : 0;
+  response.failed_operation = answer.failed_operation;
+  response.results = results.data();
+  response.result_count = static_cast<uint32_t>(results.size());
+  done->done(&response);
+}
+
+void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& request,
+                   const KvTxnOptions& options, KvTransactionDone* done) {
+  Refusal refusal{router->refusal()};
+  std::optional<TxnDraft> draft;
+  if (refusal.code == KvCode::ok) refusal = draft.emplace(shared, *router).take(request);
+  if (options.has_session != 0 && options.serial == 0) {
+    refusal = {KvCode::bad_request, "session serials start at 1"};
+  }
+  if (refusal.code != KvCode::ok || !draft) {
+    router->count(OperationKind::txn, refusal.code);
+    return post(router->own_loop(), [refusal, done] {
+      deliver_txn_answer({refusal.code, refusal.message}, done);
+    });
+  }
+  auto* job = new TxnJob(router, draft->txn(), done);
+  TxnSettings& settings = job->settings_;
+  settings.deadline_ns = request.deadline_ns != 0
+                             ? request.deadline_ns
+                             : router->own_loop()->now_ns() + kDefaultTimeoutNs;
+  if (!draft->txn().only_reads()) {
+    settings.abort_on_error = options.abort_on_error != 0;
+    if (options.has_session != 0) settings.session = session_for(draft->txn(), options, *shared);
+  }
+  job->run();
+}
+
+TxnJob::TxnJob(Router* router, const Txn& txn, KvTransactionDone* done)
+    : router_(router), done_(done), plan_(txn, router->shards()) {
+  router_->begun(plan_.encoded().size());
+}
+
+TxnJob::~TxnJob() {
+  router_->ended(plan_.encoded().size());
+}
+
+void TxnJob::run() {
+  const ControlState& control = *router_->current_topology()->control;
+  const bool enabled = control.cluster.level >= kTxnLevel;
+  if (enabled && plan_.txn().only_reads()) return run_without_log();
+  if (fits_older_levels()) return run_as_plain_entry();
+  if (enabled) return coordinate();
+  // A new cluster raises its level in its first moments.
+  const bool raising = control.revision == 0 || control.cluster.next_level >= kTxnLevel;
+  InternalCalls* calls = router_->calls();
+  if (raising && !calls->stopping() &&
+      calls->loop()->now_ns() + kLevelPollNs < settings_.deadline_ns) {
+    return calls->after(kLevelPollNs, [this] { run(); });
+  }
+  calls->soon([this, raising] {
+    respond(raising ? TxnAnswer{KvCode::read_only, kLevelIsChanging}
+                    : TxnAnswer{KvCode::not_implemented, kLevelIsTooLow});
+  });
+}
+
+bool TxnJob::fits_older_levels() const {
+  const auto numeric = [](const TxnCompare& each) { return each.kind >= CompareKind::at_least; };
+  return plan_.parts().size() == 1 && !settings_.abort_on_error && !settings_.session &&
+         std::ranges::none_of(plan_.txn().compares, numeric);
+}
+
+void TxnJob::run_as_plain_entry() {
+  const auto applied = [this](const Operation& answer) {
+    if (answer.code != KvCode::ok) return respond({answer.code, answer.message});
+    TxnResult result;
+    // A newer node may have done more than this one understands.
+    if (!decode_txn_result(answer.value.view(), &result)) return respond({KvCode::unknown_outcome});
+    respond({.held = result.succeeded, .outcomes = std::move(result.outcomes)});
+  };
+  router_->calls()->call(
+      {OperationKind::txn, plan_.parts().front().group, plan_.encoded(), settings_.deadline_ns},
+      applied);
+}
+
+// Under heavy writes it falls back to shared locks, which always succeed in the end.
+void TxnJob::run_without_log() {
+  const auto read = [this](const std::optional<TxnAnswer>& answer) {
+    answer ? respond(*answer) : coordinate();
+  };
+  std::make_shared<AtomicRead>(router_->calls(), &plan_, settings_.deadline_ns, read)->start();
+}
+
+void TxnJob::coordinate() {
+  const auto ended = [this](const TxnAnswer& answer) {
+    const bool read_in_doubt = answer.code == KvCode::unknown_outcome && plan_.txn().only_reads();
+    respond(read_in_doubt ? TxnAnswer{KvCode::no_quorum} : answer);
+  };
+  std::make_shared<Coordinator>(router_, &plan_, settings_, ended)->start();
+}
+
+void TxnJob::respond(const TxnAnswer& answer) {
+  router_->count(OperationKind::txn, answer.code);
+  deliver_txn_answer(answer, done_);
+  delete this;
+}
+
+}  // namespace grey::kv

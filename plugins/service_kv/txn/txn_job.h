@@ -1,0 +1,41 @@
+// A client's transaction: validates it, chooses how to run it, and reports the result.
+#ifndef GREY_SERVICE_KV_TXN_JOB_H_
+#define GREY_SERVICE_KV_TXN_JOB_H_
+
+#include <cstdint>
+
+#include "grey/draft/kv_transactions.h"
+#include "txn/coordinator.h"
+
+namespace grey::kv {
+
+// Deletes itself after its one response. On the loop of its router.
+class TxnJob {
+ public:
+  // As KvTransactions::submit().
+  static void start(RouterShared* shared, Router* router, const KvTxnRequest& request,
+                    const KvTxnOptions& options, KvTransactionDone* done);
+
+ private:
+  TxnJob(Router* router, const Txn& txn, KvTransactionDone* done);
+  ~TxnJob();
+
+  void run();
+  bool fits_older_levels() const;
+  void run_as_plain_entry();
+  void run_without_log();
+  void coordinate();
+  void respond(const TxnAnswer& answer);
+
+  Router* const router_;
+  KvTransactionDone* const done_;
+  const TxnPlan plan_;
+  TxnSettings settings_;
+};
+
+// Calls `done` with the answer, before it returns.
+void deliver_txn_answer(const TxnAnswer& answer, KvTransactionDone* done);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_TXN_JOB_H_

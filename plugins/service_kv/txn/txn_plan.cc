@@ -1,0 +1,84 @@
+#include "txn/txn_plan.h"
+
+#include <algorithm>
+#include <map>
+
+#include "layout/placement.h"
+#include "layout/slots.h"
+#include "shard/txn_evaluation.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kAllResultBytes = 128 << 20;
+
+const std::vector<TxnOperation>& operations_of(const Txn& txn, Branch branch) {
+  return branch == Branch::then ? txn.then : txn.otherwise;
+}
+
+}  // namespace
+
+bool PartReply::take(const Operation& operation) {
+  bytes = operation.value;
+  return operation.code == KvCode::ok && decode_txn_reply(bytes.view(), this);
+}
+
+TxnPlan::TxnPlan(const Txn& txn, uint32_t shards) : encoded_(encode_txn(txn)) {
+  (void)decode_txn(encoded_.view(), &txn_);
+  const auto group_of = [shards](ByteView key) { return group_of_shard(shard_of(key, shards)); };
+  std::map<uint32_t, Part> parts;
+  for (const TxnCompare& compare : txn_.compares) {
+    parts[group_of(compare.key)].program.compares.push_back(compare);
+  }
+  uint32_t home = 0;
+  for (const Branch branch : {Branch::then, Branch::otherwise}) {
+    uint32_t position = 0;
+    for (const TxnOperation& operation : operations_of(txn_, branch)) {
+      const uint32_t group = group_of(operation.key);
+      if (home == 0 && operation.verb != TxnVerb::get) home = group;
+      Part& part = parts[group];
+      (branch == Branch::then ? part.program.then : part.program.otherwise).push_back(operation);
+      part.positions.at(index_of(branch)).push_back(position++);
+    }
+  }
+  for (auto& [group, part] : parts) {
+    part.group = group;
+    parts_.push_back(std::move(part));
+  }
+  std::ranges::stable_partition(parts_, [home](const Part& part) { return part.group != home; });
+}
+
+uint32_t TxnPlan::result_bytes() const {
+  return static_cast<uint32_t>(
+      std::min<uint64_t>(kMaxResultBytes, kAllResultBytes / parts_.size()));
+}
+
+bool TxnPlan::fails(size_t part, Branch branch, const TxnReply& reply) const {
+  const auto& operations = operations_of(parts_[part].program, branch);
+  const auto& outcomes = reply.outcomes.at(index_of(branch));
+  for (size_t i = 0; i < std::min(operations.size(), outcomes.size()); ++i) {
+    if (is_failure(operations[i].verb, outcomes[i].code)) return true;
+  }
+  return false;
+}
+
+TxnAnswer TxnPlan::merge(bool held, const std::vector<PartReply>& replies) const {
+  const Branch branch = branch_for(held);
+  const auto& operations = operations_of(txn_, branch);
+  TxnAnswer answer{.held = held};
+  answer.outcomes.resize(operations.size());
+  for (size_t part = 0; part < parts_.size(); ++part) {
+    const auto& positions = parts_[part].positions.at(index_of(branch));
+    const auto& outcomes = replies[part].outcomes.at(index_of(branch));
+    if (outcomes.size() != positions.size()) return {KvCode::unknown_outcome};
+    for (size_t i = 0; i < positions.size(); ++i) answer.outcomes[positions[i]] = outcomes[i];
+  }
+  for (uint32_t i = 0; i < operations.size(); ++i) {
+    if (!is_failure(operations[i].verb, answer.outcomes[i].code)) continue;
+    answer.failed_operation = i;
+    break;
+  }
+  return answer;
+}
+
+}  // namespace grey::kv
