@@ -81,6 +81,10 @@ bool parse_fields(const boost::json::object& fields, BatchOperation* op, std::st
 
 }  // namespace
 
+std::string_view verb_name(KvTxnVerb verb) {
+  return kVerbNames[static_cast<size_t>(verb)];
+}
+
 bool parse_operation(const boost::json::value& value, BatchOperation* op, std::string* error) {
   if (!value.is_object() || value.get_object().size() != 1) {
     *error = std::string("an operation must be an object with exactly one of: ") + kVerbs;

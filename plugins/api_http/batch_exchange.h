@@ -26,6 +26,9 @@ struct BatchOperation {
 // How many operations one batch may have.
 constexpr size_t kMaxBatchOperations = 10'000;
 
+// As a request spells it.
+std::string_view verb_name(KvTxnVerb verb);
+
 // Reads one operation of a batch or a transaction, {"put":{...}}; false with `error` filled when it
 // is malformed.
 bool parse_operation(const boost::json::value& value, BatchOperation* op, std::string* error);

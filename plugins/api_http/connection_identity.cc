@@ -39,7 +39,7 @@ const std::shared_ptr<const ApiContext>& ConnectionIdentity::context_for(
     // The interfaces share the caller's lifetime.
     context->caller = context->owner.get();
     context->kv = query_interface<KvService>(context->caller).get();
-    context->txns = query_interface<KvTxns>(context->caller).get();
+    context->txns = query_interface<KvTransactions>(context->caller).get();
     context->backups = query_interface<KvBackups>(context->caller).get();
   }
   bound_ = std::move(context);

@@ -10,7 +10,7 @@
 
 #include "grey/draft/kv_access.h"
 #include "grey/draft/kv_backup.h"
-#include "grey/draft/kv_txn.h"
+#include "grey/draft/kv_transactions.h"
 #include "grey/glue/byte_budget.h"
 #include "grey/host.h"
 #include "grey/kv.h"
@@ -22,7 +22,7 @@ namespace grey::http {
 struct ApiContext {
   Host* host = nullptr;
   KvService* kv = nullptr;
-  KvTxns* txns = nullptr;        // null: the service has none
+  KvTransactions* txns = nullptr;  // null: the service has none
   KvBackups* backups = nullptr;  // null: the service makes none
   KvAccess* access = nullptr;    // null: the service has no access control
   KvCaller* caller = nullptr;    // in a copy: the client, to which the interfaces above are bound

@@ -18,7 +18,7 @@ Status HttpApi::start(ErrorText* error) noexcept {
   ConfigView* config = host()->config();
   context_.host = host();
   context_.kv = static_cast<KvService*>(host()->interface_of(KvService::kInterfaceId));
-  context_.txns = static_cast<KvTxns*>(host()->interface_of(KvTxns::kInterfaceId));
+  context_.txns = query_interface<KvTransactions>(context_.kv).get();
   context_.backups = static_cast<KvBackups*>(host()->interface_of(KvBackups::kInterfaceId));
   context_.access = query_interface<KvAccess>(context_.kv).get();  // lives as long as the service
   context_.max_key_bytes = config->size_bytes("limits.key", 32 << 10);

@@ -32,7 +32,8 @@ bool read_conditions(Call& call) {
 }
 
 // Both headers or neither. Reads ignore them.
-bool read_session(Call& call, KvRequest* request) {
+template <typename RequestOrOptions>
+bool read_session(Call& call, RequestOrOptions* request) {
   const Request& sent = *call.request;
   if (!sent.client_id && !sent.serial) return true;
   if (!sent.client_id || !sent.serial) {
@@ -230,13 +231,13 @@ ExchangePtr run_batch(Call& call) {
 
 ExchangePtr run_txn(Call& call) {
   if (!call.context->txns) return not_implemented("POST /v1/txn");
-  if (call.request->client_id || call.request->serial)
-    return not_implemented("a transaction in a session");
+  KvTxnOptions options = {};
+  if (!read_session(call, &options)) return bad_request(call.error);
   if (call.request->if_match || call.request->if_none_match) {
     return bad_request("transaction conditions must be in \"if\"");
   }
-  auto exchange =
-      std::make_shared<TxnExchange>(call.context, call.loop, std::move(call.request->body));
+  auto exchange = std::make_shared<TxnExchange>(call.context, call.loop, options,
+                                                std::move(call.request->body));
   exchange->timeout_ms = call.timeout_ms;
   return over_many_keys(call, std::move(exchange));
 }

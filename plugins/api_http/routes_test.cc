@@ -342,8 +342,11 @@ TEST_F(Routes, WhatIsNotBuiltSaysSo) {
 }
 
 TEST_F(Routes, BatchesAndTransactionsHaveALimit) {
-  struct NeverAsked final : testkit::Service<KvTxns> {
-    void submit(Loop*, const KvTxnRequest*, KvTxnDone*) noexcept override { ADD_FAILURE(); }
+  struct NeverAsked final : testkit::Service<KvTransactions> {
+    void submit(Loop*, const KvTxnRequest*, const KvTxnOptions*,
+                KvTransactionDone*) noexcept override {
+      ADD_FAILURE();
+    }
   } txns;
   context_.txns = &txns;
   context_.max_batch_bytes = 100;

@@ -3,6 +3,8 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include "grey/common/client_identity.h"
+#include "grey/common/text.h"
 #include "json_body.h"
 #include "json_text.h"
 #include "target.h"
@@ -10,9 +12,20 @@
 namespace grey::http {
 namespace {
 
-constexpr char kForms[] = "revision, exists or value";
+constexpr char kForms[] = "revision, exists, value, at_least or at_most";
+constexpr size_t kQuotedKeyBytes = 100;
 
-// {"key":K} and one of "revision":"REV", "exists":true, "value":V.
+void parse_bound(const boost::json::value& bound, KvIntegerCompare kind, TxnCompare* out,
+                 std::string* error) {
+  if (!bound.is_int64()) {
+    *error = std::string(kind == kKvAtLeast ? "at_least" : "at_most") + " must be a 64-bit integer";
+    return;
+  }
+  out->kind = static_cast<KvCompareKind>(kind);
+  out->revision = static_cast<uint64_t>(bound.get_int64());
+}
+
+// {"key":K} and one of "revision":"REV", "exists":true, "value":V, "at_least":N, "at_most":N.
 bool parse_compare(const boost::json::value& value, TxnCompare* out, std::string* error) {
   const auto* fields = value.if_object();
   if (!fields || fields->size() != 2) {
@@ -41,6 +54,10 @@ bool parse_compare(const boost::json::value& value, TxnCompare* out, std::string
     if (!number) *error = "revision must be a decimal string";
     out->kind = KvCompareKind::revision_is;
     out->revision = number.value_or(0);
+  } else if (const auto* least = fields->if_contains("at_least")) {
+    parse_bound(*least, kKvAtLeast, out, error);
+  } else if (const auto* most = fields->if_contains("at_most")) {
+    parse_bound(*most, kKvAtMost, out, error);
   } else {
     *error = std::string("a condition requires one of ") + kForms;
   }
@@ -75,6 +92,14 @@ bool parse_list(const boost::json::object& document, std::string_view name, std:
   return true;
 }
 
+bool parse_on_error(const boost::json::object& document, TxnDocument* out, std::string* error) {
+  const auto* choice = document.if_contains("on_error");
+  if (!choice || *choice == "continue") return true;
+  out->abort_on_error = *choice == "abort";
+  if (!out->abort_on_error) *error = R"(on_error must be "abort" or "continue")";
+  return out->abort_on_error;
+}
+
 std::vector<KvTxnOperation> operations_of(const std::vector<BatchOperation>& parts) {
   std::vector<KvTxnOperation> out;
   for (const BatchOperation& part : parts) {
@@ -91,7 +116,19 @@ std::string left_out_text() {
                     "the transaction was applied, but this value does not fit in the response");
 }
 
-// Of an operation that could not be done, while the others were.
+// Not retryable, although `busy` otherwise is: a retry would repeat the writes.
+std::string lost_value_text() {
+  return error_text(
+      200, "busy",
+      "the transaction was applied, but this value is unavailable; read the key again");
+}
+
+bool has_failed(KvTxnVerb verb, KvCode code) {
+  const bool key_may_be_missing = verb == KvTxnVerb::get || verb == KvTxnVerb::erase;
+  return code != KvCode::ok && !(code == KvCode::not_found && key_may_be_missing);
+}
+
+// Why an operation failed.
 const char* reason_of(KvTxnVerb verb, KvCode code) {
   if (code == KvCode::not_found) return "no such key";
   if (verb != KvTxnVerb::add) return "the resulting value would exceed the size limit";
@@ -102,6 +139,7 @@ const char* reason_of(KvTxnVerb verb, KvCode code) {
 std::string result_text(KvTxnVerb verb, const KvTxnResult& result) {
   const bool reads = verb == KvTxnVerb::get;
   if (reads && result.code == KvCode::too_large) return left_out_text();
+  if (reads && result.code == KvCode::busy) return lost_value_text();
   if (result.code != KvCode::ok) {
     return error_text(status_of(result.code), code_text(result.code), reason_of(verb, result.code));
   }
@@ -113,6 +151,30 @@ std::string result_text(KvTxnVerb verb, const KvTxnResult& result) {
   fields.emplace("revision", std::to_string(result.revision));
   if (verb != KvTxnVerb::put) add_ttl(&fields, result.ttl_ms);
   return boost::json::serialize(fields);
+}
+
+Response aborted_response(const std::vector<BatchOperation>& operations,
+                          const KvTxnResponse& response) {
+  const char* branch = response.held != 0 ? "then" : "else";
+  const uint32_t index = response.failed_operation;
+  const bool is_known =
+      response.repeated == 0 && index < operations.size() && index < response.result_count;
+  std::string cause = "an operation failed in the first attempt with this Grey-Serial";
+  if (is_known) {
+    const BatchOperation& failed = operations[index];
+    cause = std::string(branch) + "[" + std::to_string(index) + "], " +
+            std::string(verb_name(failed.verb)) + " on key " +
+            json_string(redact_secrets(failed.key.text(), kQuotedKeyBytes)) + ": " +
+            reason_of(failed.verb, response.results[index].code);
+  }
+  boost::json::object error =
+      error_object(409, "txn_aborted", "transaction aborted: " + cause + "; nothing was written");
+  error.emplace("branch", branch);
+  if (is_known) error.emplace("operation", index);
+  if (response.repeated != 0) error.emplace("repeated", true);
+  boost::json::object document;
+  document.emplace("error", std::move(error));
+  return json_response(409, boost::json::serialize(document) + "\n");
 }
 
 }  // namespace
@@ -129,12 +191,12 @@ std::optional<TxnDocument> parse_txn(ByteView body, std::string* error, bool* to
   }
   for (const auto& member : *object) {
     const std::string_view name(member.key().data(), member.key().size());
-    if (name == "if" || name == "then" || name == "else") continue;
-    *error = "unknown field \"" + std::string(name) + "\"; expected if, then or else";
+    if (name == "if" || name == "then" || name == "else" || name == "on_error") continue;
+    *error = "unknown field \"" + std::string(name) + "\"; expected if, then, else or on_error";
     return std::nullopt;
   }
   TxnDocument txn;
-  if (!parse_list(*object, "if", &txn.compares, error) ||
+  if (!parse_on_error(*object, &txn, error) || !parse_list(*object, "if", &txn.compares, error) ||
       !parse_list(*object, "then", &txn.then, error) ||
       !parse_list(*object, "else", &txn.otherwise, error)) {
     return std::nullopt;
@@ -171,24 +233,44 @@ void TxnExchange::run() {
   request.then_count = static_cast<uint32_t>(then.size());
   request.else_operations = otherwise.data();
   request.else_count = static_cast<uint32_t>(otherwise.size());
-  context_->txns->submit(loop_, &request, this);
+  options_.struct_size = sizeof(options_);
+  options_.abort_on_error = txn_.abort_on_error ? 1 : 0;
+  context_->txns->submit(loop_, &request, &options_, this);
 }
 
-void TxnExchange::done(KvCode code, const char* message, uint32_t held, const KvTxnResult* results,
-                       uint32_t count) noexcept {
-  if (code != KvCode::ok) return finish(kv_error_response(code, message));
-  const std::vector<BatchOperation>& operations = held != 0 ? txn_.then : txn_.otherwise;
-  std::string text =
-      held != 0 ? R"({"succeeded":true,"results":[)" : R"({"succeeded":false,"results":[)";
-  for (uint32_t i = 0; i < count && i < operations.size(); ++i) {
-    if (i != 0) text.push_back(',');
-    std::string part = has_room(results[i].value.size) ? result_text(operations[i].verb, results[i])
-                                                       : left_out_text();
-    if (text.size() + part.size() > context_->max_batch_bytes) part = left_out_text();
-    text.append(part);
+void TxnExchange::done(const KvTxnResponse* response) noexcept {
+  if (response->code != KvCode::ok) {
+    return finish(kv_error_response(response->code, response->message));
   }
-  text.append("]}\n");
+  const std::vector<BatchOperation>& operations = response->held != 0 ? txn_.then : txn_.otherwise;
+  if (response->aborted != 0) return finish(aborted_response(operations, *response));
+  std::string text = response->held != 0 ? R"({"succeeded":true,)" : R"({"succeeded":false,)";
+  if (response->repeated != 0) {
+    text.append(R"("repeated":true)");
+  } else {
+    append_results(operations, *response, &text);
+  }
+  text.append("}\n");
   finish(json_response(200, std::move(text)));
+}
+
+// Only the values of gets are left out for lack of memory: a write must not look as if it failed.
+void TxnExchange::append_results(const std::vector<BatchOperation>& operations,
+                                 const KvTxnResponse& response, std::string* text) const {
+  uint32_t failed = 0;
+  text->append(R"("results":[)");
+  for (uint32_t i = 0; i < response.result_count && i < operations.size(); ++i) {
+    const KvTxnVerb verb = operations[i].verb;
+    const KvTxnResult& result = response.results[i];
+    const bool has_value = verb == KvTxnVerb::get && result.code == KvCode::ok;
+    bool left_out = has_value && !has_room(result.value.size);
+    const std::string part = left_out ? "" : result_text(verb, result);
+    left_out = left_out || (has_value && text->size() + part.size() > context_->max_batch_bytes);
+    if (left_out || has_failed(verb, result.code)) ++failed;
+    if (i != 0) text->push_back(',');
+    left_out ? text->append(left_out_text()) : text->append(part);
+  }
+  text->append(R"(],"failed_operations":)").append(std::to_string(failed));
 }
 
 }  // namespace grey::http

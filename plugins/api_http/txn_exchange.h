@@ -7,13 +7,13 @@
 
 #include "batch_exchange.h"
 #include "exchange.h"
-#include "grey/draft/kv_txn.h"
+#include "grey/draft/kv_transactions.h"
 
 namespace grey::http {
 
 struct TxnCompare {
   KvCompareKind kind = KvCompareKind::exists;
-  uint64_t revision = 0;
+  uint64_t revision = 0;  // or the bound of an integer compare
   Buffer key;
   Buffer value;
 };
@@ -22,25 +22,29 @@ struct TxnDocument {
   std::vector<TxnCompare> compares;
   std::vector<BatchOperation> then;
   std::vector<BatchOperation> otherwise;
+  bool abort_on_error = false;
 };
 
 // Reads the body's document, as parse_batch does.
 std::optional<TxnDocument> parse_txn(ByteView body, std::string* error, bool* too_many);
 
-class TxnExchange final : public Exchange, private KvTxnDone {
+class TxnExchange final : public Exchange, private KvTransactionDone {
  public:
-  TxnExchange(const ApiContext* context, Loop* loop, Buffer body)
-      : context_(context), loop_(loop), body_(std::move(body)) {}
+  // `options` has the session, if any.
+  TxnExchange(const ApiContext* context, Loop* loop, const KvTxnOptions& options, Buffer body)
+      : context_(context), loop_(loop), options_(options), body_(std::move(body)) {}
 
   uint64_t timeout_ms = 5000;
 
  private:
   void run() override;
-  void done(KvCode code, const char* message, uint32_t held, const KvTxnResult* results,
-            uint32_t count) noexcept override;
+  void done(const KvTxnResponse* response) noexcept override;
+  void append_results(const std::vector<BatchOperation>& operations, const KvTxnResponse& response,
+                      std::string* text) const;
 
   const ApiContext* context_;
   Loop* loop_;
+  KvTxnOptions options_;
   Buffer body_;
   TxnDocument txn_;
 };

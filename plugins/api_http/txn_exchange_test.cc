@@ -4,30 +4,61 @@
 
 #include "grey/glue/plugin.h"
 #include "grey/testkit/fake_kv.h"
+#include "routes.h"
 
 namespace grey::http {
 namespace {
 
-using testkit::FakeTxns;
+// Serves grey.kv_txn/2 with the requests and results of a FakeTxns.
+class FakeTransactions final : public testkit::Service<KvTransactions>, private KvTxnDone {
+ public:
+  explicit FakeTransactions(testkit::FakeTxns* txns) : txns_(txns) {}
+  void submit(Loop* loop, const KvTxnRequest* request, const KvTxnOptions* given,
+              KvTransactionDone* done) noexcept override {
+    options = *given;
+    done_ = done;
+    txns_->submit(loop, request, this);
+  }
+
+  KvTxnOptions options = {};
+  KvTxnResponse response = {};  // the test sets the fields that FakeTxns lacks
+
+ private:
+  void done(KvCode code, const char* message, uint32_t held, const KvTxnResult* results,
+            uint32_t count) noexcept override {
+    response.code = code;
+    response.message = message;
+    response.held = held;
+    response.results = results;
+    response.result_count = count;
+    done_->done(&response);
+  }
+
+  testkit::FakeTxns* txns_;
+  KvTransactionDone* done_ = nullptr;
+};
 
 class Txn : public testing::Test, protected ExchangeOwner {
  protected:
-  Txn() { context_.txns = &txns_; }
+  Txn() { context_.txns = &service_; }
   void answered(Exchange&) override {}
   void holds(uint64_t) override {}
   bool has_room(uint64_t) override { return true; }
   uint64_t begins_until_ns() override { return UINT64_MAX; }
 
-  Response ask(std::string_view body) {
-    const std::shared_ptr<Exchange> txn =
-        std::make_shared<TxnExchange>(&context_, host_.loop(0), Buffer::copy_of(body));
+  Response ask(std::string_view body, Request request = {}) {
+    request.method = Method::post;
+    request.target = "/v1/txn";
+    request.body = Buffer::copy_of(body);
+    const std::shared_ptr<Exchange> txn = route(&context_, host_.loop(0), std::move(request));
     txn->begin(this);
     EXPECT_TRUE(host_.fake_loop().run_until([&] { return txn->done(); }));
     return txn->response();
   }
 
   testkit::FakeHost host_;
-  FakeTxns txns_;
+  testkit::FakeTxns txns_;
+  FakeTransactions service_{&txns_};
   ApiContext context_;
 };
 
@@ -56,7 +87,8 @@ TEST_F(Txn, TheOtherBranchIsAnsweredWithItsOwnOperations) {
   txns_.held = false;
   txns_.results = {{KvCode::ok, 0, 7, 0, view_of("mine")}};
   EXPECT_EQ(ask(R"({"then":[{"put":{"key":"a","value":"1"}}],"else":[{"get":{"key":"a"}}]})").text,
-            "{\"succeeded\":false,\"results\":[{\"value\":\"mine\",\"revision\":\"7\"}]}\n");
+            "{\"succeeded\":false,\"results\":[{\"value\":\"mine\",\"revision\":\"7\"}],"
+            "\"failed_operations\":0}\n");
   txns_.code = KvCode::not_implemented;
   EXPECT_EQ(ask(R"({"then":[{"get":{"key":"a"}}]})").status, 501);
 }
@@ -84,6 +116,73 @@ TEST_F(Txn, WhatDependsOnTheValueIsDoneByTheService) {
       << response.text;
 }
 
+TEST_F(Txn, IntegerComparesCoverTheWholeRange) {
+  ask(R"({"if":[{"key":"a","at_least":-9223372036854775808},)"
+      R"({"key":"b","at_most":9223372036854775807},{"key":"c","at_most":-1}]})");
+  EXPECT_EQ(txns_.asked,
+            "if 5 a 9223372036854775808 \nif 6 b 9223372036854775807 \n"
+            "if 6 c 18446744073709551615 \n");
+}
+
+TEST_F(Txn, FailedOperationsAreCountedButMissingKeysOfGetsAndDeletesAreNot) {
+  const KvTxnResult missing = {KvCode::not_found, 0, 0, 0, {}};
+  txns_.results = {missing, missing, missing, {KvCode::bad_request, 0, 0, 0, {}}};
+  const Response response =
+      ask(R"({"on_error":"continue","then":[{"get":{"key":"a"}},{"delete":{"key":"a"}},)"
+          R"({"touch":{"key":"a","ttl":null}},{"add":{"key":"b","by":1}}]})");
+  EXPECT_EQ(service_.options.abort_on_error, 0u);
+  EXPECT_EQ(response.status, 200);
+  EXPECT_TRUE(response.text.ends_with("],\"failed_operations\":2}\n")) << response.text;
+}
+
+TEST_F(Txn, AValueThatIsNotReturnedDoesNotInviteARetry) {
+  context_.max_batch_bytes = 200;
+  const std::string large(200, 'v');
+  txns_.results = {{KvCode::busy, 0, 0, 0, {}},
+                   {KvCode::ok, 0, 7, 0, view_of(large)},
+                   {KvCode::ok, 0, 12, 0, {}}};
+  const std::string text =
+      ask(R"({"then":[{"get":{"key":"a"}},{"get":{"key":"b"}},{"put":{"key":"c","value":""}}]})")
+          .text;
+  EXPECT_NE(text.find("was applied, but this value is unavailable"), std::string::npos) << text;
+  EXPECT_NE(text.find("was applied, but this value does not fit"), std::string::npos) << text;
+  EXPECT_EQ(text.find(R"("retryable":true)"), std::string::npos) << text;
+  EXPECT_TRUE(text.ends_with("{\"revision\":\"12\"}],\"failed_operations\":2}\n")) << text;
+}
+
+TEST_F(Txn, AnAbortNamesTheOperation) {
+  txns_.held = false;
+  txns_.results = {{KvCode::ok, 0, 12, 0, {}}, {KvCode::bad_request, 0, 0, 0, {}}};
+  service_.response.aborted = 1;
+  service_.response.failed_operation = 1;
+  const Response response = ask(
+      R"({"on_error":"abort","else":[{"put":{"key":"a","value":""}},{"add":{"key":"b","by":1}}]})");
+  EXPECT_EQ(service_.options.abort_on_error, 1u);
+  EXPECT_EQ(response.status, 409);
+  EXPECT_EQ(response.text,
+            R"({"error":{"code":"txn_aborted","message":"transaction aborted: else[1], add on key )"
+            R"(\"b\": the key's value is not a 64-bit integer; nothing was written",)"
+            R"("retryable":false,"branch":"else","operation":1}})"
+            "\n");
+}
+
+TEST_F(Txn, ARepeatHasTheFirstOutcomeWithoutResults) {
+  constexpr char kBody[] = R"({"then":[{"add":{"key":"a","by":1}}]})";
+  Request request;
+  request.serial = "7";
+  EXPECT_EQ(ask(kBody, request).status, 400) << "the client id is missing";
+  request.client_id = std::string(32, 'a');
+  service_.response.repeated = 1;
+  EXPECT_EQ(ask(kBody, request).text, "{\"succeeded\":true,\"repeated\":true}\n");
+  EXPECT_EQ(service_.options.has_session, 1u);
+  EXPECT_EQ(service_.options.serial, 7u);
+  EXPECT_EQ(service_.options.session_id[15], 0xaa);
+  service_.response.aborted = 1;
+  const Response aborted = ask(kBody, request);
+  EXPECT_EQ(aborted.status, 409);
+  EXPECT_TRUE(aborted.text.ends_with("\"branch\":\"then\",\"repeated\":true}}\n")) << aborted.text;
+}
+
 TEST_F(Txn, AWrongDocumentIsRefusedWithTheReason) {
   const std::pair<const char*, const char*> cases[] = {
       {"[]", "the body must be"},
@@ -96,6 +195,13 @@ TEST_F(Txn, AWrongDocumentIsRefusedWithTheReason) {
       {R"({"if":[{"key":"a","ttl":"5s"}]})", "a condition requires one of"},
       {R"({"if":[{"key":"","exists":true}]})", "key is empty"},
       {R"({"if":[{"kay":"","exists":true}]})", "key is missing"},
+      {R"({"if":[{"key":"a","at_least":"1"}]})", "at_least must be a 64-bit integer"},
+      {R"({"if":[{"key":"a","at_least":1.5}]})", "at_least must be a 64-bit integer"},
+      {R"({"if":[{"key":"a","at_most":9223372036854775808}]})", "at_most must be a 64-bit"},
+      {R"({"if":[{"key":"a","at_most":-9223372036854775809}]})", "at_most must be a 64-bit"},
+      {R"({"if":[{"key":"a","at_least":1,"at_most":2}]})", "with a key and one of"},
+      {R"({"on_error":"rollback"})", "on_error must be"},
+      {R"({"on_error":true})", "on_error must be"},
       {R"({"then":[{"put":{"key":"a"}}]})", "then[0]: value is missing"},
       {R"({"else":[{"delete":{"key":"a","if_match":"3"}}]})", "conditions must be in"},
       {R"({"then":[{"get":{"key":"a"}}],"then":[]})", "twice"},

@@ -9,7 +9,7 @@ import pathlib
 import re
 
 from access_fixture import PATIENCE_S, WRONG_SECRET, AccessTest, Redis, error_code
-from harness import SOURCE_DIR, main, wait_until
+from harness import SOURCE_DIR, main, shard_of, wait_until
 
 # Sets of rights. READ and WRITE refer to the prefix app/.
 PUBLIC = frozenset()
@@ -43,6 +43,7 @@ ROLES = {
 Route = collections.namedtuple("Route", "method path needs target body harmless statuses",
                                defaults=(None, None, None, (200,)))
 REJECTED = (400, 404, 409)
+OTHER_SHARD = next(key for key in map("app/{}".format, range(99)) if shard_of(key, 2) != shard_of("app/key", 2))
 
 ROUTES = [
     Route("GET", "/v1/kv/{key}", READ, "/v1/kv/app/key"),
@@ -66,6 +67,10 @@ ROUTES = [
     Route("POST", "/v1/txn", WRITE, body={"then": [{"touch": {"key": "app/key", "ttl": None}}]}),
     Route("POST", "/v1/txn", READ_WRITE, body={"then": [{"add": {"key": "app/key", "by": 1}}]}),
     Route("POST", "/v1/txn", READ_WRITE, body={"then": [{"append": {"key": "app/key", "value": "1"}}]}),
+    Route("POST", "/v1/txn", READ, body={"if": [{"key": "app/key", "at_least": 1}]}),
+    Route("POST", "/v1/txn", READ, body={"if": [{"key": "app/key", "at_most": 1}]}),
+    Route("POST", "/v1/txn", WRITE, body={"on_error": "abort", "then": [
+        {"put": {"key": key, "value": "changed"}} for key in ("app/key", OTHER_SHARD)]}),
     # It needs READ once it is implemented.
     Route("GET", "/v1/watch", CONNECT, "/v1/watch?prefix=app/", statuses=(501,)),
     Route("GET", "/v1/snapshot", READ_ALL),
@@ -111,8 +116,7 @@ ROUTES = [
 RELEASE_LOCK = 'if redis.call("get",KEYS[1]) == ARGV[1] then return redis.call("del",KEYS[1]) else return 0 end'
 PLACEHOLDERS = {"LOCK_SCRIPT": RELEASE_LOCK, "LOCK_SHA": hashlib.sha1(RELEASE_LOCK.encode()).hexdigest()}
 
-# A row is about its last command; those before a semicolon prepare the connection. The keys app/key and
-# app/{app/key} are in one shard. ADMIN_SECRET is a valid secret.
+# A row is about its last command; those before a semicolon prepare the connection. ADMIN_SECRET is a valid secret.
 COMMANDS = {
     PUBLIC: ["AUTH ADMIN_SECRET", "AUTH root ADMIN_SECRET", "HELLO 3 AUTH default ADMIN_SECRET", "QUIT", "RESET"],
     CONNECT: [
@@ -125,7 +129,7 @@ COMMANDS = {
         "WATCH app/key"],
     READ_ALL: ["KEYS *", "SCAN 0"],
     WRITE: [
-        "DEL app/key", "EXPIRE app/key 0", "EXPIREAT app/key 1", "MSET app/key 2 app/{app/key} 2", "MSETNX app/new 2",
+        "DEL app/key", "EXPIRE app/key 0", "EXPIREAT app/key 1", f"MSET app/key 2 {OTHER_SHARD} 2", "MSETNX app/new 2",
         "PERSIST app/key", "PEXPIRE app/key 0", "PEXPIREAT app/key 1", "PSETEX app/key 900000 2", "SET app/key 2",
         "SET app/key 2 XX", "SETEX app/key 900 2", "SETNX app/new 2", "UNLINK app/key"],
     READ_WRITE: [
