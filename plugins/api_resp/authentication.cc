@@ -21,7 +21,7 @@ std::string Authentication::authenticate(std::optional<std::string_view> user,
   KvCaller* caller = candidate.caller.get();
   if (const auto denial = check_permission(caller, KvPermission::connect, "auth", true)) {
     if (denial->code == kUnauthenticated) return "WRONGPASS " + denial->message;
-    return error_text(denial->code, denial->message.c_str(), false);
+    return error_text(denial->code, denial->message.c_str());
   }
   if (!caller ||
       (caller->mode() == KvAccessMode::off && candidate.identity() == kUnknownIdentity)) {
@@ -44,7 +44,7 @@ std::string Authentication::check_command(const Command& command) const {
   // Clients recognize Redis's own wording.
   if (denial->code == kUnauthenticated && login_.identity() != kUnknownIdentity)
     return "NOAUTH Authentication required.";
-  return error_text(denial->code, denial->message.c_str(), false);
+  return error_text(denial->code, denial->message.c_str());
 }
 
 std::string Authentication::check_keys(const Plan& plan) const {
@@ -56,7 +56,7 @@ std::string Authentication::check_keys(const Plan& plan) const {
                                          : step.verb == KvTxnVerb::erase ? "delete"
                                                                          : "put",
                                          false, step.key.text());
-    if (denial) return error_text(denial->code, denial->message.c_str(), false);
+    if (denial) return error_text(denial->code, denial->message.c_str());
   }
   return "";
 }

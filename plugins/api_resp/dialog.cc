@@ -198,11 +198,13 @@ void Dialog::exec(const Arguments&) {
     whole.steps.insert(whole.steps.end(), part.steps.begin(), part.steps.end());
   }
   const auto steps = std::make_shared<size_t>(whole.steps.size());
-  whole.tell = [parts, steps](std::span<const Outcome> outcomes, Reply* reply) {
+  const bool writes = std::any_of(whole.steps.begin(), whole.steps.end(),
+                                  [](const Step& step) { return step.verb != KvTxnVerb::get; });
+  whole.tell = [parts, steps, writes](std::span<const Outcome> outcomes, Reply* reply) {
     if (outcomes.size() < *steps) return reply->null_array();
     reply->array(parts->size());
     for (const Plan& part : *parts) {
-      part.answer(outcomes.first(part.steps.size()), reply);
+      part.answer(outcomes.first(part.steps.size()), reply, writes);
       outcomes = outcomes.subspan(part.steps.size());
     }
   };

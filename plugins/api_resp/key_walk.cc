@@ -53,7 +53,7 @@ void KeyWalk::ask() {
 void KeyWalk::page(KvCode code, const char* message, std::span<const KvItem> items, bool more) {
   if (is_cancelled) return std::exchange(done_, nullptr)();
   if (code != KvCode::ok) {
-    reply.error(error_text(code, message, false));
+    reply.error(error_text(code, message));
     return std::exchange(done_, nullptr)();
   }
   for (const KvItem& item : items) {

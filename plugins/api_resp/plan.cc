@@ -9,7 +9,11 @@ namespace grey::resp {
 namespace {
 
 // For a step that could not be done though its transaction was.
-std::string_view error_of(const Step& step, KvCode code) {
+std::string_view error_of(const Step& step, KvCode code, bool beside_writes) {
+  // TRYAGAIN would invite the client to repeat the writes.
+  if (code == KvCode::busy && beside_writes) {
+    return "UNCERTAIN transaction applied, but this value could not be returned";
+  }
   if (code == KvCode::busy) return "TRYAGAIN response buffers are full";
   if (step.verb == KvTxnVerb::add) {
     return code == KvCode::too_large ? "ERR increment or decrement would overflow" : kNotWhole;
@@ -31,7 +35,7 @@ Plan refusal(std::string_view error) {
   return saying([text = std::string(error)](Reply* reply) { reply->error(text); });
 }
 
-std::string error_text(KvCode code, const char* message, bool of_several) {
+std::string error_text(KvCode code, const char* message) {
   const char* word = "ERR";
   if (code == KvCode::busy) word = "TRYAGAIN";
   if (code == KvCode::read_only || code == KvCode::no_quorum) word = "CLUSTERDOWN";
@@ -40,7 +44,6 @@ std::string error_text(KvCode code, const char* message, bool of_several) {
   if (code == kForbidden) word = "NOPERM";
   if (code == KvCode::no_space) word = "OOM";
   if (code == KvCode::unknown_outcome) word = "UNCERTAIN";
-  if (code == KvCode::not_implemented && of_several) word = "CROSSSLOT";
   const char* hint = code == KvCode::no_quorum ? " (READONLY enables stale reads)" : "";
   return std::string(word) + " " + message + hint;
 }
@@ -49,15 +52,15 @@ bool is_expected(KvCode code) {
   return code == KvCode::ok || code == KvCode::not_found || code == KvCode::condition_failed;
 }
 
-void Plan::answer(std::span<const Outcome> outcomes, Reply* reply) const {
+void Plan::answer(std::span<const Outcome> outcomes, Reply* reply, bool beside_writes) const {
   // What was read and changed in one moment cannot be read again.
   const bool lost = steps.size() > 1 && !tells_faults && !outcomes.empty() &&
                     steps[0].verb == KvTxnVerb::get && steps[1].verb != KvTxnVerb::get &&
                     !is_expected(outcomes[0].code);
-  if (lost)
-    return reply->error("UNCERTAIN write applied, but the old value did not fit in the reply");
+  if (lost) return reply->error("UNCERTAIN write applied, but the old value could not be returned");
   for (size_t i = 0; i < outcomes.size() && !tells_faults; ++i) {
-    if (!is_expected(outcomes[i].code)) return reply->error(error_of(steps[i], outcomes[i].code));
+    const KvCode code = outcomes[i].code;
+    if (!is_expected(code)) return reply->error(error_of(steps[i], code, beside_writes));
   }
   tell(outcomes, reply);
 }

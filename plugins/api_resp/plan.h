@@ -55,8 +55,9 @@ struct Plan {
   // So a value is never gone before it is here. Not so within a transaction.
   bool reads_first = false;
 
-  // The answer. `outcomes`: of all steps, or none.
-  void answer(std::span<const Outcome> outcomes, Reply* reply) const;
+  // The answer. `outcomes`: of all steps, or none. `beside_writes`: the plan is part of a committed
+  // transaction that writes.
+  void answer(std::span<const Outcome> outcomes, Reply* reply, bool beside_writes = false) const;
 };
 
 // What Redis says, and clients look for.
@@ -68,8 +69,8 @@ Plan saying(std::function<void(Reply*)> say);
 Plan refusal(std::string_view error);
 
 // For what the service refused, in the words that clients know: those for which they try again, and
-// those for which they do not. `of_several`: keys.
-std::string error_text(KvCode code, const char* message, bool of_several);
+// those for which they do not.
+std::string error_text(KvCode code, const char* message);
 
 // Whether a step ended as its flags and the key's absence let it.
 bool is_expected(KvCode code);

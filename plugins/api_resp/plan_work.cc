@@ -12,13 +12,6 @@ constexpr uint32_t kMostTries = 100;  // each of which somebody else has spoiled
 constexpr uint32_t kFewTries = 8;
 constexpr uint64_t kSmallValue = 16 << 10;
 
-bool is_about_several_keys(const Plan& plan) {
-  const auto& first = plan.steps.empty() ? plan.conditions.front().key : plan.steps.front().key;
-  const auto differs = [&](const auto& each) { return each.key.text() != first.text(); };
-  return std::any_of(plan.steps.begin(), plan.steps.end(), differs) ||
-         std::any_of(plan.conditions.begin(), plan.conditions.end(), differs);
-}
-
 }  // namespace
 
 PlanWork::PlanWork(Context* context, Login login, Loop* loop, uint32_t protocol, bool stale,
@@ -167,8 +160,7 @@ uint64_t PlanWork::ttl_of(const Step& step) const {
 
 // The first reason is told, unless something may have been done.
 void PlanWork::fail(KvCode code, const char* message) {
-  if (error_.empty() || code == KvCode::unknown_outcome)
-    error_ = error_text(code, message, is_about_several_keys(plan_));
+  if (error_.empty() || code == KvCode::unknown_outcome) error_ = error_text(code, message);
 }
 
 void PlanWork::finish() {

@@ -237,8 +237,17 @@ TEST_F(RespSessionTest, ErrorsSayWhetherToTryAgain) {
     EXPECT_EQ(say("INCR a\n"), error);
   }
   txns_.code = KvCode::not_implemented;
-  EXPECT_EQ(say("MSET a 1 b 2\n"), "-CROSSSLOT because|");
+  EXPECT_EQ(say("MSET a 1 b 2\n"), "-ERR because|");
   EXPECT_EQ(say("INCR a\n"), "-ERR because|");
+}
+
+TEST_F(RespSessionTest, ALostValueDoesNotInviteARetryOfCommittedWrites) {
+  txns_.results = {{KvCode::ok, 0, 12, 0, {}}, {KvCode::busy, 0, 0, 0, {}}};
+  EXPECT_EQ(say("MULTI\nSET a 1\nGET b\nEXEC\n"),
+            "+OK|+QUEUED|+QUEUED|*2|+OK|"
+            "-UNCERTAIN transaction applied, but this value could not be returned|");
+  EXPECT_TRUE(
+      say("MULTI\nGET a\nGET b\nEXEC\n").ends_with("|-TRYAGAIN response buffers are full|"));
 }
 
 TEST_F(RespSessionTest, VersionThreeHasItsOwnWords) {

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Requests that span shards, through both client APIs: counts, prefix deletes, listings by separator, transactions."""
-from access_fixture import AccessTest, TokenClient
+import uuid
+
+from access_fixture import AccessTest, Redis, TokenClient
 from harness import main, shard_of
 
 SHARDS = 8
@@ -97,6 +99,90 @@ class Bulk(SharedCluster):
                 self.assertEqual((response.status, response.etag), (412, etag), response)
             missing = client.put("missing", "w", headers={"If-Match": "*"})
             self.assertEqual((missing.status, missing.etag), (412, None))
+
+
+def add(key, by):
+    return {"add": {"key": key, "by": by}}
+
+
+class Transactions(SharedCluster):
+    def setUp(self):
+        super().setUp()
+        by_shard = {shard_of(key, SHARDS): key for key in (f"{self.id()}/{number}" for number in range(99))}
+        self.a, self.b, self.c = list(by_shard.values())[:3]
+
+    def values(self):
+        responses = [self.clients[2].get(key) for key in (self.a, self.b, self.c)]
+        return [None if response.status == 404 else response.body.decode() for response in responses]
+
+    def txn(self, body, headers=None, node=0):
+        return self.clients[node].request("POST", "/v1/txn?timeout=30s", body, headers)
+
+    def test_a_transfer_runs_while_the_balance_suffices(self):
+        self.cluster.put(self.a, "100")
+        transfer = {"if": [{"key": self.a, "at_least": 50}], "then": [add(self.a, -50), add(self.b, 50)],
+                    "else": [{"get": {"key": self.b}}], "on_error": "abort"}
+        responses = [self.ok(self.txn(transfer, node=node)) for node in range(3)]
+        self.assertEqual([(each["succeeded"], [result["value"] for result in each["results"]]) for each in responses],
+                         [(True, ["50", "50"]), (True, ["0", "100"]), (False, ["100"])])
+
+    def test_integer_compares_reach_both_ends_of_the_range(self):
+        least, most = -2**63, 2**63 - 1
+        self.cluster.put(self.a, str(least))
+        self.cluster.put(self.b, str(most))
+        for key, kind, bound, holds in ((self.a, "at_most", least, True), (self.a, "at_least", least + 1, False),
+                                        (self.b, "at_least", most, True), (self.b, "at_most", most - 1, False),
+                                        (self.c, "at_least", 0, True), (self.c, "at_most", -1, False)):
+            with self.subTest(kind=kind, bound=bound):
+                self.assertEqual(self.ok(self.txn({"if": [{"key": key, kind: bound}]}))["succeeded"], holds)
+
+    def test_a_failed_operation_aborts_only_on_request(self):
+        self.cluster.put(self.b, "text")
+        body = {"then": [add(self.a, 1), {"delete": {"key": self.c}}, add(self.b, 1)]}
+        aborted = self.txn({**body, "on_error": "abort"})
+        self.assertEqual((aborted.status, aborted.error_code()), (409, "txn_aborted"), aborted)
+        self.assertEqual(aborted.json()["error"]["operation"], 2)
+        self.assertIn(self.b, aborted.json()["error"]["message"])
+        self.assertEqual(self.values(), [None, "text", None])
+        self.assertEqual(self.ok(self.txn(body))["failed_operations"], 1)
+        self.assertEqual(self.values(), ["1", "text", None])
+
+    def test_a_retry_through_any_node_is_applied_once(self):
+        session = {"Grey-Client-Id": uuid.uuid4().hex, "Grey-Serial": "1"}
+        body = {"then": [add(self.a, 1), add(self.b, 1)], "on_error": "abort"}
+        self.assertEqual(self.ok(self.txn(body, session))["failed_operations"], 0)
+        for node in range(3):
+            self.assertEqual(self.ok(self.txn(body, session, node)), {"succeeded": True, "repeated": True})
+        self.assertEqual(self.values(), ["1", "1", None])
+
+    def test_a_retry_of_an_aborted_transaction_stays_aborted(self):
+        session = {"Grey-Client-Id": uuid.uuid4().hex, "Grey-Serial": "1"}
+        body = {"then": [add(self.a, 1), add(self.b, 1)], "on_error": "abort"}
+        self.cluster.put(self.b, "text")
+        self.assertEqual(self.txn(body, session).status, 409)
+        self.cluster.put(self.b, "5")
+        retry = self.txn(body, session, node=1)
+        self.assertEqual((retry.status, retry.error_code()), (409, "txn_aborted"), retry)
+        self.assertEqual(self.values(), [None, "5", None])
+
+    def test_mset_and_msetnx(self):
+        with Redis(self.cluster.nodes[0], self.cluster.admin) as redis:
+            self.assertEqual(redis("MSETNX", self.a, 1, self.b, 1), 1)
+            self.assertEqual(redis("MSETNX", self.c, 2, self.b, 2), 0)
+            self.assertEqual(self.values(), ["1", "1", None])
+            self.assertEqual(redis("MSET", self.b, 3, self.c, 3), "OK")
+        self.assertEqual(self.values(), ["1", "3", "3"])
+
+    def test_exec_checks_a_watched_key_of_another_shard(self):
+        with Redis(self.cluster.nodes[0], self.cluster.admin) as redis:
+            for interferes, expected in ((True, None), (False, [1, "OK", ["1", "x"]])):
+                self.assertEqual(redis("WATCH", self.c), "OK")
+                if interferes:
+                    self.cluster.put(self.c, "changed")
+                for command in (["MULTI"], ["INCR", self.a], ["SET", self.b, "x"], ["MGET", self.a, self.b]):
+                    redis(*command)
+                self.assertEqual(redis("EXEC"), expected)
+        self.assertEqual(self.values(), ["1", "x", "changed"])
 
 
 if __name__ == "__main__":

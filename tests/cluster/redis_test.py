@@ -30,15 +30,15 @@ assert sorted(map(int, r.mget([f"many:{i}" for i in range(3000)]))) == list(rang
 assert len(set(r.scan_iter(match="many:*", count=500))) == 3000
 assert r.delete(*[f"many:{i}" for i in range(3000)]) == 3000 and not list(r.scan_iter("many:*"))
 
-r.mset({"{bank}ann": 100, "{bank}bob": 0})
+r.mset({"bank:ann": 100, "bank:bob": 0})
 def pay(pipe):
-    left = int(pipe.get("{bank}ann"))
+    left = int(pipe.get("bank:ann"))
     if left == 100:
-        r.set("{bank}ann", 90)  # somebody else's: so this is tried again
+        r.set("bank:ann", 90)  # somebody else's: so this is tried again
     pipe.multi()
-    pipe.decrby("{bank}ann", 30)
-    pipe.incrby("{bank}bob", 30)
-assert r.transaction(pay, "{bank}ann") == [60, 30]
+    pipe.decrby("bank:ann", 30)
+    pipe.incrby("bank:bob", 30)
+assert r.transaction(pay, "bank:ann") == [60, 30]
 
 with r.lock("lock", timeout=50) as lock:
     assert not r.lock("lock", blocking=False).acquire()
@@ -46,8 +46,7 @@ with r.lock("lock", timeout=50) as lock:
 assert not r.exists("lock")
 
 for wrong, error in ((lambda: r.lpush("list", 1), "unknown command"),
-                     (lambda: r.incr("greeting"), "not an integer"),
-                     (lambda: r.mset({"a": 1, "b": 2, "c": 3, "d": 4}), "cross-shard")):
+                     (lambda: r.incr("greeting"), "not an integer")):
     try:
         wrong()
         raise AssertionError("no error: " + error)
