@@ -15,7 +15,6 @@ void PrefixDeleteExchange::start() {
   if (!has_room(kDeleteStepBytes)) {
     return page_failed(KvCode::busy, "request buffers are full; retry later");
   }
-  hold(kDeleteStepBytes);
   range_.keys_only = true;
   read_next();
 }
@@ -35,11 +34,14 @@ void PrefixDeleteExchange::page_read(std::span<const KvItem> items, bool more) {
   request.struct_size = sizeof(request);
   request.operation = KvOperation::erase;
   request.deadline_ns = step_deadline_ns();
+  uint64_t bytes = 0;
   for (const KvItem& item : items) {
+    bytes += item.key.size;
     const Buffer name = Buffer::copy_of(item.key);
     request.key = name.ref();
     context_->kv->submit(loop_, &request, this);
   }
+  if (bytes > told_bytes()) hold(bytes - told_bytes());
 }
 
 void PrefixDeleteExchange::page_failed(KvCode code, const char* message) {

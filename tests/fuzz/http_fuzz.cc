@@ -40,6 +40,9 @@ constexpr const char* kWords[] = {
     "Connection: close\r\n",
     "Host: x\r\n",
     ";a=\"b\"",
+    "DELETE /v1/kv?prefix=a HTTP/1.1\r\n",
+    "GET /v1/kv?count_only=true HTTP/1.1\r\n",
+    "GET /v1/kv?separator=%ff&limit=20 HTTP/1.1\r\n",
 };
 
 void expect(bool holds) {
