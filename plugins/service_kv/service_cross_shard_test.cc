@@ -83,18 +83,19 @@ struct CrossShardTest : ServiceTest {
     servers[2]->kill();
     decree.lead(group_of("b"), 1);
   }
-  // Locks and decisions in node 1's engine.
   size_t open_records() {
+    return count_records(txn_record_prefix(TxnRecord::lock)) +
+           count_records(txn_record_prefix(TxnRecord::decision));
+  }
+  // In node 1's engine.
+  size_t count_records(const std::string& prefix) {
     size_t count = 0;
     for (const char* key : {"a", "b"}) {
       AllItems page;
       const ScanRequest request = everything(group_of(key));
       servers[0]->storage.real->submit_scan(servers[0]->loop(), &request, &page);
       EXPECT_TRUE(world.run_until([&] { return page.done; }));
-      for (const auto& [name, value] : page.items) {
-        count += name.starts_with(txn_record_prefix(TxnRecord::lock)) ||
-                 name.starts_with(txn_record_prefix(TxnRecord::decision));
-      }
+      for (const auto& [name, value] : page.items) count += name.starts_with(prefix);
     }
     return count;
   }
@@ -168,6 +169,41 @@ TEST_F(CrossShardTest, AReadNamesTheHomeThatItCannotReach) {
   EXPECT_EQ(old.value, "20");
   EXPECT_GE(old.age_ms, 1000U) << "its age counts from the lock";
   EXPECT_EQ(put(2, "b", "30").code, KvCode::busy);
+}
+
+TEST_F(CrossShardTest, AWriteThatWaitsForALockDoesNotDelayAnotherConnectionsRead) {
+  stop_before_commit();
+  KvCredentials credentials{};
+  credentials.struct_size = sizeof(credentials);
+  credentials.remote_address = "127.0.0.1:40000";
+  Loop* loop = servers[0]->loop();
+  const auto access = query_interface<KvAccess>(servers[0]->kv.get());
+  const auto caller = Ref<KvCaller>::adopt(access->sign_in(loop, &credentials));
+  Answer write;
+  Answer read;
+  submit(1, request_for(KvOperation::put, "b", "30"), &write);
+  KvRequest stale = request_for(KvOperation::get, "b", "");
+  stale.consistency = KvConsistency::stale;
+  query_interface<KvService>(caller.get())->submit(loop, &stale, &read);
+  world.run_for(100);
+  EXPECT_EQ(read.value, "20");
+  EXPECT_EQ(write.calls, 0);
+  EXPECT_TRUE(world.run_until([&] { return write.calls != 0 && read.calls != 0; }));
+}
+
+TEST_F(CrossShardTest, AKeyThatExpiredUnderALockIsSweptAfterwards) {
+  for (const auto& [key, ttl_ms] : {std::pair{"b", 300}, {"{b}later", 500}, {"{b}last", 700}}) {
+    KvRequest request = request_for(KvOperation::put, key, "20");
+    request.ttl_ms = static_cast<uint64_t>(ttl_ms);
+    ASSERT_EQ(finish(1, request).code, KvCode::ok);
+  }
+  stop_before_commit();
+  servers[2]->kill();
+  world.run_for(1000);
+  EXPECT_EQ(count_records("\1b"), 1U);
+  decree.lead(group_of("a"), 1);
+  world.run_for(5000);
+  EXPECT_EQ(count_records("\1b"), 0U);
 }
 
 TEST_F(CrossShardTest, ABackupIncludesACommittedTransactionThatIsStillLocked) {

@@ -29,6 +29,7 @@ struct ClientContext {
   RuleWait* wait;
   Authorizer authorizer;
   bool knows_access_codes;  // false for the unbound interfaces of SDK 1.0
+  uint64_t connection = 0;  // a hash of the remote address; 0 for the unbound interfaces
 
   Router* router() const { return service->shared->routers[loop->index()].get(); }
 

@@ -121,13 +121,15 @@ void ClientGateway::attempt_ended() {
 
 ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented presented,
                                          bool bound) {
+  const uint64_t connection = bound ? std::hash<std::string>{}(presented.address) : 0;
   return {owner,
           &parts_,
           access_.get(),
           loop,
           waits_[loop->index()].get(),
           Authorizer(access_.get(), loop, std::move(presented)),
-          bound};
+          bound,
+          connection};
 }
 
 KvCaller* ClientGateway::AccessFace::sign_in(Loop* loop,

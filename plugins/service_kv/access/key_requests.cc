@@ -90,7 +90,7 @@ void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
   };
   const auto kind = static_cast<OperationKind>(request.operation);
   if (valid && admit(client, kind, is_stale_read(request), has_permission)) {
-    return client->router()->submit(&request, done);
+    return client->router()->submit(&request, client->connection, done);
   }
   const Denial denial = valid ? client->denial() : Denial{KvCode::bad_request, "unknown operation"};
   post(client->loop, [denial, done] {

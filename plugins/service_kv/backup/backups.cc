@@ -177,8 +177,17 @@ void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> d
       answer(std::move(page));
     };
     if (wanted.lists_txns) return list_open_txns(home, *kept, read);
-    read_resolved_page(host_, home, *kept, shard_of_group(wanted.group), wanted.after,
-                       wanted.committed, read);
+    const auto read_from = [this, home, wanted, read, view = *kept](Ref<StorageView> source) {
+      read_view_page(host_, home, {std::move(source), view.time}, shard_of_group(wanted.group),
+                     wanted.after, read);
+    };
+    if (wanted.committed.empty()) return read_from(kept->view);
+    if (const auto& cached = *views_.resolved(wanted.group, wanted.fence)) return read_from(cached);
+    resolve_view(home, *kept, wanted.committed, [=, this](Status status, Ref<StorageView> view) {
+      if (!status.ok()) return read({status_of(status.code), false, {}, {}, status});
+      if (auto* cache = views_.resolved(wanted.group, wanted.fence)) *cache = view;
+      read_from(std::move(view));
+    });
   });
 }
 

@@ -30,7 +30,13 @@ void FrozenViews::fenced(uint32_t group, const FenceId& id, FencedView view) noe
 }
 
 const FencedView* FrozenViews::find(uint32_t group, const FenceId& id) {
-  return shelves_[consensus_->loop_of(group)]->find(group, id);
+  const Kept* kept = shelves_[consensus_->loop_of(group)]->find(group, id);
+  return kept ? &kept->view : nullptr;
+}
+
+Ref<StorageView>* FrozenViews::resolved(uint32_t group, const FenceId& id) {
+  Kept* kept = shelves_[consensus_->loop_of(group)]->find(group, id);
+  return kept ? &kept->resolved : nullptr;
 }
 
 void FrozenViews::lease(const FenceId& id, uint64_t duration_ns) {
@@ -72,9 +78,9 @@ void FrozenViews::Shelf::add(Kept kept) {
   if (kept_.size() == 1) timer_->arm(loop_->now_ns() + kCheckNs);
 }
 
-const FencedView* FrozenViews::Shelf::find(uint32_t group, const FenceId& id) const {
-  for (const Kept& kept : kept_) {
-    if (kept.group == group && kept.id == id) return &kept.view;
+FrozenViews::Kept* FrozenViews::Shelf::find(uint32_t group, const FenceId& id) {
+  for (Kept& kept : kept_) {
+    if (kept.group == group && kept.id == id) return &kept;
   }
   return nullptr;
 }

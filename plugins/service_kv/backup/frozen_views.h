@@ -26,6 +26,10 @@ class FrozenViews final : public FenceObserver {
   // Null: there is none (yet, any more). On the group's loop; valid during the turn.
   const FencedView* find(uint32_t group, const FenceId& id);
 
+  // Like find(), for the same view with its committed transactions applied (open_txns.h). The
+  // reference is empty until the caller sets it.
+  Ref<StorageView>* resolved(uint32_t group, const FenceId& id);
+
   // The views of this fence, in all groups, are kept for so long from now; 0: no longer. Any loop.
   void lease(const FenceId& id, uint64_t duration_ns);
   // The same on all nodes, as far as they are reached.
@@ -40,13 +44,14 @@ class FrozenViews final : public FenceObserver {
     FenceId id;
     FencedView view;
     uint64_t until_ns;
+    Ref<StorageView> resolved = {};
   };
   // Of one loop, on it.
   class Shelf final : private Task {
    public:
     explicit Shelf(Loop* loop) : loop_(loop) {}
     void add(Kept kept);
-    const FencedView* find(uint32_t group, const FenceId& id) const;
+    Kept* find(uint32_t group, const FenceId& id);
     void lease(const FenceId& id, uint64_t duration_ns);
     void stop();
 

@@ -22,10 +22,6 @@ void load_from_view(Loop* loop, const FencedView& view, TxnTableLoaded done) {
       std::move(done));
 }
 
-ViewPage page_with(Status status) {
-  return {status_of(status.code), false, {}, {}, status};
-}
-
 std::string encode_listing(StorageView* view, const TxnTable& table) {
   uint64_t index = 0;
   uint64_t term = 0;
@@ -65,31 +61,27 @@ void overlay_write(OverlayView* overlay, const KeyWrite& write) {
 
 void list_open_txns(Loop* loop, const FencedView& view, std::function<void(ViewPage)> done) {
   load_from_view(loop, view, [view, done = std::move(done)](Status status, const TxnTable& table) {
-    ViewPage page = page_with(status);
+    ViewPage page{status_of(status.code), false, {}, {}, status};
     if (status.ok()) page.part = encode_listing(view.view.get(), table);
     done(std::move(page));
   });
 }
 
-void read_resolved_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                        std::string after, std::vector<Resolution> committed,
-                        std::function<void(ViewPage)> done) {
-  if (committed.empty()) {
-    return read_view_page(host, loop, view, shard, std::move(after), std::move(done));
-  }
-  const auto loaded = [=, committed = std::move(committed)](Status status, const TxnTable& table) {
-    if (!status.ok()) return done(page_with(status));
+void resolve_view(Loop* loop, const FencedView& view, std::vector<Resolution> committed,
+                  std::function<void(Status, Ref<StorageView>)> done) {
+  const auto loaded = [view, committed = std::move(committed), done = std::move(done)](
+                          Status status, const TxnTable& table) {
+    if (!status.ok()) return done(status, {});
     GREY_MARK("txn: a backup includes the writes of a committed lock");
     const Ref<OverlayView> overlay = make_ref<OverlayView>(view.view);
     for (const auto& [id, branch] : committed) {
       const Lock* lock = table.open_lock(id);
-      if (!lock || branch == Branch::none) return done({ViewPageStatus::failed, false, {}, {}});
-      for (const KeyWrite& write : lock->writes.at(index_of(branch)))
+      if (!lock || branch == Branch::none) return done(make_status(StatusCode::not_found), {});
+      for (const KeyWrite& write : lock->writes.at(index_of(branch))) {
         overlay_write(overlay.get(), write);
+      }
     }
-    FencedView resolved = view;
-    resolved.view = Ref<StorageView>::share(overlay.get());
-    read_view_page(host, loop, resolved, shard, after, done);
+    done(status, Ref<StorageView>::share(overlay.get()));
   };
   load_from_view(loop, view, loaded);
 }

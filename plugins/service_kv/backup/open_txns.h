@@ -17,10 +17,9 @@ namespace grey::kv {
 // These two run on the view's loop and call `done` once.
 // The page's part lists the view's locks and decisions, for OpenTxns::add().
 void list_open_txns(Loop* loop, const FencedView& view, std::function<void(ViewPage)> done);
-// Like read_view_page(), with the writes of the `committed` locks applied.
-void read_resolved_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                        std::string after, std::vector<Resolution> committed,
-                        std::function<void(ViewPage)> done);
+// Makes a view in which the writes of the `committed` locks are applied.
+void resolve_view(Loop* loop, const FencedView& view, std::vector<Resolution> committed,
+                  std::function<void(Status, Ref<StorageView>)> done);
 
 // The listings of all shards.
 class OpenTxns {

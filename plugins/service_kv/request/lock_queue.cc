@@ -11,7 +11,6 @@ namespace {
 // refusal instead of a timeout.
 constexpr uint64_t kRefusalMarginNs = 250'000'000;
 
-// Plain writes have age 0, so every transaction yields to them.
 std::unique_ptr<WriteClaims> write_claims_of(const Operation& operation) {
   auto claims = std::make_unique<WriteClaims>();
   const ByteView command = operation.payload.view();
@@ -38,9 +37,10 @@ LockAdmission LockQueue::admit(Operation* operation, const TxnTable& table, uint
   if (no_locks && operation->kind != OperationKind::txn_step) return LockAdmission::proceed;
   if (!operation->claims) operation->claims = write_claims_of(*operation);
   WriteClaims& claims = *operation->claims;
-  const LockAdmission admission = judge(claims, table);
+  const LockAdmission admission = check(claims, table);
   if (admission != LockAdmission::wait) return admission;
   if (claims.give_up_ns == 0) {
+    if (claims.age == 0) claims.age = current_age_();
     const uint64_t left_ns = operation->deadline_ns - std::min(operation->deadline_ns, now_ns);
     claims.give_up_ns = operation->deadline_ns - std::min(kRefusalMarginNs, left_ns / 4);
   }
@@ -50,7 +50,7 @@ LockAdmission LockQueue::admit(Operation* operation, const TxnTable& table, uint
   return admission;
 }
 
-LockAdmission LockQueue::judge(const WriteClaims& claims, const TxnTable& table) {
+LockAdmission LockQueue::check(const WriteClaims& claims, const TxnTable& table) {
   LockAdmission admission = LockAdmission::proceed;
   const auto yield_to = [&](const Claimant& other) {
     const bool dies = claims.holds_locks && !claims.is_older_than(other);

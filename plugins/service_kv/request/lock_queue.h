@@ -2,13 +2,15 @@
 // those that proposed entries will take.
 //
 // A write that holds no locks elsewhere waits for its keys. One that does waits only for younger
-// transactions and is refused by older ones (wait-die), so there is no deadlock and the oldest
-// transaction always makes progress.
+// transactions and is refused by older ones (wait-die), so there is no deadlock, and a
+// transaction that keeps its age over its attempts is eventually the oldest.
 #ifndef GREY_SERVICE_KV_LOCK_QUEUE_H_
 #define GREY_SERVICE_KV_LOCK_QUEUE_H_
 
 #include <cstdint>
+#include <functional>
 #include <set>
+#include <utility>
 
 #include "request/operation.h"
 #include "shard/txn_table.h"
@@ -20,6 +22,10 @@ enum class LockAdmission { proceed, wait, refuse };
 // On the group's loop.
 class LockQueue {
  public:
+  // `current_age` gives the age of a transaction that would start now.
+  explicit LockQueue(std::function<uint64_t()> current_age)
+      : current_age_(std::move(current_age)) {}
+
   // With `wait`, the write is registered as a waiter until leave().
   LockAdmission admit(Operation* operation, const TxnTable& table, uint64_t now_ns);
   // Follows `proceed`. Registers what the entry locks or releases, until leave().
@@ -34,9 +40,10 @@ class LockQueue {
   void forget_released(const TxnTable& table);
 
  private:
-  LockAdmission judge(const WriteClaims& claims, const TxnTable& table);
+  LockAdmission check(const WriteClaims& claims, const TxnTable& table);
   void unregister(WriteClaims* claims);
 
+  const std::function<uint64_t()> current_age_;
   ClaimIndex<WriteClaims> proposed_;
   ClaimIndex<WriteClaims> waiting_;
   // Their resolve is in the log, so later entries will find the keys free.

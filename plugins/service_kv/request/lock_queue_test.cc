@@ -45,7 +45,7 @@ struct LockQueueTest : ::testing::Test {
 
   std::deque<Operation> operations;
   TxnTable table;
-  LockQueue queue;
+  LockQueue queue{[] { return 6; }};
 };
 
 TEST_F(LockQueueTest, OnlyAYoungerTransactionWithOtherLocksIsRefused) {
@@ -78,6 +78,7 @@ TEST_F(LockQueueTest, ReadersDoNotStarveAWriteWhichIsRefusedBeforeItsDeadline) {
   Operation* write = put();
   ASSERT_EQ(admit(write), LockAdmission::wait);
   EXPECT_EQ(admit(prepare(7, TxnVerb::get, true)), LockAdmission::refuse);
+  EXPECT_EQ(admit(prepare(4, TxnVerb::get, true)), LockAdmission::proceed) << "it is older";
   EXPECT_EQ(admit(write, write->deadline_ns - 100'000'000), LockAdmission::refuse);
   EXPECT_EQ(admit(prepare(8, TxnVerb::get, true)), LockAdmission::proceed);
 }

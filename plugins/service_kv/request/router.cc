@@ -75,7 +75,7 @@ void Router::set_topology(std::shared_ptr<const Topology> topology) {
   for (GroupRoute* next : here_) next->topology_changed();
 }
 
-void Router::submit(const KvRequest* request, KvDone* done) {
+void Router::submit(const KvRequest* request, uint64_t connection, KvDone* done) {
   auto* operation = new Operation;
   operation->client = done;
   operation->origin_loop = index_;
@@ -88,6 +88,7 @@ void Router::submit(const KvRequest* request, KvDone* done) {
     return;
   }
   operation->gated = true;
+  operation->key_hash += connection;
   if (gate_.enter(operation)) send_home(operation);
 }
 
@@ -303,9 +304,10 @@ void Router::failed(uint32_t group, Status status) {
 const char* Router::undecided_message(uint64_t group) {
   std::string& message = undecided_messages_[std::min<uint64_t>(group, topology_->groups())];
   if (message.empty()) {
-    message = "a key is locked by a transaction whose outcome needs " +
-              group_name(static_cast<uint32_t>(group)) +
-              ", which has no leader with a quorum; only stale reads of the key are available";
+    message =
+        "a key is locked by a transaction whose outcome needs " +
+        group_name(static_cast<uint32_t>(group)) +
+        ", which is unavailable; only stale reads of the key work. See greyctl cluster status";
   }
   return message.c_str();
 }
@@ -354,6 +356,14 @@ void Router::collect(std::vector<GroupReport>* out) {
     report.replica_id = next->replica_id();
     report.no_space = report.no_space || next->engine_is_full();
     report.waits_for = next->waits_for;
+    if (const StuckLocks& stuck = next->stuck_locks(); stuck.count != 0) {
+      if (!report.problem.empty()) report.problem += "; ";
+      report.problem += "transaction locks older than 10 s: " + std::to_string(stuck.count) +
+                        ". Their keys are blocked, and the oldest waits for " +
+                        group_name(stuck.home) +
+                        ". Bring that shard's nodes back or free their disk space; if they are "
+                        "permanently lost, run greyctl recover plan";
+    }
   }
 }
 

@@ -63,8 +63,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   // Opens a replica; what goes wrong is told in the log and in reports.
   void open(ShardReplica* replica, const ReplicaAtStart& start);
 
-  // See KvService::submit.
-  void submit(const KvRequest* request, KvDone* done);
+  // See KvService::submit. A read waits only for the writes with the same `connection`.
+  void submit(const KvRequest* request, uint64_t connection, KvDone* done);
   // Why no operation of a client is begun on this loop now, or ok.
   KvCode refusal() const;
   // One that a part of this service carries out is under way, and holds so much.
@@ -72,6 +72,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void ended(uint64_t bytes);
   // An operation of a part of this service, with its `sink`, on the loop it is to come back to.
   void submit_internal(Operation* operation);
+  std::atomic<uint64_t>* answer_bytes() override { return &shared_->answer_bytes; }
   InternalCalls* calls() override { return &calls_; }
   TxnResolver* resolver() override { return &resolver_; }
   TxnShared* txn_shared() override { return &shared_->txns; }
@@ -135,7 +136,6 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void attend(GroupRoute* route) override;
   bool may_fetch() override;
   void fetched() override { --fetches_; }
-  std::atomic<uint64_t>* answer_bytes() override { return &shared_->answer_bytes; }
   void applied(uint32_t group, uint64_t bytes) override;
   void sessions(int64_t change, const SessionCounts& counts) override;
   void failed(uint32_t group, Status status) override;

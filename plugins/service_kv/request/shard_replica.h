@@ -13,6 +13,7 @@
 #include "request/replica_health.h"
 #include "request/route_host.h"
 #include "request/time_keeper.h"
+#include "request/txn_shared.h"
 #include "request/write_gate.h"
 #include "shard/state_machine.h"
 
@@ -118,7 +119,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   Ref<Group> group_;
   ReplicaHealth health_{host_, group_number_};
   WriteGate gate_;
-  LockQueue lock_queue_;
+  LockQueue lock_queue_{[this] { return host_->txn_shared()->current_age(); }};
   LockKeeper lock_keeper_{host_, group_number_, &lock_queue_};
   ReplayGate replay_;
   GroupStatus status_{};

@@ -86,6 +86,9 @@ void TimeKeeper::begin() {
 }
 
 void TimeKeeper::timed(ShardTime expires) {
+  // A transaction can release or write a key whose time has already been swept.
+  swept_ = std::min(swept_, expires);
+  reach_ = std::min(reach_, expires);
   if (term_ == 0 || (next_ != 0 && next_ <= expires)) return;
   next_ = expires;
   if (step_ == Step::idle) wait();

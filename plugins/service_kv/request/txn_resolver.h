@@ -1,5 +1,5 @@
-// The second phase of transactions: tells participants the outcome, and then lets the home forget
-// it. Many transactions share each log entry.
+// The second phase of transactions: sends the outcome to participants, and then lets the home
+// forget it. Many transactions share each log entry.
 #ifndef GREY_SERVICE_KV_TXN_RESOLVER_H_
 #define GREY_SERVICE_KV_TXN_RESOLVER_H_
 

@@ -23,8 +23,12 @@ void TxnShared::start(Host* host) {
 }
 
 // Births follow the wall clock, so that the ages of different coordinators are comparable.
+uint64_t TxnShared::current_age() const {
+  return clock_->wall_ms() * kNsPerMs;
+}
+
 TxnId TxnShared::next_id(uint32_t node) {
-  pass_floor(clock_->wall_ms() * kNsPerMs);
+  pass_floor(current_age());
   return {node, nonce_, ++birth_};
 }
 

@@ -30,6 +30,7 @@ class TxnShared {
   void start(Host* host);
 
   TxnId next_id(uint32_t node);
+  uint64_t current_age() const;
   // Later ids get higher births.
   void pass_floor(uint64_t floor);
   bool is_of_this_process(const TxnId& id) const { return id.nonce == nonce_; }

@@ -116,6 +116,8 @@ bool AppliedTxns::is_full() const {
 }
 
 void AppliedTxns::add_lock(const Lock& lock) {
+  // No coordinator repeats an id, but the result must not depend on where batches end.
+  if (std::erase(released_, lock.id) != 0) table_.erase_lock(lock.id);
   [[maybe_unused]] const Status status = table_.add_lock(lock.id, encode_lock(lock));
   assert(status.ok());
   Lock& added = *table_.locks.at(lock.id);

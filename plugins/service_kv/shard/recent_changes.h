@@ -1,4 +1,4 @@
-// Tells whether a key may have changed since a position in the log, which is how an atomic read
+// Reports whether a key may have changed since a position in the log, which is how an atomic read
 // validates itself. Keys share hash buckets, so it errs towards "changed".
 #ifndef GREY_SERVICE_KV_RECENT_CHANGES_H_
 #define GREY_SERVICE_KV_RECENT_CHANGES_H_
@@ -20,7 +20,7 @@ class RecentChanges {
     latest_ = position;
     if (!buckets_.empty()) buckets_[bucket_of(key)] = position;
   }
-  // Starts to tell keys apart. Shards without atomic reads never pay for that.
+  // Starts to distinguish keys. Shards without atomic reads never pay for that.
   void track_keys() {
     if (buckets_.empty()) buckets_.assign(kBuckets, latest_);
   }

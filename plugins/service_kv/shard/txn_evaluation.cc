@@ -69,13 +69,13 @@ bool holds(const TxnCompare& compare, const Slot& slot) {
 // Applies one transaction's operations, in order, to the slots of their keys.
 class TxnRun {
  public:
-  // `room`: the bytes available for values in the result.
-  TxnRun(uint64_t revision, uint64_t room, std::deque<std::string>* made)
-      : revision_(revision), room_(room), made_(made) {}
+  // `budget`: the bytes available for values in the result.
+  TxnRun(uint64_t revision, uint64_t budget, std::deque<std::string>* made)
+      : revision_(revision), budget_(budget), made_(made) {}
 
   // `expires`: from the operation's TTL. The outcome's value may point into `made`.
   TxnOutcome perform(const TxnOperation& operation, ShardTime expires, Slot* slot);
-  uint64_t room() const { return room_; }
+  uint64_t budget() const { return budget_; }
 
  private:
   TxnOutcome read(const Slot& slot);
@@ -85,7 +85,7 @@ class TxnRun {
   ByteView keep(std::string text) { return view_of(made_->emplace_back(std::move(text))); }
 
   const uint64_t revision_;
-  uint64_t room_;
+  uint64_t budget_;
   std::deque<std::string>* const made_;  // what slots and outcomes point to
 };
 
@@ -135,8 +135,8 @@ TxnOutcome TxnRun::perform(const TxnOperation& operation, ShardTime expires, Slo
 }
 
 TxnOutcome TxnRun::read(const Slot& slot) {
-  if (slot.value.size < slot.whole_size || slot.value.size > room_) return {KvCode::too_large};
-  room_ -= slot.value.size;
+  if (slot.value.size < slot.whole_size || slot.value.size > budget_) return {KvCode::too_large};
+  budget_ -= slot.value.size;
   return {KvCode::ok, slot.revision, slot.value};
 }
 
@@ -194,14 +194,14 @@ TxnEvaluation::TxnEvaluation(const Txn* program, uint64_t result_bytes)
 }
 
 Status TxnEvaluation::read(Keyspace* keys) {
-  uint64_t room = result_bytes_;
+  uint64_t budget = result_bytes_;
   bool complete = true;
   for (auto& [name, key] : keys_) {
-    const uint64_t most = key.least + (key.asked ? room : 0);
+    const uint64_t most = key.least + (key.asked ? budget : 0);
     const Status status = keys->read(view_of(name), key.least, most, &key.stored);
     complete = complete && status.ok();
     if (!status.ok() && status.code != StatusCode::would_block) return status;
-    if (key.asked) room -= std::min(room, key.stored.value().size);
+    if (key.asked) budget -= std::min(budget, key.stored.value().size);
   }
   return complete ? ok_status() : make_status(StatusCode::would_block);
 }
@@ -228,7 +228,7 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
     effect.fails = effect.fails || is_failure(operation.verb, outcome.code);
     effect.outcomes.push_back(outcome);
   }
-  result_bytes_ = run.room();
+  effect.value_bytes = result_bytes_ - run.budget();
   for (const auto& [key, slot] : slots) {
     if (!slot.written) continue;
     std::optional<ValueRecord> record;

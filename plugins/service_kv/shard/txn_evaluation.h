@@ -22,12 +22,13 @@ bool is_failure(TxnVerb verb, KvCode code);
 struct BranchEffect {
   std::vector<TxnOutcome> outcomes;
   std::vector<KeyWrite> writes;
-  bool fails = false;  // see is_failure()
+  uint64_t value_bytes = 0;  // that its gets return
+  bool fails = false;        // see is_failure()
 };
 
 class TxnEvaluation {
  public:
-  // `result_bytes` limits the values that the gets of all runs return; with 0 they are not read.
+  // `result_bytes` limits the values that the gets of a branch return; with 0 they are not read.
   // The program outlives it.
   TxnEvaluation(const Txn* program, uint64_t result_bytes);
 
@@ -38,7 +39,6 @@ class TxnEvaluation {
   // `revision` is given to the values that it writes.
   BranchEffect run(Branch branch, uint64_t revision, const AppliedClock& clock);
 
-  uint64_t result_bytes_left() const { return result_bytes_; }
   // Of the keys that exist; 0: none has a TTL.
   ShardTime soonest_expiry() const;
 
@@ -50,7 +50,7 @@ class TxnEvaluation {
   };
 
   const Txn* const program_;
-  uint64_t result_bytes_;
+  const uint64_t result_bytes_;
   std::map<std::string_view, Key> keys_;
   std::deque<std::string> made_;  // computed values
 };

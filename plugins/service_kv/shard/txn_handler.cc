@@ -25,9 +25,8 @@ class EntryEvaluation {
   bool compares_hold() const { return evaluation_.compares_hold(); }
   ShardTime soonest_expiry() const { return evaluation_.soonest_expiry(); }
   BranchEffect run(Branch branch) {
-    const uint64_t before = evaluation_.result_bytes_left();
     BranchEffect effect = evaluation_.run(branch, context_.revision(), *context_.clock);
-    *context_.result_budget_bytes -= before - evaluation_.result_bytes_left();
+    *context_.result_budget_bytes -= std::min(*context_.result_budget_bytes, effect.value_bytes);
     return effect;
   }
 
@@ -131,7 +130,7 @@ Status apply_prepare(const ApplyContext& context) {
   lock.soonest_expiry = evaluation.soonest_expiry();
   // Such a key exists only because of another lock, and would expire under this one.
   const bool overdue = context.clock->has_expired(lock.soonest_expiry);
-  if (overdue || lock.keys.empty() || context.txns->table().locks.contains(part.id)) {
+  if (overdue || lock.keys.empty() || context.txns->table().open_lock(part.id)) {
     context.outcome->code = kKeyLocked;
     return status;
   }

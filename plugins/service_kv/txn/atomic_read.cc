@@ -18,10 +18,11 @@ void AtomicRead::ask(bool validate) {
     const TxnPlan::Part& part = plan_->parts()[i];
     const TxnReadRequest request{part.program, plan_->result_bytes(), validate,
                                  replies_[i].revision, replies_[i].valid_until};
-    calls_->call({OperationKind::txn_read, part.group, encode_txn_read(request), deadline_ns_},
-                 [self = shared_from_this(), i, validate](const Operation& answer) {
-                   self->replied(i, validate, answer);
-                 });
+    router_->calls()->call(
+        {OperationKind::txn_read, part.group, encode_txn_read(request), deadline_ns_},
+        [self = shared_from_this(), i, validate](const Operation& answer) {
+          self->replied(i, validate, answer);
+        });
   }
 }
 
@@ -29,6 +30,9 @@ void AtomicRead::replied(size_t part, bool validated, const Operation& answer) {
   PartReply reply;
   if (!reply.take(answer)) {
     error_ = {answer.code == KvCode::ok ? KvCode::internal : answer.code, answer.message};
+  } else if (!reply.charge(router_->answer_bytes())) {
+    error_ = {KvCode::busy};
+    reply = {};
   }
   changed_ = changed_ || reply.state == TxnState::changed;
   if (!validated) replies_[part] = std::move(reply);

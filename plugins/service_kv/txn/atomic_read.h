@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "request/internal_calls.h"
+#include "request/router.h"
 #include "txn/txn_plan.h"
 
 namespace grey::kv {
@@ -21,8 +21,8 @@ class AtomicRead final : public std::enable_shared_from_this<AtomicRead> {
   using Done = std::function<void(std::optional<TxnAnswer>)>;
 
   // The plan outlives the call of `done`.
-  AtomicRead(InternalCalls* calls, const TxnPlan* plan, uint64_t deadline_ns, Done done)
-      : calls_(calls), plan_(plan), deadline_ns_(deadline_ns), done_(std::move(done)) {}
+  AtomicRead(Router* router, const TxnPlan* plan, uint64_t deadline_ns, Done done)
+      : router_(router), plan_(plan), deadline_ns_(deadline_ns), done_(std::move(done)) {}
 
   void start() { ask(false); }
 
@@ -31,7 +31,7 @@ class AtomicRead final : public std::enable_shared_from_this<AtomicRead> {
   void replied(size_t part, bool validated, const Operation& answer);
   void round_ended(bool validated);
 
-  InternalCalls* const calls_;
+  Router* const router_;
   const TxnPlan* const plan_;
   const uint64_t deadline_ns_;
   const Done done_;

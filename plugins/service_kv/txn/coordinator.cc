@@ -10,7 +10,7 @@ namespace {
 
 constexpr uint64_t kFirstBackoffNs = 2'000'000;
 constexpr uint32_t kBackoffDoublings = 3;
-// The least time that a further attempt gets. One that runs into the deadline may end in doubt.
+// The time that a further attempt should have. One that runs into the deadline may end in doubt.
 constexpr uint64_t kAttemptNs = 100'000'000;
 
 constexpr char kNoResponse[] =
@@ -30,7 +30,11 @@ Coordinator::Coordinator(Router* router, const TxnPlan* plan, const TxnSettings&
       plan_(plan),
       settings_(settings),
       done_(std::move(done)),
-      replies_(plan->parts().size()) {}
+      replies_(plan->parts().size()) {
+  const uint64_t now_ns = std::min(router->own_loop()->now_ns(), settings.deadline_ns);
+  last_attempt_ns_ =
+      settings.deadline_ns - std::min(kAttemptNs, (settings.deadline_ns - now_ns) / 4);
+}
 
 // Each attempt has a new id, because a shard must never see two prepares with the same one. It
 // keeps the first attempt's age, so that it eventually wins its conflicts.
@@ -78,6 +82,11 @@ void Coordinator::prepared(size_t part, const Operation& answer) {
   if (!succeeded && may_retry_) {
     may_retry_ = in_doubt || answer.code == kKeyLocked;
     refusal_ = in_doubt ? TxnAnswer{KvCode::read_only, kNoResponse} : refusal_for(answer);
+  }
+  if (succeeded && !replies_[part].charge(router_->answer_bytes())) {
+    replies_[part] = {};
+    refusal_ = {KvCode::busy};
+    may_retry_ = false;
   }
   if (--missing_ != 0) return;
   if (!refusal_) return commit();
@@ -152,7 +161,7 @@ void Coordinator::retry(const TxnAnswer& otherwise) {
   const uint64_t longest_ns = kFirstBackoffNs << std::min(attempts_ - 1, kBackoffDoublings);
   const uint64_t pause_ns = router_->host()->random()->next() % longest_ns;
   const uint64_t next_ns = calls->loop()->now_ns() + pause_ns;
-  if (calls->stopping() || next_ns + kAttemptNs >= settings_.deadline_ns) return done_(otherwise);
+  if (calls->stopping() || next_ns >= last_attempt_ns_) return done_(otherwise);
   router_->txn_shared()->conflicts->add(1);
   calls->after(pause_ns, [self = shared_from_this()] { self->start(); });
 }

@@ -51,6 +51,7 @@ class Coordinator final : public std::enable_shared_from_this<Coordinator> {
   const TxnPlan* const plan_;
   const TxnSettings settings_;
   const Done done_;
+  uint64_t last_attempt_ns_ = 0;  // none starts later
   uint64_t age_ = 0;
   uint32_t attempts_ = 0;
 

@@ -31,7 +31,7 @@ Refusal TxnDraft::take(const KvTxnRequest& request) {
     }
     txn_.compares.push_back({static_cast<CompareKind>(compare.kind), compare.revision, key, value});
   }
-  // What an entry makes replicas read and write again is bounded like what it brings.
+  // The values that an entry rewrites have the same total limit as the values that it carries.
   const uint64_t rewritten = count_rewritten(request.then_operations, request.then_count) +
                              count_rewritten(request.else_operations, request.else_count);
   const uint64_t most = shared_->max_value_bytes;

@@ -126,12 +126,12 @@ void TxnJob::run_as_plain_entry() {
       applied);
 }
 
-// Under heavy writes it falls back to shared locks, which always succeed in the end.
+// Under heavy writes it falls back to shared locks, which make the writers wait.
 void TxnJob::run_without_log() {
   const auto read = [this](const std::optional<TxnAnswer>& answer) {
     answer ? respond(*answer) : coordinate();
   };
-  std::make_shared<AtomicRead>(router_->calls(), &plan_, settings_.deadline_ns, read)->start();
+  std::make_shared<AtomicRead>(router_, &plan_, settings_.deadline_ns, read)->start();
 }
 
 void TxnJob::coordinate() {

@@ -10,7 +10,7 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint64_t kAllResultBytes = 128 << 20;
+constexpr uint64_t kAllResultBytes = 256 << 20;
 
 const std::vector<TxnOperation>& operations_of(const Txn& txn, Branch branch) {
   return branch == Branch::then ? txn.then : txn.otherwise;
@@ -21,6 +21,13 @@ const std::vector<TxnOperation>& operations_of(const Txn& txn, Branch branch) {
 bool PartReply::take(const Operation& operation) {
   bytes = operation.value;
   return operation.code == KvCode::ok && decode_txn_reply(bytes.view(), this);
+}
+
+bool PartReply::charge(std::atomic<uint64_t>* total) {
+  charged.reset();
+  if (bytes.size() < AnswerBytes::kLarge) return true;
+  charged = std::make_unique<AnswerBytes>();
+  return charged->take(total, bytes.size());
 }
 
 TxnPlan::TxnPlan(const Txn& txn, uint32_t shards) : encoded_(encode_txn(txn)) {
@@ -41,16 +48,17 @@ TxnPlan::TxnPlan(const Txn& txn, uint32_t shards) : encoded_(encode_txn(txn)) {
       part.positions.at(index_of(branch)).push_back(position++);
     }
   }
+  const auto is_get = [](const TxnOperation& operation) { return operation.verb == TxnVerb::get; };
+  uint64_t readers = 0;
   for (auto& [group, part] : parts) {
+    readers += std::ranges::any_of(part.program.then, is_get) ||
+               std::ranges::any_of(part.program.otherwise, is_get);
     part.group = group;
     parts_.push_back(std::move(part));
   }
+  result_bytes_ = static_cast<uint32_t>(
+      std::min<uint64_t>(kMaxResultBytes, kAllResultBytes / std::max<uint64_t>(readers, 1)));
   std::ranges::stable_partition(parts_, [home](const Part& part) { return part.group != home; });
-}
-
-uint32_t TxnPlan::result_bytes() const {
-  return static_cast<uint32_t>(
-      std::min<uint64_t>(kMaxResultBytes, kAllResultBytes / parts_.size()));
 }
 
 bool TxnPlan::fails(size_t part, Branch branch, const TxnReply& reply) const {

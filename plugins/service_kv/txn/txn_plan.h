@@ -3,7 +3,9 @@
 #define GREY_SERVICE_KV_TXN_PLAN_H_
 
 #include <array>
+#include <atomic>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "request/operation.h"
@@ -26,8 +28,12 @@ struct TxnAnswer {
 struct PartReply : TxnReply {
   // False unless the operation has succeeded with a well-formed reply.
   bool take(const Operation& operation);
+  // Counts the reply against the node's memory for responses while it waits for the other shards.
+  // False: that is used up, and the reply should be dropped.
+  bool charge(std::atomic<uint64_t>* total);
 
   Buffer bytes;
+  std::unique_ptr<AnswerBytes> charged;
 };
 
 // It owns a copy of the keys and values.
@@ -47,7 +53,7 @@ class TxnPlan {
   const Txn& txn() const { return txn_; }
   const Buffer& encoded() const { return encoded_; }
   // Each shard's share of the memory for values that are returned.
-  uint32_t result_bytes() const;
+  uint32_t result_bytes() const { return result_bytes_; }
 
   // Whether a failed operation of this part would abort the branch.
   bool fails(size_t part, Branch branch, const TxnReply& reply) const;
@@ -58,6 +64,7 @@ class TxnPlan {
   const Buffer encoded_;
   Txn txn_;
   std::vector<Part> parts_;
+  uint32_t result_bytes_ = 0;
 };
 
 }  // namespace grey::kv

@@ -63,7 +63,8 @@ struct KvCheck {
 
 // One client's identity. Its rights follow the current rules, so expiry and revocation apply to it.
 //
-// query() also answers KvService, KvTxns and KvBackups, which share this object's reference count.
+// query() also answers KvService, KvTxns, KvTransactions and KvBackups, which share this object's
+// reference count. Requests for one key are ordered only among callers with one remote address.
 // Use them and these methods only on the loop that was passed to sign_in(). Like those of the
 // service, they must not be called after the plugin has stopped.
 class KvCaller : public Object {
