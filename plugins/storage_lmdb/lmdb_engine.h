@@ -65,6 +65,8 @@ class LmdbEngine {
   ByteView import_label(uint32_t number);
   void statistics(StorageStatistics* out) const;
   uint64_t partition_bytes(uint32_t number);  // an estimate; 0 for one that is not open
+  // See StorageKeyCounts.
+  Status estimate_keys(uint32_t number, ByteView start, ByteView end, uint64_t* count);
   Status verify(ErrorText* error);
   // See StorageIntegrity.
   Status verify_partition(uint32_t number);

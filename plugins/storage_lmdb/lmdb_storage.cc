@@ -45,6 +45,7 @@ LmdbStorage::LmdbStorage(Host* host)
     : PluginBase(host), face_(this, host, &engine_), sizes_(this, &engine_) {
   expose(Storage::kInterfaceId, &face_);
   expose(StorageSizes::kInterfaceId, &sizes_);
+  expose(StorageKeyCounts::kInterfaceId, &key_counts_);
   expose(StorageIntegrity::kInterfaceId, &integrity_);
   expose(StorageSpace::kInterfaceId, &space_);
 }

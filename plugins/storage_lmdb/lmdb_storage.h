@@ -3,6 +3,7 @@
 #define GREY_PLUGINS_STORAGE_LMDB_LMDB_STORAGE_H_
 
 #include "grey/draft/storage_integrity.h"
+#include "grey/draft/storage_key_counts.h"
 #include "grey/draft/storage_sizes.h"
 #include "grey/draft/storage_space.h"
 #include "grey/glue/plugin.h"
@@ -58,6 +59,18 @@ class LmdbStorage final : public PluginBase {
     LmdbEngine* engine_;
   };
 
+  class KeyCounts final : public InterfaceOf<StorageKeyCounts> {
+   public:
+    KeyCounts(Object* owner, LmdbEngine* engine) : InterfaceOf(owner), engine_(engine) {}
+    Status estimate_keys(uint32_t partition, ByteView start, ByteView end,
+                         uint64_t* count) noexcept override {
+      return engine_->estimate_keys(partition, start, end, count);
+    }
+
+   private:
+    LmdbEngine* engine_;
+  };
+
   class Sizes final : public InterfaceOf<StorageSizes> {
    public:
     Sizes(Object* owner, LmdbEngine* engine) : InterfaceOf(owner), engine_(engine) {}
@@ -98,6 +111,7 @@ class LmdbStorage final : public PluginBase {
   LmdbEngine engine_;
   Face face_;
   Sizes sizes_;
+  KeyCounts key_counts_{this, &engine_};
   Integrity integrity_{this, host(), &engine_};
   Space space_{this, &engine_};
 };

@@ -39,6 +39,7 @@ void apply_op(Partition& partition, const WriteOp& op) {
 MemoryStorage::MemoryStorage(Host* host) : PluginBase(host), engine_(this), sizes_(this, &engine_) {
   expose(Storage::kInterfaceId, &engine_);
   expose(StorageSizes::kInterfaceId, &sizes_);
+  expose(StorageKeyCounts::kInterfaceId, &key_counts_);
 }
 
 Status MemoryStorage::start(ErrorText*) noexcept {
@@ -190,6 +191,19 @@ uint64_t MemoryStorage::Engine::partition_bytes(uint32_t partition) {
   if (!found) return 0;
   std::lock_guard lock(found->mutex);
   return found->bytes;
+}
+
+// Walks the keys outside the range, because callers exclude few.
+Status MemoryStorage::Engine::estimate_keys(uint32_t partition, ByteView start, ByteView end,
+                                            uint64_t* count) {
+  const auto found = find(partition);
+  if (!found) return make_status(StatusCode::not_found, "no such partition");
+  std::lock_guard lock(found->mutex);
+  const Content& content = *found->content;
+  const auto outside = std::distance(content.begin(), content.lower_bound(text_of(start))) +
+                       std::distance(content.lower_bound(text_of(end)), content.end());
+  *count = content.size() - static_cast<uint64_t>(outside);
+  return ok_status();
 }
 
 void MemoryStorage::Engine::submit_verify(Loop* loop, ErrorText*, Completion* done) noexcept {

@@ -10,6 +10,7 @@
 #include <mutex>
 #include <string>
 
+#include "grey/draft/storage_key_counts.h"
 #include "grey/draft/storage_sizes.h"
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
@@ -62,12 +63,25 @@ class MemoryStorage final : public PluginBase {
     void statistics(StorageStatistics* out) noexcept override;
     void submit_verify(Loop* loop, ErrorText* error, Completion* done) noexcept override;
     uint64_t partition_bytes(uint32_t partition);
+    Status estimate_keys(uint32_t partition, ByteView start, ByteView end, uint64_t* count);
 
    private:
     std::shared_ptr<Partition> find(uint32_t partition);
 
     std::mutex mutex_;  // of the map; partitions have their own
     std::map<uint32_t, std::shared_ptr<Partition>> partitions_;
+  };
+
+  class KeyCounts final : public InterfaceOf<StorageKeyCounts> {
+   public:
+    KeyCounts(Object* owner, Engine* engine) : InterfaceOf(owner), engine_(engine) {}
+    Status estimate_keys(uint32_t partition, ByteView start, ByteView end,
+                         uint64_t* count) noexcept override {
+      return engine_->estimate_keys(partition, start, end, count);
+    }
+
+   private:
+    Engine* engine_;
   };
 
   class Sizes final : public InterfaceOf<StorageSizes> {
@@ -83,6 +97,7 @@ class MemoryStorage final : public PluginBase {
 
   Engine engine_;
   Sizes sizes_;
+  KeyCounts key_counts_{this, &engine_};
 };
 
 }  // namespace grey::memory

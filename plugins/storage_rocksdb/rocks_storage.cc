@@ -14,6 +14,7 @@ RocksStorage::RocksStorage(Host* host)
     : PluginBase(host), face_(this, host, &engine_), sizes_(this, &engine_), upkeep_(this, host) {
   expose(Storage::kInterfaceId, &face_);
   expose(StorageSizes::kInterfaceId, &sizes_);
+  expose(StorageKeyCounts::kInterfaceId, &key_counts_);
   expose(StorageIntegrity::kInterfaceId, &integrity_);
   expose(StorageSpace::kInterfaceId, &space_);
   expose(Maintenance::kInterfaceId, &upkeep_);

@@ -9,6 +9,7 @@
 #include "rocks_cold_gets.h"
 #include "rocks_compactor.h"
 #include "rocks_engine.h"
+#include "rocks_key_counts.h"
 #include "rocks_space.h"
 #include "rocks_upkeep.h"
 
@@ -90,6 +91,7 @@ class RocksStorage final : public PluginBase {
   RocksEngine engine_;
   Face face_;
   Sizes sizes_;
+  RocksKeyCounts key_counts_{this, &engine_};
   Integrity integrity_{this, host(), &engine_};
   RocksSpace space_{this, &engine_};
   Compactor compactor_{&engine_};

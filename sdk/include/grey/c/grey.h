@@ -159,6 +159,7 @@ struct grey_secrets_observer;
 struct grey_secrets;
 struct grey_service;
 struct grey_storage_integrity;
+struct grey_storage_key_counts;
 struct grey_storage_sizes;
 struct grey_storage_space;
 
@@ -2082,6 +2083,18 @@ struct grey_storage_integrity_functions {
 };
 struct grey_storage_integrity {
   const struct grey_storage_integrity_functions *functions;
+};
+
+#define GREY_STORAGE_KEY_COUNTS_ID "grey.storage.key_counts/1"
+struct grey_storage_key_counts_functions {
+  struct grey_object *(*query)(struct grey_storage_key_counts *self, const char *interface_id);
+  void (*retain)(struct grey_storage_key_counts *self);
+  void (*release)(struct grey_storage_key_counts *self);
+  struct grey_status (*estimate_keys)(struct grey_storage_key_counts *self, uint32_t partition,
+      struct grey_byte_view start, struct grey_byte_view end, uint64_t *count);
+};
+struct grey_storage_key_counts {
+  const struct grey_storage_key_counts_functions *functions;
 };
 
 #define GREY_STORAGE_SIZES_ID "grey.storage.sizes/1"
