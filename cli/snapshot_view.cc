@@ -8,6 +8,7 @@
 #include "encoding.h"
 #include "grey/backup/part.h"
 #include "grey/backup/staleness.h"
+#include "json_view.h"
 
 namespace greyctl {
 namespace {
@@ -48,9 +49,17 @@ boost::json::object stale_json(const grey::backup::Staleness& staleness) {
   }
   boost::json::array unreachable;
   for (const auto& node : staleness.unreachable) unreachable.emplace_back(escape_for_display(node));
+  boost::json::array partial;
+  for (const grey::backup::PartialTransaction& each : staleness.partial) {
+    boost::json::object transaction{{"id", escape_for_display(each.id)}, {"shard", each.shard}};
+    set_bytes_field(transaction, "key", each.key);
+    partial.emplace_back(std::move(transaction));
+  }
   return {{"warnings", boost::json::value_from(grey::backup::stale_warnings(staleness))},
           {"missing_shards", missing},
           {"unreachable_nodes", unreachable},
+          {"partial_transaction_count", staleness.partial_count},
+          {"partial_transactions", partial},
           {"sources", sources}};
 }
 
@@ -164,6 +173,9 @@ void SnapshotView::print_warnings(std::ostream& out) const {
   if (!heading_.stale) return;
   for (const std::string& text : grey::backup::stale_warnings(*heading_.stale)) {
     out << "Warning    " << text << '\n';
+  }
+  for (const grey::backup::PartialTransaction& each : heading_.stale->partial) {
+    out << "Check      " << grey::backup::transaction_text(each) << '\n';
   }
 }
 

@@ -64,10 +64,12 @@ TEST(SnapshotViewTest, ProgressGoesByBytesAndNotByShardsThatHaveEnded) {
   }
 }
 
-std::string printed_summary(const std::string& access_rules, const std::string& format) {
+std::string printed_summary(const std::string& access_rules, const std::string& format,
+                            std::optional<grey::backup::Staleness> stale = std::nullopt) {
   grey::backup::Heading heading;
   heading.shards = 1;
   heading.access_rules = access_rules;
+  heading.stale = std::move(stale);
   SnapshotView view;
   EXPECT_TRUE(view.feed(grey::backup::Writer().begin(heading)));
   std::stringstream stream;
@@ -84,6 +86,20 @@ TEST(SnapshotViewTest, ReportsWhetherTheBackupHasAccessRules) {
   EXPECT_EQ(printed_summary("", "table").find("\nAccess "), std::string::npos);
   EXPECT_NE(printed_summary("rules", "json").find("\"access_rules\":true"), std::string::npos);
   EXPECT_NE(printed_summary("", "json").find("\"access_rules\":false"), std::string::npos);
+}
+
+TEST(SnapshotViewTest, ListsTransactionsThatMayBePartial) {
+  const grey::backup::Staleness stale{{{"node-1", 0, 0}}, {}, {}, 12, {{"1-7", 3, "\x1b\xff"}}};
+  const std::string text = printed_summary("", "table", stale);
+  for (const char* part : {"may be partial: 12.", "cannot be detected",
+                           R"(transaction 1-7 in shard 3, key "%1B%FF")"}) {
+    EXPECT_NE(text.find(part), std::string::npos) << text;
+  }
+  const std::string json = printed_summary("", "json", stale);
+  for (const char* part :
+       {R"("partial_transaction_count":12)", R"([{"id":"1-7","shard":3,"key_base64":"G/8="}])"}) {
+    EXPECT_NE(json.find(part), std::string::npos) << json;
+  }
 }
 
 }  // namespace

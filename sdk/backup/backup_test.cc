@@ -2,6 +2,7 @@
 
 #include "grey/backup/part.h"
 #include "grey/backup/reader.h"
+#include "grey/backup/staleness.h"
 #include "grey/backup/writer.h"
 #include "grey/glue/bytes.h"
 
@@ -153,6 +154,27 @@ TEST(Backup, AccessRulesTakeAFormatThatOlderReleasesRefuse) {
     EXPECT_EQ(kept.header.access_rules, "rules");
     EXPECT_EQ(kept.header.stale.has_value(), stale);
   }
+}
+
+TEST(Backup, OnlyPartialTransactionsMoveAStaleBackupToFormat3) {
+  Heading heading;
+  heading.shards = 1;
+  heading.stale = Staleness{{{"node-1", 5, 2}}, {}, {}};
+  EXPECT_EQ(Writer().begin(heading)[8], 2);
+  heading.stale->partial_count = 12;
+  heading.stale->partial = {{"1-7", 3, "a\n\"\xff"}, {"2-9", 0, ""}};
+  const std::string bytes = Writer().begin(heading);
+  EXPECT_EQ(bytes[8], 3);
+  Kept kept;
+  ASSERT_TRUE(Reader(&kept).feed(view_of(bytes)));
+  const Staleness& read = kept.header.stale.value();
+  EXPECT_EQ(read.partial_count, 12U);
+  ASSERT_EQ(read.partial.size(), 2U);
+  EXPECT_EQ(transaction_text(read.partial[0]), R"(transaction 1-7 in shard 3, key "a%0A%22%FF")");
+  EXPECT_EQ(transaction_text(read.partial[1]), "transaction 2-9 in shard 0");
+
+  heading.stale->partial_count = 1;
+  EXPECT_FALSE(Reader(&kept).feed(view_of(Writer().begin(heading)))) << "lists more than it counts";
 }
 
 }  // namespace

@@ -40,6 +40,18 @@ Staleness read_staleness(WireReader* reader, uint32_t shards) {
   return staleness;
 }
 
+void read_partial_transactions(WireReader* reader, Staleness* staleness) {
+  staleness->partial_count = reader->number<uint64_t>();
+  const auto listed = reader->number<uint8_t>();
+  if (listed > staleness->partial_count) return reader->spoil();
+  staleness->partial.resize(listed);
+  for (PartialTransaction& transaction : staleness->partial) {
+    transaction.id = reader->text();
+    transaction.shard = reader->number<uint32_t>();
+    transaction.key = reader->text();
+  }
+}
+
 void add(Totals* to, const Totals& totals) {
   to->items += totals.items;
   to->bytes += totals.bytes;
@@ -157,9 +169,13 @@ bool Reader::read_heading(ByteView body) {
   if (version_ == kRulesBackupVersion) {
     heading.access_rules = reader.text();
     stale = reader.number<uint8_t>() != 0;
-    if (heading.access_rules.empty()) reader.spoil();
   }
   if (stale) heading.stale = read_staleness(&reader, std::min(heading.shards, kMaxShards));
+  if (version_ == kRulesBackupVersion) {
+    if (stale) read_partial_transactions(&reader, &*heading.stale);
+    const bool has_partial = stale && heading.stale->partial_count != 0;
+    if (heading.access_rules.empty() && !has_partial) reader.spoil();
+  }
   if (!reader.done() || heading.shards == 0 || heading.shards > kMaxShards) {
     return damaged("invalid header");
   }

@@ -49,7 +49,34 @@ std::vector<std::string> stale_warnings(const Staleness& staleness) {
         "It includes possibly unacknowledged writes (log entries not known to be committed: " +
         std::to_string(unconfirmed) + ").");
   }
+  if (staleness.partial_count != 0) {
+    warnings.push_back("Cross-shard transactions that may be partial: " +
+                       std::to_string(staleness.partial_count) + ".");
+  }
+  warnings.emplace_back(
+      "A partial transaction cannot be detected if it had finished on all but a lagging shard.");
   return warnings;
+}
+
+std::string transaction_text(const PartialTransaction& transaction) {
+  return "transaction " + short_list({transaction.id}) + " in shard " +
+         std::to_string(transaction.shard) +
+         (transaction.key.empty() ? "" : ", key " + quoted_key(transaction.key));
+}
+
+std::string quoted_key(std::string_view key) {
+  constexpr size_t kMaxQuotedBytes = 128;
+  constexpr char kDigits[] = "0123456789ABCDEF";
+  std::string text = "\"";
+  for (const char c : key.substr(0, kMaxQuotedBytes)) {
+    const auto byte = static_cast<uint8_t>(c);
+    if (byte < ' ' || byte > '~' || c == '"' || c == '%' || c == '\\') {
+      text += {'%', kDigits[byte >> 4], kDigits[byte & 15]};
+    } else {
+      text += c;
+    }
+  }
+  return text + (key.size() > kMaxQuotedBytes ? "\"..." : "\"");
 }
 
 }  // namespace grey::backup

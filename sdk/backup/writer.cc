@@ -24,6 +24,16 @@ void write_staleness(const Staleness& staleness, WireWriter<>* writer) {
   }
 }
 
+void write_partial_transactions(const Staleness& staleness, WireWriter<>* writer) {
+  writer->number(staleness.partial_count);
+  writer->number(static_cast<uint8_t>(staleness.partial.size()));
+  for (const PartialTransaction& transaction : staleness.partial) {
+    writer->text(transaction.id);
+    writer->number(transaction.shard);
+    writer->text(transaction.key);
+  }
+}
+
 }  // namespace
 
 std::string Writer::head(BlockType type, ByteView body) {
@@ -38,9 +48,10 @@ std::string Writer::head(BlockType type, ByteView body) {
 
 std::string Writer::begin(const Heading& heading) {
   std::string preamble(kMagic, sizeof(kMagic));
-  const bool has_rules = !heading.access_rules.empty();
+  const bool extended =
+      !heading.access_rules.empty() || (heading.stale && heading.stale->partial_count != 0);
   const uint32_t version = heading.stale ? kStaleBackupVersion : kBackupVersion;
-  WireWriter(&preamble).number(has_rules ? kRulesBackupVersion : version);
+  WireWriter(&preamble).number(extended ? kRulesBackupVersion : version);
   checksum_ = crc32c(view_of(preamble));
   std::string body;
   WireWriter writer(&body);
@@ -54,11 +65,12 @@ std::string Writer::begin(const Heading& heading) {
   writer.number(heading.read_quorum);
   writer.number(heading.highest_index);
   writer.number(heading.held_us);
-  if (has_rules) {
+  if (extended) {
     writer.text(heading.access_rules);
     writer.number(static_cast<uint8_t>(heading.stale.has_value()));
   }
   if (heading.stale) write_staleness(*heading.stale, &writer);
+  if (heading.stale && extended) write_partial_transactions(*heading.stale, &writer);
   return preamble + head(BlockType::heading, view_of(body)) + body;
 }
 

@@ -144,8 +144,11 @@ void BackupJob::listed(uint32_t shard, const ViewPage& page) {
   if (!pending_heading_ || !std::ranges::all_of(shards_, &Shard::listed)) return;
   backup::Heading heading = std::move(*pending_heading_);
   pending_heading_.reset();
-  if (const size_t count = heading.stale ? txns_.maybe_partial().size() : 0; count != 0) {
-    log_line(host_, LogLevel::warning, count, " transactions may be partial in the stale backup");
+  if (heading.stale) {
+    for (const PartialTxn& txn : txns_.maybe_partial()) {
+      if (++heading.stale->partial_count > backup::kListedTransactions) continue;
+      heading.stale->partial.push_back({txn.id.text(), txn.group - group_of_shard(0), txn.key});
+    }
   }
   begin_file(std::move(heading));
 }

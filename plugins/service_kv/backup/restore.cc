@@ -18,6 +18,7 @@
 namespace grey::kv {
 namespace {
 
+constexpr size_t kNamedTransactions = 3;
 constexpr uint64_t kPieceBytes = 1 << 20;
 
 class Restoration final : private backup::ReaderHandler {
@@ -71,6 +72,10 @@ class Restoration final : private backup::ReaderHandler {
       warnings_ = ". Warning:";
       for (const std::string& text : backup::stale_warnings(*heading.stale))
         warnings_ += " " + text;
+      // Last, because the summary is cut off at about 1,000 bytes.
+      for (size_t i = 0; i < std::min(heading.stale->partial.size(), kNamedTransactions); ++i) {
+        warnings_ += " Check " + backup::transaction_text(heading.stale->partial[i]) + ".";
+      }
     }
     rules_ = heading.access_rules;
     AccessRules rules;

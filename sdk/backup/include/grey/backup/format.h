@@ -15,7 +15,8 @@ namespace grey::backup {
 inline constexpr uint32_t kBackupVersion = 1;
 // Only stale backups have it, so that an older release cannot restore one without a warning.
 inline constexpr uint32_t kStaleBackupVersion = 2;
-// Only backups with access rules have it, so that an older release cannot restore one unprotected.
+// Only backups with access rules or partial transactions have it, so that an older release cannot
+// restore one unprotected or without a warning.
 inline constexpr uint32_t kRulesBackupVersion = 3;
 
 using Id = std::array<uint8_t, 16>;
@@ -27,10 +28,21 @@ struct ShardSource {
   uint64_t unconfirmed_entries = 0;  // included, but not known to be committed
 };
 
+// A cross-shard transaction of which a stale backup may have only some writes.
+struct PartialTransaction {
+  std::string id;
+  uint32_t shard = 0;  // in which it was open
+  std::string key;     // the beginning of one of its keys there; may be empty
+};
+
+inline constexpr size_t kListedTransactions = 10;
+
 struct Staleness {
   std::vector<ShardSource> shards;       // one per shard
   std::vector<std::string> unreachable;  // ids of the members that did not respond
   std::vector<std::string> unreadable;   // ids of the members with a replica that was skipped
+  uint64_t partial_count = 0;            // transactions that may be partial
+  std::vector<PartialTransaction> partial{};  // the first of them, up to kListedTransactions
 };
 
 struct Heading {
