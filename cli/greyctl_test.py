@@ -145,7 +145,7 @@ class NodeTest(unittest.TestCase):
 
 class ClusterTest(NodeTest):
     def test_status_is_a_list_with_each_problem_on_its_line(self):
-        self.node.document("/v1/cluster/status", STATUS)
+        self.node.document("/v1/cluster/status", STATUS | {"estimated_keys": 0, "estimated_bytes": 1536})
         self.assertEqual(self.run_ok("cluster", "status").decode().splitlines(), [
             "State:            degraded",
             "Leader:           node-1",
@@ -154,6 +154,8 @@ class ClusterTest(NodeTest):
             "Members:          3",
             "Fault tolerance:  0",
             "Shards:           32 total, 32 with a leader, 4 under-replicated",
+            "Keys:             ~0",
+            "Size:             ~1.5 KiB",
             "Cluster id:       c-1",
             "As of:            2024-01-01T00:00:00Z",
             "Problem:          node-3 is dead",
@@ -176,6 +178,7 @@ class ClusterTest(NodeTest):
         lines = self.run_ok("cluster", "status").decode().splitlines()
         self.assertIn("Leader:           -", lines)
         self.assertIn("Problems:         -", lines)
+        self.assertIn("Keys:             unknown", lines)
         self.assertIn("Shards:           32 total, - with a leader, - under-replicated", lines)
 
     def test_json_is_the_document_as_it_came(self):
@@ -184,11 +187,14 @@ class ClusterTest(NodeTest):
         self.assertEqual(self.run_ok("-o", "json", "cluster", "status"), text)
 
     def test_members(self):
-        self.node.document("/v1/cluster/members", MEMBERS)
+        first, second = MEMBERS["members"]
+        self.node.document("/v1/cluster/members", {"members": [
+            first | {"zone": "a", "shards_led": 11, "estimated_keys": 900, "estimated_bytes": 2048},
+            second | {"estimated_keys": None}]})
         self.assertEqual(self.run_ok("cluster", "members").decode().splitlines(), [
-            "ID      NUMBER  STATE    HEALTH  ROLE     SHARDS  VERSION  API      RAFT",
-            "node-1  1       active   alive   leader   32      0.1.0    n1:8080  n1:9080",
-            "node-2  2       joining  -       learner  0       -        -        n2:9080",
+            "ID      NUMBER  STATE    HEALTH  ROLE     SHARDS  VERSION  API      RAFT     ZONE  LEADS  KEYS     SIZE",
+            "node-1  1       active   alive   leader   32      0.1.0    n1:8080  n1:9080  a     11     ~900     ~2.0 KiB",
+            "node-2  2       joining  -       learner  0       -        -        n2:9080  -     -      unknown  unknown",
         ])
 
     def test_leader(self):

@@ -51,6 +51,14 @@ groups:
         annotations:
           summary: "Two nodes reach each other only through a third; greyctl cluster status names them"
 
+      - alert: GreyStuckLocks
+        expr: grey_txn_stuck_locks > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Unresolved transactions block keys; greyctl cluster status names the shards"
+
       - alert: GreyCertificateExpires
         # grey_tls_expiry_timestamp_seconds exists only on nodes with TLS.
         expr: grey_tls_expiry_timestamp_seconds - time() < 30 * 86400

@@ -6,6 +6,7 @@
 #include "failure.h"
 #include "json_view.h"
 #include "table.h"
+#include "verbs/estimates.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
@@ -66,6 +67,8 @@ int cluster_status(Context& context) {
   list.add("Members", field(document, "members"));
   list.add("Fault tolerance", field(document, "fault_tolerance"));
   list.add("Shards", shards_summary(member(document, "shards")));
+  list.add("Keys", estimated_keys(document));
+  list.add("Size", estimated_size(document));
   list.add("Cluster id", field(document, "cluster_id"));
   list.add("As of", time_field(document, "as_of_ms"));
   if (problems == nullptr || !problems->is_array()) {
@@ -93,7 +96,8 @@ Command cluster_status_command() {
       .summary = "Show the cluster's state, leader and problems",
       .details =
           "Exits 0 if the status could be read, even if the cluster is unhealthy. Waits up\n"
-          "to 5 seconds for a bootstrapping cluster, except with -o json.",
+          "to 5 seconds for a bootstrapping cluster, except with -o json. Keys and Size are\n"
+          "estimates for one copy of the data; greyctl kv count is exact.",
       .flags = {},
       .examples = {{"greyctl cluster status", "query the local node"},
                    {"greyctl cluster status -o json | jq -r .state", "the state, for a script"}},

@@ -37,7 +37,8 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           cluster/gatherer.cc cluster/genesis.cc cluster/genesis_message.cc cluster/genesis_store.cc
           cluster/group_sizes.cc cluster/known_members.cc cluster/job_view.cc cluster/cluster_verbs.cc cluster/cluster_verbs_jobs.cc
           cluster/cluster_verbs_members.cc cluster/node_readiness.cc cluster/observe.cc cluster/relay.cc cluster/scheduler.cc
-          cluster/cluster_operations.cc
+          cluster/cluster_operations.cc cluster/replica_usage.cc cluster/usage_estimator.cc
+          cluster/usage_survey.cc cluster/usage_totals.cc recovery/partial_txns.cc
           cluster/body_syntax.cc cluster/bootstrap_warning.cc cluster/split_guard.cc cluster/job_blockers.cc cluster/settings_notices.cc
           cluster/transfer_message.cc cluster/transfer_plan.cc cluster/transfers.cc cluster/unknown_members.cc
           recovery/apply_step.cc recovery/control_edits.cc recovery/local_survey.cc recovery/plan.cc
@@ -65,7 +66,7 @@ grey_add_test(service_kv_test
           control/placer_test.cc control/what_if_test.cc
           cluster/cluster_view_test.cc cluster/departure_test.cc cluster/documents_test.cc cluster/job_blockers_test.cc
           cluster/body_syntax_test.cc cluster/genesis_test.cc cluster/transfer_message_test.cc cluster/transfer_plan_test.cc
-          recovery/recovery_test.cc
+          cluster/usage_totals_test.cc recovery/partial_txns_test.cc recovery/recovery_test.cc
           access/audit_file_test.cc access/policy_test.cc service_access_test.cc
           backup/stale_backup_test.cc
           backup/gap_search_test.cc backup/shard_comparison_test.cc

@@ -12,7 +12,10 @@
 #include "cluster/member_search.h"
 #include "cluster/scheduler.h"
 #include "cluster/settings_notices.h"
+#include "cluster/usage_estimator.h"
+#include "cluster/usage_survey.h"
 #include "cluster/wiped_members.h"
+#include "recovery/partial_txns.h"
 #include "recovery/recovery.h"
 #include "request/engine_flusher.h"
 #include "shard/value_record.h"
@@ -120,7 +123,9 @@ void KvPlugin::make_components() {
   auto* split_guard = parts.add<SplitGuard>(host(), yaml_.peers);
   genesis_ = parts.add<Genesis>(
       host(), yaml_, [this](const GenesisRecord& record) { joined(record); }, split_guard);
-  gatherer_ = parts.add<Gatherer>(&shared_, yaml_, genesis_, needed<Membership>(host()));
+  auto* estimator = parts.add<UsageEstimator>(host(), shared_.storage);
+  auto* usage = parts.add<UsageSurvey>(host()->loop(0), rpc_.get(), estimator);
+  gatherer_ = parts.add<Gatherer>(&shared_, yaml_, genesis_, needed<Membership>(host()), usage);
   backups_ = parts.add<Backups>(&shared_);
   shared_.fences = backups_->views();
   auto* transfers = parts.add<Transfers>(&shared_, gatherer_,
@@ -132,6 +137,8 @@ void KvPlugin::make_components() {
   parts.add<Admissions>(&shared_, control_, scheduler);
   auto* introductions = parts.add<Introductions>(host(), control_, yaml_.peers);
   auto* recovery = parts.add<Recovery>(&shared_, control_, introductions->unknown_members());
+  auto* partial = parts.add<PartialTxns>(host(), control_);
+  shared_.txns.report_partial = [partial](const PartialTxn& txn) { partial->report(txn); };
   parts.add<WipedMembers>(&shared_, control_, scheduler,
                           config->duration_ns("wiped_after", kWipedAfterNs));
   parts.add<MemberSearch>(host(), yaml_.peers);
@@ -169,10 +176,6 @@ void KvPlugin::make_instruments() {
     return Ref<Instrument>::adopt(meter->instrument(kind, name, help, "", nullptr, 0));
   };
   shared_.txns.start(host());
-  shared_.txns.report_partial = [this](const PartialTxn& txn) {
-    log_line(host(), LogLevel::warning, "transaction ", txn.id.text(), " in ",
-             group_name(txn.group), " was open during a recovery and may be partial");
-  };
   used_bytes_ = make(MetricKind::gauge, "grey_storage_used_bytes",
                      "Bytes that the storage engine uses on disk.");
   shared_.forwarded = make(MetricKind::counter, "grey_kv_forwarded_total",

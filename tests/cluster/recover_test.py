@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import time
 
+from backup_test import ONE_COPY
 from corrupt_replica_test import flip_bit
 from harness import SOURCE_DIR, ClusterTest, Settings, main, shard_tags, wait_until
 
@@ -229,6 +230,58 @@ class Recover(ClusterTest):
         self.assertIn("outdated", self.greyctl(survivor, f"recover apply plan.json --confirm {digest}", 1))
         restart(third)
         self.assertEqual(read_all(survivor), ["later"] * SHARDS)
+
+    def leave_a_lock(self, key):
+        """Kills a majority of shard 0, its leader included, while a transaction has locked `key` in another
+        shard and waits for shard 0 to decide. Returns a survivor, the lost nodes and the other shard."""
+        def attempt():
+            self.cluster.wait_healthy(PATIENCE_S)
+            home, *others = self.cluster.nodes[0].document("/v1/cluster/replication")["shards"]
+            hosts = [{replica["node"] for replica in shard["replicas"]} for shard in (home, *others)]
+            ids = {home["leader"], min(hosts[0] - {home["leader"]})}
+            other = next((shard["shard"] for shard in others
+                          if shard["leader"] not in ids and len(hosts[shard["shard"]] & ids) < 2), None)
+            if other is None:
+                return None
+            survivor = next(node for node in self.cluster.nodes if node.id not in hosts[0])
+            served(survivor, "get", KEYS[0])  # so that it knows the leader
+            lost = [self.cluster.node_named(each) for each in ids]
+            for node in lost:
+                node.pause()
+            puts = [{"put": {"key": each, "value": "new"}} for each in (KEYS[0], KEYS[other] + key)]
+            with survivor.client(30) as client:
+                status = client.request("POST", "/v1/txn?timeout=2s", json.dumps({"then": puts}),
+                                        {"Content-Type": "application/json"}).status
+            for node in lost:
+                node.kill() if status == 504 else node.resume()
+            return (survivor, lost, other) if status == 504 else None
+        return wait_until(attempt, PATIENCE_S, "a transaction with an unknown outcome")
+
+    def test_an_open_transaction_is_reported_at_every_step(self):
+        self.start(5)
+        survivor, lost, shard = self.leave_a_lock("/secret\x1b")
+        stuck = rf"shard {shard}: transaction locks older than 10 s: 1\..* waits for shard 0\."
+        wait_until(lambda: re.search(stuck, problems(survivor)), PATIENCE_S, "a stuck lock in the status", 0.5)
+
+        named = rf'(transaction \S+ in shard {shard}), key "\S+/secret%1B"'
+        output = self.follow("Take a stale backup", survivor)
+        self.assertEqual(output.count("transactions that may be partial: 1."), 2, output)
+        transaction = re.search(named, output).group(1)
+        target = self.make_cluster(1, ONE_COPY).nodes[0]
+        self.assertRegex(self.follow("Restore into a new cluster", target), named)
+
+        plan = self.plan(survivor, lost)
+        self.assertIn("transaction may be partial", plan["report"])
+        self.follow("Apply the plan", survivor, plan["digest"])
+        wait_until(lambda: transaction in problems(survivor), PATIENCE_S, "the transaction in the status")
+        self.assertRegex("".join(node.log() for node in self.cluster.running()), rf"{transaction} .*/secret%1B")
+        for node in self.cluster.running():
+            restart(node)
+        wait_until(lambda: transaction in problems(survivor), PATIENCE_S, "the report after a restart")
+        self.assertNotIn("secret", problems(survivor))
+        self.assertEqual(served(survivor, "get", KEYS[shard] + "/secret\x1b").status, 404)
+        self.greyctl(survivor, "recover acknowledge --timeout 60s")
+        self.assertNotIn("transaction", problems(survivor))
 
     def test_a_shard_without_replicas_needs_accept_empty(self):
         nodes = self.start(5)

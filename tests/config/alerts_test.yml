@@ -107,6 +107,21 @@ tests:
               summary: "TLS reload failed; the previous certificate and key remain active"
 
   - interval: 15s
+    name: stuck locks, brief and lasting
+    input_series:
+      - series: grey_txn_stuck_locks{instance="brief"}
+        values: 0+0x14 1+0x6
+      - series: grey_txn_stuck_locks{instance="lasting"}
+        values: 2+0x20
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: GreyStuckLocks
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: lasting}
+            exp_annotations:
+              summary: "Unresolved transactions block keys; greyctl cluster status names the shards"
+
+  - interval: 15s
     name: a slow disk and a cut link, one brief and one lasting
     input_series:
       - series: grey_raft_disk_slow{instance="brief"}

@@ -15,6 +15,11 @@ void add_cluster_documents(Gatherer* gatherer, ReplicaChecks* checks, AdminTable
       respond(make_document(name, view));
     });
   };
+  const auto with_usage = [gatherer](const VerbRequest& request, const Respond& respond) {
+    gatherer->gather_with_usage([respond, name = request.name](const ClusterView& view) {
+      respond(make_document(name, view));
+    });
+  };
   const auto node_ready = [gatherer](const VerbRequest&, const Respond& respond) {
     gatherer->gather_locally(
         [respond](const ClusterView& view) { respond(node_ready_document(view)); });
@@ -25,8 +30,8 @@ void add_cluster_documents(Gatherer* gatherer, ReplicaChecks* checks, AdminTable
   documents->insert({
       {"readyz", {KvPermission::none, AdminKind::report, gathered}},
       {"readyz/node", {KvPermission::none, AdminKind::report, node_ready}},
-      {"cluster/status", {KvPermission::cluster_read, AdminKind::report, gathered}},
-      {"cluster/members", {KvPermission::cluster_read, AdminKind::report, gathered}},
+      {"cluster/status", {KvPermission::cluster_read, AdminKind::report, with_usage}},
+      {"cluster/members", {KvPermission::cluster_read, AdminKind::report, with_usage}},
       {"cluster/leader", {KvPermission::cluster_read, AdminKind::report, gathered}},
       {"cluster/replication", {KvPermission::cluster_read, AdminKind::report, gathered}},
       {"cluster/verify", {KvPermission::cluster_read, AdminKind::report, verified}},

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/replica_usage.h"
 #include "grey/draft/membership.h"
 #include "layout/topology.h"
 #include "request/report.h"
@@ -31,6 +32,7 @@ struct ClusterView {
   std::vector<std::string> notices;  // settings that differ
   std::map<uint32_t, MemberView> members;
   std::map<uint32_t, NodeReport> reports;  // of those that answered
+  std::map<uint32_t, NodeUsage> usage;     // by node; only after UsageSurvey::add_usage()
 };
 
 // What the reports say together about one group.

@@ -7,6 +7,7 @@
 
 #include "cluster/job_blockers.h"
 #include "cluster/observe.h"
+#include "cluster/usage_totals.h"
 #include "control/what_if.h"
 #include "layout/placement.h"
 #include "layout/recovery_reports.h"
@@ -36,6 +37,11 @@ json::value known(uint64_t value) {
 
 json::value known(const std::string& text) {
   return text.empty() ? json::value(nullptr) : json::value(text);
+}
+
+void add_estimates(const Usage& usage, json::object* out) {
+  (*out)["estimated_keys"] = usage.keys ? json::value(*usage.keys) : json::value(nullptr);
+  (*out)["estimated_bytes"] = usage.bytes ? json::value(*usage.bytes) : json::value(nullptr);
 }
 
 void add_count(const char* what, const std::vector<std::string>& names, json::array* out) {
@@ -220,6 +226,7 @@ Document status_document(const ClusterView& view) {
   for (const std::string& notice : view.notices) notices.emplace_back(notice);
   out["zones"] = zones_of(view, &notices);
   out["notices"] = std::move(notices);
+  add_estimates(cluster_usage(view), &out);
   return {200, serialized(std::move(out), view)};
 }
 
@@ -262,6 +269,10 @@ Document members_document(const ClusterView& view) {
   json::array members;
   if (view.topology) {
     const GroupSummary control = summarize(view, kControlGroup);
+    std::map<uint32_t, uint64_t> led;  // by member
+    for (const GroupSummary& group : summaries_of(view)) {
+      if (group.group != kControlGroup) ++led[group.leader_number];
+    }
     for (const Member* each : view.topology->members) {
       const Member& member = *each;
       const auto found = view.members.find(member.number);
@@ -281,6 +292,9 @@ Document members_document(const ClusterView& view) {
       out["shards"] = shards;
       out["number"] = member.number;
       if (!member.zone.empty()) out["zone"] = member.zone;
+      const bool responded = view.reports.contains(member.number);
+      out["shards_led"] = responded ? json::value(led[member.number]) : json::value(nullptr);
+      add_estimates(member_usage(view, member.number), &out);
       add_facts(view, member.number, &out);
       members.emplace_back(std::move(out));
     }

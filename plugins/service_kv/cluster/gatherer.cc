@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/settings_notices.h"
+#include "cluster/usage_survey.h"
 #include "grey/draft/peer_directory.h"
 #include "grey/draft/peers.h"
 
@@ -22,12 +23,13 @@ class HealthVisitor final : public MemberVisitor {
 }  // namespace
 
 Gatherer::Gatherer(RouterShared* shared, ClusterSettings yaml, const Genesis* genesis,
-                   Membership* membership)
+                   Membership* membership, UsageSurvey* usage)
     : shared_(shared),
       host_(shared->host),
       yaml_(std::move(yaml)),
       genesis_(genesis),
       membership_(membership),
+      usage_(usage),
       sizes_(shared->storage),
       timer_(Ref<Timer>::adopt(host_->loop(0)->make_timer(this))) {}
 
@@ -41,6 +43,11 @@ void Gatherer::gather(Gathered done) {
 void Gatherer::gather_anew(Gathered done) {
   if (!running_) return gather(std::move(done));
   next_.push_back(std::move(done));
+}
+
+void Gatherer::gather_with_usage(Gathered done) {
+  gather(
+      [this, done = std::move(done)](const ClusterView& view) { usage_->add_usage(view, done); });
 }
 
 void Gatherer::gather_locally(Gathered done) {
@@ -195,8 +202,14 @@ bool Gatherer::on_request(const PeerMessage& message) {
   reader.raw(1);
   if (reader.number<uint8_t>() != kMessageVersion) return false;
   const auto id = reader.number<uint64_t>();
+  const bool wants_usage = reader.remaining() != 0;
+  if (wants_usage && reader.number<uint8_t>() != kUsageRequestTail) return false;
   if (!reader.done()) return false;
   if (stopped_) return true;
+  if (wants_usage) {
+    usage_->serve(message.from, id);
+    return true;
+  }
   collect([this, from = message.from, id](const NodeReport& report) {
     std::vector<uint8_t> body;
     encode_report(report, &body);

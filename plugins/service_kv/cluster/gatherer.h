@@ -15,13 +15,15 @@
 
 namespace grey::kv {
 
+class UsageSurvey;
+
 // Everything on loop 0.
 class Gatherer final : public Component, private Task {
  public:
   using Gathered = std::function<void(const ClusterView&)>;
 
   Gatherer(RouterShared* shared, ClusterSettings yaml, const Genesis* genesis,
-           Membership* membership);
+           Membership* membership, UsageSurvey* usage);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override {
     topology_ = topology;
@@ -34,6 +36,8 @@ class Gatherer final : public Component, private Task {
   void gather(Gathered done);
   // Likewise, with answers to questions that were asked after this call.
   void gather_anew(Gathered done);
+  // Like gather(), with key counts and sizes, which take up to 300 ms more.
+  void gather_with_usage(Gathered done);
   // Calls back once, with this node's report only and without `members`. Asks no other node.
   void gather_locally(Gathered done);
 
@@ -61,6 +65,7 @@ class Gatherer final : public Component, private Task {
   const ClusterSettings yaml_;
   const Genesis* genesis_;
   Membership* membership_;  // may be null
+  UsageSurvey* usage_;
   std::shared_ptr<const Topology> topology_;
   bool draining_ = false;
   std::string expelled_;

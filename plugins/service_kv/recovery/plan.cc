@@ -123,6 +123,9 @@ std::string loss_report(const RecoveryPlan& plan) {
   add("Writes of an unknown period may be missing from", unproven);
   add("Committed log entries are known to be missing from", incomplete);
   add("No replica is left, so all keys are missing from", empty);
+  if (!proven.empty() || !unproven.empty() || !empty.empty()) {
+    text += " A cross-shard transaction may be partial if a recovered shard lost its writes.";
+  }
   return text;
 }
 

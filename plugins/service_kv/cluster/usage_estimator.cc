@@ -1,0 +1,109 @@
+#include "cluster/usage_estimator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "layout/placement.h"
+#include "shard/value_record.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kUsageWaitNs = 200'000'000;
+constexpr uint64_t kUsagePeriodNs = 60'000'000'000;
+constexpr uint64_t kUsageCostFactor = 100;
+// Allows a second of work in a row, so a small store gives current estimates for every request.
+constexpr uint64_t kUsageCreditNs = kUsageCostFactor * 1'000'000'000;
+// A stall during a pass must not freeze the estimates for hours.
+constexpr uint64_t kUsageMaxCostNs = 6'000'000'000;
+constexpr uint32_t kUsageGroupsPerTask = 8;
+
+}  // namespace
+
+UsageEstimator::UsageEstimator(Host* host, Storage* storage)
+    : host_(host),
+      loop_(host->loop(0)),
+      sizes_(query_interface<StorageSizes>(storage)),
+      key_counts_(query_interface<StorageKeyCounts>(storage)),
+      respond_timer_(Ref<Timer>::adopt(loop_->make_timer(&respond_task_))),
+      tick_timer_(Ref<Timer>::adopt(loop_->make_timer(&tick_task_))) {}
+
+void UsageEstimator::set_topology(const std::shared_ptr<const Topology>& topology) {
+  if (std::exchange(groups_, topology->groups()) == 0 && tick_timer_) {
+    tick_timer_->arm(loop_->now_ns() + kUsagePeriodNs);
+  }
+}
+
+// A pass over a large store takes longer than a request waits, so it needs recent estimates.
+void UsageEstimator::tick() {
+  tick_timer_->arm(loop_->now_ns() + kUsagePeriodNs);
+  begin_pass(true);
+}
+
+void UsageEstimator::estimate(Done done) {
+  begin_pass(false);
+  if (!measuring_ || !tick_timer_) return done(usage_);
+  if (waiting_.empty()) respond_timer_->arm(loop_->now_ns() + kUsageWaitNs);
+  waiting_.push_back(std::move(done));
+}
+
+void UsageEstimator::begin_pass(bool skips_unchanged) {
+  if (measuring_ || !tick_timer_ || (!sizes_ && !key_counts_)) return;
+  if (repaid_ns_ > loop_->now_ns() + kUsageCreditNs) return;
+  measuring_ = true;
+  skips_unchanged_ = skips_unchanged;
+  began_ns_ = loop_->now_ns();
+  measure_from(group_of_shard(0));
+}
+
+void UsageEstimator::measure_from(uint32_t first_group) {
+  if (first_group >= groups_ || !tick_timer_) return end_pass();
+  const uint32_t end = std::min(groups_, first_group + kUsageGroupsPerTask);
+  NodeUsage batch;
+  for (uint32_t group = first_group; group < end; ++group) batch[group] = usage_[group];
+  auto work = [this, end, batch = std::move(batch)]() mutable {
+    for (auto& [group, usage] : batch) measure(group, &usage);
+    post(loop_, [this, end, batch = std::move(batch)] {
+      for (const auto& [group, usage] : batch) usage_[group] = usage;
+      measure_from(end);
+    });
+  };
+  if (!submit(host_->workers(), std::move(work))) end_pass();
+}
+
+void UsageEstimator::measure(uint32_t group, Usage* usage) const {
+  if (sizes_) {
+    const uint64_t bytes = sizes_->partition_bytes(group);
+    if (std::exchange(usage->bytes, bytes) == bytes && skips_unchanged_ && usage->keys) return;
+  }
+  if (!key_counts_) return;
+  const uint8_t bounds[] = {kDataPrefix, kDataPrefix + 1};
+  uint64_t keys = 0;
+  const Status status = key_counts_->estimate_keys(group, {&bounds[0], 1}, {&bounds[1], 1}, &keys);
+  usage->keys = status.ok() ? std::optional(keys) : std::nullopt;
+  if (status.code == StatusCode::not_found) usage->bytes.reset();
+}
+
+void UsageEstimator::end_pass() {
+  measuring_ = false;
+  const uint64_t now_ns = loop_->now_ns();
+  const uint64_t cost_ns = std::min(now_ns - began_ns_, kUsageMaxCostNs);
+  repaid_ns_ = std::max(repaid_ns_, now_ns) + cost_ns * kUsageCostFactor;
+  respond();
+  if (stopped_) std::exchange(stopped_, nullptr)();
+}
+
+void UsageEstimator::respond() {
+  if (respond_timer_) respond_timer_->cancel();
+  for (const Done& done : std::exchange(waiting_, {})) done(usage_);
+}
+
+void UsageEstimator::stop(Stopped stopped) {
+  tick_timer_ = {};
+  respond_timer_ = {};
+  respond();
+  if (!measuring_) return stopped();
+  stopped_ = std::move(stopped);
+}
+
+}  // namespace grey::kv
