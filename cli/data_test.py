@@ -69,6 +69,14 @@ class TransactionTest(ScriptedTest):
         result = run("kv", "txn", "--if", "a exists", "--else", "get a", "--endpoint", self.node.url)
         self.assertEqual((result.returncode, result.stdout), (4, b"Condition failed\n"))
 
+    def test_a_lost_value_is_a_warning_and_a_skipped_write_an_error(self):
+        self.script("POST", "/v1/txn", ok(succeeded=True, results=[failed("busy", False)], failed_operations=1))
+        result = run("kv", "txn", "--then", "get a", "--endpoint", self.node.url)
+        self.assertEqual(result.returncode, 0)
+        self.assertIn(b"could not be returned", result.stderr)
+        txn = b'{"on_error":"continue","then":[{"add":{"key":"a","by":1}}]}'
+        self.assertIn("the others were applied", self.run_failing(1, "kv", "txn", stdin=txn))
+
     def test_no_endpoint_is_3(self):
         self.assertEqual(run("kv", "incr", "n", "--endpoint", closed_url()).returncode, 3)
 

@@ -82,11 +82,12 @@ void print_txn_results(Context& context, const json::value& txn, const json::val
 int kv_txn(Context& context) {
   const bool has_flags = context.has("if") || context.has("then") || context.has("else");
   const std::string body = has_flags ? txn_from_flags(context) : txn_from_file(context);
+  const json::value txn = json::parse(body);
   const json::value response = run_transaction(context, body);
   if (context.json()) {
     context.out() << json::serialize(response) << '\n';
   } else {
-    print_txn_results(context, json::parse(body), response);
+    print_txn_results(context, txn, response);
   }
   if (is_true(response, "repeated")) {
     context.err() << "greyctl: warning: the transaction ran once, but the response with its "
@@ -94,7 +95,12 @@ int kv_txn(Context& context) {
   }
   const std::string failed = field(response, "failed_operations");
   if (!failed.empty() && failed != "0") {
-    throw Failure(kFailed, failed + " of the operations failed; the others were applied");
+    if (field(txn, "on_error") != "abort") {
+      throw Failure(kFailed, failed + " of the operations failed; the others were applied");
+    }
+    // Only a get can fail here. A nonzero exit code would invite a repeat of the writes.
+    context.err() << "greyctl: warning: the transaction ran, but " << failed
+                  << " of its values could not be returned; read them again\n";
   }
   return is_true(response, "succeeded") ? kDone : kNotFound;
 }
