@@ -47,6 +47,9 @@ class Examples(ClusterTest):
     def test_recipes(self):
         self.check("docs/recipes.md")
 
+    def test_import_export(self):
+        self.check("docs/import-export.md")
+
     def test_http_api(self):
         self.check("docs/http-api.md")
 

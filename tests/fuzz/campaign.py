@@ -24,12 +24,14 @@ FUNCTION = re.compile(r"^(?:UN)?COVERED_FUNC: hits: \d+ edges: (\d+)/(\d+) .* (\
 
 # The source files that each target is meant to cover.
 PARSERS = {
+    "access": r"plugins/service_kv/(layout/access_rules|access/(rule_edits|secrets))",
     "backup": r"sdk/backup/(?!writer)",
     "config": r"kernel/config/(?!config_reference)",
     "credentials": r"sdk/credentials/(certificate|credentials|trust)",
-    "elf": r"cli/(elf|descriptor)",
+    "elf": r"cli/(elf|descriptor)|sdk/common/elf",
     "frame": r"kernel/peers/(frame|relay_message)",
     "http": r"plugins/api_http/",
+    "import": r"cli/import/(json_|resp_reader)",
     "lmdb": r"plugins/storage_lmdb/lmdb_(tree|page|cursor)",
     "peer_port": r"kernel/peers/",
     "preflight": r"kernel/plugin/(preflight|elf|descriptor)",
@@ -37,7 +39,8 @@ PARSERS = {
     "recovery": r"plugins/service_kv/recovery/(plan|survey)\.",
     "resp": r"plugins/api_resp/",
     "seal": r"plugins/membership_swim/seal",
-    "service_message": r"plugins/service_kv/(.*_message|request/(report|scan_page)|shard/(command|snapshot|fence))",
+    "service_message": r"plugins/service_kv/(.*_message|request/(report|scan_page)"
+                       r"|shard/(command|snapshot|fence|txn_steps|txn_records))",
     "swim": r"plugins/membership_swim/(message|swim_(core|receive|beliefs))",
     "tls": r"plugins/transport_tls/tls_session|sdk/credentials/node_names",
     "tls_record": r"plugins/transport_tls/tls_session",
