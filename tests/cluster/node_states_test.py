@@ -27,11 +27,10 @@ REDIS_COMMANDS = b"PING\r\nINFO\r\nGET a\r\nSET a 1 EX 1\r\nINCR n\r\nMGET a b\r
 
 
 def routes():
-    paths = set()
-    for source in pathlib.Path(SOURCE_DIR, "plugins/api_http").glob("*routes.cc"):
-        paths.update(re.findall(r'"(/v1/[\w/-]+|/healthz|/readyz)"', source.read_text(encoding="utf-8")))
+    table = pathlib.Path(SOURCE_DIR, "plugins/api_http/route_table.cc").read_text(encoding="utf-8")
+    paths = {re.sub(r"\{\w+\}", "9999", path) for path in re.findall(r'"(/v1/[\w/{}-]+|/healthz|/readyz)"', table)}
     assert paths >= BODIES.keys(), paths
-    return [path + "9999" if path.endswith("/") else path for path in sorted(paths)] + list(VARIANTS)
+    return sorted(paths) + list(VARIANTS)
 
 
 def request_with_every_method(node, route):
