@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "bench/workload.h"
+#include "txn_load.h"
 
 namespace grey::bench {
 namespace {
@@ -42,10 +43,12 @@ Setter number_between(Number* target, Number least, Number most) {
   };
 }
 
-bool set_operation(const std::string& text, Operation* operation) {
+bool set_operation(const std::string& text, ParsedOptions* parsed) {
+  parsed->transactions = text == "txn";
+  if (parsed->transactions) return true;
   for (Operation candidate : kOperations) {
     if (text != operation_name(candidate)) continue;
-    *operation = candidate;
+    parsed->options.operation = candidate;
     return true;
   }
   return false;
@@ -72,10 +75,12 @@ SSL_CTX* credulous() {
   return made;
 }
 
-std::map<std::string, Setter> setters_for(Options* o) {
+std::map<std::string, Setter> setters_for(ParsedOptions* parsed) {
+  Options* o = &parsed->options;
   return {
       {"--endpoints", [o](const std::string& text) { return set_endpoints(text, &o->endpoints); }},
-      {"--op", [o](const std::string& text) { return set_operation(text, &o->operation); }},
+      {"--op", [parsed](const std::string& text) { return set_operation(text, parsed); }},
+      {"--shards", number_between<uint32_t>(&parsed->shards, 2, 16384)},
       {"--connections", number_between(&o->connections, 1, 100000)},
       {"--threads", number_between(&o->threads, 1, 256)},
       {"--pipeline", number_between(&o->pipeline, 1, 10000)},
@@ -89,12 +94,20 @@ std::map<std::string, Setter> setters_for(Options* o) {
   };
 }
 
+std::string transaction_error(const Options& options, uint32_t shards) {
+  if (options.threads > 1 || options.pipeline > 1 || options.rate > 0 || options.failover ||
+      options.ascending_keys) {
+    return "--op txn does not support --threads, --pipeline, --rate, --failover or --ascending";
+  }
+  return spans_shards(options, shards) ? "" : "--op txn needs keys in two shards; raise --keys";
+}
+
 }  // namespace
 
 ParsedOptions parse_options(int argc, char** argv) {
   ParsedOptions parsed;
   Options& options = parsed.options;
-  const std::map<std::string, Setter> setters = setters_for(&options);
+  const std::map<std::string, Setter> setters = setters_for(&parsed);
   set_endpoints("127.0.0.1:8080", &options.endpoints);
   bool tls = false;
   for (int i = 1; i < argc; ++i) {
@@ -129,6 +142,7 @@ ParsedOptions parse_options(int argc, char** argv) {
       }
     }
   }
+  if (parsed.transactions) parsed.error = transaction_error(options, parsed.shards);
   for (Endpoint& endpoint : options.endpoints) endpoint.tls = tls ? credulous() : nullptr;
   if (const char* token = std::getenv("GREY_TOKEN")) options.token = token;
   if (!std::ranges::all_of(options.token, [](char c) { return c > ' ' && c <= '~'; })) {
@@ -144,6 +158,8 @@ const char* usage_text() {
   return R"(usage: grey_bench [options]
   --endpoints LIST    API addresses, comma-separated (127.0.0.1:8080); connections take them in turn
   --op OP             put | get | stale-get | mixed (90 % get, 10 % put) | load (put every key once)
+                      | txn (put two keys of different shards in one transaction)
+  --shards N          the cluster's shard count, for txn (32)
   --connections N     connections (64)
   --pipeline N        requests under way on one connection (1)
   --rate R            open loop: R requests/s, latency counted from the intended time of sending;

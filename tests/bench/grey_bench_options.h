@@ -2,6 +2,7 @@
 #ifndef GREY_TESTS_BENCH_GREY_BENCH_OPTIONS_H_
 #define GREY_TESTS_BENCH_GREY_BENCH_OPTIONS_H_
 
+#include <cstdint>
 #include <string>
 
 #include "bench/options.h"
@@ -10,6 +11,8 @@ namespace grey::bench {
 
 struct ParsedOptions {
   Options options;
+  bool transactions = false;  // --op txn, which replaces options.operation
+  uint32_t shards = 32;
   bool json = false;
   std::string error;  // empty if the options are valid
   bool help = false;

@@ -34,6 +34,7 @@ type settings struct {
 	connections     int
 	grpcConnections int
 	keys            int
+	shards          int
 	valueSize       int
 	seconds         float64
 	warmup          float64
@@ -59,10 +60,11 @@ func parseSettings() settings {
 	var timeout float64
 	flag.StringVar(&s.system, "system", "etcd", "etcd|redis; of Redis, the first endpoint is the primary")
 	flag.StringVar(&endpoints, "endpoints", "127.0.0.1:2379", "members, comma-separated; clients are spread over them")
-	flag.StringVar(&s.operation, "op", "put", "put|get|stale-get|mixed|load")
+	flag.StringVar(&s.operation, "op", "put", "put|get|stale-get|mixed|load|txn")
 	flag.IntVar(&s.connections, "connections", 64, "closed-loop workers, each with one request under way")
 	flag.IntVar(&s.grpcConnections, "grpc-connections", 0, "connections to etcd that the workers share (0: at most 6)")
 	flag.IntVar(&s.keys, "keys", 100000, "key space")
+	flag.IntVar(&s.shards, "shards", 32, "txn puts two keys that are in different shards of a Grey cluster with this many")
 	flag.IntVar(&s.valueSize, "value-size", 256, "bytes of a value")
 	flag.Float64Var(&s.seconds, "seconds", 10, "measured seconds")
 	flag.Float64Var(&s.warmup, "warmup", 1, "seconds before measuring")
@@ -74,6 +76,10 @@ func parseSettings() settings {
 	s.timeout = time.Duration(timeout * float64(time.Second))
 	switch s.operation {
 	case "put", "get", "stale-get", "mixed", "load":
+	case "txn":
+		if s.system != "etcd" || !spansShards(s) {
+			fail(2, "--op txn needs --system etcd and keys in two shards")
+		}
 	default:
 		fail(2, "unknown --op "+s.operation)
 	}
@@ -135,6 +141,11 @@ func (s *source) next() (string, int, bool) {
 	return "get", index, true
 }
 
+func (s *source) value() string {
+	at := s.random.Intn(len(s.pool) - s.settings.valueSize)
+	return s.pool[at : at+s.settings.valueSize]
+}
+
 // execute performs one request and names the kind of its failure, "" for none.
 func (s *source) execute(c client, operation string, index int) string {
 	ctx, cancel := context.WithTimeout(context.Background(), s.settings.timeout)
@@ -142,8 +153,9 @@ func (s *source) execute(c client, operation string, index int) string {
 	size := s.settings.valueSize
 	var err error
 	if operation == "put" {
-		at := s.random.Intn(len(s.pool) - s.settings.valueSize)
-		err = c.put(ctx, key(index), s.pool[at:at+s.settings.valueSize])
+		err = c.put(ctx, key(index), s.value())
+	} else if operation == "txn" {
+		err = s.transact(ctx, c.(etcd), key(index))
 	} else {
 		size, err = c.get(ctx, key(index), operation == "stale-get")
 	}
@@ -260,6 +272,9 @@ func report(s settings, tallies []tally, length, cpu time.Duration) {
 		"errors": failed, "errors_by_kind": errors,
 		"longest_gap_ms": float64(gap) / 1e6, "longest_gap_at_s": gapAt.Seconds(),
 		"client_cpu_us_per_op": float64(cpu) / 1e3 / divisor,
+	}
+	if s.operation == "txn" {
+		fields["fewest_commits"], fields["most_commits"] = commitRange(tallies)
 	}
 	if s.json {
 		encoded, err := json.Marshal(fields)
