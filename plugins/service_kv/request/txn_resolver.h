@@ -23,10 +23,14 @@ class TxnResolver {
   explicit TxnResolver(InternalCalls* calls) : calls_(calls) {}
 
   void resolve(uint32_t group, const Resolution& resolution, Done done);
-  // Resolves a committed transaction in all participants, then erases its decision.
+  // Resolves a committed transaction in all participants, then erases its decision. The
+  // resolves wait up to a millisecond for send_resolves().
   // `abandoned`: the caller is not its coordinator.
   void complete(const Resolution& resolution, uint32_t home,
                 const std::vector<Participant>& participants, bool abandoned, Done done);
+  // Call it before another step: sharing its message and log sync makes resolves almost free,
+  // whereas a sync of their own would delay that step.
+  void send_resolves();
 
  private:
   struct Batch {
@@ -36,12 +40,15 @@ class TxnResolver {
   // By group, and whether the transactions are abandoned.
   using Batches = std::map<std::pair<uint32_t, bool>, Batch>;
 
+  void add_resolve(uint32_t group, const Resolution& resolution, Done done);
   void finish(uint32_t home, const Resolution& resolution, bool abandoned, Done done);
   void send(Batches batches);
 
   InternalCalls* const calls_;
   Batches resolves_;
   Batches finishes_;
+  bool send_is_due_ = false;
+  bool send_is_timed_ = false;
 };
 
 }  // namespace grey::kv

@@ -52,6 +52,7 @@ void AppliedTxns::read() {
 void AppliedTxns::invalidate() {
   known_ = reading_ = marked_ = changed_ = false;
   table_ = {};
+  added_.clear();
   released_.clear();
   open_bytes_ = 0;
   retry_->cancel();
@@ -110,6 +111,15 @@ bool AppliedTxns::suspends_expiry(std::string_view key, ShardTime expires) const
   return found;
 }
 
+bool AppliedTxns::postpone_sweep(std::string_view key, ShardTime expires) {
+  if (!suspends_expiry(key, expires)) return false;
+  table_.keys.for_each_conflict({key, true}, [&](const Lock& lock) {
+    ShardTime& skipped = table_.locks.at(lock.id)->skipped_timer;
+    skipped = skipped == 0 ? expires : std::min(skipped, expires);
+  });
+  return true;
+}
+
 bool AppliedTxns::is_full() const {
   return table_.locks.size() - released_.size() >= kMaxOpenLocks ||
          open_bytes_ >= kMaxOpenLockBytes;
@@ -123,11 +133,10 @@ void AppliedTxns::add_lock(const Lock& lock) {
   Lock& added = *table_.locks.at(lock.id);
   added.since_ns = engine_->loop()->now_ns();
   added.current_at_ns = observer_->current_at_ns();
-  const std::string_view record = added.record;
-  open_bytes_ += record.size();
-  for (uint32_t piece = 0; piece * kLockPieceBytes < record.size(); ++piece) {
-    put(lock_piece_key(lock.id, piece), record.substr(piece * kLockPieceBytes, kLockPieceBytes));
-  }
+  added.stored = false;
+  open_bytes_ += added.record.size();
+  added_.push_back(lock.id);
+  mark_changed();
 }
 
 void AppliedTxns::release_lock(const TxnId& id) {
@@ -135,30 +144,53 @@ void AppliedTxns::release_lock(const TxnId& id) {
   lock.released = changed_ = true;
   released_.push_back(id);
   open_bytes_ -= lock.record.size();
-  for (uint32_t piece = 0; piece * kLockPieceBytes < lock.record.size(); ++piece) {
+  for (uint32_t piece = 0; lock.stored && piece * kLockPieceBytes < lock.record.size(); ++piece) {
     batch_->erase(batch_->copy(view_of(lock_piece_key(id, piece))));
   }
 }
 
 void AppliedTxns::add_decision(const TxnId& id, Decision decision) {
-  put(decision_key(id), encode_decision(decision));
+  erase_decision(id);
+  decision.stored = false;
   decision.since_ns = engine_->loop()->now_ns();
-  table_.decisions[id] = std::move(decision);
+  table_.decisions.emplace(id, std::move(decision));
+  added_.push_back(id);
+  mark_changed();
 }
 
 void AppliedTxns::erase_decision(const TxnId& id) {
-  if (table_.decisions.erase(id) != 0) batch_->erase(batch_->copy(view_of(decision_key(id))));
+  const auto erased = table_.decisions.extract(id);
+  if (erased && erased.mapped().stored) batch_->erase(batch_->copy(view_of(decision_key(id))));
+}
+
+void AppliedTxns::save() {
+  for (const TxnId& id : added_) {
+    const auto decision = table_.decisions.find(id);
+    if (decision != table_.decisions.end() && !std::exchange(decision->second.stored, true)) {
+      put(decision_key(id), encode_decision(decision->second));
+    }
+    if (!table_.open_lock(id) || std::exchange(table_.locks.at(id)->stored, true)) continue;
+    const std::string_view record = table_.locks.at(id)->record;
+    for (uint32_t piece = 0; piece * kLockPieceBytes < record.size(); ++piece) {
+      put(lock_piece_key(id, piece), record.substr(piece * kLockPieceBytes, kLockPieceBytes));
+    }
+  }
+  added_.clear();
 }
 
 void AppliedTxns::raise_floor(uint32_t node, Floor floor) {
   Floor& stored = table_.floors[node];
   stored = {std::max(stored.refused, floor.refused), std::max(stored.forgotten, floor.forgotten)};
+  mark_changed();
   put(floor_key(node), encode_floor(stored));
 }
 
-void AppliedTxns::put(const std::string& key, std::string_view value) {
+void AppliedTxns::mark_changed() {
   changed_ = true;
   if (!std::exchange(marked_, true)) put(txn_record_prefix(TxnRecord::marker), "\1");
+}
+
+void AppliedTxns::put(const std::string& key, std::string_view value) {
   batch_->put(batch_->copy(view_of(key)), batch_->copy(view_of(value)));
 }
 

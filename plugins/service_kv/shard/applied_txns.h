@@ -41,6 +41,8 @@ class AppliedTxns final : private Task {
   bool conflicts(const KeyClaim& claim) const;
   // Whether a lock taken before `expires` keeps the key from expiring.
   bool suspends_expiry(std::string_view key, ShardTime expires) const;
+  // The same, and notes the timer in those locks.
+  bool postpone_sweep(std::string_view key, ShardTime expires);
   bool is_full() const;
 
   void add_lock(const Lock& lock);
@@ -49,6 +51,8 @@ class AppliedTxns final : private Task {
   void erase_decision(const TxnId& id);
   // Never lowers either limit.
   void raise_floor(uint32_t node, Floor floor);
+  // Adds the new locks and decisions to the batch. On a follower, most have already ended by then.
+  void save();
   void batch_written();
 
  private:
@@ -56,6 +60,7 @@ class AppliedTxns final : private Task {
 
   void marker_read(uint64_t number, Status status);
   void read_ended(uint64_t number, Status status, TxnTable table);
+  void mark_changed();
   void put(const std::string& key, std::string_view value);
   void run() noexcept override;  // retries a read
 
@@ -71,7 +76,8 @@ class AppliedTxns final : private Task {
   bool marked_ = false;
   bool changed_ = false;  // in this batch
   TxnTable table_;
-  std::vector<TxnId> released_;  // in this batch
+  std::vector<TxnId> added_;     // in this batch
+  std::vector<TxnId> released_;  // likewise
   uint64_t open_bytes_ = 0;
 };
 

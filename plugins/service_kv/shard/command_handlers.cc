@@ -78,7 +78,7 @@ Status apply_sweep(const ApplyContext& context) {
   for (size_t i = 0; i < due.size(); ++i) {
     if (!context.clock->has_expired(due[i].expires)) continue;
     if (stored_timers[i] == due[i].expires) {
-      if (context.txns->suspends_expiry(due[i].key, due[i].expires)) continue;
+      if (context.txns->postpone_sweep(due[i].key, due[i].expires)) continue;
       context.keys->write(view_of(due[i].key), due[i].expires, std::nullopt);
       ++erased;
     } else {

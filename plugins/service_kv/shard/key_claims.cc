@@ -1,18 +1,23 @@
 #include "shard/key_claims.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace grey::kv {
 
 std::vector<KeyClaim> claims_of(const Txn& program) {
-  std::map<std::string_view, bool> written;
-  for (const TxnCompare& compare : program.compares) written.emplace(text_of(compare.key), false);
+  std::vector<KeyClaim> claims;
+  claims.reserve(program.compares.size() + program.then.size() + program.otherwise.size());
+  for (const TxnCompare& compare : program.compares) claims.push_back({text_of(compare.key)});
   for (const auto* branch : {&program.then, &program.otherwise}) {
     for (const TxnOperation& operation : *branch) {
-      written[text_of(operation.key)] |= operation.verb != TxnVerb::get;
+      claims.push_back({text_of(operation.key), operation.verb != TxnVerb::get});
     }
   }
-  std::vector<KeyClaim> claims;
-  claims.reserve(written.size());
-  for (const auto& [key, exclusive] : written) claims.push_back({key, exclusive});
+  // A key's exclusive claim sorts first, and so is the one that stays.
+  std::ranges::sort(claims, {},
+                    [](const KeyClaim& claim) { return std::pair(claim.key, !claim.exclusive); });
+  claims.erase(std::ranges::unique(claims, {}, &KeyClaim::key).begin(), claims.end());
   return claims;
 }
 

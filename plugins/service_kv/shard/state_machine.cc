@@ -99,6 +99,7 @@ Status KvMachine::proceed() {
   }
   sessions_.save();
   clock_.save();
+  txns_.save();
   const CommittedEntry& last = entries_[batch_end_ - 1];
   const Status status = batch_.write({last.index, last.term});
   return status.ok() ? finish_batch() : status;

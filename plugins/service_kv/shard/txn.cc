@@ -126,6 +126,7 @@ bool Txn::is_stamped() const {
 
 Buffer encode_txn(const Txn& txn) {
   std::vector<uint8_t> bytes;
+  bytes.reserve(kUsualEncodedBytes);
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(CommandType::txn));
   writer.number(kTxnVersion);
@@ -207,6 +208,7 @@ std::vector<TxnOutcome> read_outcomes(WireReader* reader) {
 
 Buffer encode_txn_result(const TxnResult& result) {
   std::vector<uint8_t> bytes;
+  bytes.reserve(kUsualEncodedBytes);
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(result.succeeded ? 1 : 2));
   writer.number(uint8_t{0});  // repeated

@@ -62,6 +62,9 @@ struct Txn {
   bool is_stamped() const;
 };
 
+// Reserved before encoding, so that small commands and replies need one allocation.
+inline constexpr size_t kUsualEncodedBytes = 512;
+
 Buffer encode_txn(const Txn& txn);
 // By its type alone.
 bool is_txn(ByteView command);

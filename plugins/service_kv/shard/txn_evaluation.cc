@@ -70,7 +70,7 @@ bool holds(const TxnCompare& compare, const Slot& slot) {
 class TxnRun {
  public:
   // `budget`: the bytes available for values in the result.
-  TxnRun(uint64_t revision, uint64_t budget, std::deque<std::string>* made)
+  TxnRun(uint64_t revision, uint64_t budget, std::forward_list<std::string>* made)
       : revision_(revision), budget_(budget), made_(made) {}
 
   // `expires`: from the operation's TTL. The outcome's value may point into `made`.
@@ -82,11 +82,11 @@ class TxnRun {
   TxnOutcome add(const TxnOperation& operation, ShardTime expires, Slot* slot);
   TxnOutcome append(const TxnOperation& operation, ShardTime expires, Slot* slot);
   void write(const TxnOperation& operation, ByteView value, ShardTime expires, Slot* slot);
-  ByteView keep(std::string text) { return view_of(made_->emplace_back(std::move(text))); }
+  ByteView keep(std::string text) { return view_of(made_->emplace_front(std::move(text))); }
 
   const uint64_t revision_;
   uint64_t budget_;
-  std::deque<std::string>* const made_;  // what slots and outcomes point to
+  std::forward_list<std::string>* const made_;  // what slots and outcomes point to
 };
 
 // A key without a TTL expires later than any other.
@@ -180,12 +180,14 @@ TxnEvaluation::TxnEvaluation(const Txn* program, uint64_t result_bytes)
     : program_(program), result_bytes_(result_bytes) {
   for (const TxnCompare& compare : program->compares) {
     Key& key = keys_[text_of(compare.key)];
+    key.needed = true;
     const bool numeric = compare.kind >= CompareKind::at_least;
     key.least = std::max(key.least, numeric ? kMostDigits : compare.value.size);
   }
   for (const auto* branch : {&program->then, &program->otherwise}) {
     for (const TxnOperation& operation : *branch) {
       Key& key = keys_[text_of(operation.key)];
+      key.needed = key.needed || operation.verb != TxnVerb::put || needs_time_level(operation);
       key.asked = key.asked || operation.verb == TxnVerb::get;
       key.least =
           std::max(key.least, operation.verb == TxnVerb::add ? kMostDigits : operation.most);
@@ -197,6 +199,7 @@ Status TxnEvaluation::read(Keyspace* keys) {
   uint64_t budget = result_bytes_;
   bool complete = true;
   for (auto& [name, key] : keys_) {
+    if (!key.needed && !reads_all_) continue;
     const uint64_t most = key.least + (key.asked ? budget : 0);
     const Status status = keys->read(view_of(name), key.least, most, &key.stored);
     complete = complete && status.ok();

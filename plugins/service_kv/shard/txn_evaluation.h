@@ -4,7 +4,7 @@
 #define GREY_SERVICE_KV_TXN_EVALUATION_H_
 
 #include <cstdint>
-#include <deque>
+#include <forward_list>
 #include <map>
 #include <string>
 #include <string_view>
@@ -32,6 +32,9 @@ class TxnEvaluation {
   // The program outlives it.
   TxnEvaluation(const Txn* program, uint64_t result_bytes);
 
+  // Keys that are only overwritten are then not read, and keep an outdated timer. The command `txn`
+  // must not use it, because released versions erase that timer.
+  void skip_needless_reads() { reads_all_ = false; }
   // Call it first, and again after would_block.
   Status read(Keyspace* keys);
 
@@ -39,20 +42,22 @@ class TxnEvaluation {
   // `revision` is given to the values that it writes.
   BranchEffect run(Branch branch, uint64_t revision, const AppliedClock& clock);
 
-  // Of the keys that exist; 0: none has a TTL.
+  // Of the keys that were read and exist; 0: none has a TTL.
   ShardTime soonest_expiry() const;
 
  private:
   struct Key {
-    uint64_t least = 0;  // bytes of the value that the effect depends on
-    bool asked = false;  // the value is part of the result
+    uint64_t least = 0;   // bytes of the value that the effect depends on
+    bool asked = false;   // the value is part of the result
+    bool needed = false;  // something other than a plain put uses it
     StoredKey stored;
   };
 
   const Txn* const program_;
   const uint64_t result_bytes_;
+  bool reads_all_ = true;
   std::map<std::string_view, Key> keys_;
-  std::deque<std::string> made_;  // computed values
+  std::forward_list<std::string> made_;  // computed values
 };
 
 }  // namespace grey::kv

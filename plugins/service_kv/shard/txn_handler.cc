@@ -21,7 +21,10 @@ class EntryEvaluation {
                                  ? std::min(result_bytes, *context.result_budget_bytes)
                                  : 0) {}
 
-  Status read() { return evaluation_.read(context_.keys); }
+  Status read() {
+    if (is_txn_part(context_.command())) evaluation_.skip_needless_reads();
+    return evaluation_.read(context_.keys);
+  }
   bool compares_hold() const { return evaluation_.compares_hold(); }
   ShardTime soonest_expiry() const { return evaluation_.soonest_expiry(); }
   BranchEffect run(Branch branch) {
@@ -127,9 +130,8 @@ Status apply_prepare(const ApplyContext& context) {
   if (!status.ok()) return status;
   Lock lock;
   lock.keys = claims_of(part.program);
-  lock.soonest_expiry = evaluation.soonest_expiry();
   // Such a key exists only because of another lock, and would expire under this one.
-  const bool overdue = context.clock->has_expired(lock.soonest_expiry);
+  const bool overdue = context.clock->has_expired(evaluation.soonest_expiry());
   if (overdue || lock.keys.empty() || context.txns->table().open_lock(part.id)) {
     context.outcome->code = kKeyLocked;
     return status;
@@ -195,10 +197,7 @@ Status apply_resolve(const ApplyContext& context) {
     const Lock* lock = context.txns->table().open_lock(id);
     if (!lock) continue;
     if (branch != Branch::none) write_all(context, lock->writes.at(index_of(branch)));
-    // Sweeps skip locked keys.
-    if (context.clock->has_expired(lock->soonest_expiry)) {
-      context.keys->recheck_timer(lock->soonest_expiry);
-    }
+    if (lock->skipped_timer != 0) context.keys->recheck_timer(lock->skipped_timer);
     context.txns->release_lock(id);
   }
   return status;

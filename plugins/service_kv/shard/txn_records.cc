@@ -63,13 +63,13 @@ std::string floor_key(uint32_t node) {
 
 std::string encode_lock(const Lock& lock) {
   std::string bytes;
+  bytes.reserve(kUsualEncodedBytes);
   WireWriter writer(&bytes);
   writer.number(kTxnRecordVersion);
   writer.number(lock.home);
   writer.number(lock.age);
   writer.number(lock.epoch);
   writer.number(lock.time);
-  writer.number(lock.soonest_expiry);
   writer.number(static_cast<uint32_t>(lock.keys.size()));
   for (const KeyClaim& claim : lock.keys) {
     writer.text(claim.key);
@@ -89,7 +89,6 @@ Status decode_lock(Lock* lock) {
   lock->age = reader.number<uint64_t>();
   lock->epoch = reader.number<uint64_t>();
   lock->time = reader.number<uint64_t>();
-  lock->soonest_expiry = reader.number<uint64_t>();
   for (auto count = reader.number<uint32_t>(); count != 0 && reader.ok(); --count) {
     lock->keys.push_back({reader.text(), reader.number<uint8_t>() != 0});
   }
@@ -104,6 +103,7 @@ Status decode_lock(Lock* lock) {
 
 std::string encode_decision(const Decision& decision) {
   std::vector<uint8_t> bytes;
+  bytes.reserve(kUsualEncodedBytes);
   WireWriter writer(&bytes);
   writer.number(kTxnRecordVersion);
   writer.number(static_cast<uint8_t>(decision.branch));

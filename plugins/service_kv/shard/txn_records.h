@@ -32,15 +32,16 @@ struct KeyWrite {
 struct Lock : Claimant {
   uint32_t home = 0;
   uint64_t epoch = 0;
-  ShardTime time = 0;            // its keys do not expire after it while they are locked
-  ShardTime soonest_expiry = 0;  // of its keys; 0: none has a TTL
+  ShardTime time = 0;  // its keys do not expire after it while they are locked
   std::array<std::vector<KeyWrite>, 2> writes;  // by branch
   std::string record;                           // what the views point into, once decoded
 
   // Not replicated.
-  bool released = false;       // by the batch that is being applied
-  uint64_t since_ns = 0;       // when this replica applied or loaded it
-  uint64_t current_at_ns = 0;  // a time at which it was not committed yet; 0: unknown
+  bool stored = true;           // false until the end of the batch that adds it
+  ShardTime skipped_timer = 0;  // the earliest that a sweep has left because of it; 0: none
+  bool released = false;        // by the batch that is being applied
+  uint64_t since_ns = 0;        // when this replica applied or loaded it
+  uint64_t current_at_ns = 0;   // a time at which it was not committed yet; 0: unknown
 };
 
 // A committed transaction, in its home shard, until every participant has resolved it.
@@ -50,7 +51,10 @@ struct Decision {
   std::vector<Participant> participants;
   std::string first_key;  // the beginning of one of its keys, for reports
   std::string reply;      // for a coordinator that missed the commit's own
-  uint64_t since_ns = 0;  // not replicated
+
+  // Not replicated; as for a lock.
+  bool stored = true;
+  uint64_t since_ns = 0;
 };
 
 // Limits on the births of one coordinator's transactions.

@@ -5,7 +5,6 @@ namespace {
 
 constexpr uint8_t kTxnStepVersion = 1;
 constexpr uint64_t kProgramOffset = 4 + 4;
-constexpr uint64_t kUsualPartOverhead = 128;
 
 constexpr unsigned kHoldsLocks = 4, kAbortOnError = 8, kOthersHold = 16, kThenFails = 32,
                    kElseFails = 64;
@@ -73,7 +72,7 @@ bool is_txn_list(ByteView command) {
 Buffer encode_txn_part(const TxnPart& part) {
   const Buffer program = encode_txn(part.program);
   std::vector<uint8_t> bytes;
-  bytes.reserve(program.size() + kUsualPartOverhead);
+  bytes.reserve(program.size() + kUsualEncodedBytes);
   WireWriter writer(&bytes);
   const unsigned flags =
       (part.session ? kWithSession : 0U) | (part.holds_locks ? kHoldsLocks : 0U) |
@@ -136,6 +135,7 @@ uint64_t part_stamp_offset(ByteView command) {
 
 Buffer encode_txn_list(const TxnList& list) {
   std::vector<uint8_t> bytes;
+  bytes.reserve(kUsualEncodedBytes);
   WireWriter writer(&bytes);
   write_step_header(list.type, list.abandoned ? kAbandoned : 0U, &writer);
   write_resolutions(list.items, &writer);
@@ -155,6 +155,7 @@ Status decode_txn_list(ByteView bytes, TxnList* out) {
 
 Buffer encode_txn_reply(const TxnReply& reply) {
   std::vector<uint8_t> bytes;
+  bytes.reserve(kUsualEncodedBytes);
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(reply.state));
   writer.number(static_cast<uint8_t>(reply.holds));

@@ -12,6 +12,7 @@ constexpr uint32_t kReadAttempts = 3;
 }  // namespace
 
 void AtomicRead::ask(bool validate) {
+  router_->resolver()->send_resolves();
   missing_ = replies_.size();
   changed_ = false;
   for (size_t i = 0; i < replies_.size(); ++i) {

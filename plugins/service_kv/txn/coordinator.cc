@@ -63,6 +63,7 @@ TxnPart Coordinator::part_for(size_t index, CommandType type) const {
 
 void Coordinator::send(uint32_t group, Buffer command, bool idempotent,
                        std::function<void(const Operation&)> done) {
+  router_->resolver()->send_resolves();
   router_->calls()->call(
       {OperationKind::txn_step, group, std::move(command), settings_.deadline_ns, idempotent},
       [self = shared_from_this(), done = std::move(done)](const Operation& answer) {
