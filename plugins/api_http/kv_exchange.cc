@@ -17,6 +17,12 @@ Response condition_failed(uint64_t revision) {
   return response;
 }
 
+// The cluster could not serve the request, as opposed to rejecting the request or its sender.
+bool is_unavailable(KvCode code) {
+  const int status = status_of(code);
+  return status == 429 || status == 503 || status == 504 || status == 507;
+}
+
 }  // namespace
 
 std::string etag_field(uint64_t revision) {
@@ -54,6 +60,8 @@ void KvExchange::done(const KvResponse* answer) noexcept {
   Response response;
   if (answer->code == KvCode::condition_failed) {
     response = condition_failed(answer->revision);
+  } else if (allowed.empty() && is_unavailable(answer->code)) {
+    response = condition_failed(0);  // Only the ETag is unknown: the write cannot be applied.
   } else if (answer->code != KvCode::ok) {
     response = kv_error_response(answer->code, answer->message);
   } else if (request_.operation == KvOperation::put) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cursor.h"
+#include "grey/common/client_identity.h"
 #include "grey/common/text.h"
 #include "grey/testkit/fake_kv.h"
 #include "json_text.h"
@@ -110,6 +111,27 @@ TEST_F(Routes, AFailedConditionReportsTheCurrentETag) {
     const Response response = ask(request);
     EXPECT_EQ(response.status, 412);
     EXPECT_EQ(response.fields, "ETag: \"12\"\r\n");
+  }
+}
+
+TEST_F(Routes, AConditionThatCannotMatchIs412WhenTheClusterIsUnavailable) {
+  Request request;
+  request.target = "/v1/kv/k";
+  for (const Method method : {Method::put, Method::erase}) {
+    request.method = method;
+    for (const KvCode code : {KvCode::busy, KvCode::read_only, KvCode::no_quorum, KvCode::starting,
+                              KvCode::unknown_outcome, KvCode::no_space}) {
+      kv_.code = code;
+      request.if_match = "W/\"5\"";
+      const Response response = ask(request);
+      EXPECT_EQ(response.status, 412) << code_text(code);
+      EXPECT_EQ(response.fields, "");
+      request.if_match = "\"5\"";
+      EXPECT_EQ(ask(request).status, status_of(code));
+    }
+    request.if_match = "W/\"5\"";
+    kv_.code = kForbidden;
+    EXPECT_EQ(ask(request).status, 403);
   }
 }
 
