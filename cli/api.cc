@@ -4,8 +4,10 @@
 #include <boost/json.hpp>
 #include <optional>
 
+#include "api_failure.h"
 #include "encoding.h"
 #include "failure.h"
+#include "json_view.h"
 
 namespace greyctl {
 namespace {
@@ -51,6 +53,16 @@ Failure failure_of(const HttpResponse& response, Missing on_404) {
   return status == 504 ? Failure(code, sentence).passing().uncertain() : Failure(code, sentence);
 }
 
+// A session replays the abort of a transaction, so an abort also settles the earlier attempts.
+bool settles_earlier_attempts(const Failure& failure) {
+  const auto* response = dynamic_cast<const ResponseFailure*>(&failure);
+  if (response == nullptr) return false;
+  json::error_code error;
+  const json::value document = json::parse(response->body(), error);
+  const json::value* inner = member(document, "error");
+  return inner != nullptr && field(*inner, "code") == "txn_aborted";
+}
+
 }  // namespace
 
 Api::Api(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> identity,
@@ -85,10 +97,10 @@ HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
     if (outcome.response.status == 401 && token_.empty()) {
       message += "; pass a token with --token-file FILE, GREY_TOKEN or GREY_TOKEN_FILE";
     }
-    throw Failure(kFailed, message).denied();
+    throw ResponseFailure(Failure(kFailed, message).denied(), outcome.response.body);
   }
   if (outcome.response.status < 200 || outcome.response.status > 299) {
-    throw failure_of(outcome.response, on_404);
+    throw ResponseFailure(failure_of(outcome.response, on_404), outcome.response.body);
   }
   return std::move(outcome.response);
 }
@@ -102,9 +114,14 @@ void Api::retry(const std::function<void()>& attempt) {
     try {
       return attempt();
     } catch (const Failure& failure) {
-      if (!failure.passes() && !failure.is_denial()) throw;
+      if (!failure.passes()) {
+        if (!uncertain || settles_earlier_attempts(failure)) throw;
+        throw Failure(kFailed, std::string(uncertain->what()) +
+                                   "; a retry failed: " + without_no_change_claim(failure))
+            .uncertain();
+      }
       if (failure.is_uncertain()) uncertain = failure;
-      const bool may_recover = failure.passes() && (has_responded_ || uncertain);
+      const bool may_recover = has_responded_ || uncertain;
       if (!may_recover || std::chrono::steady_clock::now() >= deadline) {
         throw uncertain.value_or(failure);
       }

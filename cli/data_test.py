@@ -23,6 +23,10 @@ def failed(code, retryable):
     return {"error": {"code": code, "message": code, "retryable": retryable}}
 
 
+def failed_step(status, code, deleted):
+    return status, {}, json.dumps(failed(code, False) | {"deleted": deleted, "more": True}).encode()
+
+
 def lines(*pairs):
     return "".join(json.dumps({"key": key, "value": value}) + "\n" for key, value in pairs).encode()
 
@@ -64,6 +68,22 @@ class TransactionTest(ScriptedTest):
         self.script("POST", "/v1/txn", LOST, error(401, "unauthenticated", "revoked"))
         self.assertIn("unknown whether", self.run_failing(1, "kv", "txn", "--then", "add n 1"))
 
+    def test_only_an_abort_settles_an_unknown_outcome(self):
+        self.script("POST", "/v1/txn", LOST, error(501, "not_implemented", "too old; nothing was written"))
+        message = self.run_failing(1, "kv", "txn", "--then", "add n 1")
+        self.assertRegex(message, "unknown whether.*too old")
+        self.assertNotIn("nothing was", message)
+        self.script("POST", "/v1/txn", LOST, error(409, "txn_aborted", "aborted; nothing was written"))
+        self.assertEqual(self.run_failing(1, "kv", "txn", "--then", "add n 1"),
+                         "greyctl: aborted; nothing was written (409 txn_aborted)\n")
+
+    def test_a_repeated_response_may_hide_failed_operations(self):
+        self.script("POST", "/v1/txn", ok(succeeded=True, repeated=True))
+        for on_error, warns in (("continue", True), ("abort", False)):
+            txn = json.dumps({"on_error": on_error, "then": [{"add": {"key": "a", "by": 1}}]}).encode()
+            result = run("kv", "txn", "--endpoint", self.node.url, stdin=txn)
+            self.assertEqual((result.returncode, b"some operations may have failed" in result.stderr), (0, warns))
+
     def test_a_repeated_failed_condition_is_4(self):
         self.script("POST", "/v1/txn", error(504, "unknown_outcome", "x"), ok(succeeded=False, repeated=True))
         result = run("kv", "txn", "--if", "a exists", "--else", "get a", "--endpoint", self.node.url)
@@ -102,6 +122,59 @@ class BulkTest(ScriptedTest):
         self.assertEqual(self.run_ok("kv", "del", "--prefix", "a", "--yes"), b"Deleted 3 keys\n")
         self.script("DELETE", "/v1/kv", ok(deleted=2, more=True), error(500, "internal", "x"))
         self.assertIn("at least 2 keys", self.run_failing(1, "kv", "del", "--prefix", "a", "--yes"))
+
+    def test_delete_reports_a_lower_bound_after_an_unknown_outcome(self):
+        words = ("kv", "del", "--prefix", "a", "--yes")
+        self.script("DELETE", "/v1/kv", failed_step(504, "unknown_outcome", 5), ok(deleted=2, more=False))
+        self.assertEqual(self.run_ok(*words), b"Deleted at least 7 keys\n")
+        self.script("DELETE", "/v1/kv", LOST, ok(deleted=2, more=False))
+        self.assertEqual(json.loads(self.run_ok(*words, "-o", "json")), {"deleted": 2, "lower_bound": True})
+
+    def test_a_failed_delete_reports_what_it_deleted(self):
+        words = ("kv", "del", "--prefix", "a", "--yes", "--timeout", "300ms")
+        self.script("DELETE", "/v1/kv", failed_step(403, "forbidden", 5))
+        self.assertIn("at least 5 keys", self.run_failing(1, *words))
+        for refusal in ("slow down", "slow down; nothing was written"):
+            self.script("DELETE", "/v1/kv", ok(deleted=2, more=True), error(429, "busy", refusal, True))
+            self.assertRegex(self.run_failing(1, *words), r"at least 2 keys.*: slow down \(429 busy\), try again")
+
+    def test_delete_continues_while_failing_steps_make_progress(self):
+        self.script("DELETE", "/v1/kv", *[failed_step(504, "unknown_outcome", 1)] * 20, ok(deleted=0, more=False))
+        self.assertEqual(self.run_ok("kv", "del", "--prefix", "a", "--yes", "--timeout", "300ms"),
+                         b"Deleted at least 20 keys\n")
+
+    def test_an_import_that_may_have_written_says_so(self):
+        busy, unknown = failed("busy", True), failed("unknown_outcome", False)
+        self.script("PUT", "/v1/kv/b", error(503, "no_quorum", "x", True))
+        for results, is_uncertain in (([unknown, unknown], True), ([busy, unknown], True), ([{}, unknown], True),
+                                      ([{}, busy], False)):
+            with self.subTest(results):
+                self.script("POST", "/v1/batch", ok(results=results), error(503, "no_quorum", "x", True))
+                message = self.run_failing(1, "kv", "import", "--timeout", "300ms", stdin=lines(("a", "1"), ("b", "1")))
+                self.assertNotIn("nothing was", message)
+                self.assertEqual("may also have been written" in message, is_uncertain, message)
+
+    def test_import_warns_about_the_groups_of_a_listing(self):
+        for groups, warnings in (({"prefixes": ["a/"]}, 1), ({"prefixes": [], "prefixes_base64": ["/y8="]}, 1),
+                                 ({"prefixes": []}, 0)):
+            listing = json.dumps({"items": [{"key": "b", "value": "1"}]} | groups).encode()
+            result = run("kv", "import", "--dry-run", stdin=listing)
+            self.assertEqual((result.returncode, result.stderr.count(b"--separator")), (0, warnings))
+
+    def test_import_refuses_etcd_keys_without_values(self):
+        def etcd(*records):
+            return json.dumps({"header": {}, "kvs": records}).encode()
+
+        bare, valued = {"key": "YQ=="}, {"key": "Yg==", "value": "MQ=="}
+        self.script("POST", "/v1/batch", ok(results=[{}, {}]))
+        for records in ([bare, bare], [bare] * 10_001 + [valued], [{"key": "YWFh" * 1000}] * 1500 + [valued]):
+            self.assertRegex(self.run_failing(1, "kv", "import", stdin=etcd(*records)),
+                             "--keys-only.*--format etcd.*Nothing was imported")
+        self.assertEqual(self.node.requests, [])
+        self.run_ok("kv", "import", stdin=etcd(bare, valued))
+        self.assertEqual(puts_of(self.node.requests[0]), [("a", ""), ("b", "1")])
+        result = run("kv", "import", "--format", "etcd", "--endpoint", self.node.url, stdin=etcd(bare, bare))
+        self.assertEqual((result.returncode, result.stdout), (0, b"Imported 2 keys\n"))
 
     def test_scan_merges_the_groups_of_all_pages(self):
         pages = (ok(items=[{"key": "b"}], prefixes=["a/"], next="c"),

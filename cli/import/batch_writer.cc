@@ -31,8 +31,8 @@ std::string batch_body(std::span<const ImportRecord> records) {
 Failure failure_of_put(const boost::json::value& error) {
   const std::string code = field(error, "code");
   Failure failure(kFailed, field(error, "message") + " (" + code + ")");
-  const bool is_transient = is_true(error, "retryable") || code == "unknown_outcome";
-  return is_transient ? std::move(failure).passing() : failure;
+  if (code == "unknown_outcome") return std::move(failure).passing().uncertain();
+  return is_true(error, "retryable") ? std::move(failure).passing() : failure;
 }
 
 }  // namespace
@@ -52,15 +52,27 @@ void BatchWriter::flush() {
   pending_bytes_ = 0;
 }
 
+// Sends a request that holds the first `count` pending records.
+HttpResponse BatchWriter::call(const HttpRequest& request, size_t count) {
+  try {
+    return api_.call(request);
+  } catch (const Failure& failure) {
+    if (failure.is_uncertain()) uncertain_records_ = std::max(uncertain_records_, count);
+    throw;
+  }
+}
+
 // A large value is always alone. In base64 it might exceed limits.batch.
 void BatchWriter::send_single() {
   const ImportRecord& record = pending_[0];
   std::string target = kv_target(record.key) + "?" + api_.timeout_parameter();
   if (record.ttl_ms != 0) target += "&ttl=" + std::to_string(record.ttl_ms) + "ms";
-  api_.call({.method = "PUT",
-             .target = target,
-             .headers = {{"Content-Type", "application/octet-stream"}},
-             .body = record.value});
+  call({.method = "PUT",
+        .target = target,
+        .headers = {{"Content-Type", "application/octet-stream"}},
+        .body = record.value},
+       1);
+  if (uncertain_records_ > 0) --uncertain_records_;
   pending_.erase(pending_.begin());
   ++written_;
 }
@@ -69,10 +81,11 @@ void BatchWriter::send_single() {
 void BatchWriter::send_batch(size_t count) {
   HttpResponse response;
   try {
-    response = api_.call({.method = "POST",
-                          .target = "/v1/batch?" + api_.timeout_parameter(),
-                          .headers = {{"Content-Type", "application/json"}},
-                          .body = batch_body(std::span(pending_).first(count))});
+    response = call({.method = "POST",
+                     .target = "/v1/batch?" + api_.timeout_parameter(),
+                     .headers = {{"Content-Type", "application/json"}},
+                     .body = batch_body(std::span(pending_).first(count))},
+                    count);
   } catch (const Failure& failure) {
     if (failure.passes()) throw;
     // Halving finds a size within limits.batch, or the record that the node rejects.
@@ -87,6 +100,7 @@ void BatchWriter::send_batch(size_t count) {
   std::vector<ImportRecord> remaining;
   std::set<std::string> failed_keys;
   const boost::json::value* first_error = nullptr;
+  const size_t were_uncertain = std::exchange(uncertain_records_, 0);
   for (size_t i = 0; i < pending_.size(); ++i) {
     const boost::json::value* error = i < count ? member(results[i], "error") : nullptr;
     if (first_error == nullptr) first_error = error;
@@ -94,6 +108,8 @@ void BatchWriter::send_batch(size_t count) {
     // A later record for a failed key is sent again, or the retry would overwrite it.
     if (i >= count || failed_keys.contains(pending_[i].key)) {
       remaining.push_back(std::move(pending_[i]));
+      const bool is_unknown = error != nullptr && field(*error, "code") == "unknown_outcome";
+      if (is_unknown || i < were_uncertain) uncertain_records_ = remaining.size();
     }
   }
   const size_t acknowledged = pending_.size() - remaining.size();

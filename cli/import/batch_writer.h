@@ -23,10 +23,13 @@ class BatchWriter {
 
   // The number of acknowledged records.
   uint64_t written() const { return written_; }
+  // Whether records that are not acknowledged may have been written.
+  bool is_uncertain() const { return uncertain_records_ > 0; }
   // The first record that is not acknowledged, or null.
   const ImportRecord* first_pending() const { return pending_.empty() ? nullptr : &pending_[0]; }
 
  private:
+  HttpResponse call(const HttpRequest& request, size_t count);
   void send_single();
   void send_batch(size_t count);
 
@@ -35,6 +38,7 @@ class BatchWriter {
   size_t batch_records_ = 4000;
   size_t pending_bytes_ = 0;
   uint64_t written_ = 0;
+  size_t uncertain_records_ = 0;  // Length of the part of `pending_` that may be written.
 };
 
 }  // namespace greyctl

@@ -15,6 +15,10 @@ namespace json = boost::json;
 
 constexpr std::string_view kUtf8Bom = "\xEF\xBB\xBF";
 
+// Limits on the leading etcd records without a value that are held back.
+constexpr size_t kMostHeldRecords = 10'000;
+constexpr size_t kMostHeldKeyBytes = 4 << 20;
+
 // Null if the field is absent or null.
 const json::string* record_text(const json::object& fields, const std::string& name) {
   const json::value* value = fields.if_contains(name);
@@ -112,6 +116,7 @@ class RecordReader {
         read_response();
       }
     }
+    if (!held_.empty()) reject_keys_only();
   }
 
   // Of the record being read, or else of the next byte.
@@ -124,7 +129,16 @@ class RecordReader {
     const auto warn = [&notes](uint64_t count, const std::string& what) {
       if (count > 0) notes.warnings.push_back(what + ": " + std::to_string(count));
     };
-    warn(leased_, "etcd's output has no lease times; leased keys that will not expire");
+    if (leased_ > 0) {
+      notes.warnings.push_back(std::to_string(leased_) +
+                               (leased_ == 1 ? " leased key" : " leased keys") +
+                               " will not expire, because etcd's output has no lease times");
+    }
+    if (has_groups_) {
+      notes.warnings.emplace_back(
+          "the keys under the listing's \"prefixes\" are not in the input; scan without "
+          "--separator, or use kv export");
+    }
     warn(flagged_, "Grey does not store Consul's flags; keys that had flags");
     if (format_ == ImportFormat::etcd && !has_values_) {
       warn(records_, "no record has a value, as with etcdctl --keys-only; keys with empty values");
@@ -150,6 +164,8 @@ class RecordReader {
         read_list();
       } else if (const json::value value = stream_.value(); name == "more" || name == "next") {
         is_partial_ = value != false;
+      } else if (name == "prefixes" || name == "prefixes_base64") {
+        has_groups_ = has_groups_ || (value.is_array() && !value.get_array().empty());
       }
     } while (stream_.accept(","));
     stream_.expect("}");
@@ -179,7 +195,25 @@ class RecordReader {
         is_foreign ? foreign_record(value.get_object()) : grey_record(value.get_object());
     if (record.key.empty()) throw SourceError("the key is missing or empty");
     record.position = std::exchange(position_, {});
+    if (is_detected_ && format_ == ImportFormat::etcd && !has_values_) {
+      return hold(std::move(record));
+    }
+    for (ImportRecord& held : std::exchange(held_, {})) sink_(std::move(held));
     sink_(std::move(record));
+  }
+
+  // The output of etcdctl --keys-only looks like keys with empty values, and would erase the real
+  // ones. Only a later record with a value tells the two apart.
+  void hold(ImportRecord record) {
+    held_key_bytes_ += record.key.size();
+    held_.push_back(std::move(record));
+    if (held_.size() > kMostHeldRecords || held_key_bytes_ > kMostHeldKeyBytes) reject_keys_only();
+  }
+
+  [[noreturn]] static void reject_keys_only() {
+    throw SourceError(
+        "no record up to here has a value, as with etcdctl --keys-only. Export the values too, or "
+        "pass --format etcd to write empty values");
   }
 
   // Both etcd and Consul encode values in base64 and may omit an empty one.
@@ -208,10 +242,13 @@ class RecordReader {
   const bool is_detected_;
   const RecordSink& sink_;
   std::string position_;  // Empty between records.
+  std::vector<ImportRecord> held_;
+  size_t held_key_bytes_ = 0;
   uint64_t records_ = 0;
   uint64_t leased_ = 0;
   uint64_t flagged_ = 0;
   bool has_values_ = false;
+  bool has_groups_ = false;
   bool is_partial_ = false;
 };
 

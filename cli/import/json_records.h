@@ -21,7 +21,8 @@ enum class ImportFormat {
 std::optional<ImportFormat> parse_import_format(std::string_view name);
 
 // Passes each record to `sink` as soon as it is read. Throws SourceError, with a message that
-// begins with the line, at the first bad record.
+// begins with the line, at the first bad record. With `detect`, leading etcd records without a
+// value are held back until one has a value; it is an error if none does within a limit.
 ImportNotes read_json_records(ByteSource source, ImportFormat format, const RecordSink& sink);
 
 }  // namespace greyctl

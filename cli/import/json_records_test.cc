@@ -71,9 +71,10 @@ TEST(JsonRecords, ReadsEtcdOutput) {
   EXPECT_THAT(imported(R"({"header":{"cluster_id":14841639068965178418},"kvs":[)"
                        R"({"key":"YQ==","version":1,"value":"/w==","lease":7587},{"key":"Yg=="}],)"
                        R"("more":true,"count":3})"),
-              testing::MatchesRegex("a=.\\|b=\\|.*lease.*: 1\\|.*one page.*\\|"));
+              testing::MatchesRegex("a=.\\|b=\\|1 leased key .*\\|.*one page.*\\|"));
   EXPECT_EQ(imported(R"({"header":{}})"), "the input has no records|");
-  EXPECT_THAT(imported(R"({"count":1,"kvs":[{"key":"YQ=="}]})"), testing::HasSubstr("--keys-only"));
+  EXPECT_THAT(imported(R"({"count":1,"kvs":[{"key":"YQ=="}]})"),
+              testing::StartsWith("line 1: no record up to here has a value"));
   EXPECT_THAT(imported(R"({"header":{},"kvs":[{"key":"YQ==","value":"MQ=="})"),
               testing::StartsWith("a=1|line 1: the input ends in the middle"));
   EXPECT_EQ(imported(R"({"kvs":[{"key":"YQ==","value":"MQ=="},{"key":"a"}]})"),

@@ -115,7 +115,7 @@ class RedisCopy {
     } catch (const SourceError& error) {
       throw SourceError(key_text(key) + ": " + error.what());
     }
-    if (key.empty()) return skip(key, "Grey has no empty key");
+    if (key.empty()) return skip(key, "empty keys are not supported");
     record.key = key;
     sink_(std::move(record));
   }

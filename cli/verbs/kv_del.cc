@@ -1,3 +1,6 @@
+#include <boost/json/parse.hpp>
+
+#include "api_failure.h"
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
@@ -57,41 +60,69 @@ bool confirm_deletion(Context& context, const std::string& prefix) {
   throw Failure(kFailed, "cancelled; nothing was deleted");
 }
 
-uint64_t delete_in_steps(Context& context, const std::string& prefix) {
+struct DeleteTally {
+  uint64_t keys = 0;
+  bool is_lower_bound = false;  // A request had an unknown outcome.
+};
+
+uint64_t deleted_before(const Failure& failure) {
+  const auto* response = dynamic_cast<const ResponseFailure*>(&failure);
+  if (response == nullptr) return 0;
+  boost::json::error_code error;
+  const boost::json::value step = boost::json::parse(response->body(), error);
+  return member(step, "deleted") == nullptr ? 0 : count_field(step, "deleted");
+}
+
+// Returns whether keys may remain. A transient failure after progress is not thrown, so that the
+// next request gets a new retry period.
+bool delete_step(Api& api, const std::string& target, DeleteTally& tally) {
+  try {
+    const boost::json::value step = parse_document(
+        api.call({.method = "DELETE", .target = target, .headers = {}, .body = ""}).body);
+    tally.keys += count_field(step, "deleted");
+    return is_true(step, "more");
+  } catch (const Failure& failure) {
+    const uint64_t deleted = deleted_before(failure);
+    tally.keys += deleted;
+    tally.is_lower_bound = tally.is_lower_bound || failure.is_uncertain();
+    if (deleted == 0 || !failure.passes()) throw;
+    return true;
+  }
+}
+
+DeleteTally delete_in_steps(Context& context, const std::string& prefix) {
   Api& api = context.api();
   const std::string target = "/v1/kv?prefix=" + percent_encode(prefix) +
                              (prefix.empty() ? "&all=true&" : "&") + api.timeout_parameter();
   KeyProgress progress(context, "Deleted");
-  uint64_t deleted = 0;
+  DeleteTally tally;
   try {
-    for (bool more = true; more; progress.show(deleted)) {
-      const boost::json::value step = parse_document(
-          api.call_with_retries({.method = "DELETE", .target = target, .headers = {}, .body = ""})
-              .body);
-      deleted += count_field(step, "deleted");
-      more = is_true(step, "more");
+    for (bool more = true; more; progress.show(tally.keys)) {
+      api.retry([&] { more = delete_step(api, target, tally); });
     }
   } catch (const Failure& failure) {
-    if (deleted == 0) throw;
-    throw Failure(kFailed, "stopped after deleting at least " + keys_text(deleted) +
-                               "; the last request failed: " + failure.what());
+    if (tally.keys == 0) throw;
+    throw Failure(kFailed, "stopped after deleting at least " + keys_text(tally.keys) +
+                               "; the last request failed: " + without_no_change_claim(failure));
   }
-  return deleted;
+  return tally;
 }
 
 int delete_prefix(Context& context) {
   const std::string prefix = prefix_to_delete(context);
   const bool is_dry_run = context.has("dry-run");
-  uint64_t count = 0;
+  DeleteTally tally;
   if (is_dry_run) {
-    count = count_keys(context, "&prefix=" + percent_encode(prefix));
+    tally.keys = count_keys(context, "&prefix=" + percent_encode(prefix));
   } else if (context.has("yes") || confirm_deletion(context, prefix)) {
-    count = delete_in_steps(context, prefix);
+    tally = delete_in_steps(context, prefix);
   }
   if (context.json()) {
-    context.out() << (is_dry_run ? "{\"would_delete\":" : "{\"deleted\":") << count << "}\n";
+    context.out() << (is_dry_run ? "{\"would_delete\":" : "{\"deleted\":") << tally.keys
+                  << (tally.is_lower_bound ? ",\"lower_bound\":true}\n" : "}\n");
   } else {
-    context.out() << (is_dry_run ? "Would delete " : "Deleted ") << keys_text(count) << '\n';
+    context.out() << (is_dry_run ? "Would delete " : "Deleted ")
+                  << (tally.is_lower_bound ? "at least " : "") << keys_text(tally.keys) << '\n';
   }
   return kDone;
 }
@@ -114,7 +145,8 @@ Command kv_del_command() {
           "For one key it prints nothing, and exits 4 if the key does not exist or the\n"
           "condition fails. For a prefix it asks for confirmation, which requires a\n"
           "terminal or --yes, and prints the number of deleted keys. Deleting a prefix is\n"
-          "not atomic; if it is interrupted, run it again.",
+          "not atomic; if it is interrupted, run it again. If a request had an unknown\n"
+          "outcome, the number is a lower bound: \"at least N\", or \"lower_bound\" in JSON.",
       .flags = {if_match_flag(),
                 {.name = "prefix", .value = "TEXT", .help = "delete all keys with this prefix"},
                 {.name = "recurse", .value = "", .help = "treat KEY as a prefix"},

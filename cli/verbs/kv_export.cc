@@ -85,7 +85,7 @@ Command kv_export_command() {
               {{.name = "output", .value = "FILE", .help = "output file (default: stdout)"}}),
           .examples = {{"greyctl kv export config/ --output config.jsonl", "export a prefix"},
                        {"greyctl kv export | greyctl kv import --endpoint http://other:8080",
-                        "copy all keys to another cluster"}},
+                        "copy to another cluster; first 'set -o pipefail' to catch export errors"}},
           .run = kv_export};
 }
 

@@ -1,6 +1,7 @@
 #include <boost/json/serialize.hpp>
 #include <optional>
 
+#include "api_failure.h"
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
@@ -54,14 +55,16 @@ class ImportSource {
 // A failure of the cluster, with the record to continue from.
 Failure interrupted_import(const Failure& failure, const ImportSource& source,
                            const BatchWriter& writer) {
-  std::string message = failure.what();
+  const bool may_have_written = writer.written() > 0 || writer.is_uncertain();
+  std::string message = may_have_written ? without_no_change_claim(failure) : failure.what();
   if (const ImportRecord* record = writer.first_pending()) {
     const std::string position = record->position.empty() ? "" : record->position + ", ";
     message = source.name() + ", " + position + key_text(record->key) + ": " + message;
   }
   message += ". Imported " + keys_text(writer.written());
-  if (writer.written() > 0) message += ", including all before this one";
-  return Failure(writer.written() > 0 ? kFailed : failure.exit_code(), message);
+  if (writer.written() > 0) message += ", including all records before this one";
+  if (writer.is_uncertain()) message += "; unacknowledged records may also have been written";
+  return Failure(may_have_written ? kFailed : failure.exit_code(), message);
 }
 
 struct ImportResult {

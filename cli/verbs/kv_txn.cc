@@ -91,7 +91,9 @@ int kv_txn(Context& context) {
   }
   if (is_true(response, "repeated")) {
     context.err() << "greyctl: warning: the transaction ran once, but the response with its "
-                     "results was lost\n";
+                     "results was lost"
+                  << (field(txn, "on_error") == "abort" ? "" : "; some operations may have failed")
+                  << '\n';
   }
   const std::string failed = field(response, "failed_operations");
   if (!failed.empty() && failed != "0") {

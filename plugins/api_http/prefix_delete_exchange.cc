@@ -9,6 +9,20 @@ namespace {
 constexpr uint32_t kDeleteStepKeys = 1000;
 constexpr uint64_t kDeleteStepBytes = 256 << 10;
 
+// The failed operation changed nothing, and may succeed later.
+bool is_transient_refusal(KvCode code) {
+  const int status = status_of(code);
+  return status == 429 || status == 503 || status == 507;
+}
+
+// Of the failures in one step, the highest ranked is reported. An unknown outcome makes the count a
+// lower bound, and a transient refusal may not be reported at all.
+int report_rank(KvCode code) {
+  if (code == KvCode::ok || code == KvCode::not_found) return 0;
+  if (is_transient_refusal(code)) return 1;
+  return code == KvCode::unknown_outcome ? 3 : 2;
+}
+
 }  // namespace
 
 void PrefixDeleteExchange::start() {
@@ -23,7 +37,7 @@ void PrefixDeleteExchange::read_next() {
   read_page(kDeleteStepKeys, kDeleteStepBytes, step_deadline_ns());
 }
 
-// A page is deleted even after the timeout, so that every request makes progress.
+// A page is deleted even after the timeout, so that a short timeout still allows progress.
 void PrefixDeleteExchange::page_read(std::span<const KvItem> items, bool more) {
   if (items.empty()) more_ = false;
   if (items.empty() || !may_begin_more(loop_->now_ns())) return respond();
@@ -53,9 +67,7 @@ void PrefixDeleteExchange::page_failed(KvCode code, const char* message) {
 void PrefixDeleteExchange::done(const KvResponse* response) noexcept {
   const KvCode code = response->code;
   if (code == KvCode::ok) ++deleted_;
-  const bool failed = code != KvCode::ok && code != KvCode::not_found;
-  // An unknown outcome takes precedence, because it makes the count a lower bound.
-  if (failed && (failure_ == KvCode::ok || code == KvCode::unknown_outcome)) {
+  if (report_rank(code) > report_rank(failure_)) {
     failure_ = code;
     failure_message_ = response->message;
   }
@@ -64,6 +76,11 @@ void PrefixDeleteExchange::done(const KvResponse* response) noexcept {
 }
 
 void PrefixDeleteExchange::respond() {
+  // A retryable error would claim that nothing changed. If it lasts, the next request gets it.
+  if (deleted_ > 0 && is_transient_refusal(failure_)) {
+    failure_ = KvCode::ok;
+    more_ = true;
+  }
   const int status = status_of(failure_);
   boost::json::object document;
   if (failure_ != KvCode::ok) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "grey/common/client_identity.h"
 #include "grey/testkit/fake_host.h"
 #include "routes.h"
 
@@ -245,11 +246,10 @@ TEST_F(Bulk, AFailedDeleteReportsItsProgress) {
   kv_.page_keys = 10;
   kv_.failing_page = 2;
   Response response = send(Method::erase, "prefix=p/");
-  EXPECT_EQ(response.status, 503);
-  EXPECT_EQ(response.text,
-            R"({"error":{"code":"no_quorum","message":"stopped after deleting 10 keys; the next )"
-            R"(step failed: because","retryable":true},"deleted":10,"more":true})"
-            "\n");
+  EXPECT_EQ(response.status, 200);
+  EXPECT_EQ(response.text, "{\"deleted\":10,\"more\":true}\n");
+  kv_.failing_page = kv_.pages + 1;
+  EXPECT_EQ(send(Method::erase, "prefix=p/").status, 503) << "no progress";
   kv_.failing_deletes = {{"p/100021", KvCode::busy},
                          {"p/100022", KvCode::unknown_outcome},
                          {"p/100023", KvCode::read_only}};
@@ -258,6 +258,19 @@ TEST_F(Bulk, AFailedDeleteReportsItsProgress) {
   EXPECT_TRUE(response.text.ends_with("\"deleted\":12,\"more\":true}\n")) << response.text;
   has_memory_ = false;
   EXPECT_EQ(send(Method::erase, "prefix=p/").status, 429);
+}
+
+TEST_F(Bulk, OnlyATransientRefusalAfterProgressIs200) {
+  kv_.keys = {"p/a", "p/b", "p/c"};
+  kv_.failing_deletes = {{"p/a", KvCode::busy}, {"p/b", KvCode::no_space}};
+  EXPECT_EQ(send(Method::erase, "prefix=p/").text, "{\"deleted\":1,\"more\":true}\n");
+  EXPECT_EQ(send(Method::erase, "prefix=p/").status, 429);
+  kv_.keys.insert("p/c");
+  kv_.failing_deletes["p/b"] = kForbidden;
+  EXPECT_EQ(send(Method::erase, "prefix=p/").text,
+            R"({"error":{"code":"forbidden","message":"stopped after deleting 1 key; the next )"
+            R"(step failed: because","retryable":false},"deleted":1,"more":true})"
+            "\n");
 }
 
 TEST_F(Bulk, BadRequestsAreRefusedBeforeAnyRead) {

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Requests that span shards, through both client APIs: counts, prefix deletes, listings by separator, transactions."""
+import subprocess
 import uuid
 
 from access_fixture import AccessTest, Redis, TokenClient
-from harness import main, shard_of
+from harness import Settings, main, shard_of
 
 SHARDS = 8
 
@@ -85,9 +86,18 @@ class Bulk(SharedCluster):
         secret = self.cluster.create_identity("limited", read=["limited/"], write=["limited/"], rate=20)
         with TokenClient(self.cluster.nodes[0], secret) as client:
             response = client.request("DELETE", "/v1/kv?prefix=limited/")
-        self.assertEqual((response.status, response.json()["more"]), (429, True), response)
+        self.assertEqual((response.status, response.json()["more"]), (200, True), response)
         self.assertGreater(response.json()["deleted"], 0)
         self.assertEqual(self.count("limited/"), 1000 - response.json()["deleted"])
+
+    def test_greyctl_counts_every_key_under_a_rate_limit(self):
+        self.fill([f"slow/{number}" for number in range(150)])
+        secret = self.cluster.create_identity("slow", read=["slow/"], write=["slow/"], rate=50)
+        done = subprocess.run([Settings.greyctl(), "kv", "del", "--prefix", "slow/", "--yes", "--endpoint",
+                               f"127.0.0.1:{self.cluster.nodes[0].api_port}"],
+                              env={"GREY_TOKEN": secret}, capture_output=True, timeout=120, check=False)
+        self.assertEqual((done.returncode, done.stdout), (0, b"Deleted 150 keys\n"), done.stderr)
+        self.assertEqual(self.count("slow/"), 0)
 
     def test_a_failed_condition_reports_the_current_etag(self):
         etag = self.client.put("conditional", "v").etag

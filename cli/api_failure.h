@@ -1,0 +1,41 @@
+// Failures of API calls, for commands that send more than one request.
+#ifndef GREY_CLI_API_FAILURE_H_
+#define GREY_CLI_API_FAILURE_H_
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "failure.h"
+
+namespace greyctl {
+
+// What Api::call() throws for an error status. Api::retry() may rethrow it as a plain Failure.
+class ResponseFailure : public Failure {
+ public:
+  ResponseFailure(Failure failure, std::string body)
+      : Failure(std::move(failure)), body_(std::move(body)) {}
+
+  // The body of the response, which may not be JSON.
+  const std::string& body() const { return body_; }
+
+ private:
+  std::string body_;
+};
+
+// The message without clauses such as "; nothing was changed", which hold only for one request.
+inline std::string without_no_change_claim(const Failure& failure) {
+  std::string message = failure.what();
+  for (const std::string claim :
+       {"; nothing was ", ", nothing was ", ": nothing was ", ". Nothing was "}) {
+    for (size_t at = message.find(claim); at != std::string::npos; at = message.find(claim)) {
+      const size_t end = message.find_first_of(" ,.:;", at + claim.size());
+      message.erase(at, std::min(end, message.size()) - at);
+    }
+  }
+  return message;
+}
+
+}  // namespace greyctl
+
+#endif  // GREY_CLI_API_FAILURE_H_
