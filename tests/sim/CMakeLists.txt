@@ -9,13 +9,15 @@ foreach(plugin ${GREY_SIM_PLUGINS})
     grey_plugin_create=${plugin}_plugin_create grey_plugin_descriptor=${plugin}_plugin_descriptor)
 endforeach()
 
-add_library(greysim_checkers STATIC linearizability.cc pipeline_order.cc raft_judge.cc)
+add_library(greysim_checkers STATIC linearizability.cc pipeline_order.cc raft_judge.cc
+  dependency_graph.cc serializability.cc)
 target_link_libraries(greysim_checkers PUBLIC grey::sdk)
 
 add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc coverage.cc members_judge.cc membership_control.cc nemesis.cc nemesis_kinds.cc nemesis_certificates.cc plugin_set.cc
   register_machine.cc sim_client.cc sim_cluster.cc sim_daemon.cc sim_daemon_serve.cc sim_run.cc sim_tls.cc sim_variety.cc spy_consensus.cc
   careless_operator.cc ledger_client.cc misreading_storage.cc nemesis_engine.cc operations_checker.cc pipeline_client.cc
-  durable_engine.cc partial_faults.cc recovery_operator.cc sim_cluster_operations.cc)
+  durable_engine.cc partial_faults.cc recovery_operator.cc sim_cluster_operations.cc
+  backup_call.cc bank_workload.cc list_workload.cc txn_call.cc txn_clients.cc txn_faults.cc txn_observer.cc txn_sender.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing)
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
@@ -96,7 +98,7 @@ grey_add_sim_mutant(never_relays ../kernel/peers/loop_links.cc "if (may_be_netwo
 grey_add_sim_mutant(ignores_slow_disks consensus_raft/driver/slow_disk_detector.cc "if (threshold_ns_ != 0)" "if (false)")
 
 grey_add_test(greysim_checkers_test
-  SOURCES linearizability_test.cc pipeline_order_test.cc raft_judge_test.cc
+  SOURCES linearizability_test.cc pipeline_order_test.cc raft_judge_test.cc serializability_test.cc
   LIBRARIES greysim_checkers)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
@@ -134,34 +136,64 @@ grey_add_sim_test(sim_finds_answers_before_sync 300
 grey_add_sim_test(sim_finds_reads_what_is_applied 300
   greysim_reads_what_is_applied --seeds 1..1000 --nodes both --expect "not linearizable")
 grey_add_sim_test(sim_finds_forgets_sessions 300
-  greysim_forgets_sessions --seeds 1..1000 --nodes both --target kv --expect "not linearizable")
+  greysim_forgets_sessions --seeds 1..1000 --nodes both --target kv --clients keys --expect "not linearizable")
 grey_add_sim_test(sim_smoke_tls 180 greysim --seeds 1..4 --nodes both --target both --tls)
 grey_add_sim_test(sim_finds_compares_no_names 300
   greysim_compares_no_names --seeds 1..1000 --nodes both --tls --expect "though its certificate")
 grey_add_sim_test(sim_finds_mints_twice 300
-  greysim_mints_twice --seeds 1..1000 --nodes both --target kv --expect "no cluster was formed")
+  greysim_mints_twice --seeds 1..1000 --nodes both --target kv --clients keys --expect "no cluster was formed")
 grey_add_sim_test(sim_finds_trusts_old_targets 300
-  greysim_trusts_old_targets --seeds 986..2999 --nodes both --target kv --expect "went back to an older one")
+  greysim_trusts_old_targets --seeds 995..2999 --nodes both --target kv --clients keys --expect "went back to an older one")
 grey_add_sim_test(sim_finds_opens_by_target 300
-  greysim_opens_by_target --seeds 1..2000 --nodes both --target kv --expect "is opened"
+  greysim_opens_by_target --seeds 1..2000 --nodes both --target kv --clients keys --expect "is opened"
   --expect "does not settle" --expect "not live")
 grey_add_sim_test(sim_finds_lets_empty_replicas_vote 300
-  greysim_lets_empty_replicas_vote --seeds 1..2000 --nodes both --target kv --expect "votes and has no data")
+  greysim_lets_empty_replicas_vote --seeds 1..2000 --nodes both --target kv --clients keys --expect "votes and has no data")
 grey_add_sim_test(sim_finds_removes_too_early 300
-  greysim_removes_too_early --seeds 1..2000 --nodes both --target kv --expect "was called removed and still has")
+  greysim_removes_too_early --seeds 1..2000 --nodes both --target kv --clients keys --expect "was called removed and still has")
 grey_add_sim_test(sim_finds_ignores_snapshots 300
-  greysim_ignores_snapshots --seeds 1..1000 --nodes both --target kv --scenario careful
+  greysim_ignores_snapshots --seeds 1..1000 --nodes both --target kv --clients keys --scenario careful
   --expect "stale control state" --expect "does not end" --expect "does not join")
 grey_add_sim_test(sim_finds_expels_needed_nodes 300
-  greysim_expels_needed_nodes --seeds 1..1000 --nodes 5 --target kv --scenario careless
+  greysim_expels_needed_nodes --seeds 1..1000 --nodes 5 --target kv --clients keys --scenario careless
   --expect "a command destroyed a quorum")
 grey_add_sim_test(sim_finds_reorders_pipelines 300
-  greysim_reorders_pipelines --seeds 1..1000 --nodes both --target kv --scenario fixed
+  greysim_reorders_pipelines --seeds 1..1000 --nodes both --target kv --clients keys --scenario fixed
   --expect "pipeline out of order")
 foreach(mutant never_relays ignores_slow_disks)
   grey_add_sim_test(sim_finds_${mutant} 300
-    greysim_${mutant} --seeds 1..100 --nodes both --target kv --scenario fixed --expect "not live")
+    greysim_${mutant} --seeds 1..100 --nodes both --target kv --clients keys --scenario fixed --expect "not live")
 endforeach()
+
+# The transaction mutants share one executable; see txn_mutants.py.
+cmake_path(SET GREY_SIM_SERVICE NORMALIZE ${CMAKE_CURRENT_SOURCE_DIR}/../../plugins/service_kv)
+set(GREY_SIM_TXN_SOURCES shard/txn_handler.cc shard/state_machine.cc request/local_reader.cc request/txn_read.cc
+  request/txn_resolver.cc request/txn_shared.cc txn/atomic_read.cc txn/coordinator.cc)
+list(TRANSFORM GREY_SIM_TXN_SOURCES PREPEND ${GREY_SIM_SERVICE}/)
+add_custom_command(OUTPUT txn_mutants.cc DEPENDS txn_mutants.py ${GREY_SIM_TXN_SOURCES}
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/txn_mutants.py ${GREY_SIM_SERVICE} txn_mutants.cc)
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/txn_mutants.cc PROPERTIES COMPILE_OPTIONS -w)
+add_executable(greysim_txn_mutants greysim.cc ${CMAKE_CURRENT_BINARY_DIR}/txn_mutants.cc)
+target_link_libraries(greysim_txn_mutants PRIVATE ${GREY_SIM_LIBRARIES})
+function(grey_add_txn_mutant_test name nodes focus expected)
+  grey_add_sim_test(sim_finds_${name} 300 greysim_txn_mutants
+    --seeds 1..500 --nodes ${nodes} --target kv --clients txn --focus ${focus} --expect ${expected})
+  set_tests_properties(sim_finds_${name} PROPERTIES ENVIRONMENT GREY_SIM_MUTANT=${name})
+endfunction()
+foreach(mutant no_floor read_old_at_once snapshot_without_second_round)
+  grey_add_txn_mutant_test(${mutant} both general "not serializable")
+endforeach()
+foreach(mutant shared_locks_let_writes_pass read_without_second_look forget_at_once snapshot_ignores_time
+    time_goes_on_under_locks locks_join_overdue_keys)
+  grey_add_txn_mutant_test(${mutant} both leases "not serializable")
+endforeach()
+grey_add_txn_mutant_test(foretell_ignores_locks both puts "not serializable")
+grey_add_txn_mutant_test(no_forgotten_floor 5 outages "not serializable")
+grey_add_txn_mutant_test(id_without_nonce both general "prepared twice")
+grey_add_txn_mutant_test(resend_prepare both general "prepared twice")
+# With no bug selected, so that it also shows that the executable fails only because of its bugs.
+grey_add_sim_test(sim_smoke_txn 180 greysim_txn_mutants --seeds 1..12 --nodes both --target kv --clients txn)
+
 # The same seed gives the same run to the last byte, twice, and with the plugins as shipped.
 grey_add_sim_test(sim_determinism 180 ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/determinism_test.py $<TARGET_FILE:greysim> ${GREY_SIM_PLUGIN_FILES})

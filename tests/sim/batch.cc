@@ -183,6 +183,12 @@ std::string replay_command(const SimOptions& options, const std::string& program
   if (options.scenario != Scenario::by_seed) {
     command += std::string(" --scenario ") + kScenarioNames[static_cast<size_t>(options.scenario)];
   }
+  if (options.clients != Clients::mixed) {
+    command += std::string(" --clients ") + kClientsNames[static_cast<size_t>(options.clients)];
+  }
+  if (options.focus != TxnFocus::by_seed) {
+    command += std::string(" --focus ") + kTxnFocusNames[static_cast<size_t>(options.focus)];
+  }
   if (options.lying_disk) command += " --lying-disk";
   if (options.tls) command += " --tls";
   return command;

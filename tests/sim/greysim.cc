@@ -14,12 +14,17 @@ constexpr char kUsage[] =
     "greysim [--seed N | --seeds A..B | --minutes M [--seed N]] [--nodes 3|5|both]\n"
     "        [--target registers|kv|both] [--plugins static|DIR] [--storage FILE.so]\n"
     "        [--sim-seconds S] [--trace] [--debug] [--scenario NAME]\n"
+    "        [--clients NAME] [--focus NAME]\n"
     "        [--min-operations N] [--require-marks] [--lying-disk] [--tls] [--expect TEXT]...\n"
     "\n"
     "Simulates clusters with injected faults, one run per seed, and checks the results.\n"
     "\n"
     "  --scenario       operator behavior for the kv target: fixed (no commands), careful,\n"
     "                   careless, recovery (from a lost majority) or any (default: by seed)\n"
+    "  --clients        workload of the kv target: mixed (default), keys (no cross-shard\n"
+    "                   transactions) or txn (only transactions, in short runs)\n"
+    "  --focus          with --clients txn: general (all faults), leases, puts, outages or any\n"
+    "                   (default: by seed)\n"
     "  --tls            use TLS between nodes; also inject certificate and date faults\n"
     "  --storage        use your storage engine; a power failure discards unsynced data\n"
     "  --lying-disk     inject a known disk bug to test the checkers\n"
@@ -40,10 +45,10 @@ bool parse_seeds(const char* text, grey::sim::Batch* batch) {
   return *end == '\0' && batch->first_seed <= batch->last_seed;
 }
 
-bool parse_scenario(const std::string& name, grey::sim::Scenario* scenario) {
-  const auto& names = grey::sim::kScenarioNames;
+template <typename Enum, size_t kCount>
+bool parse_name(const std::string& name, const char* const (&names)[kCount], Enum* out) {
   const auto* found = std::find(std::begin(names), std::end(names), name);
-  *scenario = static_cast<grey::sim::Scenario>(found - std::begin(names));
+  *out = static_cast<Enum>(found - std::begin(names));
   return found != std::end(names);
 }
 
@@ -65,7 +70,11 @@ bool parse_value(const std::string& name, const char* value, CommandLine* line) 
     line->options.target = text == "kv" ? grey::sim::Target::kv : grey::sim::Target::registers;
     return text == "kv" || text == "registers" || text == "both";
   } else if (name == "--scenario") {
-    return parse_scenario(text, &line->options.scenario);
+    return parse_name(text, grey::sim::kScenarioNames, &line->options.scenario);
+  } else if (name == "--clients") {
+    return parse_name(text, grey::sim::kClientsNames, &line->options.clients);
+  } else if (name == "--focus") {
+    return parse_name(text, grey::sim::kTxnFocusNames, &line->options.focus);
   } else if (name == "--expect") {
     line->batch.expected.push_back(text);
   } else if (name == "--plugins") {

@@ -91,7 +91,10 @@ class SimDaemon final : private PeerObserver {
   // Lists the keys in [start, end). Calls `done` only if the service reports a complete result.
   using ListDone = std::function<void(const std::set<std::string>&)>;
   void list(const std::string& start, const std::string& end, ListDone done);
+  // Calls `function` on a random loop. The service is null unless the daemon is serving.
+  void on_service(std::function<void(Loop*, KvService*)> function);
 
+  Storage* storage() { return storage_.get(); }
   testkit::SimProcess* process() { return process_; }
   SpyConsensus* consensus() { return spy_.get(); }
   bool serving() const { return serving_; }

@@ -335,6 +335,14 @@ void SimDaemon::list(const std::string& start, const std::string& end, ListDone 
   });
 }
 
+void SimDaemon::on_service(std::function<void(Loop*, KvService*)> function) {
+  const uint64_t index = process_->world()->random().below(process_->loop_count());
+  testkit::SimLoop* loop = process_->loop(static_cast<uint32_t>(index));
+  loop->enqueue([this, loop, function = std::move(function)] {
+    function(loop, serving_ ? kv_.get() : nullptr);
+  });
+}
+
 void SimDaemon::hash_state(uint32_t group, StateDone done) {
   testkit::SimLoop* loop = process_->loop(spy_->loop_of(group));
   loop->enqueue([this, loop, group, done] {

@@ -22,11 +22,31 @@ enum class Scenario {
 };
 inline constexpr const char* kScenarioNames[] = {"any", "fixed", "careful", "careless", "recovery"};
 
+// The clients of the kv target.
+enum class Clients {
+  mixed,
+  keys,  // no cross-shard transactions
+  txn,   // only transactions: short runs with high contention and a fixed membership
+};
+inline constexpr const char* kClientsNames[] = {"mixed", "keys", "txn"};
+
+// What a run with only transactions concentrates on. Only `general` has the nemesis's faults.
+enum class TxnFocus {
+  by_seed,
+  general,
+  leases,   // keys expire under the locks of delayed coordinators
+  puts,     // plain puts reach a new leader that has not applied its predecessor's locks
+  outages,  // a coordinator is cut off after its commit, until the decision is erased
+};
+inline constexpr const char* kTxnFocusNames[] = {"any", "general", "leases", "puts", "outages"};
+
 struct SimOptions {
   uint64_t seed = 1;
   uint32_t nodes = 3;
   Target target = Target::registers;
   Scenario scenario = Scenario::by_seed;
+  Clients clients = Clients::mixed;
+  TxnFocus focus = TxnFocus::by_seed;
   std::string plugins = "static";  // or the directory of the .so files
   std::string storage;             // the .so of an engine in place of theirs
   uint64_t sim_seconds = 60;       // of the safety phase, at least

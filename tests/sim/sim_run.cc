@@ -13,6 +13,7 @@
 #include "recovery_operator.h"
 #include "sim_client.h"
 #include "sim_variety.h"
+#include "txn_clients.h"
 
 namespace grey::sim {
 
@@ -38,6 +39,9 @@ constexpr uint64_t kLongestNs = 300 * kSecondNs;  // for the minima to be reache
 // part of the minimum, for one outage.
 constexpr uint64_t kStarvingNs = kLongestNs / 2;
 constexpr uint32_t kOutageShare = 10;
+// A run with only transactions is this much shorter, because its clients and faults are denser.
+constexpr uint64_t kTxnRunDivisor = 5;
+constexpr uint64_t kTxnsAfterFaults = 10;
 
 testkit::SimTrace* current_trace = nullptr;
 
@@ -91,6 +95,7 @@ class Run {
       clients_.push_back(std::make_unique<SimClient>(&cluster_, &workload_, i, with_session));
     }
     if (options.target == Target::kv) kv_ = std::make_unique<KvActors>(&cluster_);
+    if (kv_ && options.clients != Clients::keys) txns_ = std::make_unique<TxnClients>(&cluster_);
   }
 
   RunResult run() {
@@ -104,6 +109,12 @@ class Run {
     result.unknown = workload_.unknown;
     result.given_up = workload_.given_up;
     result.settled = workload_.settled;
+    if (txns_) {
+      result.operations += txns_->counts().started;
+      result.unknown += txns_->counts().unknown;
+      result.given_up += txns_->counts().refused;
+      result.settled += txns_->counts().settled;
+    }
     result.elections = cluster_.judge().elections();
     result.committed = cluster_.judge().committed_entries();
     result.events = cluster_.world().event_count();
@@ -121,6 +132,7 @@ class Run {
  private:
   std::string course() {
     std::string failure = form();
+    if (failure.empty() && txns_ && options_.clients == Clients::txn) return run_transactions();
     if (failure.empty()) failure = make_trouble();
     if (failure.empty() && scenario_of(options_) == Scenario::recovery) failure = lose_majority();
     if (failure.empty()) failure = recover();
@@ -164,7 +176,12 @@ class Run {
       kv_->ledger.start();
       kv_->operations.start();
     }
-    nemesis_.start([this, begin] { return starving(cluster_.world().now_ns() - begin); });
+    const auto starved = [this, begin] { return starving(cluster_.world().now_ns() - begin); };
+    if (txns_) {
+      txns_->start();
+      txns_->faults().start(starved);
+    }
+    nemesis_.start(starved);
     cluster_.world().trace().line(cluster_.world().now_ns(),
                                   "faults of this seed: " + nemesis_.allowed());
     // One outage of the careless operator takes about a minute.
@@ -175,6 +192,47 @@ class Run {
       return cluster_.world().now_ns() >= earliest && minima_missing().empty();
     });
     return verdict.empty() ? minima_missing() : verdict;
+  }
+
+  // The safety and liveness phases without the other clients.
+  std::string run_transactions() {
+    const auto in = [this](uint64_t delay_ns) { return cluster_.world().now_ns() + delay_ns; };
+    const auto never = [] { return false; };
+    txns_->start();
+    txns_->faults().start(never);
+    if (focus_of(options_) == TxnFocus::general) {
+      nemesis_.start(never);
+      cluster_.trace("faults of this seed: " + nemesis_.allowed());
+    }
+    std::string verdict = advance(in(options_.sim_seconds * kSecondNs / kTxnRunDivisor), never);
+    if (!verdict.empty()) return verdict;
+    heal();
+    const uint64_t goal = txns_->counts().committed + kTxnsAfterFaults;
+    const auto live = [this, goal] { return txns_->counts().committed >= goal; };
+    verdict = advance(in(kRecoverNs), live);
+    if (!verdict.empty()) return verdict;
+    if (!live()) return "not live: no transaction commits without faults";
+    txns_->stop();
+    verdict = audit_transactions();
+    if (verdict.empty()) verdict = let_expire();
+    return verdict.empty() ? cluster_.compare_states() : verdict;
+  }
+
+  std::string audit_transactions() {
+    std::string missing;
+    const std::string verdict = advance(cluster_.world().now_ns() + kRecoverNs, [&] {
+      missing = txns_->wind_up();
+      return missing.empty();
+    });
+    if (!verdict.empty()) return verdict;
+    if (!missing.empty()) return "not live: " + missing;
+    txns_->check_history();
+    return cluster_.verdict();
+  }
+
+  void heal() {
+    if (txns_) txns_->faults().stop();
+    nemesis_.heal();
   }
 
   bool starving(uint64_t elapsed_ns) const {
@@ -204,6 +262,7 @@ class Run {
     std::string verdict = advance(in(kDrainNs), [] { return false; });
     if (!verdict.empty()) return verdict;
     nemesis_.dismiss_operator();
+    if (txns_) txns_->expect_data_loss();
     kv_->recovery.start();
     verdict = advance(in(kRecoverNs), recovered);
     if (!verdict.empty()) return verdict;
@@ -214,13 +273,14 @@ class Run {
     if (!recovered()) return "recovery does not complete: " + kv_->recovery.pending();
     workload_.key_prefix = "recovered-";
     workload_.stopped = false;
+    if (txns_) txns_->end_data_loss();
     for (auto& client : clients_) client->start();
     return "";
   }
 
   // The clients go on for a while, so that it is a cluster at work that must become whole.
   std::string recover() {
-    nemesis_.heal();
+    heal();
     const uint64_t deadline = cluster_.world().now_ns() + kRecoverNs;
     const uint64_t quiet = cluster_.world().now_ns() + kRecoverNs / 2;
     std::string verdict = advance(quiet, [] { return false; });
@@ -234,6 +294,7 @@ class Run {
       kv_->pipelines.stop();
       kv_->ledger.stop();
     }
+    if (txns_) txns_->stop();
     verdict = advance(deadline, [this] { return at_rest(); });
     if (!verdict.empty()) return verdict;
     const std::string unrest = cluster_.unrest();
@@ -245,6 +306,7 @@ class Run {
       verdict = advance(cluster_.world().now_ns() + length_ns, [] { return false; });
     }
     if (verdict.empty() && kv_) verdict = audit();
+    if (verdict.empty() && txns_) verdict = audit_transactions();
     if (verdict.empty() && options_.target == Target::kv) verdict = let_expire();
     return verdict.empty() ? cluster_.compare_states() : verdict;
   }
@@ -340,6 +402,8 @@ class Run {
   SimCluster cluster_;
   Nemesis nemesis_;
   std::unique_ptr<KvActors> kv_;  // null for other targets
+  // Null for other targets, and with `--clients keys`.
+  std::unique_ptr<TxnClients> txns_;
   Workload workload_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   uint64_t asleep_ = 0;

@@ -67,11 +67,19 @@ bool truncates_logs(const SimOptions& options) {
 }
 
 Scenario scenario_of(const SimOptions& options) {
-  if (options.target != Target::kv) return Scenario::fixed;
+  if (options.target != Target::kv || options.clients == Clients::txn) return Scenario::fixed;
   if (options.scenario != Scenario::by_seed) return options.scenario;
   if (!has(options.seed, 14, 80)) return Scenario::fixed;
   if (has(options.seed, 30, 40)) return Scenario::careless;
   return has(options.seed, 31, 45) ? Scenario::recovery : Scenario::careful;
+}
+
+TxnFocus focus_of(const SimOptions& options) {
+  if (options.clients != Clients::txn) return TxnFocus::general;
+  if (options.focus != TxnFocus::by_seed) return options.focus;
+  if (has(options.seed, 32, 70)) return TxnFocus::general;
+  if (has(options.seed, 33, 40)) return TxnFocus::leases;
+  return has(options.seed, 34, 60) ? TxnFocus::puts : TxnFocus::outages;
 }
 
 // Short, so that sessions are forgotten while clients are at work, but not within the time for

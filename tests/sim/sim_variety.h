@@ -37,6 +37,7 @@ bool truncates_logs(const SimOptions& options);
 
 // Never `by_seed`.
 Scenario scenario_of(const SimOptions& options);
+TxnFocus focus_of(const SimOptions& options);
 // Machines that start outside the cluster, unless the scenario is `fixed`.
 inline constexpr uint32_t kNewcomers = 2;
 

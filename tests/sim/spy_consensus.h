@@ -3,6 +3,7 @@
 #ifndef GREY_TESTS_SIM_SPY_CONSENSUS_H_
 #define GREY_TESTS_SIM_SPY_CONSENSUS_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
@@ -15,10 +16,14 @@
 
 namespace grey::sim {
 
+// Called before a replica applies an entry.
+using EntryObserver = std::function<void(uint32_t machine, uint32_t group, const CommittedEntry&)>;
+
 // Who looks on.
 struct Judges {
   RaftJudge* raft = nullptr;
   MembersJudge* members = nullptr;  // null where no service decides who belongs to a group
+  const EntryObserver* entries = nullptr;
 };
 
 class SpyConsensus final : public testkit::Service<Consensus> {

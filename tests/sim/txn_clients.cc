@@ -1,0 +1,67 @@
+#include "txn_clients.h"
+
+#include "serializability.h"
+#include "sim_variety.h"
+
+namespace grey::sim {
+namespace {
+
+uint64_t choose_pause_us(const SimOptions& options, testkit::SimRandom* random) {
+  if (options.clients != Clients::txn) return 200'000;
+  return focus_of(options) == TxnFocus::leases ? 3'000 : random->between(3'000, 12'000);
+}
+
+}  // namespace
+
+TxnClients::TxnClients(SimCluster* cluster)
+    : cluster_(cluster),
+      random_(cluster->world().random().branch()),
+      mean_pause_us_(choose_pause_us(cluster->options(), &random_)),
+      sender_(cluster),
+      faults_(cluster),
+      observer_(cluster, [this](const TxnEvent& event) { faults_.on_step(event); }) {
+  sender_.on_submit = [this](uint32_t machine) {
+    faults_.on_step({TxnStep::submit, machine, machine});
+  };
+  workloads_.emplace_back(cluster, &sender_, "txn/");
+}
+
+// Requests come in bursts, so that they conflict even at a low rate.
+void TxnClients::start() {
+  if (stopped_) return;
+  const bool banks = focus_of(cluster_->options()) == TxnFocus::general && random_.chance(20);
+  banks ? workloads_.back().bank.step() : workloads_.back().lists.step();
+  const uint64_t pause_us = random_.below(random_.chance(75) ? 2'000 : 8 * mean_pause_us_);
+  cluster_->world().after(pause_us * testkit::kMicrosecondNs, nullptr, [this] { start(); });
+}
+
+void TxnClients::expect_data_loss() {
+  faults_.stop();
+  check_history();
+  workloads_.back().bank.stop_checking();
+}
+
+void TxnClients::end_data_loss() {
+  workloads_.emplace_back(cluster_, &sender_, "recovered-txn/");
+}
+
+// Leftovers are looked for first, because a read would resolve some of them.
+std::string TxnClients::wind_up() {
+  if (!sender_.idle()) return "transactions do not end";
+  if (!observer_.engines_are_clean()) {
+    observer_.inspect_engines();
+    return "a lock or a decision is left";
+  }
+  auto& [bank, lists] = workloads_.back();
+  if (bank.audited() && lists.audited()) return "";
+  if (!bank.audited()) bank.audit();
+  if (!lists.audited()) lists.audit();
+  return "no atomic read succeeds";
+}
+
+void TxnClients::check_history() {
+  const std::string anomaly = find_anomaly(workloads_.back().lists.history());
+  if (!anomaly.empty()) cluster_->fail("not serializable: " + anomaly);
+}
+
+}  // namespace grey::sim

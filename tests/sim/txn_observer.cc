@@ -1,0 +1,61 @@
+#include "txn_observer.h"
+
+#include "shard/txn_steps.h"
+#include "shard/txn_table.h"
+
+namespace grey::sim {
+
+TxnObserver::TxnObserver(SimCluster* cluster, std::function<void(const TxnEvent&)> on_step)
+    : cluster_(cluster), on_step_(std::move(on_step)) {
+  cluster->observe_entries([this](uint32_t machine, uint32_t group, const CommittedEntry& entry) {
+    applying(machine, group, entry);
+  });
+}
+
+void TxnObserver::applying(uint32_t machine, uint32_t group, const CommittedEntry& entry) {
+  const auto report = [&](TxnStep step, const kv::TxnId& id) {
+    const uint32_t coordinator = entry.proposal ? cluster_->machine_of(id.node) : 0;
+    if (coordinator != 0) on_step_({step, coordinator, machine, group, id.birth});
+  };
+  const ByteView command = view_of(entry.payload);
+  kv::TxnPart part;
+  kv::TxnList list;
+  if (kv::is_txn_list(command) && kv::decode_txn_list(command, &list).ok()) {
+    if (list.type == kv::CommandType::resolve) report(TxnStep::resolve, list.items.front().id);
+    if (list.type == kv::CommandType::verdict) report(TxnStep::verdict, list.items.front().id);
+    return;
+  }
+  if (!kv::is_txn_part(command) || !kv::decode_txn_part(command, &part).ok()) return;
+  if (part.type == kv::CommandType::commit) {
+    if (!part.participants.empty()) report(TxnStep::commit, part.id);
+    return;
+  }
+  report(TxnStep::prepare, part.id);
+  if (prepares_.try_emplace({group, part.id}, entry.index).first->second != entry.index) {
+    cluster_->fail("prepared twice: transaction " + part.id.text() + " in group " +
+                   std::to_string(group));
+  }
+}
+
+void TxnObserver::inspect_engines() {
+  for (uint32_t group = 1; group <= kShards; ++group) {
+    const uint32_t leader = cluster_->leader_of(group);
+    if (leader == 0 || clean_groups_.contains(group)) continue;
+    SimDaemon* daemon = cluster_->daemon(leader);
+    daemon->on_service([this, daemon, group](Loop* loop, KvService* service) {
+      if (!service) return;
+      kv::load_txn_table(
+          [daemon, group, loop](ScanRequest* request, ScanDone* done) {
+            request->partition = group;
+            daemon->storage()->submit_scan(loop, request, done);
+          },
+          [this, group](Status status, const kv::TxnTable& table) {
+            if (status.ok() && table.locks.empty() && table.decisions.empty()) {
+              clean_groups_.insert(group);
+            }
+          });
+    });
+  }
+}
+
+}  // namespace grey::sim
