@@ -66,7 +66,7 @@ ImportRecord grey_record(const json::object& fields) {
   if (const json::value* ttl = fields.if_contains("ttl"); ttl != nullptr && !ttl->is_null()) {
     const auto duration = ttl->is_string() ? parse_duration(ttl->get_string()) : std::nullopt;
     if (!duration || duration->count() == 0) {
-      throw SourceError(R"("ttl" must be a positive duration like "30s" or "1h30m")");
+      throw SourceError(R"("ttl" must be a positive duration of at most 100 years, like "30s")");
     }
     record.ttl_ms = static_cast<uint64_t>(duration->count());
   }

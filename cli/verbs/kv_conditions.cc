@@ -34,8 +34,10 @@ std::string consistency_of(const Context& context) {
 const std::string& checked_ttl(const std::string& text, const std::string& what) {
   const auto duration = parse_duration(text);
   if (!duration || duration->count() == 0) {
-    throw Failure(kUsage, what + " must be a positive duration like 30s, 1h30m or 7d, not '" +
-                              escape_for_display(text) + "'");
+    throw Failure(
+        kUsage,
+        what + " must be a positive duration of at most 100 years, like 30s, 1h30m or 7d, not '" +
+            escape_for_display(text) + "'");
   }
   return text;
 }

@@ -29,7 +29,7 @@ void parse_bound(const boost::json::value& bound, KvIntegerCompare kind, TxnComp
 bool parse_compare(const boost::json::value& value, TxnCompare* out, std::string* error) {
   const auto* fields = value.if_object();
   if (!fields || fields->size() != 2) {
-    *error = std::string("a condition must be an object with a key and one of ") + kForms;
+    *error = std::string("a condition must be an object with a key and exactly one of ") + kForms;
     return false;
   }
   std::string bytes;
@@ -131,7 +131,10 @@ bool has_failed(KvTxnVerb verb, KvCode code) {
 // Why an operation failed.
 const char* reason_of(KvTxnVerb verb, KvCode code) {
   if (code == KvCode::not_found) return "no such key";
-  if (verb != KvTxnVerb::add) return "the resulting value would exceed the size limit";
+  if (verb != KvTxnVerb::add) {
+    return "the value exceeds the size limit, which shrinks with the number of appends and touches "
+           "in the transaction";
+  }
   return code == KvCode::too_large ? "the sum overflows a 64-bit integer"
                                    : "the key's value is not a 64-bit integer";
 }

@@ -199,7 +199,7 @@ TEST_F(Txn, AWrongDocumentIsRefusedWithTheReason) {
       {R"({"if":[{"key":"a","at_least":1.5}]})", "at_least must be a 64-bit integer"},
       {R"({"if":[{"key":"a","at_most":9223372036854775808}]})", "at_most must be a 64-bit"},
       {R"({"if":[{"key":"a","at_most":-9223372036854775809}]})", "at_most must be a 64-bit"},
-      {R"({"if":[{"key":"a","at_least":1,"at_most":2}]})", "with a key and one of"},
+      {R"({"if":[{"key":"a","at_least":1,"at_most":2}]})", "with a key and exactly one of"},
       {R"({"on_error":"rollback"})", "on_error must be"},
       {R"({"on_error":true})", "on_error must be"},
       {R"({"then":[{"put":{"key":"a"}}]})", "then[0]: value is missing"},

@@ -191,6 +191,14 @@ TEST_F(CrossShardTest, AWriteThatWaitsForALockDoesNotDelayAnotherConnectionsRead
   EXPECT_TRUE(world.run_until([&] { return write.calls != 0 && read.calls != 0; }));
 }
 
+TEST_F(CrossShardTest, AnExpiredTimeoutIsNotBlamedOnTheQuorum) {
+  KvRequest request = request_for(KvOperation::put, "b", "30");
+  request.deadline_ns = world.now_ns;
+  const Answer answer = finish(2, request);
+  EXPECT_EQ(answer.code, KvCode::read_only);
+  EXPECT_TRUE(answer.message.starts_with("the timeout expired")) << answer.message;
+}
+
 TEST_F(CrossShardTest, AKeyThatExpiredUnderALockIsSweptAfterwards) {
   for (const auto& [key, ttl_ms] : {std::pair{"b", 300}, {"{b}later", 500}, {"{b}last", 700}}) {
     KvRequest request = request_for(KvOperation::put, key, "20");

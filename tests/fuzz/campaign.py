@@ -24,7 +24,7 @@ FUNCTION = re.compile(r"^(?:UN)?COVERED_FUNC: hits: \d+ edges: (\d+)/(\d+) .* (\
 
 # The source files that each target is meant to cover.
 PARSERS = {
-    "access": r"plugins/service_kv/(layout/access_rules|access/(rule_edits|secrets))",
+    "access": r"plugins/service_kv/(layout/access_rules|access/rule_(edits|documents))",
     "backup": r"sdk/backup/(?!writer)",
     "config": r"kernel/config/(?!config_reference)",
     "credentials": r"sdk/credentials/(certificate|credentials|trust)",

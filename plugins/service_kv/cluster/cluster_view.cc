@@ -132,7 +132,8 @@ ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& 
       own = group.group == kControlGroup ? ClusterState::degraded
             : group.readable != 0        ? ClusterState::read_only
                                          : ClusterState::unavailable;
-    } else if (group.good_voters < group.voters || group.low_on_space || group.rebuilding) {
+    } else if (group.good_voters < group.voters || group.low_on_space || group.rebuilding ||
+               group.leader->problem.find(kStuckLocksProblem) != std::string::npos) {
       own = ClusterState::degraded;
     }
     state = std::max(state, own);

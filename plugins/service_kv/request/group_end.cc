@@ -81,6 +81,12 @@ void GroupRoute::expire(Operation* operation) {
   switch (operation->state) {
     case OperationState::waiting:
       unwait(operation);
+      if (*operation->message == '\0' && replica_.usable() && leader_known() &&
+          status().quorum_reachable != 0) {
+        operation->message =
+            "the timeout expired before the shard's leader took the request; nothing was written. "
+            "Retry, with a longer timeout if this persists";
+      }
       return ended(operation, Ending::nobody_to_ask);
     case OperationState::proposed:
       return abandon(operation);

@@ -46,7 +46,7 @@ void LockKeeper::run() noexcept {
     if (now_ns >= lock->since_ns + patience_ns(*lock) && begin(id)) resolve(*lock);
     if (now_ns < lock->since_ns + kStuckNs) continue;
     ++stuck.count;
-    if (lock->since_ns < oldest_ns) stuck.home = lock->home;
+    if (lock->since_ns < oldest_ns) stuck.blocker = resolves_fail_ ? group_ : lock->home;
     oldest_ns = std::min(oldest_ns, lock->since_ns);
   }
   for (const auto& [id, decision] : table_->decisions) {
@@ -81,6 +81,7 @@ void LockKeeper::resolve(const Lock& lock) {
   const auto decided = [this, txn, epoch = lock.epoch](const Operation& answer) {
     TxnReply verdict;
     if (answer.code != KvCode::ok || !decode_txn_reply(answer.value.view(), &verdict)) {
+      resolves_fail_ = false;
       return end(txn.id, false);
     }
     if (!table_ || !table_->open_lock(txn.id)) return end(txn.id, true);
@@ -91,7 +92,10 @@ void LockKeeper::resolve(const Lock& lock) {
     if (!committed && recovered_since(epoch)) host_->txn_shared()->report_partial(txn);
     host_->resolver()->resolve(group_,
                                {txn.id, committed ? branch_for(verdict.holds) : Branch::none},
-                               [this, id = txn.id](bool resolved) { end(id, resolved); });
+                               [this, id = txn.id](bool resolved) {
+                                 resolves_fail_ = !resolved;
+                                 end(id, resolved);
+                               });
   };
   host_->calls()->call({OperationKind::txn_step, lock.home,
                         encode_txn_list({CommandType::verdict, false, {{lock.id}}}),

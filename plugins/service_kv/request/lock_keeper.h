@@ -14,7 +14,7 @@ namespace grey::kv {
 // The locks that have outlasted all attempts to resolve them.
 struct StuckLocks {
   uint32_t count = 0;
-  uint32_t home = 0;  // the group that the oldest one waits for
+  uint32_t blocker = 0;  // the group that the oldest one waits for: its home, or this one
 };
 
 // On the group's loop. The arguments outlive it.
@@ -48,6 +48,7 @@ class LockKeeper final : private Task {
   std::map<TxnId, uint64_t> not_before_ns_;  // UINT64_MAX: an attempt is in progress
   uint32_t locks_ = 0;                       // as published
   StuckLocks stuck_;
+  bool resolves_fail_ = false;  // the latest attempt got its verdict, but could not commit here
 };
 
 }  // namespace grey::kv

@@ -23,6 +23,9 @@ struct ReplicaReport {
   uint64_t match_index = 0;
 };
 
+// In GroupReport::problem, followed by their number.
+inline constexpr char kStuckLocksProblem[] = "transaction locks older than 10 s: ";
+
 struct GroupReport {
   uint32_t group = 0;
   GroupRole role = GroupRole::follower;

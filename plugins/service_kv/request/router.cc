@@ -358,9 +358,9 @@ void Router::collect(std::vector<GroupReport>* out) {
     report.waits_for = next->waits_for;
     if (const StuckLocks& stuck = next->stuck_locks(); stuck.count != 0) {
       if (!report.problem.empty()) report.problem += "; ";
-      report.problem += "transaction locks older than 10 s: " + std::to_string(stuck.count) +
+      report.problem += kStuckLocksProblem + std::to_string(stuck.count) +
                         ". Their keys are blocked, and the oldest waits for " +
-                        group_name(stuck.home) +
+                        group_name(stuck.blocker) +
                         ". Bring that shard's nodes back or free their disk space; if they are "
                         "permanently lost, run greyctl recover plan";
     }

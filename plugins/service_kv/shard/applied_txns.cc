@@ -54,7 +54,7 @@ void AppliedTxns::invalidate() {
   table_ = {};
   added_.clear();
   released_.clear();
-  open_bytes_ = 0;
+  open_bytes_ = added_bytes_ = 0;
   retry_->cancel();
   read();
 }
@@ -135,6 +135,7 @@ void AppliedTxns::add_lock(const Lock& lock) {
   added.current_at_ns = observer_->current_at_ns();
   added.stored = false;
   open_bytes_ += added.record.size();
+  added_bytes_ += added.record.size();
   added_.push_back(lock.id);
   mark_changed();
 }
@@ -176,6 +177,7 @@ void AppliedTxns::save() {
     }
   }
   added_.clear();
+  added_bytes_ = 0;
 }
 
 void AppliedTxns::raise_floor(uint32_t node, Floor floor) {

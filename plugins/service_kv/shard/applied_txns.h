@@ -44,6 +44,8 @@ class AppliedTxns final : private Task {
   // The same, and notes the timer in those locks.
   bool postpone_sweep(std::string_view key, ShardTime expires);
   bool is_full() const;
+  // Of the locks that this batch has added, which stay in memory until it is written.
+  uint64_t added_bytes() const { return added_bytes_; }
 
   void add_lock(const Lock& lock);
   void release_lock(const TxnId& id);
@@ -79,6 +81,7 @@ class AppliedTxns final : private Task {
   std::vector<TxnId> added_;     // in this batch
   std::vector<TxnId> released_;  // likewise
   uint64_t open_bytes_ = 0;
+  uint64_t added_bytes_ = 0;
 };
 
 }  // namespace grey::kv

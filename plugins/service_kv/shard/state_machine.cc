@@ -95,7 +95,7 @@ Status KvMachine::proceed() {
     batch_.end_entry();
     ++next_;
     // A small entry may have a large value written again: those behind it are another batch.
-    if (batch_.bytes() >= kMostBatchBytes) batch_end_ = next_;
+    if (batch_.bytes() + txns_.added_bytes() >= kMostBatchBytes) batch_end_ = next_;
   }
   sessions_.save();
   clock_.save();

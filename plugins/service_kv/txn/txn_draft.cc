@@ -84,8 +84,9 @@ void TxnDraft::check(const TxnOperation& operation) {
 ByteView TxnDraft::take(ByteView key, ByteView value) {
   if (key.size == 0) refuse(KvCode::bad_request, "a key is empty");
   bytes_ += key.size + value.size;
-  if (key.size > shared_->max_key_bytes || value.size > shared_->max_value_bytes) {
-    refuse(KvCode::too_large, usual_message(KvCode::too_large));
+  if (key.size > shared_->max_key_bytes) refuse(KvCode::too_large, "a key exceeds limits.key");
+  if (value.size > shared_->max_value_bytes) {
+    refuse(KvCode::too_large, "a value exceeds limits.value");
   }
   if (bytes_ > 2 * shared_->max_value_bytes) {
     refuse(KvCode::too_large, "the transaction's keys and values exceed twice limits.value");
