@@ -23,6 +23,7 @@ constexpr uint32_t kUsageGroupsPerTask = 8;
 UsageEstimator::UsageEstimator(Host* host, Storage* storage)
     : host_(host),
       loop_(host->loop(0)),
+      storage_(storage),
       sizes_(query_interface<StorageSizes>(storage)),
       key_counts_(query_interface<StorageKeyCounts>(storage)),
       respond_timer_(Ref<Timer>::adopt(loop_->make_timer(&respond_task_))),
@@ -42,7 +43,7 @@ void UsageEstimator::tick() {
 
 void UsageEstimator::estimate(Done done) {
   begin_pass(false);
-  if (!measuring_ || !tick_timer_) return done(usage_);
+  if (!measuring_ || !tick_timer_) return done(current_usage());
   if (waiting_.empty()) respond_timer_->arm(loop_->now_ns() + kUsageWaitNs);
   waiting_.push_back(std::move(done));
 }
@@ -59,12 +60,17 @@ void UsageEstimator::begin_pass(bool skips_unchanged) {
 void UsageEstimator::measure_from(uint32_t first_group) {
   if (first_group >= groups_ || !tick_timer_) return end_pass();
   const uint32_t end = std::min(groups_, first_group + kUsageGroupsPerTask);
-  NodeUsage batch;
-  for (uint32_t group = first_group; group < end; ++group) batch[group] = usage_[group];
+  std::map<uint32_t, CachedUsage> batch;
+  for (uint32_t group = first_group; group < end; ++group) batch[group] = cache_[group];
   auto work = [this, end, batch = std::move(batch)]() mutable {
-    for (auto& [group, usage] : batch) measure(group, &usage);
+    for (auto& [group, cached] : batch) {
+      const uint64_t durable_index = storage_->durable_index(group);
+      Usage usage = cached.get(durable_index);
+      measure(group, &usage);
+      cached.set(usage, durable_index);
+    }
     post(loop_, [this, end, batch = std::move(batch)] {
-      for (const auto& [group, usage] : batch) usage_[group] = usage;
+      for (const auto& [group, cached] : batch) cache_[group] = cached;
       measure_from(end);
     });
   };
@@ -84,6 +90,14 @@ void UsageEstimator::measure(uint32_t group, Usage* usage) const {
   if (status.code == StatusCode::not_found) usage->bytes.reset();
 }
 
+NodeUsage UsageEstimator::current_usage() const {
+  NodeUsage usage;
+  for (const auto& [group, cached] : cache_) {
+    usage[group] = cached.get(storage_->durable_index(group));
+  }
+  return usage;
+}
+
 void UsageEstimator::end_pass() {
   measuring_ = false;
   const uint64_t now_ns = loop_->now_ns();
@@ -95,7 +109,9 @@ void UsageEstimator::end_pass() {
 
 void UsageEstimator::respond() {
   if (respond_timer_) respond_timer_->cancel();
-  for (const Done& done : std::exchange(waiting_, {})) done(usage_);
+  if (waiting_.empty()) return;
+  const NodeUsage usage = current_usage();
+  for (const Done& done : std::exchange(waiting_, {})) done(usage);
 }
 
 void UsageEstimator::stop(Stopped stopped) {

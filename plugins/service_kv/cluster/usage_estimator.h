@@ -4,9 +4,11 @@
 #define GREY_SERVICE_KV_CLUSTER_USAGE_ESTIMATOR_H_
 
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "cluster/replica_usage.h"
+#include "cluster/usage_cache.h"
 #include "grey/draft/storage_key_counts.h"
 #include "grey/draft/storage_sizes.h"
 #include "grey/glue/plugin.h"
@@ -33,16 +35,18 @@ class UsageEstimator final : public Component {
   void begin_pass(bool skips_unchanged);
   void measure_from(uint32_t first_group);
   void measure(uint32_t group, Usage* usage) const;  // on a worker
+  NodeUsage current_usage() const;
   void end_pass();
   void respond();
   void tick();
 
   Host* const host_;
   Loop* const loop_;
+  Storage* const storage_;
   const Ref<StorageSizes> sizes_;           // null if the engine lacks it
   const Ref<StorageKeyCounts> key_counts_;  // likewise
   uint32_t groups_ = 0;
-  NodeUsage usage_;
+  std::map<uint32_t, CachedUsage> cache_;  // by group
   std::vector<Done> waiting_;
   bool measuring_ = false;
   bool skips_unchanged_ = false;  // this pass keeps the count of a replica whose size is the same

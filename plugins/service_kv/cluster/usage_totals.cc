@@ -15,26 +15,24 @@ NodeUsage usage_of_node(const ClusterView& view, const NodeReport& node) {
   if (const auto found = view.usage.find(node.number); found != view.usage.end()) {
     return found->second;
   }
-  // An older node reports only sizes, which are all 0 if its engine cannot estimate them.
+  // A 0.1.0 node, or one whose reply timed out, has only the sizes in its report. There, 0 also
+  // means that the size was not measured.
   NodeUsage usage;
-  if (std::ranges::any_of(node.groups, [](const GroupReport& each) { return each.bytes != 0; })) {
-    for (const GroupReport& replica : node.groups) usage[replica.group].bytes = replica.bytes;
+  for (const GroupReport& replica : node.groups) {
+    if (replica.bytes != 0) usage[replica.group].bytes = replica.bytes;
   }
   return usage;
 }
 
-// The key count is that of the most advanced replica. Sizes are coarser, so they are averaged.
+// The key count is the largest: an estimate can be minutes older than the replica's report, so the
+// applied index does not show which one is current. Sizes are coarser, so they are averaged.
 struct ShardEstimate {
   std::optional<uint64_t> keys;
-  uint64_t applied_index = 0;
   uint64_t bytes = 0;
   uint64_t sizes = 0;
 
-  void add(const GroupReport& replica, const Usage& usage) {
-    if (usage.keys && replica.applied_index >= applied_index) {
-      keys = usage.keys;
-      applied_index = replica.applied_index;
-    }
+  void add(const Usage& usage) {
+    if (usage.keys) keys = std::max(keys.value_or(0), *usage.keys);
     bytes += usage.bytes.value_or(0);
     if (usage.bytes) ++sizes;
   }
@@ -48,7 +46,7 @@ Usage cluster_usage(const ClusterView& view) {
   for (const auto& [number, node] : view.reports) {
     NodeUsage usage = usage_of_node(view, node);
     for (const GroupReport& replica : node.groups) {
-      if (replica.installed) shards[replica.group].add(replica, usage[replica.group]);
+      if (replica.installed) shards[replica.group].add(usage[replica.group]);
     }
   }
   Usage total{0, 0};

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/usage_cache.h"
 #include "grey/glue/bytes.h"
 
 namespace grey::kv {
@@ -40,9 +41,33 @@ TEST_F(UsageTotalsTest, WhatANodeCannotEstimateIsUnknown) {
   EXPECT_EQ(member_usage(view, 2), Usage{});
   EXPECT_EQ(cluster_usage(view), (Usage{30, 300}));
   view.reports[2].groups[1].bytes = 50;
-  EXPECT_EQ(member_usage(view, 2), (Usage{std::nullopt, 50}));
+  view.reports[2].groups[2].bytes = 20;
+  EXPECT_EQ(member_usage(view, 2), (Usage{std::nullopt, 70}));
   view.usage[1][2].keys.reset();
   EXPECT_EQ(cluster_usage(view).keys, std::nullopt);
+}
+
+TEST_F(UsageTotalsTest, AnOldZeroOfTheMostAdvancedReplicaDoesNotHideTheCount) {
+  view.usage[2][1].keys = 0;
+  EXPECT_EQ(cluster_usage(view).keys, 32U);
+}
+
+TEST_F(UsageTotalsTest, ASizeOfZeroInAReportIsUnknown) {
+  view.usage.erase(2);
+  view.reports[2].groups[1].bytes = 50;
+  EXPECT_EQ(member_usage(view, 2).bytes, std::nullopt);
+  EXPECT_EQ(cluster_usage(view).bytes, 75U + 200U);
+}
+
+TEST(CachedUsage, AnEstimateFromBeforeTheSnapshotExpiresWhenItIsInstalled) {
+  CachedUsage cached;
+  cached.set({0, 0}, 0);
+  EXPECT_EQ(cached.get(0), (Usage{0, 0}));
+  EXPECT_EQ(cached.get(70), Usage{});
+  cached.set({0, 10}, 70);
+  EXPECT_EQ(cached.get(80), (Usage{0, 10})) << "an installed replica without keys";
+  cached.set({5, 10}, 0);
+  EXPECT_EQ(cached.get(80), (Usage{5, 10})) << "a new shard before its first flush";
 }
 
 TEST(UsageMessage, KeepsUnknownApartFromZero) {
