@@ -87,7 +87,10 @@ TEST_F(RocksKeyCountsTest, ALargePartitionIsSampledAfterOverwritesAndDeletes) {
   write(prefix, 1, 60'000, 0, 2);
   EXPECT_NEAR(estimate(), 30'000, 9'000);
   write(prefix, 60'001, 120'000, 0, 2);
-  EXPECT_EQ(estimate(), 0);
+  // The old versions and tombstones are more than the search reads, so 0 would be a guess.
+  uint64_t count = 0;
+  EXPECT_EQ(counts.estimate_keys(1, view_of("k"), view_of("l"), &count).code, StatusCode::busy);
+  EXPECT_EQ(count, 0U);
 }
 
 TEST_F(RocksKeyCountsTest, PrefixesWithDifferentValueSizesAreSampledSeparately) {
@@ -95,6 +98,35 @@ TEST_F(RocksKeyCountsTest, PrefixesWithDifferentValueSizesAreSampledSeparately) 
   write("k/counters/", 0, 200'000, 30);
   flush();
   EXPECT_NEAR(estimate(), 201'000, 60'000);
+}
+
+TEST_F(RocksKeyCountsTest, KeysAfterALongRunOfTombstonesAreFound) {
+  write("k/a/", 0, 200'000, 30);
+  write("k/b/", 0, 2000, 30);
+  flush();
+  write("k/a/", 0, 200'000, 0);
+  EXPECT_NEAR(estimate(), 2000, 200) << "buffered tombstones";
+  flush();
+  EXPECT_NEAR(estimate(), 2000, 200) << "flushed tombstones";
+}
+
+TEST_F(RocksKeyCountsTest, ARunOfTombstonesThatIsSearchedCompletelyCountsAsZero) {
+  write("k", 0, 30'000, 30);
+  flush();
+  write("k", 0, 30'000, 0);
+  EXPECT_EQ(estimate(), 0);
+}
+
+TEST_F(RocksKeyCountsTest, TooManyTombstonesBoundTheSearchAndAreNotReportedAsZero) {
+  write("k/a/", 0, 600'000, 1);
+  write("k/b/", 0, 2000, 1);
+  flush();
+  write("k/a/", 0, 600'000, 0);
+  flush();
+  EXPECT_NEAR(estimate(), 2000, 200);
+  write("k/b/", 0, 2000, 0);
+  uint64_t count = 0;
+  EXPECT_EQ(counts.estimate_keys(1, view_of("k"), view_of("l"), &count).code, StatusCode::busy);
 }
 
 }  // namespace
