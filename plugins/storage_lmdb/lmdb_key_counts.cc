@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cmath>
 #include <optional>
+#include <thread>
 
 #include "lmdb_engine.h"
 #include "lmdb_tree.h"
@@ -11,6 +12,7 @@ namespace {
 
 constexpr size_t kSampledLeaves = 512;
 constexpr size_t kSampledChanges = 1024;
+constexpr size_t kChangesPerLock = 1024;
 
 // The entries below `page` from `from` to `to`, reading about `leaves` leaf pages. Nothing if a
 // page is corrupt.
@@ -42,25 +44,55 @@ std::optional<double> count_entries(const std::optional<TreePage>& page, std::st
 struct ChangeSample {
   std::vector<Change> changes;  // each is the newest of its key
   uint64_t stride = 1;          // how many changes each represents
+  uint32_t space = 0;           // that the changes apply to
 };
 
-// Needs the partition's lock.
-ChangeSample sample_changes(const Partition& partition, std::string_view start,
-                            std::string_view end) {
-  std::vector<const MemTable*> tables;  // oldest first
-  for (const ClosedTable& closed : partition.closed) tables.push_back(closed.table.get());
-  if (partition.open) tables.push_back(partition.open.get());
-  uint64_t total = 0;
-  for (const MemTable* table : tables) total += table->size();
-  ChangeSample sample{{}, total / kSampledChanges + 1};
+// Visits the changes in the range, releasing the lock between pieces because the event loop needs
+// it for every read and write. Stops after about `most`, in case a writer stays ahead.
+template <typename Visit>
+void visit_in_pieces(Partition* partition, const MemTable& table, std::string_view start,
+                     std::string_view end, uint64_t most, Visit visit) {
+  std::string from(start);
+  for (uint64_t seen = 0; seen < most; seen += kChangesPerLock) {
+    std::unique_lock lock(partition->mutex);
+    const TablePart piece = table.part(from, end, false, kChangesPerLock);
+    lock.unlock();
+    for (const Change& change : piece.changes) visit(change);
+    if (!piece.cut) return;
+    from = std::string(piece.changes.back().key()) + '\0';
+    std::this_thread::yield();
+  }
+}
+
+ChangeSample sample_changes(Partition* partition, std::string_view start, std::string_view end) {
+  Tables closed;
+  std::unique_lock lock(partition->mutex);
+  for (const ClosedTable& each : partition->closed) closed.push_back(each.table);
+  const std::shared_ptr<const MemTable> open = partition->open;
+  const uint64_t open_size = open ? open->size() : 0;
+  const uint32_t space = partition->position.space;
+  lock.unlock();
+
+  uint64_t total = open_size;
+  for (const auto& table : closed) total += table->size();
+  ChangeSample sample{{}, total / kSampledChanges + 1, space};
   uint64_t seen = 0;
-  for (auto table = tables.begin(); table != tables.end(); ++table) {
+  const auto is_in_open = [&](const Change& change) {
+    const std::lock_guard guard(partition->mutex);
+    return open && open->find(change.key()) != nullptr;
+  };
+  for (auto table = closed.begin(); table != closed.end(); ++table) {
     (*table)->visit([&](const Change& change) {
       if (seen++ % sample.stride != 0 || change.key() < start || change.key() >= end) return;
-      const auto has_key = [&](const MemTable* newer) { return newer->find(change.key()); };
-      if (std::none_of(table + 1, tables.end(), has_key)) sample.changes.push_back(change);
+      const auto has_key = [&](const auto& newer) { return newer->find(change.key()); };
+      if (std::any_of(table + 1, closed.end(), has_key) || is_in_open(change)) return;
+      sample.changes.push_back(change);
     });
   }
+  if (!open) return sample;
+  visit_in_pieces(partition, *open, start, end, 2 * open_size, [&](const Change& change) {
+    if (seen++ % sample.stride == 0) sample.changes.push_back(change);
+  });
   return sample;
 }
 
@@ -70,9 +102,13 @@ ChangeSample sample_changes(const Partition& partition, std::string_view start,
 Status LmdbEngine::estimate_keys(uint32_t number, ByteView start, ByteView end, uint64_t* count) {
   const PartitionRef partition = find(number);
   if (!partition) return make_status(StatusCode::not_found, "no such partition");
+  // A change that is flushed meanwhile agrees with the file, so it does not count twice.
+  const ChangeSample sample = sample_changes(partition.get(), text_of(start), text_of(end));
   std::unique_lock lock(partition->mutex);
-  const ChangeSample sample = sample_changes(*partition, text_of(start), text_of(end));
   const uint32_t space = partition->position.space;
+  if (space != sample.space) {
+    return make_status(StatusCode::busy, "the partition was replaced during the estimate");
+  }
   const ReadNow reading(&file_);
   lock.unlock();
   if (reading.code() != 0) return to_status(reading.code());

@@ -64,5 +64,18 @@ TEST_F(LmdbKeyCountsTest, ALargePartitionIsSampledAfterOverwritesAndDeletes) {
   EXPECT_NEAR(estimate(), 60'500, 6'000);
 }
 
+TEST_F(LmdbKeyCountsTest, WritesAndFlushesMayRunDuringAnEstimate) {
+  change("k", 0, 20'000, 10);
+  auto writer = std::async(std::launch::async, [this] {
+    for (int round = 0; round < 4; ++round) {
+      change("k", 0, 20'000, 10);
+      EXPECT_TRUE(flush().ok());
+    }
+  });
+  do {
+    EXPECT_NEAR(estimate(), 20'000, 2000);
+  } while (writer.wait_for(std::chrono::milliseconds(1)) != std::future_status::ready);
+}
+
 }  // namespace
 }  // namespace grey::lmdb

@@ -1,5 +1,9 @@
 #include "memory_storage.h"
 
+#include <algorithm>
+#include <optional>
+#include <thread>
+
 #include "grey/glue/sized.h"
 #include "memory_view.h"
 
@@ -32,6 +36,26 @@ void apply_op(Partition& partition, const WriteOp& op) {
       break;
     }
   }
+}
+
+// Counts the keys from `from` to `to`, or to the last one. Releases the lock between pieces because
+// the event loop needs it. Stops after about `most` keys, in case a writer stays ahead.
+uint64_t count_in_pieces(Partition& partition, std::string from, std::optional<std::string_view> to,
+                         uint64_t most) {
+  constexpr uint64_t kKeysPerLock = 1024;
+  uint64_t count = 0;
+  while (count < most) {
+    std::unique_lock lock(partition.mutex);
+    const Content& content = *partition.content;
+    const auto last = to ? content.lower_bound(*to) : content.end();
+    auto it = content.lower_bound(from);
+    for (uint64_t i = 0; i < kKeysPerLock && it != last; ++i, ++it) ++count;
+    if (it == last) break;
+    from = it->first;
+    lock.unlock();
+    std::this_thread::yield();
+  }
+  return count;
 }
 
 }  // namespace
@@ -193,16 +217,17 @@ uint64_t MemoryStorage::Engine::partition_bytes(uint32_t partition) {
   return found->bytes;
 }
 
-// Walks the keys outside the range, because callers exclude few.
+// Walks the keys outside the range, which are usually fewer than those inside.
 Status MemoryStorage::Engine::estimate_keys(uint32_t partition, ByteView start, ByteView end,
                                             uint64_t* count) {
   const auto found = find(partition);
   if (!found) return make_status(StatusCode::not_found, "no such partition");
-  std::lock_guard lock(found->mutex);
-  const Content& content = *found->content;
-  const auto outside = std::distance(content.begin(), content.lower_bound(text_of(start))) +
-                       std::distance(content.lower_bound(text_of(end)), content.end());
-  *count = content.size() - static_cast<uint64_t>(outside);
+  std::unique_lock lock(found->mutex);
+  const uint64_t total = found->content->size();
+  lock.unlock();
+  const uint64_t outside = count_in_pieces(*found, "", text_of(start), total) +
+                           count_in_pieces(*found, string_of(end), std::nullopt, total);
+  *count = total - std::min(outside, total);
   return ok_status();
 }
 
