@@ -54,7 +54,8 @@ std::vector<std::string> stale_warnings(const Staleness& staleness) {
                        std::to_string(staleness.partial_count) + ".");
   }
   warnings.emplace_back(
-      "A partial transaction cannot be detected if it had finished on all but a lagging shard.");
+      "A transaction that is missing only from a lagging shard cannot be detected once the other "
+      "shards have finished it.");
   return warnings;
 }
 
