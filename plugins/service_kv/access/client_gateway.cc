@@ -134,6 +134,7 @@ ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented pr
 
 KvCaller* ClientGateway::AccessFace::sign_in(Loop* loop,
                                              const KvCredentials* credentials) noexcept {
+  // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
   return new BoundCaller(gateway->make_client(nullptr, loop, read_credentials(*credentials), true));
 }
 

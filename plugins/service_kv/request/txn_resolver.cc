@@ -66,7 +66,7 @@ void TxnResolver::finish(uint32_t home, const Resolution& resolution, bool aband
   if (done) batch.waiters.push_back(std::move(done));
 }
 
-void TxnResolver::send(Batches batches) {
+void TxnResolver::send(Batches&& batches) {
   const uint64_t deadline_ns = calls_->loop()->now_ns() + kResolveTimeoutNs;
   for (auto& [target, batch] : batches) {
     calls_->call(

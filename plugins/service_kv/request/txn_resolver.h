@@ -42,7 +42,7 @@ class TxnResolver {
 
   void add_resolve(uint32_t group, const Resolution& resolution, Done done);
   void finish(uint32_t home, const Resolution& resolution, bool abandoned, Done done);
-  void send(Batches batches);
+  void send(Batches&& batches);
 
   InternalCalls* const calls_;
   Batches resolves_;

@@ -17,7 +17,8 @@ std::vector<KeyClaim> claims_of(const Txn& program) {
   // A key's exclusive claim sorts first, and so is the one that stays.
   std::ranges::sort(claims, {},
                     [](const KeyClaim& claim) { return std::pair(claim.key, !claim.exclusive); });
-  claims.erase(std::ranges::unique(claims, {}, &KeyClaim::key).begin(), claims.end());
+  const auto same_key = [](const KeyClaim& a, const KeyClaim& b) { return a.key == b.key; };
+  claims.erase(std::unique(claims.begin(), claims.end(), same_key), claims.end());
   return claims;
 }
 

@@ -58,7 +58,8 @@ TxnPlan::TxnPlan(const Txn& txn, uint32_t shards) : encoded_(encode_txn(txn)) {
   }
   result_bytes_ = static_cast<uint32_t>(
       std::min<uint64_t>(kMaxResultBytes, kAllResultBytes / std::max<uint64_t>(readers, 1)));
-  std::ranges::stable_partition(parts_, [home](const Part& part) { return part.group != home; });
+  std::stable_partition(parts_.begin(), parts_.end(),
+                        [home](const Part& part) { return part.group != home; });
 }
 
 bool TxnPlan::fails(size_t part, Branch branch, const TxnReply& reply) const {
