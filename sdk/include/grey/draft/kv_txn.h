@@ -49,7 +49,7 @@ enum KvTxnFlag : uint32_t {
   kAddTtl = 128,         // touch: `ttl_ms` is added to what is left of the one that it has
 };
 
-// Frozen. `lease` is 0 in this version: others are not_implemented.
+// Frozen. `lease` is zeros, or as kv_leases.h describes.
 struct KvTxnOperation {
   KvTxnVerb verb;
   uint32_t flags;   // KvTxnFlag
