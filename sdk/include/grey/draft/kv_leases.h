@@ -4,9 +4,9 @@
 //
 // A put, add or append of a transaction attaches its key through KvTxnOperation::lease, which
 // excludes `ttl_ms`. If a lease in either branch does not exist, the transaction's code is
-// condition_failed and nothing is written. If the lease ends while the transaction is in flight, the
-// operation's code is condition_failed. A later write without the lease or kKeepTtl detaches the
-// key. Reads report the lease's whole TTL as the TTL of an attached key.
+// condition_failed and nothing is written. If the lease ends while the transaction is in flight,
+// the operation's code is condition_failed. A later write without the lease or kKeepTtl detaches
+// the key. Reads report the lease's whole TTL as the TTL of an attached key.
 #ifndef GREY_DRAFT_KV_LEASES_H_
 #define GREY_DRAFT_KV_LEASES_H_
 
@@ -43,8 +43,8 @@ struct KvLeaseRequest {
 // Grows at the end only. Everything is borrowed until done() returns.
 struct KvLeaseResponse {
   uint32_t struct_size;
-  // The fields after `message` are set only with `ok`. not_found: the lease has expired, was revoked
-  // or never existed. busy: too many leases. kKvForbidden: it belongs to another identity.
+  // The fields after `message` are set only with `ok`. not_found: the lease has expired, was
+  // revoked or never existed. busy: too many leases. kKvForbidden: it belongs to another identity.
   KvCode code;
   const char* message;
   uint8_t lease[16];

@@ -77,7 +77,8 @@ class KvWatcher : public Handler {
   // offered again after KvWatch::resume(), unless they have been compacted by then.
   virtual bool events(const KvEventBatch* batch) noexcept = 0;
   // Once, with kKvWatchInitial: the listing is complete. Changes to keys that were already listed
-  // can come before this call, and a key that had just expired can get an event without being listed.
+  // can come before this call, and a key that had just expired can get an event without being
+  // listed.
   virtual void synced() noexcept = 0;
   // The last call, possibly instead of opened(). bad_request: a malformed request or token; busy:
   // too many watches; kKvCompacted; a KvAccessCode, also when a permission is lost later. After
