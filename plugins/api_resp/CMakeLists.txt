@@ -9,7 +9,9 @@ grey_add_plugin(api_resp ENTRY plugin.cc
           introspection/info_command.cc introspection/info_text.cc introspection/slow_log.cc
           introspection/slowlog_command.cc introspection/wait_command.cc keyspace/flush_command.cc
           keyspace/key_census.cc keyspace/key_counts.cc keyspace/keyspace_commands.cc keyspace/place_table.cc
-          keyspace/random_key_search.cc optimistic/key_turns.cc optimistic/optimistic_batch.cc
+          keyspace/random_key_search.cc notifications/notification_channels.cc
+          notifications/notification_flags.cc notifications/notification_watch.cc
+          notifications/notification_watches.cc optimistic/key_turns.cc optimistic/optimistic_batch.cc
           optimistic/optimistic_queue.cc optimistic/overlay.cc optimistic/overlay_run.cc
           optimistic/turn_table.cc pubsub/loop_subscribers.cc pubsub/pubsub.cc pubsub/pubsub_commands.cc
           pubsub/pubsub_query.cc pubsub/subscriber.cc pubsub/subscription_index.cc scripting/script_cache.cc
@@ -20,6 +22,7 @@ grey_add_plugin(api_resp ENTRY plugin.cc
 grey_add_test(api_resp_test
   SOURCES command_test.cc request_parser_test.cc session_test.cc words_test.cc bus/bus_loop_test.cc
           introspection/introspection_test.cc keyspace/place_table_test.cc keyspace/random_key_search_test.cc
+          notifications/notification_channels_test.cc notifications/notification_watches_test.cc
           optimistic/turn_table_test.cc pubsub/loop_subscribers_test.cc pubsub/subscription_index_test.cc
           scripting/script_lru_test.cc values/computed_commands_test.cc
   LIBRARIES api_resp_objects grey::testkit)

@@ -40,10 +40,11 @@ Batching batching_of(const Plan& plan, bool is_stale_read) {
 
 }  // namespace
 
-Connection::Connection(Context* shared, Stream* stream, Push send_push)
+Connection::Connection(Context* shared, Stream* stream, Push send_push, Disconnect end_session)
     : context(shared),
       loop(stream->loop()),
       push(std::move(send_push)),
+      disconnect(std::move(end_session)),
       authentication(shared, stream),
       client(shared->clients.get(), stream) {
   client.update(*this, nullptr, -1);

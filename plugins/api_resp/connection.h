@@ -19,8 +19,9 @@ namespace grey::resp {
 // execution, so a call must copy the fields that it needs when it is made.
 struct Connection {
   using Push = std::function<void(const Buffer& bytes)>;
+  using Disconnect = std::function<void(std::string_view reason)>;
 
-  Connection(Context* shared, Stream* stream, Push send_push);
+  Connection(Context* shared, Stream* stream, Push send_push, Disconnect end_session);
 
   // Runs the plan, or just sends its reply. `before` may change it when its turn has come.
   Call call(Plan plan, std::function<void(Plan*)> before = {}) const;
@@ -35,6 +36,8 @@ struct Connection {
   Loop* const loop;
   // Sends an encoded message between replies. It may disconnect a slow client before it returns.
   const Push push;
+  // Drops the subscriptions, logs the reason, and closes after the pending replies and messages.
+  const Disconnect disconnect;
   Authentication authentication;
   uint32_t protocol = 2;
   uint32_t database = 0;

@@ -14,6 +14,7 @@
 #include "grey/glue/kv_calls.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
+#include "notifications/notification_flags.h"
 
 namespace grey::resp {
 
@@ -60,6 +61,7 @@ struct Settings {
   bool strict_order = true;
   bool allow_flush = false;
   bool scripting = true;
+  NotificationFlags notifications;
   std::string address;
 };
 

@@ -18,8 +18,8 @@ namespace grey::resp {
 // Of one connection, on its loop.
 class Dialog {
  public:
-  Dialog(Context* context, Stream* stream, Connection::Push push)
-      : connection_(context, stream, std::move(push)) {}
+  Dialog(Context* context, Stream* stream, Connection::Push push, Connection::Disconnect disconnect)
+      : connection_(context, stream, std::move(push), std::move(disconnect)) {}
 
   // Commands in the order in which they came; each call is begun in that order, too.
   Call next(Arguments words);

@@ -46,6 +46,12 @@ GREY_PLUGIN_DESCRIPTOR(
           .default_text = "32MiB",
           .allowed = "64KiB..1TiB",
           .documentation = "Unread messages at which a subscriber is disconnected."},
+         {.name = "notify_keyspace_events",
+          .type = "text",
+          .documentation =
+              "Keyspace notifications to send, as Redis flags: K (keyspace channels) or E "
+              "(keyevent channels), with $ (set), g (del), x (expired) or A (all three). For "
+              "example, KEA. Default: none."},
          {.name = "allow_flush",
           .type = "boolean",
           .default_text = "false",

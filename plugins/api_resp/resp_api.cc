@@ -1,6 +1,8 @@
 #include "resp_api.h"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 
 #include "grey/glue/memory_share.h"
 #include "session.h"
@@ -29,6 +31,15 @@ Settings read_settings(Host* host) {
   return settings;
 }
 
+std::optional<NotificationFlags> read_notification_flags(Host* host, std::string* error) {
+  const char* text = host->config()->text("notify_keyspace_events");
+  if (!text || *text == '\0') return NotificationFlags();
+  const auto flags = NotificationFlags::parse(text, error);
+  if (!flags || flags->is_enabled()) return flags;
+  *error = "these flags select no notifications; combine K or E with g, $, x or A";
+  return std::nullopt;
+}
+
 }  // namespace
 
 RespApi::RespApi(Host* host)
@@ -49,7 +60,15 @@ Status RespApi::start(ErrorText* error) noexcept {
     set_error(error, "the key-value service is older than this plugin; install matching versions");
     return make_status(StatusCode::incompatible);
   }
-  context_ = std::make_unique<Context>(host(), services, read_settings(host()));
+  std::string problem;
+  const auto notifications = read_notification_flags(host(), &problem);
+  if (!notifications) {
+    set_error(error, std::string(kNotificationOption) + ": " + problem);
+    return make_status(StatusCode::invalid_argument);
+  }
+  Settings settings = read_settings(host());
+  settings.notifications = *notifications;
+  context_ = std::make_unique<Context>(host(), services, std::move(settings));
   const uint64_t buffer_bytes = context_->settings.buffer_bytes / host()->loop_count();
   log_line(host(), LogLevel::info, "client buffers are limited to ", size_text(buffer_bytes),
            " per event loop");

@@ -31,7 +31,9 @@ Session::Session(Context* context, ByteBudget* budget, Stream* stream)
       context_(context),
       hold_(context->calls->hold()),
       parser_(context->settings.most_bytes),
-      dialog_(context, stream, [this](const Buffer& bytes) { push(bytes); }),
+      dialog_(
+          context, stream, [this](const Buffer& bytes) { push(bytes); },
+          [this](std::string_view reason) { disconnect(reason); }),
       pipeline_(context, stream->loop(), this),
       answers_(context->settings.most_bytes) {
   context_->metrics->connections(1);
@@ -185,6 +187,15 @@ void Session::push(const Buffer& bytes) {
   pushes_.push_back(bytes);
   push_bytes_ += bytes.size();
   account();
+  schedule();
+}
+
+void Session::disconnect(std::string_view reason) {
+  dialog_.connection().subscriber.reset();
+  if (!stream()) return;
+  log_line(context_->host, LogLevel::warning, "disconnecting the Redis client ",
+           stream()->remote_address(), ": ", reason);
+  stop_accepting();
   schedule();
 }
 

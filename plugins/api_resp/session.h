@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "context.h"
@@ -51,6 +52,7 @@ class Session final : public PipelinedConnection, private PipelineOwner {
   void answered(Pending* pending);
   void write_answers(bool even_if_blocked);
   void push(const Buffer& bytes);
+  void disconnect(std::string_view reason);
   void report_slow_client(const char* why);
 
   Context* context_;

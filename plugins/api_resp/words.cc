@@ -147,4 +147,27 @@ std::string literal_prefix(std::string_view pattern) {
   return prefix;
 }
 
+bool has_wildcard(std::string_view pattern) {
+  for (size_t at = 0; at < pattern.size(); at += pattern[at] == '\\' ? 2U : 1U) {
+    if (std::string_view("*?[").find(pattern[at]) != std::string_view::npos) return true;
+  }
+  return false;
+}
+
+std::optional<std::string_view> pattern_after(std::string_view pattern, std::string_view prefix) {
+  for (const char byte : prefix) {
+    if (pattern.empty()) return std::nullopt;
+    if (pattern[0] == '*') break;
+    size_t next = 1;
+    if (pattern[0] == '[') {
+      if (!is_in_set(pattern, &next, byte)) return std::nullopt;
+    } else if (pattern[0] != '?') {
+      if (pattern[0] == '\\' && next < pattern.size()) ++next;
+      if (pattern[next - 1] != byte) return std::nullopt;
+    }
+    pattern.remove_prefix(next);
+  }
+  return pattern;
+}
+
 }  // namespace grey::resp

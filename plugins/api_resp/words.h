@@ -33,6 +33,13 @@ bool matches(std::string_view pattern, std::string_view text);
 // What every text that is like the pattern begins with.
 std::string literal_prefix(std::string_view pattern);
 
+// Whether the pattern has a `*`, `?` or `[` that is not escaped.
+bool has_wildcard(std::string_view pattern);
+
+// The part of the pattern that is left after it has matched `prefix`; a `*` absorbs the rest of the
+// prefix and stays. Nothing if no text with that prefix can match.
+std::optional<std::string_view> pattern_after(std::string_view pattern, std::string_view prefix);
+
 }  // namespace grey::resp
 
 #endif  // GREY_PLUGINS_API_RESP_WORDS_H_

@@ -1,4 +1,5 @@
 // CONFIG GET: the node's settings under the names that Redis clients and monitoring tools ask for.
+// CONFIG SET changes nothing; it only confirms that keyspace notifications are enabled.
 #include <algorithm>
 #include <utility>
 
@@ -13,8 +14,11 @@ namespace {
 
 constexpr std::string_view kConfigHelp[] = {
     "CONFIG GET pattern [pattern ...]: the settings whose names match a pattern.",
+    "CONFIG SET notify-keyspace-events flags: succeeds if those notifications are already enabled.",
     "To change a setting, edit grey.yaml.",
 };
+
+constexpr std::string_view kNotificationSetting = "notify-keyspace-events";
 
 using RedisSettings = std::vector<std::pair<std::string_view, std::string>>;
 
@@ -30,7 +34,7 @@ RedisSettings redis_settings(const Settings& settings) {
       {"maxclients", std::to_string(settings.max_connections)},
       {"maxmemory", "0"},
       {"maxmemory-policy", "noeviction"},
-      {"notify-keyspace-events", ""},
+      {kNotificationSetting, settings.notifications.text()},
       {"port", settings.address.substr(settings.address.rfind(':') + 1)},
       {"proto-max-bulk-len", std::to_string(settings.value_bytes)},
       {"save", ""},
@@ -62,11 +66,26 @@ Plan plan_config_get(const Settings& settings, const Arguments& words) {
   });
 }
 
+// Applications send this when they start, to make sure that they will be notified.
+Call confirm_notifications(const Connection& connection, std::string_view value) {
+  const NotificationFlags configured = connection.context->settings.notifications;
+  std::string problem;
+  if (const auto requested = NotificationFlags::parse(value, &problem)) {
+    if (configured.satisfies(*requested)) return connection.say("OK");
+    problem = "it is '" + configured.text() + "' and cannot be changed at run time; set " +
+              kNotificationOption + " in grey.yaml and restart the node";
+  }
+  return connection.refuse("ERR CONFIG SET notify-keyspace-events failed: " + problem);
+}
+
 }  // namespace
 
 Call start_config(Connection* connection, const Arguments& words) {
   const std::string name = lower_case(words[1].text());
   if (name == "get") return connection->call(plan_config_get(connection->context->settings, words));
+  if (name == "set" && words.size() == 4 && lower_case(words[2].text()) == kNotificationSetting) {
+    return confirm_notifications(*connection, words[3].text());
+  }
   if (name == "help") return connection->call(subcommand_help(kConfigHelp));
   return connection->refuse("ERR only CONFIG GET is supported; change settings in grey.yaml");
 }

@@ -11,6 +11,8 @@ namespace {
 
 constexpr uint64_t kDeliveryOverheadBytes = 192;
 
+}  // namespace
+
 Buffer encode_delivery(uint32_t protocol, Topic topic, std::string_view name,
                        const PublishedMessage& publication) {
   Reply reply(protocol);
@@ -21,8 +23,6 @@ Buffer encode_delivery(uint32_t protocol, Topic topic, std::string_view name,
   reply.bulk(publication.message);
   return StringOwner::wrap(std::move(reply.bytes()));
 }
-
-}  // namespace
 
 void LoopSubscribers::add(Topic topic, std::string_view name, Recipient* recipient) {
   (topic == Topic::channel ? channels_ : patterns_)[std::string(name)].insert(recipient);

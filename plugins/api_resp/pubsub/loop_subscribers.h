@@ -32,6 +32,10 @@ struct PublishedMessage {
   std::string message;
 };
 
+// The message as the subscription `name` receives it.
+Buffer encode_delivery(uint32_t protocol, Topic topic, std::string_view name,
+                       const PublishedMessage& publication);
+
 // On its loop, except for enqueue(). Messages published on this loop are queued too, so that they
 // cannot overtake earlier ones from another loop.
 class LoopSubscribers : public std::enable_shared_from_this<LoopSubscribers> {

@@ -160,9 +160,9 @@ std::string check_message(bool is_finalized, std::string_view channel, std::stri
 }
 
 Call start_subscribe(Connection* connection, const Arguments& words) {
-  const auto change = [connection, words](Reply* reply, const std::function<void()>& done) {
-    connection->subscriber.subscribe(topic_of(words), std::span(words).subspan(1), reply);
-    done();
+  const auto change = [connection, words](Reply* reply, std::function<void()> done) {
+    connection->subscriber.subscribe(topic_of(words), std::span(words).subspan(1), reply,
+                                     std::move(done));
   };
   return change_subscriptions(connection, change);
 }

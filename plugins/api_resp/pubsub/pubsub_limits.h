@@ -16,6 +16,8 @@ inline constexpr size_t kMaxPublishBytes = 32 << 20;
 // Per connection, channels and patterns together.
 inline constexpr size_t kMaxSubscriptions = 100'000;
 inline constexpr size_t kMaxSubscribedNameBytes = 8 << 20;
+// Of those, the ones that get keyspace notifications. Each needs at most one watch.
+inline constexpr size_t kMaxNotifiedSubscriptions = 1000;
 
 // Per node, of distinct patterns. Matching a message takes at most the channel's length times the
 // wildcard bytes, which are those from each pattern's first `*` on.

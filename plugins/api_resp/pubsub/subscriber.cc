@@ -1,6 +1,7 @@
 #include "pubsub/subscriber.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "connection.h"
@@ -24,9 +25,29 @@ void confirm_subscription(std::string_view verb, std::string_view name, size_t c
 
 }  // namespace
 
-void Subscriber::subscribe(Topic topic, std::span<const Buffer> names, Reply* reply) {
+// The watches open first, so that no change after the confirmation is missed.
+void Subscriber::subscribe(Topic topic, std::span<const Buffer> names, Reply* reply,
+                           std::function<void()> done) {
+  std::vector<std::string_view> new_names;
+  for (const Buffer& name : names) {
+    if (const std::string error = check_topic_name(topic, name.text()); !error.empty()) {
+      reply->error(error);
+      return done();
+    }
+    if (!names_of(topic).contains(name.text())) new_names.push_back(name.text());
+  }
+  watches_.open(topic, new_names,
+                [this, topic, names, reply, done = std::move(done)](const std::string& error) {
+                  error.empty() ? add_all(topic, names, reply) : reply->error(error);
+                  done();
+                });
+}
+
+void Subscriber::add_all(Topic topic, std::span<const Buffer> names, Reply* reply) {
   // Messages published before this command belong to the old subscriptions.
+  const size_t old_count = count();
   connection_->context->pubsub->deliver_queued(connection_->loop);
+  if (count() != old_count) return;  // they disconnected a slow client, and closed its watches
   Reply confirmations(reply->protocol());
   std::vector<std::string_view> added;
   for (const Buffer& word : names) {
@@ -66,6 +87,7 @@ void Subscriber::unsubscribe(Topic topic, std::span<const Buffer> names, Reply* 
 }
 
 void Subscriber::reset() {
+  watches_.cancel_opening();
   while (!channels_.empty()) remove(Topic::channel, *channels_.begin());
   while (!patterns_.empty()) remove(Topic::pattern, *patterns_.begin());
 }
@@ -83,7 +105,8 @@ bool Subscriber::is_still_allowed() {
 }
 
 uint64_t Subscriber::held_bytes() const {
-  return name_bytes_ * kCopiesOfSubscribedName + count() * kSubscriptionOverheadBytes;
+  return name_bytes_ * kCopiesOfSubscribedName + count() * kSubscriptionOverheadBytes +
+         watches_.held_bytes();
 }
 
 uint32_t Subscriber::protocol() const {
@@ -97,14 +120,17 @@ void Subscriber::receive(const Buffer& bytes) {
 // Roles grant prefixes, so one that covers a pattern's literal prefix covers all its matches.
 std::string Subscriber::check_role(Topic topic, std::string_view name) const {
   const Authentication& authentication = connection_->authentication;
-  if (topic == Topic::channel) {
-    return authentication.check(KvPermission::read_key, "subscribe", name);
+  const char* operation = topic == Topic::channel ? "subscribe" : "psubscribe";
+  const std::string prefix = topic == Topic::channel ? std::string(name) : literal_prefix(name);
+  // Notifications need the permission for their keys instead of that for their channels.
+  if (const auto keys = watches_.keys_of(topic, name)) {
+    std::string error = authentication.check(KvPermission::read_key, operation, keys->key);
+    if (!error.empty() || is_notification_prefix(prefix)) return error;
   }
-  return authentication.check(KvPermission::read_key, "psubscribe", literal_prefix(name));
+  return authentication.check(KvPermission::read_key, operation, prefix);
 }
 
 std::string Subscriber::add(Topic topic, std::string_view name) {
-  if (std::string error = check_topic_name(topic, name); !error.empty()) return error;
   if (std::string error = check_role(topic, name); !error.empty()) return error;
   if (count() == kMaxSubscriptions || name_bytes_ + name.size() > kMaxSubscribedNameBytes) {
     return "ERR too many subscriptions: a connection can have " +
@@ -115,6 +141,7 @@ std::string Subscriber::add(Topic topic, std::string_view name) {
     return "ERR too many patterns: a node can have " + std::to_string(kMaxPatterns) + ", with " +
            std::to_string(kMaxWildcardBytes >> 10) + " KiB in total from their first '*' on";
   }
+  watches_.add(topic, name);
   names_of(topic).emplace(name);
   name_bytes_ += name.size();
   return "";
@@ -125,6 +152,7 @@ void Subscriber::remove(Topic topic, std::string_view name) {
   const auto found = names.find(name);
   if (found == names.end()) return;
   connection_->context->pubsub->unsubscribe(connection_->loop, topic, name, this);
+  watches_.remove(topic, name);
   name_bytes_ -= name.size();
   names.erase(found);
 }

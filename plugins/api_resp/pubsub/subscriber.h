@@ -3,12 +3,14 @@
 #define GREY_PLUGINS_API_RESP_SUBSCRIBER_H_
 
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <span>
 #include <string>
 #include <string_view>
 
 #include "grey/glue/bytes.h"
+#include "notifications/notification_watches.h"
 #include "pubsub/loop_subscribers.h"
 #include "reply.h"
 
@@ -19,13 +21,15 @@ struct Connection;
 // On the connection's loop.
 class Subscriber final : private Recipient {
  public:
-  explicit Subscriber(Connection* connection) : connection_(connection) {}
+  explicit Subscriber(Connection* connection) : connection_(connection), watches_(connection) {}
   Subscriber(const Subscriber&) = delete;
   Subscriber& operator=(const Subscriber&) = delete;
   ~Subscriber() { reset(); }
 
-  // Confirms each name, or writes one error and changes nothing.
-  void subscribe(Topic topic, std::span<const Buffer> names, Reply* reply);
+  // Confirms each name, or writes one error and changes nothing. Then calls `done`, possibly before
+  // it returns; `done` must keep the connection and the arguments alive.
+  void subscribe(Topic topic, std::span<const Buffer> names, Reply* reply,
+                 std::function<void()> done);
   // Without names: from all of this kind.
   void unsubscribe(Topic topic, std::span<const Buffer> names, Reply* reply);
   // Drops all subscriptions without a reply. It may be called from inside Connection::push.
@@ -46,12 +50,14 @@ class Subscriber final : private Recipient {
 
   Names& names_of(Topic topic) { return topic == Topic::channel ? channels_ : patterns_; }
   size_t count() const { return channels_.size() + patterns_.size(); }
+  void add_all(Topic topic, std::span<const Buffer> names, Reply* reply);
   // These two return a Redis error, or nothing.
   std::string check_role(Topic topic, std::string_view name) const;
   std::string add(Topic topic, std::string_view name);
   void remove(Topic topic, std::string_view name);
 
   Connection* const connection_;
+  NotificationWatches watches_;
   Names channels_;
   Names patterns_;
   uint64_t name_bytes_ = 0;
