@@ -7,10 +7,13 @@ grey_add_plugin(api_http ENTRY plugin.cc
           prefix_delete_exchange.cc range_parameters.cc range_walk.cc
           range_exchange.cc request_metrics.cc request_parser.cc response.cc routes.cc session.cc
           target.cc txn_exchange.cc web_page.cc
+          lease_id.cc lease_routes.cc leased_put.cc
+          watch_lines.cc watch_memory.cc watch_route.cc watch_stream.cc
   LIBRARIES Boost::headers Boost::json Boost::url grey::common)
 grey_add_test(api_http_test
   SOURCES backup_exchange_test.cc batch_exchange_test.cc http_api_test.cc latency_window_test.cc preconditions_test.cc
           range_walk_test.cc
           request_metrics_test.cc request_parser_test.cc routes_test.cc session_test.cc target_test.cc
-          txn_exchange_test.cc web_page_test.cc
+          txn_exchange_test.cc web_page_test.cc lease_routes_test.cc watch_route_test.cc
+          watch_stream_test.cc
   LIBRARIES api_http_objects grey::testkit)

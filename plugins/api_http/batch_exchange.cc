@@ -6,6 +6,7 @@
 
 #include "json_body.h"
 #include "json_text.h"
+#include "leased_put.h"
 #include "target.h"
 
 namespace grey::http {
@@ -43,6 +44,9 @@ void parse_field(std::string_view name, const boost::json::value& value, BatchOp
         value.is_string() ? parse_duration_ms(to_view(value.get_string())) : std::nullopt;
     if (!ttl || *ttl == 0) *error = kBadTtl;
     op->ttl_ms = ttl.value_or(0);
+  } else if (name == "lease" && verb == KvTxnVerb::put) {
+    op->lease = value.is_string() ? parse_lease_id(to_view(value.get_string())) : std::nullopt;
+    if (!op->lease) *error = kBadLeaseId;
   } else if (name == "by" && verb == KvTxnVerb::add) {
     if (!value.is_int64()) *error = "by must be a 64-bit integer";
     const int64_t by = value.is_int64() ? value.get_int64() : 0;
@@ -76,6 +80,7 @@ bool parse_fields(const boost::json::object& fields, BatchOperation* op, std::st
     if (writes_value(op->verb) && (name == "value" || name == "value_base64")) continue;
     parse_field(name, field.value(), op, error);
   }
+  if (op->lease && op->ttl_ms != 0) *error = kLeaseWithTtl;
   return error->empty();
 }
 
@@ -211,6 +216,7 @@ void BatchExchange::submit(size_t index) {
   ++under_way_;
   if (op.verb == KvTxnVerb::get) gets_.begin();
   keys_under_way_.insert(op.key.text());
+  if (op.lease) return submit_leased_put(context_->txns, loop_, request, *op.lease, &step);
   context_->kv->submit(loop_, &request, &step);
 }
 

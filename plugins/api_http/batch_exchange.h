@@ -11,6 +11,7 @@
 #include "exchange.h"
 #include "grey/draft/kv_txn.h"
 #include "grey/glue/answer_forecast.h"
+#include "lease_id.h"
 
 namespace grey::http {
 
@@ -21,6 +22,7 @@ struct BatchOperation {
   KvCondition condition = KvCondition::none;
   uint64_t revision = 0;
   uint64_t ttl_ms = 0;
+  std::optional<LeaseId> lease;  // of a put
 };
 
 // How many operations one batch may have.

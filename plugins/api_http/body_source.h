@@ -13,6 +13,10 @@ class BodySink {
   virtual void body_piece(const Buffer& piece) = 0;
   // In place of a piece, and the last call. Incomplete: the client must not take it for the whole.
   virtual void body_ended(bool complete) = 0;
+  // In place of a piece: next() is called again later in this loop iteration.
+  virtual void ask_again() = 0;
+  // What the connection has been given and has not sent yet.
+  virtual uint64_t backlog_bytes() const = 0;
 
  protected:
   ~BodySink() = default;

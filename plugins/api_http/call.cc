@@ -33,6 +33,11 @@ ExchangePtr method_not_allowed(const std::string& allowed) {
   response.fields = "Allow: " + allowed + "\r\n";
   return fixed(std::move(response));
 }
+ExchangePtr key_too_large(const Call& call) {
+  return fixed(error_response(
+      413, "too_large",
+      "the key is larger than " + std::to_string(call.context->max_key_bytes) + " bytes"));
+}
 
 bool Call::check_query(std::string_view known) {
   for (size_t i = 0; i < target->query.size(); ++i) {

@@ -40,6 +40,8 @@ struct Call {
   bool read_consistency(KvConsistency* value);
 };
 
+ExchangePtr key_too_large(const Call& call);
+
 }  // namespace grey::http
 
 #endif  // GREY_PLUGINS_API_HTTP_CALL_H_

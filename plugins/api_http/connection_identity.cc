@@ -41,6 +41,8 @@ const std::shared_ptr<const ApiContext>& ConnectionIdentity::context_for(
     context->kv = query_interface<KvService>(context->caller).get();
     context->txns = query_interface<KvTransactions>(context->caller).get();
     context->backups = query_interface<KvBackups>(context->caller).get();
+    context->watches = query_interface<KvWatches>(context->caller).get();
+    context->leases = query_interface<KvLeases>(context->caller).get();
   }
   bound_ = std::move(context);
   return bound_;

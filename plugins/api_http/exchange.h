@@ -4,13 +4,16 @@
 #define GREY_PLUGINS_API_HTTP_EXCHANGE_H_
 
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "grey/draft/kv_access.h"
 #include "grey/draft/kv_backup.h"
+#include "grey/draft/kv_leases.h"
 #include "grey/draft/kv_transactions.h"
+#include "grey/draft/kv_watch.h"
 #include "grey/glue/byte_budget.h"
 #include "grey/host.h"
 #include "grey/kv.h"
@@ -18,18 +21,24 @@
 
 namespace grey::http {
 
+class WatchMemory;
+
 // What exchanges work with. The plugin has one, and each identity of a connection a copy.
 struct ApiContext {
   Host* host = nullptr;
   KvService* kv = nullptr;
   KvTransactions* txns = nullptr;  // null: the service has none
   KvBackups* backups = nullptr;  // null: the service makes none
+  KvWatches* watches = nullptr;  // null: the service has none
+  KvLeases* leases = nullptr;    // null: the service has none
   KvAccess* access = nullptr;    // null: the service has no access control
   KvCaller* caller = nullptr;    // in a copy: the client, to which the interfaces above are bound
   uint64_t max_key_bytes = 32 << 10;
   uint64_t max_value_bytes = 8 << 20;
   uint64_t max_batch_bytes = 16 << 20;
   std::vector<std::string> hosts;  // see refuse_by_origin()
+  std::span<const std::shared_ptr<WatchMemory>> watch_memory;  // by loop
+  uint64_t watch_write_timeout_ns = 60'000'000'000;
 };
 
 class Exchange;
@@ -62,6 +71,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void begin(ExchangeOwner* owner, ByteBudget* budget = nullptr);
   // The connection is gone: nobody is told any more.
   void abandon() { owner_ = nullptr; }
+  // Ends an endless exchange with this error, at any stage.
+  virtual void interrupt(KvCode /*code*/, const char* /*message*/) {}
 
   bool begun() const { return begun_; }
   bool done() const { return done_; }
@@ -81,6 +92,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   std::string key;  // for read and write
   bool head_only = false;
   bool keep_alive = true;
+  bool is_endless = false;     // its body ends only with an error; excludes keep_alive
   bool large_answer = false;   // it may be one: only so many are made at the same time
   uint64_t request_bytes = 0;  // of memory; held as long as the exchange
   uint64_t arrived_ns = 0;     // when the request had been read

@@ -17,6 +17,7 @@ constexpr KnownField kKnownFields[] = {
     {"If-Match", &Request::if_match, true},
     {"If-None-Match", &Request::if_none_match, true},
     {"Authorization", &Request::authorization, true},
+    {"Accept", &Request::accept, true},
     {"Grey-Client-Id", &Request::client_id},
     {"Grey-Serial", &Request::serial},
     {"Host", &Request::host},
@@ -25,6 +26,7 @@ constexpr KnownField kKnownFields[] = {
     {"Origin", &Request::origin},
     {"Sec-Fetch-Site", &Request::fetch_site},
     {"Sec-Fetch-Mode", &Request::fetch_mode},
+    {"Last-Event-ID", &Request::last_event_id},
 };
 
 std::string string_of(HeadReader::Text text) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "grey/glue/memory_share.h"
+#include "watch_memory.h"
 
 namespace grey::http {
 
@@ -19,6 +20,8 @@ Status HttpApi::start(ErrorText* error) noexcept {
   context_.host = host();
   context_.kv = static_cast<KvService*>(host()->interface_of(KvService::kInterfaceId));
   context_.txns = query_interface<KvTransactions>(context_.kv).get();
+  context_.watches = query_interface<KvWatches>(context_.kv).get();
+  context_.leases = query_interface<KvLeases>(context_.kv).get();
   context_.backups = static_cast<KvBackups*>(host()->interface_of(KvBackups::kInterfaceId));
   context_.access = query_interface<KvAccess>(context_.kv).get();  // lives as long as the service
   context_.max_key_bytes = config->size_bytes("limits.key", 32 << 10);
@@ -34,7 +37,7 @@ Status HttpApi::start(ErrorText* error) noexcept {
   limits_.max_pipelined = static_cast<uint32_t>(config->integer("max_pipelined", 128));
   limits_.request_timeout_ns = config->duration_ns("request_timeout", limits_.request_timeout_ns);
   limits_.idle_timeout_ns = config->duration_ns("idle_timeout", limits_.idle_timeout_ns);
-  server_.limit(static_cast<uint64_t>(config->integer("max_connections", 10000)));
+  server_.limit(static_cast<uint64_t>(config->integer("max_connections", 30000)));
   metrics_ = std::make_unique<RequestMetrics>(host(), host()->metrics_hub());
 
   const uint64_t limit_bytes = size_or_share(config, "buffer_limit", {8, 0, 512 << 20});
@@ -44,7 +47,9 @@ Status HttpApi::start(ErrorText* error) noexcept {
            " per event loop");
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
     budgets_.push_back(std::make_unique<ByteBudget>(buffer_bytes));
+    watch_memory_.push_back(std::make_shared<WatchMemory>(buffer_bytes / 2));
   }
+  context_.watch_memory = watch_memory_;
   face_.text = config->text("network.api_addr") ? config->text("network.api_addr") : "";
   ErrorText reason = empty_error_text();
   const Status status = server_.listen("api", face_.text, &reason);

@@ -34,6 +34,7 @@ class HttpApi final : public PluginBase {
   SessionLimits limits_;
   std::unique_ptr<RequestMetrics> metrics_;
   std::vector<std::unique_ptr<ByteBudget>> budgets_;  // by loop
+  std::vector<std::shared_ptr<WatchMemory>> watch_memory_;  // by loop
   Server server_;
 };
 

@@ -9,6 +9,13 @@ void add_ttl(boost::json::object* object, uint64_t left_ms) {
   if (left_ms != 0) object->emplace("ttl", std::to_string(left_ms) + "ms");
 }
 
+std::string hex_text(std::span<const uint8_t> bytes) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string text;
+  for (const uint8_t byte : bytes) text.append({kDigits[byte / 16], kDigits[byte % 16]});
+  return text;
+}
+
 void add_bytes(boost::json::object* object, std::string_view name, std::string_view bytes) {
   if (is_utf8(bytes)) {
     object->emplace(boost::json::string_view(name.data(), name.size()),

@@ -3,6 +3,7 @@
 #define GREY_PLUGINS_API_HTTP_JSON_TEXT_H_
 
 #include <boost/json/object.hpp>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -10,6 +11,9 @@ namespace grey::http {
 
 // "ttl": what is left of a value's time, as a duration; nothing where it stays.
 void add_ttl(boost::json::object* object, uint64_t left_ms);
+
+// Two lower-case digits per byte.
+std::string hex_text(std::span<const uint8_t> bytes);
 
 // Adds {name: text} or {name_base64: base64}.
 void add_bytes(boost::json::object* object, std::string_view name, std::string_view bytes);

@@ -60,13 +60,10 @@ bool read_session(Call& call, RequestOrOptions* request) {
   return true;
 }
 
-ExchangePtr make_kv(Call& call, const KvRequest& request, Buffer value) {
+ExchangePtr make_kv(Call& call, const KvRequest& request, Buffer value,
+                    const std::optional<LeaseId>& lease = std::nullopt) {
   std::string key(call.path_parameter);
-  if (key.size() > call.context->max_key_bytes) {
-    return fixed(error_response(
-        413, "too_large",
-        "the key is larger than " + std::to_string(call.context->max_key_bytes) + " bytes"));
-  }
+  if (key.size() > call.context->max_key_bytes) return key_too_large(call);
   if (value.size() > call.context->max_value_bytes) {
     return fixed(error_response(
         413, "too_large",
@@ -76,6 +73,7 @@ ExchangePtr make_kv(Call& call, const KvRequest& request, Buffer value) {
   const bool reads = request.operation == KvOperation::get;
   exchange->allowed = reads ? call.if_match : intersection(call.if_match, call.if_none_match);
   if (reads) exchange->news = call.if_none_match;
+  exchange->lease = lease;
   exchange->key = std::move(key);
   exchange->operation = call.operation;
   exchange->access = reads ? Access::read : Access::write;
@@ -154,7 +152,13 @@ ExchangePtr put_key(Call& call) {
     if (!ttl || *ttl == 0) return bad_request(kBadTtl);
     request.ttl_ms = *ttl;
   }
-  return make_kv(call, request, std::move(call.request->body));
+  std::optional<LeaseId> lease;
+  if (const std::string* text = call.target->find("lease")) {
+    lease = parse_lease_id(*text);
+    if (!lease) return bad_request(kBadLeaseId);
+    if (request.ttl_ms != 0) return bad_request(kLeaseWithTtl);
+  }
+  return make_kv(call, request, std::move(call.request->body), lease);
 }
 
 ExchangePtr delete_key(Call& call) {
@@ -240,10 +244,6 @@ ExchangePtr run_txn(Call& call) {
                                                 std::move(call.request->body));
   exchange->timeout_ms = call.timeout_ms;
   return over_many_keys(call, std::move(exchange));
-}
-
-ExchangePtr watch_keys(Call& /*call*/) {
-  return not_implemented("GET /v1/watch");
 }
 
 ExchangePtr take_backup(Call& call) {

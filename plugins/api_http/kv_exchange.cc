@@ -1,5 +1,7 @@
 #include "kv_exchange.h"
 
+#include "leased_put.h"
+
 namespace grey::http {
 namespace {
 
@@ -10,9 +12,8 @@ constexpr char kValueFields[] =
     "X-Content-Type-Options: nosniff\r\n";
 
 // `revision` is the key's current one, or 0 if it is missing.
-Response condition_failed(uint64_t revision) {
-  Response response =
-      kv_error_response(KvCode::condition_failed, "the key does not meet the condition");
+Response condition_failed(uint64_t revision, const char* message = kConditionFailed) {
+  Response response = kv_error_response(KvCode::condition_failed, message);
   if (revision != 0) response.fields = etag_field(revision);
   return response;
 }
@@ -46,6 +47,7 @@ void KvExchange::run() {
   request_.key = key_buffer_.ref();
   request_.value = value_.ref();
   request_.deadline_ns = loop_->now_ns() + timeout_ms * 1'000'000;
+  if (lease) return submit_leased_put(context_->txns, loop_, request_, *lease, this);
   context_->kv->submit(loop_, &request_, this);
 }
 
@@ -59,13 +61,14 @@ void KvExchange::done(const KvResponse* answer) noexcept {
   }
   Response response;
   if (answer->code == KvCode::condition_failed) {
-    response = condition_failed(answer->revision);
+    response = condition_failed(answer->revision, lease ? answer->message : kConditionFailed);
   } else if (allowed.empty() && is_unavailable(answer->code)) {
     response = condition_failed(0);  // Only the ETag is unknown: the write cannot be applied.
   } else if (answer->code != KvCode::ok) {
     response = kv_error_response(answer->code, answer->message);
   } else if (request_.operation == KvOperation::put) {
-    response.fields = etag_field(answer->revision);
+    // The repeat of a put with a lease does not know its revision.
+    if (answer->revision != 0) response.fields = etag_field(answer->revision);
   } else {
     response.status = 204;
   }

@@ -3,6 +3,7 @@
 #define GREY_PLUGINS_API_HTTP_KV_EXCHANGE_H_
 
 #include "exchange.h"
+#include "lease_id.h"
 #include "preconditions.h"
 
 namespace grey::http {
@@ -17,6 +18,7 @@ class KvExchange final : public Exchange, private KvDone {
   uint64_t timeout_ms = 5000;
   KeyStates allowed;  // else 412
   KeyStates news;     // to the client, of a read; else 304
+  std::optional<LeaseId> lease;  // of a put
 
  private:
   void run() override;

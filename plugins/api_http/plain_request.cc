@@ -66,7 +66,8 @@ bool read_field(std::string_view line, Request* request, std::optional<uint64_t>
   if (is_name(name, "host")) return !std::exchange(request->host, std::string(value));
   if (is_name(name, "authorization"))
     return !std::exchange(request->authorization, std::string(value));
-  return is_name(name, "user-agent") || is_name(name, "accept") || is_name(name, "accept-encoding");
+  if (is_name(name, "accept")) return !std::exchange(request->accept, std::string(value));
+  return is_name(name, "user-agent") || is_name(name, "accept-encoding");
 }
 
 }  // namespace

@@ -12,11 +12,11 @@ GREY_PLUGIN_DESCRIPTOR(
      .options = {
          {.name = "max_connections",
           .type = "integer",
-          .default_text = "10000",
+          .default_text = "30000",
           .allowed = "1..1000000",
           .documentation =
-              "Maximum client connections. At the limit, a new connection evicts the longest-idle "
-              "connection on its event loop, or gets 429 if none is idle."},
+              "Maximum client connections, including watches. At the limit, a new connection "
+              "evicts the longest-idle connection on its event loop, or gets 429 if none is idle."},
          {.name = "max_pipelined",
           .type = "integer",
           .default_text = "128",
@@ -26,9 +26,9 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "size",
           .allowed = "64MiB..1TiB",
           .documentation =
-              "Memory for the requests and responses of all clients, divided among the event loops "
-              "(at least four bodies each). At the limit, the node stops reading from clients with "
-              "pending responses; reads, and requests over 16 KiB, get 429. "
+              "Memory for requests and responses, divided among the event loops (at least four "
+              "bodies each); watches get another half. At the limit, the node stops reading from "
+              "clients with pending responses; reads, and requests over 16 KiB, get 429. "
               "Default: an eighth of runtime.memory, up to 512MiB."},
          {.name = "request_timeout",
           .type = "duration",

@@ -18,11 +18,12 @@ struct Request {
   bool takes_chunks = true;  // not with HTTP/1.0
   Buffer body;
   uint64_t held_bytes = 0;  // of memory, for target and body
-  // Header fields that mean something here, as sent. Of the first three, all lines, joined
+  // Header fields that mean something here, as sent. Of the first four, all lines, joined
   // by commas; the others stand there once.
   std::optional<std::string> if_match;
   std::optional<std::string> if_none_match;
   std::optional<std::string> authorization;
+  std::optional<std::string> accept;
   std::optional<std::string> client_id;
   std::optional<std::string> serial;
   std::optional<std::string> host;
@@ -31,6 +32,7 @@ struct Request {
   std::optional<std::string> origin;
   std::optional<std::string> fetch_site;
   std::optional<std::string> fetch_mode;
+  std::optional<std::string> last_event_id;
 };
 
 // Why a request cannot be read; the connection is closed after the answer.

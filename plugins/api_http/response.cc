@@ -18,6 +18,8 @@ const char* reason_of(int status) {
   switch (status) {
     case 200:
       return "OK";
+    case 201:
+      return "Created";
     case 204:
       return "No Content";
     case 304:
@@ -36,6 +38,8 @@ const char* reason_of(int status) {
       return "Request Timeout";
     case 409:
       return "Conflict";
+    case 410:
+      return "Gone";
     case 412:
       return "Precondition Failed";
     case 413:
@@ -88,6 +92,7 @@ constexpr CodeRow kCodes[] = {
     {500, "internal"},
     {401, "unauthenticated"},
     {403, "forbidden"},
+    {410, "compacted"},
 };
 
 const CodeRow& row_of(KvCode code) {

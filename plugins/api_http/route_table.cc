@@ -2,6 +2,8 @@
 
 #include "admin_routes.h"
 #include "key_routes.h"
+#include "lease_routes.h"
+#include "watch_route.h"
 
 namespace grey::http {
 namespace {
@@ -16,14 +18,24 @@ constexpr std::string_view kRangeQuery =
 constexpr Route kRoutes[] = {
     {Method::get, "/v1/kv/{key}", Needs::read_key, "consistency timeout", Body::none, get_key,
      "get"},
-    {Method::put, "/v1/kv/{key}", Needs::write_key, "ttl timeout", Body::value, put_key, "put"},
+    {Method::put, "/v1/kv/{key}", Needs::write_key, "ttl lease timeout", Body::value, put_key,
+     "put"},
     {Method::erase, "/v1/kv/{key}", Needs::write_key, "timeout", Body::none, delete_key, "delete"},
     {Method::get, "/v1/kv", Needs::connect, kRangeQuery, Body::none, list_keys, "range"},
     {Method::erase, "/v1/kv", Needs::connect, "prefix all timeout", Body::none, delete_prefix,
      "delete_prefix"},
     {Method::post, "/v1/batch", Needs::connect, "timeout", Body::batch, run_batch, "batch"},
     {Method::post, "/v1/txn", Needs::connect, "timeout", Body::batch, run_txn, "txn"},
-    {Method::get, "/v1/watch", Needs::connect, kAnyQuery, Body::none, watch_keys, nullptr},
+    {Method::get, "/v1/watch", Needs::connect, "key prefix since initial progress timeout",
+     Body::none, watch_keys, "watch"},
+    {Method::post, "/v1/leases", Needs::connect, "ttl key timeout", Body::none, grant_lease,
+     "lease_grant"},
+    {Method::get, "/v1/leases/{id}", Needs::connect, "timeout", Body::none, inspect_lease,
+     "lease_inspect"},
+    {Method::post, "/v1/leases/{id}", Needs::connect, "timeout", Body::none, keep_lease_alive,
+     "lease_keep_alive"},
+    {Method::erase, "/v1/leases/{id}", Needs::connect, "timeout", Body::none, revoke_lease,
+     "lease_revoke"},
     {Method::get, "/v1/snapshot", Needs::read_all, "consistency", Body::none, take_backup,
      "backup"},
     {Method::get, "/healthz", Needs::none, "timeout", Body::none, report_alive, nullptr},

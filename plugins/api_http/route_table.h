@@ -18,8 +18,6 @@ enum class BodySchema : uint8_t {
   plan,    // a JSON object, up to 3 MiB
 };
 
-inline constexpr std::string_view kAnyQuery = "*";
-
 struct Route {
   Method method;          // `get` also serves HEAD
   std::string_view path;  // may end in a {placeholder}, which matches the rest

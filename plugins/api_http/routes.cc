@@ -56,7 +56,7 @@ ExchangePtr serve(const Route& route, Call& call) {
                                            call.path_parameter)) {
     return fixed(kv_error_response(denial->code, denial->message));
   }
-  if (route.query != kAnyQuery && !call.check_query(route.query)) return bad_request(call.error);
+  if (!call.check_query(route.query)) return bad_request(call.error);
   if (const std::string refusal = body_refusal(route, call); !refusal.empty()) {
     return fixed(error_response(413, "too_large", refusal));
   }

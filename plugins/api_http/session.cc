@@ -19,6 +19,8 @@ constexpr uint64_t kKeptNewNs = 100'000'000;
 constexpr uint64_t kDrainIdleNs = 250'000'000;
 constexpr uint64_t kDrainRequestNs = 2'000'000'000;
 
+constexpr char kClientClosed[] = "the client closed its side of the connection, which ends a watch";
+
 }  // namespace
 
 Session::Session(const ApiContext* context, RequestMetrics* metrics, const SessionLimits* limits,
@@ -37,7 +39,8 @@ Session::~Session() {
 }
 
 Session::Load Session::load() const {
-  return {pipeline_.size(), pipeline_.held_bytes(), parser_.buffered(), body_ != nullptr};
+  const bool watching = endless_ && pipeline_.empty();
+  return {pipeline_.size(), pipeline_.held_bytes(), parser_.buffered(), body_ != nullptr, watching};
 }
 
 bool Session::parse(ByteView* bytes) {
@@ -83,6 +86,7 @@ void Session::enqueue(std::shared_ptr<Exchange> exchange) {
   asked_ = asked_ || exchange->keep_alive;
   if (!exchange->keep_alive) stop_accepting();
   exchange->arrived_ns = loop()->now_ns();
+  if (exchange->is_endless) endless_ = exchange;
   pipeline_.add(std::move(exchange));
   schedule();
 }
@@ -155,10 +159,20 @@ void Session::body_piece(const Buffer& piece) {
     std::snprintf(size, sizeof(size), "%llx\r\n", static_cast<unsigned long long>(piece.size()));
     output().append(size);
   }
-  send(piece);
+  if (piece.size() <= kCopyLimitBytes) {
+    output().append(piece.text());
+  } else {
+    send(piece);
+  }
   if (body_in_chunks_) output().append("\r\n");
   flush();
+  if (endless_) mark_active();  // a watch detects a stalled client itself
   account();
+  schedule();
+}
+
+void Session::ask_again() {
+  piece_asked_ = false;
   schedule();
 }
 
@@ -192,12 +206,15 @@ void Session::refuse() {
 void Session::abandon_requests() {
   drop_body();
   pipeline_.abandon();
+  if (endless_) std::exchange(endless_, nullptr)->interrupt(KvCode::bad_request, kClientClosed);
 }
 
 // The requests that are here are the last, and get their answers; half a request gets none.
 bool Session::half_closed() {
   if (pipeline_.empty() && !body_ && stream()->unsent_bytes() == 0) return false;
   stop_accepting();
+  // It cannot be told from a disconnect.
+  if (endless_) endless_->interrupt(KvCode::bad_request, kClientClosed);
   request_began_ns_ = 0;
   schedule();
   return true;
@@ -230,6 +247,7 @@ bool Session::can_be_spared(uint64_t now_ns) const {
 // What has been received is answered, and the last of these answers says that the connection ends:
 // so a client learns of it by an answer, not by a connection that is gone.
 void Session::continue_drain() {
+  if (endless_) endless_->interrupt(KvCode::starting, "this node is stopping");
   if (!pipeline_.empty() && !has_unread()) stop_accepting();
 }
 

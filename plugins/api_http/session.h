@@ -60,6 +60,8 @@ class Session final : public PipelinedConnection, private ExchangeOwner, private
   // BodySink.
   void body_piece(const Buffer& piece) override;
   void body_ended(bool complete) override;
+  void ask_again() override;
+  uint64_t backlog_bytes() const override { return unsent_bytes(); }
 
   void allow_body();
   void enqueue(std::shared_ptr<Exchange> exchange);
@@ -81,6 +83,7 @@ class Session final : public PipelinedConnection, private ExchangeOwner, private
   uint64_t request_began_ns_ = 0;  // 0: none is half read
   bool asked_ = false;             // for anything so far
   Pipeline pipeline_;
+  std::shared_ptr<Exchange> endless_;  // the last request, if it is a watch
 
   // The body that is being sent; no further answer leaves before it has ended.
   std::shared_ptr<BodySource> body_;

@@ -1,7 +1,9 @@
 #include "txn_exchange.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <set>
 
 #include "grey/common/client_identity.h"
 #include "grey/common/text.h"
@@ -106,8 +108,27 @@ std::vector<KvTxnOperation> operations_of(const std::vector<BatchOperation>& par
     const bool changes = part.verb == KvTxnVerb::add || part.verb == KvTxnVerb::append;
     const uint32_t flags = changes ? uint32_t{kKeepTtl} : 0;
     out.push_back({part.verb, flags, part.ttl_ms, {}, part.key.ref(), part.value.ref()});
+    if (part.lease) std::ranges::copy(*part.lease, out.back().lease);
   }
   return out;
+}
+
+std::set<LeaseId> leases_of(const TxnDocument& txn) {
+  std::set<LeaseId> leases;
+  for (const auto* branch : {&txn.then, &txn.otherwise}) {
+    for (const BatchOperation& operation : *branch) {
+      if (operation.lease) leases.insert(*operation.lease);
+    }
+  }
+  return leases;
+}
+
+// At least one of `leases` has ended.
+Response ended_lease_response(const std::set<LeaseId>& leases) {
+  std::string message = "one of these leases has expired, was revoked or never existed:";
+  for (const LeaseId& lease : leases) message += " " + hex_text(lease);
+  if (leases.size() == 1) message = lease_ended_message(*leases.begin());
+  return kv_error_response(KvCode::condition_failed, message + "; nothing was written");
 }
 
 // Not to be tried again: what the transaction writes is written.
@@ -139,7 +160,12 @@ const char* reason_of(KvTxnVerb verb, KvCode code) {
                                    : "the key's value is not a 64-bit integer";
 }
 
-std::string result_text(KvTxnVerb verb, const KvTxnResult& result) {
+std::string result_text(const BatchOperation& operation, const KvTxnResult& result) {
+  if (operation.lease && result.code == KvCode::condition_failed) {
+    return error_text(status_of(result.code), code_text(result.code),
+                      lease_ended_message(*operation.lease));
+  }
+  const KvTxnVerb verb = operation.verb;
   const bool reads = verb == KvTxnVerb::get;
   if (reads && result.code == KvCode::too_large) return left_out_text();
   if (reads && result.code == KvCode::busy) return lost_value_text();
@@ -165,6 +191,7 @@ Response aborted_response(const std::vector<BatchOperation>& operations,
   std::string cause = "an operation failed in the first attempt with this Grey-Serial";
   if (is_known) {
     const BatchOperation& failed = operations[index];
+    if (failed.lease) return ended_lease_response({*failed.lease});
     cause = std::string(branch) + "[" + std::to_string(index) + "], " +
             std::string(verb_name(failed.verb)) + " on key " +
             json_string(redact_secrets(failed.key.text(), kQuotedKeyBytes)) + ": " +
@@ -221,6 +248,8 @@ void TxnExchange::run() {
   }
   if (!txn) return finish(error_response(400, "bad_request", error));
   txn_ = std::move(*txn);
+  // The service would take this id for no lease.
+  if (leases_of(txn_).contains(LeaseId{})) return finish(ended_lease_response({LeaseId{}}));
   std::vector<KvCompare> compares;
   for (const TxnCompare& each : txn_.compares) {
     compares.push_back({each.kind, 0, each.revision, each.key.ref(), each.value.ref()});
@@ -242,6 +271,9 @@ void TxnExchange::run() {
 }
 
 void TxnExchange::done(const KvTxnResponse* response) noexcept {
+  if (response->code == KvCode::condition_failed) {
+    return finish(ended_lease_response(leases_of(txn_)));
+  }
   if (response->code != KvCode::ok) {
     return finish(kv_error_response(response->code, response->message));
   }
@@ -267,7 +299,7 @@ void TxnExchange::append_results(const std::vector<BatchOperation>& operations,
     const KvTxnResult& result = response.results[i];
     const bool has_value = verb == KvTxnVerb::get && result.code == KvCode::ok;
     bool left_out = has_value && !has_room(result.value.size);
-    const std::string part = left_out ? "" : result_text(verb, result);
+    const std::string part = left_out ? "" : result_text(operations[i], result);
     left_out = left_out || (has_value && text->size() + part.size() > context_->max_batch_bytes);
     if (left_out || has_failed(verb, result.code)) ++failed;
     if (i != 0) text->push_back(',');

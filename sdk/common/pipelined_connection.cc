@@ -107,7 +107,8 @@ void PipelinedConnection::room() {
 
 void PipelinedConnection::account() {
   const Load now = load();
-  const uint64_t held = now.request_bytes + now.buffered_bytes + unread_bytes_ + unsent_bytes();
+  const uint64_t unsent = now.own_budget ? 0 : unsent_bytes();
+  const uint64_t held = now.request_bytes + now.buffered_bytes + unread_bytes_ + unsent;
   budget_->change(std::exchange(accounted_bytes_, held), held);
 }
 

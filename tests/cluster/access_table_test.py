@@ -15,7 +15,8 @@ from harness import SOURCE_DIR, main, shard_of, wait_until
 PUBLIC = frozenset()
 CONNECT = frozenset({"connect"})
 READ = CONNECT | {"read"}
-WRITE = CONNECT | {"write"}
+WRITE_ANY = CONNECT | {"write any"}
+WRITE = WRITE_ANY | {"write"}
 READ_WRITE = READ | WRITE
 READ_ALL = READ | {"read all"}
 READ_WRITE_ALL = READ_ALL | WRITE | {"write all"}
@@ -26,7 +27,7 @@ ADMIN = ALL_BUT_ADMIN | {"admin"}
 
 ROLES = {
     "no-rights": (CONNECT, {}),
-    "other-prefixes": (CONNECT, {"read": ["other/", "app/sub/"], "write": ["other/", "app/sub/"]}),
+    "other-prefixes": (WRITE_ANY, {"read": ["other/", "app/sub/"], "write": ["other/", "app/sub/"]}),
     "reader": (READ, {"read": ["app/"]}),
     "writer": (WRITE, {"write": ["app/"]}),
     "reader-writer": (READ_WRITE, {"read": ["app/"], "write": ["app/"]}),
@@ -43,6 +44,7 @@ ROLES = {
 Route = collections.namedtuple("Route", "method path needs target body harmless statuses",
                                defaults=(None, None, None, (200,)))
 REJECTED = (400, 404, 409)
+UNKNOWN_LEASE = "0001" + "ab" * 14
 OTHER_SHARD = next(key for key in map("app/{}".format, range(99)) if shard_of(key, 2) != shard_of("app/key", 2))
 
 ROUTES = [
@@ -71,8 +73,15 @@ ROUTES = [
     Route("POST", "/v1/txn", READ, body={"if": [{"key": "app/key", "at_most": 1}]}),
     Route("POST", "/v1/txn", WRITE, body={"on_error": "abort", "then": [
         {"put": {"key": key, "value": "changed"}} for key in ("app/key", OTHER_SHARD)]}),
-    # It needs READ once it is implemented.
-    Route("GET", "/v1/watch", CONNECT, "/v1/watch?prefix=app/", statuses=(501,)),
+    Route("GET", "/v1/watch", READ, "/v1/watch?key=app/key"),
+    Route("GET", "/v1/watch", READ, "/v1/watch?prefix=app/&initial=true"),
+    Route("GET", "/v1/watch", READ_ALL, "/v1/watch?prefix="),
+    # lease_http_test.py covers the leases that exist, which only their owner and admins may use.
+    Route("POST", "/v1/leases", WRITE_ANY, "/v1/leases?ttl=1s", statuses=(201,)),
+    Route("GET", "/v1/leases/{id}", CONNECT, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
+    Route("POST", "/v1/leases/{id}", CONNECT, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
+    Route("DELETE", "/v1/leases/{id}", CONNECT, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
+    Route("PUT", "/v1/kv/{key}", WRITE, f"/v1/kv/app/key?lease={UNKNOWN_LEASE}", "changed", statuses=(412,)),
     Route("GET", "/v1/snapshot", READ_ALL),
     Route("GET", "/v1/snapshot", READ_ALL, "/v1/snapshot?consistency=stale"),
     Route("GET", "/healthz", PUBLIC),
@@ -246,7 +255,8 @@ class PermissionTable(AccessTest):
             target, body = route.target or route.path, route.body if route.harmless is None else route.harmless
             for caller in (caller for caller in self.callers if route.needs <= caller.rights):
                 with self.subTest(method=route.method, target=target, body=body, caller=caller.name):
-                    response = self.node.served(caller.secret, route.method, target, body)
+                    method = "HEAD" if route.path == "/v1/watch" else route.method  # a GET would not end
+                    response = self.node.served(caller.secret, method, target, body)
                     if "write" in route.needs:
                         self.reset_key()
                     self.assertIn(status_of(route, response), route.statuses, response)

@@ -321,10 +321,8 @@ class Api(SharedCluster):
     def test_not_implemented_says_so(self):
         client = self.clients[0]
         session = {"Grey-Client-Id": "00112233445566778899aabbccddeeff", "Grey-Serial": "1"}
-        for answer in (client.request("GET", "/v1/watch?prefix=a"),
-                       client.request("POST", "/v1/batch",
-                                      b'{"ops":[{"put":{"key":"session","value":"v"}}]}', session)):
-            self.assert_error(answer, 501, "not_implemented")
+        answer = client.request("POST", "/v1/batch", b'{"ops":[{"put":{"key":"session","value":"v"}}]}', session)
+        self.assert_error(answer, 501, "not_implemented")
         self.assertEqual(client.get("session").status, 404)
 
     def test_transactions_through_every_node(self):

@@ -12,7 +12,9 @@
 #include "json_text.h"
 #include "preconditions.h"
 #include "target.h"
+#include "testing_leases.h"
 #include "testing_sessions.h"
+#include "testing_watches.h"
 #include "txn_exchange.h"
 
 namespace {
@@ -43,6 +45,11 @@ constexpr const char* kWords[] = {
     "DELETE /v1/kv?prefix=a HTTP/1.1\r\n",
     "GET /v1/kv?count_only=true HTTP/1.1\r\n",
     "GET /v1/kv?separator=%ff&limit=20 HTTP/1.1\r\n",
+    "GET /v1/watch?prefix=%ff&initial=true HTTP/1.1\r\n",
+    "Accept: text/event-stream",
+    "Last-Event-ID: ",
+    "POST /v1/leases?ttl=15s HTTP/1.1\r\n",
+    "PUT /v1/kv/a?lease=0123456789abcdef0123456789abcdef HTTP/1.1\r\n",
 };
 
 void expect(bool holds) {
@@ -58,6 +65,14 @@ void serve(const std::string& bytes, size_t piece) {
   ApiContext context;
   context.host = &host;
   context.kv = &kv;
+  FakeWatches watches;
+  FakeLeases leases;
+  FakeLeaseTxns txns;
+  const auto memory = std::make_shared<WatchMemory>(1 << 20);
+  context.watches = &watches;
+  context.leases = &leases;
+  context.txns = &txns;
+  context.watch_memory = {&memory, 1};
   SessionLimits limits;
   limits.parser = {.header_bytes = 1000, .body_bytes = 1000};
   limits.held_bytes = 50'000;
@@ -73,10 +88,17 @@ void serve(const std::string& bytes, size_t piece) {
       expect(budget.used() < 100'000);
     }
     for (int i = 0; i < 8; ++i) turn();
+    for (FakeWatch& watch : watches.all) {
+      if (watch.released) continue;
+      watch.watcher->opened();
+      (void)watch.put(watch.key, bytes);
+    }
+    for (int i = 0; i < 8; ++i) turn();
     session->give_up();
   }
   (void)host.fake_loop().run_until([] { return true; });
   expect(budget.used() == 0);
+  for (const FakeWatch& watch : watches.all) expect(watch.released);
   expect(grey::is_utf8(stream.sent));
   kv = FakeKv();
 }
@@ -96,8 +118,8 @@ std::string requests_in(std::string_view bytes, size_t first_piece) {
     const Request request = parser.take_request();
     seen += std::to_string(static_cast<int>(request.method)) + request.target + "\n" +
             request.host.value_or("none") + "\n" + request.authorization.value_or("none") + "\n" +
-            std::string(request.body.text()) + "\n" + (request.keep_alive ? "kept" : "closed") +
-            (request.takes_chunks ? "1.1\n" : "1.0\n");
+            request.accept.value_or("none") + "\n" + std::string(request.body.text()) + "\n" +
+            (request.keep_alive ? "kept" : "closed") + (request.takes_chunks ? "1.1\n" : "1.0\n");
   }
   return seen;
 }
@@ -120,6 +142,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
 
   const std::string text(reinterpret_cast<const char*>(data), size);
   (void)parse_target(text);
+  (void)parse_lease_id(text);
   (void)decode_cursor("", text);
   (void)states_of_if_match(text);
   expect(grey::is_utf8(grey::to_utf8(text)));
