@@ -12,6 +12,10 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           shard/txn.cc shard/value_record.cc
           shard/applied_txns.cc shard/key_claims.cc shard/txn_evaluation.cc shard/txn_records.cc
           shard/txn_steps.cc shard/txn_table.cc
+          shard/applied_history.cc shard/change_set.cc shard/history_table.cc shard/history_tail.cc
+          shard/lease_command.cc shard/lease_edits.cc shard/lease_handler.cc shard/lease_records.cc
+          shard/sweep_handler.cc
+          request/history_read.cc request/lease_calls.cc request/watch_listing.cc request/watch_message.cc
           request/forward_message.cc request/group_end.cc request/group_route.cc request/group_write.cc
           request/key_gate.cc request/operation.cc request/range.cc request/report.cc request/router.cc
           request/router_forward.cc request/scan_page.cc request/served_clock.cc request/time_keeper.cc
@@ -21,6 +25,10 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           request/internal_calls.cc request/lock_keeper.cc request/lock_queue.cc request/lock_settler.cc
           request/txn_read.cc request/txn_resolver.cc request/txn_shared.cc
           txn/atomic_read.cc txn/coordinator.cc txn/level_wait.cc txn/txn_draft.cc txn/txn_job.cc txn/txn_plan.cc
+          txn/lease_attach.cc lease/lease_job.cc
+          watch/area_directory.cc watch/feed.cc watch/page_reader.cc watch/watch.cc watch/watch_catch_up.cc
+          watch/watch_hub.cc watch/watch_open.cc watch/watch_shared.cc watch/watch_token.cc
+          access/lease_requests.cc access/watch_requests.cc
           control/control.cc control/control_query.cc control/control_reader.cc control/control_writer.cc
           control/control_group.cc control/gossip_keys.cc control/keeper.cc control/keepers.cc control/levels.cc
           control/membership.cc control/next_target.cc control/quorum_check.cc

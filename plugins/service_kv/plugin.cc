@@ -19,6 +19,31 @@ GREY_PLUGIN_DESCRIPTOR(
           .documentation =
               "How long a session's write results are kept for deduplication after its last write. "
               "The client id is kept at least twice as long. Use the same value on all nodes."},
+         {.name = "watch_history",
+          .type = "size",
+          .default_text = "256MiB",
+          .allowed = "1KiB..1TiB",
+          .documentation = "Disk space for the events from which watches resume, divided evenly "
+                           "among the shards. Use the same value on all nodes."},
+         {.name = "watch_retention",
+          .type = "duration",
+          .default_text = "1h",
+          .allowed = "2s..720h",
+          .documentation = "How long events are kept within watch_history. Changes to keys are "
+                           "recorded for twice as long after their last watch has ended. Use the "
+                           "same value on all nodes."},
+         {.name = "max_watches",
+          .type = "integer",
+          .default_text = "20000",
+          .allowed = "0..1000000",
+          .documentation = "Maximum open watches on this node. A prefix watch counts once per 64 "
+                           "shards."},
+         {.name = "max_leases",
+          .type = "integer",
+          .default_text = "1000000",
+          .allowed = "0..1000000000",
+          .documentation = "Maximum leases in the cluster, divided evenly among the shards and "
+                           "rounded up. Use the same value on all nodes."},
          {.name = "gossip_key_period",
           .type = "duration",
           .default_text = "720h",

@@ -34,10 +34,14 @@ Interface* needed(Host* host) {
 }
 
 // Better said at the start than by a replica that stops at a write which the others have taken.
-Status check_limits(Storage* storage, uint64_t key, uint64_t value, ErrorText* error) {
+Status check_limits(RouterShared* shared, ErrorText* error) {
+  const uint64_t key = shared->max_key_bytes;
+  const uint64_t value = shared->max_value_bytes;
   StorageLimits most{};
   most.struct_size = sizeof(most);
-  storage->limits(&most);
+  shared->storage->limits(&most);
+  shared->max_leased_key_bytes = most.longest_key - kAttachmentPrefixBytes;
+  shared->max_leased_value_bytes = most.longest_value - kMaxValueHeaderBytes;
   const auto refuse = [&](const char* name, uint64_t wanted, uint64_t taken) {
     set_error(error, std::string(name) + " is " + std::to_string(wanted) +
                          " bytes, but the storage engine supports at most " +
@@ -73,9 +77,6 @@ Object* KvPlugin::query(const char* interface_id) noexcept {
 }
 
 Status KvPlugin::start(ErrorText* error) noexcept {
-  gateway_.open({&shared_, &backups_, &operations_, &stopping_}, [this] {
-    if (!stopping_ && rule_sync_) rule_sync_->hurry();
-  });
   shared_.storage = needed<Storage>(host());
   shared_.consensus = needed<Consensus>(host());
   if (!shared_.storage || !shared_.consensus) {
@@ -86,18 +87,22 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   ConfigView* config = host()->config();
   shared_.max_key_bytes = config->size_bytes("limits.key", shared_.max_key_bytes);
   shared_.max_value_bytes = config->size_bytes("limits.value", shared_.max_value_bytes);
-  const Status fits =
-      check_limits(shared_.storage, shared_.max_key_bytes, shared_.max_value_bytes, error);
+  const Status fits = check_limits(&shared_, error);
   if (!fits.ok()) return fits;
   shared_.session_retention_ms =
       config->duration_ns("session_retention", shared_.session_retention_ms * 1'000'000) /
       1'000'000;
+  shared_.max_leases = static_cast<uint64_t>(
+      config->integer("max_leases", static_cast<int64_t>(shared_.max_leases)));
   yaml_ = read_settings(config);
   make_instruments();
   shared_.corrupt = std::make_unique<CorruptionMarks>(host());
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
     shared_.routers.push_back(std::make_unique<Router>(&shared_, i));
   }
+  gateway_.open({&shared_, &backups_, &operations_, &stopping_}, [this] {
+    if (!stopping_ && rule_sync_) rule_sync_->hurry();
+  });
   for (auto& router : shared_.routers) {
     post(router->own_loop(), [listener = router.get()] { listener->listen(); });
   }
@@ -195,6 +200,8 @@ void KvPlugin::make_instruments() {
                              "session_retention because a shard reached its session limit.");
   shared_.expired = make(MetricKind::counter, "grey_kv_keys_expired_total",
                          "Expired keys deleted in shards led by this node.");
+  shared_.leases_granted = make(MetricKind::counter, "grey_kv_leases_granted_total",
+                                "Leases granted to this node's clients.");
 }
 
 void KvPlugin::joined(const GenesisRecord& record) {

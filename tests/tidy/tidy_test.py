@@ -17,8 +17,8 @@ SDK = re.compile(r"^grey/")
 # Within a plugin, where its README says so: what stands below does not know what stands above.
 LAYERS = {
     "plugins/consensus_raft": ["core", "log", "driver", "upkeep"],
-    "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "control", "backup", "cluster", "upkeep",
-                           "recovery", "access"],
+    "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "backup",
+                           "cluster", "upkeep", "recovery", "access"],
 }
 
 MAX_HEADER, MAX_SOURCE, MAX_FUNCTION, MAX_COLUMNS = 250, 500, 70, 100

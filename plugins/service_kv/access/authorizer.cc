@@ -51,6 +51,7 @@ Authorizer::Authorizer(AccessShared* shared, Loop* loop, Presented presented)
 
 void Authorizer::authenticate() {
   version_ = shared_->active.version();
+  ++generation_;
   const std::shared_ptr<const Policy> policy = shared_->active.get();
   mode_ = policy->rules().mode;
   principal_ = policy->authenticate(*presented_, shared_->host->clock()->wall_ms());
@@ -105,6 +106,17 @@ bool Authorizer::allow_txn(const KvTxnRequest& request) {
     }
   }
   return allow(KvPermission::connect, "txn", "");
+}
+
+bool Authorizer::allow_leases() {
+  return mode_ == KvAccessMode::off || !principal_.rights.write.empty() ||
+         deny(KvPermission::write_key, "lease", "", "write permission for any key");
+}
+
+bool Authorizer::allow_lease_of(std::string_view owner) {
+  return mode_ == KvAccessMode::off || principal_.admin || principal_.identity == owner ||
+         deny(KvPermission::admin, "lease", owner,
+              "the admin role, which is needed to use another identity's lease");
 }
 
 bool Authorizer::within_rate(uint64_t requests) {

@@ -38,6 +38,8 @@ class Authorizer {
   void update() {
     if (version_ != shared_->active.version() || has_expired()) authenticate();
   }
+  // Changes whenever update() may have changed the principal or the mode.
+  uint64_t generation() const { return generation_; }
   KvAccessMode mode() const { return mode_; }
   const Principal& principal() const { return principal_; }
   const std::shared_ptr<const Presented>& presented() const { return presented_; }
@@ -50,6 +52,8 @@ class Authorizer {
   }
   bool allow_range(std::string_view start, std::string_view end);
   bool allow_txn(const KvTxnRequest& request);
+  bool allow_leases();
+  bool allow_lease_of(std::string_view owner);
   // Counts key requests against the identity's rate: all of them or none.
   bool within_rate(uint64_t requests);
   // Whether the rules are recent enough. `survives_cutoff`: the request is served even by a node
@@ -73,6 +77,7 @@ class Authorizer {
   Loop* const loop_;
   const std::shared_ptr<const Presented> presented_;
   uint64_t version_ = 0;
+  uint64_t generation_ = 0;
   KvAccessMode mode_ = KvAccessMode::off;
   Principal principal_;
   std::shared_ptr<RateBucket> bucket_;  // null: unlimited

@@ -9,6 +9,7 @@
 #include "backup/backups.h"
 #include "cluster/admin_operations.h"
 #include "request/router.h"
+#include "watch/watch_hub.h"
 
 namespace grey::kv {
 
@@ -27,6 +28,7 @@ struct ClientContext {
   AccessShared* access;
   Loop* loop;
   RuleWait* wait;
+  WatchHub* watches;
   Authorizer authorizer;
   bool knows_access_codes;  // false for the unbound interfaces of SDK 1.0
   uint64_t connection = 0;  // a hash of the remote address; 0 for the unbound interfaces
@@ -36,6 +38,13 @@ struct ClientContext {
   bool rules_are_in_doubt(bool survives_cutoff) const {
     return !access->active.is_confirmed(loop->now_ns()) &&
            !(survives_cutoff && access->active.loaded);
+  }
+  // A request also waits behind held ones, which preserves the order of requests for one key.
+  bool must_wait(bool stale) const {
+    return (!wait->empty() || rules_are_in_doubt(stale)) && router()->serving();
+  }
+  uint64_t deadline_of(uint64_t requested_ns) const {
+    return requested_ns != 0 ? requested_ns : loop->now_ns() + kDefaultTimeoutNs;
   }
   template <typename Resume>
   void hold(uint64_t deadline_ns, Resume resume) {

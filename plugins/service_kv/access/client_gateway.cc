@@ -105,7 +105,10 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   Host* host = parts.shared->host;
   parts_ = parts;
   access_ = std::make_unique<AccessShared>(host);
+  watch_shared_ = std::make_unique<WatchShared>(host);
   for (uint32_t i = 0; i < host->loop_count(); ++i) {
+    hubs_.push_back(
+        std::make_unique<WatchHub>(parts.shared->routers[i].get(), watch_shared_.get()));
     waits_.push_back(std::make_unique<RuleWait>(host->loop(i), &access_->active,
                                                 [host, hurry] { post(host->loop(0), hurry); }));
     Presented nothing;
@@ -128,6 +131,7 @@ ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented pr
           access_.get(),
           loop,
           waits_[loop->index()].get(),
+          hubs_[loop->index()].get(),
           Authorizer(access_.get(), loop, std::move(presented)),
           bound,
           connection};

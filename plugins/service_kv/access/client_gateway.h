@@ -20,13 +20,17 @@ class ClientGateway final : private ClientSource {
   // The unbound interfaces, KvAccess and KvNamespaces. Not retained; null for other ids.
   Object* find(const char* interface_id);
 
-  // Comes before any request and any of the following calls. `hurry` is called on loop 0.
+  // Comes after the routers exist, and before any request and any of the following calls. `hurry`
+  // is called on loop 0.
   void open(const ServiceParts& parts, const std::function<void()>& hurry);
   AccessShared* access() { return access_.get(); }
   // Resumes the requests that wait for the rules. On loop 0.
   void attempt_ended();
   // On `loop`, before its router stops.
-  void stop(Loop* loop) { waits_[loop->index()]->stop(); }
+  void stop(Loop* loop) {
+    waits_[loop->index()]->stop();
+    hubs_[loop->index()]->stop();
+  }
 
  private:
   struct AccessFace final : InterfaceOf<KvAccess> {
@@ -42,7 +46,9 @@ class ClientGateway final : private ClientSource {
   std::unique_ptr<AccessShared> access_;
   ServiceParts parts_;
   std::vector<std::unique_ptr<RuleWait>> waits_;  // by loop
-  std::vector<ClientContext> anonymous_;          // by loop
+  std::unique_ptr<WatchShared> watch_shared_;
+  std::vector<std::unique_ptr<WatchHub>> hubs_;  // by loop
+  std::vector<ClientContext> anonymous_;         // by loop
   ServiceInterfaces unbound_{plugin_, this};
   AccessFace access_face_{plugin_, this};
   Namespaces namespaces_{plugin_, &parts_};

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "access/lease_requests.h"
 #include "request/range.h"
 #include "txn/txn_job.h"
 
@@ -53,15 +54,6 @@ struct TxnRequestCopy {
 
 bool is_stale_read(const KvRequest& request) {
   return request.operation == KvOperation::get && request.consistency == KvConsistency::stale;
-}
-
-// A request also waits behind held ones, which preserves the order of requests for one key.
-bool must_wait(const ClientContext& client, bool stale) {
-  return (!client.wait->empty() || client.rules_are_in_doubt(stale)) && client.router()->serving();
-}
-
-uint64_t deadline_of(const ClientContext& client, uint64_t deadline_ns) {
-  return deadline_ns != 0 ? deadline_ns : client.loop->now_ns() + kDefaultTimeoutNs;
 }
 
 // A router that is not serving refuses every request itself, with the reason. Rules that are not
@@ -125,7 +117,8 @@ void serve_txn(ClientContext* client, const KvTxnRequest& request, const KvTxnOp
   };
   const uint64_t requests = std::max<uint64_t>(options.request_count, 1);
   if (admit(client, OperationKind::txn, false, has_permission, requests)) {
-    return TxnJob::start(client->service->shared, client->router(), request, options, done);
+    return TxnJob::start(client->service->shared, client->router(), request, options,
+                         owner_check_for(client, request), done);
   }
   post(client->loop, [denial = client->denial(), done] {
     deliver_txn_answer({denial.code, denial.message.c_str()}, done);
@@ -146,19 +139,19 @@ struct FirstVersionDone final : KvTransactionDone {
 }  // namespace
 
 void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done) {
-  if (!must_wait(*client, is_stale_read(request))) return serve_key(client, request, done);
+  if (!client->must_wait(is_stale_read(request))) return serve_key(client, request, done);
   auto copy = std::make_shared<KeyRequestCopy>(request);
-  copy->request.deadline_ns = deadline_of(*client, request.deadline_ns);
+  copy->request.deadline_ns = client->deadline_of(request.deadline_ns);
   client->hold(copy->request.deadline_ns,
                [client, copy, done] { serve_key(client, copy->request, done); });
 }
 
 void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done) {
-  if (!must_wait(*client, request.consistency == KvConsistency::stale)) {
+  if (!client->must_wait(request.consistency == KvConsistency::stale)) {
     return serve_range(client, request, done);
   }
   KvRangeRequest copy = request;  // the bounds stay valid until `done`
-  copy.deadline_ns = deadline_of(*client, request.deadline_ns);
+  copy.deadline_ns = client->deadline_of(request.deadline_ns);
   client->hold(copy.deadline_ns, [client, copy, done] { serve_range(client, copy, done); });
 }
 
@@ -168,9 +161,9 @@ void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTx
 
 void submit_txn_request(ClientContext* client, const KvTxnRequest& request,
                         const KvTxnOptions& options, KvTransactionDone* done) {
-  if (!must_wait(*client, false)) return serve_txn(client, request, options, done);
+  if (!client->must_wait(false)) return serve_txn(client, request, options, done);
   auto copy = std::make_shared<TxnRequestCopy>(request);
-  copy->request.deadline_ns = deadline_of(*client, request.deadline_ns);
+  copy->request.deadline_ns = client->deadline_of(request.deadline_ns);
   client->hold(copy->request.deadline_ns,
                [client, copy, options, done] { serve_txn(client, copy->request, options, done); });
 }

@@ -7,6 +7,8 @@
 
 #include "access/admin_requests.h"
 #include "access/key_requests.h"
+#include "access/lease_requests.h"
+#include "access/watch_requests.h"
 #include "grey/draft/kv_stale_backup.h"
 #include "grey/glue/plugin.h"
 
@@ -27,6 +29,8 @@ class ServiceInterfaces {
       : service_(owner, source),
         txns_(owner, source),
         transactions_(owner, source),
+        watches_(owner, source),
+        leases_(owner, source),
         backups_(owner, source),
         stale_(owner, source) {}
 
@@ -35,6 +39,8 @@ class ServiceInterfaces {
     if (std::strcmp(interface_id, KvService::kInterfaceId) == 0) return &service_;
     if (std::strcmp(interface_id, KvTxns::kInterfaceId) == 0) return &txns_;
     if (std::strcmp(interface_id, KvTransactions::kInterfaceId) == 0) return &transactions_;
+    if (std::strcmp(interface_id, KvWatches::kInterfaceId) == 0) return &watches_;
+    if (std::strcmp(interface_id, KvLeases::kInterfaceId) == 0) return &leases_;
     if (std::strcmp(interface_id, KvBackups::kInterfaceId) == 0) return &backups_;
     return std::strcmp(interface_id, KvStaleBackups::kInterfaceId) == 0 ? &stale_ : nullptr;
   }
@@ -92,6 +98,20 @@ class ServiceInterfaces {
     }
   };
 
+  struct Watches final : Face<KvWatches> {
+    using Face::Face;
+    KvWatch* open(Loop* loop, const KvWatchRequest* request, KvWatcher* watcher) noexcept override {
+      return open_watch(client(loop), *request, watcher);
+    }
+  };
+
+  struct Leases final : Face<KvLeases> {
+    using Face::Face;
+    void submit(Loop* loop, const KvLeaseRequest* request, KvLeaseDone* done) noexcept override {
+      submit_lease_request(client(loop), *request, done);
+    }
+  };
+
   template <typename Interface, KvConsistency kConsistency>
   struct Opener final : Face<Interface> {
     using Face<Interface>::Face;
@@ -103,6 +123,8 @@ class ServiceInterfaces {
   Keys service_;
   Txns txns_;
   Transactions transactions_;
+  Watches watches_;
+  Leases leases_;
   Opener<KvBackups, KvConsistency::linearizable> backups_;
   Opener<KvStaleBackups, KvConsistency::stale> stale_;
 };

@@ -46,7 +46,7 @@ std::string encode_listing(StorageView* view, const TxnTable& table) {
 
 void overlay_write(OverlayView* overlay, const KeyWrite& write) {
   const std::string key = static_cast<char>(kDataPrefix) + std::string(write.key);
-  std::vector<uint8_t> record(write.record ? kValueHeaderBytes + write.record->value.size : 0);
+  std::vector<uint8_t> record(write.record ? write.record->encoded_bytes() : 0);
   if (write.record) encode_value_record(*write.record, record.data());
   const WriteOp op{write.record ? WriteKind::put : WriteKind::erase, 0, view_of(key),
                    ByteView{record.data(), record.size()}};

@@ -7,6 +7,7 @@
 #include <mutex>
 
 #include "grey/glue/plugin.h"
+#include "shard/history_table.h"
 #include "shard/shard_clock.h"
 #include "shard/value_record.h"
 
@@ -68,6 +69,11 @@ Status PartitionFiller::add(uint32_t partition, const backup::Item& item, uint64
     keep(partition, clock_key(), encode_clock(kFirstTime));
   }
   return gathered_ < kGatheredBytes ? ok_status() : write();
+}
+
+void PartitionFiller::erase_history(uint32_t partition) {
+  keep(partition, history_table_key(), history_end_key());
+  ops_[partition].back().kind = WriteKind::erase_range;
 }
 
 void PartitionFiller::keep(uint32_t partition, const std::string& key, const std::string& value) {

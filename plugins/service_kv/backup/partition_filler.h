@@ -22,6 +22,8 @@ class PartitionFiller {
   Status open(uint32_t partition);
   // Copies the item. Writes when much has gathered.
   Status add(uint32_t partition, const backup::Item& item, uint64_t revision);
+  // Erases the watch history, so that all earlier tokens are compacted.
+  void erase_history(uint32_t partition);
   // Writes what has gathered, also the position of partitions without items, and makes it durable.
   Status finish();
   // Whether the engine says so, after finish().

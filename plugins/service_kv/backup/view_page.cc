@@ -78,7 +78,7 @@ class PageReader final : private ScanDone {
     builder_.add({{item.key.data + 1, item.key.size - 1},
                   record.value,
                   record.revision,
-                  expires == 0 ? 0 : expires - now_});
+                  expires == 0 ? lease_ttl_ms(record.lease) : expires - now_});
   }
 
   void answer() {

@@ -67,10 +67,12 @@ bool GroupRoute::dispatch(Operation* operation) {
     return true;
   }
   const bool asks_here =
-      replica_.leads() || (!operation->is_write() && !operation->not_here && replica_.is_current());
+      replica_.leads() || (!operation->is_write() && !operation->is_watch_read() &&
+                           !operation->not_here && replica_.is_current());
   if (asks_here) {
     if (host_->loop()->now_ns() < local_not_before_ns_) return false;
     if (operation->is_write()) return write_here(operation);
+    if (operation->kind == OperationKind::watch_changes) return reader_.poll(operation);
     if (!leader_known()) return false;
     confirm(operation);
     return true;
@@ -111,6 +113,10 @@ bool GroupRoute::serve_remote(Operation* operation) {
   } else if (operation->is_write()) {
     if (replica_.leads()) return write_here(operation);
     turn_away(operation, false);
+  } else if (operation->is_watch_read() && !replica_.leads()) {
+    turn_away(operation, false);
+  } else if (operation->kind == OperationKind::watch_changes) {
+    return reader_.poll(operation);
   } else {
     replica_.is_current() && leader_known() ? confirm(operation) : turn_away(operation, false);
   }
@@ -161,7 +167,7 @@ void GroupRoute::confirm_again(Operation* operation) {
 void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, const Buffer& value) {
   order_.attempt_ended(*operation);
   if (reply.outcome == ForwardOutcome::done) {
-    if (operation->is_write()) leader_hint_ = operation->target;
+    if (operation->is_write() || operation->is_watch_read()) leader_hint_ = operation->target;
     operation->revision = reply.revision;
     operation->expires_ms = reply.expires_ms;
     // It was so old when the reply was sent, which nobody here knows better than this.
@@ -223,6 +229,12 @@ void GroupRoute::wait(Operation* operation) {
     --place;
   }
   waiting_writes_.insert(place, operation);
+}
+
+uint64_t GroupRoute::delayed() const {
+  const auto polls =
+      std::ranges::count(waiting_reads_, OperationKind::watch_changes, &Operation::kind);
+  return waiting() - static_cast<uint64_t>(polls);
 }
 
 void GroupRoute::unwait(Operation* operation) {

@@ -45,6 +45,8 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   ShardReplica* replica() { return &replica_; }
   bool idle() const { return first_ == nullptr; }
   uint64_t waiting() const { return waiting_reads_.size() + waiting_writes_.size(); }
+  // The same without watches, which also wait when nothing is wrong.
+  uint64_t delayed() const;
   bool attended = false;  // the host's: pump() is due
 
  private:

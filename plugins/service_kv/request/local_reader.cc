@@ -5,6 +5,7 @@
 #include "request/lock_settler.h"
 #include "request/outcomes.h"
 #include "request/txn_read.h"
+#include "request/watch_listing.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -22,6 +23,7 @@ class OperationValue final : public ValueSink {
     const Status status = decode_value_record(value, &record);
     operation->revision = record.revision;
     operation->expires_ms = record.expires_ms;
+    operation->lease_ttl_ms = lease_ttl_ms(record.lease);
     if (!status.ok()) return status;
     if (!operation->value_bytes.take(host->answer_bytes(), record.value.size)) {
       return make_status(StatusCode::busy);
@@ -49,6 +51,7 @@ void for_each_lock(const Operation& operation, const TxnTable& table, Visit visi
   };
   ScanArguments scan;
   TxnReadRequest txn;
+  WatchRead watch;
   const ByteView payload = operation.payload.view();
   if (operation.kind == OperationKind::get) {
     of_key(text_of(operation.key));
@@ -56,6 +59,9 @@ void for_each_lock(const Operation& operation, const TxnTable& table, Visit visi
     table.keys.for_each_in(text_of(scan.start).substr(1), text_of(scan.end).substr(1), visit);
   } else if (operation.kind == OperationKind::txn_read && decode_txn_read(payload, &txn)) {
     for (const KeyClaim& claim : claims_of(txn.program)) of_key(claim.key);
+  } else if (operation.is_watch_read() && decode_watch_read(payload, &watch)) {
+    const auto [start, end] = key_range_of(watch.filter);
+    table.keys.for_each_in(start, end, visit);
   }
 }
 
@@ -77,6 +83,8 @@ void LocalReader::respond(Operation* operation, Status status) {
       forget_value(operation);
       status = make_status(StatusCode::not_found);
     }
+  } else if (status.ok()) {
+    operation->expires_ms = operation->lease_ttl_ms;
   }
   const bool stale = operation->consistency == KvConsistency::stale;
   if (status.code == StatusCode::not_found && stale && !replica_->caught_up()) {
@@ -170,8 +178,29 @@ void LocalReader::read_for_txn(Operation* operation) {
     return routing_->complete(operation, KvCode::ok);
   }
   if (!operation->read_at) return read_later(operation);
-  serve_txn_read(host_, replica_, operation, [this, operation](Status status) {
-    status.code == StatusCode::cancelled ? read_later(operation) : respond(operation, status);
+  serve_txn_read(host_, replica_, operation,
+                 [this, operation](Status status) { respond_or_repeat(operation, status); });
+}
+
+void LocalReader::respond_or_repeat(Operation* operation, Status status) {
+  status.code == StatusCode::cancelled ? read_later(operation) : respond(operation, status);
+}
+
+void LocalReader::read_for_watch(Operation* operation) {
+  if (operation->kind == OperationKind::watch_start) {
+    return respond_or_repeat(operation, serve_watch_start(host_, replica_, operation));
+  }
+  if (!operation->read_at) return read_later(operation);
+  serve_watch_list(
+      host_, replica_, operation,
+      [this, operation](ByteView key, ShardTime at) { return time_left_ms(*operation, key, at); },
+      [this, operation](Status status) { respond_or_repeat(operation, status); });
+}
+
+bool LocalReader::poll(Operation* operation) {
+  operation->reader = replica_->data_id();
+  return serve_watch_changes(host_, replica_, operation, [this, operation](Status status) {
+    respond_or_repeat(operation, status);
   });
 }
 
@@ -194,6 +223,7 @@ void LocalReader::read(Operation* operation) {
     return;
   }
   if (operation->kind == OperationKind::get) return read_value(operation);
+  if (operation->is_watch_read()) return read_for_watch(operation);
   operation->kind == OperationKind::scan ? read_page(operation) : read_for_txn(operation);
 }
 

@@ -32,10 +32,14 @@ class LocalReader final : private EngineReadHandler {
 
   // Any kind of operation that only reads.
   void read(Operation* operation);
+  // For watch_changes instead. False: there is nothing to report yet, so call it again later.
+  bool poll(Operation* operation);
 
  private:
   bool waits_for_locks(Operation* operation, const TxnTable& table);
   void read_for_txn(Operation* operation);
+  void read_for_watch(Operation* operation);
+  void respond_or_repeat(Operation* operation, Status status);
   void read_value(Operation* operation);
   void read_page(Operation* operation);
   void read_behind(Operation* operation, ScanArguments arguments, ByteView last);

@@ -33,6 +33,12 @@ enum class OperationKind : uint8_t {
   txn_step = 7,
   txn_read = 8,   // see txn_read.h; the outcome's value is a TxnReply
   decisions = 9,  // a list of resolutions; the outcome's value is the list with the branches
+  // See watch_message.h. Only the leader serves them, and the outcome's value is a WatchPage.
+  watch_start = 10,
+  watch_list = 11,
+  watch_changes = 12,
+  area = 13,   // see shard/history_table.h
+  lease = 14,  // see shard/lease_command.h; the outcome's value has the results
 };
 
 enum class OperationState : uint8_t {
@@ -171,6 +177,10 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
   bool locks_settled = false;
   // Of a read: keys that a lock keeps from expiring, and the shard time that applies to them.
   std::vector<std::pair<std::string, ShardTime>> suspended;
+  uint64_t lease_ttl_ms = 0;  // of the key that a get has read
+  // Of watch_changes while it waits: since when, and up to where it has found nothing.
+  uint64_t polled_ns = 0;
+  HistoryPosition polled_through = 0;
   std::unique_ptr<WriteClaims> claims;
   OperationHandler* handler = nullptr;
   EngineReadHandler* engine_handler = nullptr;
@@ -180,7 +190,10 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
   bool is_write() const {
     return kind == OperationKind::put || kind == OperationKind::erase ||
            kind == OperationKind::fence || kind == OperationKind::txn ||
-           kind == OperationKind::txn_step;
+           kind == OperationKind::txn_step || kind >= OperationKind::area;
+  }
+  bool is_watch_read() const {
+    return kind >= OperationKind::watch_start && kind <= OperationKind::watch_changes;
   }
   // Whether it may add to what is stored: deletes make room.
   bool may_put() const;

@@ -154,8 +154,8 @@ RebuildState ReplicaHealth::state() const {
 bool ReplicaHealth::can_apply(ByteView entry) const {
   if (fault_ == Fault::none) return true;
   return state() != RebuildState::stalled &&
-         (is_plain_put(entry) || is_fence(entry) || has_type(entry, CommandType::time) ||
-          is_txn_list(entry));
+         ((machine_ && machine_->is_blind_put(entry)) || is_fence(entry) ||
+          has_type(entry, CommandType::time) || is_txn_list(entry));
 }
 
 const char* ReplicaHealth::problem() const {

@@ -389,7 +389,7 @@ void Router::run() noexcept {
   for (GroupRoute* next : here_) {
     if (next->idle()) continue;
     next->tick();
-    waiting += static_cast<double>(next->waiting());
+    waiting += static_cast<double>(next->delayed());
     again = true;
   }
   shared_->waiting->add(waiting - waiting_told_);  // the gauge is the sum of all loops

@@ -16,6 +16,7 @@
 #include "request/forward_message.h"
 #include "request/group_route.h"
 #include "request/key_gate.h"
+#include "request/lease_calls.h"
 #include "request/report.h"
 #include "request/request_counters.h"
 #include "request/router_shared.h"
@@ -75,6 +76,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   std::atomic<uint64_t>* answer_bytes() override { return &shared_->answer_bytes; }
   InternalCalls* calls() override { return &calls_; }
   TxnResolver* resolver() override { return &resolver_; }
+  LeaseCalls* lease_calls() { return &lease_calls_; }
   TxnShared* txn_shared() override { return &shared_->txns; }
 
   // A forward_ message from a member; false: malformed.
@@ -86,6 +88,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   Loop* own_loop() { return loop_; }  // any thread
   Host* host() { return shared_->host; }
   std::string access_rules() const { return shared_->access_rules(); }
+  uint64_t max_key_bytes() const { return shared_->max_key_bytes; }
   uint32_t shards() const { return topology_ ? topology_->shards() : 0; }
   // Of what has a time to live, or came with it: not all nodes may know what that is.
   Refusal refusal_of_time() const;
@@ -141,6 +144,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void failed(uint32_t group, Status status) override;
   ServedClock* served_clock() override { return &served_clock_; }
   void expired(uint64_t keys) override { shared_->expired->add(static_cast<double>(keys)); }
+  void check_lease(uint32_t group, const LeaseId& id) override {
+    lease_calls_.check_reference(group, id, shards());
+  }
   void fenced(uint32_t group, const FenceId& id, FencedView view) override {
     if (shared_->fences) shared_->fences->fenced(group, id, std::move(view));
   }
@@ -208,6 +214,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
 
   InternalCalls calls_{loop_, [this](Operation* operation) { submit_internal(operation); }};
   TxnResolver resolver_{&calls_};
+  LeaseCalls lease_calls_{&calls_};
   std::map<uint64_t, std::string> undecided_messages_;  // by group
 
   uint32_t routes_stopping_ = 0;

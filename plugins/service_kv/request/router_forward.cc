@@ -7,6 +7,7 @@
 #include "request/router.h"
 #include "request/scan_page.h"
 #include "request/txn_read.h"
+#include "request/watch_message.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -166,6 +167,19 @@ bool is_valid_step(const Operation& operation, uint32_t shards) {
          std::ranges::all_of(part.participants, is_shard, &Participant::group);
 }
 
+bool is_valid_watch_or_lease(const Operation& operation) {
+  const ByteView payload = operation.payload.view();
+  if (operation.group == kControlGroup || operation.consistency == KvConsistency::stale)
+    return false;
+  if (WatchRead read; operation.is_watch_read()) return decode_watch_read(payload, &read);
+  if (AreaCommand area; operation.kind == OperationKind::area) {
+    return decode_area_command(payload, &area).ok();
+  }
+  ShardTime stamp = 0;
+  std::vector<LeaseStep> steps;
+  return decode_lease_steps(payload, &stamp, &steps).ok();
+}
+
 // Whether the payload is what its kind says, of the group's own keys. Finds the key.
 bool understand(Operation* operation, uint32_t shards) {
   const ByteView payload = operation->payload.view();
@@ -204,6 +218,12 @@ bool understand(Operation* operation, uint32_t shards) {
       return decode_txn_read(payload, &request) &&
              is_of_shard(request.program, operation->group, shards);
     }
+    case OperationKind::watch_start:
+    case OperationKind::watch_list:
+    case OperationKind::watch_changes:
+    case OperationKind::area:
+    case OperationKind::lease:
+      return is_valid_watch_or_lease(*operation);
   }
   return operation->group == kControlGroup ||
          group_of_shard(shard_of(operation->key, shards)) == operation->group;

@@ -37,6 +37,10 @@ struct RouterShared {
   PeerRpc* rpc = nullptr;  // on loop 0
   uint64_t max_key_bytes = 32 << 10;
   uint64_t max_value_bytes = 8 << 20;
+  // The records of a key with a lease are slightly larger, which an engine's limits may forbid.
+  uint64_t max_leased_key_bytes = UINT64_MAX;
+  uint64_t max_leased_value_bytes = UINT64_MAX;
+  uint64_t max_leases = 1'000'000;
   uint32_t max_operations = 65536;           // under way, of one loop's clients
   uint64_t max_operation_bytes = 256 << 20;  // of their keys and values
   // Clients' reads that wait for the disk at once, of all loops together. It is half of what the
@@ -57,6 +61,7 @@ struct RouterShared {
   Ref<Instrument> repeated;
   Ref<Instrument> crowded_out;
   Ref<Instrument> expired;
+  Ref<Instrument> leases_granted;
   TxnShared txns;
   FenceObserver* fences = nullptr;  // both set before the first group is opened
   ControlObserver* control = nullptr;

@@ -17,10 +17,10 @@ uint8_t flag(bool set, uint8_t value) {
 
 // A value that is cut off there cannot be told from one that ends there: both are withheld.
 uint32_t value_head(const ScanArguments& arguments) {
-  if (arguments.keys_only) return kValueHeaderBytes;
+  if (arguments.keys_only) return kMaxValueHeaderBytes;
   if (arguments.whole) return 0;
   return static_cast<uint32_t>(
-      std::clamp<uint64_t>(arguments.max_bytes, kValueHeaderBytes, UINT32_MAX));
+      std::clamp<uint64_t>(arguments.max_bytes, kMaxValueHeaderBytes, UINT32_MAX));
 }
 
 Buffer buffer_of(const std::vector<uint8_t>& bytes) {
@@ -87,6 +87,8 @@ Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
     if (record.expires_ms != 0) {
       record.expires_ms = left({items[i].key.data + 1, items[i].key.size - 1}, record.expires_ms);
       if (record.expires_ms == 0) continue;
+    } else {
+      record.expires_ms = lease_ttl_ms(record.lease);
     }
     all.push_back({&items[i], record});
   }

@@ -103,12 +103,14 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   bool prepare_install() noexcept override { return health_.prepare_install(); }
   void machine_installed() noexcept override { health_.installed(); }
   void machine_txns_changed() noexcept override { lock_keeper_.wake(); }
+  void machine_history_changed() noexcept override { observer_->replica_unblocked(); }
   uint64_t current_at_ns() noexcept override;
 
   KvMachine* timed_machine() override { return machine_.get(); }
   ServedClock* served_clock() override { return host_->served_clock(); }
   bool propose_upkeep(const Buffer& command, Proposal* proposal) override;
   void time_has_begun() override { observer_->replica_unblocked(); }
+  void reference_is_due(const LeaseId& id) override { host_->check_lease(group_number_, id); }
   void expired(uint64_t keys) override { host_->expired(keys); }
 
   RouteHost* const host_;

@@ -149,6 +149,9 @@ void TimeKeeper::found(Status status, ShardTime now, const std::vector<DueKey>& 
   looks_ = true;  // should it not be taken
   propose(Step::sweep, encode_sweep(now, due));
   looks_ = step_ != Step::sweep;
+  for (const DueKey& timer : due) {
+    if (!looks_ && timer.kind == DueKind::lease_reference) host_->reference_is_due(timer.lease);
+  }
 }
 
 // Until the next key is due, or a part of that time.

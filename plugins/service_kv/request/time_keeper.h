@@ -20,6 +20,8 @@ class TimeKeeperHost {
   virtual bool propose_upkeep(const Buffer& command, Proposal* proposal) = 0;
   // Commands with a time to live can be proposed now.
   virtual void time_has_begun() = 0;
+  // The home of the lease should be asked whether it still exists.
+  virtual void reference_is_due(const LeaseId& id) = 0;
   virtual void expired(uint64_t keys) = 0;
 
  protected:

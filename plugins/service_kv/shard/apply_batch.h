@@ -27,6 +27,20 @@ struct Lookup {
   std::string value;
 };
 
+// Combines the results of an entry's lookups: the first error, or else would_block if any gave it.
+class Reads {
+ public:
+  // Returns whether this one has succeeded.
+  bool add(Status status) {
+    if (!status.ok() && (status_.ok() || status_.code == StatusCode::would_block)) status_ = status;
+    return status.ok();
+  }
+  Status status() const { return status_; }
+
+ private:
+  Status status_ = ok_status();
+};
+
 // Continues the work after a would_block. Exactly one method is called for each.
 class BatchOwner {
  public:

@@ -6,6 +6,7 @@
 
 #include "grey/glue/crc32c.h"
 #include "grey/glue/wire.h"
+#include "shard/lease_command.h"
 #include "shard/txn_steps.h"
 
 namespace grey::kv {
@@ -60,6 +61,7 @@ uint64_t stamp_offset(ByteView command) {
   const bool timed = command.size >= kHeaderBytes + kStampBytes && command.data[1] == 4 &&
                      command.data[0] == static_cast<uint8_t>(CommandType::put);
   if (timed) return kHeaderBytes;
+  if (has_type(command, CommandType::lease)) return kLeaseStampOffset;
   return is_txn_part(command) ? part_stamp_offset(command) : txn_stamp_offset(command);
 }
 

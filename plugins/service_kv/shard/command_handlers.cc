@@ -1,10 +1,10 @@
 #include "shard/command_handlers.h"
 
-#include <vector>
-
 #include "grey/glue/mark.h"
 #include "shard/command_type.h"
 #include "shard/fence.h"
+#include "shard/lease_handler.h"
+#include "shard/sweep_handler.h"
 #include "shard/txn_handler.h"
 
 namespace grey::kv {
@@ -14,7 +14,8 @@ Status write_key(const ApplyContext& context, const Command& command) {
   const bool erases = command.type == CommandType::erase;
   StoredKey current;
   // A put with a TTL reads too, so that a key that is renewed often has only one timer.
-  if (command.condition != KvCondition::none || erases || command.ttl_ms != 0) {
+  if (command.condition != KvCondition::none || erases || command.ttl_ms != 0 ||
+      context.keys->put_must_read(text_of(command.key))) {
     const Status status = context.keys->read(command.key, 0, 0, &current);
     if (!status.ok()) return status;
   }
@@ -24,10 +25,12 @@ Status write_key(const ApplyContext& context, const Command& command) {
     outcome.code = KvCode::condition_failed;
   } else if (!erases) {
     outcome.revision = context.revision();
+    context.keys->detach(command.key, current.lease);
     context.keys->write(
         command.key, current.timer,
         ValueRecord{outcome.revision, context.clock->expiry_of(command.ttl_ms), command.value});
   } else if (current.exists) {
+    context.keys->detach(command.key, current.lease);
     context.keys->write(command.key, current.timer, std::nullopt);
   } else {
     outcome.code = KvCode::not_found;
@@ -58,37 +61,11 @@ Status apply_time(const ApplyContext& context) {
   return status;
 }
 
-// The outcome's revision is the number of erased keys.
-Status apply_sweep(const ApplyContext& context) {
-  std::vector<DueKey> due;
-  ShardTime stamp = 0;
-  Status status = decode_sweep(context.command(), &stamp, &due);
-  if (!status.ok()) return status;
-  context.advance_clock(stamp);
-  std::vector<ShardTime> stored_timers;
-  for (const DueKey& timer : due) {
-    StoredKey current;
-    status = context.keys->read(view_of(timer.key), 0, 0, &current);
-    if (status.code == StatusCode::would_block) continue;
-    if (!status.ok()) return status;
-    stored_timers.push_back(current.timer);
-  }
-  if (stored_timers.size() < due.size()) return make_status(StatusCode::would_block);
-  uint64_t erased = 0;
-  for (size_t i = 0; i < due.size(); ++i) {
-    if (!context.clock->has_expired(due[i].expires)) continue;
-    if (stored_timers[i] == due[i].expires) {
-      if (context.txns->postpone_sweep(due[i].key, due[i].expires)) continue;
-      context.keys->write(view_of(due[i].key), due[i].expires, std::nullopt);
-      ++erased;
-    } else {
-      context.keys->erase_timer(view_of(due[i].key), due[i].expires);
-    }
-  }
-  if (erased != 0) GREY_MARK("time: keys that have expired are erased");
-  if (erased < due.size()) GREY_MARK("time: a timer whose key was written again");
-  context.outcome->revision = erased;
-  return ok_status();
+Status apply_area(const ApplyContext& context) {
+  AreaCommand command;
+  const Status status = decode_area_command(context.command(), &command);
+  if (status.ok()) context.history->open_area(command);
+  return status;
 }
 
 // The machine opens the fence's view once the batch is written.
@@ -109,7 +86,8 @@ constexpr CommandHandler kCommandHandlers[] = {
     {CommandType::sweep, apply_sweep},     {CommandType::fence, apply_fence},
     {CommandType::prepare, apply_prepare}, {CommandType::commit, apply_commit},
     {CommandType::resolve, apply_resolve}, {CommandType::verdict, apply_verdict},
-    {CommandType::finish, apply_finish},
+    {CommandType::finish, apply_finish},   {CommandType::lease, apply_leases},
+    {CommandType::area, apply_area},
 };
 
 }  // namespace

@@ -19,6 +19,8 @@ struct ApplyContext {
   Sessions* sessions;
   AppliedClock* clock;
   AppliedTxns* txns;
+  AppliedHistory* history;
+  ApplyBatch* batch;
   uint64_t* result_budget_bytes;  // what is left for the values in transaction results
 
   ByteView command() const { return view_of(entry->payload); }

@@ -19,6 +19,8 @@ enum class CommandType : uint8_t {
   verdict = 8,
   finish = 9,
   sweep = 10,
+  lease = 11,
+  area = 12,
   fence = 13,
 };
 

@@ -1,4 +1,4 @@
-// Finds the keys whose TTL has passed.
+// Finds the timers that are due, and the keys of the leases that have ended.
 #ifndef GREY_SERVICE_KV_DUE_SCAN_H_
 #define GREY_SERVICE_KV_DUE_SCAN_H_
 

@@ -33,6 +33,8 @@ class MachineObserver {
   virtual void machine_installed() noexcept {}  // a snapshot has replaced the data
   // Locks or decisions were added, released or loaded.
   virtual void machine_txns_changed() noexcept {}
+  // A batch has changed the watch history.
+  virtual void machine_history_changed() noexcept {}
   // See GroupStatus::current_at_ns.
   virtual uint64_t current_at_ns() noexcept { return 0; }
 

@@ -1,7 +1,5 @@
 #include "shard/shard_clock.h"
 
-#include <algorithm>
-
 #include "grey/glue/wire.h"
 #include "shard/command_type.h"
 #include "shard/value_record.h"
@@ -13,7 +11,6 @@ namespace {
 constexpr char kClockKind = 0x10;
 constexpr char kTimerKind = 0x11;
 constexpr uint8_t kClockVersion = 1;
-constexpr uint8_t kKeyTimer = 0;  // what a timer is for
 
 constexpr uint8_t kTimeVersion = 1;
 constexpr uint8_t kSweepVersion = 1;
@@ -71,17 +68,24 @@ std::string timer_bound(ShardTime expires) {
 
 std::string timer_key(ShardTime expires, ByteView key) {
   std::string timer = timer_bound(expires);
-  timer.push_back(static_cast<char>(kKeyTimer));
+  timer.push_back(static_cast<char>(DueKind::key));
   return timer.append(text_of(key));
+}
+
+std::string lease_timer_key(ShardTime expires, DueKind kind, const LeaseId& id) {
+  return (timer_bound(expires) + static_cast<char>(kind)).append(text_of(view_of_lease(id)));
 }
 
 bool decode_timer_key(ByteView engine_key, DueKey* out) {
   WireReader reader(engine_key);
   const std::string_view prefix = text_of(reader.raw(2));
   const ByteView time = reader.raw(8);
-  const auto kind = reader.number<uint8_t>();
+  out->kind = static_cast<DueKind>(reader.number<uint8_t>());
+  const bool of_key = out->kind == DueKind::key;
+  out->lease = of_key ? kNoLease : read_lease_id(&reader);
   const ByteView key = reader.rest();
-  if (!reader.ok() || prefix != key_of_kind(kTimerKind) || kind != kKeyTimer || key.size == 0) {
+  if (!reader.ok() || prefix != key_of_kind(kTimerKind) || out->kind > DueKind::ended_lease ||
+      of_key == (key.size == 0)) {
     return false;
   }
   out->expires = 0;
@@ -111,7 +115,6 @@ Status decode_time(ByteView bytes, ShardTime* stamp) {
 }
 
 Buffer encode_sweep(ShardTime stamp, const std::vector<DueKey>& due) {
-  constexpr uint8_t kNoLease[kLeaseBytes] = {};
   std::string bytes;
   WireWriter writer(&bytes);
   for (const uint8_t byte :
@@ -120,9 +123,9 @@ Buffer encode_sweep(ShardTime stamp, const std::vector<DueKey>& due) {
   writer.number(stamp);
   writer.number(static_cast<uint32_t>(due.size()));
   for (const DueKey& next : due) {
-    writer.number(kKeyTimer);
+    writer.number(static_cast<uint8_t>(next.kind));
     writer.number(next.expires);
-    writer.raw({kNoLease, kLeaseBytes});
+    writer.raw(view_of_lease(next.lease));
     writer.text(next.key);
   }
   return buffer_of(bytes);
@@ -135,14 +138,15 @@ Status decode_sweep(ByteView bytes, ShardTime* stamp, std::vector<DueKey>* due) 
   *stamp = reader.number<uint64_t>();
   const auto count = reader.number<uint32_t>();
   for (uint32_t i = 0; i < count && reader.ok(); ++i) {
-    known = reader.number<uint8_t>() == kKeyTimer && known;
     DueKey next;
+    next.kind = static_cast<DueKind>(reader.number<uint8_t>());
     next.expires = reader.number<uint64_t>();
-    const ByteView lease = reader.raw(kLeaseBytes);
-    known =
-        std::all_of(lease.data, lease.data + lease.size, [](uint8_t b) { return b == 0; }) && known;
+    next.lease = read_lease_id(&reader);
     next.key = reader.text();
-    if (next.expires == 0 || next.key.empty()) reader.spoil();
+    known = known && next.kind <= DueKind::emptied_lease &&
+            (next.kind != DueKind::key || next.lease == kNoLease);
+    const bool has_key = next.kind == DueKind::key || next.kind == DueKind::attachment;
+    if (known && (next.expires == 0 || next.key.empty() == has_key)) reader.spoil();
     due->push_back(std::move(next));
   }
   if (!known && reader.ok()) {

@@ -11,6 +11,7 @@
 
 #include "grey/glue/bytes.h"
 #include "grey/status.h"
+#include "shard/lease_id.h"
 
 namespace grey::kv {
 
@@ -21,9 +22,8 @@ inline constexpr uint32_t kTimeLevel = 2;
 using ShardTime = uint64_t;
 inline constexpr uint64_t kNsPerMs = 1'000'000;
 
-// Of commands: the flag that a stamp follows, and the room for the lease that a key may have.
+// Of commands: the flag that a stamp follows.
 inline constexpr uint8_t kStamped = 2;
-inline constexpr uint64_t kLeaseBytes = 16;
 
 // --- Records in the shard's partition, beside the users' keys.
 
@@ -32,17 +32,31 @@ std::string encode_clock(ShardTime now);
 // `corruption` or, for a newer version, `incompatible`.
 Status decode_clock(ByteView bytes, ShardTime* now);
 
+// What a timer or an item of a sweep is for. See lease_records.h for all but the first.
+enum class DueKind : uint8_t {
+  key = 0,
+  lease = 1,
+  lease_reference = 2,
+  ended_lease = 3,
+  // Only in a sweep, with the time of an ended lease's timer.
+  attachment = 4,
+  emptied_lease = 5,  // replaces ended_lease if the sweep lists all its remaining attachments
+};
+
 // A key that is due at a time. A hint: the key's own record decides, which may be younger.
 struct DueKey {
   ShardTime expires = 0;
-  std::string key;  // the user's
+  std::string key;  // the user's; empty in a lease's timer
+  DueKind kind = DueKind::key;
+  LeaseId lease{};
 
   bool operator==(const DueKey&) const = default;
 };
-// Before the user's key in that of its timer, which is the longest of all.
+// Before the user's key in that of its timer.
 inline constexpr uint64_t kTimerPrefixBytes = 2 + 8 + 1;
 // Timers are in order of time; their records are empty.
 std::string timer_key(ShardTime expires, ByteView key);
+std::string lease_timer_key(ShardTime expires, DueKind kind, const LeaseId& id);
 // At or below all timers of that time, and above all before it.
 std::string timer_bound(ShardTime expires);
 // False: no timer that this version knows.

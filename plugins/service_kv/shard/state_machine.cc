@@ -52,8 +52,9 @@ Status KvMachine::apply(const CommittedEntry* entries, uint32_t count, Completio
   return status;
 }
 
-bool is_plain_put(ByteView payload) {
-  return key_of_plain_put(payload).has_value();
+bool KvMachine::is_blind_put(ByteView payload) const {
+  const auto key = key_of_plain_put(payload);
+  return key && !keys_.put_must_read(*key);
 }
 
 // An earlier leader's entries may take locks, so they must be applied first.
@@ -61,6 +62,8 @@ bool KvMachine::foretell(const CommittedEntry* entry) noexcept {
   const auto key = key_of_plain_put(view_of(entry->payload));
   if (!key || applied_.term != entry->term) return false;
   if (!txns_.known() || txns_.conflicts({*key, true})) return false;
+  // An acknowledged put waits for a full batch, which would delay its event.
+  if (history_.tail().active() && history_.covers(*key)) return false;
   auto* proposal = static_cast<WriteProposal*>(entry->proposal);
   proposal->code = KvCode::ok;
   proposal->revision = revision_at(entry->term, entry->index);
@@ -92,6 +95,7 @@ Status KvMachine::proceed() {
     const Status status = apply_next();
     if (status.code == StatusCode::would_block) batch_.fetch();
     if (!status.ok()) return status;
+    history_.end_change_set();
     batch_.end_entry();
     ++next_;
     // A small entry may have a large value written again: those behind it are another batch.
@@ -100,6 +104,7 @@ Status KvMachine::proceed() {
   sessions_.save();
   clock_.save();
   txns_.save();
+  history_.save();
   const CommittedEntry& last = entries_[batch_end_ - 1];
   const Status status = batch_.write({last.index, last.term});
   return status.ok() ? finish_batch() : status;
@@ -108,11 +113,12 @@ Status KvMachine::proceed() {
 Status KvMachine::apply_next() {
   const CommittedEntry& entry = entries_[next_];
   Status status = clock_.load();
+  if (status.ok()) status = history_.entry_begins(entry);
   if (status.ok()) status = sessions_.advance(entry.timestamp_ms);
   if (!status.ok() || entry.payload.size == 0) return status;  // empty: the consensus's own entry
   keys_.entry_begins(revision_at(entry.term, entry.index));
-  return apply_command(
-      {&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &txns_, &result_budget_bytes_});
+  return apply_command({&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &txns_, &history_,
+                        &batch_, &result_budget_bytes_});
 }
 
 Status KvMachine::finish_batch() {
@@ -129,6 +135,7 @@ Status KvMachine::finish_batch() {
   observer_->machine_sessions(sessions_.counts());
   clock_.batch_written();
   txns_.batch_written();
+  if (history_.batch_written()) observer_->machine_history_changed();
   if (keys_.soonest_expiry() != 0) observer_->machine_timed(keys_.soonest_expiry());
   if (!is_fence(view_of(last.payload))) return next_batch();
   view_by_ns_ = engine_.loop()->now_ns() + kViewPatienceNs;
@@ -176,6 +183,7 @@ void KvMachine::abort_batch(Status status) {
   sessions_.invalidate();
   clock_.invalidate();
   txns_.invalidate();
+  history_.invalidate();
   observer_->machine_failed(status);
 }
 
@@ -243,6 +251,7 @@ void KvMachine::installed(AppliedState state) noexcept {
   sessions_.invalidate();
   clock_.invalidate();
   txns_.invalidate();
+  history_.invalidate();
   changes_ = RecentChanges(position());
   report_installed_sessions();
   observer_->machine_applied(0);  // an import is already durable, so it adds nothing to flush
@@ -278,6 +287,7 @@ void KvMachine::close(Completion* done) noexcept {
   batch_.close();
   clock_.close();
   txns_.close();
+  history_.close();
   view_timer_->cancel();
   engine_.close(done);
 }

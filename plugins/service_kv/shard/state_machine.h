@@ -36,9 +36,6 @@ class WriteProposal : public Proposal {
   ~WriteProposal() = default;
 };
 
-// Whether the entry is a put that is applied without reading its key.
-bool is_plain_put(ByteView payload);
-
 // Divides entries into batches and runs their handlers (command_handlers.h).
 // All calls on the group's loop. Everything passed in outlives it.
 class KvMachine final : public StateMachine, private BatchOwner {
@@ -57,6 +54,9 @@ class KvMachine final : public StateMachine, private BatchOwner {
   // Of a put without condition and session, unless a lock may refuse it. A leader must not propose
   // a put behind its own unapplied prepare of the same key.
   bool foretell(const CommittedEntry* entry) noexcept override;
+
+  // Whether the entry is a put that is applied without reading its key.
+  bool is_blind_put(ByteView payload) const;
 
   // Call before stopping the group, which waits for the apply in progress: if the engine keeps
   // refusing it, it ends as `cancelled`. Its entries stay in the log.
@@ -78,6 +78,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
 
   const AppliedClock& clock() const { return clock_; }
   const AppliedTxns& txns() const { return txns_; }
+  AppliedHistory& history() { return history_; }
   RecentChanges& changes() { return changes_; }
   // The revision of the last entry that the engine has.
   uint64_t position() const { return revision_at(applied_.term, applied_.index); }
@@ -114,7 +115,8 @@ class KvMachine final : public StateMachine, private BatchOwner {
   AppliedTxns txns_{&engine_, &batch_, observer_, applied_.index == 0,
                     [this](Status status) { txns_loaded(status); }};
   RecentChanges changes_{position()};
-  Keyspace keys_{&batch_, &clock_, &txns_, &changes_};
+  AppliedHistory history_{engine_.loop(), &batch_, applied_.index == 0};
+  Keyspace keys_{&batch_, &clock_, &txns_, &changes_, &history_};
   Sessions sessions_{&batch_, applied_.index == 0};
 
   // The apply() in progress. entries_ is null when there is none.

@@ -23,18 +23,19 @@ bool has_most(TxnVerb verb) {
 
 bool is_sound(const TxnOperation& operation) {
   if (operation.key.size == 0) return false;
+  const bool takes_lease = flags_of(operation.verb) == kWriteFlags && operation.ttl_ms == 0;
+  if (operation.lease != kNoLease && !takes_lease) return false;
   if (operation.verb == TxnVerb::add) return operation.value.size == sizeof(int64_t);
   const bool has_value = operation.verb == TxnVerb::put || operation.verb == TxnVerb::append;
   return has_value || operation.value.size == 0;
 }
 
 void put_operations(const std::vector<TxnOperation>& operations, VectorWriter* writer) {
-  constexpr uint8_t kNoLease[kLeaseBytes] = {};
   for (const TxnOperation& operation : operations) {
     writer->number(operation.gets_version ? kVersionGetKind : static_cast<uint8_t>(operation.verb));
     writer->number(static_cast<uint8_t>(operation.flags));
     writer->number(operation.ttl_ms);
-    writer->raw({kNoLease, kLeaseBytes});
+    writer->raw(view_of_lease(operation.lease));
     writer->bytes(operation.key);
     const uint64_t head_bytes = has_most(operation.verb) ? sizeof(operation.most) : 0;
     writer->number(static_cast<uint32_t>(head_bytes + operation.value.size));
@@ -50,15 +51,13 @@ bool take_operations(uint32_t count, WireReader* reader, std::vector<TxnOperatio
     const auto verb = reader->number<uint8_t>();
     const auto flags = reader->number<uint8_t>();
     operation.ttl_ms = reader->number<uint64_t>();
-    const ByteView lease = reader->raw(kLeaseBytes);
-    const bool has_lease = reader->ok() && std::any_of(lease.data, lease.data + lease.size,
-                                                       [](uint8_t byte) { return byte != 0; });
+    operation.lease = read_lease_id(reader);
     operation.gets_version = verb == kVersionGetKind;
     operation.verb = operation.gets_version ? TxnVerb::get : static_cast<TxnVerb>(verb);
     operation.flags = flags;
     operation.key = reader->bytes();
     operation.value = reader->bytes();
-    if (verb > kVersionGetKind || (flags & ~flags_of(operation.verb)) != 0 || has_lease) {
+    if (verb > kVersionGetKind || (flags & ~flags_of(operation.verb)) != 0) {
       return false;
     }
     if (has_most(operation.verb)) {
@@ -118,7 +117,8 @@ bool Txn::only_reads() const {
 }
 
 bool needs_time_level(const TxnOperation& operation) {
-  return operation.ttl_ms != 0 || operation.flags != 0 || operation.verb > TxnVerb::erase;
+  return operation.ttl_ms != 0 || operation.flags != 0 || operation.verb > TxnVerb::erase ||
+         operation.lease != kNoLease;
 }
 
 bool Txn::is_stamped() const {
@@ -128,9 +128,11 @@ bool Txn::is_stamped() const {
 
 bool Txn::needs_txn_level() const {
   const auto newer = [](const TxnCompare& each) { return each.kind >= CompareKind::at_least; };
-  return std::ranges::any_of(compares, newer) ||
-         std::ranges::any_of(then, &TxnOperation::gets_version) ||
-         std::ranges::any_of(otherwise, &TxnOperation::gets_version);
+  const auto uses_newer = [](const TxnOperation& each) {
+    return each.gets_version || each.lease != kNoLease;
+  };
+  return std::ranges::any_of(compares, newer) || std::ranges::any_of(then, uses_newer) ||
+         std::ranges::any_of(otherwise, uses_newer);
 }
 
 Buffer encode_txn(const Txn& txn) {

@@ -43,6 +43,7 @@ struct TxnOperation {
   // entry makes all replicas read and write again.
   uint64_t most = 0;
   bool gets_version = false;  // a get that returns the key's version instead of its value
+  LeaseId lease{};            // of a put, an add or an append
 };
 
 // Those that an operation may have.
@@ -62,7 +63,7 @@ struct Txn {
   // All that feature level 2 has brought comes with a stamp: so its leader waits for that level,
   // and judges by the time of now what has expired.
   bool is_stamped() const;
-  // Whether it has integer compares or versions, which the command `txn` must not carry.
+  // Whether it has integer compares, versions or leases, which the command `txn` must not carry.
   bool needs_txn_level() const;
 };
 

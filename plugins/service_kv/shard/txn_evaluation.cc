@@ -23,12 +23,14 @@ struct Slot {
       : exists(stored.exists),
         revision(stored.revision),
         expires(stored.exists ? stored.timer : 0),
+        lease(stored.lease),
         value(stored.value()),
         whole_size(stored.value_size) {}
 
   void forget() {
     exists = false;
     revision = expires = whole_size = 0;
+    lease = kNoLease;
     value = {nullptr, 0};
   }
   // A missing key counts as 0.
@@ -40,6 +42,7 @@ struct Slot {
   bool exists;
   uint64_t revision;
   ShardTime expires;
+  LeaseId lease;
   ByteView value;       // in the stored key, or in the operation that wrote it
   uint64_t whole_size;  // of the value, of which only the first bytes may have been read
   bool written = false;
@@ -72,8 +75,8 @@ bool holds(const TxnCompare& compare, const Slot& slot) {
 class TxnRun {
  public:
   // `budget`: the bytes available for values in the result.
-  TxnRun(uint64_t revision, uint64_t budget, std::forward_list<std::string>* made)
-      : revision_(revision), budget_(budget), made_(made) {}
+  TxnRun(uint64_t revision, ShardTime now, uint64_t budget, std::forward_list<std::string>* made)
+      : revision_(revision), now_(now), budget_(budget), made_(made) {}
 
   // `expires`: from the operation's TTL. The outcome's value may point into `made`.
   TxnOutcome perform(const TxnOperation& operation, ShardTime expires, Slot* slot);
@@ -87,14 +90,15 @@ class TxnRun {
   ByteView keep(std::string text) { return view_of(made_->emplace_front(std::move(text))); }
 
   const uint64_t revision_;
+  const ShardTime now_;
   uint64_t budget_;
   std::forward_list<std::string>* const made_;  // what slots and outcomes point to
 };
 
 // A key without a TTL expires later than any other.
-bool is_allowed(uint32_t flags, ShardTime expires, const Slot& slot) {
+bool is_allowed(uint32_t flags, ShardTime current, ShardTime expires, const Slot& slot) {
   constexpr ShardTime kNever = ~ShardTime{0};
-  const ShardTime has = slot.expires == 0 ? kNever : slot.expires;
+  const ShardTime has = current == 0 ? kNever : current;
   const ShardTime gets = expires == 0 ? kNever : expires;
   return !((flags & kOnlyIfMissing) != 0 && slot.exists) &&
          !((flags & kOnlyIfPresent) != 0 && !slot.exists) &&
@@ -106,11 +110,14 @@ bool is_allowed(uint32_t flags, ShardTime expires, const Slot& slot) {
 
 TxnOutcome TxnRun::perform(const TxnOperation& operation, ShardTime expires, Slot* slot) {
   const TxnOutcome before{slot->exists ? KvCode::ok : KvCode::not_found, slot->revision};
-  if ((operation.flags & kAddTtl) != 0 && slot->expires != 0) {
-    expires = slot->expires + std::min(operation.ttl_ms, ~slot->expires);
+  // For a key with a lease, this is the TTL that reads report.
+  const ShardTime current =
+      slot->lease == kNoLease ? slot->expires : now_ + lease_ttl_ms(slot->lease);
+  if ((operation.flags & kAddTtl) != 0 && current != 0) {
+    expires = current + std::min(operation.ttl_ms, ~current);
   }
   if (operation.verb == TxnVerb::touch && !slot->exists) return before;
-  if (!is_allowed(operation.flags, expires, *slot)) {
+  if (!is_allowed(operation.flags, current, expires, *slot)) {
     return {KvCode::condition_failed, slot->revision};
   }
   switch (operation.verb) {
@@ -130,6 +137,7 @@ TxnOutcome TxnRun::perform(const TxnOperation& operation, ShardTime expires, Slo
     case TxnVerb::touch:
       if (slot->whole_size > operation.most) return {KvCode::too_large, slot->revision};
       slot->expires = expires;
+      slot->lease = kNoLease;
       slot->written = true;
       return before;
   }
@@ -167,7 +175,10 @@ TxnOutcome TxnRun::append(const TxnOperation& operation, ShardTime expires, Slot
 
 void TxnRun::write(const TxnOperation& operation, ByteView value, ShardTime expires, Slot* slot) {
   const bool keeps = slot->exists && (operation.flags & kKeepTtl) != 0;
-  if (!keeps) slot->expires = expires;
+  if (!keeps) {
+    slot->expires = expires;
+    slot->lease = operation.lease;
+  }
   slot->exists = slot->written = true;
   slot->revision = revision_;
   slot->value = value;
@@ -196,6 +207,7 @@ TxnEvaluation::TxnEvaluation(const Txn* program, uint64_t result_bytes)
     for (const TxnOperation& operation : *branch) {
       Key& key = keys_[text_of(operation.key)];
       key.needed = key.needed || operation.verb != TxnVerb::put || needs_time_level(operation);
+      if (operation.lease != kNoLease) leases_alive_[operation.lease] = false;
       key.asked = key.asked || (operation.verb == TxnVerb::get && !operation.gets_version);
       key.version_asked = key.version_asked || operation.gets_version;
       key.least =
@@ -206,20 +218,30 @@ TxnEvaluation::TxnEvaluation(const Txn* program, uint64_t result_bytes)
 
 Status TxnEvaluation::read(Keyspace* keys) {
   uint64_t budget = result_bytes_;
-  bool complete = true;
+  Reads reads;
   tracked_since_ = keys->tracked_since();
   for (auto& [name, key] : keys_) {
-    if (!key.needed && !reads_all_) continue;
+    if (!key.needed && !reads_all_ && !keys->put_must_read(name)) continue;
     const uint64_t most = key.least + (key.asked ? budget : 0);
     Status status = keys->read(view_of(name), key.least, most, &key.stored);
     if (status.ok() && !key.stored.exists && (key.version_compared || key.version_asked)) {
       status = keys->read_last_erase(view_of(name), &key.last_erase);
     }
-    complete = complete && status.ok();
-    if (!status.ok() && status.code != StatusCode::would_block) return status;
+    reads.add(status);
     if (key.asked) budget -= std::min(budget, key.stored.value().size);
   }
-  return complete ? ok_status() : make_status(StatusCode::would_block);
+  for (auto& [id, alive] : leases_alive_) reads.add(keys->read_lease_alive(id, &alive));
+  return reads.status();
+}
+
+Status TxnEvaluation::find_abandoned_key(Keyspace* keys, bool* found) const {
+  Reads reads;
+  for (const auto& [name, key] : keys_) {
+    bool alive = true;
+    if (key.stored.lease != kNoLease) reads.add(keys->read_lease_alive(key.stored.lease, &alive));
+    *found = *found || !alive;
+  }
+  return reads.status();
 }
 
 bool TxnEvaluation::needs_erase_tracking() const {
@@ -248,6 +270,7 @@ TxnOutcome TxnEvaluation::get_version(const Key& key, const AppliedClock& clock)
   const StoredKey& stored = key.stored;
   TxnOutcome outcome{stored.exists ? KvCode::ok : KvCode::not_found, stored.revision,
                      view_of(made_.emplace_front(version_of(key)))};
+  outcome.ttl_ms = lease_ttl_ms(stored.lease);
   if (stored.exists && stored.timer != 0) {
     outcome.expires = stored.timer;
     outcome.ttl_ms = clock.time_left_ms(stored.timer);
@@ -266,7 +289,7 @@ bool TxnEvaluation::compares_hold() const {
 BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedClock& clock) {
   BranchEffect effect;
   std::map<std::string_view, Slot> slots;
-  TxnRun run(revision, result_bytes_, &made_);
+  TxnRun run(revision, clock.now(), result_bytes_, &made_);
   for (const TxnOperation& operation :
        branch == Branch::then ? program_->then : program_->otherwise) {
     const std::string_view key = text_of(operation.key);
@@ -275,7 +298,11 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
       continue;
     }
     Slot& slot = slots.try_emplace(key, keys_.at(key).stored).first->second;
-    TxnOutcome outcome = run.perform(operation, clock.expiry_of(operation.ttl_ms), &slot);
+    TxnOutcome outcome{KvCode::condition_failed, slot.revision};
+    if (operation.lease == kNoLease || leases_alive_.at(operation.lease)) {
+      outcome = run.perform(operation, clock.expiry_of(operation.ttl_ms), &slot);
+    }
+    if (outcome.code == KvCode::ok) outcome.ttl_ms = lease_ttl_ms(slot.lease);
     if (outcome.code == KvCode::ok && slot.expires != 0) {
       outcome.expires = slot.expires;
       outcome.ttl_ms = clock.time_left_ms(slot.expires);
@@ -287,8 +314,9 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
   for (const auto& [key, slot] : slots) {
     if (!slot.written) continue;
     std::optional<ValueRecord> record;
-    if (slot.exists) record = {slot.revision, slot.expires, slot.value};
-    effect.writes.push_back({key, keys_.at(key).stored.timer, record});
+    if (slot.exists) record = {slot.revision, slot.expires, slot.value, slot.lease};
+    const StoredKey& stored = keys_.at(key).stored;
+    effect.writes.push_back({key, stored.timer, record, stored.lease});
   }
   return effect;
 }

@@ -42,6 +42,10 @@ class TxnEvaluation {
   bool needs_erase_tracking() const;
   void tracking_began(uint64_t revision) { tracked_since_ = revision; }
 
+  // After read(): finds out whether a key only awaits the sweep of its ended lease. May return
+  // would_block.
+  Status find_abandoned_key(Keyspace* keys, bool* found) const;
+
   bool compares_hold() const;
   // `revision` is given to the values that it writes.
   BranchEffect run(Branch branch, uint64_t revision, const AppliedClock& clock);
@@ -68,7 +72,8 @@ class TxnEvaluation {
   bool reads_all_ = true;
   uint64_t tracked_since_ = 0;
   std::map<std::string_view, Key> keys_;
-  std::forward_list<std::string> made_;  // computed values
+  std::map<LeaseId, bool> leases_alive_;  // those that operations attach keys to
+  std::forward_list<std::string> made_;   // computed values
 };
 
 }  // namespace grey::kv

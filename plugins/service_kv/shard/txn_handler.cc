@@ -1,6 +1,7 @@
 #include "shard/txn_handler.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "grey/glue/mark.h"
@@ -30,6 +31,9 @@ class EntryEvaluation {
     }
     return status;
   }
+  Status find_abandoned_key(bool* found) const {
+    return evaluation_.find_abandoned_key(context_.keys, found);
+  }
   bool compares_hold() const { return evaluation_.compares_hold(); }
   ShardTime soonest_expiry() const { return evaluation_.soonest_expiry(); }
   BranchEffect run(Branch branch) {
@@ -55,6 +59,7 @@ bool refuse_if_locked(const ApplyContext& context, const Txn& program) {
 
 void write_all(const ApplyContext& context, const std::vector<KeyWrite>& writes) {
   for (const KeyWrite& write : writes) {
+    context.keys->detach(view_of(write.key), write.old_lease);
     context.keys->write(view_of(write.key), write.old_timer, write.record);
   }
 }
@@ -97,9 +102,45 @@ Status decide(const ApplyContext& context, const TxnPart& part) {
   if (aborts) return status;
   write_all(context, effect.writes);
   if (!part.participants.empty()) {
+    context.history->end_change_set({part.shards, part.id});
     context.txns->add_decision(part.id, decision_for(part, std::move(reply), context.clock->now()));
   }
   return status;
+}
+
+// Reads the watched keys that a resolve writes, and finds the leases that have ended meanwhile.
+Status read_for_resolve(const ApplyContext& context, const TxnList& list,
+                        std::set<LeaseId>* ended) {
+  Reads reads;
+  for (const auto& [id, branch] : list.items) {
+    const Lock* lock = context.txns->table().open_lock(id);
+    if (!lock || branch == Branch::none) continue;
+    for (const KeyWrite& write : lock->writes.at(index_of(branch))) {
+      StoredKey previous;
+      if (context.keys->is_watched(write.key)) {
+        reads.add(context.keys->read(view_of(write.key), 0, 0, &previous));
+      }
+      if (!write.record || write.record->lease == kNoLease) continue;
+      bool alive = false;
+      reads.add(context.keys->read_lease_alive(write.record->lease, &alive));
+      if (!alive) ended->insert(write.record->lease);
+    }
+  }
+  return reads.status();
+}
+
+// The sweep of an ended lease may be over, so a key that joins it late expires through a timer.
+void write_prepared(const ApplyContext& context, const Lock& lock, Branch branch,
+                    const std::set<LeaseId>& ended_leases) {
+  std::vector<KeyWrite> writes = lock.writes.at(index_of(branch));
+  for (KeyWrite& write : writes) {
+    if (!write.record || !ended_leases.contains(write.record->lease)) continue;
+    GREY_MARK("lease: a lease ends between prepare and resolve");
+    write.record->lease = kNoLease;
+    write.record->expires_ms = context.clock->now();
+  }
+  write_all(context, writes);
+  context.history->end_change_set({lock.shards, lock.id});
 }
 
 }  // namespace
@@ -130,13 +171,16 @@ Status apply_prepare(const ApplyContext& context) {
   if (part.program.is_stamped()) context.advance_clock(part.program.stamp);
   if (refuse_if_locked(context, part.program)) return status;
   EntryEvaluation evaluation(context, &part.program, part.result_bytes);
+  // Overlapping locks could otherwise keep a key from the sweep indefinitely.
+  bool abandoned = false;
   status = evaluation.read();
+  if (status.ok()) status = evaluation.find_abandoned_key(&abandoned);
   if (!status.ok()) return status;
   Lock lock;
   lock.keys = claims_of(part.program);
   // Such a key exists only because of another lock, and would expire under this one.
   const bool overdue = context.clock->has_expired(evaluation.soonest_expiry());
-  if (overdue || lock.keys.empty() || context.txns->table().open_lock(part.id)) {
+  if (overdue || abandoned || lock.keys.empty() || context.txns->table().open_lock(part.id)) {
     context.outcome->code = kKeyLocked;
     return status;
   }
@@ -154,6 +198,7 @@ Status apply_prepare(const ApplyContext& context) {
   lock.id = part.id;
   lock.age = part.age;
   lock.home = part.home;
+  lock.shards = part.shards;
   lock.epoch = part.epoch;
   lock.time = context.clock->now();
   context.txns->add_lock(lock);
@@ -195,12 +240,14 @@ Status apply_commit(const ApplyContext& context) {
 
 Status apply_resolve(const ApplyContext& context) {
   TxnList list;
-  const Status status = decode_txn_list(context.command(), &list);
+  std::set<LeaseId> ended_leases;
+  Status status = decode_txn_list(context.command(), &list);
+  if (status.ok()) status = read_for_resolve(context, list, &ended_leases);
   if (!status.ok()) return status;
   for (const auto& [id, branch] : list.items) {
     const Lock* lock = context.txns->table().open_lock(id);
     if (!lock) continue;
-    if (branch != Branch::none) write_all(context, lock->writes.at(index_of(branch)));
+    if (branch != Branch::none) write_prepared(context, *lock, branch, ended_leases);
     if (lock->skipped_timer != 0) context.keys->recheck_timer(lock->skipped_timer);
     context.txns->release_lock(id);
   }

@@ -21,17 +21,21 @@ Status txn_record_status(uint8_t version, const WireReader& reader) {
 void encode_key_write(const KeyWrite& write, WireWriter<>* writer) {
   writer->text(write.key);
   writer->number(write.old_timer);
+  write_optional_lease(write.old_lease, writer);
   writer->number(static_cast<uint8_t>(write.record.has_value()));
   if (!write.record) return;
   writer->number(write.record->revision);
   writer->number(write.record->expires_ms);
   writer->bytes(write.record->value);
+  write_optional_lease(write.record->lease, writer);
 }
 
 KeyWrite decode_key_write(WireReader* reader) {
-  KeyWrite write{reader->text(), reader->number<uint64_t>(), std::nullopt};
+  KeyWrite write{reader->text(), reader->number<uint64_t>(), std::nullopt,
+                 read_optional_lease(reader)};
   if (reader->number<uint8_t>() != 0) {
-    write.record = {reader->number<uint64_t>(), reader->number<uint64_t>(), reader->bytes()};
+    write.record = {reader->number<uint64_t>(), reader->number<uint64_t>(), reader->bytes(),
+                    read_optional_lease(reader)};
   }
   return write;
 }
@@ -76,6 +80,7 @@ std::string encode_lock(const Lock& lock) {
   WireWriter writer(&bytes);
   writer.number(kTxnRecordVersion);
   writer.number(lock.home);
+  writer.number(lock.shards);
   writer.number(lock.age);
   writer.number(lock.epoch);
   writer.number(lock.time);
@@ -95,6 +100,7 @@ Status decode_lock(Lock* lock) {
   WireReader reader(view_of(lock->record));
   const auto version = reader.number<uint8_t>();
   lock->home = reader.number<uint32_t>();
+  lock->shards = reader.number<uint32_t>();
   lock->age = reader.number<uint64_t>();
   lock->epoch = reader.number<uint64_t>();
   lock->time = reader.number<uint64_t>();

@@ -33,12 +33,13 @@ struct KeyWrite {
   std::string_view key;
   ShardTime old_timer = 0;            // see Keyspace::write()
   std::optional<ValueRecord> record;  // none: the key is erased
+  LeaseId old_lease{};                // see Keyspace::detach()
 };
 
-// A prepared transaction, in a participant. It holds the finished writes of both branches, so
-// resolving it reads nothing.
+// A prepared transaction, in a participant. It holds the finished writes of both branches.
 struct Lock : Claimant {
   uint32_t home = 0;
+  uint32_t shards = 0;  // that take part
   uint64_t epoch = 0;
   ShardTime time = 0;  // its keys do not expire after it while they are locked
   std::array<std::vector<KeyWrite>, 2> writes;  // by branch

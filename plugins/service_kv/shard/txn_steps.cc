@@ -84,6 +84,7 @@ Buffer encode_txn_part(const TxnPart& part) {
   writer.number(part.age);
   writer.number(part.epoch);
   writer.number(part.home);
+  writer.number(part.shards);
   writer.number(part.result_bytes);
   write_participants(part.participants, &writer);
   if (part.session) {
@@ -104,6 +105,7 @@ Status decode_txn_part(ByteView bytes, TxnPart* out) {
   out->age = reader.number<uint64_t>();
   out->epoch = reader.number<uint64_t>();
   out->home = reader.number<uint32_t>();
+  out->shards = reader.number<uint32_t>();
   out->result_bytes = reader.number<uint32_t>();
   out->participants = read_participants(&reader);
   out->holds_locks = (flags & kHoldsLocks) != 0;

@@ -22,9 +22,10 @@ struct TxnPart {
   CommandType type = CommandType::commit;
   Txn program;
   TxnId id;
-  uint64_t age = 0;    // the birth of the first attempt; the older transaction wins a conflict
-  uint64_t epoch = 0;  // the cluster's recovery epoch
-  uint32_t home = 0;   // the group that decides
+  uint64_t age = 0;     // the birth of the first attempt; the older transaction wins a conflict
+  uint64_t epoch = 0;   // the cluster's recovery epoch
+  uint32_t home = 0;    // the group that decides
+  uint32_t shards = 0;  // that take part
   uint32_t result_bytes = kMaxResultBytes;
   bool holds_locks = false;  // in other shards, or may get them while this part waits
 

@@ -9,10 +9,12 @@ namespace grey::kv {
 void encode_value_record(const ValueRecord& record, uint8_t* out) {
   WireMemory memory(out);
   WireWriter writer(&memory);
-  writer.number(kValueRecordVersion);
-  writer.number(uint8_t{0});
+  const bool leased = record.lease != kNoLease;
+  writer.number(leased ? kValueRecordVersion : uint8_t{1});
+  writer.number(static_cast<uint8_t>(leased));
   writer.number(record.revision);
   writer.number(record.expires_ms);
+  if (leased) writer.raw(view_of_lease(record.lease));
   writer.raw(record.value);
 }
 
@@ -22,9 +24,12 @@ Status decode_value_record(ByteView bytes, ValueRecord* out) {
   const uint8_t flags = reader.number<uint8_t>();
   out->revision = reader.number<uint64_t>();
   out->expires_ms = reader.number<uint64_t>();
+  const bool leased = version == kValueRecordVersion && flags == 1;
+  out->lease = leased ? read_lease_id(&reader) : kNoLease;
+  if (leased && out->lease == kNoLease) reader.spoil();
   out->value = reader.rest();
   if (!reader.ok()) return make_status(StatusCode::corruption, "truncated value record");
-  if (version != kValueRecordVersion || flags != 0) {
+  if (!leased && (version != 1 || flags != 0)) {
     return make_status(StatusCode::incompatible,
                        "a value record was written by a newer version; upgrade this node");
   }

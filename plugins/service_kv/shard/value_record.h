@@ -6,6 +6,7 @@
 
 #include "grey/bytes.h"
 #include "grey/status.h"
+#include "shard/lease_id.h"
 
 namespace grey::kv {
 
@@ -15,17 +16,25 @@ inline constexpr uint8_t kDataPrefix = 0x01;
 // The first byte above all user keys.
 inline constexpr uint8_t kDataEnd = 0x02;
 
-inline constexpr uint8_t kValueRecordVersion = 1;
+// Version 2 adds the lease, and is written only for a key that has one.
+inline constexpr uint8_t kValueRecordVersion = 2;
 inline constexpr uint64_t kValueHeaderBytes = 1 + 1 + 8 + 8;
+inline constexpr uint64_t kMaxValueHeaderBytes = kValueHeaderBytes + sizeof(LeaseId);
 
 // `value` is borrowed from what it was decoded from.
 struct ValueRecord {
   uint64_t revision = 0;
   uint64_t expires_ms = 0;  // 0: never
   ByteView value{nullptr, 0};
+  LeaseId lease{};  // excludes an expiry
+
+  uint64_t header_bytes() const {
+    return lease == kNoLease ? kValueHeaderBytes : kMaxValueHeaderBytes;
+  }
+  uint64_t encoded_bytes() const { return header_bytes() + value.size; }
 };
 
-// Writes kValueHeaderBytes + record.value.size bytes.
+// Writes record.encoded_bytes() bytes.
 void encode_value_record(const ValueRecord& record, uint8_t* out);
 
 // `corruption` or, for a newer version, `incompatible`.

@@ -56,6 +56,7 @@ TxnPart Coordinator::part_for(size_t index, CommandType type) const {
   part.age = age_;
   part.epoch = router_->current_topology()->control->cluster.epoch;
   part.home = plan_->parts().back().group;
+  part.shards = static_cast<uint32_t>(plan_->parts().size());
   part.result_bytes = plan_->result_bytes();
   part.holds_locks = home() > (type == CommandType::prepare ? 1U : 0U);
   return part;

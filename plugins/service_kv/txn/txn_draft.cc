@@ -46,11 +46,6 @@ void TxnDraft::take(const KvTxnOperation* operations, uint32_t count,
                     std::vector<TxnOperation>* out) {
   for (uint32_t i = 0; i < count; ++i) {
     const KvTxnOperation& asked = operations[i];
-    constexpr uint8_t kNoLease[sizeof(asked.lease)] = {};
-    if (!std::equal(std::begin(kNoLease), std::end(kNoLease), asked.lease)) {
-      refuse(KvCode::not_implemented,
-             "leases are not implemented in this version: nothing was written");
-    }
     if (asked.verb > KvTxnVerb::touch) {
       refuse(KvCode::bad_request, "unknown operation");
       continue;
@@ -62,6 +57,8 @@ void TxnDraft::take(const KvTxnOperation* operations, uint32_t count,
     operation.gets_version = asked.verb == KvTxnVerb::get && asked.flags == kKvGetVersion;
     operation.flags = operation.gets_version ? 0 : asked.flags;
     operation.ttl_ms = asked.ttl_ms;
+    operation.lease = lease_id_at(asked.lease);
+    if (operation.lease != kNoLease) check_lease(operation, writes);
     if (operation.verb == TxnVerb::append || operation.verb == TxnVerb::touch) {
       operation.most = most_rewritten_;
     }
@@ -80,6 +77,16 @@ void TxnDraft::check(const TxnOperation& operation) {
   }
   if (operation.verb == TxnVerb::add && operation.value.size != sizeof(int64_t)) {
     refuse(KvCode::bad_request, "the increment must be a 64-bit integer");
+  }
+}
+
+void TxnDraft::check_lease(const TxnOperation& operation, bool writes) {
+  if (!writes) refuse(KvCode::bad_request, "this operation does not accept a lease");
+  if (operation.ttl_ms != 0)
+    refuse(KvCode::bad_request, "a key cannot have both a TTL and a lease");
+  if (operation.key.size > shared_->max_leased_key_bytes ||
+      operation.value.size > shared_->max_leased_value_bytes) {
+    refuse(KvCode::too_large, "with a lease, the key or value exceeds the storage engine's limit");
   }
 }
 

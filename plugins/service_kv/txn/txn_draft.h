@@ -26,6 +26,7 @@ class TxnDraft {
   void take(const KvTxnOperation* operations, uint32_t count, std::vector<TxnOperation>* out);
   ByteView take(ByteView key, ByteView value);
   void check(const TxnOperation& operation);
+  void check_lease(const TxnOperation& operation, bool writes);
   void refuse(KvCode code, const char* message);
 
   const RouterShared* shared_;

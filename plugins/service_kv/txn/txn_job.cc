@@ -1,6 +1,7 @@
 #include "txn/txn_job.h"
 
 #include <cstring>
+#include <utility>
 
 #include "grey/glue/crc32c.h"
 #include "txn/atomic_read.h"
@@ -11,8 +12,9 @@ namespace grey::kv {
 namespace {
 
 constexpr char kLevelIsTooLow[] =
-    "transactions across shards, with a session, with abort on error, with integer compares or "
-    "with key versions require feature level 3; upgrade all nodes, then run greyctl cluster "
+    "transactions across shards, with a session, with abort on error, with integer compares, "
+    "with key versions or with leases require feature level 3; upgrade all nodes, then run greyctl "
+    "cluster "
     "finalize. Nothing was written";
 
 // The fingerprint leaves out the limits, which may differ between the nodes that a client tries.
@@ -50,7 +52,7 @@ void deliver_txn_answer(const TxnAnswer& answer, KvTransactionDone* done) {
 }
 
 void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& request,
-                   const KvTxnOptions& options, KvTransactionDone* done) {
+                   const KvTxnOptions& options, OwnerCheck check, KvTransactionDone* done) {
   Refusal refusal{router->refusal()};
   std::optional<TxnDraft> draft;
   if (refusal.code == KvCode::ok) refusal = draft.emplace(shared, *router).take(request);
@@ -64,6 +66,7 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
     });
   }
   auto* job = new TxnJob(router, draft->txn(), done);
+  job->owner_check_ = std::move(check);
   TxnSettings& settings = job->settings_;
   settings.deadline_ns = request.deadline_ns != 0
                              ? request.deadline_ns
@@ -89,11 +92,20 @@ void TxnJob::run() {
   const bool enabled = control.cluster.level >= kTxnLevel;
   if (enabled && plan_.txn().only_reads()) return run_without_log();
   if (fits_older_levels()) return run_as_plain_entry();
+  if (enabled && attaches_leases()) return;
   if (enabled) return coordinate();
   const Refusal refusal =
       wait_for_txn_level(router_, settings_.deadline_ns, kLevelIsTooLow, [this] { run(); });
   if (refusal.code == KvCode::ok) return;
   router_->calls()->soon([this, refusal] { respond({refusal.code, refusal.message}); });
+}
+
+bool TxnJob::attaches_leases() {
+  const auto attached = [this](const Denial& result) {
+    result.code == KvCode::ok ? coordinate() : respond({result.code, result.message.c_str()});
+  };
+  return owner_check_ &&
+         attach_leases(router_, plan_.txn(), owner_check_, settings_.deadline_ns, attached);
 }
 
 bool TxnJob::fits_older_levels() const {

@@ -6,21 +6,23 @@
 
 #include "grey/draft/kv_transactions.h"
 #include "txn/coordinator.h"
+#include "txn/lease_attach.h"
 
 namespace grey::kv {
 
 // Deletes itself after its one response. On the loop of its router.
 class TxnJob {
  public:
-  // As KvTransactions::submit().
+  // As KvTransactions::submit(). `check` is needed only if an operation has a lease.
   static void start(RouterShared* shared, Router* router, const KvTxnRequest& request,
-                    const KvTxnOptions& options, KvTransactionDone* done);
+                    const KvTxnOptions& options, OwnerCheck check, KvTransactionDone* done);
 
  private:
   TxnJob(Router* router, const Txn& txn, KvTransactionDone* done);
   ~TxnJob();
 
   void run();
+  bool attaches_leases();
   bool fits_older_levels() const;
   void run_as_plain_entry();
   void run_without_log();
@@ -31,6 +33,7 @@ class TxnJob {
   KvTransactionDone* const done_;
   const TxnPlan plan_;
   TxnSettings settings_;
+  OwnerCheck owner_check_;
 };
 
 // Calls `done` with the answer, before it returns.

@@ -48,6 +48,7 @@ Status begin_all_anew(Host* host, Storage* storage, LogRemains* log, const Topol
   std::vector<GroupOptions> groups;
   for (uint32_t group = 0; group < topology.groups(); ++group) {
     if (const Status status = positions.open(group); !status.ok()) return status;
+    positions.erase_history(group);
     groups.push_back(
         topology.options_of(group, topology.placement(group).front().replica_id, true));
     groups.back().begin_index = begin;

@@ -71,7 +71,7 @@ struct KvWatchRequest {
 // call returns. Each method may call the watch or release it.
 class KvWatcher : public Handler {
  public:
-  // Once, before any event. Every write that is acknowledged from now on will be delivered.
+  // Once, before any event. Every write that is submitted from now on will be delivered.
   virtual void opened() noexcept = 0;
   // False refuses the batch and pauses the watch, which then holds no events in memory. They are
   // offered again after KvWatch::resume(), unless they have been compacted by then.

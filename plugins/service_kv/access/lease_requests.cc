@@ -1,0 +1,52 @@
+#include "access/lease_requests.h"
+
+#include <algorithm>
+#include <span>
+
+#include "lease/lease_job.h"
+
+namespace grey::kv {
+namespace {
+
+OwnerCheck make_owner_check(ClientContext* client) {
+  return [client, alive = Ref<Object>::share(client->owner)](std::string_view owner) {
+    client->authorizer.update();
+    return client->authorizer.allow_lease_of(owner) ? std::nullopt
+                                                    : std::optional(client->denial());
+  };
+}
+
+void serve_lease(ClientContext* client, const LeaseRequest& request, KvLeaseDone* done) {
+  Authorizer& authorizer = client->authorizer;
+  if (client->router()->serving() && !(authorizer.rules_suffice(false, KvCode::read_only) &&
+                                       authorizer.allow_leases() && authorizer.within_rate(1))) {
+    return post(client->loop, [denial = client->denial(), done] {
+      refuse_lease_request(denial.code, denial.message.c_str(), done);
+    });
+  }
+  const Principal& principal = authorizer.principal();
+  const bool only_own = authorizer.mode() == KvAccessMode::enforced && !principal.admin;
+  LeaseJob::start(client->service->shared, client->router(), request,
+                  {principal.identity, only_own, make_owner_check(client)}, done);
+}
+
+}  // namespace
+
+void submit_lease_request(ClientContext* client, const KvLeaseRequest& request, KvLeaseDone* done) {
+  LeaseRequest copy(request);
+  copy.deadline_ns = client->deadline_of(request.deadline_ns);
+  if (!client->must_wait(false)) return serve_lease(client, copy, done);
+  client->hold(copy.deadline_ns, [client, copy, done] { serve_lease(client, copy, done); });
+}
+
+OwnerCheck owner_check_for(ClientContext* client, const KvTxnRequest& request) {
+  const auto has_lease = [](const KvTxnOperation& each) {
+    return lease_id_at(each.lease) != kNoLease;
+  };
+  const bool needed =
+      std::ranges::any_of(std::span(request.then_operations, request.then_count), has_lease) ||
+      std::ranges::any_of(std::span(request.else_operations, request.else_count), has_lease);
+  return needed ? make_owner_check(client) : nullptr;
+}
+
+}  // namespace grey::kv

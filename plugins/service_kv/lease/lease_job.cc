@@ -1,0 +1,171 @@
+#include "lease/lease_job.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "layout/placement.h"
+#include "layout/slots.h"
+#include "txn/level_wait.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr char kLeasesNeedLevel[] =
+    "leases require feature level 3; upgrade all nodes, then run greyctl cluster finalize";
+constexpr uint32_t kGrantAttempts = 4;
+constexpr uint64_t kGrantMarginNs = 50'000'000;
+constexpr uint64_t kRevokePollNs = 30'000'000;
+
+}  // namespace
+
+LeaseRequest::LeaseRequest(const KvLeaseRequest& request)
+    : verb(request.verb),
+      id(lease_id_at(request.lease)),
+      ttl_ms(request.ttl_ms),
+      deadline_ns(request.deadline_ns) {
+  if (request.near_key.size != 0) slot = slot_of(request.near_key);
+}
+
+void refuse_lease_request(KvCode code, const char* message, KvLeaseDone* done) {
+  KvLeaseResponse response{};
+  response.struct_size = sizeof(response);
+  response.code = code;
+  response.message = *message != '\0' ? message : usual_message(code);
+  done->done(&response);
+}
+
+void LeaseJob::start(RouterShared* shared, Router* router, const LeaseRequest& request,
+                     LeaseClient client, KvLeaseDone* done) {
+  Refusal refusal{router->refusal()};
+  if (request.verb > KvLeaseVerb::revoke) refusal = {KvCode::bad_request, "unknown operation"};
+  if (request.verb == KvLeaseVerb::grant &&
+      (request.ttl_ms < kMinLeaseTtlMs || request.ttl_ms > kMaxLeaseTtlMs)) {
+    refusal = {KvCode::bad_request, "a lease's TTL must be between 1s and 24h"};
+  }
+  if (refusal.code == KvCode::ok) {
+    return (new LeaseJob(shared, router, request, std::move(client), done))->run();
+  }
+  post(router->own_loop(),
+       [refusal, done] { refuse_lease_request(refusal.code, refusal.message, done); });
+}
+
+LeaseJob::LeaseJob(RouterShared* shared, Router* router, const LeaseRequest& request,
+                   LeaseClient client, KvLeaseDone* done)
+    : shared_(shared), router_(router), request_(request), client_(std::move(client)), done_(done) {
+  router_->begun(0);
+}
+
+LeaseJob::~LeaseJob() {
+  router_->ended(0);
+}
+
+void LeaseJob::run() {
+  if (router_->current_topology()->control->cluster.level < kTxnLevel) {
+    const Refusal refusal =
+        wait_for_txn_level(router_, request_.deadline_ns, kLeasesNeedLevel, [this] { run(); });
+    if (refusal.code == KvCode::ok) return;
+    return router_->calls()->soon([this, refusal] { respond(refusal.code, refusal.message); });
+  }
+  if (request_.verb == KvLeaseVerb::grant) return grant();
+  LeaseStep step{LeaseVerb::look, request_.id, 0, client_.only_own ? client_.identity : ""};
+  if (request_.verb == KvLeaseVerb::keep_alive) step.verb = LeaseVerb::refresh;
+  if (request_.verb == KvLeaseVerb::revoke) step.verb = LeaseVerb::close;
+  router_->lease_calls()->call(home_of(request_.id, router_->shards()), std::move(step),
+                               request_.deadline_ns,
+                               [this](const LeaseReply& reply) { found(reply); });
+}
+
+void LeaseJob::grant() {
+  Random* random = shared_->host->random();
+  const uint32_t slot = request_.slot ? *request_.slot : random->next() % kSlots;
+  const uint64_t random_bits = random->next();
+  request_.id = make_lease_id(static_cast<uint16_t>(slot), static_cast<uint32_t>(request_.ttl_ms),
+                              random_bits, static_cast<uint16_t>(random->next()));
+  const uint32_t shards = router_->shards();
+  const uint64_t limit = (shared_->max_leases + shards - 1) / shards;
+  router_->lease_calls()->call(
+      home_of(request_.id, shards), {LeaseVerb::grant, request_.id, limit, client_.identity},
+      request_.deadline_ns, [this](const LeaseReply& reply) { granted(reply); });
+}
+
+// Another shard may have a quorum or space for it. An unacknowledged lease has no keys and expires.
+void LeaseJob::granted(const LeaseReply& reply) {
+  if (reply.is(LeaseOutcome::done)) {
+    shared_->leases_granted->add(1);
+    result_ = static_cast<const LeaseResult&>(reply);
+    return respond(KvCode::ok);
+  }
+  const bool may_help = !request_.slot || reply.code == KvCode::unknown_outcome;
+  if (may_help && ++attempts_ < kGrantAttempts && !router_->calls()->stopping() &&
+      router_->own_loop()->now_ns() + kGrantMarginNs < request_.deadline_ns) {
+    return grant();
+  }
+  if (reply.code != KvCode::ok) return respond(reply.code, reply.message);
+  respond(KvCode::busy,
+          "too many leases: the shard has its share of plugins.options.kv.max_leases. Revoke "
+          "unused leases or raise the limit");
+}
+
+void LeaseJob::found(const LeaseReply& reply) {
+  if (reply.code != KvCode::ok) return respond(reply.code, reply.message);
+  if (reply.outcome == LeaseOutcome::missing) {
+    return respond(KvCode::not_found, "the lease has expired, was revoked or never existed");
+  }
+  const std::optional<Denial> denied = client_.check(reply.owner);
+  if (denied &&
+      (reply.outcome == LeaseOutcome::not_owner || request_.verb == KvLeaseVerb::inspect)) {
+    return respond(denied->code, denied->message.c_str());
+  }
+  if (reply.outcome != LeaseOutcome::done) {
+    return respond(KvCode::busy, "the access rules have changed during the request; retry");
+  }
+  result_ = static_cast<const LeaseResult&>(reply);
+  if (request_.verb != KvLeaseVerb::revoke) return respond(KvCode::ok);
+  // The home ends last, so that a repeated revoke still finds the other shards.
+  ending_ = reply.groups.size();
+  for (const uint32_t group : reply.groups) end_in(group);
+  if (reply.groups.empty()) end_in(home_of(request_.id, router_->shards()));
+}
+
+void LeaseJob::end_in(uint32_t group) {
+  if (group == kControlGroup || group > router_->shards()) {
+    return router_->calls()->soon([this, group] { ended_in(group, {}); });
+  }
+  router_->lease_calls()->call(group, {LeaseVerb::end, request_.id}, request_.deadline_ns,
+                               [this, group](const LeaseReply& reply) { ended_in(group, reply); });
+}
+
+void LeaseJob::ended_in(uint32_t group, const LeaseReply& reply) {
+  InternalCalls* calls = router_->calls();
+  if (reply.is(LeaseOutcome::done) && !calls->stopping() &&
+      calls->loop()->now_ns() + kRevokePollNs < request_.deadline_ns) {
+    return calls->after(kRevokePollNs, [this, group] { end_in(group); });
+  }
+  incomplete_ = incomplete_ || !reply.is(LeaseOutcome::missing);
+  const uint32_t home = home_of(request_.id, router_->shards());
+  if (group != home && --ending_ != 0) return;
+  if (incomplete_) {
+    return respond(KvCode::unknown_outcome,
+                   "the lease is revoked, but not all of its keys were deleted in time. They are "
+                   "deleted within its TTL; repeat the request to wait for that");
+  }
+  group == home ? respond(KvCode::ok) : end_in(home);
+}
+
+void LeaseJob::respond(KvCode code, const char* message) {
+  if (code != KvCode::ok) {
+    refuse_lease_request(code, message, done_);
+  } else {
+    KvLeaseResponse response{};
+    response.struct_size = sizeof(response);
+    response.message = "";
+    std::ranges::copy(request_.id, response.lease);
+    response.ttl_ms = lease_ttl_ms(request_.id);
+    response.remaining_ms = result_.remaining_ms;
+    response.owner = view_of(result_.owner);
+    done_->done(&response);
+  }
+  delete this;
+}
+
+}  // namespace grey::kv

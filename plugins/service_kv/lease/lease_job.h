@@ -1,0 +1,68 @@
+// A client's request to grant, renew, inspect or revoke a lease.
+#ifndef GREY_SERVICE_KV_LEASE_JOB_H_
+#define GREY_SERVICE_KV_LEASE_JOB_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "grey/draft/kv_leases.h"
+#include "txn/lease_attach.h"
+
+namespace grey::kv {
+
+struct LeaseRequest {
+  explicit LeaseRequest(const KvLeaseRequest& request);
+
+  KvLeaseVerb verb;
+  LeaseId id;
+  uint64_t ttl_ms;
+  uint64_t deadline_ns;
+  std::optional<uint32_t> slot;  // in which a grant must store the lease
+};
+
+struct LeaseClient {
+  std::string identity;
+  bool only_own = false;  // the leases of other identities must stay as they are
+  OwnerCheck check;
+};
+
+// Deletes itself after its one response. On the loop of its router.
+class LeaseJob {
+ public:
+  // As KvLeases::submit(). The deadline is not 0.
+  static void start(RouterShared* shared, Router* router, const LeaseRequest& request,
+                    LeaseClient client, KvLeaseDone* done);
+
+ private:
+  LeaseJob(RouterShared* shared, Router* router, const LeaseRequest& request, LeaseClient client,
+           KvLeaseDone* done);
+  ~LeaseJob();
+
+  void run();
+  void grant();
+  void granted(const LeaseReply& reply);
+  void found(const LeaseReply& reply);
+  void end_in(uint32_t group);
+  void ended_in(uint32_t group, const LeaseReply& reply);
+  void respond(KvCode code, const char* message = "");
+
+  RouterShared* const shared_;
+  Router* const router_;
+  LeaseRequest request_;
+  const LeaseClient client_;
+  KvLeaseDone* const done_;
+  LeaseResult result_;
+  uint32_t attempts_ = 0;  // of a grant
+  // Of a revoke.
+  size_t ending_ = 0;
+  bool incomplete_ = false;
+};
+
+// Calls `done` with a failure, before it returns.
+void refuse_lease_request(KvCode code, const char* message, KvLeaseDone* done);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_LEASE_JOB_H_

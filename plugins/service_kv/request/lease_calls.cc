@@ -1,0 +1,67 @@
+#include "request/lease_calls.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "grey/glue/mark.h"
+#include "layout/placement.h"
+#include "layout/slots.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kSharedDeadlineNs = 20'000'000;
+constexpr uint64_t kReferenceCheckNs = 2'000'000'000;
+
+}  // namespace
+
+uint32_t home_of(const LeaseId& id, uint32_t shards) {
+  return group_of_shard(lease_slot(id) % kSlots * shards / kSlots);
+}
+
+void LeaseCalls::call(uint32_t group, LeaseStep step, uint64_t deadline_ns, Done done) {
+  if (batches_.empty()) {
+    calls_->soon([this] {
+      for (auto& [key, batch] : std::exchange(batches_, {})) send(key, std::move(batch));
+    });
+  }
+  // A delayed copy of a grant could bring a revoked lease back.
+  const BatchKey key{group, step.verb != LeaseVerb::grant, deadline_ns / kSharedDeadlineNs};
+  Batch& batch = batches_[key];
+  batch.steps.push_back(std::move(step));
+  batch.done.push_back(std::move(done));
+  batch.deadline_ns = std::min(batch.deadline_ns, deadline_ns);
+  if (batch.steps.size() == kMaxLeaseSteps) send(key, std::move(batches_.extract(key).mapped()));
+}
+
+void LeaseCalls::send(const BatchKey& key, Batch batch) {
+  const auto replied = [done = std::move(batch.done)](const Operation& answer) {
+    LeaseReply reply{{}, answer.code, answer.message};
+    std::vector<LeaseResult> results;
+    if (reply.code == KvCode::ok &&
+        (!decode_lease_results(answer.value.view(), &results) || results.size() != done.size())) {
+      reply.code = KvCode::unknown_outcome;
+    }
+    for (size_t i = 0; i < done.size(); ++i) {
+      if (reply.code == KvCode::ok) static_cast<LeaseResult&>(reply) = std::move(results[i]);
+      done[i](reply);
+    }
+  };
+  calls_->call({OperationKind::lease, std::get<0>(key), encode_lease_steps(batch.steps),
+                batch.deadline_ns, std::get<1>(key)},
+               replied);
+}
+
+void LeaseCalls::check_reference(uint32_t group, const LeaseId& id, uint32_t shards) {
+  const auto deadline_ns = [this] { return calls_->loop()->now_ns() + kReferenceCheckNs; };
+  call(home_of(id, shards), {LeaseVerb::look, id}, deadline_ns(),
+       [this, group, id, deadline_ns](const LeaseReply& reply) {
+         if (reply.code != KvCode::ok || calls_->stopping()) return;
+         const bool alive = reply.outcome == LeaseOutcome::done;
+         if (!alive) GREY_MARK("lease: a shard learns from the home that a lease has ended");
+         call(group, {alive ? LeaseVerb::extend : LeaseVerb::end, id, reply.remaining_ms},
+              deadline_ns(), [](const LeaseReply&) {});
+       });
+}
+
+}  // namespace grey::kv

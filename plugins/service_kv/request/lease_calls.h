@@ -1,0 +1,57 @@
+// Runs lease steps at their shards. The steps of one loop iteration share log entries.
+#ifndef GREY_SERVICE_KV_LEASE_CALLS_H_
+#define GREY_SERVICE_KV_LEASE_CALLS_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <tuple>
+#include <vector>
+
+#include "request/internal_calls.h"
+#include "shard/lease_command.h"
+
+namespace grey::kv {
+
+// The group of the lease's home shard.
+uint32_t home_of(const LeaseId& id, uint32_t shards);
+
+// The result is set only with `ok`.
+struct LeaseReply : LeaseResult {
+  KvCode code = KvCode::ok;
+  const char* message = "";
+
+  bool is(LeaseOutcome expected) const { return code == KvCode::ok && outcome == expected; }
+};
+
+// On one loop. Callbacks never run inside the call.
+class LeaseCalls {
+ public:
+  using Done = std::function<void(const LeaseReply&)>;
+
+  explicit LeaseCalls(InternalCalls* calls) : calls_(calls) {}
+
+  void call(uint32_t group, LeaseStep step, uint64_t deadline_ns, Done done);
+
+  // For the leader of `group`, whose reference to the lease is due: asks the home, and then extends
+  // or ends the reference. If either step fails, the reference becomes due again.
+  void check_reference(uint32_t group, const LeaseId& id, uint32_t shards);
+
+ private:
+  struct Batch {
+    std::vector<LeaseStep> steps;
+    std::vector<Done> done;
+    uint64_t deadline_ns = UINT64_MAX;
+  };
+  // The group, whether the steps can be repeated, and their approximate deadline.
+  using BatchKey = std::tuple<uint32_t, bool, uint64_t>;
+
+  void send(const BatchKey& key, Batch batch);
+
+  InternalCalls* const calls_;
+  std::map<BatchKey, Batch> batches_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_LEASE_CALLS_H_

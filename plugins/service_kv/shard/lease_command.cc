@@ -1,0 +1,76 @@
+#include "shard/lease_command.h"
+
+#include "shard/command_type.h"
+#include "shard/lease_records.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint8_t kLeaseCommandVersion = 1;
+
+}  // namespace
+
+Buffer encode_lease_steps(const std::vector<LeaseStep>& steps) {
+  std::string bytes;
+  WireWriter writer(&bytes);
+  writer.number(static_cast<uint8_t>(CommandType::lease));
+  writer.number(kLeaseCommandVersion);
+  writer.number(uint16_t{kStamped});
+  writer.number(ShardTime{0});
+  writer.number(static_cast<uint32_t>(steps.size()));
+  for (const LeaseStep& step : steps) {
+    writer.number(static_cast<uint8_t>(step.verb));
+    writer.raw(view_of_lease(step.id));
+    writer.number(step.amount);
+    writer.text(step.identity);
+  }
+  return Buffer::copy_of(bytes);
+}
+
+Status decode_lease_steps(ByteView bytes, ShardTime* stamp, std::vector<LeaseStep>* steps) {
+  WireReader reader(bytes);
+  reader.number<uint8_t>();
+  bool known = reader.number<uint8_t>() == kLeaseCommandVersion;
+  known = reader.number<uint16_t>() == kStamped && known;
+  *stamp = reader.number<uint64_t>();
+  const auto count = reader.number<uint32_t>();
+  if (count > kMaxLeaseSteps || !has_type(bytes, CommandType::lease)) reader.spoil();
+  steps->clear();
+  while (steps->size() < count && reader.ok() && known) {
+    steps->push_back({static_cast<LeaseVerb>(reader.number<uint8_t>()), read_lease_id(&reader),
+                      reader.number<uint64_t>(), std::string(reader.text())});
+    known = steps->back().verb <= LeaseVerb::end;
+  }
+  if (!known && reader.ok()) {
+    return make_status(StatusCode::incompatible,
+                       "the log contains a lease command from a newer version; upgrade this node");
+  }
+  return reader.done() ? ok_status()
+                       : make_status(StatusCode::corruption, "malformed lease command");
+}
+
+Buffer encode_lease_results(const std::vector<LeaseResult>& results) {
+  std::string bytes;
+  WireWriter writer(&bytes);
+  for (const LeaseResult& result : results) {
+    writer.number(static_cast<uint8_t>(result.outcome));
+    writer.number(result.remaining_ms);
+    writer.text(result.owner);
+    write_groups(result.groups, &writer);
+  }
+  return Buffer::copy_of(bytes);
+}
+
+bool decode_lease_results(ByteView bytes, std::vector<LeaseResult>* results) {
+  WireReader reader(bytes);
+  results->clear();
+  while (reader.remaining() != 0) {
+    results->push_back({static_cast<LeaseOutcome>(reader.number<uint8_t>()),
+                        reader.number<uint64_t>(), std::string(reader.text()),
+                        read_groups(&reader)});
+    if (results->back().outcome > LeaseOutcome::not_owner) reader.spoil();
+  }
+  return reader.done();
+}
+
+}  // namespace grey::kv

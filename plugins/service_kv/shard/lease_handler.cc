@@ -1,0 +1,90 @@
+#include "shard/lease_handler.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "grey/draft/kv_leases.h"
+#include "shard/lease_command.h"
+#include "shard/lease_edits.h"
+
+namespace grey::kv {
+namespace {
+
+// Applies the steps of one entry, in order.
+class LeaseRun {
+ public:
+  LeaseRun(ShardTime now, uint64_t count) : now_(now), count_(count) {}
+
+  LeaseResult perform(const LeaseStep& step, std::optional<LeaseRecord>* record) {
+    std::optional<LeaseRecord>& lease = *record;
+    if (step.verb == LeaseVerb::grant) {
+      if (lease || count_ >= step.amount) return {LeaseOutcome::full};
+      ++count_;
+      lease = {true, LeaseState::live, expiry_of(step.id), expiry_of(step.id), step.identity, {}};
+    }
+    if (step.verb == LeaseVerb::join && !lease) {
+      lease = {false, LeaseState::live, due_in(step.amount), 0, {}, {}};
+    }
+    if (!lease) return {};
+    if (step.verb == LeaseVerb::end) {
+      if (lease->state != LeaseState::ended) lease->timer = now_;
+      lease->state = LeaseState::ended;
+      return {LeaseOutcome::done};
+    }
+    if (step.verb < LeaseVerb::join) return at_home(step, &*lease);
+    if (lease->home || !lease->is_alive(now_)) return {};
+    if (step.verb == LeaseVerb::extend) lease->timer = due_in(step.amount);
+    return {LeaseOutcome::done};
+  }
+
+ private:
+  LeaseResult at_home(const LeaseStep& step, LeaseRecord* lease) const {
+    const bool closes_again = step.verb == LeaseVerb::close && lease->state != LeaseState::live;
+    if (!lease->home || !(lease->is_alive(now_) || closes_again)) return {};
+    if (!step.identity.empty() && step.identity != lease->owner) {
+      return {LeaseOutcome::not_owner, 0, lease->owner};
+    }
+    if (step.verb == LeaseVerb::refresh) {
+      lease->expires = expiry_of(step.id);
+      return {LeaseOutcome::done, lease_ttl_ms(step.id), lease->owner};
+    }
+    const auto group = static_cast<uint32_t>(step.amount);
+    if (step.verb == LeaseVerb::note && std::ranges::count(lease->groups, group) == 0) {
+      lease->groups.push_back(group);
+    }
+    if (step.verb == LeaseVerb::close && !closes_again) lease->state = LeaseState::closed;
+    const uint64_t remaining_ms =
+        lease->is_alive(now_) ? std::min(lease->expires - now_, lease_ttl_ms(step.id)) : 0;
+    return {LeaseOutcome::done, remaining_ms, lease->owner, lease->groups};
+  }
+
+  // Stamps are rounded up, which must not shorten a lease.
+  ShardTime expiry_of(const LeaseId& id) const { return now_ + lease_ttl_ms(id) + 1; }
+  ShardTime due_in(uint64_t ms) const { return now_ + std::min(ms, kMaxLeaseTtlMs) + 1; }
+
+  const ShardTime now_;
+  uint64_t count_;
+};
+
+}  // namespace
+
+Status apply_leases(const ApplyContext& context) {
+  std::vector<LeaseStep> steps;
+  ShardTime stamp = 0;
+  Status status = decode_lease_steps(context.command(), &stamp, &steps);
+  if (!status.ok()) return status;
+  context.advance_clock(stamp);
+  LeaseEdits leases(context.batch, context.keys);
+  for (const LeaseStep& step : steps) leases.add(step.id);
+  status = leases.load();
+  if (!status.ok()) return status;
+  LeaseRun run(context.clock->now(), leases.stored_count());
+  std::vector<LeaseResult> results;
+  results.reserve(steps.size());
+  for (const LeaseStep& step : steps) results.push_back(run.perform(step, &leases.at(step.id)));
+  leases.save();
+  if (context.entry->proposal) context.outcome->value = encode_lease_results(results);
+  return status;
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,129 @@
+#include "shard/sweep_handler.h"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "grey/glue/mark.h"
+#include "shard/lease_edits.h"
+
+namespace grey::kv {
+namespace {
+
+// The leader asks a reference's home when it finds the timer, and again after this time.
+constexpr uint64_t kAskHomeAgainMs = 1'000;
+constexpr uint64_t kLockedKeyRetryMs = 50;
+
+class Sweep {
+ public:
+  Sweep(const ApplyContext& context, const std::vector<DueKey>& due)
+      : context_(context), due_(due), stored_(due.size()), leases_(context.batch, context.keys) {}
+
+  Status read() {
+    Reads reads;
+    for (size_t i = 0; i < due_.size(); ++i) {
+      const DueKey& item = due_[i];
+      if (item.kind != DueKind::key) leases_.add(item.lease);
+      if (!item.key.empty()) reads.add(context_.keys->read(view_of(item.key), 0, 0, &stored_[i]));
+    }
+    reads.add(leases_.load());
+    return reads.status();
+  }
+
+  uint64_t run() {
+    for (size_t i = 0; i < due_.size(); ++i) {
+      const DueKey& item = due_[i];
+      if (!context_.clock->has_expired(item.expires)) continue;
+      if (item.kind == DueKind::key) {
+        sweep_key(item, stored_[i]);
+        continue;
+      }
+      std::optional<LeaseRecord>& lease = leases_.at(item.lease);
+      const bool current = lease && lease->timer == item.expires;
+      if (item.kind != DueKind::attachment) {
+        current ? sweep_lease(item, &lease) : erase_stale_timer(item);
+      } else if (current) {
+        sweep_attachment(item, stored_[i], *lease);
+      }
+    }
+    leases_.save();
+    if (erased_ != 0) GREY_MARK("time: keys that have expired are erased");
+    return erased_;
+  }
+
+ private:
+  void sweep_key(const DueKey& item, const StoredKey& stored) {
+    if (stored.timer != item.expires) {
+      GREY_MARK("time: a timer whose key was written again");
+      return context_.keys->erase_timer(view_of(item.key), item.expires);
+    }
+    if (context_.txns->postpone_sweep(item.key, item.expires)) return;
+    context_.keys->expire(view_of(item.key), item.expires);
+    ++erased_;
+  }
+
+  void sweep_attachment(const DueKey& item, const StoredKey& stored, const LeaseRecord& lease) {
+    if (lease.state != LeaseState::ended) return;
+    if (stored.lease == item.lease) {
+      // A prepared transaction relies on the key. No new one can lock it.
+      if (context_.txns->conflicts({item.key, true})) {
+        GREY_MARK("lease: a key of an ended lease is locked");
+        blocked_.insert(item.lease);
+        return;
+      }
+      context_.keys->expire(view_of(item.key), 0);
+      ++erased_;
+    }
+    context_.keys->detach(view_of(item.key), item.lease);
+  }
+
+  // Normally it is gone already, but a repair may have lost its lease.
+  void erase_stale_timer(const DueKey& item) const {
+    const std::string timer =
+        lease_timer_key(item.expires, std::min(item.kind, DueKind::ended_lease), item.lease);
+    context_.batch->erase(context_.batch->copy(view_of(timer)));
+  }
+
+  // Moving an unfinished lease's timer lets other timers run before its next keys.
+  void sweep_lease(const DueKey& item, std::optional<LeaseRecord>* record) {
+    LeaseRecord& lease = **record;
+    const ShardTime now = context_.clock->now();
+    if (lease.state == LeaseState::ended) {
+      const bool blocked = blocked_.contains(item.lease);
+      if (item.kind == DueKind::emptied_lease && !blocked) return record->reset();
+      lease.timer = blocked ? now + kLockedKeyRetryMs : now;
+      context_.keys->recheck_timer(lease.timer);
+    } else if (!lease.home) {
+      lease.timer = now + kAskHomeAgainMs;
+    } else if (lease.expires > now) {
+      lease.timer = lease.expires;
+    } else {
+      GREY_MARK("lease: a lease expires");
+      lease.state = LeaseState::ended;
+      lease.timer = now;
+    }
+  }
+
+  const ApplyContext& context_;
+  const std::vector<DueKey>& due_;
+  std::vector<StoredKey> stored_;  // by item
+  LeaseEdits leases_;
+  std::set<LeaseId> blocked_;
+  uint64_t erased_ = 0;
+};
+
+}  // namespace
+
+Status apply_sweep(const ApplyContext& context) {
+  std::vector<DueKey> due;
+  ShardTime stamp = 0;
+  Status status = decode_sweep(context.command(), &stamp, &due);
+  if (!status.ok()) return status;
+  context.advance_clock(stamp);
+  Sweep sweep(context, due);
+  status = sweep.read();
+  if (status.ok()) context.outcome->revision = sweep.run();
+  return status;
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,83 @@
+#include "txn/lease_attach.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "layout/placement.h"
+#include "layout/slots.h"
+
+namespace grey::kv {
+namespace {
+
+class Attachment : public std::enable_shared_from_this<Attachment> {
+ public:
+  Attachment(Router* router, OwnerCheck check, uint64_t deadline_ns, size_t count,
+             std::function<void(const Denial&)> done)
+      : router_(router),
+        check_(std::move(check)),
+        deadline_ns_(deadline_ns),
+        missing_(count),
+        done_(std::move(done)) {}
+
+  void look(const LeaseId& id, uint32_t group) {
+    const uint32_t home = home_of(id, router_->shards());
+    call(home, {LeaseVerb::look, id}, [this, id, group, home](const LeaseReply& lease) {
+      if (const std::optional<Denial> denied = check_(lease.owner)) return end(*denied);
+      if (group == home || std::ranges::count(lease.groups, group) != 0) return end({});
+      call(group, {LeaseVerb::join, id, lease.remaining_ms}, [this, id, group, home](const auto&) {
+        call(home, {LeaseVerb::note, id, group}, [this](const auto&) { end({}); });
+      });
+    });
+  }
+
+ private:
+  // Calls `next` if the step succeeds.
+  void call(uint32_t group, LeaseStep step, LeaseCalls::Done next) {
+    const auto replied = [self = shared_from_this(),
+                          next = std::move(next)](const LeaseReply& reply) {
+      if (reply.is(LeaseOutcome::done)) return next(reply);
+      if (reply.code == KvCode::ok) {
+        return self->end(
+            {KvCode::condition_failed,
+             "the lease has expired, was revoked or never existed; nothing was written"});
+      }
+      if (reply.code != KvCode::unknown_outcome) return self->end({reply.code, reply.message});
+      self->end({KvCode::read_only, "the lease was not confirmed in time; nothing was written"});
+    };
+    router_->lease_calls()->call(group, std::move(step), deadline_ns_, replied);
+  }
+
+  void end(const Denial& result) {
+    if (result_.code == KvCode::ok) result_ = result;
+    if (--missing_ == 0) done_(result_);
+  }
+
+  Router* const router_;
+  const OwnerCheck check_;
+  const uint64_t deadline_ns_;
+  size_t missing_;
+  const std::function<void(const Denial&)> done_;
+  Denial result_{};
+};
+
+}  // namespace
+
+bool attach_leases(Router* router, const Txn& txn, const OwnerCheck& check, uint64_t deadline_ns,
+                   std::function<void(const Denial&)> done) {
+  std::set<std::pair<LeaseId, uint32_t>> needed;
+  for (const auto* branch : {&txn.then, &txn.otherwise}) {
+    for (const TxnOperation& operation : *branch) {
+      if (operation.lease == kNoLease) continue;
+      needed.emplace(operation.lease, group_of_shard(shard_of(operation.key, router->shards())));
+    }
+  }
+  if (needed.empty()) return false;
+  const auto attachment =
+      std::make_shared<Attachment>(router, check, deadline_ns, needed.size(), std::move(done));
+  for (const auto& [id, group] : needed) attachment->look(id, group);
+  return true;
+}
+
+}  // namespace grey::kv

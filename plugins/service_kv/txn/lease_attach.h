@@ -1,0 +1,29 @@
+// Prepares shards for the keys that a transaction attaches to leases.
+//
+// Each shard gets a reference to the lease first, and the home notes the shard afterwards. A revoke
+// therefore finds every shard that has keys.
+#ifndef GREY_SERVICE_KV_LEASE_ATTACH_H_
+#define GREY_SERVICE_KV_LEASE_ATTACH_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string_view>
+
+#include "grey/common/client_identity.h"
+#include "request/router.h"
+#include "shard/txn.h"
+
+namespace grey::kv {
+
+// Returns why the client may not use a lease of this owner, if it may not.
+using OwnerCheck = std::function<std::optional<Denial>(std::string_view owner)>;
+
+// Calls `done` once, later, with `ok` or with the response to a transaction that wrote nothing.
+// Returns false instead if the transaction has no lease.
+bool attach_leases(Router* router, const Txn& txn, const OwnerCheck& check, uint64_t deadline_ns,
+                   std::function<void(const Denial&)> done);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_LEASE_ATTACH_H_

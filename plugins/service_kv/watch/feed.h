@@ -1,0 +1,82 @@
+// Follows one area of one shard for all watches of a loop, with one long poll at the shard's
+// leader.
+#ifndef GREY_SERVICE_KV_FEED_H_
+#define GREY_SERVICE_KV_FEED_H_
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "watch/area_directory.h"
+
+namespace grey::kv {
+
+class Feed;
+
+// Change sets that can go into one batch: one part of a transaction, or others of limited size.
+using SetRun = std::span<const ReceivedSet>;
+// The first such run of `sets`, which is not empty.
+SetRun first_run(SetRun sets);
+
+class FeedObserver {
+ public:
+  // Feed::position() moves past the run afterwards.
+  virtual void feed_advances(Feed* feed, SetRun run) = 0;
+  // The feed has lost its position, so its followers must find out about their own.
+  virtual void feed_compacted(Feed* feed) = 0;
+
+ protected:
+  ~FeedObserver() = default;
+};
+
+// It polls while it has followers. Watches that are behind hold it without following it.
+class Feed : public std::enable_shared_from_this<Feed> {
+ public:
+  // The pointers outlive its last follower.
+  Feed(AreaKey key, InternalCalls* calls, WatchPageReader* reader, FeedObserver* observer)
+      : key_(std::move(key)), calls_(calls), reader_(reader), observer_(observer) {}
+
+  const AreaKey& key() const { return key_; }
+  bool has_followers() const { return followers_ != 0; }
+  // Followers have been offered everything up to here.
+  HistoryPosition position() const { return position_; }
+  uint64_t current_at_ns() const { return current_at_ns_; }
+
+  // Starts to follow, unless the feed has already passed `position`. All keys of the follower begin
+  // with `prefix`.
+  bool follow(HistoryPosition position, const std::string& prefix, uint64_t current_at_ns);
+  void leave();
+
+  // A copy of the sets between `position` and position(), if they are still in memory and complete
+  // for the prefix. Without that, a watch under constant load might never catch up with the feed.
+  std::optional<std::vector<ReceivedSet>> recent(HistoryPosition position,
+                                                 const std::string& prefix) const;
+
+ private:
+  void restart();
+  void poll();
+  void polled(const ReceivedPage& page);
+  void remember(SetRun run);
+
+  const AreaKey key_;
+  InternalCalls* const calls_;
+  WatchPageReader* const reader_;
+  FeedObserver* const observer_;
+  uint64_t followers_ = 0;
+  std::string prefix_;       // common to the followers, so that the shard can leave out other keys
+  uint64_t generation_ = 0;  // the reply to a poll of an earlier one is ignored
+  HistoryPosition position_ = 0;
+  uint64_t current_at_ns_ = 0;
+  std::deque<ReceivedSet> recent_;
+  HistoryPosition recent_after_ = 0;
+  uint64_t recent_bytes_ = 0;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_FEED_H_

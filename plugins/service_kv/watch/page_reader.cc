@@ -1,0 +1,35 @@
+#include "watch/page_reader.h"
+
+#include <utility>
+
+#include "layout/placement.h"
+#include "watch/watch_shared.h"
+
+namespace grey::kv {
+
+void WatchPageReader::read(OperationKind kind, uint32_t shard, const WatchRead& read,
+                           uint64_t deadline_ns, Done done) {
+  calls_->call({kind, group_of_shard(shard), encode_watch_read(read), deadline_ns},
+               [this, sent_ns = calls_->loop()->now_ns(), done = std::move(done)](
+                   const Operation& answer) { done(decode(answer, sent_ns)); });
+}
+
+ReceivedPage WatchPageReader::decode(const Operation& answer, uint64_t sent_ns) {
+  if (answer.code != KvCode::ok) return {answer.code, answer.message};
+  ReceivedPage page;
+  if (!decode_watch_page(answer.value.view(), &page.head)) return {KvCode::internal};
+  if (page.head.compacted) return {kCompacted};
+  for (const auto& [position, bytes] : std::exchange(page.head.sets, {})) {
+    ReceivedSet& set = page.sets.emplace_back();
+    set.position = position;
+    set.bytes = Buffer::copy_of(bytes);  // a slice would keep the whole peer message
+    if (!decode_change_set(set.bytes.view(), &set)) return {KvCode::internal};
+    for (KvEvent& event : set.events) event.serial = ++last_serial_;
+  }
+  if (!page.head.more) {
+    page.current_at_ns = moment_of(page.head.age_ms, sent_ns + page.head.waited_ms * kNsPerMs);
+  }
+  return page;
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,50 @@
+// Asks shards for the pages of watches, and decodes them.
+#ifndef GREY_SERVICE_KV_PAGE_READER_H_
+#define GREY_SERVICE_KV_PAGE_READER_H_
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "request/internal_calls.h"
+#include "request/watch_message.h"
+
+namespace grey::kv {
+
+// A change set that owns its bytes.
+struct ReceivedSet : ChangeSet {
+  HistoryPosition position = 0;
+  Buffer bytes;
+};
+
+// The fields after `message` are set only with `ok`.
+struct ReceivedPage {
+  KvCode code = KvCode::ok;  // may be kCompacted
+  const char* message = "";
+  WatchPage head = {};  // without its sets
+  std::vector<ReceivedSet> sets = {};
+  uint64_t current_at_ns = 0;  // everything committed by then is at or before `head.through`
+};
+
+// On one loop.
+class WatchPageReader {
+ public:
+  using Done = std::function<void(ReceivedPage)>;
+
+  explicit WatchPageReader(InternalCalls* calls) : calls_(calls) {}
+
+  // `done` is called once, later.
+  void read(OperationKind kind, uint32_t shard, const WatchRead& read, uint64_t deadline_ns,
+            Done done);
+
+ private:
+  ReceivedPage decode(const Operation& answer, uint64_t sent_ns);
+
+  InternalCalls* const calls_;
+  uint64_t last_serial_ = 0;  // see KvEvent::serial
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_PAGE_READER_H_

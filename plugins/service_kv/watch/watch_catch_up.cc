@@ -1,0 +1,119 @@
+// The reads that a Watch makes itself: its initial listing, and history until it can follow a feed.
+#include <utility>
+
+#include "grey/glue/mark.h"
+#include "watch/watch.h"
+
+namespace grey::kv {
+namespace {
+
+// Limits the pages that one watch has in memory.
+constexpr uint32_t kMaxReadsOfWatch = 4;
+
+}  // namespace
+
+void Watch::catch_up() {
+  if (lagging_.empty() || paused_) return;
+  std::vector<Lag> waiting;
+  for (const Lag& lag : std::exchange(lagging_, {})) {
+    if (!hub_) return;
+    if (!lag.listed && !paused_ && try_to_follow(lag.index)) continue;
+    if (!hub_ || paused_ || failed_ || reading_ == kMaxReadsOfWatch) {
+      waiting.push_back(lag);
+      continue;
+    }
+    ++reading_;
+    lag.listed ? read_listing(lag) : read_changes(lag);
+  }
+  lagging_ = std::move(waiting);
+}
+
+// A watch whose position is old must not start a feed there, since others would then wait for it.
+bool Watch::try_to_follow(uint32_t index) {
+  Cursor& cursor = cursors_[index];
+  const std::shared_ptr<Feed> feed = cursor.feed;
+  if (!feed->has_followers()) {
+    if (!cursor.caught_up) return false;
+  } else if (cursor.position < feed->position()) {
+    const HistoryPosition position = feed->position();
+    const auto recent = feed->recent(cursor.position, filter_.key);
+    if (!recent || !offer_sets(index, *recent) || !hub_) return false;
+    cursor.position = position;
+  }
+  cursor.follows = feed->follow(cursor.position, filter_.key, cursor.current_at_ns);
+  return cursor.follows;
+}
+
+// Calls `next` with a page, unless the watch ends or the step must be repeated.
+void Watch::read(OperationKind kind, const Lag& lag, HistoryPosition until,
+                 std::function<void(ReceivedPage)> next) {
+  const Cursor& cursor = cursors_[lag.index];
+  const WatchRead request{cursor.feed->key().second, filter_, cursor.position, until, 0,
+                          lag.listed.value_or("")};
+  hub_->reader()->read(kind, first_shard_ + lag.index, request,
+                       hub_->router()->own_loop()->now_ns() + kDefaultTimeoutNs,
+                       [weak = weak_from_this(), lag, next = std::move(next)](ReceivedPage page) {
+                         const auto self = weak.lock();
+                         if (!self || !self->hub_) return;
+                         if (page.code == KvCode::ok) return next(std::move(page));
+                         if (page.code == kCompacted) return self->end(kCompacted);
+                         self->failed_ = true;
+                         self->step_ended(lag);
+                       });
+}
+
+void Watch::read_changes(const Lag& lag) {
+  read(OperationKind::watch_changes, lag, UINT64_MAX, [this, lag](const ReceivedPage& page) {
+    Cursor& cursor = cursors_[lag.index];
+    if (offer_sets(lag.index, page.sets)) {
+      cursor.position = std::max(cursor.position, page.head.through);
+      cursor.current_at_ns = std::max(cursor.current_at_ns, page.current_at_ns);
+      if (!page.head.more) cursor.caught_up = true;
+    }
+    step_ended(lag);
+  });
+}
+
+void Watch::read_listing(const Lag& lag) {
+  read(OperationKind::watch_list, lag, 0, [this, lag](ReceivedPage page) {
+    if (lag.listed == "") cursors_[lag.index].position = page.head.through;
+    offer_listing(lag, std::make_shared<ReceivedPage>(std::move(page)));
+  });
+}
+
+void Watch::offer_listing(const Lag& lag, const std::shared_ptr<ReceivedPage>& listing) {
+  const HistoryPosition listed_at = listing->head.through;
+  if (cursors_[lag.index].position < listed_at) {
+    GREY_MARK("watch: a shard changes during its initial listing");
+    const auto changed = [this, lag, listing](const ReceivedPage& page) {
+      if (!offer_sets(lag.index, page.sets, lag.listed)) return step_ended(lag);
+      Cursor& cursor = cursors_[lag.index];
+      // A deposed leader may not have these changes.
+      failed_ = failed_ || (page.head.through <= cursor.position && page.sets.empty());
+      cursor.position = std::max(cursor.position, page.head.through);
+      failed_ ? step_ended(lag) : offer_listing(lag, listing);
+    };
+    return read(OperationKind::watch_changes, lag, listed_at, changed);
+  }
+  if (!listing->sets.empty() &&
+      (paused_ || !is_permitted() || !offer(listing->sets.front().events, {}, true))) {
+    return step_ended(lag);
+  }
+  if (listing->head.more) return step_ended(Lag{lag.index, listing->head.listed});
+  cursors_[lag.index].current_at_ns = listing->current_at_ns;
+  cursors_[lag.index].caught_up = true;
+  if (--unfinished_ == 0 && watcher_) {
+    phase_ = Phase::streaming;
+    watcher_->synced();
+  }
+  step_ended(Lag{lag.index, std::nullopt});
+}
+
+void Watch::step_ended(const Lag& next) {
+  if (!hub_) return;
+  --reading_;
+  lagging_.push_back(next);
+  catch_up();
+}
+
+}  // namespace grey::kv

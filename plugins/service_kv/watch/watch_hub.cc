@@ -1,0 +1,82 @@
+#include "watch/watch_hub.h"
+
+#include "watch/watch.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kWatchTickNs = 500'000'000;
+
+}  // namespace
+
+void WatchHub::stop() {
+  for (const auto& watch : all_watches()) watch->end(KvCode::starting);
+  tick_ = {};
+}
+
+uint64_t WatchHub::add(Watch* watch) {
+  if (!tick_) {
+    tick_ = Ref<Timer>::adopt(router_->own_loop()->make_timer(this));
+    tick_->arm(router_->own_loop()->now_ns() + kWatchTickNs);
+  }
+  watches_.emplace(++last_id_, watch);
+  index_.add(watch->filter(), last_id_, watch);
+  shared_->watches->add(1);
+  return last_id_;
+}
+
+void WatchHub::remove(const Watch& watch, uint64_t id) {
+  watches_.erase(id);
+  index_.remove(watch.filter(), id);
+  shared_->watches->add(-1);
+}
+
+std::shared_ptr<Feed> WatchHub::feed(const AreaKey& key) {
+  std::weak_ptr<Feed>& known = feeds_[key];
+  std::shared_ptr<Feed> feed = known.lock();
+  if (feed) return feed;
+  known = feed =
+      std::make_shared<Feed>(key, router_->calls(), &reader_, static_cast<FeedObserver*>(this));
+  areas_.forget_old_renewals();
+  areas_.keep(key);
+  return feed;
+}
+
+// A watcher's callback may end any watch.
+std::vector<std::shared_ptr<Watch>> WatchHub::all_watches() const {
+  std::vector<std::shared_ptr<Watch>> all;
+  all.reserve(watches_.size());
+  for (const auto& [id, watch] : watches_) all.push_back(watch->shared_from_this());
+  return all;
+}
+
+void WatchHub::feed_advances(Feed* feed, SetRun run) {
+  std::vector<std::shared_ptr<Watch>> matched;
+  for (const ReceivedSet& set : run) {
+    for (const KvEvent& event : set.events) {
+      index_.for_each_match(text_of(event.key), [&](Watch* watch) {
+        if (watch->mark_matched(*feed)) matched.push_back(watch->shared_from_this());
+      });
+    }
+  }
+  for (const auto& watch : matched) watch->offer_from(*feed, run);
+}
+
+void WatchHub::feed_compacted(Feed* feed) {
+  for (const auto& [id, watch] : watches_) watch->fall_behind(*feed);
+}
+
+void WatchHub::run() noexcept {
+  const bool draining = router_->refusal() == KvCode::starting;
+  for (const auto& watch : all_watches()) draining ? watch->end(KvCode::starting) : watch->tick();
+  std::erase_if(feeds_, [](const auto& each) { return each.second.expired(); });
+  if (watches_.empty()) {
+    tick_ = {};
+    return;
+  }
+  areas_.forget_old_renewals();
+  for (const auto& [key, feed] : feeds_) areas_.keep(key);
+  tick_->arm(router_->own_loop()->now_ns() + kWatchTickNs);
+}
+
+}  // namespace grey::kv

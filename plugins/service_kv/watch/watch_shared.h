@@ -1,0 +1,30 @@
+// The settings and instruments that the watches of all loops share.
+#ifndef GREY_SERVICE_KV_WATCH_SHARED_H_
+#define GREY_SERVICE_KV_WATCH_SHARED_H_
+
+#include <atomic>
+#include <cstdint>
+
+#include "grey/draft/kv_watch.h"
+#include "grey/glue/ref.h"
+#include "grey/host.h"
+
+namespace grey::kv {
+
+inline constexpr auto kCompacted = static_cast<KvCode>(kKvCompacted);
+
+struct WatchShared {
+  explicit WatchShared(Host* host);
+
+  const uint64_t history_bytes;  // of all shards
+  const uint64_t retention_ms;
+  const uint64_t max_watches;
+  std::atomic<uint64_t> counted{0};  // against max_watches
+  const Ref<Instrument> watches;
+  const Ref<Instrument> events;
+  const Ref<Instrument> compacted;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_WATCH_SHARED_H_

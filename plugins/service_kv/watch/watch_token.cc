@@ -1,0 +1,87 @@
+#include "watch/watch_token.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "grey/common/base64.h"
+#include "grey/glue/crc32c.h"
+#include "layout/slots.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint8_t kWatchTokenVersion = 1;
+constexpr size_t kUsualTokenBytes = 128;
+constexpr uint64_t kHasSet = 1;
+constexpr uint64_t kFalls = 2;
+
+void write_varint(uint64_t value, std::string* out) {
+  for (; value >= 0x80; value >>= 7) out->push_back(static_cast<char>(value | 0x80));
+  out->push_back(static_cast<char>(value));
+}
+
+uint64_t read_varint(WireReader* reader) {
+  uint64_t value = 0;
+  for (unsigned shift = 0; shift < 64; shift += 7) {
+    const uint64_t byte = reader->number<uint8_t>();
+    value |= (byte & 0x7F) << shift;
+    if (byte < 0x80) return value;
+  }
+  reader->spoil();
+  return 0;
+}
+
+}  // namespace
+
+// Shards have similar revisions, so each is stored as the difference from the one before.
+std::string encode_watch_token(const WatchToken& token) {
+  std::string bytes;
+  bytes.reserve(kUsualTokenBytes);
+  WireWriter writer(&bytes);
+  writer.number(kWatchTokenVersion);
+  writer.number(token.cluster);
+  write_varint(token.first_shard, &bytes);
+  uint64_t previous = 0;
+  for (const HistoryPosition position : token.positions) {
+    const uint64_t revision = position >> kChangeSetBits;
+    const uint64_t set = position & kEndOfEntry;
+    const bool falls = revision < previous;
+    const uint64_t distance = falls ? previous - revision : revision - previous;
+    write_varint(distance << 2 | (falls ? kFalls : 0) | (set != kEndOfEntry ? kHasSet : 0), &bytes);
+    if (set != kEndOfEntry) write_varint(set, &bytes);
+    previous = revision;
+  }
+  writer.number(crc32c(view_of(bytes)));
+  std::string text = to_base64(bytes);
+  text.erase(text.find_last_not_of('=') + 1);
+  for (char& c : text) c = c == '+' ? '-' : c;
+  for (char& c : text) c = c == '/' ? '_' : c;
+  return text;
+}
+
+bool decode_watch_token(std::string_view text, WatchToken* out) {
+  std::string padded(text);
+  std::ranges::replace(padded, '-', '+');
+  std::ranges::replace(padded, '_', '/');
+  padded.append((4 - padded.size() % 4) % 4, '=');
+  const std::optional<std::string> bytes = from_base64(padded);
+  if (!bytes || bytes->size() < sizeof(uint32_t)) return false;
+  WireReader whole(view_of(*bytes));
+  const ByteView body = whole.raw(bytes->size() - sizeof(uint32_t));
+  WireReader reader(body);
+  if (whole.number<uint32_t>() != crc32c(body) || reader.number<uint8_t>() != kWatchTokenVersion) {
+    return false;
+  }
+  *out = {reader.number<uint64_t>(), static_cast<uint32_t>(read_varint(&reader) % kSlots), {}};
+  uint64_t revision = 0;
+  while (reader.remaining() != 0 && out->positions.size() < kSlots) {
+    const uint64_t step = read_varint(&reader);
+    revision = (step & kFalls) != 0 ? revision - (step >> 2) : revision + (step >> 2);
+    const uint64_t set = (step & kHasSet) != 0 ? read_varint(&reader) : kEndOfEntry;
+    if (set > kEndOfEntry || revision >> (63 - kChangeSetBits) != 0) return false;
+    out->positions.push_back(history_position(revision, set));
+  }
+  return reader.done() && !out->positions.empty();
+}
+
+}  // namespace grey::kv
