@@ -170,6 +170,13 @@ Status reply_with_page(RouteHost* host, const ShardReplica& replica, Operation* 
   const uint64_t now_ns = host->loop()->now_ns();
   page.age_ms = age_ms(replica.status().current_at_ns, now_ns);
   if (operation->polled_ns != 0) page.waited_ms = (now_ns - operation->polled_ns) / kNsPerMs;
+  // A quiescent leader has no recent proof, but it steps down once its quorum has been silent for
+  // an election timeout. A long wait may have been a pause, in which it could not notice that.
+  if (replica.leads() && replica.status().asleep != 0) {
+    const uint64_t timeout_ms = host->topology().election_timeout_ns / kNsPerMs;
+    page.age_ms = std::min(page.age_ms, timeout_ms);
+    page.waited_ms = std::min(page.waited_ms, timeout_ms);
+  }
   Buffer bytes = encode_watch_page(page);
   if (!operation->value_bytes.take(host->answer_bytes(), bytes.size())) {
     return make_status(StatusCode::busy);

@@ -101,6 +101,7 @@ class KvWatch : public Object {
   // the next call to the watch or the watcher.
   virtual ByteView token() noexcept = 0;
   // Changes that were applied more than this long ago have been accepted; kAgeUnknown if unknown.
+  // It is an estimate for a quiescent shard, which it does not wake.
   virtual uint64_t behind_ms() noexcept = 0;
 
  protected:
