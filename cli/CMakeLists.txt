@@ -44,6 +44,11 @@ add_library(greyctl_core STATIC
   endpoint.cc greyctl.cc help.cc http_client.cc json_view.cc link.cc new_files.cc
   node_config.cc offline_work.cc progress_line.cc read_file.cc replaced_file.cc resolve.cc snapshot_view.cc suggest.cc table.cc tls/identity.cc
   tls/server_check.cc tls/session.cc token.cc
+  coordination/boot_clock.cc coordination/claim.cc coordination/contender.cc coordination/event_command.cc
+  coordination/guard_process.cc coordination/guarded_command.cc coordination/key_mirror.cc coordination/lease.cc
+  coordination/line_output.cc coordination/lock_queue.cc coordination/lock_session.cc coordination/process_tree.cc
+  coordination/program.cc coordination/signal_queue.cc coordination/watch_line.cc coordination/watch_stream.cc
+  verbs/elect.cc verbs/lease_commands.cc verbs/lock.cc
   verbs/access_api.cc verbs/access_rules.cc verbs/access_state.cc
   verbs/bench.cc verbs/certs_create.cc verbs/certs_status.cc verbs/cluster_add_member.cc
   verbs/cluster_finalize.cc verbs/cluster_jobs.cc verbs/cluster_leader.cc verbs/cluster_members.cc
@@ -75,7 +80,8 @@ if(GREY_BUILD_TESTS)
     SOURCES arguments_test.cc certs/issuer_test.cc certs/rotation_test.cc descriptor_test.cc duration_test.cc
             encoding_test.cc endpoint_test.cc greyctl_test.cc snapshot_view_test.cc suggest_test.cc
             aliases_test.cc import/json_records_test.cc import/redis_url_test.cc table_test.cc
-            tls/server_check_test.cc
+            tls/server_check_test.cc coordination/claim_test.cc coordination/key_mirror_test.cc
+            coordination/process_tree_test.cc coordination/watch_line_test.cc
     LIBRARIES greyctl_core grey_credentials_testing grey::sdk)
   if(Python3_Interpreter_FOUND)
     add_test(NAME greyctl_end_to_end
@@ -88,7 +94,10 @@ if(GREY_BUILD_TESTS)
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/access_test.py -v)
     add_test(NAME greyctl_data
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/data_test.py -v)
+    add_test(NAME greyctl_coordination
+             COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/coordination_test.py -v)
     set_tests_properties(greyctl_end_to_end greyctl_tls greyctl_certs greyctl_access greyctl_data
+                         greyctl_coordination
                          PROPERTIES TIMEOUT 120 LABELS unit
                          ENVIRONMENT "GREYCTL=$<TARGET_FILE:greyctl>")
   endif()

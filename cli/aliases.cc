@@ -36,7 +36,7 @@ constexpr CommandAlias kCommandAliases[] = {
     {"auth enable", "access", "enable", false},
     {"auth disable", "access", "disable", false},
     {"auth status", "access", "status", false},
-    {"lease", "kv", "ttl", false},
+    {"lease timetolive", "lease", "show"},
 };
 
 // Collects a command line word by word, as plain words and flags.

@@ -14,6 +14,8 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr std::chrono::milliseconds kLongestPause{1000};
+
 std::string text_at(const json::object& object, const char* name) {
   const json::value* value = object.if_contains(name);
   return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
@@ -66,15 +68,23 @@ bool settles_earlier_attempts(const Failure& failure) {
 }  // namespace
 
 Api::Api(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> identity,
-         std::chrono::milliseconds timeout, std::string token)
-    : client_(std::move(endpoints), std::move(identity), timeout),
+         std::chrono::milliseconds timeout, std::string token, std::stop_token stop)
+    : client_(std::move(endpoints), std::move(identity), timeout, std::move(stop)),
       timeout_(timeout),
       token_(std::move(token)) {}
+
+std::unique_ptr<Api> Api::clone(std::chrono::milliseconds timeout, std::stop_token stop) const {
+  auto api = std::make_unique<Api>(client_.endpoints(), client_.identity(), timeout, token_,
+                                   std::move(stop));
+  api->has_responded_ = has_responded_;
+  return api;
+}
 
 HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
   HttpRequest authenticated = request;
   if (!token_.empty()) authenticated.headers["Authorization"] = "Bearer " + token_;
   HttpOutcome outcome = client_.exchange(authenticated);
+  if (client_.stop_token().stop_requested()) throw Cancelled();
   switch (outcome.kind) {
     case HttpOutcome::Kind::unreachable:
       throw Failure(kUnreachable,
@@ -87,7 +97,7 @@ HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
           .passing()
           .uncertain();
     case HttpOutcome::Kind::broken:
-      throw Failure(kFailed, "the response was interrupted: " + outcome.error);
+      throw InterruptedResponse(outcome.error);
     case HttpOutcome::Kind::answered:
       break;
   }
@@ -97,17 +107,16 @@ HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
     if (outcome.response.status == 401 && token_.empty()) {
       message += "; pass a token with --token-file FILE, GREY_TOKEN or GREY_TOKEN_FILE";
     }
-    throw ResponseFailure(Failure(kFailed, message).denied(), outcome.response.body);
+    throw ResponseFailure(Failure(kFailed, message).denied(), outcome.response);
   }
   if (outcome.response.status < 200 || outcome.response.status > 299) {
-    throw ResponseFailure(failure_of(outcome.response, on_404), outcome.response.body);
+    throw ResponseFailure(failure_of(outcome.response, on_404), outcome.response);
   }
   return std::move(outcome.response);
 }
 
 void Api::retry(const std::function<void()>& attempt) {
   constexpr int kTimeouts = 3;
-  constexpr std::chrono::milliseconds kLongestPause{1000};
   const auto deadline = std::chrono::steady_clock::now() + kTimeouts * timeout_;
   std::optional<Failure> uncertain;
   for (std::chrono::milliseconds pause{50};; pause = std::min(2 * pause, kLongestPause)) {
@@ -128,6 +137,22 @@ void Api::retry(const std::function<void()>& attempt) {
     }
     client_.fail_over(pause);
   }
+}
+
+void Api::persist(const std::function<void()>& attempt) {
+  for (std::chrono::milliseconds pause{50};; pause = std::min(2 * pause, kLongestPause)) {
+    try {
+      return attempt();
+    } catch (const Failure& failure) {
+      if (!is_transient(failure)) throw;
+    }
+    client_.fail_over(pause);
+  }
+}
+
+void Api::wait(std::chrono::milliseconds pause) const {
+  client_.wait(pause);
+  if (client_.stop_token().stop_requested()) throw Cancelled();
 }
 
 HttpResponse Api::call_with_retries(const HttpRequest& request) {

@@ -19,12 +19,18 @@ enum class Missing {
   thing,  // What the target names, a key or a member, does not exist.
 };
 
+// Thrown by an Api after a stop request.
+struct Cancelled {};
+
 // Not thread-safe.
 class Api {
  public:
   // As HttpClient's. `token` is sent with every request as a bearer token, unless it is empty.
   Api(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> identity,
-      std::chrono::milliseconds timeout, std::string token);
+      std::chrono::milliseconds timeout, std::string token, std::stop_token stop = {});
+
+  // Another client, for another thread or timeout. It starts at this one's current endpoint.
+  std::unique_ptr<Api> clone(std::chrono::milliseconds timeout, std::stop_token stop = {}) const;
 
   // Returns any answer with a 2xx status. Throws Failure with kUnreachable when there is no answer,
   // kNotFound for 412 and, with Missing::thing, for 404, kFailed for everything else, including a
@@ -35,6 +41,18 @@ class Api {
   // to the next endpoint each time. Fails immediately if no endpoint has ever responded. If an
   // attempt had an unknown outcome and no later one settled it, that attempt's Failure is thrown.
   void retry(const std::function<void()>& attempt);
+
+  // Like retry(), but without a time limit, for commands that run until they are interrupted.
+  // `attempt` must be idempotent.
+  void persist(const std::function<void()>& attempt);
+
+  // As HttpClient's.
+  void fail_over(std::chrono::milliseconds pause) { client_.fail_over(pause); }
+  // Sleeps, unless it is cancelled.
+  void wait(std::chrono::milliseconds pause) const;
+
+  std::chrono::milliseconds timeout() const { return timeout_; }
+  const std::stop_token& stop_token() const { return client_.stop_token(); }
 
   // call() with retry(), for a request that is idempotent or carries a session.
   HttpResponse call_with_retries(const HttpRequest& request);

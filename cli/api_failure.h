@@ -7,21 +7,38 @@
 #include <utility>
 
 #include "failure.h"
+#include "http_client.h"
 
 namespace greyctl {
 
 // What Api::call() throws for an error status. Api::retry() may rethrow it as a plain Failure.
 class ResponseFailure : public Failure {
  public:
-  ResponseFailure(Failure failure, std::string body)
-      : Failure(std::move(failure)), body_(std::move(body)) {}
+  ResponseFailure(Failure failure, const HttpResponse& response)
+      : Failure(std::move(failure)), status_(response.status), body_(response.body) {}
 
+  int status() const { return status_; }
   // The body of the response, which may not be JSON.
   const std::string& body() const { return body_; }
 
  private:
+  int status_;
   std::string body_;
 };
+
+// What Api::call() throws when a streamed body ends early.
+class InterruptedResponse : public Failure {
+ public:
+  explicit InterruptedResponse(const std::string& reason)
+      : Failure(kFailed, "the response was interrupted: " + reason) {}
+};
+
+// Whether an idempotent request may succeed later. That includes the error pages of a proxy.
+inline bool is_transient(const Failure& failure) {
+  const auto* response = dynamic_cast<const ResponseFailure*>(&failure);
+  const int status = response == nullptr ? 0 : response->status();
+  return failure.passes() || status == 500 || (status >= 502 && status <= 504);
+}
 
 // The message without clauses such as "; nothing was changed", which hold only for one request.
 inline std::string without_no_change_claim(const Failure& failure) {

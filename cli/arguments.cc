@@ -189,7 +189,7 @@ void parse_flags(const Command& command, const std::vector<std::string>& words, 
     }
   } catch (const po::unknown_option& error) {
     const std::string name = error.get_option_name();
-    const std::string hint = name.starts_with("--")
+    const std::string hint = name.starts_with("--") || !command.program.empty()
                                  ? did_you_mean(name, dashed_names(flags))
                                  : "; to pass it as an argument, put -- before it";
     throw Failure(command.usage_exit_code,
@@ -212,9 +212,19 @@ void check_count(const Command& command, const std::vector<std::string>& values)
   const std::string what = few ? "an argument is missing"
                                : "unexpected argument " + quoted(values[command.max_arguments]);
   throw Failure(command.usage_exit_code,
-                what + "; usage: greyctl " + name_of(command) +
-                    (command.arguments.empty() ? "" : " " + command.arguments) +
-                    help_hint(command));
+                what + "; usage: greyctl " + synopsis_of(command) + help_hint(command));
+}
+
+// Removes `--` and the words after it, and returns those words.
+std::vector<std::string> take_program(const Command& command, std::vector<std::string>& words) {
+  const auto dashes = std::find(words.begin(), words.end(), "--");
+  if (dashes == words.end()) return {};
+  std::vector<std::string> program(dashes + 1, words.end());
+  if (program.empty() || program[0].empty()) {
+    throw Failure(kUsage, "a command must follow --" + help_hint(command));
+  }
+  words.erase(dashes, words.end());
+  return program;
 }
 
 }  // namespace
@@ -240,6 +250,7 @@ Arguments parse_arguments(const std::vector<Command>& commands,
   for (size_t i = 0; i < completed.size(); ++i) {
     if (!verb.contains(i)) rest.push_back(completed[i]);
   }
+  if (!result.command->program.empty()) result.program = take_program(*result.command, rest);
   parse_flags(*result.command, rest, result);
   check_count(*result.command, result.values);
   return result;

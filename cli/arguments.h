@@ -20,6 +20,7 @@ struct Arguments {
   bool version = false;
   std::map<std::string, std::vector<std::string>> flags;  // A switch that is set has one entry.
   std::vector<std::string> values;
+  std::vector<std::string> program;  // With its arguments; see Command::program.
 };
 
 // Flags may stand before, between and after the words of the verb; `--` ends them. With help or

@@ -53,6 +53,15 @@ TEST(Arguments, EndpointMayBeRepeatedAndOthersMayNot) {
   EXPECT_THAT(refusal({"kv", "scan", "--limit", "1", "--limit", "2"}), HasSubstr("more than once"));
 }
 
+TEST(Arguments, LeavesTheWordsOfAProgramAlone) {
+  const Arguments arguments =
+      parse({"lock", "x", "--ttl", "5s", "--", "git", "--help", "--ttl", "-w", "", "--", "f"});
+  EXPECT_FALSE(arguments.help);
+  EXPECT_THAT(arguments.values, ElementsAre("x"));
+  EXPECT_THAT(arguments.flags.at("ttl"), ElementsAre("5s"));
+  EXPECT_THAT(arguments.program, ElementsAre("git", "--help", "--ttl", "-w", "", "--", "f"));
+}
+
 TEST(Arguments, KeepsValuesAsTheyAre) {
   EXPECT_THAT(parse({"kv", "put", "k", ""}).values, ElementsAre("k", ""));
   EXPECT_THAT(parse({"kv", "put", "k", "-"}).values, ElementsAre("k", "-"));

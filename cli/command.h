@@ -29,12 +29,14 @@ struct Command {
   std::string arguments;           // "KEY [VALUE]", for help.
   size_t min_arguments = 0;
   size_t max_arguments = 0;
+  // "-- COMMAND..." or "[-- COMMAND...]", for help. If set, the words after `--` are a program to
+  // run and not arguments.
+  std::string program = {};
   std::string summary;  // One line, no full stop.
   std::string details;  // Further lines, may be empty.
   std::vector<Flag> flags;
   std::vector<Example> examples;  // At least one.
   ExitCode usage_exit_code = kUsage;
-  bool built = true;  // False: this version only names it.
   // Returns the exit code; throws Failure to end with a sentence.
   int (*run)(Context&) = nullptr;
 };
@@ -44,6 +46,15 @@ inline std::string name_of(const Command& command) {
   std::string name;
   for (const std::string& word : command.words) name += (name.empty() ? "" : " ") + word;
   return name;
+}
+
+// "lock NAME [FLAGS] -- COMMAND...", where `flags` is "[FLAGS]" or empty.
+inline std::string synopsis_of(const Command& command, const std::string& flags = "") {
+  std::string synopsis = name_of(command);
+  for (const std::string& part : {command.arguments, flags, command.program}) {
+    if (!part.empty()) synopsis += " " + part;
+  }
+  return synopsis;
 }
 
 // Whether the command is below `group`, such as "access" or "access role". Every command is below

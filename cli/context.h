@@ -49,6 +49,7 @@ class Context {
   std::string config_path() const { return greyctl::config_path(environment_.variable); }
 
   const std::vector<std::string>& values() const { return arguments_.values; }
+  const std::vector<std::string>& program() const { return arguments_.program; }
   bool has(const std::string& flag) const { return arguments_.flags.contains(flag); }
   std::optional<std::string> flag(const std::string& name) const;
   // What a repeatable flag was given.

@@ -75,6 +75,29 @@ TEST(Greyctl, WrongUsageIsOneSentence) {
       {"kv", "get", "k", "--consistency", "eventual"},
       {"kv", "scan", "--limit", "0"},
       {"kv", "scan", "--limit", "-1"},
+      {"kv", "put", "k", "v", "--lease", "7"},
+      {"kv", "put", "k", "v", "--lease", std::string(32, 'a'), "--ttl", "1s"},
+      {"kv", "txn", "--lease", std::string(32, 'a')},
+      {"kv", "txn", "--lease", std::string(32, 'a'), "--then", "get k"},
+      {"kv", "watch"},
+      {"kv", "watch", ""},
+      {"kv", "watch", "k", "--prefix", "p"},
+      {"kv", "watch", "k", "--since", ""},
+      {"kv", "watch", "k", "--since", "t", "--initial"},
+      {"lease", "grant"},
+      {"lease", "grant", "--ttl", "999ms"},
+      {"lease", "grant", "--ttl", "25h"},
+      {"lease", "revoke", "../kv/k"},
+      {"lock", "x"},
+      {"lock", "x", "--"},
+      {"lock", "x", "true"},
+      {"lock", "", "--", "true"},
+      {"lock", "x", "--wait", "5", "--", "true"},
+      {"elect", "x"},
+      {"elect", "x", ""},
+      {"elect", "x", "v", "--show"},
+      {"elect", "x", "--show", "--observe"},
+      {"elect", "x/y", "--observe"},
       {"cluster", "status", "-o", "yaml"},
       {"cluster", "status", "--timeout", "5"},
       {"cluster", "status", "--timeout", "0s"},
@@ -100,14 +123,7 @@ TEST(Greyctl, WrongUsageIsOneSentence) {
   }
 }
 
-TEST(Greyctl, NamesWhatIsNotBuiltYet) {
-  const std::vector<std::vector<std::string>> named = {{"kv", "watch", "--prefix", "a"}};
-  for (const auto& words : named) {
-    const Result result = run_words(words);
-    EXPECT_EQ(result.exit_code, kFailed);
-    EXPECT_THAT(result.err,
-                testing::ContainsRegex("^greyctl: .*: not implemented in this version; "));
-  }
+TEST(Greyctl, OfflineVerbsReportThatTheyCouldNotCheck) {
   // 1 from fsck would mean damage that repair can mend.
   EXPECT_EQ(run_words({"fsck", "--data-dir", "/tmp/x"}).exit_code, kCouldNotCheck);
   EXPECT_EQ(run_words({"repair", "--data-dir", "/tmp/x"}).exit_code, kCouldNotCheck);

@@ -70,6 +70,10 @@ class FakeNode:
                 node.connections += 1
                 super().setup()
 
+            def handle(self):
+                with contextlib.suppress(ConnectionError):  # greyctl abandons requests when it ends
+                    super().handle()
+
             def answer(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 request = (self.command, self.path, dict(self.headers), body)
@@ -84,6 +88,11 @@ class FakeNode:
                 self.send_response(status)
                 for name, value in headers.items():
                     self.send_header(name, value)
+                if not isinstance(content, bytes):  # pieces of a stream
+                    self.send_header("Connection", "close")
+                    self.end_headers()
+                    self.wfile.writelines(content)
+                    return
                 if status != 204:
                     self.send_header("Content-Length", str(len(content)))
                 self.end_headers()

@@ -41,8 +41,7 @@ void print_summaries(std::ostream& out, const std::vector<const Command*>& comma
   size_t width = 0;
   for (const Command* command : commands) width = std::max(width, name_of(*command).size() + 2);
   for (const Command* command : commands) {
-    out << "  " << padded(name_of(*command), width) << command->summary
-        << (command->built ? "" : " (not in this version)") << '\n';
+    out << "  " << padded(name_of(*command), width) << command->summary << '\n';
   }
 }
 
@@ -51,7 +50,7 @@ void print_summaries(std::ostream& out, const std::vector<const Command*>& comma
 const char kExitCodes[] =
     "0 success, 1 failure (the error says if a write's outcome is unknown),\n"
     "2 usage error, 3 no endpoint responded, 4 not found or condition failed.\n"
-    "fsck and repair use different codes; see their help.\n";
+    "fsck, repair, lock and elect use different codes; see their help.\n";
 
 const std::vector<Flag>& common_flags() {
   static const std::vector<Flag> flags = {
@@ -123,8 +122,7 @@ void print_group(std::ostream& out, const std::vector<Command>& commands,
 }
 
 void print_command(std::ostream& out, const Command& command) {
-  out << command.summary << "\n\nUsage: greyctl " << name_of(command)
-      << (command.arguments.empty() ? "" : " " + command.arguments) << " [FLAGS]\n";
+  out << command.summary << "\n\nUsage: greyctl " << synopsis_of(command, "[FLAGS]") << '\n';
   if (!command.details.empty()) out << '\n' << command.details << '\n';
   print_flags(out, "Flags", command.flags);
   print_flags(out, "Global flags", common_flags());

@@ -6,6 +6,8 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http.hpp>
 #include <cassert>
+#include <condition_variable>
+#include <mutex>
 #include <optional>
 #include <sstream>
 #include <thread>
@@ -62,8 +64,9 @@ HttpResponse convert(http::response<http::string_body> message, const Endpoint& 
 // One connection to one endpoint. After any error it is of no further use.
 class HttpClient::Connection {
  public:
-  Connection(const Endpoint& endpoint, std::shared_ptr<const TlsIdentity> identity)
-      : endpoint_(endpoint), link_(endpoint, std::move(identity)) {}
+  Connection(const Endpoint& endpoint, std::shared_ptr<const TlsIdentity> identity,
+             std::stop_token stop)
+      : endpoint_(endpoint), link_(endpoint, std::move(identity), std::move(stop)) {}
 
   // An empty string, or what went wrong.
   std::string open(Clock::time_point deadline) { return link_.open(deadline); }
@@ -100,12 +103,13 @@ class HttpClient::Connection {
       return std::nullopt;
     }
     keep_alive_ = parser->get().keep_alive() && !sent;
+    is_taken_ = false;
     return convert(parser->release(), endpoint_);
   }
 
   bool keep_alive() const { return keep_alive_; }
 
-  // Whether a part of the answer's body is with the taker of it.
+  // Whether a part of an incomplete response's body has been passed to take_body.
   bool is_taken() const { return is_taken_; }
 
   // Whether it is certain that nobody has read the request that failed.
@@ -199,8 +203,11 @@ class HttpClient::Connection {
 };
 
 HttpClient::HttpClient(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> identity,
-                       std::chrono::milliseconds timeout)
-    : endpoints_(std::move(endpoints)), identity_(std::move(identity)), timeout_(timeout) {
+                       std::chrono::milliseconds timeout, std::stop_token stop)
+    : endpoints_(std::move(endpoints)),
+      identity_(std::move(identity)),
+      timeout_(timeout),
+      stop_(std::move(stop)) {
   assert(!endpoints_.empty());
 }
 
@@ -211,7 +218,9 @@ HttpOutcome HttpClient::exchange(const HttpRequest& request) {
   const bool only_reads = request.method == "GET";
   bool refused = false;
   size_t tries_left = endpoints_.size();
-  while (tries_left > 0) {
+  // An exception from take_body has left the connection in the middle of a response.
+  if (connection_ && connection_->is_taken()) connection_.reset();
+  while (tries_left > 0 && !stop_.stop_requested()) {
     const Endpoint& endpoint = endpoints_[current_];
     // A dead name server delays a lookup by 5 s, which must not use up the request's own time.
     const auto lookup_limit = std::min(kLookupTimeouts * timeout_, kLongestLookup);
@@ -222,7 +231,7 @@ HttpOutcome HttpClient::exchange(const HttpRequest& request) {
     bool sent = false;
     const bool reused = connection_ != nullptr;
     if (!reused) {
-      connection_ = std::make_unique<Connection>(endpoint, identity_);
+      connection_ = std::make_unique<Connection>(endpoint, identity_, stop_);
       if (error.empty()) error = connection_->open(deadline);
       if (connection_->awaits_reload()) {
         connection_.reset();
@@ -268,7 +277,19 @@ HttpOutcome HttpClient::exchange(const HttpRequest& request) {
 void HttpClient::fail_over(std::chrono::milliseconds pause) {
   connection_.reset();
   current_ = (current_ + 1) % endpoints_.size();
-  std::this_thread::sleep_for(pause);
+  wait(pause);
+}
+
+void HttpClient::wait(std::chrono::milliseconds pause) const {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, stop_, pause, [] { return false; });
+}
+
+std::vector<Endpoint> HttpClient::endpoints() const {
+  std::vector<Endpoint> ordered = endpoints_;
+  std::rotate(ordered.begin(), ordered.begin() + static_cast<long>(current_), ordered.end());
+  return ordered;
 }
 
 }  // namespace greyctl

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,9 +55,9 @@ class HttpClient {
  public:
   // `endpoints` must not be empty; `identity` may be null when none of them is https. `timeout`
   // bounds each attempt: connecting, sending and receiving together. A name lookup before it may
-  // take three times as long.
+  // take three times as long. A stop request, from any thread, ends exchanges and pauses.
   HttpClient(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> identity,
-             std::chrono::milliseconds timeout);
+             std::chrono::milliseconds timeout, std::stop_token stop = {});
   ~HttpClient();
   HttpClient(const HttpClient&) = delete;
   HttpClient& operator=(const HttpClient&) = delete;
@@ -69,12 +70,19 @@ class HttpClient {
 
   // Closes the connection and waits for `pause`. The next exchange starts at the next endpoint.
   void fail_over(std::chrono::milliseconds pause);
+  void wait(std::chrono::milliseconds pause) const;
+
+  // The endpoints in the order in which the next exchange tries them.
+  std::vector<Endpoint> endpoints() const;
+  const std::shared_ptr<const TlsIdentity>& identity() const { return identity_; }
+  const std::stop_token& stop_token() const { return stop_; }
 
  private:
   class Connection;
   std::vector<Endpoint> endpoints_;
   std::shared_ptr<const TlsIdentity> identity_;
   std::chrono::milliseconds timeout_;
+  std::stop_token stop_;
   size_t current_ = 0;
   std::unique_ptr<Connection> connection_;
 };

@@ -1,5 +1,7 @@
 #include "link.h"
 
+#include <sys/socket.h>
+
 #include <boost/asio/write.hpp>
 #include <vector>
 
@@ -12,8 +14,9 @@ namespace asio = boost::asio;
 
 }  // namespace
 
-Link::Link(const Endpoint& endpoint, std::shared_ptr<const TlsIdentity> identity)
-    : endpoint_(endpoint), socket_(context_) {
+Link::Link(const Endpoint& endpoint, std::shared_ptr<const TlsIdentity> identity,
+           std::stop_token stop)
+    : endpoint_(endpoint), stop_(std::move(stop)), socket_(context_) {
   if (!endpoint.tls) return;
   tls_ = std::make_unique<TlsSession>(endpoint, std::move(identity));
   secure_.emplace(socket_, tls_->context());
@@ -48,6 +51,9 @@ Link::Error Link::connect(const std::vector<asio::ip::tcp::endpoint>& targets, D
     const auto share = (deadline - now) / static_cast<int>(targets.size() - i);
     Error ignored;
     socket_.close(ignored);
+    // Asio's own sockets would be inherited by the commands that greyctl runs.
+    const int fd = ::socket(targets[i].protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd >= 0) socket_.assign(targets[i].protocol(), fd, ignored);
     error = run(now + share, [&](auto done) { socket_.async_connect(targets[i], done); });
     if (!error) break;
   }
@@ -96,7 +102,10 @@ Link::Error Link::run(Deadline deadline, Start start) {
   std::optional<Error> result;
   start([&result](Error error) { result = error; });
   context_.restart();
-  context_.run_until(deadline);
+  {
+    const std::stop_callback interrupt(stop_, [this] { context_.stop(); });
+    context_.run_until(deadline);
+  }
   if (result) return *result;
   Error ignored;
   socket_.close(ignored);

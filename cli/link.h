@@ -8,6 +8,7 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -23,8 +24,9 @@ class Link {
   using Deadline = std::chrono::steady_clock::time_point;
   using Error = boost::system::error_code;
 
-  // `identity` may be null for a plain endpoint.
-  Link(const Endpoint& endpoint, std::shared_ptr<const TlsIdentity> identity);
+  // `identity` may be null for a plain endpoint. After a stop request, every step times out.
+  Link(const Endpoint& endpoint, std::shared_ptr<const TlsIdentity> identity,
+       std::stop_token stop = {});
 
   // Name lookup, connecting and the TLS handshake. An empty string, or what went wrong.
   std::string open(Deadline deadline);
@@ -52,6 +54,7 @@ class Link {
   Error run(Deadline deadline, Start start);
 
   const Endpoint endpoint_;
+  const std::stop_token stop_;
   boost::asio::io_context context_;
   boost::asio::ip::tcp::socket socket_;
   bool is_connected_ = false;

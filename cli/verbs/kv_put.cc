@@ -1,6 +1,7 @@
 #include <boost/json.hpp>
 
 #include "context.h"
+#include "coordination/lease.h"
 #include "failure.h"
 #include "input_file.h"
 #include "verbs/kv_conditions.h"
@@ -28,6 +29,10 @@ int kv_put(Context& context) {
   headers["Content-Type"] = "application/octet-stream";
   std::string query;
   if (const auto ttl = context.flag("ttl")) query = "&ttl=" + checked_ttl(*ttl, "--ttl");
+  if (const auto lease = context.flag("lease")) {
+    if (context.has("ttl")) throw Failure(kUsage, "--ttl and --lease are mutually exclusive");
+    query = "&lease=" + checked_lease_id(*lease);
+  }
   std::string value = value_of(context);
   Api& api = context.api();
   const HttpResponse response = api.call({.method = "PUT",
@@ -54,10 +59,12 @@ Command kv_put_command() {
           .summary = "Store a value under a key and print its new revision",
           .details =
               "Reads the value from the argument, --file, or standard input (-). Put -- before\n"
-              "a value that begins with a dash. Exits 4 if the condition fails.",
+              "a value that begins with a dash. Exits 4 if the condition fails or the lease\n"
+              "has ended.",
           .flags =
               {{.name = "file", .value = "FILE", .help = "read the value from a file, - for stdin"},
                {.name = "ttl", .value = "TIME", .help = "expire the key after TIME, such as 30s"},
+               {.name = "lease", .value = "ID", .help = "delete the key when this lease ends"},
                if_match_flag(),
                if_none_match_flag()},
           .examples = {{"greyctl kv put config/limits '{\"rps\":100}'", "store a value"},

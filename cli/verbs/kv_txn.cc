@@ -2,6 +2,7 @@
 #include <boost/json.hpp>
 
 #include "context.h"
+#include "coordination/lease.h"
 #include "encoding.h"
 #include "failure.h"
 #include "input_file.h"
@@ -16,6 +17,19 @@ namespace {
 
 namespace json = boost::json;
 
+void attach_puts(json::object& txn, const std::string& lease) {
+  bool has_put = false;
+  for (const char* branch : {"then", "else"}) {
+    for (json::value& operation : txn[branch].as_array()) {
+      if (json::value* put = operation.as_object().if_contains("put")) {
+        put->as_object()["lease"] = lease;
+        has_put = true;
+      }
+    }
+  }
+  if (!has_put) throw Failure(kUsage, "--lease needs a put in --then or --else");
+}
+
 std::string txn_from_flags(const Context& context) {
   if (!context.values().empty()) {
     throw Failure(kUsage, "unexpected argument '" + escape_for_display(context.values()[0]) +
@@ -28,6 +42,7 @@ std::string txn_from_flags(const Context& context) {
       list.push_back(part == "if" ? parse_txn_condition(text) : parse_txn_operation(text));
     }
   }
+  if (const auto lease = context.flag("lease")) attach_puts(txn, checked_lease_id(*lease));
   return json::serialize(txn);
 }
 
@@ -81,6 +96,9 @@ void print_txn_results(Context& context, const json::value& txn, const json::val
 
 int kv_txn(Context& context) {
   const bool has_flags = context.has("if") || context.has("then") || context.has("else");
+  if (!has_flags && context.has("lease")) {
+    throw Failure(kUsage, R"(--lease needs --then or --else; in JSON, give each put a "lease")");
+  }
   const std::string body = has_flags ? txn_from_flags(context) : txn_from_file(context);
   const json::value txn = json::parse(body);
   const json::value response = run_transaction(context, body);
@@ -131,7 +149,8 @@ Command kv_txn_command() {
                 txn_flag("then", "OPERATION",
                          "'put KEY VALUE', 'get KEY', 'del KEY', 'add KEY N' or\n"
                          "'append KEY VALUE'; repeatable, run in order"),
-                txn_flag("else", "OPERATION", "like --then, but run if a condition fails")},
+                txn_flag("else", "OPERATION", "like --then, but run if a condition fails"),
+                {.name = "lease", .value = "ID", .help = "attach every put's key to this lease"}},
       .examples = {{"greyctl kv txn --if 'ann >= 10' --then 'add ann -10' --then 'add bob 10'",
                     "transfer 10 if the balance allows it"},
                    {"greyctl kv txn --if 'mode = blue' --then 'put mode green' --else 'get mode'",

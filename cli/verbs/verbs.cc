@@ -1,7 +1,5 @@
 #include "verbs/verbs.h"
 
-#include "failure.h"
-
 namespace greyctl {
 
 const std::vector<Command>& all_commands() {
@@ -31,6 +29,12 @@ const std::vector<Command>& all_commands() {
       kv_export_command(),
       kv_import_command(),
       kv_watch_command(),
+      lease_grant_command(),
+      lease_keep_alive_command(),
+      lease_revoke_command(),
+      lease_show_command(),
+      lock_command(),
+      elect_command(),
       access_role_set_command(),
       access_role_list_command(),
       access_role_delete_command(),
@@ -64,10 +68,6 @@ const std::vector<Command>& all_commands() {
       bench_command(),
   };
   return commands;
-}
-
-void not_implemented(const std::string& command, const std::string& instead, ExitCode exit_code) {
-  throw Failure(exit_code, command + ": not implemented in this version; " + instead);
 }
 
 }  // namespace greyctl

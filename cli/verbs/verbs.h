@@ -35,6 +35,12 @@ Command kv_txn_command();
 Command kv_export_command();
 Command kv_import_command();
 Command kv_watch_command();
+Command lease_grant_command();
+Command lease_keep_alive_command();
+Command lease_revoke_command();
+Command lease_show_command();
+Command lock_command();
+Command elect_command();
 Command access_role_set_command();
 Command access_role_list_command();
 Command access_role_delete_command();
@@ -69,11 +75,6 @@ Command bench_command();
 
 // All of them, in the order of the help text.
 const std::vector<Command>& all_commands();
-
-// Ends a verb that is named but not built: throws Failure with
-// `COMMAND: not implemented in this version; INSTEAD`.
-[[noreturn]] void not_implemented(const std::string& command, const std::string& instead,
-                                  ExitCode exit_code = kFailed);
 
 }  // namespace greyctl
 

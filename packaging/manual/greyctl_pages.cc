@@ -19,8 +19,8 @@ void add_flags(Roff* page, const std::vector<greyctl::Flag>& flags) {
 }
 
 void add_command(Roff* page, const greyctl::Command& command) {
-  page->subsection(name_of(command) + (command.arguments.empty() ? "" : " " + command.arguments));
-  page->paragraph(command.summary + (command.built ? "." : " (not in this version)."));
+  page->subsection(synopsis_of(command));
+  page->paragraph(command.summary + ".");
   if (!command.details.empty()) page->paragraph(command.details);
   add_flags(page, command.flags);
   std::string examples;
