@@ -93,8 +93,10 @@ class CoordinationTest(NodeTest):
                 if (each[0], each[1].partition("?")[0]) == (method, path)]
 
     def start(self, *words):
-        process = subprocess.Popen([GREYCTL, "--endpoint", self.node.url, *words], stdin=subprocess.DEVNULL,
-                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+        return self.spawn([GREYCTL, "--endpoint", self.node.url, *words], subprocess.DEVNULL)
+
+    def spawn(self, command, stdin):
+        process = subprocess.Popen(command, stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                                    env={"PATH": os.environ["PATH"]})
         self.addCleanup(process.__exit__, None, None, None)
         self.addCleanup(process.kill)
@@ -251,13 +253,12 @@ class LockTest(CoordinationTest):
         master, slave = pty.openpty()
         self.addCleanup(os.close, master)
         words = ["--endpoint", self.node.url, "lock", "x", "--", "sh", "-c", "head -n 1; exec sleep 100"]
-        with subprocess.Popen(["env", "--default-signal=INT", "setsid", "--ctty", GREYCTL, *words], stdin=slave,
-                              stdout=subprocess.PIPE, env={"PATH": os.environ["PATH"]}) as process:
-            os.close(slave)
-            os.write(master, b"typed\n")
-            self.assertEqual(process.stdout.readline(), b"typed\n")
-            # Repeated, because a shell can lose a signal that arrives just before its exec.
-            self.wait_until(lambda: os.write(master, b"\x03") and process.poll() is not None)
+        process = self.spawn(["env", "--default-signal=INT", "setsid", "--ctty", GREYCTL, *words], slave)
+        os.close(slave)
+        os.write(master, b"typed\n")
+        self.assertEqual(process.stdout.readline(), "typed\n")
+        # Repeated, because a shell can lose a signal that arrives just before its exec.
+        self.wait_until(lambda: os.write(master, b"\x03") and process.poll() is not None)
         self.assertEqual(process.returncode, -signal.SIGINT)
         self.assert_released()
 
