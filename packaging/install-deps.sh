@@ -19,7 +19,7 @@ build=(
 optional=(ccache mold libmimalloc-dev liburing-dev)
 servers=(haproxy nginx prometheus redis-server)
 quick_tests=(
-  libgtest-dev libgmock-dev libsqlite3-dev python3 git make openssl abigail-tools e2fsprogs xz-utils
+  libgtest-dev libgmock-dev libsqlite3-dev python3 git make openssl abigail-tools e2fsprogs xz-utils jq
   clang libc++-dev libc++abi-dev redis-tools python3-redis "${servers[@]}"
   clang-format clang-tidy flake8 mypy shellcheck
 )

@@ -47,6 +47,9 @@ class Examples(ClusterTest):
     def test_recipes(self):
         self.check("docs/recipes.md")
 
+    def test_coordination(self):
+        self.check("docs/coordination.md")
+
     def test_import_export(self):
         self.check("docs/import-export.md")
 

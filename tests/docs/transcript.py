@@ -37,7 +37,8 @@ def parse(page: str, languages: tuple[str, ...] = ("console", "bash")) -> list[E
 
 def first_failure(examples: list[Example], directory: str, environment: dict[str, str]) -> str | None:
     """Describes the first example that fails or prints something else; None if all are right."""
-    script = "".join(f"{{ {example.command}}} || exit\nprintf '{SEPARATOR}'\n" for example in examples)
+    script = "trap 'kill $(jobs -p) 2>/dev/null' EXIT\n"  # a failed example may leave background jobs
+    script += "".join(f"{{ {example.command}}} || exit\nprintf '{SEPARATOR}'\n" for example in examples)
     done = subprocess.run(["bash", "-o", "pipefail", "-c", script], cwd=directory, env=environment,
                           stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=False)
     *outputs, rest = done.stdout.split(SEPARATOR)
