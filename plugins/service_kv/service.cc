@@ -283,7 +283,8 @@ void KvPlugin::on_message(uint32_t from, uint32_t route, const BufferRef* payloa
   if (logged_ns != 0 && now_ns - logged_ns < kComplaintNs) return;
   malformed_logged_ns_ = now_ns;
   log_line(host(), LogLevel::warning, "dropped a malformed key-value message from ",
-           from != 0 && info ? info->node_id : "an unknown node");
+           from != 0 && info ? info->node_id : "an unknown node", " (type ",
+           payload->size != 0 ? unsigned{payload->data[0]} : 0U, ")");
 }
 
 bool KvPlugin::handle(uint32_t from, uint32_t loop, const BufferRef* payload,

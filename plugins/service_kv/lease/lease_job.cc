@@ -121,7 +121,8 @@ void LeaseJob::found(const LeaseReply& reply) {
   }
   result_ = static_cast<const LeaseResult&>(reply);
   if (request_.verb != KvLeaseVerb::revoke) return respond(KvCode::ok);
-  // The home ends last, so that a repeated revoke still finds the other shards.
+  // The home ends last, so that a revoke that is repeated after a crash still finds the other
+  // shards.
   ending_ = reply.groups.size();
   for (const uint32_t group : reply.groups) end_in(group);
   if (reply.groups.empty()) end_in(home_of(request_.id, router_->shards()));
@@ -145,9 +146,12 @@ void LeaseJob::ended_in(uint32_t group, const LeaseReply& reply) {
   const uint32_t home = home_of(request_.id, router_->shards());
   if (group != home && --ending_ != 0) return;
   if (incomplete_) {
+    // The other shards will ask the home, whose own keys need not wait for them.
+    router_->lease_calls()->call(home, {LeaseVerb::end, request_.id},
+                                 calls->loop()->now_ns() + kDefaultTimeoutNs, [](const auto&) {});
     return respond(KvCode::unknown_outcome,
-                   "the lease is revoked, but not all of its keys were deleted in time. They are "
-                   "deleted within its TTL; repeat the request to wait for that");
+                   "the lease is revoked, but not all of its keys were deleted in time; a shard "
+                   "that is unavailable deletes them within a minute of its return");
   }
   group == home ? respond(KvCode::ok) : end_in(home);
 }

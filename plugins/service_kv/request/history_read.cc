@@ -168,7 +168,7 @@ class StoredChanges final : private ScanDone {
 Status reply_with_page(RouteHost* host, const ShardReplica& replica, Operation* operation,
                        WatchPage page) {
   const uint64_t now_ns = host->loop()->now_ns();
-  page.age_ms = age_ms(replica.status().current_at_ns, now_ns);
+  page.age_ms = age_ms(operation->current_at_ns, now_ns);
   if (operation->polled_ns != 0) page.waited_ms = (now_ns - operation->polled_ns) / kNsPerMs;
   // A quiescent leader has no recent proof, but it steps down once its quorum has been silent for
   // an election timeout. A long wait may have been a pause, in which it could not notice that.

@@ -22,7 +22,7 @@ bool serve_watch_changes(RouteHost* host, ShardReplica* replica, Operation* oper
 // For an operation of kind watch_start, after its read index.
 Status serve_watch_start(RouteHost* host, ShardReplica* replica, Operation* operation);
 
-// Adds the replica's age to the page, and makes it the operation's reply.
+// Adds the age of Operation::current_at_ns to the page, and makes it the operation's reply.
 Status reply_with_page(RouteHost* host, const ShardReplica& replica, Operation* operation,
                        WatchPage page);
 

@@ -187,6 +187,7 @@ void LocalReader::respond_or_repeat(Operation* operation, Status status) {
 }
 
 void LocalReader::read_for_watch(Operation* operation) {
+  operation->current_at_ns = replica_->status().current_at_ns;
   if (operation->kind == OperationKind::watch_start) {
     return respond_or_repeat(operation, serve_watch_start(host_, replica_, operation));
   }
@@ -198,6 +199,7 @@ void LocalReader::read_for_watch(Operation* operation) {
 }
 
 bool LocalReader::poll(Operation* operation) {
+  operation->current_at_ns = replica_->status().current_at_ns;
   operation->reader = replica_->data_id();
   return serve_watch_changes(host_, replica_, operation, [this, operation](Status status) {
     respond_or_repeat(operation, status);

@@ -112,7 +112,7 @@ bool AppliedTxns::suspends_expiry(std::string_view key, ShardTime expires) const
 }
 
 bool AppliedTxns::postpone_sweep(std::string_view key, ShardTime expires) {
-  if (!suspends_expiry(key, expires)) return false;
+  if (!suspends_expiry(key, expires) && !conflicts({key, false})) return false;
   table_.keys.for_each_conflict({key, true}, [&](const Lock& lock) {
     ShardTime& skipped = table_.locks.at(lock.id)->skipped_timer;
     skipped = skipped == 0 ? expires : std::min(skipped, expires);

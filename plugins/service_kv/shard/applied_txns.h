@@ -41,7 +41,8 @@ class AppliedTxns final : private Task {
   bool conflicts(const KeyClaim& claim) const;
   // Whether a lock taken before `expires` keeps the key from expiring.
   bool suspends_expiry(std::string_view key, ShardTime expires) const;
-  // The same, and notes the timer in those locks.
+  // The same, and notes the timer in those locks. An exclusive lock also postpones the sweep of a
+  // key that had already expired, whose event would have a higher revision than the prepared write.
   bool postpone_sweep(std::string_view key, ShardTime expires);
   bool is_full() const;
   // Of the locks that this batch has added, which stay in memory until it is written.

@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <vector>
 
-#include "grey/draft/kv_leases.h"
 #include "shard/lease_command.h"
 #include "shard/lease_edits.h"
 
 namespace grey::kv {
 namespace {
+
+// A reference asks its home at least this often, in case it has missed a revoke. A revoke that is
+// not finished within this time is finished by the sweep.
+constexpr uint64_t kLeaseRecheckMs = 60'000;
 
 // Applies the steps of one entry, in order.
 class LeaseRun {
@@ -52,7 +55,11 @@ class LeaseRun {
     if (step.verb == LeaseVerb::note && std::ranges::count(lease->groups, group) == 0) {
       lease->groups.push_back(group);
     }
-    if (step.verb == LeaseVerb::close && !closes_again) lease->state = LeaseState::closed;
+    if (step.verb == LeaseVerb::close && !closes_again) {
+      lease->state = LeaseState::closed;
+      lease->expires = std::min(lease->expires, due_in(kLeaseRecheckMs));
+      lease->timer = std::min(lease->timer, lease->expires);
+    }
     const uint64_t remaining_ms =
         lease->is_alive(now_) ? std::min(lease->expires - now_, lease_ttl_ms(step.id)) : 0;
     return {LeaseOutcome::done, remaining_ms, lease->owner, lease->groups};
@@ -60,7 +67,7 @@ class LeaseRun {
 
   // Stamps are rounded up, which must not shorten a lease.
   ShardTime expiry_of(const LeaseId& id) const { return now_ + lease_ttl_ms(id) + 1; }
-  ShardTime due_in(uint64_t ms) const { return now_ + std::min(ms, kMaxLeaseTtlMs) + 1; }
+  ShardTime due_in(uint64_t ms) const { return now_ + std::min(ms, kLeaseRecheckMs) + 1; }
 
   const ShardTime now_;
   uint64_t count_;

@@ -39,9 +39,7 @@ class Attachment : public std::enable_shared_from_this<Attachment> {
                           next = std::move(next)](const LeaseReply& reply) {
       if (reply.is(LeaseOutcome::done)) return next(reply);
       if (reply.code == KvCode::ok) {
-        return self->end(
-            {KvCode::condition_failed,
-             "the lease has expired, was revoked or never existed; nothing was written"});
+        return self->end({KvCode::condition_failed, kLeaseEndedMessage});
       }
       if (reply.code != KvCode::unknown_outcome) return self->end({reply.code, reply.message});
       self->end({KvCode::read_only, "the lease was not confirmed in time; nothing was written"});
@@ -50,7 +48,8 @@ class Attachment : public std::enable_shared_from_this<Attachment> {
   }
 
   void end(const Denial& result) {
-    if (result_.code == KvCode::ok) result_ = result;
+    const bool outranks = result.code != KvCode::ok && result_.code == KvCode::condition_failed;
+    if (result_.code == KvCode::ok || outranks) result_ = result;
     if (--missing_ == 0) done_(result_);
   }
 

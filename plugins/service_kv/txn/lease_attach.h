@@ -16,10 +16,14 @@
 
 namespace grey::kv {
 
+inline constexpr char kLeaseEndedMessage[] =
+    "the lease has expired, was revoked or never existed; nothing was written";
+
 // Returns why the client may not use a lease of this owner, if it may not.
 using OwnerCheck = std::function<std::optional<Denial>(std::string_view owner)>;
 
 // Calls `done` once, later, with `ok` or with the response to a transaction that wrote nothing.
+// That is condition_failed only if a lease has ended and nothing else is wrong.
 // Returns false instead if the transaction has no lease.
 bool attach_leases(Router* router, const Txn& txn, const OwnerCheck& check, uint64_t deadline_ns,
                    std::function<void(const Denial&)> done);

@@ -32,6 +32,10 @@ std::optional<AreaChoice> choose_area(const std::string& area, std::optional<His
 void AreaDirectory::find(const AreaKey& key, std::optional<HistoryPosition> since,
                          uint64_t deadline_ns, Done done) {
   const auto [queue, idle] = queued_.try_emplace(key);
+  // The waiters of watches that were released meanwhile no longer count against the limit.
+  if (queue->second.size() > shared_->max_watches) {
+    return router_->calls()->soon([done = std::move(done)] { done({KvCode::busy}); });
+  }
   queue->second.push_back({since, deadline_ns, std::move(done)});
   if (idle) ask_next(key);
 }

@@ -29,8 +29,9 @@ SetRun first_run(SetRun sets) {
 }
 
 bool Feed::follow(HistoryPosition position, const std::string& prefix, uint64_t current_at_ns) {
-  if (followers_ != 0 && position < position_) return false;
-  if (followers_++ == 0) {
+  if (polling_ && position < position_) return false;
+  ++followers_;
+  if (!std::exchange(polling_, true)) {
     position_ = position;
     current_at_ns_ = current_at_ns;
     prefix_ = prefix;
@@ -42,23 +43,25 @@ bool Feed::follow(HistoryPosition position, const std::string& prefix, uint64_t 
   return true;
 }
 
-void Feed::leave() {
-  if (--followers_ == 0) restart();
-}
-
-// The next poll is deferred, so that watches that open together share it.
-void Feed::restart() {
+void Feed::forget_recent() {
   recent_.clear();
   recent_bytes_ = 0;
   recent_after_ = position_;
-  ++generation_;
-  if (followers_ == 0) return;
-  calls_->soon([self = shared_from_this(), generation = generation_] {
+}
+
+// The poll is deferred, so that watches that open together share it.
+void Feed::restart() {
+  forget_recent();
+  calls_->soon([self = shared_from_this(), generation = ++generation_] {
     if (generation == self->generation_) self->poll();
   });
 }
 
 void Feed::poll() {
+  if (followers_ == 0) {
+    polling_ = false;
+    return forget_recent();
+  }
   const uint64_t deadline_ns = calls_->loop()->now_ns() + kPollWaitMs * kNsPerMs + kPollMarginNs;
   reader_->read(OperationKind::watch_changes, key_.first,
                 {key_.second, {prefix_}, position_, UINT64_MAX, kPollWaitMs}, deadline_ns,
@@ -68,10 +71,12 @@ void Feed::poll() {
 }
 
 void Feed::polled(const ReceivedPage& page) {
-  const uint64_t generation = generation_;
-  if (page.code == kCompacted) return observer_->feed_compacted(this);
+  if (page.code == kCompacted) {
+    observer_->feed_compacted(this);
+    return poll();
+  }
   if (page.code != KvCode::ok) {
-    return calls_->after(kPollRetryNs, [self = shared_from_this(), generation] {
+    return calls_->after(kPollRetryNs, [self = shared_from_this(), generation = generation_] {
       if (generation == self->generation_) self->poll();
     });
   }
@@ -79,13 +84,12 @@ void Feed::polled(const ReceivedPage& page) {
     const SetRun run = first_run(rest);
     rest = rest.subspan(run.size());
     observer_->feed_advances(this, run);
-    if (generation != generation_) return;
     position_ = run.back().position;
     remember(run);
   }
   position_ = std::max(position_, page.head.through);
   current_at_ns_ = std::max(current_at_ns_, page.current_at_ns);
-  if (page.sets.empty() && !recent_.empty()) return restart();
+  if (page.sets.empty()) forget_recent();
   poll();
 }
 

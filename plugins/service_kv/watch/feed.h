@@ -34,15 +34,16 @@ class FeedObserver {
   ~FeedObserver() = default;
 };
 
-// It polls while it has followers. Watches that are behind hold it without following it.
+// It polls until a reply finds it without followers, so short watches do not pile up polls. Watches
+// that are behind hold it without following it.
 class Feed : public std::enable_shared_from_this<Feed> {
  public:
-  // The pointers outlive its last follower.
+  // The pointers outlive its last poll.
   Feed(AreaKey key, InternalCalls* calls, WatchPageReader* reader, FeedObserver* observer)
       : key_(std::move(key)), calls_(calls), reader_(reader), observer_(observer) {}
 
   const AreaKey& key() const { return key_; }
-  bool has_followers() const { return followers_ != 0; }
+  bool is_polling() const { return polling_; }
   // Followers have been offered everything up to here.
   HistoryPosition position() const { return position_; }
   uint64_t current_at_ns() const { return current_at_ns_; }
@@ -50,7 +51,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
   // Starts to follow, unless the feed has already passed `position`. All keys of the follower begin
   // with `prefix`.
   bool follow(HistoryPosition position, const std::string& prefix, uint64_t current_at_ns);
-  void leave();
+  void leave() { --followers_; }
 
   // A copy of the sets between `position` and position(), if they are still in memory and complete
   // for the prefix. Without that, a watch under constant load might never catch up with the feed.
@@ -59,6 +60,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
 
  private:
   void restart();
+  void forget_recent();
   void poll();
   void polled(const ReceivedPage& page);
   void remember(SetRun run);
@@ -68,6 +70,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
   WatchPageReader* const reader_;
   FeedObserver* const observer_;
   uint64_t followers_ = 0;
+  bool polling_ = false;
   std::string prefix_;       // common to the followers, so that the shard can leave out other keys
   uint64_t generation_ = 0;  // the reply to a poll of an earlier one is ignored
   HistoryPosition position_ = 0;

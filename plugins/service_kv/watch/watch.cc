@@ -72,12 +72,16 @@ void Watch::resume() {
 }
 
 ByteView Watch::token() {
-  if (phase_ != Phase::streaming) return {nullptr, 0};
+  token_ = make_token();
+  return view_of(token_);
+}
+
+std::string Watch::make_token() const {
+  if (phase_ != Phase::streaming) return "";
   WatchToken token{cluster_, first_shard_, {}};
   token.positions.reserve(cursors_.size());
   for (const Cursor& cursor : cursors_) token.positions.push_back(cursor.reached());
-  token_ = encode_watch_token(token);
-  return view_of(token_);
+  return encode_watch_token(token);
 }
 
 uint64_t Watch::behind_ms() const {
@@ -168,15 +172,17 @@ bool Watch::offer_run(uint32_t index, SetRun run, const std::optional<std::strin
 // Returns whether the watcher has accepted them.
 bool Watch::offer(std::span<const KvEvent> events, const ChangeOrigin& origin, bool listed) {
   const std::string txn_id = origin.shards != 0 ? origin.id.text() : "";
+  const std::string token = make_token();
   const KvEventBatch batch{sizeof(KvEventBatch), static_cast<uint32_t>(events.size()),
-                           events.data(),        token(),
+                           events.data(),        view_of(token),
                            listed ? 1U : 0U,     origin.shards,
                            view_of(txn_id)};
   Instrument* delivered = hub_->shared()->events.get();
-  const bool accepted = watcher_->events(&batch);
-  paused_ = !accepted;
-  if (accepted) delivered->add(static_cast<double>(events.size()));
-  return accepted;
+  paused_ = true;  // before the call, in which the watcher may resume
+  if (!watcher_->events(&batch)) return false;
+  paused_ = false;
+  delivered->add(static_cast<double>(events.size()));
+  return true;
 }
 
 }  // namespace grey::kv

@@ -90,6 +90,7 @@ class Watch : public std::enable_shared_from_this<Watch> {
   bool offer_sets(uint32_t index, SetRun sets, const std::optional<std::string>& up_to_key = {});
   bool offer_run(uint32_t index, SetRun run, const std::optional<std::string>& up_to_key);
   bool offer(std::span<const KvEvent> events, const ChangeOrigin& origin, bool listed);
+  std::string make_token() const;
   bool is_permitted();
   std::optional<uint32_t> index_of_followed(const Feed& feed) const;
 

@@ -32,7 +32,7 @@ void Watch::catch_up() {
 bool Watch::try_to_follow(uint32_t index) {
   Cursor& cursor = cursors_[index];
   const std::shared_ptr<Feed> feed = cursor.feed;
-  if (!feed->has_followers()) {
+  if (!feed->is_polling()) {
     if (!cursor.caught_up) return false;
   } else if (cursor.position < feed->position()) {
     const HistoryPosition position = feed->position();

@@ -23,8 +23,8 @@ enum class KvLeaseVerb : uint32_t {
   grant = 0,
   keep_alive = 1,  // restarts the TTL
   inspect = 2,
-  // Responds `ok` once the keys are deleted. After unknown_outcome the lease may have ended, and
-  // then its keys are deleted within its TTL. It is safe to repeat.
+  // Responds `ok` once the keys are deleted. After unknown_outcome, repeat it: not_found then means
+  // that the lease has ended, and that a shard that was unavailable will delete its keys later.
   revoke = 3,
 };
 
