@@ -39,8 +39,8 @@ Session::~Session() {
 }
 
 Session::Load Session::load() const {
-  const bool watching = endless_ && pipeline_.empty();
-  return {pipeline_.size(), pipeline_.held_bytes(), parser_.buffered(), body_ != nullptr, watching};
+  if (endless_ && pipeline_.empty()) return {.streaming = body_ != nullptr, .own_budget = true};
+  return {pipeline_.size(), pipeline_.held_bytes(), parser_.buffered(), body_ != nullptr};
 }
 
 bool Session::parse(ByteView* bytes) {

@@ -4,8 +4,8 @@
 #include <span>
 #include <utility>
 
+#include "grey/common/text.h"
 #include "grey/glue/string_buffer.h"
-#include "json_text.h"
 #include "response.h"
 
 namespace grey::http {
@@ -54,8 +54,8 @@ void WatchLines::end_events(const KvEventBatch* txn) {
   if (!std::exchange(in_events_, false)) return;
   text_ += ']';
   if (txn) {
-    text_.append(R"(,"txn":{"id":")").append(hex_text({txn->txn_id.data, txn->txn_id.size}));
-    text_.append(R"(","shards":)").append(std::to_string(txn->txn_shards)).append("}");
+    text_.append(R"(,"txn":{"id":)").append(json_string(text_of(txn->txn_id)));
+    text_.append(R"(,"shards":)").append(std::to_string(txn->txn_shards)).append("}");
   }
   if (events_are_listed_) text_ += R"(,"initial":true)";
   if (!events_token_.empty()) text_.append(R"(,"token":")").append(events_token_).append("\"");

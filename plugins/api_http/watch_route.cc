@@ -10,7 +10,7 @@ namespace grey::http {
 namespace {
 
 // By default, proxies end a silent response after 50 s (Debian's HAProxy) or 60 s (nginx).
-constexpr uint64_t kDefaultProgressMs = 30'000;
+constexpr uint64_t kDefaultProgressMs = 45'000;
 constexpr uint64_t kMinProgressMs = 100;
 constexpr uint64_t kMaxProgressMs = 3'600'000;
 constexpr char kEventStreamType[] = "text/event-stream";

@@ -52,7 +52,7 @@ TEST_F(WatchRoute, EventsOfOneIterationShareALine) {
   last_watch().offer({fake_event(KvEventType::expired, "b")});
   KvEventBatch txn = {};
   txn.txn_shards = 2;
-  txn.txn_id = view_of("\x01\xfe");
+  txn.txn_id = view_of("1-9");
   last_watch().position = "V";
   last_watch().offer({fake_event(KvEventType::erase, "c")}, txn);
   last_watch().position = "W";
@@ -67,7 +67,7 @@ TEST_F(WatchRoute, EventsOfOneIterationShareALine) {
       R"({"type":"expired","key":"b","revision":"7"}],"token":"U"})"
       "\n"
       R"({"events":[{"type":"delete","key":"c","revision":"7"}],)"
-      R"("txn":{"id":"01fe","shards":2},"token":"V"})"
+      R"("txn":{"id":"1-9","shards":2},"token":"V"})"
       "\n"
       R"({"events":[{"type":"put","key":"d","value_base64":"/w==","revision":"7"}],"token":"W"})"
       "\n");

@@ -94,11 +94,12 @@ TEST_F(WatchBackpressure, AClientThatAcceptsNothingIsDisconnected) {
   EXPECT_TRUE(last_watch().released);
 }
 
-TEST_F(WatchBackpressure, DrainingDisconnectsAStalledClient) {
-  const Client& client = start_stalled_watch();
+// A half-close interrupts it as a drain does, but has no time limit that would hide a failure.
+TEST_F(WatchBackpressure, AnInterruptedStreamDoesNotWaitForAStalledClient) {
+  Client& client = start_stalled_watch();
   last_watch().put("a", "1");
   turn();
-  client.session->drain();
+  client.stream.end();
   EXPECT_TRUE(until([&] { return client.stream.aborted; }));
 }
 
