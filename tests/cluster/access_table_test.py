@@ -78,9 +78,9 @@ ROUTES = [
     Route("GET", "/v1/watch", READ_ALL, "/v1/watch?prefix="),
     # lease_http_test.py covers the leases that exist, which only their owner and admins may use.
     Route("POST", "/v1/leases", WRITE_ANY, "/v1/leases?ttl=1s", statuses=(201,)),
-    Route("GET", "/v1/leases/{id}", CONNECT, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
-    Route("POST", "/v1/leases/{id}", CONNECT, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
-    Route("DELETE", "/v1/leases/{id}", CONNECT, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
+    Route("GET", "/v1/leases/{id}", WRITE_ANY, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
+    Route("POST", "/v1/leases/{id}", WRITE_ANY, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
+    Route("DELETE", "/v1/leases/{id}", WRITE_ANY, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
     Route("PUT", "/v1/kv/{key}", WRITE, f"/v1/kv/app/key?lease={UNKNOWN_LEASE}", "changed", statuses=(412,)),
     Route("GET", "/v1/snapshot", READ_ALL),
     Route("GET", "/v1/snapshot", READ_ALL, "/v1/snapshot?consistency=stale"),
