@@ -81,6 +81,8 @@ grey_add_test(service_kv_test
           service_backup_test.cc service_sessions_test.cc service_silence_test.cc service_stale_test.cc service_test.cc service_time_test.cc
           service_cross_shard_test.cc service_order_test.cc service_transfer_test.cc service_txn_test.cc
           service_namespaces_test.cc service_versions_test.cc
+          service_lease_test.cc service_watch_test.cc shard/applied_history_test.cc shard/lease_handler_test.cc
+          watch/watch_token_test.cc
   LIBRARIES service_kv_objects storage_memory_objects grey::testkit)
 if(GREY_BUILD_TESTS)  # the fixture abandons the memory of the nodes that it kills
   set_tests_properties(service_kv_test PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)

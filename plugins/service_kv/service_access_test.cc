@@ -1,10 +1,14 @@
 // Access control as the SDK interfaces of whole nodes show it.
 #include "access/secrets.h"
 #include "layout/access_file.h"
-#include "testing/txn_client.h"
+#include "testing/lease_holder.h"
+#include "testing/watch_client.h"
 
 namespace grey::kv {
 namespace {
+
+// About 20 s after the start of a test.
+constexpr uint64_t kReaderExpiresMs = 1'700'000'021'000;
 
 // The nodes start with enforced rules, as after a restore.
 struct AccessTest : ServiceTest {
@@ -17,6 +21,11 @@ struct AccessTest : ServiceTest {
       rules.roles["drop"] = {{}, {"drop/"}};
       rules.roles["drop"].rate = 10;
       rules.tokens["app"] = {sha256("secret"), {"app", "drop"}, 0, 0};
+      rules.roles["reader"] = {{"app/"}, {}};
+      rules.tokens["other"] = {sha256("other"), {"app"}, 0, 0};
+      rules.tokens["reader"] = {sha256("reader"), {"reader"}, 0, kReaderExpiresMs};
+      rules.tokens["root"] = {sha256("root"), {"admin"}, 0, 0};
+      server.node.identity.level = server.node.identity.highest_level = kTxnLevel;
       ASSERT_TRUE(save_access_file(&server.node.files, encode_access_rules(rules)).ok());
     };
     make(3);
@@ -26,12 +35,12 @@ struct AccessTest : ServiceTest {
     caller = {};
   }
 
-  void sign_in(const char* address) {
+  void sign_in(const char* address, const char* secret = "secret") {
     KvCredentials credentials{};
     credentials.struct_size = sizeof(credentials);
     credentials.remote_address = address;
     credentials.has_token = 1;
-    credentials.token = view_of("secret");
+    credentials.token = view_of(secret);
     const auto access = query_interface<KvAccess>(servers[0]->kv.get());
     caller = Ref<KvCaller>::adopt(access->sign_in(servers[0]->loop(), &credentials));
   }
@@ -44,6 +53,11 @@ struct AccessTest : ServiceTest {
   KvCode transact(const std::vector<KvCompare>& compares, const std::vector<KvTxnOperation>& then,
                   const KvTxnOptions* options = nullptr) {
     return TxnClient().run(&world, caller.get(), servers[0]->loop(), compares, then, options);
+  }
+  // It is valid until the next sign-in.
+  LeaseHolder holder_with(const char* secret, const LeaseId& id = kNoLease) {
+    sign_in("127.0.0.1:5", secret);
+    return {&world, caller.get(), servers[0]->loop(), id};
   }
 
   Ref<KvCaller> caller;
@@ -104,6 +118,37 @@ TEST_F(AccessTest, NamespacesAreNotSubjectToTheRules) {
       ->inspect(servers[0]->loop(), "db1", KvConsistency::linearizable, &inspection);
   ASSERT_TRUE(world.run_until([&] { return inspection.code.has_value(); }));
   EXPECT_EQ(inspection.code, KvCode::ok);
+}
+
+TEST_F(AccessTest, OnlyTheOwnerOrAnAdminUsesALease) {
+  EXPECT_EQ(holder_with("reader").grant(60'000), kForbidden);
+  LeaseHolder owner = holder_with("secret");
+  ASSERT_EQ(owner.grant(60'000), KvCode::ok);
+  EXPECT_EQ(owner.owner, "token:app");
+  EXPECT_EQ(owner.attach({"other"}), kForbidden);
+  EXPECT_EQ(owner.attach({"app/a"}), KvCode::ok);
+  LeaseHolder other = holder_with("other", owner.id);
+  for (const auto verb : {KvLeaseVerb::keep_alive, KvLeaseVerb::inspect, KvLeaseVerb::revoke}) {
+    EXPECT_EQ(other.run(verb), kForbidden);
+  }
+  EXPECT_EQ(other.attach({"app/b"}), kForbidden);
+  EXPECT_EQ(holder_with("secret", owner.id).run(KvLeaseVerb::keep_alive), KvCode::ok);
+  EXPECT_EQ(holder_with("root", owner.id).run(KvLeaseVerb::revoke), KvCode::ok);
+}
+
+TEST_F(AccessTest, AWatchNeedsItsWholePrefixAndEndsWithItsToken) {
+  sign_in("127.0.0.1:5", "reader");
+  WatchClient wide;
+  wide.open(caller.get(), servers[0]->loop(), "app");
+  EXPECT_EQ(wide.await_start(&world), kForbidden);
+  WatchClient client;
+  client.open(caller.get(), servers[0]->loop(), "app/");
+  ASSERT_EQ(client.await_start(&world), KvCode::ok);
+  sign_in("127.0.0.1:5");
+  EXPECT_EQ(as_caller(request_for(KvOperation::put, "app/a", "1")), KvCode::ok);
+  world.run_for(25'000);
+  EXPECT_EQ(client.lines, Lines{"app/a=1"});
+  EXPECT_EQ(client.end, kUnauthenticated);
 }
 
 // The shards keep their leader, so only the rules can stop the requests.

@@ -220,7 +220,7 @@ TEST_F(TxnTest, WhatANewerNodeWroteStopsTheReplica) {
   Txn txn{{}, {put("a", "1")}, {}};
   const Buffer good = encode_txn(txn);
   const std::string bytes = string_of(good.view());
-  for (const size_t changed : {size_t{1}, size_t{2}, size_t{17}, size_t{26}}) {
+  for (const size_t changed : {size_t{1}, size_t{2}, size_t{16}, size_t{17}}) {
     std::string newer = bytes;
     newer[changed] = static_cast<char>(0x89);
     EXPECT_EQ(decode_txn(view_of(newer), &txn).code, StatusCode::incompatible) << changed;
