@@ -14,9 +14,10 @@ build_release() {
 campaign_aged() {
   build_release
   # One process per class, so that each has the harness's whole time limit.
-  for class in Members Returns Backups Repair EngineChange Levels ReleaseUpgrade; do
+  for class in Members Returns Backups LostHistory Repair EngineChange Levels ReleaseUpgrade; do
     GREY_RELEASED_GREYD=$PWD/build/$release/build/package/bin/greyd python3 tests/aged/aged_test.py "$class"
   done
+  python3 tests/aged/coordination_test.py
 }
 
 campaign_corruption() {

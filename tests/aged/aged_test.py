@@ -12,6 +12,7 @@ sys.path += [os.path.join(TESTS, "cluster"), os.path.join(TESTS, "damage")]
 import backup_test  # noqa: E402
 import engines_test  # noqa: E402
 import levels_test  # noqa: E402
+import lost_history_test  # noqa: E402
 import members_test  # noqa: E402
 import offline_test  # noqa: E402
 import returns_test  # noqa: E402
@@ -75,6 +76,10 @@ class Backups(Aged, backup_test.Backups):
         return restored
 
 
+class LostHistory(Aged, lost_history_test.LostHistory):
+    pass
+
+
 class Repair(Aged):
     def repair_each_node(self, engine, data_files):
         cluster = self.make_cluster(replace={"engine: rocksdb": f"engine: {engine}", "shards: 32": "shards: 8"}).start()
@@ -121,7 +126,7 @@ class Repair(Aged):
 
 
 @unittest.skipUnless("GREY_RELEASED_GREYD" in os.environ, "set GREY_RELEASED_GREYD to greyd of the last release")
-class ReleaseUpgrade(Aged):
+class ReleaseUpgrade(Aged, lost_history_test.HistoryTest):
     def upgrade(self, engine):
         released = os.environ["GREY_RELEASED_GREYD"]
         cluster = self.make_cluster(greyd=released, replace={"engine: rocksdb": f"engine: {engine}"})
@@ -141,7 +146,10 @@ class ReleaseUpgrade(Aged):
                     backup = os.path.join(cluster.directory, "backup.snap")
                     self.succeeds(asked, "snapshot", "create", "--output", backup)
                     os.remove(backup)
+                if greyd == current:
+                    self.assert_needs_finalize(node)
             self.succeeds(first, "cluster", "finalize")
+            self.assert_features_work(third)
             cluster.fill()
         self.assertEqual(check_kept(load.expected(), nodes, load.prefix), [])
         self.succeeds(second, "cluster", "verify")
