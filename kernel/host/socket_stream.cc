@@ -314,6 +314,10 @@ void SocketStream::abort() noexcept {
 }
 
 grey::Object* SocketStream::query(const char* interface_id) noexcept {
+  if (std::strcmp(interface_id, grey::StreamBuffering::kInterfaceId) == 0) {
+    retain();
+    return &buffering_;
+  }
   if (std::strcmp(interface_id, grey::StreamEndpoint::kInterfaceId) != 0)
     return LoopObject::query(interface_id);
   retain();
@@ -323,6 +327,11 @@ grey::Object* SocketStream::query(const char* interface_id) noexcept {
 const char* SocketStream::Endpoint::local_address() noexcept {
   text = stream->watch_ ? bound_address(stream->watch_->fd()) : "";
   return text.c_str();
+}
+
+void SocketStream::Buffering::limit_unsent(uint32_t bytes) noexcept {
+  if (!stream->watch_) return;
+  ::setsockopt(stream->watch_->fd(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes));
 }
 
 }  // namespace greyd

@@ -66,6 +66,12 @@ class SocketStream final : public grey::LoopObject<grey::Stream>,
     SocketStream* stream;
     std::string text;
   };
+  struct Buffering final : grey::InterfaceOf<grey::StreamBuffering> {
+    explicit Buffering(SocketStream* owner)
+        : InterfaceOf(static_cast<grey::Stream*>(owner)), stream(owner) {}
+    void limit_unsent(uint32_t bytes) noexcept override;
+    SocketStream* stream;
+  };
 
   SocketStream(LoopThread* loop, int fd, const StreamOptions& options, ConnectionPlace place);
   ~SocketStream() override;
@@ -103,6 +109,7 @@ class SocketStream final : public grey::LoopObject<grey::Stream>,
   const StreamOptions options_;
   std::string remote_address_;
   Endpoint endpoint_{this};
+  Buffering buffering_{this};
   ConnectionPlace place_;
   std::unique_ptr<FdWatch> watch_;  // null once closed
   grey::StreamHandler* handler_ = nullptr;

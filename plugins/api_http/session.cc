@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "grey/draft/host_extras.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/string_buffer.h"
 #include "routes.h"
@@ -86,7 +87,14 @@ void Session::enqueue(std::shared_ptr<Exchange> exchange) {
   asked_ = asked_ || exchange->keep_alive;
   if (!exchange->keep_alive) stop_accepting();
   exchange->arrived_ns = loop()->now_ns();
-  if (exchange->is_endless) endless_ = exchange;
+  if (exchange->is_endless) {
+    endless_ = exchange;
+    // Many stalled watchers would otherwise use up the machine's socket memory.
+    const auto buffering =
+        stream() ? query_interface<StreamBuffering>(stream()) : Ref<StreamBuffering>();
+    constexpr uint32_t kWatchUnsentBytes = 128 << 10;
+    if (buffering) buffering->limit_unsent(kWatchUnsentBytes);
+  }
   pipeline_.add(std::move(exchange));
   schedule();
 }

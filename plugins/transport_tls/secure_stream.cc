@@ -229,7 +229,8 @@ Object* SecureStream::query(const char* interface_id) noexcept {
   if (certificate_ && std::strcmp(interface_id, PeerCertificate::kInterfaceId) == 0) {
     return certificate_->query(interface_id);
   }
-  if (raw_ && std::strcmp(interface_id, StreamEndpoint::kInterfaceId) == 0)
+  if (raw_ && (std::strcmp(interface_id, StreamEndpoint::kInterfaceId) == 0 ||
+               std::strcmp(interface_id, StreamBuffering::kInterfaceId) == 0))
     return raw_->query(interface_id);
   if (is_encrypted() && std::strcmp(interface_id, EncryptedStream::kInterfaceId) == 0) {
     retain();

@@ -107,8 +107,8 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   access_ = std::make_unique<AccessShared>(host);
   watch_shared_ = std::make_unique<WatchShared>(host);
   for (uint32_t i = 0; i < host->loop_count(); ++i) {
-    hubs_.push_back(
-        std::make_unique<WatchHub>(parts.shared->routers[i].get(), watch_shared_.get()));
+    hubs_.push_back(std::make_unique<WatchHub>(parts.shared->routers[i].get(), watch_shared_.get(),
+                                               [this] { return access_->active.version(); }));
     waits_.push_back(std::make_unique<RuleWait>(host->loop(i), &access_->active,
                                                 [host, hurry] { post(host->loop(0), hurry); }));
     Presented nothing;

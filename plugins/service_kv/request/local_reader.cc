@@ -12,6 +12,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint32_t kItemsWhereNoneWas = 1000;  // page size after a page of expired keys
+constexpr uint64_t kOptionalSettleNs = 200'000'000;
 
 class OperationValue final : public ValueSink {
  public:
@@ -159,7 +160,13 @@ bool LocalReader::waits_for_locks(Operation* operation, const TxnTable& table) {
       operation->consistency == KvConsistency::stale) {
     return false;
   }
-  const auto settled = [this, operation](KvCode code, uint32_t failed_group) {
+  // This only spares a new watch the events of earlier transactions, so it may be skipped.
+  const bool optional = operation->kind == OperationKind::watch_start;
+  const uint64_t deadline_ns =
+      optional ? std::min(operation->deadline_ns, host_->loop()->now_ns() + kOptionalSettleNs)
+               : operation->deadline_ns;
+  const auto settled = [this, operation, optional](KvCode code, uint32_t failed_group) {
+    if (optional) code = KvCode::ok;
     if (code != KvCode::ok && !routing_->stopping()) {
       operation->revision = failed_group;
       return routing_->complete(operation, code);
@@ -167,7 +174,7 @@ bool LocalReader::waits_for_locks(Operation* operation, const TxnTable& table) {
     operation->locks_settled = code == KvCode::ok;
     routing_->confirm_again(operation);
   };
-  settle_locks(host_, replica_->group_number(), blocking, operation->deadline_ns, settled);
+  settle_locks(host_, replica_->group_number(), blocking, deadline_ns, settled);
   return true;
 }
 

@@ -151,6 +151,7 @@ RebuildState ReplicaHealth::state() const {
   return rebuild_ ? rebuild_->state() : RebuildState::no_source;
 }
 
+// A resolve reads its watched keys, but refusing it would keep them locked.
 bool ReplicaHealth::can_apply(ByteView entry) const {
   if (fault_ == Fault::none) return true;
   return state() != RebuildState::stalled &&

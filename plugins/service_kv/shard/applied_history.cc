@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "grey/glue/mark.h"
+#include "shard/command_type.h"
 #include "shard/revision.h"
 
 namespace grey::kv {
@@ -34,9 +35,14 @@ Status AppliedHistory::entry_begins(const CommittedEntry& entry) {
   epoch_ = epoch_of(entry.term);
   next_set_ = 0;
   if (table_.areas.empty()) return ok_status();
+  AreaCommand renewal;
+  const ByteView command = view_of(entry.payload);
+  const bool renews =
+      has_type(command, CommandType::area) && decode_area_command(command, &renewal).ok();
   // After a recovery, watchers may have seen writes that are lost.
-  std::erase_if(table_.areas, [this](const Area& area) {
-    const bool unused = timestamp_ms_ > area.renewed_ms + 2 * table_.limits.retention_ms;
+  std::erase_if(table_.areas, [&](const Area& area) {
+    const bool unused = !(renews && renewal.prefix == area.prefix) &&
+                        timestamp_ms_ > area.renewed_ms + 2 * table_.limits.retention_ms;
     if (!unused && epoch_ == table_.epoch) return false;
     erase(area, area.complete_after, area.newest());
     return true;

@@ -39,7 +39,7 @@ Status decode_lease_steps(ByteView bytes, ShardTime* stamp, std::vector<LeaseSte
   while (steps->size() < count && reader.ok() && known) {
     steps->push_back({static_cast<LeaseVerb>(reader.number<uint8_t>()), read_lease_id(&reader),
                       reader.number<uint64_t>(), std::string(reader.text())});
-    known = steps->back().verb <= LeaseVerb::end;
+    known = steps->back().verb <= LeaseVerb::enable;
   }
   if (!known && reader.ok()) {
     return make_status(StatusCode::incompatible,
@@ -57,6 +57,7 @@ Buffer encode_lease_results(const std::vector<LeaseResult>& results) {
     writer.number(result.remaining_ms);
     writer.text(result.owner);
     write_groups(result.groups, &writer);
+    writer.number(result.pending);
   }
   return Buffer::copy_of(bytes);
 }
@@ -66,8 +67,8 @@ bool decode_lease_results(ByteView bytes, std::vector<LeaseResult>* results) {
   results->clear();
   while (reader.remaining() != 0) {
     results->push_back({static_cast<LeaseOutcome>(reader.number<uint8_t>()),
-                        reader.number<uint64_t>(), std::string(reader.text()),
-                        read_groups(&reader)});
+                        reader.number<uint64_t>(), std::string(reader.text()), read_groups(&reader),
+                        reader.number<uint64_t>()});
     if (results->back().outcome > LeaseOutcome::not_owner) reader.spoil();
   }
   return reader.done();

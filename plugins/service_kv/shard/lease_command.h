@@ -22,10 +22,12 @@ enum class LeaseVerb : uint8_t {
   note = 3,   // `amount`: a group that now has a reference
   close = 4,  // the first step of a revoke
   // In the other shards. `amount`: in how many milliseconds to ask the home again.
-  join = 5,  // creates a reference
+  join = 5,  // creates a pending reference
   extend = 6,
   // In any shard. Starts to delete its keys; the outcome is `missing` once they are gone.
   end = 7,
+  // Makes a pending reference live. `amount`: LeaseResult::pending of the join before the note.
+  enable = 8,
 };
 
 struct LeaseStep {
@@ -44,6 +46,8 @@ struct LeaseResult {
   uint64_t remaining_ms = 0;
   std::string owner = {};
   std::vector<uint32_t> groups = {};  // not for a refresh
+  // Of a join: LeaseRecord::created while the reference is pending, and otherwise 0.
+  uint64_t pending = 0;
 };
 
 // The leader adds the stamp.

@@ -16,7 +16,8 @@ constexpr uint64_t kLeaseRecheckMs = 60'000;
 // Applies the steps of one entry, in order.
 class LeaseRun {
  public:
-  LeaseRun(ShardTime now, uint64_t count) : now_(now), count_(count) {}
+  LeaseRun(uint64_t revision, ShardTime now, uint64_t count)
+      : revision_(revision), now_(now), count_(count) {}
 
   LeaseResult perform(const LeaseStep& step, std::optional<LeaseRecord>* record) {
     std::optional<LeaseRecord>& lease = *record;
@@ -26,7 +27,7 @@ class LeaseRun {
       lease = {true, LeaseState::live, expiry_of(step.id), expiry_of(step.id), step.identity, {}};
     }
     if (step.verb == LeaseVerb::join && !lease) {
-      lease = {false, LeaseState::live, due_in(step.amount), 0, {}, {}};
+      lease = {false, LeaseState::pending, due_in(step.amount), 0, {}, {}, revision_};
     }
     if (!lease) return {};
     if (step.verb == LeaseVerb::end) {
@@ -34,13 +35,23 @@ class LeaseRun {
       lease->state = LeaseState::ended;
       return {LeaseOutcome::done};
     }
-    if (step.verb < LeaseVerb::join) return at_home(step, &*lease);
-    if (lease->home || !lease->is_alive(now_)) return {};
-    if (step.verb == LeaseVerb::extend) lease->timer = due_in(step.amount);
-    return {LeaseOutcome::done};
+    return step.verb < LeaseVerb::join ? at_home(step, &*lease) : at_reference(step, &*lease);
   }
 
  private:
+  // A delayed join can recreate a reference after a revoke, and a delayed enable must not open it.
+  LeaseResult at_reference(const LeaseStep& step, LeaseRecord* lease) const {
+    if (lease->home || lease->state == LeaseState::ended) return {};
+    const bool pending = lease->state == LeaseState::pending;
+    if (step.verb == LeaseVerb::extend) lease->timer = due_in(step.amount);
+    if (step.verb == LeaseVerb::enable && pending) {
+      if (step.amount != lease->created) return {};
+      lease->state = LeaseState::live;
+    }
+    return {.outcome = LeaseOutcome::done,
+            .pending = pending && step.verb == LeaseVerb::join ? lease->created : 0};
+  }
+
   LeaseResult at_home(const LeaseStep& step, LeaseRecord* lease) const {
     const bool closes_again = step.verb == LeaseVerb::close && lease->state != LeaseState::live;
     if (!lease->home || !(lease->is_alive(now_) || closes_again)) return {};
@@ -69,6 +80,7 @@ class LeaseRun {
   ShardTime expiry_of(const LeaseId& id) const { return now_ + lease_ttl_ms(id) + 1; }
   ShardTime due_in(uint64_t ms) const { return now_ + std::min(ms, kLeaseRecheckMs) + 1; }
 
+  const uint64_t revision_;
   const ShardTime now_;
   uint64_t count_;
 };
@@ -85,7 +97,7 @@ Status apply_leases(const ApplyContext& context) {
   for (const LeaseStep& step : steps) leases.add(step.id);
   status = leases.load();
   if (!status.ok()) return status;
-  LeaseRun run(context.clock->now(), leases.stored_count());
+  LeaseRun run(context.revision(), context.clock->now(), leases.stored_count());
   std::vector<LeaseResult> results;
   results.reserve(steps.size());
   for (const LeaseStep& step : steps) results.push_back(run.perform(step, &leases.at(step.id)));

@@ -62,6 +62,7 @@ std::string encode_lease(const LeaseRecord& lease) {
   writer.number(lease.expires);
   writer.text(lease.owner);
   write_groups(lease.groups, &writer);
+  if (lease.state == LeaseState::pending) writer.number(lease.created);
   return bytes;
 }
 
@@ -74,7 +75,8 @@ Status decode_lease(ByteView bytes, LeaseRecord* out) {
   out->expires = reader.number<uint64_t>();
   out->owner = reader.text();
   out->groups = read_groups(&reader);
-  if (out->state > LeaseState::ended) reader.spoil();
+  out->created = out->state == LeaseState::pending ? reader.number<uint64_t>() : 0;
+  if (out->state > LeaseState::pending) reader.spoil();
   return lease_record_status(version, reader);
 }
 

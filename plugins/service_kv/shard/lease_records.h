@@ -15,8 +15,9 @@ inline constexpr uint64_t kAttachmentPrefixBytes = 2 + sizeof(LeaseId);
 
 enum class LeaseState : uint8_t {
   live = 0,
-  closed = 1,  // revoked; the home keeps the list of shards until they have deleted their keys
-  ended = 2,   // the sweep is deleting this shard's keys, and then the record
+  closed = 1,   // revoked; the home keeps the list of shards until they have deleted their keys
+  ended = 2,    // the sweep is deleting this shard's keys, and then the record
+  pending = 3,  // a reference that the home may not have noted yet; it takes no keys
 };
 
 // The lease itself in its home shard, or a reference to it in another shard that has keys of it.
@@ -29,6 +30,8 @@ struct LeaseRecord {
   ShardTime expires = 0;
   std::string owner;
   std::vector<uint32_t> groups;  // that have a reference
+  // Of a pending reference: the revision that created it.
+  uint64_t created = 0;
 
   // A reference has no expiry: it lasts until its home reports the lease's end.
   bool is_alive(ShardTime now) const {

@@ -100,7 +100,8 @@ void Coordinator::prepared(size_t part, const Operation& answer) {
 // dropped while the first could still commit.
 void Coordinator::commit() {
   TxnPart part = part_for(home(), CommandType::commit);
-  part.abort_on_error = settings_.abort_on_error;
+  part.abort_on_error = settings_.abort_on_error || settings_.must_not_write;
+  part.others_fail.fill(settings_.must_not_write);
   part.session = settings_.session;
   part.participants = participants_;
   for (size_t i = 0; i < home(); ++i) {

@@ -21,6 +21,8 @@ struct TxnSettings {
   uint64_t deadline_ns = 0;
   bool abort_on_error = false;
   std::optional<CommandSession> session;
+  // It aborts, unless its session has the result of an earlier attempt.
+  bool must_not_write = false;
 };
 
 // On the router's loop. It keeps itself alive until it has called `done`.

@@ -1,6 +1,5 @@
 #include "txn/lease_attach.h"
 
-#include <algorithm>
 #include <memory>
 #include <set>
 #include <utility>
@@ -25,14 +24,22 @@ class Attachment : public std::enable_shared_from_this<Attachment> {
     const uint32_t home = home_of(id, router_->shards());
     call(home, {LeaseVerb::look, id}, [this, id, group, home](const LeaseReply& lease) {
       if (const std::optional<Denial> denied = check_(lease.owner)) return end(*denied);
-      if (group == home || std::ranges::count(lease.groups, group) != 0) return end({});
-      call(group, {LeaseVerb::join, id, lease.remaining_ms}, [this, id, group, home](const auto&) {
-        call(home, {LeaseVerb::note, id, group}, [this](const auto&) { end({}); });
-      });
+      if (group == home) return end({});
+      call(group, {LeaseVerb::join, id, lease.remaining_ms},
+           [this, id, group](const LeaseReply& reference) {
+             reference.pending == 0 ? end({}) : note(id, group, reference.pending);
+           });
     });
   }
 
  private:
+  void note(const LeaseId& id, uint32_t group, uint64_t pending) {
+    call(home_of(id, router_->shards()), {LeaseVerb::note, id, group},
+         [this, id, group, pending](const auto&) {
+           call(group, {LeaseVerb::enable, id, pending}, [this](const auto&) { end({}); });
+         });
+  }
+
   // Calls `next` if the step succeeds.
   void call(uint32_t group, LeaseStep step, LeaseCalls::Done next) {
     const auto replied = [self = shared_from_this(),

@@ -1,7 +1,7 @@
 // Prepares shards for the keys that a transaction attaches to leases.
 //
-// Each shard gets a reference to the lease first, and the home notes the shard afterwards. A revoke
-// therefore finds every shard that has keys.
+// A shard gets a pending reference to the lease, the home notes the shard, and only then does the
+// reference take keys. A revoke therefore finds every shard that has or can get keys.
 #ifndef GREY_SERVICE_KV_LEASE_ATTACH_H_
 #define GREY_SERVICE_KV_LEASE_ATTACH_H_
 

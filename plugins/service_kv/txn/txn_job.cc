@@ -104,10 +104,8 @@ bool TxnJob::attaches_leases() {
   const auto attached = [this](const Denial& result) {
     if (result.code == KvCode::ok) return coordinate();
     // An earlier attempt may have been applied while the lease existed, which only the home knows.
-    lease_ended_ = result.code == KvCode::condition_failed && settings_.session;
-    if (!lease_ended_) return respond({result.code, result.message.c_str()});
-    settings_.abort_on_error = true;
-    coordinate();
+    settings_.must_not_write = result.code == KvCode::condition_failed && settings_.session;
+    settings_.must_not_write ? coordinate() : respond({result.code, result.message.c_str()});
   };
   return owner_check_ &&
          attach_leases(router_, plan_.txn(), owner_check_, settings_.deadline_ns, attached);
@@ -142,7 +140,7 @@ void TxnJob::run_without_log() {
 
 void TxnJob::coordinate() {
   const auto ended = [this](const TxnAnswer& answer) {
-    if (lease_ended_ && answer.aborted)
+    if (settings_.must_not_write && answer.aborted)
       return respond({KvCode::condition_failed, kLeaseEndedMessage});
     const bool read_in_doubt = answer.code == KvCode::unknown_outcome && plan_.txn().only_reads();
     respond(read_in_doubt ? TxnAnswer{KvCode::no_quorum} : answer);

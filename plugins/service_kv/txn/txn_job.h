@@ -34,7 +34,6 @@ class TxnJob {
   const TxnPlan plan_;
   TxnSettings settings_;
   OwnerCheck owner_check_;
-  bool lease_ended_ = false;
 };
 
 // Calls `done` with the answer, before it returns.

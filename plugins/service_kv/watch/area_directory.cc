@@ -8,6 +8,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint64_t kRenewalsPerRetention = 4;
+constexpr uint64_t kForgetRenewalsNs = 100'000'000;
 
 // Empty: the area must be created first.
 std::optional<AreaChoice> choose_area(const std::string& area, std::optional<HistoryPosition> since,
@@ -31,6 +32,7 @@ std::optional<AreaChoice> choose_area(const std::string& area, std::optional<His
 
 void AreaDirectory::find(const AreaKey& key, std::optional<HistoryPosition> since,
                          uint64_t deadline_ns, Done done) {
+  forget_old_renewals();
   const auto [queue, idle] = queued_.try_emplace(key);
   // The waiters of watches that were released meanwhile no longer count against the limit.
   if (queue->second.size() > shared_->max_watches) {
@@ -58,7 +60,11 @@ void AreaDirectory::answered(const AreaKey& key, const Waiters& waiters, const R
   Waiters uncovered;
   for (const Waiter& waiter : waiters) {
     const std::optional<AreaChoice> choice = choose_area(key.second, waiter.since, page);
-    choice ? waiter.done(*choice) : uncovered.push_back(waiter);
+    // The shard's next entry would remove an area that has long been unused.
+    const bool must_renew = choice && choice->code == KvCode::ok && !waiter.since &&
+                            !renewed_ns_.contains(key) &&
+                            !renewed_ns_.contains({key.first, choice->area});
+    choice && !must_renew ? waiter.done(*choice) : uncovered.push_back(waiter);
   }
   uncovered.empty() ? ask_next(key) : create(key, std::move(uncovered));
 }
@@ -89,6 +95,8 @@ void AreaDirectory::keep(const AreaKey& key) {
 
 void AreaDirectory::forget_old_renewals() {
   const uint64_t now_ns = router_->own_loop()->now_ns();
+  if (now_ns < forget_at_ns_) return;
+  forget_at_ns_ = now_ns + kForgetRenewalsNs;
   const uint64_t period_ns = shared_->retention_ms * kNsPerMs / kRenewalsPerRetention;
   std::erase_if(renewed_ns_, [&](const auto& each) { return each.second + period_ns <= now_ns; });
 }

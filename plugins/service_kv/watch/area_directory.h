@@ -64,6 +64,7 @@ class AreaDirectory {
   // A key is present while a request for it is in flight. Its waiters need a later request.
   std::map<AreaKey, Waiters> queued_;
   std::map<AreaKey, uint64_t> renewed_ns_;
+  uint64_t forget_at_ns_ = 0;
 };
 
 }  // namespace grey::kv

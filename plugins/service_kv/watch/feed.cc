@@ -71,8 +71,8 @@ void Feed::poll() {
 }
 
 void Feed::polled(const ReceivedPage& page) {
-  if (page.code == kCompacted) {
-    observer_->feed_compacted(this);
+  if (page.code == kCompacted || page.code == KvCode::internal) {
+    observer_->feed_failed(this);
     return poll();
   }
   if (page.code != KvCode::ok) {

@@ -27,8 +27,8 @@ class FeedObserver {
  public:
   // Feed::position() moves past the run afterwards.
   virtual void feed_advances(Feed* feed, SetRun run) = 0;
-  // The feed has lost its position, so its followers must find out about their own.
-  virtual void feed_compacted(Feed* feed) = 0;
+  // The feed cannot continue from its position, so its followers must find out about their own.
+  virtual void feed_failed(Feed* feed) = 0;
 
  protected:
   ~FeedObserver() = default;

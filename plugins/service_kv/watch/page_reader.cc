@@ -6,12 +6,34 @@
 #include "watch/watch_shared.h"
 
 namespace grey::kv {
+namespace {
+
+constexpr uint32_t kTurnsPerShard = 2;
+
+}  // namespace
 
 void WatchPageReader::read(OperationKind kind, uint32_t shard, const WatchRead& read,
                            uint64_t deadline_ns, Done done) {
   calls_->call({kind, group_of_shard(shard), encode_watch_read(read), deadline_ns},
                [this, sent_ns = calls_->loop()->now_ns(), done = std::move(done)](
                    const Operation& answer) { done(decode(answer, sent_ns)); });
+}
+
+void WatchPageReader::take_turn(uint32_t shard, std::function<bool()> start) {
+  turns_[shard].waiting.push_back(std::move(start));
+  start_turns(shard);
+}
+
+void WatchPageReader::end_turn(uint32_t shard) {
+  --turns_[shard].running;
+  start_turns(shard);
+}
+
+void WatchPageReader::start_turns(uint32_t shard) {
+  Turns& turns = turns_[shard];
+  for (; turns.running < kTurnsPerShard && !turns.waiting.empty(); turns.waiting.pop_front()) {
+    if (turns.waiting.front()()) ++turns.running;
+  }
 }
 
 ReceivedPage WatchPageReader::decode(const Operation& answer, uint64_t sent_ns) {

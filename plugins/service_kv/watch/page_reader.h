@@ -3,7 +3,9 @@
 #define GREY_SERVICE_KV_PAGE_READER_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -38,10 +40,23 @@ class WatchPageReader {
   void read(OperationKind kind, uint32_t shard, const WatchRead& read, uint64_t deadline_ns,
             Done done);
 
+  // Limits the pages in memory when many watches read at once. `start` is called when it is the
+  // caller's turn, possibly inside the call. If it returns true, end_turn() must follow.
+  void take_turn(uint32_t shard, std::function<bool()> start);
+  void end_turn(uint32_t shard);
+
  private:
+  // By shard, so that an unavailable one delays no other.
+  struct Turns {
+    uint32_t running = 0;
+    std::deque<std::function<bool()>> waiting;
+  };
+
+  void start_turns(uint32_t shard);
   ReceivedPage decode(const Operation& answer, uint64_t sent_ns);
 
   InternalCalls* const calls_;
+  std::map<uint32_t, Turns> turns_;
   uint64_t last_serial_ = 0;  // see KvEvent::serial
 };
 

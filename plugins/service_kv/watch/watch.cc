@@ -122,6 +122,7 @@ void Watch::fall_behind(const Feed& feed) {
   cursor.follows = cursor.caught_up = false;
   cursor.feed->leave();
   lagging_.push_back({*index, std::nullopt});
+  if (!paused_) hub_->request_tick();
 }
 
 void Watch::tick() {
@@ -129,6 +130,7 @@ void Watch::tick() {
   if (phase_ == Phase::opening && hub_->router()->own_loop()->now_ns() > deadline_ns_) {
     return end(KvCode::no_quorum, "the timeout expired before all shards had responded; retry");
   }
+  if (phase_ == Phase::opening) hub_->request_tick();
   failed_ = false;
   catch_up();
 }

@@ -100,6 +100,8 @@ class Watch : public std::enable_shared_from_this<Watch> {
   std::string since_;
   KvWatcher* watcher_;       // null once it has ended
   WatchHub* hub_ = nullptr;  // from start() until it has ended
+  WatchPageReader* reader_ =
+      nullptr;  // the hub's; a step also ends its turn after the watch has ended
   WatchGuard guard_;
   uint64_t id_ = 0;
   uint64_t counted_ = 0;  // against max_watches

@@ -23,7 +23,12 @@ void Watch::catch_up() {
       continue;
     }
     ++reading_;
-    lag.listed ? read_listing(lag) : read_changes(lag);
+    reader_->take_turn(first_shard_ + lag.index, [weak = weak_from_this(), lag] {
+      const auto self = weak.lock();
+      if (!self || !self->hub_) return false;
+      lag.listed ? self->read_listing(lag) : self->read_changes(lag);
+      return true;
+    });
   }
   lagging_ = std::move(waiting);
 }
@@ -50,16 +55,20 @@ void Watch::read(OperationKind kind, const Lag& lag, HistoryPosition until,
   const Cursor& cursor = cursors_[lag.index];
   const WatchRead request{cursor.feed->key().second, filter_, cursor.position, until, 0,
                           lag.listed.value_or("")};
-  hub_->reader()->read(kind, first_shard_ + lag.index, request,
-                       hub_->router()->own_loop()->now_ns() + kDefaultTimeoutNs,
-                       [weak = weak_from_this(), lag, next = std::move(next)](ReceivedPage page) {
-                         const auto self = weak.lock();
-                         if (!self || !self->hub_) return;
-                         if (page.code == KvCode::ok) return next(std::move(page));
-                         if (page.code == kCompacted) return self->end(kCompacted);
-                         self->failed_ = true;
-                         self->step_ended(lag);
-                       });
+  const uint32_t shard = first_shard_ + lag.index;
+  const auto replied = [weak = weak_from_this(), reader = reader_, shard, lag,
+                        next = std::move(next)](ReceivedPage page) {
+    const auto self = weak.lock();
+    if (!self || !self->hub_) return reader->end_turn(shard);
+    if (page.code == KvCode::ok) return next(std::move(page));
+    // Repeating a read of corrupt data would stall the watch without telling its client.
+    if (page.code == kCompacted || page.code == KvCode::internal)
+      self->end(page.code, page.message);
+    self->failed_ = true;
+    self->step_ended(lag);
+  };
+  reader_->read(kind, shard, request, hub_->router()->own_loop()->now_ns() + kDefaultTimeoutNs,
+                replied);
 }
 
 void Watch::read_changes(const Lag& lag) {
@@ -110,7 +119,9 @@ void Watch::offer_listing(const Lag& lag, const std::shared_ptr<ReceivedPage>& l
 }
 
 void Watch::step_ended(const Lag& next) {
+  reader_->end_turn(first_shard_ + next.index);
   if (!hub_) return;
+  if (failed_) hub_->request_tick();
   --reading_;
   lagging_.push_back(next);
   catch_up();

@@ -6,6 +6,8 @@ namespace grey::kv {
 namespace {
 
 constexpr uint64_t kWatchTickNs = 500'000'000;
+// For tokens that expire while their watches are idle. Each delivery checks the permission too.
+constexpr uint64_t kIdleVisitNs = 4'000'000'000;
 
 }  // namespace
 
@@ -37,7 +39,6 @@ std::shared_ptr<Feed> WatchHub::feed(const AreaKey& key) {
   if (feed) return feed;
   known = feed =
       std::make_shared<Feed>(key, router_->calls(), &reader_, static_cast<FeedObserver*>(this));
-  areas_.forget_old_renewals();
   areas_.keep(key);
   return feed;
 }
@@ -62,13 +63,19 @@ void WatchHub::feed_advances(Feed* feed, SetRun run) {
   for (const auto& watch : matched) watch->offer_from(*feed, run);
 }
 
-void WatchHub::feed_compacted(Feed* feed) {
+void WatchHub::feed_failed(Feed* feed) {
   for (const auto& [id, watch] : watches_) watch->fall_behind(*feed);
 }
 
 void WatchHub::run() noexcept {
   const bool draining = router_->refusal() == KvCode::starting;
-  for (const auto& watch : all_watches()) draining ? watch->end(KvCode::starting) : watch->tick();
+  const uint64_t now_ns = router_->own_loop()->now_ns();
+  const uint64_t rules = rules_version_();
+  if (draining || rules != visited_rules_ || now_ns >= visit_at_ns_) {
+    visited_rules_ = rules;
+    visit_at_ns_ = now_ns + kIdleVisitNs;
+    for (const auto& watch : all_watches()) draining ? watch->end(KvCode::starting) : watch->tick();
+  }
   std::erase_if(feeds_, [](const auto& each) { return each.second.expired(); });
   if (watches_.empty()) {
     tick_ = {};
@@ -76,7 +83,7 @@ void WatchHub::run() noexcept {
   }
   areas_.forget_old_renewals();
   for (const auto& [key, feed] : feeds_) areas_.keep(key);
-  tick_->arm(router_->own_loop()->now_ns() + kWatchTickNs);
+  tick_->arm(now_ns + kWatchTickNs);
 }
 
 }  // namespace grey::kv

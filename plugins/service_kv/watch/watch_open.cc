@@ -29,6 +29,8 @@ void Watch::start(WatchHub* hub, WatchGuard guard) {
     return end(KvCode::bad_request, "a watch cannot both resume and start with an initial listing");
   }
   hub_ = hub;
+  reader_ = hub->reader();
+  hub->request_tick();
   id_ = hub->add(this);
   guard_ = std::move(guard);
   open();

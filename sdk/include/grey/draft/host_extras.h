@@ -24,6 +24,19 @@ class StreamEndpoint : public Object {
   ~StreamEndpoint() = default;
 };
 
+// Answered by query() of a Stream, like StreamEndpoint.
+class StreamBuffering : public Object {
+ public:
+  static constexpr char kInterfaceId[] = "grey.stream_buffering/1";
+
+  // Limits what the operating system buffers for a peer that is not reading, which is otherwise
+  // several megabytes. Data in flight does not count. On the stream's loop.
+  virtual void limit_unsent(uint32_t bytes) noexcept = 0;
+
+ protected:
+  ~StreamBuffering() = default;
+};
+
 }  // namespace grey
 
 #endif  // GREY_DRAFT_HOST_EXTRAS_H_

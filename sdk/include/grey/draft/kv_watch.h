@@ -90,7 +90,7 @@ class KvWatcher : public Handler {
 };
 
 // Releasing it ends the watch, and the watcher is not called again. Release it, on its loop, before
-// the plugin has stopped. A leader change or a lost quorum delays events but does not end it.
+// the plugin has stopped. A leader change or a shard's lost quorum only delays events.
 class KvWatch : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.kv_watch_stream/1";
