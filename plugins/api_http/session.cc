@@ -19,6 +19,7 @@ constexpr uint64_t kKeptNewNs = 100'000'000;
 // already; how long the rest of a request is waited for, and more is begun for an answer.
 constexpr uint64_t kDrainIdleNs = 250'000'000;
 constexpr uint64_t kDrainRequestNs = 2'000'000'000;
+constexpr uint32_t kWatchUnsentBytes = 128 << 10;
 
 constexpr char kClientClosed[] = "the client closed its side of the connection, which ends a watch";
 
@@ -92,7 +93,6 @@ void Session::enqueue(std::shared_ptr<Exchange> exchange) {
     // Many stalled watchers would otherwise use up the machine's socket memory.
     const auto buffering =
         stream() ? query_interface<StreamBuffering>(stream()) : Ref<StreamBuffering>();
-    constexpr uint32_t kWatchUnsentBytes = 128 << 10;
     if (buffering) buffering->limit_unsent(kWatchUnsentBytes);
   }
   pipeline_.add(std::move(exchange));
