@@ -2,6 +2,7 @@
 import json
 import pathlib
 import re
+import struct
 
 TREE = pathlib.Path(__file__).resolve().parents[2]
 FILES = {
@@ -60,11 +61,36 @@ def lua_inputs() -> list[bytes]:
     return [text.encode() for text in re.findall(r'"([^"\n]*)"', tests) if "(" in text]
 
 
+def sized(data: bytes) -> bytes:
+    return struct.pack("<I", len(data)) + data
+
+
+def service_inputs() -> list[bytes]:
+    """One valid example of each encoding in docs/formats/watch.md and leases.md."""
+    lease, key, groups = bytes(range(1, 17)), sized(b"a/k"), struct.pack("<3I", 2, 4, 6)
+    change_set = struct.pack("<H16sBB16sQQ", 2, bytes(16), 1, 1, lease, 7, 1000) + key + sized(b"value")
+    token_body = bytes(8) + bytes([3, 0x85, 1, 9, 6])
+    read = sized(b"a/") + key + struct.pack("<BQQI", 1, 8191, 2**64 - 1, 1000) + key
+    page = struct.pack("<B5Q", 1, 9, 0, 0, 8191, 2**64 - 1) + key + struct.pack("<Q", 9) + sized(change_set)
+    table = struct.pack("<B3QB", 1, 4096, 2000, 0, 0) + sized(b"a/") + struct.pack("<3QI4Q", 1, 1, 5, 1, 9, 80, 5, 5)
+    area = struct.pack("<BBHQQ", 12, 1, 0, 4096, 2000) + sized(b"a/")
+    steps = struct.pack("<BBHQIB16sQ", 11, 1, 2, 5, 1, 0, lease, 10) + sized(b"owner")
+    result = struct.pack("<BQ", 0, 1000) + sized(b"owner") + groups + struct.pack("<Q", 7)
+    record = struct.pack("<3BQQ", 1, 1, 0, 5, 9) + sized(b"owner") + groups
+    sweep = (struct.pack("<BBHQI", 10, 1, 2, 5, 2) + struct.pack("<BQ16s", 4, 5, lease) + key
+             + struct.pack("<BQ16s", 5, 5, lease) + sized(b""))
+    timer = struct.pack(">HQB16s", 0x11, 5, 1, lease)
+    value = struct.pack("<BBQQ16s", 2, 1, 7, 0, lease) + b"value"
+    return [change_set, token_body, read, page, table, area, steps, result, record, sweep, timer, value]
+
+
 def inputs(target: str) -> list[bytes]:
     if target == "http":
         return http_inputs()
     if target == "lua":
         return lua_inputs()
+    if target == "service_message":
+        return service_inputs()
     if target == "resp":
         return resp_inputs()
     return [path.read_bytes() for pattern in FILES.get(target, []) for path in sorted(TREE.glob(pattern))]

@@ -1,23 +1,31 @@
 // Whatever another node sends to the key-value service, and whatever stands in a log, a snapshot or
 // a genesis file: decoders refuse it or read it, within its bounds.
 #include <cstdlib>
+#include <string>
 
 #include "backup/open_txns.h"
 #include "backup/stale_message.h"
 #include "backup/view_message.h"
 #include "cluster/genesis_message.h"
 #include "cluster/transfer_message.h"
+#include "grey/common/base64.h"
+#include "grey/glue/crc32c.h"
 #include "request/forward_message.h"
 #include "request/report.h"
 #include "request/scan_page.h"
 #include "request/txn_read.h"
+#include "request/watch_message.h"
 #include "shard/command.h"
 #include "shard/fence.h"
+#include "shard/history_table.h"
+#include "shard/lease_command.h"
+#include "shard/lease_records.h"
 #include "shard/session_names.h"
 #include "shard/session_table.h"
 #include "shard/snapshot.h"
 #include "shard/txn_table.h"
 #include "shard/value_record.h"
+#include "watch/watch_token.h"
 
 namespace {
 
@@ -123,11 +131,85 @@ void decode_transactions(ByteView input) {
   if (open.add(1, input)) (void)open.maybe_partial();
 }
 
+void require(bool holds) {
+  if (!holds) std::abort();
+}
+
+void decode_token(std::string_view text) {
+  WatchToken token;
+  if (!decode_watch_token(text, &token)) return;
+  WatchToken again;
+  require(decode_watch_token(encode_watch_token(token), &again));
+  require(again.first_shard == token.first_shard && again.positions == token.positions);
+}
+
+void decode_events(ByteView input) {
+  ChangeSet set;
+  if (!decode_change_set(input, &set)) return;
+  const std::string bytes = encode_change_set(set, {});
+  ChangeSet again;
+  require(decode_change_set(view_of(bytes), &again) && again.events.size() == set.events.size());
+}
+
+void decode_watches(ByteView input) {
+  decode_token(text_of(input));
+  // With a valid version and checksum, so that the fuzzer reaches the positions.
+  std::string token = '\1' + string_of(input);
+  WireWriter writer(&token);
+  writer.number(crc32c(view_of(token)));
+  decode_token(to_base64(token));
+  decode_events(input);
+  WatchRead read;
+  if (decode_watch_read(input, &read)) (void)key_range_of(read.filter);
+  WatchPage page;
+  if (decode_watch_page(input, &page)) {
+    for (const PositionedSet& each : page.sets) decode_events(each.set);
+  }
+  HistoryTable table;
+  if (decode_history_table(input, &table).ok()) {
+    require(encode_history_table(table) == text_of(input));
+  }
+  AreaCommand area;
+  if (decode_area_command(input, &area).ok()) {
+    require(encode_area_command(area).text() == text_of(input));
+  }
+  HistoryPosition position = 0;
+  uint32_t piece = 0;
+  (void)decode_history_piece_key(input, &position, &piece);
+}
+
+void decode_leases(ByteView input) {
+  ShardTime stamp = 0;
+  std::vector<LeaseStep> steps;
+  if (decode_lease_steps(input, &stamp, &steps).ok()) {
+    require(stamped(encode_lease_steps(steps), stamp).text() == text_of(input));
+  }
+  std::vector<LeaseResult> results;
+  if (decode_lease_results(input, &results)) {
+    require(encode_lease_results(results).text() == text_of(input));
+  }
+  LeaseRecord lease;
+  if (decode_lease(input, &lease).ok()) {
+    LeaseRecord again;
+    require(decode_lease(view_of(encode_lease(lease)), &again).ok() && again == lease);
+  }
+  uint64_t count = 0;
+  (void)decode_lease_count(input, &count);
+  std::vector<DueKey> due;
+  if (has_type(input, CommandType::sweep) && decode_sweep(input, &stamp, &due).ok()) {
+    require(encode_sweep(stamp, due).text() == text_of(input));
+  }
+  DueKey timer;
+  (void)decode_timer_key(input, &timer);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   decode_messages({data, size});
   decode_stored({data, size});
   decode_transactions({data, size});
+  decode_watches({data, size});
+  decode_leases({data, size});
   return 0;
 }
