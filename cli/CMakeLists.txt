@@ -100,5 +100,6 @@ if(GREY_BUILD_TESTS)
                          greyctl_coordination
                          PROPERTIES TIMEOUT 120 LABELS unit
                          ENVIRONMENT "GREYCTL=$<TARGET_FILE:greyctl>")
+    set_tests_properties(greyctl_coordination PROPERTIES TIMEOUT 300)
   endif()
 endif()

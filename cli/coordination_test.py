@@ -3,6 +3,7 @@
 The program is named by the environment variable GREYCTL. tests/cluster/coordination_cli_test.py uses a real cluster.
 """
 
+import contextlib
 import json
 import os
 import pathlib
@@ -58,11 +59,20 @@ def marks_every_100_ms(behind_ms, count):
     return [mark("t1", behind_ms), lambda: time.sleep(0.1)] * count
 
 
+def stalled_listing():
+    """What a node that is cut off from the cluster sends, for longer than any test waits."""
+    return stream(events(put("a", 1)), *[{"behind_ms": None}, lambda: time.sleep(0.1)] * (20 * DEADLINE_S))
+
+
 def is_running(pid):
     try:
         return pathlib.Path(f"/proc/{pid}/stat").read_text("utf-8").rpartition(") ")[2][0] != "Z"
     except OSError:
         return False
+
+
+def name_of(pid):
+    return pathlib.Path(f"/proc/{pid}/comm").read_text("utf-8").strip()
 
 
 class CoordinationTest(NodeTest):
@@ -93,9 +103,9 @@ class CoordinationTest(NodeTest):
                 if (each[0], each[1].partition("?")[0]) == (method, path)]
 
     def start(self, *words):
-        return self.spawn([GREYCTL, "--endpoint", self.node.url, *words], subprocess.DEVNULL)
+        return self.spawn([GREYCTL, "--endpoint", self.node.url, *words])
 
-    def spawn(self, command, stdin):
+    def spawn(self, command, stdin=subprocess.DEVNULL):
         process = subprocess.Popen(command, stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                                    env={"PATH": os.environ["PATH"]})
         self.addCleanup(process.__exit__, None, None, None)
@@ -149,6 +159,20 @@ class WatchTest(CoordinationTest):
         _, err = self.watch("--timeout", "1s", others=[other])
         self.assertEqual(self.positions(other), ["now", "now", "t1"])
         self.assertEqual(err.count("fallen behind"), 1)
+
+    def test_leaves_a_node_whose_listing_has_stalled(self):
+        other = self.another_node()
+        self.script("GET", "/v1/watch", lambda _: stalled_listing())
+        self.script("GET", "/v1/watch", lambda _: stream(
+            events(put("a", 1), put("b", 2)), mark("t", synced=True), DENIED), node=other)
+        out, _ = self.watch("--initial", "--timeout", "1s", others=[other])
+        self.assertEqual(out, "put\ta\t1\tv\nput\tb\t2\tv\n")
+
+    def test_stays_with_a_long_listing_that_makes_progress(self):
+        lines = [line for number in range(35) for line in (
+            lambda: time.sleep(0.1), json.dumps(events(put(f"k{number}", 1))).encode() + b'\n{"behind_ms":null}\n')]
+        self.script("GET", "/v1/watch", lambda _: stream(*lines, DENIED))
+        self.assertNotIn("fallen behind", self.watch("--initial", "--timeout", "1s")[1])
 
     def test_compacted_is_a_failure(self):
         for ending in (COMPACTED, stream({"error": {"code": "compacted"}})):
@@ -211,6 +235,16 @@ class LeaseTest(CoordinationTest):
         self.script("POST", LEASE_PATH, alive, LOST, alive, error(404, "not_found", "no such lease"))
         self.assertIn("has expired", self.run_failing(4, "lease", "keep-alive", LEASE))
 
+    def test_keep_alive_allows_more_time_on_a_slow_network_and_less_afterwards(self):
+        alive = ok(lease=LEASE, ttl="1000ms")
+        self.script("POST", LEASE_PATH, alive, self.hang, self.hang, self.hang, alive)
+        self.start("lease", "keep-alive", LEASE, "--timeout", "20s")
+
+        def timeouts():
+            return [int(query["timeout"][0].removesuffix("ms")) for query in self.requests("POST", LEASE_PATH)[1:]]
+        self.wait_until(lambda: timeouts() and max(timeouts()) >= 1600)
+        self.wait_until(lambda: timeouts()[-1] < max(timeouts()))
+
 
 class LockTest(CoordinationTest):
     def setUp(self):
@@ -233,6 +267,27 @@ class LockTest(CoordinationTest):
         self.assertTrue(pids)
         return process, pids
 
+    def read_pids(self, process):
+        """The PIDs in the next line of output. Those processes do not outlive a failed test."""
+        pids = [int(word) for word in process.stdout.readline().split()]
+        self.assertTrue(pids)
+
+        def kill():
+            for pid in filter(is_running, pids):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+        self.addCleanup(kill)
+        return pids
+
+    def start_on_terminal(self, *command):
+        """The process, which leads a new session, and the master side of its terminal."""
+        master, slave = pty.openpty()
+        self.addCleanup(os.close, master)
+        words = ["--endpoint", self.node.url, "lock", "x", "--", *command]
+        process = self.spawn(["env", "--default-signal=INT", "setsid", "--ctty", GREYCTL, *words], slave)
+        os.close(slave)
+        return process, master
+
     def assert_released(self, times=1):
         self.assertEqual(len(self.requests("DELETE", LEASE_PATH)), times)
 
@@ -250,17 +305,66 @@ class LockTest(CoordinationTest):
             self.assertEqual((result.returncode, result.stdout), (0, expected))
 
     def test_the_command_can_read_the_terminal_and_ctrl_c_releases_the_lock(self):
-        master, slave = pty.openpty()
-        self.addCleanup(os.close, master)
-        words = ["--endpoint", self.node.url, "lock", "x", "--", "sh", "-c", "head -n 1; exec sleep 100"]
-        process = self.spawn(["env", "--default-signal=INT", "setsid", "--ctty", GREYCTL, *words], slave)
-        os.close(slave)
+        process, master = self.start_on_terminal("sh", "-c", "head -n 1; exec sleep 100")
         os.write(master, b"typed\n")
         self.assertEqual(process.stdout.readline(), "typed\n")
         # Repeated, because a shell can lose a signal that arrives just before its exec.
         self.wait_until(lambda: os.write(master, b"\x03") and process.poll() is not None)
         self.assertEqual(process.returncode, -signal.SIGINT)
         self.assert_released()
+
+    def test_ctrl_c_reaches_a_command_in_another_process_group(self):
+        for wrapper in (["timeout", "100"], ["setsid"]):
+            process, master = self.start_on_terminal(*wrapper, "sh", "-c", "sh -c 'echo $$; exec sleep 100'; exit")
+            job, = self.read_pids(process)
+            self.wait_until(lambda: name_of(job) == "sleep")
+            os.write(master, b"\x03")
+            self.assertEqual(process.wait(DEADLINE_S), -signal.SIGINT)
+            self.assertFalse(is_running(job))
+        self.assert_released(2)
+
+    def test_ctrl_c_stops_background_processes_even_if_the_command_ends_before_greyctl_reacts(self):
+        process, master = self.start_on_terminal(
+            "sh", "-c", "trap 'exit 130' INT; sh -c 'echo $$; exec sleep 100' & while :; do sleep 0.1; done")
+        job, = self.read_pids(process)
+        process.send_signal(signal.SIGSTOP)
+        os.waitpid(process.pid, os.WUNTRACED)
+        os.write(master, b"\x03")
+        self.wait_until(lambda: not is_running(job))
+        process.send_signal(signal.SIGCONT)
+        self.assertEqual(process.wait(DEADLINE_S), -signal.SIGINT)
+        self.assert_released()
+
+    def test_a_killed_guard_does_not_release_the_lock_while_the_command_runs(self):
+        process = self.spawn(["sh", "-c", 'sleep 100 & echo $!; exec "$@"', "sh", GREYCTL, "--endpoint", self.node.url,
+                              "lock", "x", "--", "sh", "-c", "sleep 100 & echo $PPID $!; wait"])
+        unrelated, = self.read_pids(process)
+        guard, job = self.read_pids(process)
+        running_at_release = []
+        self.script("DELETE", LEASE_PATH, lambda _: running_at_release.append(is_running(job)) or (204, {}, b""))
+        os.kill(guard, signal.SIGKILL)
+        self.assertEqual(process.wait(DEADLINE_S), 137)
+        self.assertEqual(set(running_at_release), {False})
+        self.assertTrue(is_running(unrelated))
+
+    def test_a_waiter_without_a_watch_gets_its_turn(self):
+        for watch in (error(429, "busy", "too many watches", True), self.hang):
+            self.script("GET", "/v1/kv", ok(items=[put("first", 1), put(KEY, 7)]), ok(items=[put(KEY, 7)]))
+            self.script("GET", "/v1/watch", watch)
+            self.assertEqual(self.start("lock", "x", "--timeout", "2s", "--", "true").wait(DEADLINE_S), 0)
+
+    def test_a_holder_without_a_watch_notices_that_its_key_is_gone(self):
+        self.script("GET", "/v1/watch", error(429, "busy", "too many watches", True))
+        process, _ = self.start_holder(["sh", "-c", "echo $$; exec sleep 100"])
+        self.wait_until(lambda: len(self.requests("GET", "/v1/watch")) >= 3)
+        self.assertIsNone(process.poll())
+        self.script("GET", "/v1/kv", ok(items=[]))
+        self.assertEqual(process.wait(DEADLINE_S), 1)
+        self.assertIn("lost 'x': its key", process.stderr.read())
+
+    def test_the_release_has_the_normal_timeout(self):
+        self.assertEqual(self.start("lock", "x", "--timeout", "20s", "--", "true").wait(DEADLINE_S), 0)
+        self.assertEqual(self.requests("DELETE", LEASE_PATH)[0]["timeout"], ["16000ms"])
 
     def test_survives_unknown_outcomes(self):
         self.script("POST", "/v1/leases", LOST, ok(201, lease=LEASE, ttl="60s"))

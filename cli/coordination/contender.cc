@@ -2,6 +2,7 @@
 
 #include <sys/eventfd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "api_failure.h"
@@ -38,8 +39,8 @@ void Contender::stop() {
 
 void Contender::release() {
   stop();
-  if (!keep_alive_api_) return;
-  const auto api = keep_alive_api_->clone(keep_alive_api_->timeout());
+  if (!renewer_) return;
+  const auto api = renewer_->api().clone(api_->timeout());
   api->retry([&] { call_lease(*api, "DELETE", granted_.id); });
 }
 
@@ -74,7 +75,7 @@ void Contender::join_queue() {
     granted_ = lease_of(grant_lease(*api_, candidacy_.ttl, candidacy_.prefix), sent);
   });
   update([&](Claim& claim) { claim.lease = granted_; });
-  keep_alive_api_ = api_->clone(keep_alive_timeout(*api_, granted_.ttl), stop_.get_token());
+  renewer_.emplace(*api_, granted_);
   keep_alive_thread_ = std::thread([this] { run_thread(&Contender::keep_alive); });
   insist([&] {
     try {
@@ -117,7 +118,21 @@ std::optional<Ticket> Contender::wait_for_turn() {
   }
 }
 
+// Polls while no watch can be opened. Otherwise a waiter would miss its turn and block the queue.
 void Contender::wait_until_changed(const Ticket& ticket) {
+  constexpr std::chrono::milliseconds kLongestPause{1000};
+  std::chrono::milliseconds pause{50};
+  while (!watch_for_change(ticket)) {
+    api_->fail_over(pause);
+    pause = std::min(2 * pause, kLongestPause);
+    std::vector<Ticket> queue;
+    api_->persist([&] { queue = read_lock_queue(*api_, candidacy_.prefix); });
+    if (std::ranges::find(queue, ticket) == queue.end()) return;
+  }
+}
+
+// False if the watch failed before it reported a change.
+bool Contender::watch_for_change(const Ticket& ticket) {
   bool exists = false;
   const auto is_unchanged = [&](const WatchLine& line) {
     for (const WatchEvent& event : line.events) {
@@ -126,14 +141,12 @@ void Contender::wait_until_changed(const Ticket& ticket) {
     }
     return exists || !line.is_synced;
   };
-  follow_watch(*api_, {.key = ticket.key, .initial = true, .is_patient = true},
-               {.on_line = is_unchanged});
+  return try_watch(*api_, {.key = ticket.key, .initial = true}, {.on_line = is_unchanged});
 }
 
 void Contender::keep_alive() {
-  keep_lease_alive(*keep_alive_api_, granted_, [this](BootTime sent) {
-    update([&](Claim& claim) { claim.renew(sent, boot_time()); });
-  });
+  renewer_->run(
+      [this](BootTime sent) { update([&](Claim& claim) { claim.renew(sent, boot_time()); }); });
   update([](Claim& claim) { claim.lost = "its lease has expired or was revoked"; });
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 
@@ -47,6 +48,7 @@ class Contender {
   void join_queue();
   std::optional<Ticket> wait_for_turn();
   void wait_until_changed(const Ticket& ticket);
+  bool watch_for_change(const Ticket& ticket);
   void keep_alive();
   void insist(const std::function<void()>& attempt);
   void update(const std::function<void(Claim&)>& change);
@@ -58,7 +60,7 @@ class Contender {
 
   // Set by queue_thread_ before it starts keep_alive_thread_.
   Lease granted_;
-  std::unique_ptr<Api> keep_alive_api_;
+  std::optional<LeaseRenewer> renewer_;
   std::stop_source stop_;
   const std::unique_ptr<Api> api_;
   bool is_patient_;

@@ -29,6 +29,8 @@ class Guard {
       }
       if (command_ == 0 && socket_ < 0) return kFailed;
       reap();
+      // A signal to the process group can end the command before greyctl has reported it.
+      if (stop_signals_.next()) is_stopping_ = true;
       if (status_ && !must_clean_up()) return exit_status_of(*status_);
       if (status_) {
         terminate();
@@ -73,6 +75,9 @@ class Guard {
       case GuardOrder::Kind::signal:
         if (is_running()) kill(command_, static_cast<int>(order.number));
         break;
+      case GuardOrder::Kind::terminal_signal:
+        forward_terminal_signal(static_cast<int>(order.number));
+        break;
       case GuardOrder::Kind::stopping:
         is_stopping_ = true;
         break;
@@ -100,6 +105,13 @@ class Guard {
     const int error = errno;
     std::fprintf(stderr, "greyctl: %s\n", cannot_run(program_[0], error).c_str());
     _exit(error == ENOENT ? kProgramNotFound : kNotExecutable);
+  }
+
+  // The terminal does not reach a command that has left the process group, as timeout(1) does.
+  void forward_terminal_signal(int number) const {
+    if (!is_running()) return;
+    const pid_t group = getpgid(command_);
+    if (group != getpgrp()) kill(group == command_ ? -group : command_, number);
   }
 
   void reap() {
@@ -136,6 +148,7 @@ class Guard {
   const std::vector<std::string>& program_;
   const sigset_t command_mask_;
   const SignalQueue children_{SIGCHLD};
+  const SignalQueue stop_signals_{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
   const Poller poller_;
   std::string buffer_ = std::string(kLongestOrder, '\0');
   pid_t command_ = 0;

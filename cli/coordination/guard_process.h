@@ -11,11 +11,12 @@ namespace greyctl {
 // A message from greyctl to the guard. Closing the socket kills the command.
 struct GuardOrder {
   enum class Kind : int64_t {
-    start,      // Followed by environment variables, each ended by a NUL. `number`: as in kill_at.
-    kill_at,    // `number`: the new BootTime at which all processes get SIGKILL.
-    signal,     // `number`: a signal for the command's own process.
-    stopping,   // The command was asked to stop, so its other processes must not outlive it.
-    terminate,  // SIGTERM for all processes.
+    start,    // Followed by environment variables, each ended by a NUL. `number`: as in kill_at.
+    kill_at,  // `number`: the new BootTime at which all processes get SIGKILL.
+    signal,   // `number`: a signal for the command's own process.
+    terminal_signal,  // `number`: a signal that the terminal sent to greyctl's process group.
+    stopping,         // The command was asked to stop, so its other processes must not outlive it.
+    terminate,        // SIGTERM for all processes.
   };
   Kind kind;
   int64_t number;

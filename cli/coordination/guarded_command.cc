@@ -1,17 +1,21 @@
 #include "coordination/guarded_command.h"
 
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 
 #include <csignal>
 
+#include "coordination/process_tree.h"
 #include "coordination/program.h"
 
 namespace greyctl {
 
-GuardedCommand::GuardedCommand(const std::vector<std::string>& program) {
-  std::signal(SIGCHLD, SIG_DFL);  // If it were ignored, exit statuses would be discarded.
+GuardedCommand::GuardedCommand(const std::vector<std::string>& program)
+    : inherited_(descendants()) {
+  std::signal(SIGCHLD, SIG_DFL);     // If it were ignored, exit statuses would be discarded.
+  prctl(PR_SET_CHILD_SUBREAPER, 1);  // Adopts the command's processes if the guard is killed.
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
     throw system_failure("create a socket pair");
@@ -47,6 +51,7 @@ int GuardedCommand::finish() {
   while (waitpid(guard_, &status, 0) < 0 && errno == EINTR) {
   }
   guard_ = 0;
+  if (WIFSIGNALED(status)) kill_descendants(inherited_);
   return exit_status_of(status);
 }
 

@@ -26,18 +26,24 @@ class GuardedCommand {
   void start(const std::vector<std::string>& variables, BootTime kill_at) const;
   void kill_at(BootTime time) const { send_order({GuardOrder::Kind::kill_at, time.count()}); }
   void signal(int number) const { send_order({GuardOrder::Kind::signal, number}); }
+  void terminal_signal(int number) const {
+    send_order({GuardOrder::Kind::terminal_signal, number});
+  }
   void expect_stop() const { send_order({GuardOrder::Kind::stopping, 0}); }
   void terminate() const { send_order({GuardOrder::Kind::terminate, 0}); }
 
   // Readable once has_ended().
   int fd() const { return socket_; }
   bool has_ended() const;
-  // Waits for the end and returns the exit status. Call it once.
+  // Waits for the end and returns the exit status. If the guard was killed, it first kills the
+  // command's processes. Call it once.
   int finish();
 
  private:
   void send_order(GuardOrder order, const std::string& text = "") const;
 
+  // Started by a shell that then became greyctl by exec, so not part of the command.
+  const std::vector<pid_t> inherited_;
   int socket_ = -1;
   pid_t guard_ = 0;  // 0 after finish().
 };

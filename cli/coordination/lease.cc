@@ -14,6 +14,12 @@ bool is_lease_id(const std::string& text) {
   return text.size() == 32 && text.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
 
+// Short enough to get past an endpoint that hangs before Lease::terminate_at().
+std::chrono::milliseconds keep_alive_timeout(const Api& api, std::chrono::milliseconds ttl) {
+  constexpr std::chrono::milliseconds kShortest{250};
+  return std::min(api.timeout(), std::max(ttl / 8, kShortest));
+}
+
 }  // namespace
 
 const std::string& checked_lease_id(const std::string& text) {
@@ -32,11 +38,6 @@ std::chrono::milliseconds parse_lease_ttl(const std::string& text) {
 
 Failure no_such_lease(const std::string& id) {
   return Failure(kNotFound, "lease " + id + " has expired, was revoked or never existed");
-}
-
-std::chrono::milliseconds keep_alive_timeout(const Api& api, std::chrono::milliseconds ttl) {
-  constexpr std::chrono::milliseconds kShortest{250};
-  return std::min(api.timeout(), std::max(ttl / 8, kShortest));
 }
 
 HttpResponse grant_lease(Api& api, std::chrono::milliseconds ttl, const std::string& near_key) {
@@ -69,21 +70,48 @@ Lease lease_of(const HttpResponse& response, BootTime sent) {
   return {.id = id, .ttl = *ttl, .renewed = sent};
 }
 
-void keep_lease_alive(Api& api, Lease lease, const std::function<void(BootTime)>& on_renewed) {
+LeaseRenewer::LeaseRenewer(const Api& api, const Lease& lease)
+    : lease_(lease),
+      shortest_timeout_(keep_alive_timeout(api, lease.ttl)),
+      longest_timeout_(api.timeout()),
+      api_(api.clone(shortest_timeout_, api.stop_token())) {}
+
+void LeaseRenewer::run(const std::function<void(BootTime)>& on_renewed) {
   // Api::wait() does not count a suspension, so the clock is read at least this often.
   constexpr std::chrono::milliseconds kLongestSleep{1000};
   while (true) {
-    while (boot_time() < lease.renew_at()) {
-      api.wait(std::min(lease.renew_at() - boot_time(), kLongestSleep));
+    while (boot_time() < lease_.renew_at()) {
+      api_->wait(std::min(lease_.renew_at() - boot_time(), kLongestSleep));
     }
-    bool exists = false;
-    api.persist([&] {
-      lease.renewed = boot_time();
-      exists = call_lease(api, "POST", lease.id).has_value();
-    });
-    if (!exists) return;
-    on_renewed(lease.renewed);
+    if (!renew()) return;
+    on_renewed(lease_.renewed);
   }
+}
+
+// False if the lease has ended. The timeout grows to suit a slow network, and shrinks again after
+// an outage.
+bool LeaseRenewer::renew() {
+  constexpr std::chrono::milliseconds kLongestPause{1000};
+  for (std::chrono::milliseconds pause{50};; pause = std::min(2 * pause, kLongestPause)) {
+    const auto timeout = api_->timeout();
+    lease_.renewed = boot_time();
+    try {
+      const bool exists = call_lease(*api_, "POST", lease_.id).has_value();
+      // Half the timeout must still cover the round trips that open a TLS connection.
+      if (boot_time() - lease_.renewed < timeout / 10) set_timeout(timeout / 2);
+      return exists;
+    } catch (const Failure& failure) {
+      if (!is_transient(failure)) throw;
+    }
+    // More time does not help against a quick refusal. The node gives up at 4/5 of the timeout.
+    if (boot_time() - lease_.renewed >= timeout * 3 / 4) set_timeout(2 * timeout);
+    api_->fail_over(pause);
+  }
+}
+
+void LeaseRenewer::set_timeout(std::chrono::milliseconds timeout) {
+  timeout = std::clamp(timeout, shortest_timeout_, longest_timeout_);
+  if (timeout != api_->timeout()) api_ = api_->clone(timeout, api_->stop_token());
 }
 
 }  // namespace greyctl

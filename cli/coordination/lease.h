@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -36,9 +37,6 @@ std::chrono::milliseconds parse_lease_ttl(const std::string& text);
 // The error for a lease that does not exist, with kNotFound.
 Failure no_such_lease(const std::string& id);
 
-// A timeout short enough to get past an endpoint that hangs before Lease::terminate_at().
-std::chrono::milliseconds keep_alive_timeout(const Api& api, std::chrono::milliseconds ttl);
-
 // The following make one attempt, which is safe to repeat, and throw as Api::call().
 
 // The lease is stored in the shard of `near_key`, unless that is empty.
@@ -50,9 +48,28 @@ std::optional<HttpResponse> call_lease(Api& api, const char* method, const std::
 // The lease in the response to a request that was sent at `sent`.
 Lease lease_of(const HttpResponse& response, BootTime sent);
 
-// Renews the lease every third of its TTL, through any transient failures. Calls `on_renewed` with
-// Lease::renewed each time. Returns when the lease has ended.
-void keep_lease_alive(Api& api, Lease lease, const std::function<void(BootTime)>& on_renewed);
+// Keeps a lease alive over a connection of its own.
+class LeaseRenewer {
+ public:
+  // The timeout of `api` is the longest that one attempt may take.
+  LeaseRenewer(const Api& api, const Lease& lease);
+
+  // Renews the lease every third of its TTL, through any transient failures. Calls `on_renewed`
+  // with Lease::renewed each time. Returns when the lease has ended.
+  void run(const std::function<void(BootTime)>& on_renewed);
+
+  // Its current endpoint is the one most likely to work.
+  const Api& api() const { return *api_; }
+
+ private:
+  bool renew();
+  void set_timeout(std::chrono::milliseconds timeout);
+
+  Lease lease_;
+  const std::chrono::milliseconds shortest_timeout_;
+  const std::chrono::milliseconds longest_timeout_;
+  std::unique_ptr<Api> api_;
+};
 
 }  // namespace greyctl
 

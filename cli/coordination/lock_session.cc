@@ -143,8 +143,12 @@ class LockSession {
       if (asks_to_stop(signal->number)) stop_signal_ = signal->number;
       if (!forwards) continue;
       if (asks_to_stop(signal->number)) command_->expect_stop();
-      // The terminal sends Ctrl-C to the command too, but a hangup only to the session leader.
-      if (!signal->is_from_kernel || signal->number == SIGHUP) command_->signal(signal->number);
+      // The terminal sends Ctrl-C to the process group, but a hangup only to the session leader.
+      if (signal->is_from_kernel && signal->number != SIGHUP) {
+        command_->terminal_signal(signal->number);
+      } else {
+        command_->signal(signal->number);
+      }
     }
   }
 

@@ -1,13 +1,19 @@
 #include "coordination/process_tree.h"
 
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <charconv>
+#include <chrono>
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <map>
 #include <sstream>
 #include <string>
+
+#include "coordination/boot_clock.h"
 
 namespace greyctl {
 namespace {
@@ -28,7 +34,7 @@ std::optional<pid_t> parent_in_stat(std::string_view stat) {
   return leading_pid(stat.substr(name_end + kToParent));
 }
 
-std::vector<pid_t> descendants() {
+std::vector<pid_t> descendants(const std::vector<pid_t>& excluded) {
   namespace fs = std::filesystem;
   std::error_code error;
   if (fs::read_symlink("/proc/self", error) != std::to_string(getpid())) return {};
@@ -36,7 +42,7 @@ std::vector<pid_t> descendants() {
   for (fs::directory_iterator entry("/proc", error), end; !error && entry != end;
        entry.increment(error)) {
     const auto pid = leading_pid(entry->path().filename().string());
-    if (!pid || *pid == getpid()) continue;
+    if (!pid || *pid == getpid() || std::ranges::count(excluded, *pid) != 0) continue;
     std::ostringstream stat;
     stat << std::ifstream(entry->path() / "stat").rdbuf();
     if (const auto parent = parent_in_stat(stat.str())) children[*parent].push_back(*pid);
@@ -47,6 +53,19 @@ std::vector<pid_t> descendants() {
     found.insert(found.end(), next.begin(), next.end());
   }
   return found;
+}
+
+void kill_descendants(const std::vector<pid_t>& excluded) {
+  constexpr std::chrono::milliseconds kInterval{20};
+  const Poller poller;
+  while (true) {
+    size_t killed = 0;
+    for (const pid_t pid : descendants(excluded)) killed += kill(pid, SIGKILL) == 0 ? 1 : 0;
+    if (killed == 0) return;
+    poller.wait({}, boot_time() + kInterval);
+    while (waitpid(-1, nullptr, WNOHANG) > 0) {
+    }
+  }
 }
 
 }  // namespace greyctl

@@ -10,9 +10,13 @@
 
 namespace greyctl {
 
-// Children, grandchildren and so on, parents first. Empty if /proc is not mounted for this PID
-// namespace.
-std::vector<pid_t> descendants();
+// Children, grandchildren and so on, parents first, without the `excluded` processes and their
+// descendants. Empty if /proc is not mounted for this PID namespace.
+std::vector<pid_t> descendants(const std::vector<pid_t>& excluded = {});
+
+// Sends SIGKILL to descendants(excluded) until none is left that this process may signal, and reaps
+// its children. The caller must be a subreaper, or orphans escape.
+void kill_descendants(const std::vector<pid_t>& excluded);
 
 // The parent's PID in the text of /proc/PID/stat.
 std::optional<pid_t> parent_in_stat(std::string_view stat);

@@ -20,13 +20,22 @@ class WatchStream {
 
   void run() {
     const auto attempt = [this] { connect(); };
-    request_.is_patient ? api_.persist(attempt) : api_.retry(attempt);
+    api_.retry(attempt);
     for (auto pause = kFirstPause; !is_finished_; pause = std::min(2 * pause, kLastPause)) {
       if (consumer_.on_warning) consumer_.on_warning(warning_);
       if (boot_time() - connected_at_ > tolerance()) pause = kFirstPause;
       api_.fail_over(pause);
       api_.persist(attempt);
     }
+  }
+
+  bool run_once() {
+    try {
+      connect();
+    } catch (const Failure& failure) {
+      if (!is_transient(failure)) throw;
+    }
+    return is_finished_;
   }
 
  private:
@@ -105,8 +114,9 @@ class WatchStream {
       if (const WatchLine deleted = mirror_.end_listing(); !deleted.events.empty()) emit(deleted);
     }
     if (is_mark || !line.events.empty()) emit(line);
-    if (line.token.empty()) return;
-    token_ = line.token;
+    // The marks within a listing have no age, so only its progress shows that the node works.
+    if (line.is_initial) checked_at_ = boot_time();
+    if (!line.token.empty()) token_ = line.token;
     if (is_mark && is_cut_off(line)) throw HangUp();
   }
 
@@ -156,6 +166,10 @@ class WatchStream {
 
 void follow_watch(Api& api, const WatchRequest& request, const WatchConsumer& consumer) {
   WatchStream(api, request, consumer).run();
+}
+
+bool try_watch(Api& api, const WatchRequest& request, const WatchConsumer& consumer) {
+  return WatchStream(api, request, consumer).run_once();
 }
 
 }  // namespace greyctl

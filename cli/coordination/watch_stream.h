@@ -17,8 +17,6 @@ struct WatchRequest {
   // List the keys first, and again after Compacted. A repeated listing is delivered as the
   // differences from what was delivered before.
   bool initial = false;
-  // Wait for an unavailable cluster even before the first connection.
-  bool is_patient = false;
 };
 
 struct WatchConsumer {
@@ -32,6 +30,10 @@ struct WatchConsumer {
 // Follows the watch over all endpoints until the consumer ends it. Throws Failure if it cannot be
 // opened or continued, and Compacted unless the request is `initial`.
 void follow_watch(Api& api, const WatchRequest& request, const WatchConsumer& consumer);
+
+// Follows the watch over one connection. Returns true if the consumer ended it, and false if it
+// broke or cannot be opened for now. Throws as follow_watch() for other failures.
+bool try_watch(Api& api, const WatchRequest& request, const WatchConsumer& consumer);
 
 }  // namespace greyctl
 

@@ -111,8 +111,9 @@ Command elect_command() {
           .summary = "Campaign in a leader election, or show its leader",
           .details =
               "Waits until elected, prints its key and fencing token, and publishes VALUE, such\n"
-              "as an address. It leads until COMMAND ends or, without one, until it is\n"
-              "interrupted, and then exits 0. It exits 1 if it loses the leadership.\n"
+              "as an address. It leads until COMMAND ends, and exits with its status. Without\n"
+              "COMMAND it leads until interrupted, and exits 0. If it loses the leadership, it\n"
+              "exits 1.\n"
               "An election is the lock NAME; see greyctl lock --help for how COMMAND is run.",
           .flags = flags,
           .examples = {{"greyctl elect scheduler \"$HOSTNAME:7000\" -- ./scheduler",

@@ -55,8 +55,7 @@ int lease_keep_alive(Context& context) {
     return kDone;
   }
   const Lease lease = lease_of(response, sent);
-  const auto api = context.api().clone(keep_alive_timeout(context.api(), lease.ttl));
-  keep_lease_alive(*api, lease, [](BootTime) {});
+  LeaseRenewer(context.api(), lease).run([](BootTime) {});
   throw no_such_lease(lease.id);
 }
 

@@ -42,6 +42,10 @@ Command lock_command() {
               "write conditional on the key GREY_LOCK_KEY having the revision GREY_LOCK_TOKEN.\n"
               "That fencing token is a decimal number that rises with each holder.\n"
               "\n"
+              "A holder survives an outage of about a third of the TTL. greyctl cannot stop\n"
+              "processes of another user. If COMMAND exits by itself, its background processes\n"
+              "keep running without the lock.\n"
+              "\n"
               "Exits with the status of COMMAND: 128 plus the number of a signal that ended it,\n"
               "and 126 or 127 if it cannot be run. Exits 4 if the lock is still held by another\n"
               "client after --wait, and 1 if the lock was lost.",
