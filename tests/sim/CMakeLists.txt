@@ -10,14 +10,16 @@ foreach(plugin ${GREY_SIM_PLUGINS})
 endforeach()
 
 add_library(greysim_checkers STATIC linearizability.cc pipeline_order.cc raft_judge.cc
-  dependency_graph.cc serializability.cc)
+  dependency_graph.cc serializability.cc change_log.cc lease_checker.cc watch_checker.cc)
 target_link_libraries(greysim_checkers PUBLIC grey::sdk)
 
 add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc coverage.cc members_judge.cc membership_control.cc nemesis.cc nemesis_kinds.cc nemesis_certificates.cc plugin_set.cc
   register_machine.cc sim_client.cc sim_cluster.cc sim_daemon.cc sim_daemon_serve.cc sim_run.cc sim_tls.cc sim_variety.cc spy_consensus.cc
   careless_operator.cc ledger_client.cc misreading_storage.cc nemesis_engine.cc operations_checker.cc pipeline_client.cc
   durable_engine.cc partial_faults.cc recovery_operator.cc sim_cluster_operations.cc
-  backup_call.cc bank_workload.cc list_workload.cc txn_call.cc txn_clients.cc txn_faults.cc txn_observer.cc txn_sender.cc)
+  backup_call.cc bank_workload.cc list_workload.cc txn_call.cc txn_clients.cc txn_faults.cc txn_observer.cc txn_sender.cc
+  change_observer.cc change_workload.cc lease_call.cc lease_client.cc lock_contender.cc prefix_listing.cc
+  served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing)
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
@@ -99,6 +101,7 @@ grey_add_sim_mutant(ignores_slow_disks consensus_raft/driver/slow_disk_detector.
 
 grey_add_test(greysim_checkers_test
   SOURCES linearizability_test.cc pipeline_order_test.cc raft_judge_test.cc serializability_test.cc
+          lease_checker_test.cc watch_checker_test.cc
   LIBRARIES greysim_checkers)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
@@ -165,18 +168,20 @@ foreach(mutant never_relays ignores_slow_disks)
     greysim_${mutant} --seeds 1..100 --nodes both --target kv --clients keys --scenario fixed --expect "not live")
 endforeach()
 
-# The transaction mutants share one executable; see txn_mutants.py.
+# The transaction, watch and lease mutants share one executable; see service_mutants.py.
 cmake_path(SET GREY_SIM_SERVICE NORMALIZE ${CMAKE_CURRENT_SOURCE_DIR}/../../plugins/service_kv)
-set(GREY_SIM_TXN_SOURCES shard/txn_handler.cc shard/state_machine.cc request/local_reader.cc request/txn_read.cc
-  request/txn_resolver.cc request/txn_shared.cc txn/atomic_read.cc txn/coordinator.cc)
-list(TRANSFORM GREY_SIM_TXN_SOURCES PREPEND ${GREY_SIM_SERVICE}/)
-add_custom_command(OUTPUT txn_mutants.cc DEPENDS txn_mutants.py ${GREY_SIM_TXN_SOURCES}
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/txn_mutants.py ${GREY_SIM_SERVICE} txn_mutants.cc)
-set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/txn_mutants.cc PROPERTIES COMPILE_OPTIONS -w)
-add_executable(greysim_txn_mutants greysim.cc ${CMAKE_CURRENT_BINARY_DIR}/txn_mutants.cc)
-target_link_libraries(greysim_txn_mutants PRIVATE ${GREY_SIM_LIBRARIES})
+set(GREY_SIM_MUTATED shard/txn_handler.cc shard/state_machine.cc request/local_reader.cc request/txn_read.cc
+  request/txn_resolver.cc request/txn_shared.cc txn/atomic_read.cc txn/coordinator.cc
+  request/history_read.cc request/time_keeper.cc shard/keyspace.cc shard/snapshot.cc shard/sweep_handler.cc
+  shard/txn_evaluation.cc watch/watch.cc watch/watch_catch_up.cc)
+list(TRANSFORM GREY_SIM_MUTATED PREPEND ${GREY_SIM_SERVICE}/)
+add_custom_command(OUTPUT service_mutants.cc DEPENDS service_mutants.py ${GREY_SIM_MUTATED}
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/service_mutants.py ${GREY_SIM_SERVICE} service_mutants.cc)
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/service_mutants.cc PROPERTIES COMPILE_OPTIONS -w)
+add_executable(greysim_service_mutants greysim.cc ${CMAKE_CURRENT_BINARY_DIR}/service_mutants.cc)
+target_link_libraries(greysim_service_mutants PRIVATE ${GREY_SIM_LIBRARIES})
 function(grey_add_txn_mutant_test name nodes focus expected)
-  grey_add_sim_test(sim_finds_${name} 300 greysim_txn_mutants
+  grey_add_sim_test(sim_finds_${name} 300 greysim_service_mutants
     --seeds 1..500 --nodes ${nodes} --target kv --clients txn --focus ${focus} --expect ${expected})
   set_tests_properties(sim_finds_${name} PROPERTIES ENVIRONMENT GREY_SIM_MUTANT=${name})
 endfunction()
@@ -192,7 +197,27 @@ grey_add_txn_mutant_test(no_forgotten_floor 5 outages "not serializable")
 grey_add_txn_mutant_test(id_without_nonce both general "prepared twice")
 grey_add_txn_mutant_test(resend_prepare both general "prepared twice")
 # With no bug selected, so that it also shows that the executable fails only because of its bugs.
-grey_add_sim_test(sim_smoke_txn 180 greysim_txn_mutants --seeds 1..12 --nodes both --target kv --clients txn)
+grey_add_sim_test(sim_smoke_txn 180 greysim_service_mutants --seeds 1..12 --nodes both --target kv --clients txn)
+
+function(grey_add_watch_mutant_test name expected)
+  grey_add_sim_test(sim_finds_${name} 300 greysim_service_mutants
+    --seeds 1..500 --nodes both --target kv --clients watch --expect ${expected})
+  set_tests_properties(sim_finds_${name} PROPERTIES ENVIRONMENT GREY_SIM_MUTANT=${name})
+endfunction()
+foreach(mutant token_too_high refused_batch_is_skipped listing_skips_changes trimming_is_silent
+    snapshot_without_history sweep_without_event overwrite_without_expiry)
+  grey_add_watch_mutant_test(${mutant} "missed")
+endforeach()
+foreach(mutant stamp_counts_outage sweep_ignores_keep_alives)
+  grey_add_watch_mutant_test(${mutant} "ended early")
+endforeach()
+foreach(mutant sweep_ignores_expiry sweep_ignores_lease)
+  grey_add_watch_mutant_test(${mutant} "swept without a lease")
+endforeach()
+grey_add_watch_mutant_test(guard_accepts_missing_key "fenced writes interleave")
+grey_add_sim_test(sim_smoke_watch 180 greysim_service_mutants --seeds 1..30 --nodes both --target kv --clients watch
+  --require-mark "sim: watch:" --require-mark "watch:" --require-mark "lease: a lease expires"
+  --require-mark "lease: a shard learns" --require-mark "lease: a key of an ended lease")
 
 # The same seed gives the same run to the last byte, twice, and with the plugins as shipped.
 grey_add_sim_test(sim_determinism 180 ${Python3_EXECUTABLE}

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -156,6 +157,16 @@ struct Totals {
     for (const std::string& name : missing) std::printf("NEVER REACHED: %s\n", name.c_str());
     return missing.empty();
   }
+  bool has_reached(const std::vector<std::string>& prefixes) const {
+    bool reached = true;
+    for (const std::string& name : coverage.missing()) {
+      const auto is_prefix = [&name](const std::string& each) { return name.starts_with(each); };
+      if (std::ranges::none_of(prefixes, is_prefix)) continue;
+      std::printf("NEVER REACHED: %s\n", name.c_str());
+      reached = false;
+    }
+    return reached;
+  }
   static unsigned long long ull(uint64_t number) { return number; }
 };
 
@@ -228,7 +239,8 @@ bool run_batch(SimOptions options, const Batch& batch) {
     if (found) break;
   }
   totals.print(seconds());
-  const bool complete = !batch.require_marks || totals.is_complete();
+  const bool complete =
+      batch.require_marks ? totals.is_complete() : totals.has_reached(batch.required_prefixes);
   if (batch.expected.empty()) return totals.failed == 0 && complete;
   std::puts(found ? "the bug was found, as it must be" : "THE BUG WAS NOT FOUND");
   return found;

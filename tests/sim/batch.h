@@ -19,6 +19,7 @@ struct Batch {
   bool both_sizes = false;     // odd seeds with 3 nodes, even ones with 5
   bool both_targets = false;   // a third of the seeds with kv, the others with registers
   bool require_marks = false;  // a mark or a kind of fault that no seed came to is a failure
+  std::vector<std::string> required_prefixes;  // the same for the marks that start with these
   std::string program;         // for the command that replays a seed
 };
 

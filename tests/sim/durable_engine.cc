@@ -36,20 +36,23 @@ void scan_records(const Records& records, const ScanRequest& request, ScanDone* 
 
 class PartitionView final : public Implements<StorageView> {
  public:
-  explicit PartitionView(EnginePartition content) : content_(std::move(content)) {}
+  explicit PartitionView(EnginePartition content, uint32_t page_keys = UINT32_MAX)
+      : content_(std::move(content)), page_keys_(page_keys) {}
 
   void position(uint64_t* applied_index, uint64_t* applied_term) noexcept override {
     *applied_index = content_.applied_index;
     *applied_term = content_.applied_term;
   }
   void submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept override {
-    post(loop, [records = content_.records, copy = *request, done] {
-      scan_records(*records, copy, done);
-    });
+    ScanRequest copy = *request;
+    const bool of_users = copy.end.size != 0 && copy.end.data[0] != 0;
+    if (of_users) copy.max_items = std::min(copy.max_items, page_keys_);
+    post(loop, [records = content_.records, copy, done] { scan_records(*records, copy, done); });
   }
 
  private:
   EnginePartition content_;
+  uint32_t page_keys_;
 };
 
 }  // namespace
@@ -99,6 +102,7 @@ Status DurableEngine::open_partition(uint32_t partition, PartitionState* state) 
 }
 
 Status DurableEngine::try_write(const WriteBatch* batch) noexcept {
+  if (before_write) before_write(*batch);
   EnginePartition& content = current_[batch->partition];
   if (content.records.use_count() > 1)
     content.records = std::make_shared<Records>(*content.records);
@@ -146,7 +150,7 @@ void DurableEngine::submit_scan(Loop* loop, const ScanRequest* request, ScanDone
 }
 
 Status DurableEngine::open_view(uint32_t partition, StorageView** out) noexcept {
-  *out = make_ref<PartitionView>(current_[partition]).detach();
+  *out = make_ref<PartitionView>(current_[partition], view_page_keys).detach();
   return ok_status();
 }
 

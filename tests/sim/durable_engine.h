@@ -3,6 +3,7 @@
 #ifndef GREY_TESTS_SIM_DURABLE_ENGINE_H_
 #define GREY_TESTS_SIM_DURABLE_ENGINE_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -29,6 +30,12 @@ class DurableEngine final : public testkit::Service<Storage> {
   // `flushed` belongs to the machine and outlives the process.
   DurableEngine(testkit::SimProcess* process, EnginePartitions* flushed)
       : process_(process), flushed_(flushed), current_(*flushed) {}
+
+  const EnginePartition::Records& records(uint32_t partition) {
+    return *current_[partition].records;
+  }
+  std::function<void(const WriteBatch&)> before_write;  // optional
+  uint32_t view_page_keys = UINT32_MAX;  // limits a page of users' keys from open_view()
 
   void limits(StorageLimits* out) noexcept override;
   Status open_partition(uint32_t partition, PartitionState* state) noexcept override;

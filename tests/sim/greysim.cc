@@ -14,7 +14,7 @@ constexpr char kUsage[] =
     "greysim [--seed N | --seeds A..B | --minutes M [--seed N]] [--nodes 3|5|both]\n"
     "        [--target registers|kv|both] [--plugins static|DIR] [--storage FILE.so]\n"
     "        [--sim-seconds S] [--trace] [--debug] [--scenario NAME]\n"
-    "        [--clients NAME] [--focus NAME]\n"
+    "        [--clients NAME] [--focus NAME] [--require-mark PREFIX]...\n"
     "        [--min-operations N] [--require-marks] [--lying-disk] [--tls] [--expect TEXT]...\n"
     "\n"
     "Simulates clusters with injected faults, one run per seed, and checks the results.\n"
@@ -22,7 +22,8 @@ constexpr char kUsage[] =
     "  --scenario       operator behavior for the kv target: fixed (no commands), careful,\n"
     "                   careless, recovery (from a lost majority) or any (default: by seed)\n"
     "  --clients        workload of the kv target: mixed (default), keys (no cross-shard\n"
-    "                   transactions) or txn (only transactions, in short runs)\n"
+    "                   transactions), txn (only transactions, in short runs) or watch (only\n"
+    "                   watches, leases and locks, in short runs)\n"
     "  --focus          with --clients txn: general (all faults), leases, puts, outages or any\n"
     "                   (default: by seed)\n"
     "  --tls            use TLS between nodes; also inject certificate and date faults\n"
@@ -30,7 +31,8 @@ constexpr char kUsage[] =
     "  --lying-disk     inject a known disk bug to test the checkers\n"
     "  --expect         exit successfully once a seed fails with this text\n"
     "  --require-marks  fail if a coverage mark or fault type was never reached; for long\n"
-    "                   runs with --nodes both --target both\n";
+    "                   runs with --nodes both --target both\n"
+    "  --require-mark   fail if a coverage mark with this prefix was never reached\n";
 
 struct CommandLine {
   grey::sim::SimOptions options;
@@ -77,6 +79,8 @@ bool parse_value(const std::string& name, const char* value, CommandLine* line) 
     return parse_name(text, grey::sim::kTxnFocusNames, &line->options.focus);
   } else if (name == "--expect") {
     line->batch.expected.push_back(text);
+  } else if (name == "--require-mark") {
+    line->batch.required_prefixes.push_back(text);
   } else if (name == "--plugins") {
     line->options.plugins = text;
   } else if (name == "--storage") {

@@ -26,6 +26,9 @@ def main():
     assert code == 1, (code, strict)
     named = names(r"^NEVER REACHED: (.*)$", strict)
     assert named == sorted(marks + faults), (named, marks, faults)
+    code, partial = run(sys.argv[1], "--require-mark", "sim: watch:")
+    assert code == 1, (code, partial)
+    assert names(r"^NEVER REACHED: (.*)$", partial) == [mark for mark in marks if mark.startswith("sim: watch:")]
 
 
 if __name__ == "__main__":

@@ -37,7 +37,7 @@ class SimCluster {
   SimTls* tls() { return tls_.get(); }  // null without
   // Of the kv target.
   MembersJudge& members_judge() { return members_judge_; }
-  void observe_entries(EntryObserver observer) { entry_observer_ = std::move(observer); }
+  void observe_entries(EntryObserver observer) { entry_observers_.push_back(std::move(observer)); }
   // Nodes are counted from 1, as everywhere. Where members come and go, a machine's number is not
   // that of the member that lives on it.
   testkit::SimNode& node(uint32_t number) { return *nodes_[number - 1]; }
@@ -158,7 +158,7 @@ class SimCluster {
   std::set<uint32_t> lost_;
   RaftJudge lost_judge_;
   std::string violation_;
-  EntryObserver entry_observer_;
+  std::vector<EntryObserver> entry_observers_;
 };
 
 }  // namespace grey::sim

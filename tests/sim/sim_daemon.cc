@@ -103,6 +103,7 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
 
   if (truncates_logs(options_) && options_.storage.empty()) {
     durable_engine_ = std::make_unique<DurableEngine>(process_, &engine_disk_->flushed);
+    if (has_short_pages(options_)) durable_engine_->view_page_keys = 2;
     storage_ = Ref<Storage>::share(durable_engine_.get());
   } else {
     if (!start_plugin(plugins.storage)) return false;

@@ -213,7 +213,9 @@ class Hashing final : public ScanDone {
       const bool is_data = items[i].key.data[0] == kv::kDataPrefix;
       const bool timed = is_data && kv::decode_value_record(items[i].value, &record).ok() &&
                          record.expires_ms != 0;
-      expires = expires || timed || kv::decode_timer_key(items[i].key, &timer);
+      // Leases, their key index and their count.
+      const bool leased = !is_data && items[i].key.data[1] >> 4 == 5;
+      expires = expires || timed || leased || kv::decode_timer_key(items[i].key, &timer);
       hash = (hash * 31 + hash_of(items[i].key)) * 31 + hash_of(items[i].value);
     }
     done_(hash, expires);

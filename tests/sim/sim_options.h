@@ -25,10 +25,11 @@ inline constexpr const char* kScenarioNames[] = {"any", "fixed", "careful", "car
 // The clients of the kv target.
 enum class Clients {
   mixed,
-  keys,  // no cross-shard transactions
-  txn,   // only transactions: short runs with high contention and a fixed membership
+  keys,   // no cross-shard transactions, watches or leases
+  txn,    // only transactions: short runs with high contention and a fixed membership
+  watch,  // only watches, leases and locks, in short runs
 };
-inline constexpr const char* kClientsNames[] = {"mixed", "keys", "txn"};
+inline constexpr const char* kClientsNames[] = {"mixed", "keys", "txn", "watch"};
 
 // What a run with only transactions concentrates on. Only `general` has the nemesis's faults.
 enum class TxnFocus {

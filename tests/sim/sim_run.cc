@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <functional>
 #include <memory>
 
 #include "ledger_client.h"
@@ -14,6 +15,7 @@
 #include "sim_client.h"
 #include "sim_variety.h"
 #include "txn_clients.h"
+#include "watch_clients.h"
 
 namespace grey::sim {
 
@@ -39,7 +41,7 @@ constexpr uint64_t kLongestNs = 300 * kSecondNs;  // for the minima to be reache
 // part of the minimum, for one outage.
 constexpr uint64_t kStarvingNs = kLongestNs / 2;
 constexpr uint32_t kOutageShare = 10;
-// A run with only transactions is this much shorter, because its clients and faults are denser.
+// A run with only transactions or watches is this much shorter, because its clients are denser.
 constexpr uint64_t kTxnRunDivisor = 5;
 constexpr uint64_t kTxnsAfterFaults = 10;
 
@@ -69,6 +71,13 @@ void print_story(const testkit::SimTrace& trace) {
   }
 }
 
+void add_counts(const TxnSender::Counts& counts, RunResult* result) {
+  result->operations += counts.started;
+  result->unknown += counts.unknown;
+  result->given_up += counts.refused;
+  result->settled += counts.settled;
+}
+
 // The clients, checkers and operators that only the kv target has.
 struct KvActors {
   explicit KvActors(SimCluster* cluster)
@@ -96,6 +105,7 @@ class Run {
     }
     if (options.target == Target::kv) kv_ = std::make_unique<KvActors>(&cluster_);
     if (kv_ && options.clients != Clients::keys) txns_ = std::make_unique<TxnClients>(&cluster_);
+    if (has_watch_clients(options)) watches_ = std::make_unique<WatchClients>(&cluster_);
   }
 
   RunResult run() {
@@ -109,12 +119,8 @@ class Run {
     result.unknown = workload_.unknown;
     result.given_up = workload_.given_up;
     result.settled = workload_.settled;
-    if (txns_) {
-      result.operations += txns_->counts().started;
-      result.unknown += txns_->counts().unknown;
-      result.given_up += txns_->counts().refused;
-      result.settled += txns_->counts().settled;
-    }
+    if (txns_) add_counts(txns_->counts(), &result);
+    if (watches_) add_counts(watches_->counts(), &result);
     result.elections = cluster_.judge().elections();
     result.committed = cluster_.judge().committed_entries();
     result.events = cluster_.world().event_count();
@@ -133,6 +139,7 @@ class Run {
   std::string course() {
     std::string failure = form();
     if (failure.empty() && txns_ && options_.clients == Clients::txn) return run_transactions();
+    if (failure.empty() && watches_ && options_.clients == Clients::watch) return run_watches();
     if (failure.empty()) failure = make_trouble();
     if (failure.empty() && scenario_of(options_) == Scenario::recovery) failure = lose_majority();
     if (failure.empty()) failure = recover();
@@ -181,6 +188,7 @@ class Run {
       txns_->start();
       txns_->faults().start(starved);
     }
+    if (watches_) watches_->start();
     nemesis_.start(starved);
     cluster_.world().trace().line(cluster_.world().now_ns(),
                                   "faults of this seed: " + nemesis_.allowed());
@@ -218,14 +226,43 @@ class Run {
     return verdict.empty() ? cluster_.compare_states() : verdict;
   }
 
-  std::string audit_transactions() {
+  // Of the transaction clients, only the faults take part.
+  std::string run_watches() {
+    const auto never = [] { return false; };
+    const uint64_t length_ns = options_.sim_seconds * kSecondNs / kTxnRunDivisor;
+    watches_->start();
+    watches_->plan_outage(length_ns);
+    txns_->faults().start(never);
+    nemesis_.start(never);
+    cluster_.trace("faults of this seed: " + nemesis_.allowed());
+    std::string verdict = advance(cluster_.world().now_ns() + length_ns, never);
+    if (verdict.empty() && scenario_of(options_) == Scenario::recovery) verdict = lose_majority();
+    if (!verdict.empty()) return verdict;
+    heal();
+    const uint64_t goal = watches_->counts().committed + kTxnsAfterFaults;
+    verdict = await([this, goal] {
+      return watches_->counts().committed >= goal ? "" : "no transaction commits without faults";
+    });
+    watches_->stop();
+    if (verdict.empty()) verdict = await([this] { return watches_->wind_up(); });
+    if (verdict.empty() && cluster_.members_change()) verdict = settle();
+    if (verdict.empty()) verdict = let_expire(kMostChangeTtlMs);
+    return verdict.empty() ? cluster_.compare_states() : verdict;
+  }
+
+  // Advances until `find_missing` returns "".
+  std::string await(const std::function<std::string()>& find_missing) {
     std::string missing;
     const std::string verdict = advance(cluster_.world().now_ns() + kRecoverNs, [&] {
-      missing = txns_->wind_up();
+      missing = find_missing();
       return missing.empty();
     });
+    return verdict.empty() && !missing.empty() ? "not live: " + missing : verdict;
+  }
+
+  std::string audit_transactions() {
+    const std::string verdict = await([this] { return txns_->wind_up(); });
     if (!verdict.empty()) return verdict;
-    if (!missing.empty()) return "not live: " + missing;
     txns_->check_history();
     return cluster_.verdict();
   }
@@ -263,6 +300,7 @@ class Run {
     if (!verdict.empty()) return verdict;
     nemesis_.dismiss_operator();
     if (txns_) txns_->expect_data_loss();
+    if (watches_) watches_->expect_data_loss();
     kv_->recovery.start();
     verdict = advance(in(kRecoverNs), recovered);
     if (!verdict.empty()) return verdict;
@@ -271,6 +309,8 @@ class Run {
     verdict = advance(in(kLongestNs), recovered);
     if (!verdict.empty()) return verdict;
     if (!recovered()) return "recovery does not complete: " + kv_->recovery.pending();
+    if (watches_) watches_->end_data_loss();
+    if (options_.clients == Clients::watch) return "";
     workload_.key_prefix = "recovered-";
     workload_.stopped = false;
     if (txns_) txns_->end_data_loss();
@@ -295,6 +335,7 @@ class Run {
       kv_->ledger.stop();
     }
     if (txns_) txns_->stop();
+    if (watches_) watches_->stop();
     verdict = advance(deadline, [this] { return at_rest(); });
     if (!verdict.empty()) return verdict;
     const std::string unrest = cluster_.unrest();
@@ -307,6 +348,7 @@ class Run {
     }
     if (verdict.empty() && kv_) verdict = audit();
     if (verdict.empty() && txns_) verdict = audit_transactions();
+    if (verdict.empty() && watches_) verdict = await([this] { return watches_->wind_up(); });
     if (verdict.empty() && options_.target == Target::kv) verdict = let_expire();
     return verdict.empty() ? cluster_.compare_states() : verdict;
   }
@@ -349,9 +391,9 @@ class Run {
   }
 
   // All that has a time to live goes by itself, and then the cluster is at rest.
-  std::string let_expire() {
+  std::string let_expire(uint64_t ttl_ms = kMostTtlMs) {
     const uint64_t now_ns = cluster_.world().now_ns();
-    std::string verdict = advance(now_ns + 2 * kMostTtlMs * kMillisecondNs, [] { return false; });
+    std::string verdict = advance(now_ns + 2 * ttl_ms * kMillisecondNs, [] { return false; });
     // Leadership may just be returning to a node whose disk was slow.
     if (verdict.empty()) {
       verdict = advance(cluster_.world().now_ns() + kSecondNs, [this] { return at_rest(); });
@@ -404,6 +446,7 @@ class Run {
   std::unique_ptr<KvActors> kv_;  // null for other targets
   // Null for other targets, and with `--clients keys`.
   std::unique_ptr<TxnClients> txns_;
+  std::unique_ptr<WatchClients> watches_;  // see has_watch_clients()
   Workload workload_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   uint64_t asleep_ = 0;

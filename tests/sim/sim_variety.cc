@@ -66,9 +66,41 @@ bool truncates_logs(const SimOptions& options) {
   return options.target == Target::kv && has(options.seed, 15, 70);
 }
 
+bool has_watch_clients(const SimOptions& options) {
+  return options.target == Target::kv &&
+         (options.clients == Clients::watch ||
+          (options.clients == Clients::mixed && has(options.seed, 35, 25)));
+}
+
+bool has_small_history(uint64_t seed) {
+  return has(seed, 36, 30);
+}
+
+bool has_many_areas(uint64_t seed) {
+  return has(seed, 37, 15);
+}
+
+uint64_t watch_retention_ms(uint64_t seed) {
+  return has(seed, 38, 10) ? 4'000 : 3'600'000;
+}
+
+bool has_short_pages(const SimOptions& options) {
+  return options.clients == Clients::watch && has(options.seed, 42, 70);
+}
+
+bool has_frequent_txn_faults(const SimOptions& options) {
+  return options.clients == Clients::txn ||
+         (options.clients == Clients::watch && has(options.seed, 39, 30));
+}
+
 Scenario scenario_of(const SimOptions& options) {
   if (options.target != Target::kv || options.clients == Clients::txn) return Scenario::fixed;
   if (options.scenario != Scenario::by_seed) return options.scenario;
+  // Runs that change the membership cost several times as much.
+  if (options.clients == Clients::watch) {
+    if (has(options.seed, 40, 70)) return Scenario::fixed;
+    return has(options.seed, 41, 25) ? Scenario::recovery : Scenario::careful;
+  }
   if (!has(options.seed, 14, 80)) return Scenario::fixed;
   if (has(options.seed, 30, 40)) return Scenario::careless;
   return has(options.seed, 31, 45) ? Scenario::recovery : Scenario::careful;
@@ -85,7 +117,9 @@ TxnFocus focus_of(const SimOptions& options) {
 // Short, so that sessions are forgotten while clients are at work, but not within the time for
 // which a client tries one write.
 std::map<std::string, std::string> service_options(uint64_t seed) {
-  return {{"session_retention", has(seed, 10, 50) ? "25s" : "180s"}};
+  return {{"session_retention", has(seed, 10, 50) ? "25s" : "180s"},
+          {"watch_history", has_small_history(seed) ? "96KiB" : "256MiB"},
+          {"watch_retention", std::to_string(watch_retention_ms(seed)) + "ms"}};
 }
 
 }  // namespace grey::sim

@@ -35,6 +35,17 @@ uint64_t first_slowness(uint64_t seed, uint32_t number);
 // included, then truncates its log and sends snapshots.
 bool truncates_logs(const SimOptions& options);
 
+bool has_watch_clients(const SimOptions& options);
+// Whether watchers can fall behind the history within seconds.
+bool has_small_history(uint64_t seed);
+// Whether more areas are watched than a shard keeps apart.
+bool has_many_areas(uint64_t seed);
+uint64_t watch_retention_ms(uint64_t seed);
+// Whether the durable engine makes a watch's listing take several pages.
+bool has_short_pages(const SimOptions& options);
+// Whether faults are aimed at transactions about once a second.
+bool has_frequent_txn_faults(const SimOptions& options);
+
 // Never `by_seed`.
 Scenario scenario_of(const SimOptions& options);
 TxnFocus focus_of(const SimOptions& options);

@@ -33,8 +33,9 @@ class SpyConsensus::SpyMachine final : public StateMachine {
           members->control_applied({entries[i].index, entries[i].term}, view_of(entries[i].payload),
                                    spy_->process_->world()->now_ns());
         }
-        if (const EntryObserver* observer = spy_->judges_.entries; observer && *observer) {
-          (*observer)(node(), group_number_, entries[i]);
+        if (!spy_->judges_.entries) continue;
+        for (const EntryObserver& observer : *spy_->judges_.entries) {
+          observer(node(), group_number_, entries[i]);
         }
       }
     }

@@ -23,7 +23,7 @@ using EntryObserver = std::function<void(uint32_t machine, uint32_t group, const
 struct Judges {
   RaftJudge* raft = nullptr;
   MembersJudge* members = nullptr;  // null where no service decides who belongs to a group
-  const EntryObserver* entries = nullptr;
+  const std::vector<EntryObserver>* entries = nullptr;
 };
 
 class SpyConsensus final : public testkit::Service<Consensus> {

@@ -51,7 +51,7 @@ class PendingCall final : private KvTransactionDone, private KvDone, private KvR
     request.operation = static_cast<KvOperation>(operation.verb);
     request.deadline_ns = deadline_ns_;
     request.key = keep(operation.key);
-    if (call.writes()) request.value = keep(operation.value);
+    if (operation.verb == KvTxnVerb::put) request.value = keep(operation.value);
     request.ttl_ms = operation.ttl_ms;
     set_session(call, &request);
     service_->submit(loop_, &request, this);
@@ -89,6 +89,7 @@ class PendingCall final : private KvTransactionDone, private KvDone, private KvR
     for (const TxnCall::Operation& each : operations) {
       const BufferRef value = each.value.empty() ? BufferRef{} : keep(each.value);
       converted.push_back({each.verb, each.flags, each.ttl_ms, {}, keep(each.key), value});
+      std::ranges::copy(each.lease, converted.back().lease);
     }
     return converted;
   }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "grey/draft/kv_transactions.h"
+#include "lease_id.h"
 
 namespace grey::sim {
 
@@ -26,6 +27,7 @@ struct TxnCall {
     std::string value = {};
     uint32_t flags = 0;
     uint64_t ttl_ms = 0;
+    LeaseId lease = {};
   };
 
   bool writes() const;

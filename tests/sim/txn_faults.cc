@@ -27,7 +27,7 @@ void mark_kill_after(TxnStep step) {
 TxnFaults::TxnFaults(SimCluster* cluster)
     : cluster_(cluster),
       random_(cluster->world().random().branch()),
-      frequent_(cluster->options().clients == Clients::txn),
+      frequent_(has_frequent_txn_faults(cluster->options())),
       focus_(focus_of(cluster->options())) {
   for (const Fault fault :
        {&TxnFaults::kill_coordinator, &TxnFaults::replay_clock, &TxnFaults::pause_coordinator,

@@ -14,8 +14,8 @@ constexpr uint64_t kRetryNs = 6 * testkit::kSecondNs;
 
 }  // namespace
 
-TxnSender::TxnSender(SimCluster* cluster)
-    : cluster_(cluster), random_(cluster->world().random().branch()) {}
+TxnSender::TxnSender(SimCluster* cluster, uint64_t session_base)
+    : cluster_(cluster), random_(cluster->world().random().branch()), sessions_(session_base) {}
 
 void TxnSender::send(TxnCall call, TxnResponder done) {
   ++counts_.started;

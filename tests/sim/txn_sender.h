@@ -23,7 +23,8 @@ class TxnSender {
     uint64_t committed = 0;  // transactions that write
   };
 
-  explicit TxnSender(SimCluster* cluster);
+  // Its session ids follow `session_base`, and must not meet those of another sender.
+  explicit TxnSender(SimCluster* cluster, uint64_t session_base = 0);
 
   // Calls `done` once, later. A request is refused if the chosen node already has many in flight,
   // so a stalled node or a locked key does not stop the other requests.
@@ -54,7 +55,7 @@ class TxnSender {
   Counts counts_;
   uint64_t in_flight_ = 0;
   std::map<std::pair<const SimDaemon*, bool>, uint32_t> load_;  // by node, and whether they write
-  uint64_t sessions_ = 0;
+  uint64_t sessions_;
   std::vector<std::pair<uint64_t, uint64_t>> idle_sessions_;  // with their last serials
 };
 

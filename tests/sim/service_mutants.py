@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the transaction sources with switchable bugs as one file: txn_mutants.py SOURCES OUTPUT
+"""Writes sources of the service with switchable bugs as one file: service_mutants.py SOURCES OUTPUT
 
 The environment variable GREY_SIM_MUTANT selects one bug at run time, so that all of them share one
 compilation and one link. In a replacement, BUG is true if that bug is selected, and OLD is the
@@ -39,6 +39,30 @@ MUTANTS = {
     "locks_join_overdue_keys": ("shard/txn_handler.cc", "overdue ||", "(!BUG && overdue) ||"),
     "foretell_ignores_locks": (
         "shard/state_machine.cc", "txns_.conflicts({*key, true})", "(!BUG && OLD)"),
+    "token_too_high": (
+        "watch/watch.cc", "token.positions.push_back(cursor.reached());",
+        "token.positions.push_back(cursor.reached() + (uint64_t{BUG} << kChangeSetBits));"),
+    "refused_batch_is_skipped": ("watch/watch.cc", "cursor.position = before;", "if (!BUG) OLD"),
+    "listing_skips_changes": (
+        "watch/watch_catch_up.cc", "offer_sets(lag.index, page.sets, lag.listed)", "(BUG || OLD)"),
+    "trimming_is_silent": ("request/history_read.cc", "page_.compacted = true;", "if (!BUG) OLD"),
+    "snapshot_without_history": (
+        "shard/snapshot.cc", "const Buffer chunk = encode_snapshot_chunk(items, count);",
+        "std::vector<ScanItem> kept(items, items + count);"
+        " if (BUG) std::erase_if(kept, [](auto& item) { return item.key.data[0] == 0 && item.key.data[1] == 0x41; });"
+        " const Buffer chunk = encode_snapshot_chunk(kept.data(), kept.size());"),
+    "sweep_without_event": (
+        "shard/keyspace.cc", "record_removal(KvEventType::expired, kept, position_);", "if (!BUG) OLD"),
+    "overwrite_without_expiry": ("shard/keyspace.cc", "if (previous.expired)", "if (!BUG) OLD"),
+    "stamp_counts_outage": (
+        "request/time_keeper.cc", "clock->use();\n    base_ = applied;",
+        "OLD if (BUG) base_ = UINT64_MAX - host_->timed_machine()->time_left_ms(UINT64_MAX);"),
+    "sweep_ignores_expiry": ("shard/sweep_handler.cc", "stored.timer != item.expires", "!BUG && OLD"),
+    "sweep_ignores_lease": ("shard/sweep_handler.cc", "stored.lease == item.lease", "BUG || OLD"),
+    "sweep_ignores_keep_alives": ("shard/sweep_handler.cc", "lease.expires > now", "!BUG && OLD"),
+    "guard_accepts_missing_key": (
+        "shard/txn_evaluation.cc", "slot.exists && slot.revision == compare.revision",
+        "(BUG && !slot.exists) || (OLD)"),
 }
 
 PROLOGUE = """#include <cstdlib>

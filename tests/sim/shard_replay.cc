@@ -1,0 +1,122 @@
+#include "shard_replay.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <utility>
+
+#include "shard/state_machine.h"
+#include "shard/txn_records.h"
+
+namespace grey::sim {
+namespace {
+
+constexpr uint32_t kReplayPartition = 1;
+constexpr std::string_view kLeaseRecords{"\0\x50", 2};  // see docs/formats/leases.md
+
+// A machine that starts empty, on an engine that responds at once, never needs its loop.
+class IdleLoop final : public testkit::Service<Loop> {
+ public:
+  uint32_t index() noexcept override { return 0; }
+  bool is_current() noexcept override { return true; }
+  uint64_t now_ns() noexcept override { return 0; }
+  void post(Task*) noexcept override { std::abort(); }
+  void defer(TurnPhase, Task*) noexcept override { std::abort(); }
+  Timer* make_timer(Task*) noexcept override { return &timer_; }
+
+ private:
+  struct IdleTimer final : testkit::Service<Timer> {
+    void arm(uint64_t) noexcept override { std::abort(); }
+    void cancel() noexcept override {}
+  };
+
+  IdleTimer timer_;
+};
+
+std::optional<KeyRecord> key_record_of(ByteView bytes) {
+  kv::ValueRecord record;
+  if (!kv::decode_value_record(bytes, &record).ok()) return std::nullopt;
+  return KeyRecord{record.revision, record.expires_ms, record.lease, string_of(record.value)};
+}
+
+}  // namespace
+
+class ShardReplay::Replica final : private kv::MachineObserver {
+ public:
+  Replica() {
+    engine_.before_write = [this](const WriteBatch& batch) {
+      for (uint32_t i = 0; i < batch.op_count; ++i) note(batch.ops[i]);
+    };
+  }
+
+  EntryEffect apply(const CommittedEntry& entry) {
+    effect_.status = machine_.apply(&entry, 1, nullptr);
+    return std::exchange(effect_, {});
+  }
+  uint64_t time() const { return machine_.time(); }
+  const EnginePartition::Records& records() { return engine_.records(kReplayPartition); }
+
+ private:
+  void note(const WriteOp& operation) {
+    const std::string key = string_of(operation.key);
+    const bool puts = operation.kind == WriteKind::put;
+    if (key.front() == kv::kDataPrefix) {
+      const auto stored = records().find(key);
+      effect_.updates.push_back(
+          {key.substr(1),
+           stored == records().end() ? std::nullopt : key_record_of(view_of(stored->second)),
+           puts ? key_record_of(operation.value) : std::nullopt});
+    } else if (puts && key.starts_with(kLeaseRecords)) {
+      std::memcpy(effect_.leases.emplace_back().data(), &key[key.size() - sizeof(LeaseId)],
+                  sizeof(LeaseId));
+    } else if (puts && key.starts_with(kv::txn_record_prefix(kv::TxnRecord::lock))) {
+      effect_.took_lock = true;
+    }
+  }
+
+  void machine_changed() noexcept override {}
+  void machine_applied(uint64_t) noexcept override {}
+  void machine_failed(Status) noexcept override {}  // apply() reports it too
+  void machine_sessions(const kv::SessionCounts&) noexcept override {}
+  void machine_timed(kv::ShardTime) noexcept override {}
+  void machine_fenced(const kv::FenceId&, kv::FencedView) noexcept override {}
+
+  IdleLoop loop_;
+  EnginePartitions flushed_;
+  DurableEngine engine_{nullptr, &flushed_};  // it needs a process only to flush and to import
+  kv::KvMachine machine_{&loop_, &engine_, kReplayPartition, {0, 0}, this};
+  EntryEffect effect_;
+};
+
+ShardReplay::ShardReplay() : replica_(std::make_unique<Replica>()) {}
+
+ShardReplay::~ShardReplay() = default;
+
+EntryEffect ShardReplay::apply(const CommittedEntry& entry) {
+  return append({entry.term, entry.timestamp_ms, Buffer::copy_of(view_of(entry.payload))});
+}
+
+EntryEffect ShardReplay::append(Entry entry) {
+  const Entry& kept = entries_.emplace_back(std::move(entry));
+  return replica_->apply({last_index(), kept.term, kept.timestamp_ms, kept.payload.ref(), nullptr});
+}
+
+void ShardReplay::rewind(uint64_t index) {
+  replica_ = std::make_unique<Replica>();
+  entries_.resize(index - 1);
+  for (Entry& entry : std::exchange(entries_, {})) append(std::move(entry));
+}
+
+uint64_t ShardReplay::time() const {
+  return replica_->time();
+}
+
+bool ShardReplay::has_leases() const {
+  return std::ranges::any_of(replica_->records(), [](const auto& record) {
+    const auto& [key, bytes] = record;
+    if (key.front() != kv::kDataPrefix) return key.starts_with(kLeaseRecords);
+    return key_record_of(view_of(bytes)).value_or(KeyRecord{}).lease != kNoLease;
+  });
+}
+
+}  // namespace grey::sim

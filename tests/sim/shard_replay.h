@@ -1,0 +1,72 @@
+// A private replica of a shard that applies one entry at a time and reports its engine writes.
+// Real replicas write many entries at once, which hides what each of them did and at what time.
+#ifndef GREY_TESTS_SIM_SHARD_REPLAY_H_
+#define GREY_TESTS_SIM_SHARD_REPLAY_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "durable_engine.h"
+#include "grey/draft/state_machine.h"
+#include "grey/glue/bytes.h"
+#include "lease_id.h"
+
+namespace grey::sim {
+
+struct KeyRecord {
+  uint64_t revision = 0;
+  uint64_t expires = 0;  // by its own TTL, in shard time; 0: never
+  LeaseId lease = {};
+  std::string value;
+};
+
+struct KeyUpdate {
+  std::string key;
+  std::optional<KeyRecord> before;  // even if it has expired
+  std::optional<KeyRecord> after;
+};
+
+struct EntryEffect {
+  Status status = ok_status();
+  std::vector<KeyUpdate> updates;  // of users' keys, in order
+  std::vector<LeaseId> leases;     // whose records were written
+  bool took_lock = false;
+};
+
+// It keeps a watch history like any replica, but never reads it.
+class ShardReplay {
+ public:
+  ShardReplay();
+  ~ShardReplay();
+
+  // `entry` follows the last one.
+  EntryEffect apply(const CommittedEntry& entry);
+  // Undoes the entries from `index` on.
+  void rewind(uint64_t index);
+
+  uint64_t last_index() const { return entries_.size(); }
+  uint64_t term_at(uint64_t index) const { return index == 0 ? 0 : entries_[index - 1].term; }
+  uint64_t time() const;
+  // Whether it stores a lease, a reference to one or an attached key.
+  bool has_leases() const;
+
+ private:
+  class Replica;
+  struct Entry {
+    uint64_t term;
+    uint64_t timestamp_ms;
+    Buffer payload;
+  };
+
+  EntryEffect append(Entry entry);
+
+  std::unique_ptr<Replica> replica_;
+  std::vector<Entry> entries_;
+};
+
+}  // namespace grey::sim
+
+#endif  // GREY_TESTS_SIM_SHARD_REPLAY_H_

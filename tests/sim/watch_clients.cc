@@ -1,0 +1,135 @@
+#include "watch_clients.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "grey/glue/mark.h"
+#include "prefix_listing.h"
+#include "sim_variety.h"
+
+namespace grey::sim {
+namespace {
+
+constexpr uint32_t kContenders = 3;
+constexpr uint64_t kWatchSessionBase = uint64_t{1} << 32;
+// Beside the other clients, runs are longer and these clients are slower.
+constexpr uint64_t kMixedSlowdown = 5;
+
+}  // namespace
+
+WatchClients::WatchClients(SimCluster* cluster)
+    : cluster_(cluster),
+      random_(cluster->world().random().branch()),
+      truth_(cluster),
+      sender_(cluster, kWatchSessionBase),
+      leases_(cluster, &truth_),
+      workload_(cluster, &sender_, &leases_) {
+  sender_.on_submit = [](uint32_t) {};
+  truth_.on_update = [this](const KeyUpdate& update, bool swept) {
+    leases_.on_update(update, swept);
+    workload_.check_attachment(update);
+    check_fence(update);
+  };
+  const uint32_t watchers = has_many_areas(cluster->options().seed) ? 24 : 6;
+  for (uint32_t number = 1; number <= watchers; ++number) {
+    watchers_.emplace_back(cluster, &truth_, number, [this] { return workload_.choose_scope(); });
+  }
+  for (uint32_t i = 0; i < kContenders; ++i) contenders_.emplace_back(cluster, &sender_, &leases_);
+}
+
+void WatchClients::start() {
+  const uint64_t slowdown = cluster_->options().clients == Clients::watch ? 1 : kMixedSlowdown;
+  repeat(slowdown * random_.between(12'000, 50'000), [this] { workload_.write(); });
+  repeat(slowdown * 500'000, [this] { workload_.add_lease(); });
+  for (WatchClient& watcher : watchers_) watcher.start();
+  for (LockContender& contender : contenders_) contender.start();
+}
+
+// In bursts, so that entries are applied together even at a low rate.
+void WatchClients::repeat(uint64_t mean_pause_us, const std::function<void()>& action) {
+  if (stopped_) return;
+  action();
+  const uint64_t pause_us = random_.below(random_.chance(50) ? 2'000 : 4 * mean_pause_us);
+  cluster_->world().after(pause_us * testkit::kMicrosecondNs, nullptr,
+                          [=, this] { repeat(mean_pause_us, action); });
+}
+
+void WatchClients::stop() {
+  stopped_ = true;
+  for (WatchClient& watcher : watchers_) watcher.settle_down();
+  for (LockContender& contender : contenders_) contender.stop();
+}
+
+void WatchClients::plan_outage(uint64_t length_ns) {
+  if (!random_.chance(30)) return;
+  cluster_->world().after(random_.between(0, length_ns * 2 / 3), nullptr, [this] {
+    const uint64_t length_ms = random_.between(2'000, 4'000);
+    const bool pauses = random_.chance(30);
+    cluster_->trace(pauses ? "FAULT: all nodes pause" : "FAULT: all links are cut");
+    GREY_MARK("sim: watch: all shards are unavailable for longer than a lease");
+    for (uint32_t machine = 1; machine <= cluster_->size(); ++machine) {
+      testkit::SimProcess* process = cluster_->node(machine).process();
+      if (pauses && process) {
+        process->pause_until(cluster_->world().now_ns() + length_ms * testkit::kMillisecondNs);
+      }
+      for (uint32_t other = 1; !pauses && other <= cluster_->size(); ++other) {
+        if (other != machine) cluster_->network().block(machine, other);
+      }
+    }
+    if (!pauses) cluster_->after_ms(length_ms, [this] { cluster_->network().unblock_all(); });
+  });
+}
+
+// Tokens rise from holder to holder, so a lower one is a write between those of a later holder.
+void WatchClients::check_fence(const KeyUpdate& update) {
+  const bool fenced = update.key.starts_with(kFencedPrefix);
+  if (may_lose_writes_ || !update.after || !(fenced || update.key.starts_with(kUnfencedPrefix))) {
+    return;
+  }
+  const uint64_t token = std::stoull(update.after->value);
+  uint64_t& highest = fences_[update.key];
+  if (token < highest && !fenced) GREY_MARK("sim: watch: unguarded writes interleave");
+  if (token < highest && fenced) {
+    cluster_->fail("fenced writes interleave: " + update.key + " gets token " +
+                   std::to_string(token) + " after " + std::to_string(highest));
+  }
+  highest = std::max(highest, token);
+}
+
+void WatchClients::expect_data_loss() {
+  may_lose_writes_ = true;
+  leases_.set_checking(false);
+  for (WatchClient& watcher : watchers_) watcher.expect_data_loss();
+}
+
+void WatchClients::end_data_loss() {
+  may_lose_writes_ = false;
+  fences_.clear();
+  leases_.set_checking(true);
+  for (WatchClient& watcher : watchers_) watcher.end_data_loss();
+}
+
+// Keys may still expire, so a listing that differs is repeated.
+std::string WatchClients::wind_up() {
+  if (!sender_.idle() || !std::ranges::all_of(contenders_, &LockContender::idle)) {
+    return "writes do not end";
+  }
+  if (truth_.has_leases()) return "the records or keys of an abandoned lease remain";
+  for (const WatchClient& watcher : watchers_) {
+    if (std::string backlog = watcher.backlog(); !backlog.empty()) return backlog;
+  }
+  if (!std::exchange(lists_store_, true)) {
+    list_prefix(cluster_, &random_, "", [this](const std::optional<StoreContent>& store) {
+      lists_store_ = false;
+      store_ = store;
+    });
+  }
+  if (!store_) return "no listing succeeds";
+  for (const WatchClient& watcher : watchers_) {
+    if (std::string wrong = watcher.compare_mirror(*store_); !wrong.empty()) return wrong;
+  }
+  for (WatchClient& watcher : watchers_) watcher.finish();
+  return "";
+}
+
+}  // namespace grey::sim
