@@ -280,6 +280,68 @@ TEST_F(WatchTest, AnOpenWatchKeepsItsAreaAndAClosedOneDoesNot) {
   EXPECT_EQ(start_code("gone/", kKvWatchPrefix, since), kCompacted);
 }
 
+TEST_F(WatchTest, ANewWatchRevivesALongUnusedArea) {
+  settings["watch_retention"] = "2000000000";
+  start();
+  watch(2, "k/").watch = {};
+  world.run_for(10'000);
+  decree.timestamp_ms += 10'000;
+  WatchClient& client = watch(2, "k/");
+  const Lines expected = sorted(write_many(20, "v"));
+  world.run_for(2000);
+  EXPECT_EQ(client.end, std::nullopt);
+  EXPECT_EQ(sorted(client.lines), expected);
+}
+
+TEST_F(WatchTest, AStuckTransactionOnAnotherKeyDoesNotPreventAWatch) {
+  start();
+  watch(2, "k/{b}other", 0).watch = {};
+  const uint32_t home = group_of_shard(shard_of(view_of("a"), 8));
+  decree.lead(home, 0);
+  const KvTxnOperation puts[] = {TxnClient::operation(KvTxnVerb::put, "k/{a}"),
+                                 TxnClient::operation(KvTxnVerb::put, "k/{b}")};
+  KvTxnRequest request{};
+  request.struct_size = sizeof(request);
+  request.then_operations = puts;
+  request.then_count = 2;
+  request.deadline_ns = world.now_ns + 20'000'000'000;
+  TxnClient stuck;
+  query_interface<KvTransactions>(servers[2]->plugin.get())
+      ->submit(servers[2]->loop(), &request, nullptr, &stuck);
+  world.run_for(100);
+  EXPECT_EQ(get(1, "k/{b}").code, KvCode::no_quorum) << "it is locked";
+  EXPECT_EQ(start_code("k/{b}other", 0), KvCode::ok);
+  decree.lead(home, 1);
+  EXPECT_TRUE(world.run_until([&] { return stuck.ended; }, 30'000));
+}
+
+TEST_F(WatchTest, AListingOfUnreadableDataEndsTheWatch) {
+  start();
+  write("k", "v");
+  const WriteOp truncated{WriteKind::put, 0, view_of("\x01k"), view_of("\x01")};
+  WriteBatch batch{};
+  batch.struct_size = sizeof(batch);
+  batch.partition = group_of_shard(shard_of(view_of("k"), 8));
+  batch.applied_index = decree.groups[batch.partition].committed.size();
+  batch.applied_term = decree.groups[batch.partition].term;
+  batch.ops = &truncated;
+  batch.op_count = 1;
+  ASSERT_TRUE(servers[0]->storage.real->try_write(&batch).ok());
+  WatchClient& client = begin(2, "k", kKvWatchInitial);
+  world.run_for(5000);
+  EXPECT_EQ(client.end, KvCode::internal);
+}
+
+TEST_F(WatchTest, ManyListingsAtOnceAllComplete) {
+  start();
+  write_many(20, "v");
+  for (int i = 0; i < 40; ++i) begin(2, "k/", kListing);
+  ASSERT_TRUE(world.run_until([this] { return !clients[10].lines.empty(); }));
+  for (size_t i = 0; i < 20; ++i) clients[i].watch = {};  // with reads in flight or queued
+  world.run_for(400);
+  for (size_t i = 20; i < 40; ++i) EXPECT_EQ(clients[i].mirror, data);
+}
+
 TEST_F(WatchTest, MoreThanSixteenAreasAreAllServed) {
   start();
   for (int i = 0; i < 20; ++i) watch(2, std::to_string(i) + "/");

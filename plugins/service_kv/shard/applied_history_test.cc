@@ -180,6 +180,14 @@ TEST_P(HistoryTest, AnAreaThatIsNotRenewedLeavesNothingBehind) {
   EXPECT_TRUE(records(history_table_key()).empty());
 }
 
+TEST_P(HistoryTest, ALateRenewalKeepsItsArea) {
+  open_area("a/");
+  const HistoryPosition created = table().find("a/")->created;
+  now_ms += 3 * limits.retention_ms;
+  open_area("a/");
+  EXPECT_EQ(table().find("a/")->complete_after, created);
+}
+
 TEST_P(HistoryTest, ANewEpochClearsTheHistoryButANewTermDoesNot) {
   open_area("");
   write("k", "1");
@@ -229,6 +237,11 @@ struct RandomLogTest : ShardLogTest, ::testing::WithParamInterface<unsigned> {
     return operations;
   }
 
+  void create_lease(const LeaseId& id) {
+    const LeaseResult result = step(below(3) == 0 ? LeaseVerb::join : LeaseVerb::grant, id, 3);
+    if (result.pending != 0) step(LeaseVerb::enable, id, result.pending);
+  }
+
   void propose_any() {
     const std::string value = std::to_string(index) + std::string(below(60), '.');
     now_ms += below(20);
@@ -250,11 +263,10 @@ struct RandomLogTest : ShardLogTest, ::testing::WithParamInterface<unsigned> {
       case 6:
         return resolve(std::exchange(locks, {}), below(4) == 0 ? Branch::none : Branch::then);
       case 7:
-        step(static_cast<LeaseVerb>(below(8)), any_lease(), 3);
+        step(static_cast<LeaseVerb>(below(9)), any_lease(), 3);
         return;
       case 8:
-        step(below(3) == 0 ? LeaseVerb::join : LeaseVerb::grant, any_lease(), 3);
-        return;
+        return create_lease(any_lease());
       case 9:
         return pass(below(80));
       case 10:

@@ -4,7 +4,7 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint32_t kTtlMs = 5000;
+constexpr uint64_t kTtlMs = 5000;
 constexpr auto kDone = LeaseOutcome::done;
 constexpr auto kMissing = LeaseOutcome::missing;
 
@@ -132,7 +132,7 @@ TEST_P(ShardLeaseTest, TheSweepFinishesAnAbandonedRevokeAfterAMinute) {
 TEST_P(ShardLeaseTest, AReferenceLastsUntilItIsEnded) {
   EXPECT_EQ(attach("k", lease), KvCode::condition_failed);
   EXPECT_EQ(step(LeaseVerb::extend, lease, 1000).outcome, kMissing);
-  step(LeaseVerb::join, lease, 1000);
+  step(LeaseVerb::enable, lease, step(LeaseVerb::join, lease, 1000).pending);
   ASSERT_EQ(attach("k", lease), KvCode::ok);
   EXPECT_EQ(step(LeaseVerb::refresh, lease).outcome, kMissing) << "this is not its home";
   for (int i = 0; i < 3; ++i) {
@@ -146,6 +146,22 @@ TEST_P(ShardLeaseTest, AReferenceLastsUntilItIsEnded) {
   EXPECT_TRUE(find_due().empty());
   step(LeaseVerb::end, lease);
   EXPECT_EQ(step(LeaseVerb::join, lease, 1000).outcome, kMissing);
+  sweep_all();
+  EXPECT_EQ(content(1).size(), 1U);
+}
+
+TEST_P(ShardLeaseTest, DelayedStepsDoNotReopenARevokedReference) {
+  const uint64_t pending = step(LeaseVerb::join, lease, 1000).pending;
+  reopen(1, machine->applied());
+  EXPECT_EQ(step(LeaseVerb::join, lease, 1000).pending, pending);
+  EXPECT_EQ(step(LeaseVerb::enable, lease, pending).outcome, kDone);
+  EXPECT_EQ(step(LeaseVerb::join, lease, 1000).pending, 0U);
+  step(LeaseVerb::end, lease);
+  sweep_all();
+  step(LeaseVerb::join, lease, 1000);
+  EXPECT_EQ(step(LeaseVerb::enable, lease, pending).outcome, kMissing);
+  EXPECT_EQ(attach("k", lease), KvCode::condition_failed);
+  step(LeaseVerb::end, lease);
   sweep_all();
   EXPECT_EQ(content(1).size(), 1U);
 }
