@@ -34,8 +34,7 @@ std::string WatchChecker::accept(const WatchBatch& batch) {
     if (batch.listed ? event.value != applied.value : event != applied) {
       return "wrong value or lease: " + describe(event);
     }
-    const std::string violation =
-        batch.listed ? accept_listed(*position) : accept_change(*position);
+    std::string violation = batch.listed ? accept_listed(*position) : accept_change(*position);
     if (!violation.empty()) return violation;
     positions.push_back(*position);
   }

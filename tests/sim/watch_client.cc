@@ -173,7 +173,7 @@ std::string WatchClient::backlog() const {
 }
 
 std::string WatchClient::compare_mirror(const StoreContent& store) const {
-  const std::string missing = backlog();
+  std::string missing = backlog();
   if (!missing.empty()) return missing;
   const std::string difference = position_.checker->compare_mirror(store);
   return difference.empty() ? "" : name() + " " + difference;

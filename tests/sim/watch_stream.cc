@@ -72,7 +72,7 @@ WatchStream::WatchStream(SimDaemon* daemon, const WatchScope& scope, const std::
 WatchStream::~WatchStream() {
   watcher_->listener = nullptr;
   if (!watcher_->loop) return;
-  auto* orphan = new std::shared_ptr<Watcher>(std::move(watcher_));
+  auto* orphan = std::make_unique<std::shared_ptr<Watcher>>(std::move(watcher_)).release();
   if (!(*orphan)->process->alive()) return;
   (*orphan)->loop->enqueue([orphan] {
     (*orphan)->watch = {};
