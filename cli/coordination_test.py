@@ -256,7 +256,7 @@ class LockTest(CoordinationTest):
         node.answers.update({
             ("POST", "/v1/leases"): ok(201, lease=LEASE, ttl=ttl), ("POST", LEASE_PATH): ok(lease=LEASE, ttl=ttl),
             ("DELETE", LEASE_PATH): (204, {}, b""), ("PUT", KEY_PATH): (200, {"ETag": '"7"'}, b""),
-            ("GET", "/v1/kv"): ok(items=[put(KEY, 7)]),
+            ("DELETE", KEY_PATH): (204, {}, b""), ("GET", "/v1/kv"): ok(items=[put(KEY, 7)]),
             ("GET", "/v1/watch"): lambda request: stream(
                 events(put(query_of(request)["key"][0], 7)), mark("t", synced=True), self.hang)})
 

@@ -18,6 +18,7 @@ struct Claim {
   std::optional<Ticket> held;      // Set once the lock is acquired.
   std::string lost;                // Why the key or lease is gone; empty if it is not.
   std::optional<Failure> failure;  // An error that trying again would not resolve.
+  std::string refusal;             // The last error response, for a report.
 
   // Records a successful keep-alive that was sent at `sent`, unless it is too late for a holder.
   void renew(BootTime sent, BootTime now);

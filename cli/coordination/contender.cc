@@ -41,7 +41,19 @@ void Contender::release() {
   stop();
   if (!renewer_) return;
   const auto api = renewer_->api().clone(api_->timeout());
-  api->retry([&] { call_lease(*api, "DELETE", granted_.id); });
+  // The revoke alone would be slower, and would leave a key that was overwritten without the lease.
+  api->retry([&] {
+    try {
+      api->call(
+          {.method = "DELETE",
+           .target = kv_target(candidacy_.prefix + granted_.id) + "?" + api->timeout_parameter(),
+           .headers = {},
+           .body = {}});
+    } catch (const ResponseFailure& failure) {
+      if (failure.status() != 404 && failure.status() != 403) throw;
+    }
+    call_lease(*api, "DELETE", granted_.id);
+  });
 }
 
 void Contender::run_thread(void (Contender::*work)()) {
@@ -57,7 +69,15 @@ void Contender::run_thread(void (Contender::*work)()) {
 }
 
 void Contender::insist(const std::function<void()>& attempt) {
-  is_patient_ ? api_->persist(attempt) : api_->retry(attempt);
+  const auto recorded = [&] {
+    try {
+      attempt();
+    } catch (const ResponseFailure& failure) {
+      update([&](Claim& claim) { claim.refusal = failure.what(); });
+      throw;
+    }
+  };
+  is_patient_ ? api_->persist(recorded) : api_->retry(recorded);
 }
 
 void Contender::contend() {

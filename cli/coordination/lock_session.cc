@@ -71,7 +71,7 @@ class LockSession {
       if (claim.held && lost.empty()) return claim.held;
       if (!claim.holder.empty()) note_holder(claim.holder);
       is_limited = is_limited || !holder_.empty() || !lost.empty();
-      if (is_limited && boot_time() >= wait_end) throw wait_failure();
+      if (is_limited && boot_time() >= wait_end) throw wait_failure(claim.refusal);
       if (lost.empty()) {
         poller_.wait({signals_.fd(), contender_->changes_fd()}, is_limited ? wait_end : kNever);
       } else {
@@ -87,10 +87,14 @@ class LockSession {
     }
   }
 
-  Failure wait_failure() const {
+  Failure wait_failure(const std::string& refusal) const {
     const std::string message =
         name_ + " was not acquired within " + duration_text(wait_limit_.value_or(BootTime(0)));
-    if (holder_.empty()) return Failure(kFailed, message + ": the cluster did not respond in time");
+    if (holder_.empty()) {
+      return Failure(
+          kFailed,
+          message + ": " + (refusal.empty() ? "the cluster did not respond in time" : refusal));
+    }
     return Failure(kNotFound, message + ": it is held by " + holder_);
   }
 

@@ -106,6 +106,11 @@ class CoordinationCliTest(AccessTest):
         self.assertEqual(len(tokens), 16)
         self.assertEqual(self.queue("mutex"), [])
 
+    def test_a_holder_that_overwrites_its_key_leaves_no_key_behind(self):
+        script = '"$0" kv put "$GREY_LOCK_KEY" detached; exec sleep 600'
+        self.greyctl("lock", "overwritten", "--", "sh", "-c", script, str(Settings.greyctl()), status=1)
+        self.assertEqual(self.queue("overwritten"), [])
+
     def test_a_waiter_that_gives_up_leaves_the_queue(self):
         self.start("lock", "busy", "--ttl", "10m", *HOLD).wait_for_lines(1)
         self.greyctl("lock", "busy", "--ttl", "10m", "--wait", "0", "--", "true", status=4)

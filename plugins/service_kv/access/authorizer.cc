@@ -108,6 +108,16 @@ bool Authorizer::allow_txn(const KvTxnRequest& request) {
   return allow(KvPermission::connect, "txn", "");
 }
 
+// A role's prefix covers a watched prefix exactly if it covers the key of the same text.
+bool Authorizer::allow_watch(std::string_view key, bool is_prefix) {
+  if (!is_prefix) return allow(KvPermission::read_key, "watch", key);
+  return mode_ == KvAccessMode::off || principal_.may(KvPermission::read_key, key) ||
+         deny(key.empty() ? KvPermission::read_all : KvPermission::read_key, "watch", key,
+              key.empty() ? ""
+                          : "read permission for the prefix " +
+                                json_string(redact_secrets(key, kShownKeyBytes)));
+}
+
 bool Authorizer::allow_leases() {
   return mode_ == KvAccessMode::off || !principal_.rights.write.empty() ||
          deny(KvPermission::write_key, "lease", "", "write permission for any key");

@@ -52,6 +52,7 @@ class Authorizer {
   }
   bool allow_range(std::string_view start, std::string_view end);
   bool allow_txn(const KvTxnRequest& request);
+  bool allow_watch(std::string_view key, bool is_prefix);
   bool allow_leases();
   bool allow_lease_of(std::string_view owner);
   // Counts key requests against the identity's rate: all of them or none.

@@ -8,16 +8,12 @@
 namespace grey::kv {
 namespace {
 
-bool may_watch(Authorizer* authorizer, const KeyFilter& filter) {
-  // A role's prefix covers a watched prefix exactly if it covers the key of the same text.
-  return authorizer->allow(KvPermission::read_key, "watch", filter.key);
-}
-
 void start_watch(ClientContext* client, Watch* watch) {
   Authorizer* authorizer = &client->authorizer;
   if (client->router()->serving() &&
       !(authorizer->rules_suffice(false, KvCode::no_quorum) &&
-        may_watch(authorizer, watch->filter()) && authorizer->within_rate(1))) {
+        authorizer->allow_watch(watch->filter().key, watch->filter().is_prefix) &&
+        authorizer->within_rate(1))) {
     const Denial denial = client->denial();
     return watch->end(denial.code, denial.message.c_str());
   }
@@ -27,7 +23,7 @@ void start_watch(ClientContext* client, Watch* watch) {
     const bool permitted =
         authorizer->rules_suffice(false, KvCode::no_quorum) &&
         (std::exchange(checked, authorizer->generation()) == authorizer->generation() ||
-         may_watch(authorizer, watch->filter()));
+         authorizer->allow_watch(watch->filter().key, watch->filter().is_prefix));
     return permitted ? std::nullopt : std::optional(client->denial());
   };
   watch->start(client->watches, std::move(guard));

@@ -63,11 +63,15 @@ void Feed::poll() {
     return forget_recent();
   }
   const uint64_t deadline_ns = calls_->loop()->now_ns() + kPollWaitMs * kNsPerMs + kPollMarginNs;
+  const auto replied = [self = shared_from_this(), generation = generation_](ReceivedPage page) {
+    const bool has_events = !page.sets.empty();
+    auto deliver = [self, generation, page = std::move(page)] {
+      if (generation == self->generation_) self->polled(page);
+    };
+    has_events ? self->observer_->pace(*self, std::move(deliver)) : deliver();
+  };
   reader_->read(OperationKind::watch_changes, key_.first,
-                {key_.second, {prefix_}, position_, UINT64_MAX, kPollWaitMs}, deadline_ns,
-                [self = shared_from_this(), generation = generation_](const ReceivedPage& page) {
-                  if (generation == self->generation_) self->polled(page);
-                });
+                {key_.second, {prefix_}, position_, UINT64_MAX, kPollWaitMs}, deadline_ns, replied);
 }
 
 void Feed::polled(const ReceivedPage& page) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -25,6 +26,8 @@ SetRun first_run(SetRun sets);
 
 class FeedObserver {
  public:
+  // Calls `deliver` when the loop may spend time on a delivery, possibly inside the call.
+  virtual void pace(const Feed& feed, std::function<void()> deliver) = 0;
   // Feed::position() moves past the run afterwards.
   virtual void feed_advances(Feed* feed, SetRun run) = 0;
   // The feed cannot continue from its position, so its followers must find out about their own.
@@ -43,6 +46,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
       : key_(std::move(key)), calls_(calls), reader_(reader), observer_(observer) {}
 
   const AreaKey& key() const { return key_; }
+  uint64_t followers() const { return followers_; }
   bool is_polling() const { return polling_; }
   // Followers have been offered everything up to here.
   HistoryPosition position() const { return position_; }

@@ -1,5 +1,7 @@
 #include "watch/watch_hub.h"
 
+#include <algorithm>
+
 #include "watch/watch.h"
 
 namespace grey::kv {
@@ -8,6 +10,11 @@ namespace {
 constexpr uint64_t kWatchTickNs = 500'000'000;
 // For tokens that expire while their watches are idle. Each delivery checks the permission too.
 constexpr uint64_t kIdleVisitNs = 4'000'000'000;
+// A delivery costs a socket write per watcher, however few its events. A pause after a wide fan-out
+// makes the next one carry more, and leaves the loop to other requests meanwhile.
+constexpr uint64_t kPausePerWatchNs = 30'000;
+constexpr uint64_t kMinPauseNs = 1'000'000;
+constexpr uint64_t kMaxPauseNs = 100'000'000;
 
 }  // namespace
 
@@ -51,6 +58,19 @@ std::vector<std::shared_ptr<Watch>> WatchHub::all_watches() const {
   return all;
 }
 
+void WatchHub::pace(const Feed& feed, std::function<void()> deliver) {
+  const uint64_t now_ns = router_->own_loop()->now_ns();
+  // Deliveries of one loop iteration share their writes.
+  const bool is_narrow = feed.followers() * kPausePerWatchNs < kMinPauseNs;
+  if (is_narrow || now_ns >= pause_until_ns_ || now_ns == delivered_ns_) return deliver();
+  if (paused_.empty()) {
+    router_->calls()->after(pause_until_ns_ - now_ns, [this] {
+      for (const auto& waiting : std::exchange(paused_, {})) waiting();
+    });
+  }
+  paused_.push_back(std::move(deliver));
+}
+
 void WatchHub::feed_advances(Feed* feed, SetRun run) {
   std::vector<std::shared_ptr<Watch>> matched;
   for (const ReceivedSet& set : run) {
@@ -61,6 +81,10 @@ void WatchHub::feed_advances(Feed* feed, SetRun run) {
     }
   }
   for (const auto& watch : matched) watch->offer_from(*feed, run);
+  const uint64_t pause_ns = std::min(matched.size() * kPausePerWatchNs, kMaxPauseNs);
+  if (pause_ns < kMinPauseNs) return;
+  delivered_ns_ = router_->own_loop()->now_ns();
+  pause_until_ns_ = std::max(pause_until_ns_, delivered_ns_ + pause_ns);
 }
 
 void WatchHub::feed_failed(Feed* feed) {

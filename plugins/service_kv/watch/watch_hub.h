@@ -38,6 +38,7 @@ class WatchHub final : private FeedObserver, private Task {
 
  private:
   std::vector<std::shared_ptr<Watch>> all_watches() const;
+  void pace(const Feed& feed, std::function<void()> deliver) override;
   void feed_advances(Feed* feed, SetRun run) override;
   void feed_failed(Feed* feed) override;
   void run() noexcept override;  // the tick
@@ -53,7 +54,10 @@ class WatchHub final : private FeedObserver, private Task {
   uint64_t last_id_ = 0;
   WatchIndex index_;
   std::map<AreaKey, std::weak_ptr<Feed>> feeds_;
-  Ref<Timer> tick_;  // while there are watches
+  uint64_t delivered_ns_ = 0;
+  uint64_t pause_until_ns_ = 0;
+  std::vector<std::function<void()>> paused_;  // at most one page per feed
+  Ref<Timer> tick_;                            // while there are watches
 };
 
 }  // namespace grey::kv
