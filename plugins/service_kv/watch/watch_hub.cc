@@ -12,8 +12,8 @@ constexpr uint64_t kWatchTickNs = 500'000'000;
 constexpr uint64_t kIdleVisitNs = 4'000'000'000;
 // A delivery costs a socket write per watcher, however few its events. A pause after a wide fan-out
 // makes the next one carry more, and leaves the loop to other requests meanwhile.
-constexpr uint64_t kPausePerWatchNs = 30'000;
-constexpr uint64_t kMinPauseNs = 1'000'000;
+constexpr uint64_t kPausePerWatchNs = 150'000;
+constexpr uint64_t kMinPauseNs = 15'000'000;
 constexpr uint64_t kMaxPauseNs = 100'000'000;
 
 }  // namespace
