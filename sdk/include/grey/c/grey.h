@@ -123,6 +123,7 @@ struct grey_recovery_status;
 struct grey_force_options;
 struct grey_group_recovery;
 struct grey_stream_endpoint;
+struct grey_stream_buffering;
 struct grey_kv_credentials;
 struct grey_kv_check;
 struct grey_kv_caller;
@@ -130,6 +131,10 @@ struct grey_kv_access;
 struct grey_kv_backup_sink;
 struct grey_kv_backup;
 struct grey_kv_backups;
+struct grey_kv_lease_request;
+struct grey_kv_lease_response;
+struct grey_kv_lease_done;
+struct grey_kv_leases;
 struct grey_kv_namespace_done;
 struct grey_kv_namespaces;
 struct grey_kv_stale_backups;
@@ -143,6 +148,12 @@ struct grey_kv_txn_options;
 struct grey_kv_txn_response;
 struct grey_kv_transaction_done;
 struct grey_kv_transactions;
+struct grey_kv_event;
+struct grey_kv_event_batch;
+struct grey_kv_watch_request;
+struct grey_kv_watcher;
+struct grey_kv_watch;
+struct grey_kv_watches;
 struct grey_member_state;
 struct grey_member_visitor;
 struct grey_membership;
@@ -1641,6 +1652,17 @@ struct grey_stream_endpoint {
   const struct grey_stream_endpoint_functions *functions;
 };
 
+#define GREY_STREAM_BUFFERING_ID "grey.stream_buffering/1"
+struct grey_stream_buffering_functions {
+  struct grey_object *(*query)(struct grey_stream_buffering *self, const char *interface_id);
+  void (*retain)(struct grey_stream_buffering *self);
+  void (*release)(struct grey_stream_buffering *self);
+  void (*limit_unsent)(struct grey_stream_buffering *self, uint32_t bytes);
+};
+struct grey_stream_buffering {
+  const struct grey_stream_buffering_functions *functions;
+};
+
 enum {
   GREY_KV_ACCESS_CODE_KKVUNAUTHENTICATED = 14,
   GREY_KV_ACCESS_CODE_KKVFORBIDDEN = 15
@@ -1743,6 +1765,57 @@ struct grey_kv_backups_functions {
 };
 struct grey_kv_backups {
   const struct grey_kv_backups_functions *functions;
+};
+
+#define GREY_MIN_LEASE_TTL_MS 1000
+
+#define GREY_MAX_LEASE_TTL_MS 86400000
+
+enum {
+  GREY_KV_LEASE_VERB_GRANT = 0,
+  GREY_KV_LEASE_VERB_KEEP_ALIVE = 1,
+  GREY_KV_LEASE_VERB_INSPECT = 2,
+  GREY_KV_LEASE_VERB_REVOKE = 3
+};
+typedef uint32_t grey_kv_lease_verb;
+
+struct grey_kv_lease_request {
+  uint32_t struct_size;
+  uint32_t verb;
+  uint8_t lease[16];
+  uint64_t ttl_ms;
+  uint64_t deadline_ns;
+  struct grey_byte_view near_key;
+};
+
+struct grey_kv_lease_response {
+  uint32_t struct_size;
+  uint32_t code;
+  const char *message;
+  uint8_t lease[16];
+  uint64_t ttl_ms;
+  uint64_t remaining_ms;
+  struct grey_byte_view owner;
+};
+
+struct grey_kv_lease_done_functions {
+  void *(*extension)(struct grey_kv_lease_done *self, const char *interface_id);
+  void (*done)(struct grey_kv_lease_done *self, const struct grey_kv_lease_response *response);
+};
+struct grey_kv_lease_done {
+  const struct grey_kv_lease_done_functions *functions;
+};
+
+#define GREY_KV_LEASES_ID "grey.kv_lease/1"
+struct grey_kv_leases_functions {
+  struct grey_object *(*query)(struct grey_kv_leases *self, const char *interface_id);
+  void (*retain)(struct grey_kv_leases *self);
+  void (*release)(struct grey_kv_leases *self);
+  void (*submit)(struct grey_kv_leases *self, struct grey_loop *loop, const struct
+      grey_kv_lease_request *request, struct grey_kv_lease_done *done);
+};
+struct grey_kv_leases {
+  const struct grey_kv_leases_functions *functions;
 };
 
 enum {
@@ -1936,6 +2009,89 @@ struct grey_kv_transactions_functions {
 };
 struct grey_kv_transactions {
   const struct grey_kv_transactions_functions *functions;
+};
+
+enum {
+  GREY_KV_WATCH_CODE_KKVCOMPACTED = 16
+};
+typedef uint32_t grey_kv_watch_code;
+
+enum {
+  GREY_KV_EVENT_TYPE_PUT = 1,
+  GREY_KV_EVENT_TYPE_ERASE = 2,
+  GREY_KV_EVENT_TYPE_EXPIRED = 3
+};
+typedef uint32_t grey_kv_event_type;
+
+struct grey_kv_event {
+  uint32_t type;
+  uint32_t reserved;
+  uint64_t revision;
+  uint64_t ttl_ms;
+  uint8_t lease[16];
+  uint64_t serial;
+  struct grey_byte_view key;
+  struct grey_byte_view value;
+};
+
+struct grey_kv_event_batch {
+  uint32_t struct_size;
+  uint32_t count;
+  const struct grey_kv_event *events;
+  struct grey_byte_view token;
+  uint32_t listed;
+  uint32_t txn_shards;
+  struct grey_byte_view txn_id;
+};
+
+enum {
+  GREY_KV_WATCH_FLAG_KKVWATCHPREFIX = 1,
+  GREY_KV_WATCH_FLAG_KKVWATCHINITIAL = 2
+};
+typedef uint32_t grey_kv_watch_flag;
+
+struct grey_kv_watch_request {
+  uint32_t struct_size;
+  uint32_t flags;
+  struct grey_byte_view key;
+  struct grey_byte_view since;
+  uint64_t deadline_ns;
+};
+
+struct grey_kv_watcher_functions {
+  void *(*extension)(struct grey_kv_watcher *self, const char *interface_id);
+  void (*opened)(struct grey_kv_watcher *self);
+  bool (*events)(struct grey_kv_watcher *self, const struct grey_kv_event_batch *batch);
+  void (*synced)(struct grey_kv_watcher *self);
+  void (*ended)(struct grey_kv_watcher *self, uint32_t code, const char *message);
+};
+struct grey_kv_watcher {
+  const struct grey_kv_watcher_functions *functions;
+};
+
+#define GREY_KV_WATCH_ID "grey.kv_watch_stream/1"
+struct grey_kv_watch_functions {
+  struct grey_object *(*query)(struct grey_kv_watch *self, const char *interface_id);
+  void (*retain)(struct grey_kv_watch *self);
+  void (*release)(struct grey_kv_watch *self);
+  void (*resume)(struct grey_kv_watch *self);
+  struct grey_byte_view (*token)(struct grey_kv_watch *self);
+  uint64_t (*behind_ms)(struct grey_kv_watch *self);
+};
+struct grey_kv_watch {
+  const struct grey_kv_watch_functions *functions;
+};
+
+#define GREY_KV_WATCHES_ID "grey.kv_watch/1"
+struct grey_kv_watches_functions {
+  struct grey_object *(*query)(struct grey_kv_watches *self, const char *interface_id);
+  void (*retain)(struct grey_kv_watches *self);
+  void (*release)(struct grey_kv_watches *self);
+  struct grey_kv_watch *(*open)(struct grey_kv_watches *self, struct grey_loop *loop, const struct
+      grey_kv_watch_request *request, struct grey_kv_watcher *watcher);
+};
+struct grey_kv_watches {
+  const struct grey_kv_watches_functions *functions;
 };
 
 enum {
