@@ -49,7 +49,9 @@ ReceivedPage WatchPageReader::decode(const Operation& answer, uint64_t sent_ns) 
     for (KvEvent& event : set.events) event.serial = ++last_serial_;
   }
   if (!page.head.more) {
-    page.current_at_ns = moment_of(page.head.age_ms, sent_ns + page.head.waited_ms * kNsPerMs);
+    // The leader's clock measured the wait, and it may run faster than this node's.
+    const uint64_t waited_ns = page.head.waited_ms * kNsPerMs * 2 / 3;
+    page.current_at_ns = moment_of(page.head.age_ms, sent_ns + waited_ns);
   }
   return page;
 }
