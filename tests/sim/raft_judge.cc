@@ -92,13 +92,19 @@ uint64_t RaftJudge::committed_until_term(uint32_t group, uint64_t term) const {
 }
 
 void RaftJudge::accept_loss(uint32_t group, uint64_t index) {
-  committed_.erase(committed_.upper_bound({group, index}),
-                   committed_.upper_bound({group, UINT64_MAX}));
+  const auto first = committed_.upper_bound({group, index});
+  const auto end = committed_.upper_bound({group, UINT64_MAX});
+  for (auto lost = first; lost != end; ++lost) {
+    discarded_.insert({group, lost->first.second, lost->second.term, lost->second.payload_hash});
+  }
+  committed_.erase(first, end);
 }
 
 void RaftJudge::committed(uint32_t node, uint32_t group, uint64_t index, uint64_t term,
                           uint64_t payload_hash) {
   auto [known, added] = committed_.try_emplace({group, index}, Committed{term, payload_hash, node});
+  // A replica that a recovery has superseded may replay its own log before its node deletes it.
+  if (discarded_.contains({group, index, term, payload_hash}) && known->second.term > term) return;
   if (!added && (known->second.term != term || known->second.payload_hash != payload_hash)) {
     fail("a committed entry changed: " + text_of_place(node, group, index) + " has term " +
          std::to_string(term) + ", but node " + std::to_string(known->second.first_seen_on) +

@@ -2,6 +2,7 @@
 #ifndef GREY_TESTS_SIM_RAFT_JUDGE_H_
 #define GREY_TESTS_SIM_RAFT_JUDGE_H_
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -63,6 +64,7 @@ class RaftJudge {
 
   std::map<std::pair<uint32_t, uint32_t>, Replica> replicas_;  // node, group
   std::map<Place, Committed> committed_;
+  std::set<std::array<uint64_t, 4>> discarded_;  // group, index, term and payload hash
   std::map<Place, uint32_t> leaders_;  // (group, term) to node
   std::string verdict_;
 };

@@ -37,6 +37,21 @@ TEST(RaftJudge, AcceptsReplicasThatAgree) {
   EXPECT_EQ(judge.elections(), 4u);
 }
 
+TEST(RaftJudge, ASupersededReplicaMayOnlyReplayItsOwnLog) {
+  RaftJudge judge;
+  judge.opened(1, 0, {0, 0});
+  judge.applied(1, 0, 2, 1, 100);
+  judge.accept_loss(0, 0);
+  judge.opened(2, 0, {0, 0});
+  judge.applied(2, 0, 2, 9, 200);
+  judge.applied(2, 0, 3, 9, 201);
+  judge.opened(1, 0, {0, 0});
+  judge.applied(1, 0, 2, 1, 100);
+  EXPECT_EQ(judge.verdict(), "");
+  judge.applied(1, 0, 3, 1, 101);
+  EXPECT_NE(judge.verdict().find("a committed entry changed"), std::string::npos);
+}
+
 TEST(RaftJudge, NoticesEachBrokenRule) {
   const auto verdict = [](auto breaks) {
     RaftJudge judge;
