@@ -102,9 +102,13 @@ void RaftJudge::accept_loss(uint32_t group, uint64_t index) {
 
 void RaftJudge::committed(uint32_t node, uint32_t group, uint64_t index, uint64_t term,
                           uint64_t payload_hash) {
-  auto [known, added] = committed_.try_emplace({group, index}, Committed{term, payload_hash, node});
   // A replica that a recovery has superseded may replay its own log before its node deletes it.
-  if (discarded_.contains({group, index, term, payload_hash}) && known->second.term > term) return;
+  if (discarded_.contains({group, index, term, payload_hash})) {
+    auto current = committed_.upper_bound({group, index});
+    const bool has_entry = current != committed_.begin() && (--current)->first.first == group;
+    if (has_entry && current->second.term > term) return;
+  }
+  auto [known, added] = committed_.try_emplace({group, index}, Committed{term, payload_hash, node});
   if (!added && (known->second.term != term || known->second.payload_hash != payload_hash)) {
     fail("a committed entry changed: " + text_of_place(node, group, index) + " has term " +
          std::to_string(term) + ", but node " + std::to_string(known->second.first_seen_on) +
