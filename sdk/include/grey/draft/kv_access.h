@@ -63,8 +63,9 @@ struct KvCheck {
 
 // One client's identity. Its rights follow the current rules, so expiry and revocation apply to it.
 //
-// query() also answers KvService, KvTxns, KvTransactions and KvBackups, which share this object's
-// reference count. Requests for one key are ordered only among callers with one remote address.
+// query() also answers KvService and the interfaces for transactions, backups, watches and leases.
+// They share its reference count. Requests for one key are ordered only among callers with one
+// remote address.
 // Use them and these methods only on the loop that was passed to sign_in(). Like those of the
 // service, they must not be called after the plugin has stopped.
 class KvCaller : public Object {
