@@ -7,11 +7,11 @@
 
 #include "daemon/config_values.h"
 #include "daemon/node_identity.h"
-#include "grey/draft/inspection.h"
-#include "grey/draft/notices.h"
-#include "grey/draft/peers.h"
-#include "grey/draft/secrets.h"
 #include "grey/host.h"
+#include "grey/inspection.h"
+#include "grey/notices.h"
+#include "grey/peers.h"
+#include "grey/secrets.h"
 #include "host/log_sink.h"
 
 namespace greyd {

@@ -6,7 +6,7 @@
 #include <mutex>
 #include <string>
 
-#include "grey/draft/notices.h"
+#include "grey/notices.h"
 #include "host/borrowed.h"
 
 namespace greyd {

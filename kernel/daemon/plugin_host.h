@@ -5,8 +5,8 @@
 
 #include "daemon/node_services.h"
 #include "daemon/plugin_config.h"
-#include "grey/draft/peers.h"
 #include "grey/host.h"
+#include "grey/peers.h"
 #include "host/borrowed.h"
 #include "host/named_log.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "daemon/shown_settings.h"
-#include "grey/draft/inspection.h"
+#include "grey/inspection.h"
 #include "host/borrowed.h"
 
 namespace greyd {

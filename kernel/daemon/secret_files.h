@@ -7,8 +7,8 @@
 #include <string>
 
 #include "daemon/config_values.h"
-#include "grey/draft/secrets.h"
 #include "grey/glue/plugin.h"
+#include "grey/secrets.h"
 #include "host/borrowed.h"
 
 namespace greyd {

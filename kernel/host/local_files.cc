@@ -15,8 +15,8 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/draft/host_extras.h"
 #include "grey/glue/status.h"
+#include "grey/host_extras.h"
 #include "host/io_threads.h"
 #include "host/local_file.h"
 #include "host/os_status.h"

@@ -7,10 +7,10 @@
 #include <optional>
 #include <string>
 
-#include "grey/draft/host_extras.h"
 #include "grey/glue/loop_object.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
+#include "grey/host_extras.h"
 #include "grey/net.h"
 #include "host/connection_quota.h"
 #include "host/loop_thread.h"

@@ -6,7 +6,7 @@
 #include <mutex>
 #include <string>
 
-#include "grey/draft/maintenance.h"
+#include "grey/maintenance.h"
 #include "offline/line_report.h"
 #include "offline/quarantine.h"
 

@@ -6,7 +6,7 @@
 
 #include "daemon/data_dir.h"
 #include "daemon/identity_file.h"
-#include "grey/draft/maintenance.h"
+#include "grey/maintenance.h"
 #include "offline/examination.h"
 #include "offline/offline_run.h"
 

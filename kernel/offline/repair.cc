@@ -1,6 +1,6 @@
 #include "offline/repair.h"
 
-#include "grey/draft/accepted_loss.h"
+#include "grey/accepted_loss.h"
 #include "grey/glue/finding.h"
 #include "host/system_clock.h"
 #include "offline/offline_node.h"

@@ -8,7 +8,7 @@
 
 #include "daemon/small_file.h"
 #include "daemon/space_reserve.h"
-#include "grey/draft/restorer.h"
+#include "grey/restorer.h"
 #include "host/own_addresses.h"
 #include "levels.h"
 #include "offline/offline_node.h"

@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 
 #include "daemon/small_file.h"
-#include "grey/draft/accepted_loss.h"
+#include "grey/accepted_loss.h"
 #include "grey/storage.h"
 #include "offline/offline_node.h"
 

@@ -24,7 +24,7 @@ struct Survey {
 
 // Asks every plugin that has files there, and tells `examination` what is found. Changes nothing.
 // Blocking; on the main thread. With `loss` it is also asked whether the node can go on without
-// what is lost, see grey/draft/accepted_loss.h, and `loss` is told what that may be.
+// what is lost, see grey/accepted_loss.h, and `loss` is told what that may be.
 Survey survey_data_dir(const OfflineJob& job, DataDir& data_dir, Examination* examination,
                        grey::Examiner* loss = nullptr);
 

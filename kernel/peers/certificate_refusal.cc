@@ -1,7 +1,7 @@
 #include "peers/certificate_refusal.h"
 
+#include "grey/certificate.h"
 #include "grey/credentials/node_names.h"
-#include "grey/draft/certificate.h"
 #include "grey/glue/address.h"
 #include "grey/glue/ref.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/peers.h"
 #include "grey/net.h"
+#include "grey/peers.h"
 #include "peers/frame.h"
 
 namespace greyd {

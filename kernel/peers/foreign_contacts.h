@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "grey/draft/foreign_peers.h"
+#include "grey/foreign_peers.h"
 #include "grey/glue/plugin.h"
 
 namespace greyd {

@@ -7,8 +7,8 @@
 #include <functional>
 #include <vector>
 
-#include "grey/draft/peers.h"
 #include "grey/glue/bytes.h"
+#include "grey/peers.h"
 #include "grey/status.h"
 #include "levels.h"
 

@@ -10,8 +10,8 @@
 #include <memory>
 #include <string>
 
-#include "grey/draft/peers.h"
 #include "grey/host.h"
+#include "grey/peers.h"
 #include "grey/transport.h"
 #include "peers/claims.h"
 #include "peers/frame.h"

@@ -1,7 +1,7 @@
 // Whom a certificate is held against: the member as the cluster has recorded it, not the name that
 // the other side gives itself.
-#include "grey/draft/certificate.h"
-#include "grey/draft/peers.h"
+#include "grey/certificate.h"
+#include "grey/peers.h"
 #include "peers/peer_links_fixture.h"
 
 namespace greyd {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/certificate.h"
-#include "grey/draft/peers.h"
+#include "grey/certificate.h"
+#include "grey/peers.h"
 #include "grey/transport.h"
 #include "peers/frame.h"
 #include "peers/peer_links.h"

@@ -1,7 +1,7 @@
 // Members that are gone, and members that have moved.
-#include "grey/draft/peer_directory.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/ref.h"
+#include "grey/peer_directory.h"
+#include "grey/peers.h"
 #include "peers/peer_links_fixture.h"
 
 namespace greyd {

@@ -5,7 +5,7 @@
 #include <cstdio>
 #include <cstring>
 
-#include "grey/draft/certificate.h"
+#include "grey/certificate.h"
 #include "grey/glue/address.h"
 #include "grey/glue/ref.h"
 #include "grey/glue/sized.h"

@@ -15,10 +15,10 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/notices.h"
-#include "grey/draft/peer_directory.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/notices.h"
+#include "grey/peer_directory.h"
+#include "grey/peers.h"
 #include "grey/transport.h"
 #include "peers/claims.h"
 #include "peers/foreign_contacts.h"

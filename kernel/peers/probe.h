@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "grey/draft/peers.h"
+#include "grey/peers.h"
 #include "grey/transport.h"
 #include "peers/frame.h"
 

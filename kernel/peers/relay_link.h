@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <string>
 
-#include "grey/draft/peers.h"
 #include "grey/glue/ref.h"
+#include "grey/peers.h"
 #include "peers/relay_message.h"
 
 namespace greyd {

@@ -8,7 +8,7 @@
 
 #include "body_source.h"
 #include "exchange.h"
-#include "grey/draft/kv_backup.h"
+#include "grey/kv_backup.h"
 
 namespace grey::http {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "exchange.h"
-#include "grey/draft/kv_txn.h"
 #include "grey/glue/answer_forecast.h"
+#include "grey/kv_txn.h"
 #include "lease_id.h"
 
 namespace grey::http {

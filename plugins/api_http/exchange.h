@@ -9,15 +9,15 @@
 #include <utility>
 #include <vector>
 
-#include "grey/draft/kv_access.h"
-#include "grey/draft/kv_backup.h"
-#include "grey/draft/kv_leases.h"
-#include "grey/draft/kv_namespaces.h"
-#include "grey/draft/kv_transactions.h"
-#include "grey/draft/kv_watch.h"
 #include "grey/glue/byte_budget.h"
 #include "grey/host.h"
 #include "grey/kv.h"
+#include "grey/kv_access.h"
+#include "grey/kv_backup.h"
+#include "grey/kv_leases.h"
+#include "grey/kv_namespaces.h"
+#include "grey/kv_transactions.h"
+#include "grey/kv_watch.h"
 #include "response.h"
 
 namespace grey::http {

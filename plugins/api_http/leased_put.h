@@ -2,7 +2,7 @@
 #ifndef GREY_PLUGINS_API_HTTP_LEASED_PUT_H_
 #define GREY_PLUGINS_API_HTTP_LEASED_PUT_H_
 
-#include "grey/draft/kv_transactions.h"
+#include "grey/kv_transactions.h"
 #include "lease_id.h"
 
 namespace grey::http {

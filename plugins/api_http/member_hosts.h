@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "grey/draft/peers.h"
+#include "grey/peers.h"
 
 namespace grey::http {
 

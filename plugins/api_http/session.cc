@@ -3,9 +3,9 @@
 #include <cstdio>
 #include <utility>
 
-#include "grey/draft/host_extras.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/string_buffer.h"
+#include "grey/host_extras.h"
 #include "routes.h"
 
 namespace grey::http {

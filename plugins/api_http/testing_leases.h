@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/kv_leases.h"
-#include "grey/draft/kv_transactions.h"
 #include "grey/glue/plugin.h"
+#include "grey/kv_leases.h"
+#include "grey/kv_transactions.h"
 #include "grey/testkit/service.h"
 #include "json_text.h"
 #include "lease_id.h"

@@ -7,7 +7,7 @@
 
 #include "batch_exchange.h"
 #include "exchange.h"
-#include "grey/draft/kv_transactions.h"
+#include "grey/kv_transactions.h"
 
 namespace grey::http {
 

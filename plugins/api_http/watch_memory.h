@@ -9,8 +9,8 @@
 #include <unordered_map>
 #include <utility>
 
-#include "grey/draft/kv_watch.h"
 #include "grey/glue/bytes.h"
+#include "grey/kv_watch.h"
 
 namespace grey::http {
 

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/kv_access.h"
-#include "grey/draft/kv_namespaces.h"
-#include "grey/draft/kv_transactions.h"
 #include "grey/glue/kv_calls.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
+#include "grey/kv_access.h"
+#include "grey/kv_namespaces.h"
+#include "grey/kv_transactions.h"
 #include "notifications/notification_flags.h"
 
 namespace grey::resp {

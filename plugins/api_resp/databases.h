@@ -1,5 +1,5 @@
 // Database 0 is the whole keyspace. Database N is the key prefix `__dbN__/`, once that is reserved
-// (grey/draft/kv_namespaces.h); the key that equals the prefix is the reservation's marker.
+// (grey/kv_namespaces.h); the key that equals the prefix is the reservation's marker.
 #ifndef GREY_PLUGINS_API_RESP_DATABASES_H_
 #define GREY_PLUGINS_API_RESP_DATABASES_H_
 

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/draft/kv_txn.h"
 #include "grey/glue/bytes.h"
+#include "grey/kv_txn.h"
 #include "reply.h"
 
 namespace grey::resp {

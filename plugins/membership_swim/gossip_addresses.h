@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
 #include "grey/host.h"
+#include "grey/peers.h"
 
 namespace grey::swim {
 

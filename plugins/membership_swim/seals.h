@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "grey/bytes.h"
-#include "grey/draft/membership_keys.h"
+#include "grey/membership_keys.h"
 #include "replay_window.h"
 
 namespace grey::swim {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "address.h"
-#include "grey/draft/notices.h"
+#include "grey/notices.h"
 
 namespace grey::swim {
 namespace {

@@ -11,10 +11,10 @@
 
 #include "gossip_addresses.h"
 #include "gossip_streams.h"
-#include "grey/draft/membership.h"
-#include "grey/draft/membership_keys.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/membership.h"
+#include "grey/membership_keys.h"
+#include "grey/peers.h"
 #include "seals.h"
 #include "swim_core.h"
 

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "address.h"
-#include "grey/draft/peers.h"
+#include "grey/peers.h"
 #include "grey/testkit/fake_host.h"
 
 namespace grey::swim {

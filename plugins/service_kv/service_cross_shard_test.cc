@@ -1,5 +1,5 @@
 // Transactions across shards through whole nodes, with the coordinator stopped between its steps.
-#include "grey/draft/kv_transactions.h"
+#include "grey/kv_transactions.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
 #include "testing/backup_taker.h"

@@ -1,5 +1,5 @@
 // Transactions of clients through whole nodes.
-#include "grey/draft/kv_txn.h"
+#include "grey/kv_txn.h"
 #include "testing/service_fixture.h"
 
 namespace grey::kv {

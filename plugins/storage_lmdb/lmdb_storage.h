@@ -2,11 +2,11 @@
 #ifndef GREY_PLUGINS_STORAGE_LMDB_LMDB_STORAGE_H_
 #define GREY_PLUGINS_STORAGE_LMDB_LMDB_STORAGE_H_
 
-#include "grey/draft/storage_integrity.h"
-#include "grey/draft/storage_key_counts.h"
-#include "grey/draft/storage_sizes.h"
-#include "grey/draft/storage_space.h"
 #include "grey/glue/plugin.h"
+#include "grey/storage_integrity.h"
+#include "grey/storage_key_counts.h"
+#include "grey/storage_sizes.h"
+#include "grey/storage_space.h"
 #include "lmdb_engine.h"
 
 namespace grey::lmdb {

@@ -10,10 +10,10 @@
 #include <mutex>
 #include <string>
 
-#include "grey/draft/storage_key_counts.h"
-#include "grey/draft/storage_sizes.h"
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
+#include "grey/storage_key_counts.h"
+#include "grey/storage_sizes.h"
 
 namespace grey::memory {
 

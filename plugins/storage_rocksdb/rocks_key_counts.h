@@ -3,8 +3,8 @@
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_KEY_COUNTS_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_KEY_COUNTS_H_
 
-#include "grey/draft/storage_key_counts.h"
 #include "grey/glue/plugin.h"
+#include "grey/storage_key_counts.h"
 #include "rocks_engine.h"
 
 namespace grey::rocks {

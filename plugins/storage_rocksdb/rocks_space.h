@@ -9,8 +9,8 @@
 #include <mutex>
 #include <thread>
 
-#include "grey/draft/storage_space.h"
 #include "grey/glue/plugin.h"
+#include "grey/storage_space.h"
 #include "rocks_engine.h"
 #include "rocks_table_rewriter.h"
 

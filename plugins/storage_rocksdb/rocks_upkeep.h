@@ -2,9 +2,9 @@
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_UPKEEP_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_UPKEEP_H_
 
-#include "grey/draft/accepted_loss.h"
-#include "grey/draft/maintenance.h"
+#include "grey/accepted_loss.h"
 #include "grey/glue/plugin.h"
+#include "grey/maintenance.h"
 
 namespace grey::rocks {
 

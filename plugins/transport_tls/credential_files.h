@@ -7,11 +7,11 @@
 #include <string>
 
 #include "grey/credentials/credentials.h"
-#include "grey/draft/notices.h"
-#include "grey/draft/secrets.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
+#include "grey/notices.h"
+#include "grey/secrets.h"
 
 namespace grey::tls {
 

@@ -7,9 +7,9 @@
 #include <memory>
 #include <mutex>
 
-#include "grey/draft/notices.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
+#include "grey/notices.h"
 
 namespace grey::tls {
 

@@ -4,8 +4,8 @@
 #include <cstring>
 #include <utility>
 
-#include "grey/draft/host_extras.h"
 #include "grey/glue/string_buffer.h"
+#include "grey/host_extras.h"
 #include "verified_streams.h"
 
 namespace grey::tls {

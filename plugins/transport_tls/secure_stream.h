@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "grey/draft/certificate.h"
+#include "grey/certificate.h"
 #include "grey/glue/loop_object.h"
 #include "grey/glue/plugin.h"
 #include "grey/net.h"

@@ -67,10 +67,7 @@ GREY_PLUGIN_EXPORT struct grey_plugin *grey_plugin_create(struct grey_host *host
 
 
 def headers():
-    """The drafts come last, so their former include paths are left out."""
-    names = [os.path.relpath(path, f"{INCLUDE}/grey") for folder in ("grey", "grey/draft")
-             for path in sorted(glob.glob(f"{INCLUDE}/{folder}/*.h"))]
-    return [name for name in names if f"draft/{name}" not in names]
+    return sorted(os.path.basename(path) for path in glob.glob(f"{INCLUDE}/grey/*.h"))
 
 
 def syntax_tree():

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "grey/draft/host_extras.h"
 #include "grey/glue/bytes.h"
+#include "grey/host_extras.h"
 
 namespace grey {
 

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/peers.h"
 #include "grey/testkit/plain_transport.h"
 #include "grey/testkit/sim_network.h"
 #include "grey/testkit/sim_node.h"

@@ -2,12 +2,12 @@
 
 #include <random>
 
-#include "grey/draft/peers.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/crc32c.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/status.h"
 #include "grey/glue/wire.h"
+#include "grey/peers.h"
 #include "grey/storage.h"
 
 namespace grey {

@@ -5,8 +5,8 @@
 
 #include "grey/backup/part.h"
 #include "grey/backup/reader.h"
-#include "grey/draft/kv_backup.h"
 #include "grey/glue/plugin.h"
+#include "grey/kv_backup.h"
 
 namespace grey::sim {
 namespace {

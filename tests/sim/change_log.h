@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/kv_watch.h"
+#include "grey/kv_watch.h"
 #include "lease_id.h"
 
 namespace grey::sim {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "grey/draft/kv_leases.h"
+#include "grey/kv_leases.h"
 #include "lease_id.h"
 #include "sim_cluster.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "control_replay.h"
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 
 namespace grey::sim {
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/glue/bytes.h"
 #include "grey/testkit/sim_process.h"
 #include "history.h"

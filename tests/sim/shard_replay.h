@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "durable_engine.h"
-#include "grey/draft/state_machine.h"
 #include "grey/glue/bytes.h"
+#include "grey/state_machine.h"
 #include "lease_id.h"
 
 namespace grey::sim {

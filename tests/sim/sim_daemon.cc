@@ -5,8 +5,8 @@
 #include <iterator>
 
 #include "grey/credentials/node_names.h"
-#include "grey/draft/service.h"
 #include "grey/glue/plugin.h"
+#include "grey/service.h"
 #include "grey/testkit/sim_network.h"
 #include "sim_variety.h"
 

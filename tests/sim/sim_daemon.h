@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "durable_engine.h"
-#include "grey/draft/peers.h"
 #include "grey/kv.h"
+#include "grey/peers.h"
 #include "grey/storage.h"
 #include "grey/testkit/sim_process.h"
 #include "misreading_storage.h"

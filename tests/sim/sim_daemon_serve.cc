@@ -1,7 +1,7 @@
 #include <cstring>
 
-#include "grey/draft/kv_txn.h"
 #include "grey/glue/plugin.h"
+#include "grey/kv_txn.h"
 #include "shard/shard_clock.h"
 #include "shard/value_record.h"
 #include "sim_daemon.h"

@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/glue/ref.h"
 #include "grey/testkit/sim_process.h"
 #include "members_judge.h"

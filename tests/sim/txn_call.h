@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/kv_transactions.h"
+#include "grey/kv_transactions.h"
 #include "lease_id.h"
 
 namespace grey::sim {

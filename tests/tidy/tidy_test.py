@@ -89,7 +89,9 @@ def check_includes(root, path, text):
             if SDK.match(include) or KERNEL.match(include) or exists_beside(root, path, include):
                 yield where + f"<{include}> is a file of the tree: include it with quotes"
             continue
-        if ".." in include.split("/"):
+        if include.startswith("grey/draft/"):
+            yield where + f'"{include}" is a draft header: include "{include.replace("draft/", "")}"'
+        elif ".." in include.split("/"):
             yield where + f'"{include}" climbs out of its folder'
         elif include == "testing/test_authority.h" and (is_test or path.startswith("sdk/testkit/check/")):
             continue  # sdk/credentials: certificates for everybody's tests
@@ -200,6 +202,8 @@ PLANTED = {
     "kernel/plugin/x.cc": ('#include "service.h"\n', "the kernel includes itself"),
     "sdk/include/grey/x.h": ('#ifndef GREY_X_H_\n#include "host/x.h"\n', "the SDK stands on nothing"),
     "cli/x.cc": ('#include "grey/host.h"\n', "no more of the SDK"),
+    "plugins/a/draft.cc": ('#include "grey/draft/peers.h"\n', "is a draft header"),
+    "sdk/include/grey/glue/draft.h": ('#ifndef GREY_D_H_\n#include "grey/draft/peers.h"\n', "is a draft header"),
     "plugins/a/z.cc": ('#include "../b/only_in_b.h"\n', "climbs out"),
     "plugins/a/long.h": ("#ifndef GREY_L_H_\n" + "int x;\n" * 300, "at most 250"),
     "plugins/a/wide.cc": ("// " + "x" * 120 + "\n", "at most 100"),

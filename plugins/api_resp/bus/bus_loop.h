@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "bus/bus_message.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/peers.h"
 
 namespace grey::resp {
 

@@ -12,7 +12,7 @@
 
 #include "bus/bus_message.h"
 #include "context.h"
-#include "grey/draft/peers.h"
+#include "grey/peers.h"
 
 namespace grey::resp {
 

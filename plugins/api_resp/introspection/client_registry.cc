@@ -4,7 +4,7 @@
 #include <map>
 
 #include "connection.h"
-#include "grey/draft/host_extras.h"
+#include "grey/host_extras.h"
 
 namespace grey::resp {
 namespace {

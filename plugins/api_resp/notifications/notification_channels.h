@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/draft/kv_watch.h"
+#include "grey/kv_watch.h"
 #include "notifications/notification_flags.h"
 #include "pubsub/loop_subscribers.h"
 

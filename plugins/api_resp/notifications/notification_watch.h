@@ -8,8 +8,8 @@
 #include <string_view>
 #include <utility>
 
-#include "grey/draft/kv_watch.h"
 #include "grey/glue/ref.h"
+#include "grey/kv_watch.h"
 #include "notifications/notification_channels.h"
 
 namespace grey::resp {

@@ -50,7 +50,7 @@ Outcome modify(const Step& step, const std::optional<KeyValue>& old, uint64_t ma
   return {.value = *value};
 }
 
-// As grey/draft/kv_txn.h specifies it.
+// As grey/kv_txn.h specifies it.
 Outcome perform(const Step& step, Overlay* overlay) {
   const std::optional<KeyValue> old = overlay->get(step.key);
   if (step.verb == KvTxnVerb::get && old) return {.ttl_ms = old->ttl_ms, .value = old->bytes};

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/kv_txn.h"
+#include "grey/kv_txn.h"
 #include "plan.h"
 
 namespace grey::resp {

@@ -8,7 +8,7 @@
 
 #include "core/types.h"
 #include "driver/group_host.h"
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "log/lane.h"
 
 namespace grey::raft {

@@ -2,7 +2,7 @@
 
 #include <iterator>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 
 namespace grey::raft {
 namespace {

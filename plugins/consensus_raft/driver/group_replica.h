@@ -21,7 +21,7 @@
 #include "driver/restoration.h"
 #include "driver/snapshot_receiver.h"
 #include "driver/snapshot_sender.h"
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "log/lane.h"
 
 namespace grey::raft {

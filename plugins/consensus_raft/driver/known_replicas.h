@@ -5,7 +5,7 @@
 #include <map>
 #include <mutex>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "log/lane.h"
 
 namespace grey::raft {

@@ -2,8 +2,8 @@
 #ifndef GREY_CONSENSUS_RAFT_DRIVER_LOG_FACE_H_
 #define GREY_CONSENSUS_RAFT_DRIVER_LOG_FACE_H_
 
-#include "grey/draft/group_log.h"
 #include "grey/glue/plugin.h"
+#include "grey/group_log.h"
 
 namespace grey::raft {
 

@@ -13,8 +13,8 @@
 #include "driver/log_drops.h"
 #include "driver/slow_disk_watch.h"
 #include "driver/space_watch.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/peers.h"
 
 namespace grey::raft {
 

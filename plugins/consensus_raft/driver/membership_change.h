@@ -6,7 +6,7 @@
 
 #include "core/configuration_history.h"
 #include "core/effects.h"
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/loop.h"
 
 namespace grey::raft {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "driver/loop_driver.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/peers.h"
 
 namespace grey::raft {
 

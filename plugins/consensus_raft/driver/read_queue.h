@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/types.h"
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 
 namespace grey::raft {
 

@@ -2,8 +2,8 @@
 #ifndef GREY_CONSENSUS_RAFT_DRIVER_RECOVERY_FACE_H_
 #define GREY_CONSENSUS_RAFT_DRIVER_RECOVERY_FACE_H_
 
-#include "grey/draft/group_recovery.h"
 #include "grey/glue/plugin.h"
+#include "grey/group_recovery.h"
 
 namespace grey::raft {
 

@@ -5,7 +5,7 @@
 
 #include "core/raft.h"
 #include "driver/rebuild_tracker.h"
-#include "grey/draft/group_rebuild.h"
+#include "grey/group_rebuild.h"
 
 namespace grey::raft {
 

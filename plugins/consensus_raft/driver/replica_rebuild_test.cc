@@ -1,5 +1,5 @@
 // Replicas whose state is corrupt while their log is intact.
-#include "grey/draft/group_rebuild.h"
+#include "grey/group_rebuild.h"
 #include "testing/snapshot_fixture.h"
 
 namespace grey::raft::testing {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "core/restored_state.h"
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "log/lane.h"
 
 namespace grey::raft {

@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "grey/draft/notices.h"
 #include "grey/glue/plugin.h"
+#include "grey/notices.h"
 
 namespace grey::raft {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "driver/driver_options.h"
 #include "driver/slow_disk_detector.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/ref.h"
+#include "grey/peers.h"
 
 namespace grey::raft {
 

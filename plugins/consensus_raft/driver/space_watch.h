@@ -6,10 +6,10 @@
 #include <atomic>
 #include <functional>
 
-#include "grey/draft/storage_space.h"
 #include "grey/glue/ref.h"
 #include "grey/glue/status.h"
 #include "grey/host.h"
+#include "grey/storage_space.h"
 #include "log/lane_file_check.h"
 #include "log/log_retention.h"
 

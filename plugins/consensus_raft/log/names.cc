@@ -1,7 +1,7 @@
 #include "log/names.h"
 
-#include "grey/draft/consensus.h"
-#include "grey/draft/peers.h"
+#include "grey/consensus.h"
+#include "grey/peers.h"
 
 namespace grey::raft {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/state_machine.h"
+#include "grey/state_machine.h"
 
 namespace grey::raft::testing {
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/glue/plugin.h"
 #include "testing/test_engine.h"
 

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "core/random.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
 #include "grey/host.h"
+#include "grey/peers.h"
 #include "testing/test_disk.h"
 
 namespace grey::raft::testing {

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "grey/draft/accepted_loss.h"
+#include "grey/accepted_loss.h"
 #include "grey/glue/plugin.h"
 #include "upkeep/log_upkeep.h"
 

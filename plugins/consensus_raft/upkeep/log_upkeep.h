@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/maintenance.h"
 #include "grey/glue/plugin.h"
+#include "grey/maintenance.h"
 #include "upkeep/lane_survey.h"
 
 namespace grey::raft {

@@ -3,7 +3,7 @@
 #define GREY_SERVICE_KV_ADMIN_REQUESTS_H_
 
 #include "access/client_context.h"
-#include "grey/draft/kv_backup.h"
+#include "grey/kv_backup.h"
 
 namespace grey::kv {
 

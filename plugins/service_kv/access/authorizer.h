@@ -11,7 +11,7 @@
 #include "access/audit_log.h"
 #include "access/rate_limiter.h"
 #include "grey/common/client_identity.h"
-#include "grey/draft/kv_txn.h"
+#include "grey/kv_txn.h"
 
 namespace grey::kv {
 

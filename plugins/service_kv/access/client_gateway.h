@@ -8,7 +8,7 @@
 
 #include "access/namespaces.h"
 #include "access/service_interfaces.h"
-#include "grey/draft/kv_access.h"
+#include "grey/kv_access.h"
 
 namespace grey::kv {
 

@@ -3,7 +3,7 @@
 #define GREY_SERVICE_KV_KEY_REQUESTS_H_
 
 #include "access/client_context.h"
-#include "grey/draft/kv_transactions.h"
+#include "grey/kv_transactions.h"
 
 namespace grey::kv {
 

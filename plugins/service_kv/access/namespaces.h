@@ -5,8 +5,8 @@
 #include <cstdint>
 
 #include "access/client_context.h"
-#include "grey/draft/kv_namespaces.h"
 #include "grey/glue/plugin.h"
+#include "grey/kv_namespaces.h"
 
 namespace grey::kv {
 

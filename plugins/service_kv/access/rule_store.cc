@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "access/secrets.h"
-#include "grey/draft/host_extras.h"
+#include "grey/host_extras.h"
 #include "layout/access_file.h"
 #include "layout/small_file.h"
 

@@ -9,8 +9,8 @@
 #include "access/key_requests.h"
 #include "access/lease_requests.h"
 #include "access/watch_requests.h"
-#include "grey/draft/kv_stale_backup.h"
 #include "grey/glue/plugin.h"
+#include "grey/kv_stale_backup.h"
 
 namespace grey::kv {
 

@@ -3,7 +3,7 @@
 #define GREY_SERVICE_KV_WATCH_REQUESTS_H_
 
 #include "access/client_context.h"
-#include "grey/draft/kv_watch.h"
+#include "grey/kv_watch.h"
 
 namespace grey::kv {
 

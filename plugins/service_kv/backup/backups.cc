@@ -6,8 +6,8 @@
 
 #include "backup/open_txns.h"
 #include "backup/restored_file.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/peers.h"
 #include "layout/message.h"
 #include "layout/placement.h"
 

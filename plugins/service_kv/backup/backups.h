@@ -10,7 +10,7 @@
 #include "backup/frozen_views.h"
 #include "backup/last_backup.h"
 #include "backup/stale_views.h"
-#include "grey/draft/kv_backup.h"
+#include "grey/kv_backup.h"
 #include "runtime/component.h"
 
 namespace grey::kv {

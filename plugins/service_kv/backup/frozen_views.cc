@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "backup/view_message.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/peers.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/host.h"
 #include "layout/topology.h"
 #include "shard/fence.h"

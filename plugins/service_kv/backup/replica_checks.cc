@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "backup/view_message.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/peers.h"
 #include "layout/message.h"
 
 namespace grey::kv {

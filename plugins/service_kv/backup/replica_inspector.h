@@ -8,7 +8,7 @@
 #include <string>
 
 #include "backup/inspection.h"
-#include "grey/draft/storage_integrity.h"
+#include "grey/storage_integrity.h"
 #include "request/router.h"
 
 namespace grey::kv {

@@ -7,8 +7,8 @@
 #ifndef GREY_SERVICE_KV_RESTORE_H_
 #define GREY_SERVICE_KV_RESTORE_H_
 
-#include "grey/draft/restorer.h"
 #include "grey/glue/plugin.h"
+#include "grey/restorer.h"
 
 namespace grey::kv {
 

@@ -12,7 +12,7 @@
 
 #include "backup/overlay_storage.h"
 #include "backup/stale_message.h"
-#include "grey/draft/group_log.h"
+#include "grey/group_log.h"
 #include "shard/state_machine.h"
 
 namespace grey::kv {

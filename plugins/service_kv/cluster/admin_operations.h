@@ -9,7 +9,7 @@
 
 #include "cluster/documents.h"
 #include "cluster/relay.h"
-#include "grey/draft/kv_access.h"
+#include "grey/kv_access.h"
 
 namespace grey::kv {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cluster/replica_usage.h"
-#include "grey/draft/membership.h"
+#include "grey/membership.h"
 #include "layout/topology.h"
 #include "request/report.h"
 

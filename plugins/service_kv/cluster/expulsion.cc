@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "cluster/genesis_store.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/peers.h"
 
 namespace grey::kv {
 

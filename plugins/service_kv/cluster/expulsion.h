@@ -7,8 +7,8 @@
 #include <functional>
 #include <string>
 
-#include "grey/draft/peer_directory.h"
 #include "grey/host.h"
+#include "grey/peer_directory.h"
 #include "runtime/component.h"
 
 namespace grey::kv {

@@ -4,8 +4,8 @@
 
 #include "cluster/settings_notices.h"
 #include "cluster/usage_survey.h"
-#include "grey/draft/peer_directory.h"
-#include "grey/draft/peers.h"
+#include "grey/peer_directory.h"
+#include "grey/peers.h"
 
 namespace grey::kv {
 namespace {

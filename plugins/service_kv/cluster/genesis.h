@@ -16,9 +16,9 @@
 
 #include "cluster/genesis_message.h"
 #include "cluster/split_guard.h"
-#include "grey/draft/peers.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
+#include "grey/peers.h"
 #include "runtime/component.h"
 
 namespace grey::kv {

@@ -5,9 +5,9 @@
 #include <map>
 #include <vector>
 
-#include "grey/draft/storage_sizes.h"
 #include "grey/glue/ref.h"
 #include "grey/storage.h"
+#include "grey/storage_sizes.h"
 #include "request/report.h"
 
 namespace grey::kv {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "grey/draft/peer_directory.h"
+#include "grey/peer_directory.h"
 
 namespace grey::kv {
 namespace {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
 #include "grey/host.h"
+#include "grey/peers.h"
 #include "layout/topology.h"
 #include "runtime/component.h"
 

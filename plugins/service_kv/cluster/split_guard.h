@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/foreign_peers.h"
-#include "grey/draft/notices.h"
+#include "grey/foreign_peers.h"
 #include "grey/glue/plugin.h"
+#include "grey/notices.h"
 #include "layout/topology.h"
 #include "runtime/component.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "cluster/split_guard.h"
-#include "grey/draft/notices.h"
 #include "grey/glue/address.h"
+#include "grey/notices.h"
 #include "request/router.h"
 
 namespace grey::kv {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/foreign_peers.h"
+#include "grey/foreign_peers.h"
 #include "grey/glue/plugin.h"
 #include "layout/topology.h"
 

@@ -9,10 +9,10 @@
 
 #include "cluster/replica_usage.h"
 #include "cluster/usage_cache.h"
-#include "grey/draft/storage_key_counts.h"
-#include "grey/draft/storage_sizes.h"
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
+#include "grey/storage_key_counts.h"
+#include "grey/storage_sizes.h"
 #include "runtime/component.h"
 
 namespace grey::kv {

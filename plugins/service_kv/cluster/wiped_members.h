@@ -13,7 +13,7 @@
 #include "cluster/scheduler.h"
 #include "control/control.h"
 #include "control/membership.h"
-#include "grey/draft/peers.h"
+#include "grey/peers.h"
 #include "runtime/component.h"
 
 namespace grey::kv {

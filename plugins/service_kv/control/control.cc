@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "control/membership.h"
-#include "grey/draft/peer_directory.h"
 #include "grey/glue/address.h"
+#include "grey/peer_directory.h"
 #include "layout/access_rules.h"
 
 namespace grey::kv {

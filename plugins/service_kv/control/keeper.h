@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "layout/control_state.h"
 
 namespace grey::kv {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "control/observations.h"
-#include "grey/draft/peers.h"
+#include "grey/peers.h"
 #include "layout/control_state.h"
 
 namespace grey::kv {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "grey/draft/peer_directory.h"
+#include "grey/peer_directory.h"
 #include "request/router.h"
 
 namespace grey::kv {

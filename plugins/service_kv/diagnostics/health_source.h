@@ -8,7 +8,7 @@
 #include "diagnostics/fact_source.h"
 #include "diagnostics/host_lookups.h"
 #include "diagnostics/sync_window.h"
-#include "grey/draft/inspection.h"
+#include "grey/inspection.h"
 #include "request/router_shared.h"
 #include "runtime/component.h"
 

@@ -7,10 +7,10 @@
 #include <span>
 #include <utility>
 
-#include "grey/draft/inspection.h"
 #include "grey/glue/address.h"
 #include "grey/glue/ref.h"
 #include "grey/glue/status.h"
+#include "grey/inspection.h"
 
 namespace grey::kv {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "grey/bytes.h"
-#include "grey/draft/membership.h"
+#include "grey/membership.h"
 #include "request/shard_load.h"
 
 namespace grey::kv {

@@ -7,8 +7,8 @@
 #include "diagnostics/clock_offset.h"
 #include "diagnostics/host_lookups.h"
 #include "diagnostics/sync_window.h"
-#include "grey/draft/inspection.h"
 #include "grey/glue/status.h"
+#include "grey/inspection.h"
 #include "grey/testkit/fake_host.h"
 
 namespace grey::kv {

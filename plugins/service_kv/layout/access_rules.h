@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "grey/draft/kv_access.h"
+#include "grey/kv_access.h"
 
 namespace grey::kv {
 

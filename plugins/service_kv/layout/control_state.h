@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/status.h"
 #include "layout/genesis_record.h"
 #include "layout/gossip_ring.h"

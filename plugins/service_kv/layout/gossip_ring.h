@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/membership_keys.h"
 #include "grey/glue/wire.h"
+#include "grey/membership_keys.h"
 
 namespace grey::kv {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 
 namespace grey::kv {
 

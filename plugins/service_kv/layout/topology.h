@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "layout/control_state.h"
 #include "layout/genesis_record.h"
 

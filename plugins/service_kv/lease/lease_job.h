@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/kv_leases.h"
+#include "grey/kv_leases.h"
 #include "txn/lease_attach.h"
 
 namespace grey::kv {

@@ -3,7 +3,7 @@
 #include <map>
 
 #include "cluster/documents.h"
-#include "grey/draft/group_recovery.h"
+#include "grey/group_recovery.h"
 
 namespace grey::kv {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/kv.h"
 
 namespace grey::kv {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "layout/placement.h"
 
 namespace grey::kv {

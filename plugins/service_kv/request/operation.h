@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/glue/bytes.h"
 #include "grey/kv.h"
 #include "request/timeline.h"

@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 
 namespace grey::kv {
 

@@ -3,7 +3,7 @@
 #ifndef GREY_SERVICE_KV_REPLICA_HEALTH_H_
 #define GREY_SERVICE_KV_REPLICA_HEALTH_H_
 
-#include "grey/draft/group_rebuild.h"
+#include "grey/group_rebuild.h"
 #include "request/corruption_marks.h"
 #include "request/route_host.h"
 #include "shard/data_fault.h"

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "grey/bytes.h"
-#include "grey/draft/consensus.h"
-#include "grey/draft/notices.h"
+#include "grey/consensus.h"
+#include "grey/notices.h"
 
 namespace grey::kv {
 

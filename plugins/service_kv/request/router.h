@@ -10,9 +10,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
 #include "grey/kv.h"
+#include "grey/peers.h"
 #include "layout/topology.h"
 #include "request/forward_message.h"
 #include "request/group_route.h"

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/consensus.h"
-#include "grey/draft/membership_keys.h"
+#include "grey/consensus.h"
+#include "grey/membership_keys.h"
 #include "request/corruption_marks.h"
 #include "request/txn_shared.h"
 #include "shard/fence.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 
 namespace grey::kv {
 

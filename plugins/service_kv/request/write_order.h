@@ -14,7 +14,7 @@
 namespace grey::kv {
 
 // One per group, on its loop. Ignores everything but puts and deletes: transactions are unordered
-// (grey/draft/kv_txn.h), so the APIs wait for them.
+// (grey/kv_txn.h), so the APIs wait for them.
 class WriteOrder {
  public:
   // Registers a new operation and sets its `order_key`. False if it must queue behind an earlier

@@ -10,9 +10,9 @@
 #include <string>
 #include <utility>
 
-#include "grey/draft/peers.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
+#include "grey/peers.h"
 #include "layout/message.h"
 
 namespace grey::kv {

@@ -9,9 +9,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "grey/draft/state_machine.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/ref.h"
+#include "grey/state_machine.h"
 #include "shard/arena.h"
 #include "shard/engine_calls.h"
 

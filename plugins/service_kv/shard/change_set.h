@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/draft/kv_watch.h"
+#include "grey/kv_watch.h"
 #include "shard/txn_id.h"
 
 namespace grey::kv {

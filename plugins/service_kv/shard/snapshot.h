@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/glue/bytes.h"
 #include "grey/storage.h"
 

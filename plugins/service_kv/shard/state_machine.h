@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include "grey/draft/consensus.h"
+#include "grey/consensus.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
 #include "grey/storage.h"

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "grey/draft/kv_txn.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/wire.h"
+#include "grey/kv_txn.h"
 #include "grey/status.h"
 #include "shard/shard_clock.h"
 

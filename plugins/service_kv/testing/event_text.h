@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/kv_watch.h"
 #include "grey/glue/bytes.h"
+#include "grey/kv_watch.h"
 
 namespace grey::kv {
 

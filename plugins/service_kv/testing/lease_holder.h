@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/kv_leases.h"
+#include "grey/kv_leases.h"
 #include "testing/txn_client.h"
 
 namespace grey::kv {

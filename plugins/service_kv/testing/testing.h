@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/consensus.h"
-#include "grey/draft/peers.h"
+#include "grey/consensus.h"
 #include "grey/glue/plugin.h"
 #include "grey/host.h"
+#include "grey/peers.h"
 #include "grey/storage.h"
 #include "grey/testkit/service.h"
 

@@ -5,7 +5,7 @@
 
 #include <deque>
 
-#include "grey/draft/group_rebuild.h"
+#include "grey/group_rebuild.h"
 #include "testing/testing.h"
 
 namespace grey::kv::testing {

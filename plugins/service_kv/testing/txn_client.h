@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/draft/kv_transactions.h"
+#include "grey/kv_transactions.h"
 #include "testing/service_fixture.h"
 
 namespace grey::kv {

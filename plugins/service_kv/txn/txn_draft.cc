@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "grey/draft/kv_transactions.h"
+#include "grey/kv_transactions.h"
 
 namespace grey::kv {
 namespace {

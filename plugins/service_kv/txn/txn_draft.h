@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "grey/draft/kv_txn.h"
+#include "grey/kv_txn.h"
 #include "request/router.h"
 #include "shard/txn.h"
 

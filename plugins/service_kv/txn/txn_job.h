@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "grey/draft/kv_transactions.h"
+#include "grey/kv_transactions.h"
 #include "txn/coordinator.h"
 #include "txn/lease_attach.h"
 

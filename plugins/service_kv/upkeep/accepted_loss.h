@@ -2,7 +2,7 @@
 #ifndef GREY_SERVICE_KV_ACCEPTED_LOSS_H_
 #define GREY_SERVICE_KV_ACCEPTED_LOSS_H_
 
-#include "grey/draft/accepted_loss.h"
+#include "grey/accepted_loss.h"
 #include "grey/glue/plugin.h"
 
 namespace grey::kv {

@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "grey/draft/accepted_loss.h"
+#include "grey/accepted_loss.h"
 #include "layout/topology.h"
 #include "shard/state_machine.h"
 

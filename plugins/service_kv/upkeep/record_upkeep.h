@@ -3,8 +3,8 @@
 #ifndef GREY_SERVICE_KV_RECORD_UPKEEP_H_
 #define GREY_SERVICE_KV_RECORD_UPKEEP_H_
 
-#include "grey/draft/maintenance.h"
 #include "grey/glue/plugin.h"
+#include "grey/maintenance.h"
 #include "layout/genesis_record.h"
 
 namespace grey::kv {

@@ -5,9 +5,9 @@
 #include <atomic>
 #include <cstdint>
 
-#include "grey/draft/kv_watch.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
+#include "grey/kv_watch.h"
 
 namespace grey::kv {
 

@@ -11,7 +11,7 @@
 
 namespace grey {
 
-class Peers;  // grey/draft/peers.h; of it version 1 for ever, while query() answers later ones
+class Peers;  // grey/peers.h; of it version 1 for ever, while query() answers later ones
 
 enum class LogLevel : uint32_t { trace = 0, debug = 1, info = 2, warning = 3, error = 4 };
 

@@ -18,11 +18,10 @@ class Host;
 
 // The SDK's version. A plugin loads into a kernel of the same major version whose minor version is
 // at least the plugin's. The headers beside this one are frozen: structs may grow at their end
-// where they say so, all else stays, and what is new gets an interface of its own. Those in draft/
-// may change with each minor version, and an interface that does gets another number in its id: a
-// plugin that asks for the old one is told that nobody provides it.
+// where they say so, all else stays, and what is new gets an interface of its own. The headers in
+// draft/ only forward to these. docs/sdk-reference.md has the compatibility rules.
 inline constexpr uint16_t kSdkMajor = 1;
-inline constexpr uint16_t kSdkMinor = 0;
+inline constexpr uint16_t kSdkMinor = 1;
 
 inline constexpr char kDescriptorSection[] = ".grey.plugin";
 inline constexpr char kDescriptorMagic[8] = {'G', 'R', 'E', 'Y', 'P', 'L', 'U', 'G'};

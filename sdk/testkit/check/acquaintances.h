@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "grey/draft/peers.h"
+#include "grey/peers.h"
 #include "stage.h"
 
 namespace grey::testkit {

@@ -1,6 +1,6 @@
 // Views, imports, drops and restarts.
 #include "checks.h"
-#include "grey/draft/storage_sizes.h"
+#include "grey/storage_sizes.h"
 #include "trial.h"
 
 namespace grey::testkit {

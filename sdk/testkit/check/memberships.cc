@@ -1,7 +1,7 @@
 #include "memberships.h"
 
 #include "acquaintances.h"
-#include "grey/draft/membership.h"
+#include "grey/membership.h"
 
 namespace grey::testkit {
 namespace {

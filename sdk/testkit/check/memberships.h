@@ -1,4 +1,4 @@
-// The promises of grey/draft/membership.h, each with a way to break it.
+// The promises of grey/membership.h, each with a way to break it.
 #ifndef GREY_TESTKIT_CHECK_MEMBERSHIPS_H_
 #define GREY_TESTKIT_CHECK_MEMBERSHIPS_H_
 

@@ -1,5 +1,5 @@
+#include "grey/peers.h"
 #include "grey/testkit/sim_host.h"
-#include "grey/draft/peers.h"
 
 #include <cstring>
 

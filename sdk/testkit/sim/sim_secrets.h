@@ -4,7 +4,7 @@
 
 #include <cstring>
 
-#include "grey/draft/secrets.h"
+#include "grey/secrets.h"
 #include "grey/testkit/sim_node.h"
 
 namespace grey::testkit {

@@ -17,7 +17,6 @@ extern "C" {
 #endif
 struct grey_object;
 struct grey_handler;
-struct grey_client_api;
 struct grey_byte_view;
 struct grey_buffer_ref;
 struct grey_task;
@@ -28,57 +27,10 @@ struct grey_clock;
 struct grey_random;
 struct grey_status;
 struct grey_error_text;
-struct grey_stream_handler;
-struct grey_stream;
-struct grey_acceptor;
-struct grey_listener;
-struct grey_connect_done;
-struct grey_net_address;
-struct grey_datagram_handler;
-struct grey_datagram;
-struct grey_resolve_done;
-struct grey_net;
-struct grey_crowd_acceptor;
 struct grey_option_descriptor;
 struct grey_plugin_descriptor;
 struct grey_completion;
 struct grey_plugin;
-struct grey_file;
-struct grey_file_visitor;
-struct grey_files;
-struct grey_instrument;
-struct grey_meter;
-struct grey_metric_visitor;
-struct grey_metric_refresher;
-struct grey_metrics_hub;
-struct grey_log;
-struct grey_config_view;
-struct grey_identity;
-struct grey_host;
-struct grey_kv_request;
-struct grey_kv_response;
-struct grey_kv_done;
-struct grey_kv_range_request;
-struct grey_kv_item;
-struct grey_kv_range_done;
-struct grey_kv_document_done;
-struct grey_kv_service;
-struct grey_metrics_exporter;
-struct grey_offline_host;
-struct grey_write_op;
-struct grey_write_batch;
-struct grey_partition_state;
-struct grey_value_sink;
-struct grey_value_done;
-struct grey_scan_request;
-struct grey_scan_item;
-struct grey_scan_done;
-struct grey_storage_view;
-struct grey_storage_import;
-struct grey_storage_limits;
-struct grey_storage_statistics;
-struct grey_storage;
-struct grey_transport;
 struct grey_applied_state;
 struct grey_snapshot_chunk_done;
 struct grey_snapshot_progress;
@@ -105,9 +57,24 @@ struct grey_remains_reader;
 struct grey_log_remains;
 struct grey_salvage;
 struct grey_loss_acceptance;
+struct grey_client_api;
 struct grey_peer_certificate;
 struct grey_encrypted_stream;
 struct grey_renewal_handler;
+struct grey_stream_handler;
+struct grey_stream;
+struct grey_acceptor;
+struct grey_listener;
+struct grey_connect_done;
+struct grey_net_address;
+struct grey_datagram_handler;
+struct grey_datagram;
+struct grey_resolve_done;
+struct grey_net;
+struct grey_crowd_acceptor;
+struct grey_file;
+struct grey_file_visitor;
+struct grey_files;
 struct grey_peer_info;
 struct grey_peer_observer;
 struct grey_peer_handler;
@@ -122,10 +89,27 @@ struct grey_group_rebuild;
 struct grey_recovery_status;
 struct grey_force_options;
 struct grey_group_recovery;
+struct grey_instrument;
+struct grey_meter;
+struct grey_metric_visitor;
+struct grey_metric_refresher;
+struct grey_metrics_hub;
+struct grey_log;
+struct grey_config_view;
+struct grey_identity;
+struct grey_host;
 struct grey_stream_endpoint;
 struct grey_stream_buffering;
 struct grey_setting_visitor;
 struct grey_host_inspection;
+struct grey_kv_request;
+struct grey_kv_response;
+struct grey_kv_done;
+struct grey_kv_range_request;
+struct grey_kv_item;
+struct grey_kv_range_done;
+struct grey_kv_document_done;
+struct grey_kv_service;
 struct grey_kv_credentials;
 struct grey_kv_check;
 struct grey_kv_caller;
@@ -162,8 +146,10 @@ struct grey_membership;
 struct grey_membership_key;
 struct grey_membership_key_ring;
 struct grey_membership_keys;
+struct grey_metrics_exporter;
 struct grey_notice_visitor;
 struct grey_notices;
+struct grey_offline_host;
 struct grey_expulsion_observer;
 struct grey_peer_directory;
 struct grey_peer_routes;
@@ -173,10 +159,24 @@ struct grey_secret_reader;
 struct grey_secrets_observer;
 struct grey_secrets;
 struct grey_service;
+struct grey_write_op;
+struct grey_write_batch;
+struct grey_partition_state;
+struct grey_value_sink;
+struct grey_value_done;
+struct grey_scan_request;
+struct grey_scan_item;
+struct grey_scan_done;
+struct grey_storage_view;
+struct grey_storage_import;
+struct grey_storage_limits;
+struct grey_storage_statistics;
+struct grey_storage;
 struct grey_storage_integrity;
 struct grey_storage_key_counts;
 struct grey_storage_sizes;
 struct grey_storage_space;
+struct grey_transport;
 
 struct grey_object_functions {
   struct grey_object *(*query)(struct grey_object *self, const char *interface_id);
@@ -192,17 +192,6 @@ struct grey_handler_functions {
 };
 struct grey_handler {
   const struct grey_handler_functions *functions;
-};
-
-#define GREY_CLIENT_API_ID "grey.api/1"
-struct grey_client_api_functions {
-  struct grey_object *(*query)(struct grey_client_api *self, const char *interface_id);
-  void (*retain)(struct grey_client_api *self);
-  void (*release)(struct grey_client_api *self);
-  const char *(*address)(struct grey_client_api *self);
-};
-struct grey_client_api {
-  const struct grey_client_api_functions *functions;
 };
 
 struct grey_byte_view {
@@ -333,134 +322,9 @@ struct grey_error_text {
   char text[1020];
 };
 
-struct grey_stream_handler_functions {
-  void *(*extension)(struct grey_stream_handler *self, const char *interface_id);
-  void (*on_data)(struct grey_stream_handler *self, struct grey_stream *stream, struct
-      grey_byte_view bytes);
-  void (*on_writable)(struct grey_stream_handler *self, struct grey_stream *stream);
-  void (*on_closed)(struct grey_stream_handler *self, struct grey_stream *stream, struct grey_status
-      status);
-  bool (*on_end)(struct grey_stream_handler *self, struct grey_stream *);
-};
-struct grey_stream_handler {
-  const struct grey_stream_handler_functions *functions;
-};
-
-#define GREY_STREAM_ID "grey.host.stream/1"
-struct grey_stream_functions {
-  struct grey_object *(*query)(struct grey_stream *self, const char *interface_id);
-  void (*retain)(struct grey_stream *self);
-  void (*release)(struct grey_stream *self);
-  struct grey_loop *(*loop)(struct grey_stream *self);
-  void (*set_handler)(struct grey_stream *self, struct grey_stream_handler *handler);
-  struct grey_status (*write)(struct grey_stream *self, struct grey_byte_view bytes);
-  struct grey_status (*write_buffer)(struct grey_stream *self, const struct grey_buffer_ref
-      *buffer);
-  uint64_t (*unsent_bytes)(struct grey_stream *self);
-  void (*pause_reading)(struct grey_stream *self);
-  void (*resume_reading)(struct grey_stream *self);
-  void (*close)(struct grey_stream *self);
-  void (*abort)(struct grey_stream *self);
-  const char *(*remote_address)(struct grey_stream *self);
-};
-struct grey_stream {
-  const struct grey_stream_functions *functions;
-};
-
-struct grey_acceptor_functions {
-  void *(*extension)(struct grey_acceptor *self, const char *interface_id);
-  void (*on_accept)(struct grey_acceptor *self, struct grey_stream *stream);
-};
-struct grey_acceptor {
-  const struct grey_acceptor_functions *functions;
-};
-
-#define GREY_LISTENER_ID "grey.host.listener/1"
-struct grey_listener_functions {
-  struct grey_object *(*query)(struct grey_listener *self, const char *interface_id);
-  void (*retain)(struct grey_listener *self);
-  void (*release)(struct grey_listener *self);
-  void (*close)(struct grey_listener *self);
-};
-struct grey_listener {
-  const struct grey_listener_functions *functions;
-};
-
-struct grey_connect_done_functions {
-  void (*connected)(struct grey_connect_done *self, struct grey_status status, struct grey_stream
-      *stream);
-};
-struct grey_connect_done {
-  const struct grey_connect_done_functions *functions;
-};
-
-struct grey_net_address {
-  uint8_t ip[16];
-  uint16_t port;
-  uint8_t is_v6;
-  uint8_t reserved;
-  uint32_t zone;
-};
-
-struct grey_datagram_handler_functions {
-  void *(*extension)(struct grey_datagram_handler *self, const char *interface_id);
-  void (*on_datagram)(struct grey_datagram_handler *self, const struct grey_net_address *from,
-      struct grey_byte_view bytes);
-};
-struct grey_datagram_handler {
-  const struct grey_datagram_handler_functions *functions;
-};
-
-#define GREY_DATAGRAM_ID "grey.host.datagram/1"
-struct grey_datagram_functions {
-  struct grey_object *(*query)(struct grey_datagram *self, const char *interface_id);
-  void (*retain)(struct grey_datagram *self);
-  void (*release)(struct grey_datagram *self);
-  void (*send)(struct grey_datagram *self, const struct grey_net_address *to, struct grey_byte_view
-      bytes);
-};
-struct grey_datagram {
-  const struct grey_datagram_functions *functions;
-};
-
-struct grey_resolve_done_functions {
-  void (*resolved)(struct grey_resolve_done *self, struct grey_status status, const struct
-      grey_net_address *addresses, uint32_t count);
-};
-struct grey_resolve_done {
-  const struct grey_resolve_done_functions *functions;
-};
-
-#define GREY_NET_ID "grey.host.net/1"
-struct grey_net_functions {
-  struct grey_object *(*query)(struct grey_net *self, const char *interface_id);
-  void (*retain)(struct grey_net *self);
-  void (*release)(struct grey_net *self);
-  struct grey_status (*listen)(struct grey_net *self, const char *address, struct grey_acceptor
-      *acceptor, struct grey_listener **out, struct grey_error_text *error);
-  void (*connect)(struct grey_net *self, struct grey_loop *loop, const char *address, uint64_t
-      timeout_ns, struct grey_connect_done *done);
-  struct grey_status (*bind_datagram)(struct grey_net *self, struct grey_loop *loop, const char
-      *address, struct grey_datagram_handler *handler, struct grey_datagram **out, struct
-      grey_error_text *error);
-  void (*resolve)(struct grey_net *self, struct grey_loop *loop, const char *address, struct
-      grey_resolve_done *done);
-};
-struct grey_net {
-  const struct grey_net_functions *functions;
-};
-
-#define GREY_CROWD_ACCEPTOR_ID "grey.host.crowd_acceptor/1"
-struct grey_crowd_acceptor_functions {
-  void (*make_room)(struct grey_crowd_acceptor *self, struct grey_loop *loop);
-};
-struct grey_crowd_acceptor {
-  const struct grey_crowd_acceptor_functions *functions;
-};
-
 #define GREY_SDK_MAJOR 1
 
-#define GREY_SDK_MINOR 0
+#define GREY_SDK_MINOR 1
 
 #define GREY_OWNS_THREADS 1
 
@@ -513,532 +377,6 @@ struct grey_plugin_functions {
 };
 struct grey_plugin {
   const struct grey_plugin_functions *functions;
-};
-
-#define GREY_FILE_CREATE 1
-
-#define GREY_FILE_EXCLUSIVE 2
-
-#define GREY_FILE_READ_ONLY 4
-
-#define GREY_WRITE_SYNC 1
-
-#define GREY_FILE_ID "grey.host.file/1"
-struct grey_file_functions {
-  struct grey_object *(*query)(struct grey_file *self, const char *interface_id);
-  void (*retain)(struct grey_file *self);
-  void (*release)(struct grey_file *self);
-  struct grey_status (*size)(struct grey_file *self, uint64_t *size);
-  struct grey_status (*read)(struct grey_file *self, uint64_t offset, uint8_t *into, uint64_t size,
-      uint64_t *got);
-  struct grey_status (*write)(struct grey_file *self, uint64_t offset, struct grey_byte_view bytes);
-  struct grey_status (*truncate)(struct grey_file *self, uint64_t size);
-  struct grey_status (*sync)(struct grey_file *self);
-  void (*submit_write)(struct grey_file *self, uint64_t offset, const struct grey_byte_view *parts,
-      uint32_t count, uint32_t flags, struct grey_completion *done);
-  void (*submit_read)(struct grey_file *self, uint64_t offset, uint8_t *into, uint64_t size,
-      uint64_t *got, struct grey_completion *done);
-};
-struct grey_file {
-  const struct grey_file_functions *functions;
-};
-
-struct grey_file_visitor_functions {
-  void (*entry)(struct grey_file_visitor *self, const char *name, uint64_t size, bool is_directory);
-};
-struct grey_file_visitor {
-  const struct grey_file_visitor_functions *functions;
-};
-
-#define GREY_FILES_ID "grey.host.files/1"
-struct grey_files_functions {
-  struct grey_object *(*query)(struct grey_files *self, const char *interface_id);
-  void (*retain)(struct grey_files *self);
-  void (*release)(struct grey_files *self);
-  struct grey_status (*open)(struct grey_files *self, const char *path, uint32_t flags, struct
-      grey_file **out);
-  struct grey_status (*remove)(struct grey_files *self, const char *path);
-  struct grey_status (*rename)(struct grey_files *self, const char *from, const char *to);
-  struct grey_status (*make_directory)(struct grey_files *self, const char *path);
-  struct grey_status (*sync_directory)(struct grey_files *self, const char *path);
-  struct grey_status (*list)(struct grey_files *self, const char *path, struct grey_file_visitor
-      *visitor);
-  struct grey_status (*free_bytes)(struct grey_files *self, uint64_t *bytes);
-  struct grey_status (*absolute_path)(struct grey_files *self, const char *path, char *out, uint64_t
-      size);
-};
-struct grey_files {
-  const struct grey_files_functions *functions;
-};
-
-enum {
-  GREY_METRIC_KIND_COUNTER = 0,
-  GREY_METRIC_KIND_GAUGE = 1,
-  GREY_METRIC_KIND_HISTOGRAM = 2
-};
-typedef uint32_t grey_metric_kind;
-
-#define GREY_INSTRUMENT_ID "grey.host.instrument/1"
-struct grey_instrument_functions {
-  struct grey_object *(*query)(struct grey_instrument *self, const char *interface_id);
-  void (*retain)(struct grey_instrument *self);
-  void (*release)(struct grey_instrument *self);
-  void (*add)(struct grey_instrument *self, double value);
-  void (*set)(struct grey_instrument *self, double value);
-};
-struct grey_instrument {
-  const struct grey_instrument_functions *functions;
-};
-
-#define GREY_METER_ID "grey.host.meter/1"
-struct grey_meter_functions {
-  struct grey_object *(*query)(struct grey_meter *self, const char *interface_id);
-  void (*retain)(struct grey_meter *self);
-  void (*release)(struct grey_meter *self);
-  struct grey_instrument *(*instrument)(struct grey_meter *self, uint32_t kind, const char *name,
-      const char *help, const char *labels, const double *bounds, uint32_t bound_count);
-};
-struct grey_meter {
-  const struct grey_meter_functions *functions;
-};
-
-struct grey_metric_visitor_functions {
-  void (*family)(struct grey_metric_visitor *self, uint32_t kind, const char *name, const char
-      *help);
-  void (*value)(struct grey_metric_visitor *self, const char *labels, double value);
-  void (*histogram)(struct grey_metric_visitor *self, const char *labels, const double *bounds,
-      const uint64_t *counts, uint32_t bound_count, double sum);
-};
-struct grey_metric_visitor {
-  const struct grey_metric_visitor_functions *functions;
-};
-
-struct grey_metric_refresher_functions {
-  void (*refresh)(struct grey_metric_refresher *self);
-};
-struct grey_metric_refresher {
-  const struct grey_metric_refresher_functions *functions;
-};
-
-#define GREY_METRICS_HUB_ID "grey.host.metrics_hub/1"
-struct grey_metrics_hub_functions {
-  struct grey_object *(*query)(struct grey_metrics_hub *self, const char *interface_id);
-  void (*retain)(struct grey_metrics_hub *self);
-  void (*release)(struct grey_metrics_hub *self);
-  void (*visit)(struct grey_metrics_hub *self, struct grey_metric_visitor *visitor);
-  void (*add_refresher)(struct grey_metrics_hub *self, struct grey_metric_refresher *refresher);
-  void (*remove_refresher)(struct grey_metrics_hub *self, struct grey_metric_refresher *refresher);
-};
-struct grey_metrics_hub {
-  const struct grey_metrics_hub_functions *functions;
-};
-
-enum {
-  GREY_LOG_LEVEL_TRACE = 0,
-  GREY_LOG_LEVEL_DEBUG = 1,
-  GREY_LOG_LEVEL_INFO = 2,
-  GREY_LOG_LEVEL_WARNING = 3,
-  GREY_LOG_LEVEL_ERROR = 4
-};
-typedef uint32_t grey_log_level;
-
-#define GREY_LOG_ID "grey.host.log/1"
-struct grey_log_functions {
-  struct grey_object *(*query)(struct grey_log *self, const char *interface_id);
-  void (*retain)(struct grey_log *self);
-  void (*release)(struct grey_log *self);
-  bool (*enabled)(struct grey_log *self, uint32_t level);
-  void (*write)(struct grey_log *self, uint32_t level, struct grey_byte_view message);
-};
-struct grey_log {
-  const struct grey_log_functions *functions;
-};
-
-#define GREY_CONFIG_VIEW_ID "grey.host.config/1"
-struct grey_config_view_functions {
-  struct grey_object *(*query)(struct grey_config_view *self, const char *interface_id);
-  void (*retain)(struct grey_config_view *self);
-  void (*release)(struct grey_config_view *self);
-  const char *(*text)(struct grey_config_view *self, const char *key);
-  int64_t (*integer)(struct grey_config_view *self, const char *key, int64_t fallback);
-  bool (*boolean)(struct grey_config_view *self, const char *key, bool fallback);
-  uint64_t (*duration_ns)(struct grey_config_view *self, const char *key, uint64_t fallback);
-  uint64_t (*size_bytes)(struct grey_config_view *self, const char *key, uint64_t fallback);
-  uint32_t (*count)(struct grey_config_view *self, const char *key);
-  const char *(*text_at)(struct grey_config_view *self, const char *key, uint32_t index);
-};
-struct grey_config_view {
-  const struct grey_config_view_functions *functions;
-};
-
-struct grey_identity {
-  uint32_t struct_size;
-  uint32_t number;
-  uint64_t boot_nonce;
-  uint8_t instance_uuid[16];
-  uint8_t cluster_id[16];
-  char node_id[72];
-  char version[24];
-  char raft_address[264];
-  char api_address[264];
-  char gossip_address[264];
-  uint32_t level;
-  char zone[72];
-  uint32_t highest_level;
-};
-
-#define GREY_HOST_ID "grey.host/1"
-struct grey_host_functions {
-  struct grey_object *(*query)(struct grey_host *self, const char *interface_id);
-  void (*retain)(struct grey_host *self);
-  void (*release)(struct grey_host *self);
-  uint32_t (*loop_count)(struct grey_host *self);
-  struct grey_loop *(*loop)(struct grey_host *self, uint32_t index);
-  struct grey_workers *(*workers)(struct grey_host *self);
-  struct grey_clock *(*clock)(struct grey_host *self);
-  struct grey_random *(*random)(struct grey_host *self);
-  struct grey_log *(*log)(struct grey_host *self);
-  struct grey_config_view *(*config)(struct grey_host *self);
-  struct grey_files *(*files)(struct grey_host *self);
-  struct grey_net *(*net)(struct grey_host *self);
-  struct grey_peers *(*peers)(struct grey_host *self);
-  struct grey_meter *(*meter)(struct grey_host *self);
-  struct grey_metrics_hub *(*metrics_hub)(struct grey_host *self);
-  struct grey_object *(*interface_of)(struct grey_host *self, const char *interface_id);
-  void (*identity)(struct grey_host *self, struct grey_identity *out);
-  struct grey_status (*join_cluster)(struct grey_host *self, const uint8_t *cluster_id, uint32_t
-      number);
-  struct grey_status (*raise_level)(struct grey_host *self, uint32_t level);
-  const char *(*plugins_json)(struct grey_host *self);
-  void (*request_shutdown)(struct grey_host *self, const char *reason);
-};
-struct grey_host {
-  const struct grey_host_functions *functions;
-};
-
-enum {
-  GREY_KV_OPERATION_GET = 0,
-  GREY_KV_OPERATION_PUT = 1,
-  GREY_KV_OPERATION_ERASE = 2
-};
-typedef uint32_t grey_kv_operation;
-
-enum {
-  GREY_KV_CONSISTENCY_LINEARIZABLE = 0,
-  GREY_KV_CONSISTENCY_STALE = 1
-};
-typedef uint32_t grey_kv_consistency;
-
-enum {
-  GREY_KV_CONDITION_NONE = 0,
-  GREY_KV_CONDITION_REVISION_IS = 1,
-  GREY_KV_CONDITION_EXISTS = 2,
-  GREY_KV_CONDITION_MISSING = 3,
-  GREY_KV_CONDITION_ONE_OF = 4,
-  GREY_KV_CONDITION_NONE_OF = 5
-};
-typedef uint32_t grey_kv_condition;
-
-enum {
-  GREY_KV_CODE_OK = 0,
-  GREY_KV_CODE_BAD_REQUEST = 1,
-  GREY_KV_CODE_NOT_FOUND = 2,
-  GREY_KV_CODE_CONDITION_FAILED = 3,
-  GREY_KV_CODE_TOO_LARGE = 4,
-  GREY_KV_CODE_BUSY = 5,
-  GREY_KV_CODE_NOT_IMPLEMENTED = 6,
-  GREY_KV_CODE_READ_ONLY = 7,
-  GREY_KV_CODE_NO_QUORUM = 8,
-  GREY_KV_CODE_STARTING = 9,
-  GREY_KV_CODE_UNKNOWN_OUTCOME = 10,
-  GREY_KV_CODE_NO_SPACE = 11,
-  GREY_KV_CODE_SESSION_EXPIRED = 12,
-  GREY_KV_CODE_INTERNAL = 13
-};
-typedef uint32_t grey_kv_code;
-
-struct grey_kv_request {
-  uint32_t struct_size;
-  uint32_t operation;
-  uint32_t consistency;
-  uint32_t condition;
-  uint64_t revision;
-  uint64_t ttl_ms;
-  uint64_t deadline_ns;
-  uint32_t has_session;
-  uint32_t reserved;
-  uint8_t session_id[16];
-  uint64_t serial;
-  struct grey_buffer_ref key;
-  struct grey_buffer_ref value;
-  const uint64_t *revisions;
-  uint64_t revision_count;
-};
-
-struct grey_kv_response {
-  uint32_t struct_size;
-  uint32_t code;
-  uint64_t revision;
-  uint64_t expires_ms;
-  uint64_t age_ms;
-  struct grey_buffer_ref value;
-  const char *message;
-};
-
-struct grey_kv_done_functions {
-  void *(*extension)(struct grey_kv_done *self, const char *interface_id);
-  void (*done)(struct grey_kv_done *self, const struct grey_kv_response *response);
-};
-struct grey_kv_done {
-  const struct grey_kv_done_functions *functions;
-};
-
-struct grey_kv_range_request {
-  uint32_t struct_size;
-  uint32_t consistency;
-  struct grey_byte_view start;
-  struct grey_byte_view end;
-  uint32_t limit;
-  uint32_t reverse;
-  uint32_t keys_only;
-  uint32_t reserved;
-  uint64_t max_bytes;
-  uint64_t deadline_ns;
-};
-
-struct grey_kv_item {
-  struct grey_byte_view key;
-  struct grey_byte_view value;
-  uint64_t revision;
-  uint64_t expires_ms;
-};
-
-struct grey_kv_range_done_functions {
-  void *(*extension)(struct grey_kv_range_done *self, const char *interface_id);
-  void (*done)(struct grey_kv_range_done *self, uint32_t code, const char *message, const struct
-      grey_kv_item *items, uint32_t count, bool more, uint64_t age_ms);
-};
-struct grey_kv_range_done {
-  const struct grey_kv_range_done_functions *functions;
-};
-
-struct grey_kv_document_done_functions {
-  void *(*extension)(struct grey_kv_document_done *self, const char *interface_id);
-  void (*done)(struct grey_kv_document_done *self, uint32_t http_status, struct grey_byte_view
-      json);
-};
-struct grey_kv_document_done {
-  const struct grey_kv_document_done_functions *functions;
-};
-
-#define GREY_KV_SERVICE_ID "grey.kv/1"
-struct grey_kv_service_functions {
-  struct grey_object *(*query)(struct grey_kv_service *self, const char *interface_id);
-  void (*retain)(struct grey_kv_service *self);
-  void (*release)(struct grey_kv_service *self);
-  void (*submit)(struct grey_kv_service *self, struct grey_loop *loop, const struct grey_kv_request
-      *request, struct grey_kv_done *done);
-  void (*submit_range)(struct grey_kv_service *self, struct grey_loop *loop, const struct
-      grey_kv_range_request *request, struct grey_kv_range_done *done);
-  void (*document)(struct grey_kv_service *self, struct grey_loop *loop, const char *name, struct
-      grey_kv_document_done *done);
-  void (*act)(struct grey_kv_service *self, struct grey_loop *loop, const char *name, struct
-      grey_byte_view arguments, uint64_t deadline_ns, struct grey_kv_document_done *done);
-};
-struct grey_kv_service {
-  const struct grey_kv_service_functions *functions;
-};
-
-#define GREY_METRICS_EXPORTER_ID "grey.metrics/1"
-struct grey_metrics_exporter_functions {
-  struct grey_object *(*query)(struct grey_metrics_exporter *self, const char *interface_id);
-  void (*retain)(struct grey_metrics_exporter *self);
-  void (*release)(struct grey_metrics_exporter *self);
-  const char *(*address)(struct grey_metrics_exporter *self);
-};
-struct grey_metrics_exporter {
-  const struct grey_metrics_exporter_functions *functions;
-};
-
-#define GREY_OFFLINE_HOST_ID "grey.host.offline/1"
-struct grey_offline_host_functions {
-  struct grey_object *(*query)(struct grey_offline_host *self, const char *interface_id);
-  void (*retain)(struct grey_offline_host *self);
-  void (*release)(struct grey_offline_host *self);
-  bool (*read_only)(struct grey_offline_host *self);
-  struct grey_status (*read_input)(struct grey_offline_host *self, uint8_t *into, uint64_t size,
-      uint64_t *got);
-};
-struct grey_offline_host {
-  const struct grey_offline_host_functions *functions;
-};
-
-enum {
-  GREY_WRITE_KIND_PUT = 0,
-  GREY_WRITE_KIND_ERASE = 1,
-  GREY_WRITE_KIND_ERASE_RANGE = 2
-};
-typedef uint32_t grey_write_kind;
-
-struct grey_write_op {
-  uint32_t kind;
-  uint32_t reserved;
-  struct grey_byte_view key;
-  struct grey_byte_view value;
-};
-
-struct grey_write_batch {
-  uint32_t struct_size;
-  uint32_t partition;
-  uint64_t applied_index;
-  uint64_t applied_term;
-  const struct grey_write_op *ops;
-  uint32_t op_count;
-  uint32_t reserved;
-};
-
-struct grey_partition_state {
-  uint32_t struct_size;
-  uint32_t exists;
-  uint64_t generation;
-  uint64_t applied_index;
-  uint64_t applied_term;
-  uint64_t durable_index;
-};
-
-struct grey_value_sink_functions {
-  void (*value)(struct grey_value_sink *self, struct grey_byte_view value);
-};
-struct grey_value_sink {
-  const struct grey_value_sink_functions *functions;
-};
-
-struct grey_value_done_functions {
-  void (*got)(struct grey_value_done *self, struct grey_status status, struct grey_byte_view value);
-};
-struct grey_value_done {
-  const struct grey_value_done_functions *functions;
-};
-
-struct grey_scan_request {
-  uint32_t struct_size;
-  uint32_t partition;
-  struct grey_byte_view start;
-  struct grey_byte_view end;
-  uint32_t max_items;
-  uint32_t reverse;
-  uint64_t max_bytes;
-  uint32_t keys_only;
-  uint32_t value_head;
-};
-
-struct grey_scan_item {
-  struct grey_byte_view key;
-  struct grey_byte_view value;
-};
-
-struct grey_scan_done_functions {
-  void (*page)(struct grey_scan_done *self, struct grey_status status, const struct grey_scan_item
-      *items, uint32_t count, bool more);
-};
-struct grey_scan_done {
-  const struct grey_scan_done_functions *functions;
-};
-
-#define GREY_STORAGE_VIEW_ID "grey.storage_view/1"
-struct grey_storage_view_functions {
-  struct grey_object *(*query)(struct grey_storage_view *self, const char *interface_id);
-  void (*retain)(struct grey_storage_view *self);
-  void (*release)(struct grey_storage_view *self);
-  void (*position)(struct grey_storage_view *self, uint64_t *applied_index, uint64_t *applied_term);
-  void (*submit_scan)(struct grey_storage_view *self, struct grey_loop *loop, const struct
-      grey_scan_request *request, struct grey_scan_done *done);
-};
-struct grey_storage_view {
-  const struct grey_storage_view_functions *functions;
-};
-
-#define GREY_STORAGE_IMPORT_ID "grey.storage_import/1"
-struct grey_storage_import_functions {
-  struct grey_object *(*query)(struct grey_storage_import *self, const char *interface_id);
-  void (*retain)(struct grey_storage_import *self);
-  void (*release)(struct grey_storage_import *self);
-  struct grey_byte_view (*progress)(struct grey_storage_import *self);
-  void (*submit_add)(struct grey_storage_import *self, struct grey_loop *loop, const struct
-      grey_scan_item *items, uint32_t count, struct grey_byte_view progress, struct grey_completion
-      *done);
-  void (*submit_commit)(struct grey_storage_import *self, struct grey_loop *loop, struct
-      grey_completion *done);
-};
-struct grey_storage_import {
-  const struct grey_storage_import_functions *functions;
-};
-
-struct grey_storage_limits {
-  uint32_t struct_size;
-  uint32_t reserved;
-  uint64_t longest_key;
-  uint64_t longest_value;
-};
-
-struct grey_storage_statistics {
-  uint32_t struct_size;
-  uint32_t reserved;
-  uint64_t used_bytes;
-  uint64_t live_keys;
-  uint64_t memory_bytes;
-  uint64_t pending_compaction_bytes;
-};
-
-#define GREY_STORAGE_ID "grey.storage/1"
-struct grey_storage_functions {
-  struct grey_object *(*query)(struct grey_storage *self, const char *interface_id);
-  void (*retain)(struct grey_storage *self);
-  void (*release)(struct grey_storage *self);
-  void (*limits)(struct grey_storage *self, struct grey_storage_limits *out);
-  struct grey_status (*open_partition)(struct grey_storage *self, uint32_t partition, struct
-      grey_partition_state *state);
-  struct grey_status (*try_write)(struct grey_storage *self, const struct grey_write_batch *batch);
-  void (*submit_write)(struct grey_storage *self, struct grey_loop *loop, const struct
-      grey_write_batch *batch, struct grey_completion *done);
-  struct grey_status (*try_get)(struct grey_storage *self, uint32_t partition, struct grey_byte_view
-      key, struct grey_value_sink *sink);
-  void (*submit_get)(struct grey_storage *self, struct grey_loop *loop, uint32_t partition, struct
-      grey_byte_view key, struct grey_value_done *done);
-  void (*submit_scan)(struct grey_storage *self, struct grey_loop *loop, const struct
-      grey_scan_request *request, struct grey_scan_done *done);
-  struct grey_status (*open_view)(struct grey_storage *self, uint32_t partition, struct
-      grey_storage_view **out);
-  struct grey_status (*begin_import)(struct grey_storage *self, uint32_t partition, uint64_t
-      applied_index, uint64_t applied_term, struct grey_byte_view label, struct grey_storage_import
-      **out);
-  struct grey_byte_view (*import_label)(struct grey_storage *self, uint32_t partition);
-  void (*submit_flush)(struct grey_storage *self, struct grey_loop *loop, struct grey_completion
-      *done);
-  uint64_t (*durable_index)(struct grey_storage *self, uint32_t partition);
-  void (*submit_drop)(struct grey_storage *self, struct grey_loop *loop, uint32_t partition, struct
-      grey_completion *done);
-  void (*statistics)(struct grey_storage *self, struct grey_storage_statistics *out);
-  void (*submit_verify)(struct grey_storage *self, struct grey_loop *loop, struct grey_error_text
-      *error, struct grey_completion *done);
-};
-struct grey_storage {
-  const struct grey_storage_functions *functions;
-};
-
-#define GREY_TRANSPORT_ID "grey.transport/1"
-struct grey_transport_functions {
-  struct grey_object *(*query)(struct grey_transport *self, const char *interface_id);
-  void (*retain)(struct grey_transport *self);
-  void (*release)(struct grey_transport *self);
-  struct grey_status (*listen)(struct grey_transport *self, const char *purpose, const char
-      *address, struct grey_acceptor *acceptor, struct grey_listener **out, struct grey_error_text
-      *error);
-  void (*connect)(struct grey_transport *self, struct grey_loop *loop, const char *purpose, const
-      char *address, uint64_t timeout_ns, struct grey_connect_done *done);
-};
-struct grey_transport {
-  const struct grey_transport_functions *functions;
 };
 
 struct grey_applied_state {
@@ -1415,6 +753,17 @@ struct grey_loss_acceptance {
   const struct grey_loss_acceptance_functions *functions;
 };
 
+#define GREY_CLIENT_API_ID "grey.api/1"
+struct grey_client_api_functions {
+  struct grey_object *(*query)(struct grey_client_api *self, const char *interface_id);
+  void (*retain)(struct grey_client_api *self);
+  void (*release)(struct grey_client_api *self);
+  const char *(*address)(struct grey_client_api *self);
+};
+struct grey_client_api {
+  const struct grey_client_api_functions *functions;
+};
+
 #define GREY_PEER_CERTIFICATE_ID "grey.certificate/1"
 struct grey_peer_certificate_functions {
   struct grey_object *(*query)(struct grey_peer_certificate *self, const char *interface_id);
@@ -1446,6 +795,187 @@ struct grey_renewal_handler_functions {
 };
 struct grey_renewal_handler {
   const struct grey_renewal_handler_functions *functions;
+};
+
+struct grey_stream_handler_functions {
+  void *(*extension)(struct grey_stream_handler *self, const char *interface_id);
+  void (*on_data)(struct grey_stream_handler *self, struct grey_stream *stream, struct
+      grey_byte_view bytes);
+  void (*on_writable)(struct grey_stream_handler *self, struct grey_stream *stream);
+  void (*on_closed)(struct grey_stream_handler *self, struct grey_stream *stream, struct grey_status
+      status);
+  bool (*on_end)(struct grey_stream_handler *self, struct grey_stream *);
+};
+struct grey_stream_handler {
+  const struct grey_stream_handler_functions *functions;
+};
+
+#define GREY_STREAM_ID "grey.host.stream/1"
+struct grey_stream_functions {
+  struct grey_object *(*query)(struct grey_stream *self, const char *interface_id);
+  void (*retain)(struct grey_stream *self);
+  void (*release)(struct grey_stream *self);
+  struct grey_loop *(*loop)(struct grey_stream *self);
+  void (*set_handler)(struct grey_stream *self, struct grey_stream_handler *handler);
+  struct grey_status (*write)(struct grey_stream *self, struct grey_byte_view bytes);
+  struct grey_status (*write_buffer)(struct grey_stream *self, const struct grey_buffer_ref
+      *buffer);
+  uint64_t (*unsent_bytes)(struct grey_stream *self);
+  void (*pause_reading)(struct grey_stream *self);
+  void (*resume_reading)(struct grey_stream *self);
+  void (*close)(struct grey_stream *self);
+  void (*abort)(struct grey_stream *self);
+  const char *(*remote_address)(struct grey_stream *self);
+};
+struct grey_stream {
+  const struct grey_stream_functions *functions;
+};
+
+struct grey_acceptor_functions {
+  void *(*extension)(struct grey_acceptor *self, const char *interface_id);
+  void (*on_accept)(struct grey_acceptor *self, struct grey_stream *stream);
+};
+struct grey_acceptor {
+  const struct grey_acceptor_functions *functions;
+};
+
+#define GREY_LISTENER_ID "grey.host.listener/1"
+struct grey_listener_functions {
+  struct grey_object *(*query)(struct grey_listener *self, const char *interface_id);
+  void (*retain)(struct grey_listener *self);
+  void (*release)(struct grey_listener *self);
+  void (*close)(struct grey_listener *self);
+};
+struct grey_listener {
+  const struct grey_listener_functions *functions;
+};
+
+struct grey_connect_done_functions {
+  void (*connected)(struct grey_connect_done *self, struct grey_status status, struct grey_stream
+      *stream);
+};
+struct grey_connect_done {
+  const struct grey_connect_done_functions *functions;
+};
+
+struct grey_net_address {
+  uint8_t ip[16];
+  uint16_t port;
+  uint8_t is_v6;
+  uint8_t reserved;
+  uint32_t zone;
+};
+
+struct grey_datagram_handler_functions {
+  void *(*extension)(struct grey_datagram_handler *self, const char *interface_id);
+  void (*on_datagram)(struct grey_datagram_handler *self, const struct grey_net_address *from,
+      struct grey_byte_view bytes);
+};
+struct grey_datagram_handler {
+  const struct grey_datagram_handler_functions *functions;
+};
+
+#define GREY_DATAGRAM_ID "grey.host.datagram/1"
+struct grey_datagram_functions {
+  struct grey_object *(*query)(struct grey_datagram *self, const char *interface_id);
+  void (*retain)(struct grey_datagram *self);
+  void (*release)(struct grey_datagram *self);
+  void (*send)(struct grey_datagram *self, const struct grey_net_address *to, struct grey_byte_view
+      bytes);
+};
+struct grey_datagram {
+  const struct grey_datagram_functions *functions;
+};
+
+struct grey_resolve_done_functions {
+  void (*resolved)(struct grey_resolve_done *self, struct grey_status status, const struct
+      grey_net_address *addresses, uint32_t count);
+};
+struct grey_resolve_done {
+  const struct grey_resolve_done_functions *functions;
+};
+
+#define GREY_NET_ID "grey.host.net/1"
+struct grey_net_functions {
+  struct grey_object *(*query)(struct grey_net *self, const char *interface_id);
+  void (*retain)(struct grey_net *self);
+  void (*release)(struct grey_net *self);
+  struct grey_status (*listen)(struct grey_net *self, const char *address, struct grey_acceptor
+      *acceptor, struct grey_listener **out, struct grey_error_text *error);
+  void (*connect)(struct grey_net *self, struct grey_loop *loop, const char *address, uint64_t
+      timeout_ns, struct grey_connect_done *done);
+  struct grey_status (*bind_datagram)(struct grey_net *self, struct grey_loop *loop, const char
+      *address, struct grey_datagram_handler *handler, struct grey_datagram **out, struct
+      grey_error_text *error);
+  void (*resolve)(struct grey_net *self, struct grey_loop *loop, const char *address, struct
+      grey_resolve_done *done);
+};
+struct grey_net {
+  const struct grey_net_functions *functions;
+};
+
+#define GREY_CROWD_ACCEPTOR_ID "grey.host.crowd_acceptor/1"
+struct grey_crowd_acceptor_functions {
+  void (*make_room)(struct grey_crowd_acceptor *self, struct grey_loop *loop);
+};
+struct grey_crowd_acceptor {
+  const struct grey_crowd_acceptor_functions *functions;
+};
+
+#define GREY_FILE_CREATE 1
+
+#define GREY_FILE_EXCLUSIVE 2
+
+#define GREY_FILE_READ_ONLY 4
+
+#define GREY_WRITE_SYNC 1
+
+#define GREY_FILE_ID "grey.host.file/1"
+struct grey_file_functions {
+  struct grey_object *(*query)(struct grey_file *self, const char *interface_id);
+  void (*retain)(struct grey_file *self);
+  void (*release)(struct grey_file *self);
+  struct grey_status (*size)(struct grey_file *self, uint64_t *size);
+  struct grey_status (*read)(struct grey_file *self, uint64_t offset, uint8_t *into, uint64_t size,
+      uint64_t *got);
+  struct grey_status (*write)(struct grey_file *self, uint64_t offset, struct grey_byte_view bytes);
+  struct grey_status (*truncate)(struct grey_file *self, uint64_t size);
+  struct grey_status (*sync)(struct grey_file *self);
+  void (*submit_write)(struct grey_file *self, uint64_t offset, const struct grey_byte_view *parts,
+      uint32_t count, uint32_t flags, struct grey_completion *done);
+  void (*submit_read)(struct grey_file *self, uint64_t offset, uint8_t *into, uint64_t size,
+      uint64_t *got, struct grey_completion *done);
+};
+struct grey_file {
+  const struct grey_file_functions *functions;
+};
+
+struct grey_file_visitor_functions {
+  void (*entry)(struct grey_file_visitor *self, const char *name, uint64_t size, bool is_directory);
+};
+struct grey_file_visitor {
+  const struct grey_file_visitor_functions *functions;
+};
+
+#define GREY_FILES_ID "grey.host.files/1"
+struct grey_files_functions {
+  struct grey_object *(*query)(struct grey_files *self, const char *interface_id);
+  void (*retain)(struct grey_files *self);
+  void (*release)(struct grey_files *self);
+  struct grey_status (*open)(struct grey_files *self, const char *path, uint32_t flags, struct
+      grey_file **out);
+  struct grey_status (*remove)(struct grey_files *self, const char *path);
+  struct grey_status (*rename)(struct grey_files *self, const char *from, const char *to);
+  struct grey_status (*make_directory)(struct grey_files *self, const char *path);
+  struct grey_status (*sync_directory)(struct grey_files *self, const char *path);
+  struct grey_status (*list)(struct grey_files *self, const char *path, struct grey_file_visitor
+      *visitor);
+  struct grey_status (*free_bytes)(struct grey_files *self, uint64_t *bytes);
+  struct grey_status (*absolute_path)(struct grey_files *self, const char *path, char *out, uint64_t
+      size);
+};
+struct grey_files {
+  const struct grey_files_functions *functions;
 };
 
 #define GREY_CHANNEL_CONSENSUS 1
@@ -1641,6 +1171,151 @@ struct grey_group_recovery {
   const struct grey_group_recovery_functions *functions;
 };
 
+enum {
+  GREY_METRIC_KIND_COUNTER = 0,
+  GREY_METRIC_KIND_GAUGE = 1,
+  GREY_METRIC_KIND_HISTOGRAM = 2
+};
+typedef uint32_t grey_metric_kind;
+
+#define GREY_INSTRUMENT_ID "grey.host.instrument/1"
+struct grey_instrument_functions {
+  struct grey_object *(*query)(struct grey_instrument *self, const char *interface_id);
+  void (*retain)(struct grey_instrument *self);
+  void (*release)(struct grey_instrument *self);
+  void (*add)(struct grey_instrument *self, double value);
+  void (*set)(struct grey_instrument *self, double value);
+};
+struct grey_instrument {
+  const struct grey_instrument_functions *functions;
+};
+
+#define GREY_METER_ID "grey.host.meter/1"
+struct grey_meter_functions {
+  struct grey_object *(*query)(struct grey_meter *self, const char *interface_id);
+  void (*retain)(struct grey_meter *self);
+  void (*release)(struct grey_meter *self);
+  struct grey_instrument *(*instrument)(struct grey_meter *self, uint32_t kind, const char *name,
+      const char *help, const char *labels, const double *bounds, uint32_t bound_count);
+};
+struct grey_meter {
+  const struct grey_meter_functions *functions;
+};
+
+struct grey_metric_visitor_functions {
+  void (*family)(struct grey_metric_visitor *self, uint32_t kind, const char *name, const char
+      *help);
+  void (*value)(struct grey_metric_visitor *self, const char *labels, double value);
+  void (*histogram)(struct grey_metric_visitor *self, const char *labels, const double *bounds,
+      const uint64_t *counts, uint32_t bound_count, double sum);
+};
+struct grey_metric_visitor {
+  const struct grey_metric_visitor_functions *functions;
+};
+
+struct grey_metric_refresher_functions {
+  void (*refresh)(struct grey_metric_refresher *self);
+};
+struct grey_metric_refresher {
+  const struct grey_metric_refresher_functions *functions;
+};
+
+#define GREY_METRICS_HUB_ID "grey.host.metrics_hub/1"
+struct grey_metrics_hub_functions {
+  struct grey_object *(*query)(struct grey_metrics_hub *self, const char *interface_id);
+  void (*retain)(struct grey_metrics_hub *self);
+  void (*release)(struct grey_metrics_hub *self);
+  void (*visit)(struct grey_metrics_hub *self, struct grey_metric_visitor *visitor);
+  void (*add_refresher)(struct grey_metrics_hub *self, struct grey_metric_refresher *refresher);
+  void (*remove_refresher)(struct grey_metrics_hub *self, struct grey_metric_refresher *refresher);
+};
+struct grey_metrics_hub {
+  const struct grey_metrics_hub_functions *functions;
+};
+
+enum {
+  GREY_LOG_LEVEL_TRACE = 0,
+  GREY_LOG_LEVEL_DEBUG = 1,
+  GREY_LOG_LEVEL_INFO = 2,
+  GREY_LOG_LEVEL_WARNING = 3,
+  GREY_LOG_LEVEL_ERROR = 4
+};
+typedef uint32_t grey_log_level;
+
+#define GREY_LOG_ID "grey.host.log/1"
+struct grey_log_functions {
+  struct grey_object *(*query)(struct grey_log *self, const char *interface_id);
+  void (*retain)(struct grey_log *self);
+  void (*release)(struct grey_log *self);
+  bool (*enabled)(struct grey_log *self, uint32_t level);
+  void (*write)(struct grey_log *self, uint32_t level, struct grey_byte_view message);
+};
+struct grey_log {
+  const struct grey_log_functions *functions;
+};
+
+#define GREY_CONFIG_VIEW_ID "grey.host.config/1"
+struct grey_config_view_functions {
+  struct grey_object *(*query)(struct grey_config_view *self, const char *interface_id);
+  void (*retain)(struct grey_config_view *self);
+  void (*release)(struct grey_config_view *self);
+  const char *(*text)(struct grey_config_view *self, const char *key);
+  int64_t (*integer)(struct grey_config_view *self, const char *key, int64_t fallback);
+  bool (*boolean)(struct grey_config_view *self, const char *key, bool fallback);
+  uint64_t (*duration_ns)(struct grey_config_view *self, const char *key, uint64_t fallback);
+  uint64_t (*size_bytes)(struct grey_config_view *self, const char *key, uint64_t fallback);
+  uint32_t (*count)(struct grey_config_view *self, const char *key);
+  const char *(*text_at)(struct grey_config_view *self, const char *key, uint32_t index);
+};
+struct grey_config_view {
+  const struct grey_config_view_functions *functions;
+};
+
+struct grey_identity {
+  uint32_t struct_size;
+  uint32_t number;
+  uint64_t boot_nonce;
+  uint8_t instance_uuid[16];
+  uint8_t cluster_id[16];
+  char node_id[72];
+  char version[24];
+  char raft_address[264];
+  char api_address[264];
+  char gossip_address[264];
+  uint32_t level;
+  char zone[72];
+  uint32_t highest_level;
+};
+
+#define GREY_HOST_ID "grey.host/1"
+struct grey_host_functions {
+  struct grey_object *(*query)(struct grey_host *self, const char *interface_id);
+  void (*retain)(struct grey_host *self);
+  void (*release)(struct grey_host *self);
+  uint32_t (*loop_count)(struct grey_host *self);
+  struct grey_loop *(*loop)(struct grey_host *self, uint32_t index);
+  struct grey_workers *(*workers)(struct grey_host *self);
+  struct grey_clock *(*clock)(struct grey_host *self);
+  struct grey_random *(*random)(struct grey_host *self);
+  struct grey_log *(*log)(struct grey_host *self);
+  struct grey_config_view *(*config)(struct grey_host *self);
+  struct grey_files *(*files)(struct grey_host *self);
+  struct grey_net *(*net)(struct grey_host *self);
+  struct grey_peers *(*peers)(struct grey_host *self);
+  struct grey_meter *(*meter)(struct grey_host *self);
+  struct grey_metrics_hub *(*metrics_hub)(struct grey_host *self);
+  struct grey_object *(*interface_of)(struct grey_host *self, const char *interface_id);
+  void (*identity)(struct grey_host *self, struct grey_identity *out);
+  struct grey_status (*join_cluster)(struct grey_host *self, const uint8_t *cluster_id, uint32_t
+      number);
+  struct grey_status (*raise_level)(struct grey_host *self, uint32_t level);
+  const char *(*plugins_json)(struct grey_host *self);
+  void (*request_shutdown)(struct grey_host *self, const char *reason);
+};
+struct grey_host {
+  const struct grey_host_functions *functions;
+};
+
 #define GREY_FILE_PRIVATE 8
 
 #define GREY_STREAM_ENDPOINT_ID "grey.stream_endpoint/1"
@@ -1685,6 +1360,139 @@ struct grey_host_inspection_functions {
 };
 struct grey_host_inspection {
   const struct grey_host_inspection_functions *functions;
+};
+
+enum {
+  GREY_KV_OPERATION_GET = 0,
+  GREY_KV_OPERATION_PUT = 1,
+  GREY_KV_OPERATION_ERASE = 2
+};
+typedef uint32_t grey_kv_operation;
+
+enum {
+  GREY_KV_CONSISTENCY_LINEARIZABLE = 0,
+  GREY_KV_CONSISTENCY_STALE = 1
+};
+typedef uint32_t grey_kv_consistency;
+
+enum {
+  GREY_KV_CONDITION_NONE = 0,
+  GREY_KV_CONDITION_REVISION_IS = 1,
+  GREY_KV_CONDITION_EXISTS = 2,
+  GREY_KV_CONDITION_MISSING = 3,
+  GREY_KV_CONDITION_ONE_OF = 4,
+  GREY_KV_CONDITION_NONE_OF = 5
+};
+typedef uint32_t grey_kv_condition;
+
+enum {
+  GREY_KV_CODE_OK = 0,
+  GREY_KV_CODE_BAD_REQUEST = 1,
+  GREY_KV_CODE_NOT_FOUND = 2,
+  GREY_KV_CODE_CONDITION_FAILED = 3,
+  GREY_KV_CODE_TOO_LARGE = 4,
+  GREY_KV_CODE_BUSY = 5,
+  GREY_KV_CODE_NOT_IMPLEMENTED = 6,
+  GREY_KV_CODE_READ_ONLY = 7,
+  GREY_KV_CODE_NO_QUORUM = 8,
+  GREY_KV_CODE_STARTING = 9,
+  GREY_KV_CODE_UNKNOWN_OUTCOME = 10,
+  GREY_KV_CODE_NO_SPACE = 11,
+  GREY_KV_CODE_SESSION_EXPIRED = 12,
+  GREY_KV_CODE_INTERNAL = 13
+};
+typedef uint32_t grey_kv_code;
+
+struct grey_kv_request {
+  uint32_t struct_size;
+  uint32_t operation;
+  uint32_t consistency;
+  uint32_t condition;
+  uint64_t revision;
+  uint64_t ttl_ms;
+  uint64_t deadline_ns;
+  uint32_t has_session;
+  uint32_t reserved;
+  uint8_t session_id[16];
+  uint64_t serial;
+  struct grey_buffer_ref key;
+  struct grey_buffer_ref value;
+  const uint64_t *revisions;
+  uint64_t revision_count;
+};
+
+struct grey_kv_response {
+  uint32_t struct_size;
+  uint32_t code;
+  uint64_t revision;
+  uint64_t expires_ms;
+  uint64_t age_ms;
+  struct grey_buffer_ref value;
+  const char *message;
+};
+
+struct grey_kv_done_functions {
+  void *(*extension)(struct grey_kv_done *self, const char *interface_id);
+  void (*done)(struct grey_kv_done *self, const struct grey_kv_response *response);
+};
+struct grey_kv_done {
+  const struct grey_kv_done_functions *functions;
+};
+
+struct grey_kv_range_request {
+  uint32_t struct_size;
+  uint32_t consistency;
+  struct grey_byte_view start;
+  struct grey_byte_view end;
+  uint32_t limit;
+  uint32_t reverse;
+  uint32_t keys_only;
+  uint32_t reserved;
+  uint64_t max_bytes;
+  uint64_t deadline_ns;
+};
+
+struct grey_kv_item {
+  struct grey_byte_view key;
+  struct grey_byte_view value;
+  uint64_t revision;
+  uint64_t expires_ms;
+};
+
+struct grey_kv_range_done_functions {
+  void *(*extension)(struct grey_kv_range_done *self, const char *interface_id);
+  void (*done)(struct grey_kv_range_done *self, uint32_t code, const char *message, const struct
+      grey_kv_item *items, uint32_t count, bool more, uint64_t age_ms);
+};
+struct grey_kv_range_done {
+  const struct grey_kv_range_done_functions *functions;
+};
+
+struct grey_kv_document_done_functions {
+  void *(*extension)(struct grey_kv_document_done *self, const char *interface_id);
+  void (*done)(struct grey_kv_document_done *self, uint32_t http_status, struct grey_byte_view
+      json);
+};
+struct grey_kv_document_done {
+  const struct grey_kv_document_done_functions *functions;
+};
+
+#define GREY_KV_SERVICE_ID "grey.kv/1"
+struct grey_kv_service_functions {
+  struct grey_object *(*query)(struct grey_kv_service *self, const char *interface_id);
+  void (*retain)(struct grey_kv_service *self);
+  void (*release)(struct grey_kv_service *self);
+  void (*submit)(struct grey_kv_service *self, struct grey_loop *loop, const struct grey_kv_request
+      *request, struct grey_kv_done *done);
+  void (*submit_range)(struct grey_kv_service *self, struct grey_loop *loop, const struct
+      grey_kv_range_request *request, struct grey_kv_range_done *done);
+  void (*document)(struct grey_kv_service *self, struct grey_loop *loop, const char *name, struct
+      grey_kv_document_done *done);
+  void (*act)(struct grey_kv_service *self, struct grey_loop *loop, const char *name, struct
+      grey_byte_view arguments, uint64_t deadline_ns, struct grey_kv_document_done *done);
+};
+struct grey_kv_service {
+  const struct grey_kv_service_functions *functions;
 };
 
 enum {
@@ -2176,6 +1984,17 @@ struct grey_membership_keys {
   const struct grey_membership_keys_functions *functions;
 };
 
+#define GREY_METRICS_EXPORTER_ID "grey.metrics/1"
+struct grey_metrics_exporter_functions {
+  struct grey_object *(*query)(struct grey_metrics_exporter *self, const char *interface_id);
+  void (*retain)(struct grey_metrics_exporter *self);
+  void (*release)(struct grey_metrics_exporter *self);
+  const char *(*address)(struct grey_metrics_exporter *self);
+};
+struct grey_metrics_exporter {
+  const struct grey_metrics_exporter_functions *functions;
+};
+
 enum {
   GREY_NOTICE_KIND_NOTICE = 0,
   GREY_NOTICE_KIND_PROBLEM = 1,
@@ -2201,6 +2020,19 @@ struct grey_notices_functions {
 };
 struct grey_notices {
   const struct grey_notices_functions *functions;
+};
+
+#define GREY_OFFLINE_HOST_ID "grey.host.offline/1"
+struct grey_offline_host_functions {
+  struct grey_object *(*query)(struct grey_offline_host *self, const char *interface_id);
+  void (*retain)(struct grey_offline_host *self);
+  void (*release)(struct grey_offline_host *self);
+  bool (*read_only)(struct grey_offline_host *self);
+  struct grey_status (*read_input)(struct grey_offline_host *self, uint8_t *into, uint64_t size,
+      uint64_t *got);
+};
+struct grey_offline_host {
+  const struct grey_offline_host_functions *functions;
 };
 
 struct grey_expulsion_observer_functions {
@@ -2295,6 +2127,159 @@ struct grey_service {
   const struct grey_service_functions *functions;
 };
 
+enum {
+  GREY_WRITE_KIND_PUT = 0,
+  GREY_WRITE_KIND_ERASE = 1,
+  GREY_WRITE_KIND_ERASE_RANGE = 2
+};
+typedef uint32_t grey_write_kind;
+
+struct grey_write_op {
+  uint32_t kind;
+  uint32_t reserved;
+  struct grey_byte_view key;
+  struct grey_byte_view value;
+};
+
+struct grey_write_batch {
+  uint32_t struct_size;
+  uint32_t partition;
+  uint64_t applied_index;
+  uint64_t applied_term;
+  const struct grey_write_op *ops;
+  uint32_t op_count;
+  uint32_t reserved;
+};
+
+struct grey_partition_state {
+  uint32_t struct_size;
+  uint32_t exists;
+  uint64_t generation;
+  uint64_t applied_index;
+  uint64_t applied_term;
+  uint64_t durable_index;
+};
+
+struct grey_value_sink_functions {
+  void (*value)(struct grey_value_sink *self, struct grey_byte_view value);
+};
+struct grey_value_sink {
+  const struct grey_value_sink_functions *functions;
+};
+
+struct grey_value_done_functions {
+  void (*got)(struct grey_value_done *self, struct grey_status status, struct grey_byte_view value);
+};
+struct grey_value_done {
+  const struct grey_value_done_functions *functions;
+};
+
+struct grey_scan_request {
+  uint32_t struct_size;
+  uint32_t partition;
+  struct grey_byte_view start;
+  struct grey_byte_view end;
+  uint32_t max_items;
+  uint32_t reverse;
+  uint64_t max_bytes;
+  uint32_t keys_only;
+  uint32_t value_head;
+};
+
+struct grey_scan_item {
+  struct grey_byte_view key;
+  struct grey_byte_view value;
+};
+
+struct grey_scan_done_functions {
+  void (*page)(struct grey_scan_done *self, struct grey_status status, const struct grey_scan_item
+      *items, uint32_t count, bool more);
+};
+struct grey_scan_done {
+  const struct grey_scan_done_functions *functions;
+};
+
+#define GREY_STORAGE_VIEW_ID "grey.storage_view/1"
+struct grey_storage_view_functions {
+  struct grey_object *(*query)(struct grey_storage_view *self, const char *interface_id);
+  void (*retain)(struct grey_storage_view *self);
+  void (*release)(struct grey_storage_view *self);
+  void (*position)(struct grey_storage_view *self, uint64_t *applied_index, uint64_t *applied_term);
+  void (*submit_scan)(struct grey_storage_view *self, struct grey_loop *loop, const struct
+      grey_scan_request *request, struct grey_scan_done *done);
+};
+struct grey_storage_view {
+  const struct grey_storage_view_functions *functions;
+};
+
+#define GREY_STORAGE_IMPORT_ID "grey.storage_import/1"
+struct grey_storage_import_functions {
+  struct grey_object *(*query)(struct grey_storage_import *self, const char *interface_id);
+  void (*retain)(struct grey_storage_import *self);
+  void (*release)(struct grey_storage_import *self);
+  struct grey_byte_view (*progress)(struct grey_storage_import *self);
+  void (*submit_add)(struct grey_storage_import *self, struct grey_loop *loop, const struct
+      grey_scan_item *items, uint32_t count, struct grey_byte_view progress, struct grey_completion
+      *done);
+  void (*submit_commit)(struct grey_storage_import *self, struct grey_loop *loop, struct
+      grey_completion *done);
+};
+struct grey_storage_import {
+  const struct grey_storage_import_functions *functions;
+};
+
+struct grey_storage_limits {
+  uint32_t struct_size;
+  uint32_t reserved;
+  uint64_t longest_key;
+  uint64_t longest_value;
+};
+
+struct grey_storage_statistics {
+  uint32_t struct_size;
+  uint32_t reserved;
+  uint64_t used_bytes;
+  uint64_t live_keys;
+  uint64_t memory_bytes;
+  uint64_t pending_compaction_bytes;
+};
+
+#define GREY_STORAGE_ID "grey.storage/1"
+struct grey_storage_functions {
+  struct grey_object *(*query)(struct grey_storage *self, const char *interface_id);
+  void (*retain)(struct grey_storage *self);
+  void (*release)(struct grey_storage *self);
+  void (*limits)(struct grey_storage *self, struct grey_storage_limits *out);
+  struct grey_status (*open_partition)(struct grey_storage *self, uint32_t partition, struct
+      grey_partition_state *state);
+  struct grey_status (*try_write)(struct grey_storage *self, const struct grey_write_batch *batch);
+  void (*submit_write)(struct grey_storage *self, struct grey_loop *loop, const struct
+      grey_write_batch *batch, struct grey_completion *done);
+  struct grey_status (*try_get)(struct grey_storage *self, uint32_t partition, struct grey_byte_view
+      key, struct grey_value_sink *sink);
+  void (*submit_get)(struct grey_storage *self, struct grey_loop *loop, uint32_t partition, struct
+      grey_byte_view key, struct grey_value_done *done);
+  void (*submit_scan)(struct grey_storage *self, struct grey_loop *loop, const struct
+      grey_scan_request *request, struct grey_scan_done *done);
+  struct grey_status (*open_view)(struct grey_storage *self, uint32_t partition, struct
+      grey_storage_view **out);
+  struct grey_status (*begin_import)(struct grey_storage *self, uint32_t partition, uint64_t
+      applied_index, uint64_t applied_term, struct grey_byte_view label, struct grey_storage_import
+      **out);
+  struct grey_byte_view (*import_label)(struct grey_storage *self, uint32_t partition);
+  void (*submit_flush)(struct grey_storage *self, struct grey_loop *loop, struct grey_completion
+      *done);
+  uint64_t (*durable_index)(struct grey_storage *self, uint32_t partition);
+  void (*submit_drop)(struct grey_storage *self, struct grey_loop *loop, uint32_t partition, struct
+      grey_completion *done);
+  void (*statistics)(struct grey_storage *self, struct grey_storage_statistics *out);
+  void (*submit_verify)(struct grey_storage *self, struct grey_loop *loop, struct grey_error_text
+      *error, struct grey_completion *done);
+};
+struct grey_storage {
+  const struct grey_storage_functions *functions;
+};
+
 #define GREY_STORAGE_INTEGRITY_ID "grey.storage.integrity/1"
 struct grey_storage_integrity_functions {
   struct grey_object *(*query)(struct grey_storage_integrity *self, const char *interface_id);
@@ -2341,6 +2326,21 @@ struct grey_storage_space_functions {
 };
 struct grey_storage_space {
   const struct grey_storage_space_functions *functions;
+};
+
+#define GREY_TRANSPORT_ID "grey.transport/1"
+struct grey_transport_functions {
+  struct grey_object *(*query)(struct grey_transport *self, const char *interface_id);
+  void (*retain)(struct grey_transport *self);
+  void (*release)(struct grey_transport *self);
+  struct grey_status (*listen)(struct grey_transport *self, const char *purpose, const char
+      *address, struct grey_acceptor *acceptor, struct grey_listener **out, struct grey_error_text
+      *error);
+  void (*connect)(struct grey_transport *self, struct grey_loop *loop, const char *purpose, const
+      char *address, uint64_t timeout_ns, struct grey_connect_done *done);
+};
+struct grey_transport {
+  const struct grey_transport_functions *functions;
 };
 
 /* The first members of every descriptor. One with options says .option_count, too. */

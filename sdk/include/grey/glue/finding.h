@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "grey/draft/maintenance.h"
+#include "grey/maintenance.h"
 
 namespace grey {
 

@@ -9,10 +9,10 @@
 #include <span>
 #include <utility>
 
-#include "grey/draft/kv_transactions.h"
-#include "grey/draft/kv_txn.h"
 #include "grey/glue/plugin.h"
 #include "grey/kv.h"
+#include "grey/kv_transactions.h"
+#include "grey/kv_txn.h"
 
 namespace grey {
 
@@ -46,7 +46,7 @@ class KvCalls {
   void submit(Loop* loop, const KvRequest& request, Answer answer) {
     submit(loop, kv_, request, std::move(answer));
   }
-  // To the service of one client (grey/draft/kv_access.h).
+  // To the service of one client (grey/kv_access.h).
   void submit(Loop* loop, KvService* kv, const KvRequest& request, Answer answer) {
     ++open_;
     kv->submit(loop, &request, new Call(this, std::move(answer)));

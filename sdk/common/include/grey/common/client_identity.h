@@ -1,4 +1,4 @@
-// What the bundled client APIs share to use grey/draft/kv_access.h.
+// What the bundled client APIs share to use grey/kv_access.h.
 #ifndef GREY_COMMON_CLIENT_IDENTITY_H_
 #define GREY_COMMON_CLIENT_IDENTITY_H_
 
@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "grey/draft/kv_access.h"
 #include "grey/glue/ref.h"
+#include "grey/kv_access.h"
 #include "grey/net.h"
 
 namespace grey {

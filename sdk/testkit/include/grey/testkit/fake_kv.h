@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/kv_txn.h"
 #include "grey/glue/plugin.h"
 #include "grey/kv.h"
+#include "grey/kv_txn.h"
 #include "grey/testkit/fake_host.h"
 
 namespace grey::testkit {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "grey/draft/peers.h"
 #include "grey/host.h"
+#include "grey/peers.h"
 #include "grey/testkit/sim_host.h"
 #include "grey/testkit/sim_loop.h"
 #include "grey/testkit/sim_node.h"
