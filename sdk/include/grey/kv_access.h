@@ -65,9 +65,8 @@ struct KvCheck {
 //
 // query() also answers KvService and the interfaces for transactions, backups, watches and leases.
 // They share its reference count. Requests for one key are ordered only among callers with one
-// remote address.
-// Use them and these methods only on the loop that was passed to sign_in(). Like those of the
-// service, they must not be called after the plugin has stopped.
+// remote address. Use the interfaces and these methods only on the loop that was passed to
+// sign_in(). Like those of the service, they must not be called after the plugin has stopped.
 class KvCaller : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.kv_caller/1";

@@ -1,5 +1,6 @@
 // Backups of the whole cluster: its content at one moment, as the bytes of a file
-// (docs/formats/backup.md).
+// (docs/formats/backup.md). Obtain KvBackups with query() on KvService or KvCaller. A backup needs
+// read permission for every key.
 #ifndef GREY_KV_BACKUP_H_
 #define GREY_KV_BACKUP_H_
 

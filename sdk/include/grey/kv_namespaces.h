@@ -1,6 +1,5 @@
-// The feature level, the write quorum and reserved key prefixes, for client APIs.
-// Obtain the interface with query() on
-// the KvService that the host hands out.
+// The feature level, the write quorum and reserved key prefixes, for client APIs. Obtain the
+// interface with query() on the KvService that the host hands out.
 #ifndef GREY_KV_NAMESPACES_H_
 #define GREY_KV_NAMESPACES_H_
 

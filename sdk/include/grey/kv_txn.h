@@ -1,5 +1,6 @@
 // Transactions, for client APIs: compares of keys, and what to do depending on whether they hold,
-// all in one moment. The same object as KvService answers query() with this.
+// all in one moment. The same object as KvService answers query() with this. New code should use
+// KvTransactions (kv_transactions.h), which adds sessions and abort on error to these types.
 #ifndef GREY_KV_TXN_H_
 #define GREY_KV_TXN_H_
 
