@@ -15,7 +15,7 @@ class PeerCertificate : public Object {
   static constexpr char kInterfaceId[] = "grey.certificate/1";
 
   // DNS names in lower case and IP addresses; without a DNS name the common name, too. What the
-  // names may do is for the one to say who asks.
+  // names may do is for the one to say who asks. `index` must be below name_count().
   virtual uint32_t name_count() noexcept = 0;
   virtual const char* name(uint32_t index) noexcept = 0;
 
@@ -39,7 +39,8 @@ class EncryptedStream : public Object {
 
 // An extension of the StreamHandler that has dialled: what was shown on the stream when it was
 // opened has been replaced, and the other side may soon believe it no more. Who opens another
-// stream by then loses nothing.
+// stream by then loses nothing. A transport gets it from Handler::extension(), which may return
+// null.
 class RenewalHandler {
  public:
   static constexpr char kInterfaceId[] = "grey.renewal/1";

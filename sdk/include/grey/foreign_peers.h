@@ -1,4 +1,6 @@
 // Contacts with nodes that this node does not know as members. Query Peers for this interface.
+// The process has one observer of each type, and they belong to the service. A test host may lack
+// the interface.
 #ifndef GREY_FOREIGN_PEERS_H_
 #define GREY_FOREIGN_PEERS_H_
 
@@ -10,8 +12,9 @@ namespace grey {
 // Called on loop 0, repeatedly while the condition lasts. Arguments are borrowed for the call.
 class ForeignPeerObserver : public Handler {
  public:
-  // A member of such a cluster dials this node as one of its own. Without peer certificates,
-  // `caller` is an unverified claim: use it to hold back or to warn, never to grant access.
+  // A member of a cluster that this node is not in dials it as one of its own. Without peer
+  // certificates, `caller` is an unverified claim: use it to hold back or to warn, never to grant
+  // access.
   virtual void on_foreign_caller(const PeerInfo* caller) noexcept = 0;
   // The process at `address`, dialled as node `number`, belongs to another cluster.
   virtual void on_foreign_callee(uint32_t number, const char* address) noexcept = 0;

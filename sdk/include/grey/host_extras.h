@@ -1,4 +1,5 @@
-// Additions to the files and streams of SDK 1.0. An older host ignores or lacks them.
+// Additions to the files and streams of SDK 1.0. The stream interfaces are optional: query()
+// returns null where the transport or a test host lacks them.
 #ifndef GREY_HOST_EXTRAS_H_
 #define GREY_HOST_EXTRAS_H_
 

@@ -18,7 +18,8 @@ class SettingVisitor {
   ~SettingVisitor() = default;
 };
 
-// Obtained from Host::query(). Any thread, once all plugins have started.
+// Obtained from Host::query(). Any thread, once all plugins have started. Offline commands and test
+// hosts may lack it.
 class HostInspection : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.host.inspection/1";
@@ -28,7 +29,7 @@ class HostInspection : public Object {
   // be a secret is "(hidden)".
   virtual void visit_settings(SettingVisitor* visitor) noexcept = 0;
 
-  // How many file descriptors the process may have open.
+  // How many file descriptors the process may have open; 0 if unknown.
   virtual uint64_t file_limit() noexcept = 0;
   // How many it has open. Blocking.
   virtual Status count_open_files(uint64_t* count) noexcept = 0;

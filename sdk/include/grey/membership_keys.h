@@ -1,6 +1,10 @@
 // The keys with which a membership plugin seals what nodes say to one another. The service keeps
 // them, brings them to every member and says which one is in use; the plugin only works with them.
 // A plugin without this interface speaks plainly.
+//
+// Optional: a plugin that uses only the peer links does not need it. One that has it lists it in
+// `provides`. The service creates keys only with "security.tls.enabled"; the cipher is the plugin's
+// choice. A new key is used for sending only after every reachable member has received it.
 #ifndef GREY_MEMBERSHIP_KEYS_H_
 #define GREY_MEMBERSHIP_KEYS_H_
 
@@ -12,8 +16,8 @@ namespace grey {
 
 // Frozen.
 struct MembershipKey {
-  uint32_t id;  // not 0; never given to another key of the same cluster
-  uint32_t reserved;
+  uint32_t id;        // not 0; never given to another key of the same cluster
+  uint32_t reserved;  // 0
   uint8_t secret[32];
 };
 
@@ -32,10 +36,12 @@ class MembershipKeys : public Object {
 
   // In place of the ring before. Borrowed until the call returns. Loop 0, while the plugin runs.
   // The node's own configuration may forbid it to send and take plain messages all the same.
+  // First called some time after start(), or never if the cluster has no keys. The service stores
+  // the keys and passes them again after a restart, so the plugin must not store them.
   virtual void use(const MembershipKeyRing* ring) noexcept = 0;
 
   // Fills 32 bytes that nobody can guess, for a new key. False if there are none to be had. Any
-  // thread.
+  // thread. Host::random() is not suitable for this.
   virtual bool make_secret(uint8_t* out) noexcept = 0;
 
  protected:

@@ -9,6 +9,7 @@
 
 namespace grey {
 
+// Frozen.
 enum class NoticeKind : uint32_t {
   notice = 0,   // true, and meant so: "clients need no certificate"
   problem = 1,  // something is to be done, and the text says what
@@ -17,18 +18,22 @@ enum class NoticeKind : uint32_t {
 
 class NoticeVisitor {
  public:
+  // Both texts are borrowed until the call returns. Must not call Notices.
   virtual void notice(NoticeKind kind, const char* topic, const char* text) noexcept = 0;
 
  protected:
   ~NoticeVisitor() = default;
 };
 
-// A host answers it by query(). Any thread.
+// A host answers it by query(). Any thread. A test host may lack it.
 class Notices : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.host.notices/1";
 
   // In place of what was said under `topic`, a name such as "tls.reload"; null or "" takes it back.
+  // Both texts are UTF-8 and are copied. All plugins share the topics, so begin them with the
+  // plugin's name. A notice stays until it is withdrawn or the process ends. The cluster's status
+  // shows at most 64 per node.
   virtual void set(const char* topic, NoticeKind kind, const char* text) noexcept = 0;
 
   // Everything that is said now, in order of topic.

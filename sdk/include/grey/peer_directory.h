@@ -1,5 +1,7 @@
 // Who belongs to the cluster, between the service, which knows it, and the links, which meet the
 // nodes. Another interface of Peers: ask that for it.
+// Only the service calls expel(), set_observer() and known_as(); the process has one observer. A
+// test host may lack the interfaces in this file.
 #ifndef GREY_PEER_DIRECTORY_H_
 #define GREY_PEER_DIRECTORY_H_
 

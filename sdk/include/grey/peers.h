@@ -5,6 +5,11 @@
 // those what the control group mints. Messages to one node, channel and route sent on one loop
 // arrive in order or not at all; nothing is sent twice. A message may be lost: whoever needs an
 // answer waits with a time-out and takes on_peer_down as news.
+//
+// Obtained from Host::peers() and shared by all plugins of the process. The service decides which
+// nodes are peers (assign); other plugins observe and send. Messages are delivered only between
+// members of the same cluster, except on kChannelService. They are encrypted and authenticated if
+// the transport does that, and may be relayed by a third member when a direct link fails.
 #ifndef GREY_PEERS_H_
 #define GREY_PEERS_H_
 
@@ -23,7 +28,8 @@ inline constexpr uint32_t kChannelSnapshot = 2;
 inline constexpr uint32_t kChannelService = 3;
 inline constexpr uint32_t kChannelMembership = 4;
 
-// What a node's hello said. Text is terminated. Grows at the end only.
+// What a node's hello said. Text is terminated. Grows at the end only. Addresses are "host:port",
+// where the host may be a name.
 struct PeerInfo {
   uint32_t struct_size;
   uint32_t number;            // 0: not known under any number
@@ -39,6 +45,7 @@ struct PeerInfo {
   char zone[72];   // node.zone; "": none
 };
 
+// May gain values: treat an unknown one like `closed`.
 enum class PeerDown : uint32_t {
   closed = 0,       // a link broke; the node may well be alive
   refused = 1,      // nobody listens at its address: the process is gone
@@ -51,7 +58,10 @@ enum class PeerDown : uint32_t {
   another = 6,
 };
 
-// Told on the loop it was registered with.
+// Told on the loop it was registered with. Each loop has its own links, so observers on different
+// loops may briefly disagree. `info` is borrowed until the call returns. A node that is up may not
+// have joined the cluster yet: compare PeerInfo::cluster_id. There is no call when assign() forgets
+// a node; Peers::info() then returns false.
 class PeerObserver : public Handler {
  public:
   // The node answers: at first, after every on_peer_down, and when its info changed.
@@ -69,7 +79,8 @@ class PeerObserver : public Handler {
 // Receives the messages of one channel.
 class PeerHandler : public Handler {
  public:
-  // On which loop messages with this route are handled. Any thread, fixed once set.
+  // On which loop messages with this route are handled. Any thread, fixed once set. The result
+  // is taken modulo the number of loops. A route is any number that the channel's plugin chooses.
   virtual uint32_t loop_of(uint32_t route) noexcept = 0;
   // One message, on that loop; bytes borrowed until the call returns (retain payload->owner to keep
   // them longer). `from` may be 0 for a node that has no number yet: `info` tells more.
@@ -111,20 +122,26 @@ class Peers : public Object {
   virtual void probe(const char* address, ProbeDone* done) noexcept = 0;
 
   // One handler a channel, before the kernel listens (in Plugin::start) and until the plugin stops
-  // (null). Loop 0.
+  // (null). Loop 0. Messages for a channel without a handler are dropped. After null, a call may
+  // still be running on another loop: post to each loop before destroying the handler.
   virtual void set_handler(uint32_t channel, PeerHandler* handler) noexcept = 0;
 
   // Registers for news; present peers are told at once (posted). Until remove_observer. Any loop;
-  // the observer's loop for remove.
+  // the observer's loop for remove. The observer is not called after remove_observer() returns; a
+  // plugin removes its observers before its stop() completes.
   virtual void add_observer(Loop* loop, PeerObserver* observer) noexcept = 0;
   virtual void remove_observer(Loop* loop, PeerObserver* observer) noexcept = 0;
 
   // Queues one message made of `parts` (copied) for the end of the turn. `unreachable`: no link
   // now; `busy`: the link's queue is full. In both cases nothing was queued. Any loop.
+  // `too_large`: over 64 MiB in total. Keep messages far smaller: all channels share a link, and a
+  // node that is not yet a member accepts only 1 MiB. Ok does not mean delivered. A node has no
+  // link to itself.
   virtual Status send(uint32_t number, uint32_t channel, uint32_t route, const ByteView* parts,
                       uint32_t count) noexcept = 0;
 
-  // What the node's last hello said; false if there was none. Any thread.
+  // What the node's last hello said; false if there was none. Any thread. The caller sets
+  // out->struct_size. True does not mean that the node is up.
   virtual bool info(uint32_t number, PeerInfo* out) noexcept = 0;
 
   // Drops a link and dials again (tests, and nodes that ceased to answer). Loop 0.

@@ -26,17 +26,20 @@ class SecretsObserver : public Handler {
   ~SecretsObserver() = default;
 };
 
-// A host answers it by query().
+// A host answers it by query(). A test host may lack it.
 class Secrets : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.host.secrets/1";
 
   // Reads the file that the configuration names under `key`, such as "security.tls.key_file".
   // `not_found` if that has no value; every other failure fills `error` with the file's name and
-  // what is wrong. Blocking; any thread.
+  // what is wrong. Blocking; any thread. On success `reader` is called once, before this returns.
+  // `key` is a key of the daemon's configuration, not a plugin option. Files are limited to 1 MiB.
   virtual Status read(const char* key, SecretReader* reader, ErrorText* error) noexcept = 0;
 
-  // One observer, until it is replaced; null ends it. Loop 0.
+  // One observer, until it is replaced; null ends it. Loop 0. The process has only one, and it
+  // belongs to the transport: another plugin that sets it disables certificate reloading. Set null
+  // before stop() completes.
   virtual void set_observer(SecretsObserver* observer) noexcept = 0;
 
  protected:

@@ -1,5 +1,7 @@
 // Kind "service": what a cluster does with its consensus groups and its storage. The key-value
 // store is one (it provides grey/kv.h besides); the kernel knows no more of a service than this.
+// greyd loads one service, the one named "kv". It starts after the transport, consensus, storage
+// and membership plugins, and tells Peers which nodes belong to the cluster.
 #ifndef GREY_SERVICE_H_
 #define GREY_SERVICE_H_
 
@@ -7,6 +9,7 @@
 
 namespace grey {
 
+// Listed in the descriptor's `provides`; other plugins get it from Host::interface_of().
 class Service : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.service/1";
