@@ -4,6 +4,10 @@
 // The service brings the storage engine as far as the log still goes, and lets all groups begin
 // anew behind any index that an entry ever had: so no revision is given out twice. Everything here
 // blocks, after Maintenance::repair(). Killed half-way, it can be done again.
+//
+// All interfaces here are optional and are obtained from Plugin::query() of a plugin that has not
+// been started. The rules for threads and arguments in grey/maintenance.h apply. Accepting a loss
+// requires both LossAcceptance and LogRemains.
 #ifndef GREY_ACCEPTED_LOSS_H_
 #define GREY_ACCEPTED_LOSS_H_
 
@@ -27,11 +31,14 @@ struct GroupRemains {
   uint64_t end_ms;
 };
 
+// Implemented by the caller of LogRemains::read(), and called on its thread before it returns.
 class RemainsReader {
  public:
   // Each group that the log knows. What is not ok ends the reading.
   virtual Status group(const GroupRemains* remains) noexcept = 0;
   // Its entries, in order and without gaps, in as many calls as it takes. Borrowed.
+  // They follow the group() call that they belong to. `proposal` is null, and the payload is empty
+  // for entries that the consensus plugin wrote for itself. A failure ends the reading.
   virtual Status entries(const CommittedEntry* entries, uint32_t count) noexcept = 0;
 
  protected:
@@ -39,14 +46,19 @@ class RemainsReader {
 };
 
 // Answered by a consensus plugin.
+// The service obtains it from Host::interface_of(), so list it in `provides`.
 class LogRemains : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.log_remains/1";
 
   // Changes nothing, and may be called before a repair. `failed_precondition` when another node has
   // a replica of one of the groups.
+  // It may be the first call on this instance. Returns the reader's failure, if there is one.
   virtual Status read(RemainsReader* reader) noexcept = 0;
   // The groups' logs are empty, count as whole and go on behind `begin_index`, durably.
+  // Each element names this node's replica as the group's only one. Its configuration,
+  // `begin_index` and `begin_term` replace those of an existing log. The storage engine is already
+  // durable at that position. The array's elements always have the SDK 1.1 layout of GroupOptions.
   virtual Status begin_anew(const GroupOptions* groups, uint32_t count) noexcept = 0;
 
  protected:
@@ -60,6 +72,7 @@ class Salvage : public Object {
   static constexpr char kInterfaceId[] = "grey.salvage/1";
 
   // In place of Maintenance::repair().
+  // Called only on an engine that also provides Maintenance. Afterwards start() must succeed.
   virtual Status salvage(Examiner* examiner, ErrorText* error) noexcept = 0;
 
  protected:
@@ -74,6 +87,8 @@ class LossAcceptance : public Object {
   // Tells `examiner` what may be missing, as findings of the kind `none`. Unless `only_tell`, the
   // node serves what is left from its next start on. `failed_precondition`, and nothing was done,
   // when the cluster has other members.
+  // With `only_tell` it is called before any repair, must change nothing, and the storage engine
+  // may be unavailable. Otherwise the engine has been started. `error` explains every failure.
   virtual Status accept(bool only_tell, Examiner* examiner, ErrorText* error) noexcept = 0;
 
  protected:

@@ -6,6 +6,12 @@
 // A storage engine without `Maintenance` is checked by starting it read-only and by
 // Storage::submit_verify(), and mended by moving its folder, which has the plugin's name, out of
 // the way: the other replicas fill it again.
+//
+// All interfaces here are optional. Unlike a plugin's other interfaces, they are used without
+// start(). The kernel calls them one at a time from a thread that is not a loop's, while loop 0
+// runs. On that thread a plugin may call Host::interface_of(), which finds only the interfaces that
+// a descriptor lists in `provides`, and none of a storage engine that has not been started.
+// Arguments are borrowed for the call. The enums are frozen.
 #ifndef GREY_MAINTENANCE_H_
 #define GREY_MAINTENANCE_H_
 
@@ -26,6 +32,7 @@ enum class Damage : uint32_t {
 inline constexpr uint64_t kWholeFile = UINT64_MAX;
 
 // Grows at the end only. Texts are whole sentences without a full stop, borrowed for the call.
+// No pointer is null.
 struct Finding {
   uint32_t struct_size;
   Damage damage;
@@ -35,7 +42,7 @@ struct Finding {
   const char* remedy;   // what repair does about it, or what becomes of it without
 };
 
-// Whoever asked for the examination. Any thread.
+// Whoever asked for the examination. Any thread. Borrowed until the call that received it returns.
 class Examiner : public Handler {
  public:
   // So much of `total` is done; of an unknown total 0. As often as the plugin likes.
@@ -43,6 +50,8 @@ class Examiner : public Handler {
   virtual void found(const Finding* finding) noexcept = 0;
 
   // --- For repair() only, blocking. Nothing is ever deleted: it goes to the quarantine.
+  // Paths are relative to the data directory. Salvage::salvage() may call these too; during a check
+  // they return `failed_precondition`. After any failure the plugin must leave the file unchanged.
 
   // Moves a file or a folder there. Ok when there is none.
   virtual Status set_aside(const char* path) noexcept = 0;
@@ -56,6 +65,10 @@ class Examiner : public Handler {
 // Both methods block, on a thread of their own. A failure means that nothing is known, or that not
 // all was mended: a fault of the disk, or files of a newer version (`incompatible`); `error` says
 // more. Damage is no failure.
+//
+// Plugins are checked, and then repaired, in the order consensus, storage, service. A storage
+// engine is checked only if its directory exists. Unless that finds something to repair, the same
+// instance is then started read-only, so check() must release its locks before it returns.
 class Maintenance : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.maintenance/1";
@@ -65,6 +78,8 @@ class Maintenance : public Object {
   // Mends what a check() has just found; not called where that was nothing `mendable` or `lost`.
   // Afterwards the node may be started: what it has lost counts for nothing until others have
   // filled it. Killed half-way, it can be called again.
+  // Called on a new instance of the plugin, which has not run check(). Only findings of the kind
+  // `none` are reported from here; the others were reported by the check.
   virtual Status repair(Examiner* examiner, ErrorText* error) noexcept = 0;
 
  protected:
@@ -77,8 +92,8 @@ struct MemberRecord {
   uint32_t number;
   uint8_t cluster_id[16];
   uint8_t instance_uuid[16];
-  char node_id[72];
-  uint32_t copies;  // replicas that each piece of data has had from the beginning
+  char node_id[72];  // NUL-terminated
+  uint32_t copies;   // replicas that each piece of data has had from the beginning
 };
 
 // Answered by a service that keeps a record of the cluster. Blocking.
@@ -88,6 +103,8 @@ class ClusterRecord : public Object {
 
   // The member of this number or, when that is 0, of this name. `not_found` when there is no such
   // member or no record, `corruption` when it cannot be read.
+  // `node_id` is never null. The caller sets out->struct_size; write no more than that (see
+  // grey/glue/sized.h). May be called before the service's check().
   virtual Status member(uint32_t number, const char* node_id, MemberRecord* out) noexcept = 0;
 
  protected:
@@ -103,6 +120,7 @@ enum class LogFit : uint32_t {
 };
 
 // Answered by a consensus plugin, after its check().
+// The service obtains it from Host::interface_of(), so list it in `provides`.
 class LogRecord : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.log_record/1";
