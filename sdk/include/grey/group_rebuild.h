@@ -28,6 +28,7 @@ class GroupRebuild : public Object {
   virtual void mark_corrupt() noexcept = 0;
   // Withdraws the mark after a transient error. Ignored while a snapshot is being received.
   virtual void mark_intact() noexcept = 0;
+  // The service reads it again at every StateMachine::group_changed().
   virtual RebuildState state() noexcept = 0;
 
  protected:

@@ -7,7 +7,8 @@
 
 namespace grey {
 
-// What recovery needs to know about a replica in addition to GroupStatus.
+// What recovery needs to know about a replica in addition to GroupStatus. Grows at the end only,
+// and is filled like GroupStatus.
 struct RecoveryStatus {
   uint32_t struct_size;
   uint32_t intact;    // 1: the log has every entry that this replica acknowledged, so it votes
@@ -18,6 +19,7 @@ struct RecoveryStatus {
   uint64_t heard_commit_index;  // the highest that a leader announced; can exceed the last index
 };
 
+// Grows at the end only: read no field beyond `struct_size`.
 struct ForceOptions {
   uint32_t struct_size;
   uint32_t replica_count;

@@ -11,7 +11,8 @@
 
 namespace grey {
 
-// The state of a group that a snapshot or an engine holds.
+// The state of a group that a snapshot or an engine holds: the position of the last entry applied.
+// Zeros: the empty state. Frozen.
 struct AppliedState {
   uint64_t index;
   uint64_t term;

@@ -1,5 +1,7 @@
 // How a storage engine shares its disk with the consensus log. Optional: an engine that supports it
-// answers Storage::query() with this interface.
+// answers Storage::query() with this interface. The consensus plugin calls it, and decides when the
+// disk is too full for new data (GroupStatus::no_space). A plugin that does not call it can fill
+// the disk so far that the engine cannot flush.
 #ifndef GREY_STORAGE_SPACE_H_
 #define GREY_STORAGE_SPACE_H_
 
