@@ -1,9 +1,10 @@
 #!/bin/bash
-# Runs a local three-node cluster with the plugin in build/ until Ctrl-C. Given a command, runs it
-# once the nodes are ready and then stops them:
+# Runs a local cluster with the plugin in build/ until Ctrl-C. Given a command, runs it once the
+# nodes are ready and then stops them:
 #   ./cluster.sh
 #   ./cluster.sh 'greyctl kv put a b && greyctl kv get a'
-# The command finds their data and logs in $DATA.
+# The command finds their data and logs in $DATA. There are three nodes, unless greyd.yaml has a
+# line such as "# nodes: 1" (1 to 9).
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
@@ -20,7 +21,11 @@ trap end EXIT
 mkdir "$DATA/plugins"
 install -m 755 build/lib/grey/plugins/*.so "$DATA/plugins"
 
-for node in 1 2 3; do
+count=$(sed -n 's/^# nodes: \([1-9]\)$/\1/p' greyd.yaml)
+count=${count:-3}
+peers=$(seq -s , -f '"127.0.0.1:1908%g"' "$count")
+
+for node in $(seq "$count"); do
   {
     cat <<YAML
 node: {id: node-$node, data_dir: $DATA/node-$node}
@@ -29,14 +34,15 @@ network:
   raft_addr: 127.0.0.1:1908$node
   gossip_addr: 127.0.0.1:1794$node
   metrics_addr: 127.0.0.1:1108$node
-cluster: {bootstrap_peers: ["127.0.0.1:19081", "127.0.0.1:19082", "127.0.0.1:19083"]}
+cluster: {bootstrap_peers: [$peers]}
 YAML
     sed "s|FOLDER|$DATA/plugins|; s|NODE|$node|" greyd.yaml
   } >"$DATA/node-$node.yaml"
   greyd --config "$DATA/node-$node.yaml" 2>"$DATA/node-$node.log" &
 done
 
-export GREY_ENDPOINTS=http://127.0.0.1:18081,http://127.0.0.1:18082,http://127.0.0.1:18083
+GREY_ENDPOINTS=$(seq -s , -f 'http://127.0.0.1:1808%g' "$count")
+export GREY_ENDPOINTS
 if ! greyctl cluster wait --limit 60s; then
   tail -n 5 "$DATA"/node-*.log >&2
   exit 1
