@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
-"""Plugin sources of release d95aa9c (SDK 0.3) compile against the current headers, and run."""
+"""Plugin sources of release d95aa9c (SDK 0.3) compile against the current headers, and run. The headers of
+release c485336 (SDK 1.0) still declare what they did."""
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -10,14 +12,62 @@ from harness import SOURCE_DIR, ClusterTest, Settings, main, make_directory
 RELEASE = "d95aa9c"
 COMPILE = ["g++", "-std=c++20", f"-I{SOURCE_DIR}/sdk/include"]
 PLUGINS = ("storage_memory", "transport_tcp")
+SDK_1_0 = "c485336"
+# Between them they use the draft headers of membership, peers, consensus and storage.
+SDK_1_0_SOURCES = ("membership_swim/swim_membership.cc", "consensus_raft/plugin.cc", "storage_memory/plugin.cc")
+# Types, constants, aliases and functions, which start in the first column when at namespace scope.
+DECLARATION = re.compile(r"(?:class|struct|enum class) (?:\[\[\w+\]\] )?(\w+) [{:f]|using (\w+) =|"
+                         r"(?:inline|constexpr) [^(=]*?\b(?!operator)(\w+)(?:\(|(?:\[\d*\])? =)")
 
 
-class ReleasedPlugins(ClusterTest):
+def declared_names(headers, path):
+    """The qualified names that a header declares, itself or through the SDK headers it includes."""
+    names, namespaces = set(), []
+    for line in headers[path].read_text().splitlines():
+        if included := re.match(r'#include "(grey/.*)"', line):
+            names |= declared_names(headers, included[1])
+        elif opened := re.match(r"namespace ([\w:]+) {$", line):
+            namespaces.append(opened[1])
+        elif line.startswith("}  // namespace"):
+            namespaces.pop()
+        elif namespaces and (declared := DECLARATION.match(line)):
+            names.add("::".join([*namespaces, declared[declared.lastindex]]))
+    return names
+
+
+class ReleasedTree(ClusterTest):
+    release = None
+
     def setUp(self):
         self.tree = pathlib.Path(make_directory("released-"))
         self.addCleanup(shutil.rmtree, self.tree)
-        archive = subprocess.check_output(["git", "-C", SOURCE_DIR, "archive", RELEASE, "sdk", "plugins"])
+        archive = subprocess.check_output(["git", "-C", SOURCE_DIR, "archive", self.release, "sdk", "plugins"])
         subprocess.run(["tar", "-x", "-C", self.tree], input=archive, check=True)
+
+
+class ReleasedHeaders(ReleasedTree):
+    release = SDK_1_0
+
+    def test_each_header_alone_declares_what_it_did(self):
+        headers = {str(path.relative_to(self.tree / root)): path
+                   for root in ("sdk/include", "sdk/testkit/include") for path in (self.tree / root).rglob("*.h")}
+        self.assertLessEqual({"grey::Group", "grey::StateMachine"}, declared_names(headers, "grey/draft/consensus.h"))
+        self.assertIn("grey::kChannelMembership", declared_names(headers, "grey/draft/peers.h"))
+        for path in sorted(headers):
+            with self.subTest(path):
+                uses = "".join(f"using {name};\n" for name in sorted(declared_names(headers, path)))
+                subprocess.run([*COMPILE, f"-I{SOURCE_DIR}/sdk/testkit/include", "-fsyntax-only", "-x", "c++", "-"],
+                               input=f"#include <{path}>\nnamespace used {{\n{uses}}}\n", text=True, check=True)
+
+    def test_sources_that_use_draft_headers_compile(self):
+        for source in SDK_1_0_SOURCES:
+            with self.subTest(source):
+                path = self.tree / "plugins" / source
+                subprocess.run([*COMPILE, f"-I{path.parent}", "-fsyntax-only", path], check=True)
+
+
+class ReleasedPlugins(ReleasedTree):
+    release = RELEASE
 
     def test_every_include_path_and_the_template(self):
         include = self.tree / "sdk/include"
