@@ -12,14 +12,16 @@ grey::Status to_status(int code) {
     case SQLITE_DONE:
       return grey::ok_status();
     case SQLITE_FULL:
-      return grey::make_status(StatusCode::no_space, "the disk is full", code);
+      return grey::make_status(StatusCode::no_space, "the disk is full");
+    case SQLITE_TOOBIG:
+      return grey::make_status(StatusCode::too_large, "the key or value is too large");
     case SQLITE_BUSY:
-      return grey::make_status(StatusCode::busy, "the database is locked", code);
+      return grey::make_status(StatusCode::busy, "the database is locked");
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
-      return grey::make_status(StatusCode::corruption, "the database is corrupt", code);
+      return grey::make_status(StatusCode::corruption, "the database is corrupt");
     default:
-      return grey::make_status(StatusCode::io_error, sqlite3_errstr(code), code);
+      return grey::make_status(StatusCode::io_error, sqlite3_errstr(code));
   }
 }
 

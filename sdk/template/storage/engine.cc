@@ -31,7 +31,9 @@ constexpr char kSetUp[] = R"(
   DELETE FROM unfinished;
 )";
 
+// The limits are enforced here because imports and large batches do not pass through try_write.
 int put(const Connection& connection, int64_t space, ByteView key, ByteView value) {
+  if (!grey::fits(kLimits, key, value)) return SQLITE_TOOBIG;
   Statement put(connection, "INSERT OR REPLACE INTO items VALUES (?1, ?2, ?3)");
   return put.bind(1, space).bind(2, key).bind(3, value).run();
 }
@@ -157,6 +159,7 @@ const std::string& Engine::label(uint32_t number) {
 // The position goes with the items, so that both are there after a crash, or neither.
 Status Engine::write(const grey::WriteBatch& batch) {
   const std::lock_guard alone(writing_);
+  if (!has(batch.partition)) return grey::make_status(StatusCode::not_found);
   Partition next = partition(batch.partition);
   next.applied_index = batch.applied_index;
   next.applied_term = batch.applied_term;

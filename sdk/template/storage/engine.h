@@ -18,6 +18,8 @@
 
 namespace mine {
 
+inline constexpr grey::StorageLimits kLimits{sizeof(grey::StorageLimits), 0, 64 << 10, 256 << 20};
+
 struct Partition {
   int64_t space = 0;
   uint64_t applied_index = 0;

@@ -14,8 +14,7 @@ using grey::ScanDone;
 using grey::ScanRequest;
 using grey::Status;
 using grey::StatusCode;
-
-constexpr grey::StorageLimits kLimits{sizeof(grey::StorageLimits), 0, 64 << 10, 256 << 20};
+using mine::kLimits;
 
 // One page of a partition, as `connection` sees it. Blocks.
 grey::ScanPage read_page(const mine::Connection& connection, uint32_t partition,
