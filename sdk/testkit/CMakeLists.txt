@@ -30,6 +30,7 @@ if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
     check/kills.cc
     check/lent.cc check/lives.cc check/main.cc check/meeting.cc check/memberships.cc check/model.cc check/notes.cc
     check/report.cc check/servers.cc check/stage.cc check/starts.cc check/stream_end.cc check/sync_watch.cc check/transports.cc
+    check/atomicity.cc check/failed_batch.cc check/syscall_hook.cc check/write_fault.cc
     check/trial.cc check/trial_import.cc)
   find_package(Boost 1.81 REQUIRED COMPONENTS json)
   target_link_libraries(greyd-plugin-check PRIVATE grey::testkit grey::testkit_sim

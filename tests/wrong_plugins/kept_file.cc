@@ -54,6 +54,8 @@ class Collecting final : private ScanDone {
         return text_of(item.key) == all_->last_of_batch(partition);
       });
     }
+    const std::string& refused = all_->refused_key(partition);
+    if (!refused.empty()) kept.push_back({view_of(refused), view_of(refused)});
     writer.number(static_cast<uint32_t>(kept.size()));
     for (const ScanItem& item : kept) {
       writer.bytes(item.key);

@@ -11,7 +11,6 @@
 namespace grey::kept {
 namespace {
 
-constexpr StorageLimits kLimits{sizeof(StorageLimits), 0, 5000, 4 << 20};
 constexpr uint64_t kMostUnsaved = 16 << 20;
 
 // Hands on a page as a fault has it.
@@ -92,6 +91,11 @@ class KeptImport final : public Implements<StorageImport> {
   ByteView progress() noexcept override { return inner_->progress(); }
   void submit_add(Loop* loop, const ScanItem* items, uint32_t count, ByteView progress,
                   Completion* done) noexcept override {
+    if (!fits(kLimits, items, count)) {
+      Completion* refused = completion([done](Status) { done->complete(too_large()); });
+      if (all_->has("imports-half")) return inner_->submit_add(loop, items, 1, progress, refused);
+      return post(loop, [refused] { refused->complete(ok_status()); });
+    }
     if (all_->has("early-import")) {
       const PartitionState state = all_->state_of(partition_);
       std::vector<WriteOp> ops;
@@ -151,7 +155,7 @@ ByteView KeptStorage::label_of(uint32_t partition) {
 
 // Much that is not in the file goes there first.
 Status KeptStorage::make_room() {
-  if (unsaved_bytes_ < kMostUnsaved) return ok_status();
+  if (unsaved_bytes_ < kMostUnsaved || has("writes-one-by-one")) return ok_status();
   if (!saving_) save([](Status) {});
   return make_status(full_ ? StatusCode::no_space : StatusCode::busy);
 }
@@ -165,7 +169,8 @@ Status KeptStorage::Face::open_partition(uint32_t partition, PartitionState* sta
   return ok_status();
 }
 
-Status KeptStorage::write(const WriteBatch& batch) {
+Status KeptStorage::write(const WriteBatch& batch, bool submitted) {
+  if (waits()) return make_status(StatusCode::busy);
   if (parts_.count(batch.partition) == 0) return make_status(StatusCode::not_found);
   std::vector<WriteOp> ops(batch.ops, batch.ops + batch.op_count);
   if (has("cuts-keys")) {
@@ -174,6 +179,7 @@ Status KeptStorage::write(const WriteBatch& batch) {
   if (has("backwards")) std::reverse(ops.begin(), ops.end());
   WriteBatch own = batch;
   own.ops = ops.data();
+  if (const Status status = fail_midway(own, submitted); !status.ok()) return status;
   if (!fits(kLimits, own)) {
     if (has("keeps-half")) {
       own.op_count = 1;
@@ -200,13 +206,12 @@ void KeptStorage::note(const WriteBatch& batch) {
 }
 
 Status KeptStorage::Face::try_write(const WriteBatch* batch) noexcept {
-  if (all_.waits()) return make_status(StatusCode::busy);
-  return all_.write(*batch);
+  return all_.write(*batch, false);
 }
 
 void KeptStorage::Face::submit_write(Loop* loop, const WriteBatch* batch,
                                      Completion* done) noexcept {
-  post(loop, [status = try_write(batch), done] { done->complete(status); });
+  post(loop, [status = all_.write(*batch, true), done] { done->complete(status); });
 }
 
 Status KeptStorage::Face::try_get(uint32_t partition, ByteView key, ValueSink* sink) noexcept {

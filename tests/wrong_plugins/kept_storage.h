@@ -14,6 +14,8 @@
 
 namespace grey::kept {
 
+inline constexpr StorageLimits kLimits{sizeof(StorageLimits), 0, 5000, 4 << 20};
+
 // Everything on loop 0.
 class KeptStorage final : public PluginBase {
  public:
@@ -36,6 +38,8 @@ class KeptStorage final : public PluginBase {
   void set_label(uint32_t partition, ByteView label) { parts_[partition].label = string_of(label); }
   // The key that the partition's last batch of several ends with.
   const std::string& last_of_batch(uint32_t partition) { return parts_[partition].last_of_batch; }
+  // A key of a refused batch that goes into the file all the same, or empty.
+  const std::string& refused_key(uint32_t partition) { return parts_[partition].refused_key; }
   bool file_is_corrupt();
   // Writes all partitions into the file, and tells `done`.
   void save(std::function<void(Status)> done);
@@ -75,6 +79,7 @@ class KeptStorage final : public PluginBase {
     std::string label;         // of an import before this start
     uint64_t durable_index = 0;
     std::string last_of_batch;
+    std::string refused_key;
   };
 
   std::string path() const { return home_ + "/all"; }
@@ -82,7 +87,11 @@ class KeptStorage final : public PluginBase {
   bool take_in(ByteView image);
   Status write_file(const std::string& image);
   Status make_room();
-  Status write(const WriteBatch& batch);
+  Status write(const WriteBatch& batch, bool submitted);
+  // kept_partial.cc. Ok if the write goes on as usual.
+  Status fail_midway(const WriteBatch& batch, bool submitted);
+  void apply_first(const WriteBatch& batch, uint32_t count);
+  Status append_to_journal(const WriteBatch& batch, uint32_t* written);
   void note(const WriteBatch& batch);
 
   Ref<memory::MemoryStorage> memory_;

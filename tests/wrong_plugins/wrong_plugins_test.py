@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """greyctl plugin test passes a plugin that is right, and says of each wrong one what is wrong with it:
 wrong_plugins_test.py CHECK STORAGE TRANSPORT MEMBERSHIP API"""
+import os
 import re
 import subprocess
 import sys
@@ -36,6 +37,14 @@ WRONG_STORAGE = [
     ("never-syncs", "syncs", r"submit_flush succeeded, but no file was synced"),
     ("cuts-keys", "limits", r"allows keys of 5000 .* a key of 5001 .* returned ok instead of too_large"),
     ("keeps-half", "limits", r'"beside" is present but was never written'),
+    ("submits-one-by-one", "refusals", r'submit_write of a batch with an oversized key returned too_large.* "a" is present'),
+    ("keeps-position", "refusals", r"returned too_large.* but then the partition is at index 20 instead of 10"),
+    ("stops-at-empty-key", "refusals", r'with an empty key returned invalid_argument.* "a" is present'),
+    ("blocks-midway", "refusals", r'try_write of a batch .* returned would_block.* "k1000" has the value "new"'),
+    ("saves-refused", "refusals", r'returned too_large.* but after a restart .* "m2099" is present'),
+    ("imports-half", "refusals", r'after submit_add of items with an oversized key: .* "\\x00" is present'),
+    ("writes-one-by-one", "io-errors", r'that hit EIO at file write \d+ of 70 returned io_error.* "a" is present'),
+    ("writes-one-by-one", "full-disk", r'did not succeed on a full disk, but its key "key\d+-marker" is present'),
     ("half-batches", "reads", r'a read of "b" in partition 7 found nothing instead of "": it was put at index 1'),
     ("tears-batches", "kills", r"after a kill partition \d is at index (\d+): .* is missing but was put at index \1"),
     ("position-apart", "kills", r"after a kill partition \d is at index \d+(: .* at index \d+|, but nothing after \d+ was ever written)"),
@@ -46,6 +55,12 @@ WRONG_STORAGE = [
     ("answers-elsewhere", "restarts", r"this or an earlier call completed on another thread"),
     ("hangs", "restarts", r"submit_flush: did not complete within 2 s"),
     ("crashes", "pages", r"a scan of partition 7, all keys backwards.* the process was terminated by signal 6"),
+]
+# The storage template with a mistake; see sqlite_mutants.cmake.
+WRONG_SQLITE = [
+    ("without_rollback", "refusals", r"the next batch returned io_error.* a refused batch must be rolled back"),
+    ("commits_after_error", "refusals", r'submit_write of a batch with an oversized key .* "a" is present'),
+    ("continues_after_error", "io-errors", r"that hit EIO at file write \d+ of \d+ returned .* but then a scan"),
 ]
 WRONG_TRANSPORT = [
     ("loses-bytes", "streams", r"byte \d+ differs from what the peer wrote"),
@@ -65,6 +80,7 @@ WRONG_TRANSPORT = [
 WRONG_MEMBERSHIP = [
     ("backwards", "meetings", r'visit\(\) lists "node-\d" after "node-\d"; members must be unique and sorted by id'),
     ("forgets-itself", "meetings", r"120 s later, node-(\d) does not list node-\1; expected alive"),
+    ("invents-health", "meetings", r"health must be alive, suspect or dead"),
     ("never-stops", "meetings", r"stop\(\) did not complete within 60 simulated seconds"),
     ("hopes", "deaths", r"after node-\d lost power, 120 s later, node-\d reports node-\d is alive; expected dead"),
     ("buries-for-ever", "deaths", r"after node-\d restarted, 120 s later, node-\d reports node-\d is dead"),
@@ -94,6 +110,14 @@ class WrongPlugins(unittest.TestCase):
 
     def test_each_fault_of_a_storage_engine_is_named(self):
         self.find_each(WRONG_STORAGE, STORAGE)
+
+    def test_each_mistake_in_the_storage_template_is_named(self):
+        for mistake, name, sentence in WRONG_SQLITE:
+            with self.subTest(mistake):
+                status, output = check("--only", name, os.path.join(os.path.dirname(STORAGE), f"sqlite_{mistake}.so"))
+                if " 1 skipped" not in output:
+                    self.assertEqual(status, 1, output)
+                    self.assertRegex(output, sentence)
 
     def test_each_fault_of_a_transport_is_named(self):
         self.find_each(WRONG_TRANSPORT, TRANSPORT)

@@ -30,6 +30,8 @@ std::vector<Check> storage_checks() {
       {"corruption", "a read of corrupt data fails, and never skips keys", check_corruption},
       {"limits", "the engine enforces the size limits it reports", check_limits},
       {"queues", "nothing is lost when the worker queue is full", check_queues},
+      {"refusals", "a refused batch leaves no data and no position behind", check_refusals},
+      {"io-errors", "a write error never leaves part of a batch", check_io_errors},
       {"sizes", "the smaller struct_size of an older SDK is respected", check_sizes},
       {"chance", "random operations match a reference model", check_chance},
       {"kills", "a killed process loses only the latest batches", check_kills},

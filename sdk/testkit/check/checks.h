@@ -47,6 +47,9 @@ void check_restarts(const Job& job);
 void check_limits(const Job& job);
 void check_queues(const Job& job);
 void check_sizes(const Job& job);
+// atomicity.cc
+void check_refusals(const Job& job);
+void check_io_errors(const Job& job);
 // chance.cc
 void check_chance(const Job& job);
 // crashes.cc

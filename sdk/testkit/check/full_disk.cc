@@ -64,6 +64,10 @@ class Ballast {
 std::string key_of(uint64_t index) {
   return "key" + std::to_string(1'000'000 + index);
 }
+// Written first in its batch, and small enough to fit where the value does not.
+std::string marker_of(uint64_t index) {
+  return key_of(index) + "-marker";
+}
 // Nothing that could be compressed.
 std::string value_of(uint64_t index) {
   std::mt19937_64 random(index);
@@ -82,9 +86,10 @@ class Filling {
 
   // One more value. Anything but ok, `busy` and `no_space` would stop the replica.
   StatusCode write() {
-    const Ops ops = {put(key_of(index_ + 1), value_of(index_ + 1))};
+    const Ops ops = {put(marker_of(index_ + 1), "1"),
+                     put(key_of(index_ + 1), value_of(index_ + 1))};
     const std::vector<WriteOp> given = as_given(ops);
-    const WriteBatch batch = {sizeof(WriteBatch), kPartition, index_ + 1, 1, given.data(), 1, 0};
+    const WriteBatch batch = {sizeof(WriteBatch), kPartition, index_ + 1, 1, given.data(), 2, 0};
     engine_.notes().asks("a write while the disk is full");
     Status status = engine_.storage().try_write(&batch);
     if (status.code == StatusCode::would_block) {
@@ -96,7 +101,11 @@ class Filling {
                    .status;
     }
     accept("a write", status);
-    if (status.ok()) ++index_;
+    if (status.ok()) {
+      ++index_;
+    } else {
+      expect_nothing_of_next_batch();
+    }
     return status.code;
   }
   // Until it is refused for some seconds.
@@ -133,6 +142,7 @@ class Filling {
     }
   }
   void compare() {
+    expect_nothing_of_next_batch();
     for (uint64_t index = 1; index <= index_; index += 1 + index_ / 200) {
       const std::optional<std::string> found = engine_.get(kPartition, key_of(index));
       if (found == value_of(index)) continue;
@@ -145,6 +155,17 @@ class Filling {
   uint64_t durable() { return engine_.storage().durable_index(kPartition); }
 
  private:
+  void expect_nothing_of_next_batch() {
+    const std::string batch =
+        "the batch at index " + std::to_string(index_ + 1) + " did not succeed on a full disk";
+    if (engine_.open(kPartition).applied_index != index_) {
+      engine_.notes().wrong(batch + ", but the partition's position has changed");
+    }
+    for (const std::string& key : {marker_of(index_ + 1), key_of(index_ + 1)}) {
+      if (!engine_.get(kPartition, key)) continue;
+      engine_.notes().wrong(batch + ", but its key " + quote(key) + " is present");
+    }
+  }
   void accept(const char* what, Status status) {
     if (status.ok() || status.code == StatusCode::busy || status.code == StatusCode::no_space)
       return;

@@ -1,20 +1,13 @@
 #include "sync_watch.h"
 
 #include <fcntl.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
-#include <sys/ioctl.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
-#include <unistd.h>
 
-#include <cerrno>
-#include <cstddef>
-#include <future>
 #include <iterator>
-#include <thread>
 #include <utility>
 #include <vector>
+
+#include "syscall_hook.h"
 
 namespace grey::testkit {
 namespace {
@@ -27,22 +20,6 @@ constexpr long kOpens[] = {
     SYS_open,
 #endif
     SYS_openat};
-
-int install_filter() {
-  std::vector<sock_filter> filter = {
-      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr))};
-  std::vector<long> watched(std::begin(kSyncs), std::end(kSyncs));
-  watched.insert(watched.end(), std::begin(kOpens), std::end(kOpens));
-  for (const long call : watched) {
-    filter.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, static_cast<uint32_t>(call), 0, 1));
-    filter.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF));
-  }
-  filter.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW));
-  const sock_fprog program = {static_cast<uint16_t>(filter.size()), filter.data()};
-  if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return -1;
-  return static_cast<int>(
-      ::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_NEW_LISTENER, &program));
-}
 
 bool syncs_by_itself(const seccomp_data& call) {
 #ifdef SYS_open
@@ -61,29 +38,15 @@ bool is_open(const seccomp_data& call) {
 }  // namespace
 
 SyncWatch::SyncWatch() {
-  // The listener must not be watched itself: it could never answer its own call.
   auto seen = std::make_shared<Seen>();
-  std::promise<int> made;
-  std::thread([made = made.get_future(), seen]() mutable { listen(made.get(), *seen); }).detach();
-  const int listener = install_filter();
-  made.set_value(listener);
-  if (listener >= 0) seen_ = std::move(seen);
-}
-
-void SyncWatch::listen(int listener, Seen& seen) {
-  while (listener >= 0) {
-    seccomp_notif call{};
-    if (::ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &call) != 0) {
-      if (errno == EINTR || errno == ENOENT) continue;
-      return;
-    }
-    if (!is_open(call.data)) ++seen.syncs;
-    if (syncs_by_itself(call.data)) seen.always = true;
-    seccomp_notif_resp answer{};
-    answer.id = call.id;
-    answer.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
-    (void)::ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, &answer);
-  }
+  std::vector<long> watched(std::begin(kSyncs), std::end(kSyncs));
+  watched.insert(watched.end(), std::begin(kOpens), std::end(kOpens));
+  const auto count = [seen](const seccomp_data& call) {
+    if (!is_open(call)) ++seen->syncs;
+    if (syncs_by_itself(call)) seen->always = true;
+    return std::nullopt;
+  };
+  if (hook_syscalls(watched, count)) seen_ = std::move(seen);
 }
 
 uint64_t SyncWatch::seen() const {

@@ -25,7 +25,6 @@ class SyncWatch {
     std::atomic<uint64_t> syncs{0};
     std::atomic<bool> always{false};  // a file syncs by itself
   };
-  static void listen(int listener, Seen& seen);
 
   std::shared_ptr<Seen> seen_;
 };
