@@ -1,0 +1,11 @@
+cmake_minimum_required(VERSION 3.25)
+project(my_plugin LANGUAGES CXX)
+find_package(GreyDistributed REQUIRED)
+enable_testing()
+
+grey_add_plugin(my_plugin ENTRY plugin.cc SOURCES disk_watch.cc log_check.cc log_file.cc replica.cc)
+
+# The conformance suite, and a node that uses the plugin.
+add_test(NAME conformance COMMAND greyctl plugin test $<TARGET_FILE:my_plugin>)
+add_test(NAME cluster COMMAND ${CMAKE_SOURCE_DIR}/cluster.sh
+                              "greyctl kv put greeting hello && test $(greyctl kv get greeting) = hello")
