@@ -4,7 +4,10 @@
  * An object is a struct with a pointer to its functions, each of which gets the object first:
  *   host->functions->log(host)
  * A plugin fills such tables itself. Every object that grey_object_functions begins with is counted;
- * one that begins with `extension`, or with neither, is borrowed. */
+ * one that begins with `extension`, or with neither, is borrowed.
+ *
+ * A table has no defaults: set every entry, also where the C++ method has a body. For
+ * GREY_RELEASE_VERSION, include grey/version.h, which is valid C. */
 #ifndef GREY_C_GREY_H_
 #define GREY_C_GREY_H_
 
@@ -19,18 +22,24 @@ struct grey_object;
 struct grey_handler;
 struct grey_byte_view;
 struct grey_buffer_ref;
-struct grey_task;
-struct grey_timer;
-struct grey_loop;
-struct grey_workers;
-struct grey_clock;
-struct grey_random;
 struct grey_status;
 struct grey_error_text;
 struct grey_option_descriptor;
 struct grey_plugin_descriptor;
 struct grey_completion;
 struct grey_plugin;
+struct grey_replica_placement;
+struct grey_proposal;
+struct grey_read_done;
+struct grey_group_status;
+struct grey_replica_status;
+struct grey_group;
+struct grey_task;
+struct grey_timer;
+struct grey_loop;
+struct grey_workers;
+struct grey_clock;
+struct grey_random;
 struct grey_applied_state;
 struct grey_snapshot_chunk_done;
 struct grey_snapshot_progress;
@@ -38,13 +47,7 @@ struct grey_snapshot_reader;
 struct grey_snapshot_writer;
 struct grey_committed_entry;
 struct grey_state_machine;
-struct grey_replica_placement;
 struct grey_group_options;
-struct grey_proposal;
-struct grey_read_done;
-struct grey_group_status;
-struct grey_replica_status;
-struct grey_group;
 struct grey_consensus;
 struct grey_finding;
 struct grey_examiner;
@@ -205,82 +208,6 @@ struct grey_buffer_ref {
   struct grey_object *owner;
 };
 
-struct grey_task_functions {
-  void (*run)(struct grey_task *self);
-};
-struct grey_task {
-  const struct grey_task_functions *functions;
-};
-
-enum {
-  GREY_TURN_PHASE_STEP = 0,
-  GREY_TURN_PHASE_LOG = 1,
-  GREY_TURN_PHASE_FLUSH = 2
-};
-typedef uint32_t grey_turn_phase;
-
-#define GREY_TIMER_ID "grey.host.timer/1"
-struct grey_timer_functions {
-  struct grey_object *(*query)(struct grey_timer *self, const char *interface_id);
-  void (*retain)(struct grey_timer *self);
-  void (*release)(struct grey_timer *self);
-  void (*arm)(struct grey_timer *self, uint64_t deadline_ns);
-  void (*cancel)(struct grey_timer *self);
-};
-struct grey_timer {
-  const struct grey_timer_functions *functions;
-};
-
-#define GREY_LOOP_ID "grey.host.loop/1"
-struct grey_loop_functions {
-  struct grey_object *(*query)(struct grey_loop *self, const char *interface_id);
-  void (*retain)(struct grey_loop *self);
-  void (*release)(struct grey_loop *self);
-  uint32_t (*index)(struct grey_loop *self);
-  bool (*is_current)(struct grey_loop *self);
-  uint64_t (*now_ns)(struct grey_loop *self);
-  void (*post)(struct grey_loop *self, struct grey_task *task);
-  void (*defer)(struct grey_loop *self, uint32_t phase, struct grey_task *task);
-  struct grey_timer *(*make_timer)(struct grey_loop *self, struct grey_task *task);
-};
-struct grey_loop {
-  const struct grey_loop_functions *functions;
-};
-
-#define GREY_WORKERS_ID "grey.host.workers/1"
-struct grey_workers_functions {
-  struct grey_object *(*query)(struct grey_workers *self, const char *interface_id);
-  void (*retain)(struct grey_workers *self);
-  void (*release)(struct grey_workers *self);
-  bool (*submit)(struct grey_workers *self, struct grey_task *task);
-};
-struct grey_workers {
-  const struct grey_workers_functions *functions;
-};
-
-#define GREY_CLOCK_ID "grey.host.clock/1"
-struct grey_clock_functions {
-  struct grey_object *(*query)(struct grey_clock *self, const char *interface_id);
-  void (*retain)(struct grey_clock *self);
-  void (*release)(struct grey_clock *self);
-  uint64_t (*monotonic_ns)(struct grey_clock *self);
-  uint64_t (*wall_ms)(struct grey_clock *self);
-};
-struct grey_clock {
-  const struct grey_clock_functions *functions;
-};
-
-#define GREY_RANDOM_ID "grey.host.random/1"
-struct grey_random_functions {
-  struct grey_object *(*query)(struct grey_random *self, const char *interface_id);
-  void (*retain)(struct grey_random *self);
-  void (*release)(struct grey_random *self);
-  uint64_t (*next)(struct grey_random *self);
-};
-struct grey_random {
-  const struct grey_random_functions *functions;
-};
-
 enum {
   GREY_STATUS_CODE_OK = 0,
   GREY_STATUS_CODE_CANCELLED = 1,
@@ -325,6 +252,10 @@ struct grey_error_text {
 #define GREY_SDK_MAJOR 1
 
 #define GREY_SDK_MINOR 1
+
+#define GREY_DESCRIPTOR_SECTION ".grey.plugin"
+
+#define GREY_DESCRIPTOR_MAGIC {'G', 'R', 'E', 'Y', 'P', 'L', 'U', 'G'}
 
 #define GREY_OWNS_THREADS 1
 
@@ -379,83 +310,6 @@ struct grey_plugin {
   const struct grey_plugin_functions *functions;
 };
 
-struct grey_applied_state {
-  uint64_t index;
-  uint64_t term;
-};
-
-struct grey_snapshot_chunk_done_functions {
-  void (*chunk)(struct grey_snapshot_chunk_done *self, struct grey_status status, const struct
-      grey_buffer_ref *bytes, bool last);
-};
-struct grey_snapshot_chunk_done {
-  const struct grey_snapshot_chunk_done_functions *functions;
-};
-
-struct grey_snapshot_progress {
-  uint64_t offset;
-  uint32_t checksum;
-  uint32_t reserved;
-  struct grey_byte_view cursor;
-};
-
-#define GREY_SNAPSHOT_READER_ID "grey.snapshot_reader/1"
-struct grey_snapshot_reader_functions {
-  struct grey_object *(*query)(struct grey_snapshot_reader *self, const char *interface_id);
-  void (*retain)(struct grey_snapshot_reader *self);
-  void (*release)(struct grey_snapshot_reader *self);
-  struct grey_applied_state (*state)(struct grey_snapshot_reader *self);
-  void (*read_next)(struct grey_snapshot_reader *self, uint64_t max_bytes, struct
-      grey_snapshot_chunk_done *done);
-  struct grey_status (*seek)(struct grey_snapshot_reader *self, struct grey_byte_view cursor);
-};
-struct grey_snapshot_reader {
-  const struct grey_snapshot_reader_functions *functions;
-};
-
-#define GREY_SNAPSHOT_WRITER_ID "grey.snapshot_writer/1"
-struct grey_snapshot_writer_functions {
-  struct grey_object *(*query)(struct grey_snapshot_writer *self, const char *interface_id);
-  void (*retain)(struct grey_snapshot_writer *self);
-  void (*release)(struct grey_snapshot_writer *self);
-  void (*progress)(struct grey_snapshot_writer *self, struct grey_snapshot_progress *out);
-  void (*write)(struct grey_snapshot_writer *self, struct grey_byte_view chunk, uint32_t checksum,
-      struct grey_completion *done);
-  void (*commit)(struct grey_snapshot_writer *self, struct grey_completion *done);
-};
-struct grey_snapshot_writer {
-  const struct grey_snapshot_writer_functions *functions;
-};
-
-struct grey_committed_entry {
-  uint64_t index;
-  uint64_t term;
-  uint64_t timestamp_ms;
-  struct grey_buffer_ref payload;
-  struct grey_proposal *proposal;
-};
-
-struct grey_state_machine_functions {
-  void *(*extension)(struct grey_state_machine *self, const char *interface_id);
-  struct grey_applied_state (*applied)(struct grey_state_machine *self);
-  struct grey_status (*apply)(struct grey_state_machine *self, const struct grey_committed_entry
-      *entries, uint32_t count, struct grey_completion *later);
-  uint64_t (*durable_index)(struct grey_state_machine *self);
-  void (*make_durable)(struct grey_state_machine *self, struct grey_completion *done);
-  struct grey_status (*open_snapshot)(struct grey_state_machine *self, struct grey_snapshot_reader
-      **out);
-  struct grey_status (*begin_install)(struct grey_state_machine *self, struct grey_applied_state
-      state, struct grey_byte_view label, struct grey_snapshot_writer **out);
-  struct grey_byte_view (*installed_label)(struct grey_state_machine *self);
-  void (*group_changed)(struct grey_state_machine *self);
-  bool (*foretell)(struct grey_state_machine *self, const struct grey_committed_entry *entry);
-};
-struct grey_state_machine {
-  const struct grey_state_machine_functions *functions;
-};
-
-#define GREY_CONTROL_GROUP 0
-
 enum {
   GREY_REPLICA_ROLE_VOTER = 0,
   GREY_REPLICA_ROLE_LEARNER = 1,
@@ -468,19 +322,6 @@ struct grey_replica_placement {
   uint64_t replica_id;
   uint32_t node_number;
   uint32_t role;
-};
-
-struct grey_group_options {
-  uint32_t struct_size;
-  uint32_t group;
-  uint64_t replica_id;
-  const struct grey_replica_placement *replicas;
-  uint32_t replica_count;
-  uint32_t write_quorum;
-  uint32_t read_quorum;
-  uint32_t reserved;
-  uint64_t begin_index;
-  uint64_t begin_term;
 };
 
 enum {
@@ -584,6 +425,172 @@ struct grey_group {
   const struct grey_group_functions *functions;
 };
 
+struct grey_task_functions {
+  void (*run)(struct grey_task *self);
+};
+struct grey_task {
+  const struct grey_task_functions *functions;
+};
+
+enum {
+  GREY_TURN_PHASE_STEP = 0,
+  GREY_TURN_PHASE_LOG = 1,
+  GREY_TURN_PHASE_FLUSH = 2
+};
+typedef uint32_t grey_turn_phase;
+
+#define GREY_TIMER_ID "grey.host.timer/1"
+struct grey_timer_functions {
+  struct grey_object *(*query)(struct grey_timer *self, const char *interface_id);
+  void (*retain)(struct grey_timer *self);
+  void (*release)(struct grey_timer *self);
+  void (*arm)(struct grey_timer *self, uint64_t deadline_ns);
+  void (*cancel)(struct grey_timer *self);
+};
+struct grey_timer {
+  const struct grey_timer_functions *functions;
+};
+
+#define GREY_LOOP_ID "grey.host.loop/1"
+struct grey_loop_functions {
+  struct grey_object *(*query)(struct grey_loop *self, const char *interface_id);
+  void (*retain)(struct grey_loop *self);
+  void (*release)(struct grey_loop *self);
+  uint32_t (*index)(struct grey_loop *self);
+  bool (*is_current)(struct grey_loop *self);
+  uint64_t (*now_ns)(struct grey_loop *self);
+  void (*post)(struct grey_loop *self, struct grey_task *task);
+  void (*defer)(struct grey_loop *self, uint32_t phase, struct grey_task *task);
+  struct grey_timer *(*make_timer)(struct grey_loop *self, struct grey_task *task);
+};
+struct grey_loop {
+  const struct grey_loop_functions *functions;
+};
+
+#define GREY_WORKERS_ID "grey.host.workers/1"
+struct grey_workers_functions {
+  struct grey_object *(*query)(struct grey_workers *self, const char *interface_id);
+  void (*retain)(struct grey_workers *self);
+  void (*release)(struct grey_workers *self);
+  bool (*submit)(struct grey_workers *self, struct grey_task *task);
+};
+struct grey_workers {
+  const struct grey_workers_functions *functions;
+};
+
+#define GREY_CLOCK_ID "grey.host.clock/1"
+struct grey_clock_functions {
+  struct grey_object *(*query)(struct grey_clock *self, const char *interface_id);
+  void (*retain)(struct grey_clock *self);
+  void (*release)(struct grey_clock *self);
+  uint64_t (*monotonic_ns)(struct grey_clock *self);
+  uint64_t (*wall_ms)(struct grey_clock *self);
+};
+struct grey_clock {
+  const struct grey_clock_functions *functions;
+};
+
+#define GREY_RANDOM_ID "grey.host.random/1"
+struct grey_random_functions {
+  struct grey_object *(*query)(struct grey_random *self, const char *interface_id);
+  void (*retain)(struct grey_random *self);
+  void (*release)(struct grey_random *self);
+  uint64_t (*next)(struct grey_random *self);
+};
+struct grey_random {
+  const struct grey_random_functions *functions;
+};
+
+struct grey_applied_state {
+  uint64_t index;
+  uint64_t term;
+};
+
+struct grey_snapshot_chunk_done_functions {
+  void (*chunk)(struct grey_snapshot_chunk_done *self, struct grey_status status, const struct
+      grey_buffer_ref *bytes, bool last);
+};
+struct grey_snapshot_chunk_done {
+  const struct grey_snapshot_chunk_done_functions *functions;
+};
+
+struct grey_snapshot_progress {
+  uint64_t offset;
+  uint32_t checksum;
+  uint32_t reserved;
+  struct grey_byte_view cursor;
+};
+
+#define GREY_SNAPSHOT_READER_ID "grey.snapshot_reader/1"
+struct grey_snapshot_reader_functions {
+  struct grey_object *(*query)(struct grey_snapshot_reader *self, const char *interface_id);
+  void (*retain)(struct grey_snapshot_reader *self);
+  void (*release)(struct grey_snapshot_reader *self);
+  struct grey_applied_state (*state)(struct grey_snapshot_reader *self);
+  void (*read_next)(struct grey_snapshot_reader *self, uint64_t max_bytes, struct
+      grey_snapshot_chunk_done *done);
+  struct grey_status (*seek)(struct grey_snapshot_reader *self, struct grey_byte_view cursor);
+};
+struct grey_snapshot_reader {
+  const struct grey_snapshot_reader_functions *functions;
+};
+
+#define GREY_SNAPSHOT_WRITER_ID "grey.snapshot_writer/1"
+struct grey_snapshot_writer_functions {
+  struct grey_object *(*query)(struct grey_snapshot_writer *self, const char *interface_id);
+  void (*retain)(struct grey_snapshot_writer *self);
+  void (*release)(struct grey_snapshot_writer *self);
+  void (*progress)(struct grey_snapshot_writer *self, struct grey_snapshot_progress *out);
+  void (*write)(struct grey_snapshot_writer *self, struct grey_byte_view chunk, uint32_t checksum,
+      struct grey_completion *done);
+  void (*commit)(struct grey_snapshot_writer *self, struct grey_completion *done);
+};
+struct grey_snapshot_writer {
+  const struct grey_snapshot_writer_functions *functions;
+};
+
+struct grey_committed_entry {
+  uint64_t index;
+  uint64_t term;
+  uint64_t timestamp_ms;
+  struct grey_buffer_ref payload;
+  struct grey_proposal *proposal;
+};
+
+struct grey_state_machine_functions {
+  void *(*extension)(struct grey_state_machine *self, const char *interface_id);
+  struct grey_applied_state (*applied)(struct grey_state_machine *self);
+  struct grey_status (*apply)(struct grey_state_machine *self, const struct grey_committed_entry
+      *entries, uint32_t count, struct grey_completion *later);
+  uint64_t (*durable_index)(struct grey_state_machine *self);
+  void (*make_durable)(struct grey_state_machine *self, struct grey_completion *done);
+  struct grey_status (*open_snapshot)(struct grey_state_machine *self, struct grey_snapshot_reader
+      **out);
+  struct grey_status (*begin_install)(struct grey_state_machine *self, struct grey_applied_state
+      state, struct grey_byte_view label, struct grey_snapshot_writer **out);
+  struct grey_byte_view (*installed_label)(struct grey_state_machine *self);
+  void (*group_changed)(struct grey_state_machine *self);
+  bool (*foretell)(struct grey_state_machine *self, const struct grey_committed_entry *entry);
+};
+struct grey_state_machine {
+  const struct grey_state_machine_functions *functions;
+};
+
+#define GREY_CONTROL_GROUP 0
+
+struct grey_group_options {
+  uint32_t struct_size;
+  uint32_t group;
+  uint64_t replica_id;
+  const struct grey_replica_placement *replicas;
+  uint32_t replica_count;
+  uint32_t write_quorum;
+  uint32_t read_quorum;
+  uint32_t reserved;
+  uint64_t begin_index;
+  uint64_t begin_term;
+};
+
 enum {
   GREY_REPLICA_LOG_NONE = 0,
   GREY_REPLICA_LOG_KEPT = 1,
@@ -617,6 +624,8 @@ enum {
   GREY_DAMAGE_BEYOND_REPAIR = 4
 };
 typedef uint32_t grey_damage;
+
+#define GREY_WHOLE_FILE UINT64_C(18446744073709551615)
 
 struct grey_finding {
   uint32_t struct_size;
@@ -1403,6 +1412,8 @@ enum {
 };
 typedef uint32_t grey_kv_code;
 
+#define GREY_AGE_UNKNOWN UINT64_C(18446744073709551615)
+
 struct grey_kv_request {
   uint32_t struct_size;
   uint32_t operation;
@@ -1496,8 +1507,8 @@ struct grey_kv_service {
 };
 
 enum {
-  GREY_KV_ACCESS_CODE_KKVUNAUTHENTICATED = 14,
-  GREY_KV_ACCESS_CODE_KKVFORBIDDEN = 15
+  GREY_KV_UNAUTHENTICATED = 14,
+  GREY_KV_FORBIDDEN = 15
 };
 typedef uint32_t grey_kv_access_code;
 
@@ -1599,9 +1610,9 @@ struct grey_kv_backups {
   const struct grey_kv_backups_functions *functions;
 };
 
-#define GREY_MIN_LEASE_TTL_MS 1000
+#define GREY_MIN_LEASE_TTL_MS UINT64_C(1000)
 
-#define GREY_MAX_LEASE_TTL_MS 86400000
+#define GREY_MAX_LEASE_TTL_MS UINT64_C(86400000)
 
 enum {
   GREY_KV_LEASE_VERB_GRANT = 0,
@@ -1649,6 +1660,8 @@ struct grey_kv_leases_functions {
 struct grey_kv_leases {
   const struct grey_kv_leases_functions *functions;
 };
+
+#define GREY_KV_NAMESPACE_MARKER "reserved"
 
 enum {
   GREY_KV_NAMESPACE_STATE_UNRESERVED = 0,
@@ -1725,14 +1738,14 @@ enum {
 typedef uint32_t grey_kv_txn_verb;
 
 enum {
-  GREY_KV_TXN_FLAG_KONLYIFMISSING = 1,
-  GREY_KV_TXN_FLAG_KONLYIFPRESENT = 2,
-  GREY_KV_TXN_FLAG_KKEEPTTL = 4,
-  GREY_KV_TXN_FLAG_KONLYIFLASTING = 8,
-  GREY_KV_TXN_FLAG_KONLYIFEXPIRING = 16,
-  GREY_KV_TXN_FLAG_KONLYIFLATER = 32,
-  GREY_KV_TXN_FLAG_KONLYIFSOONER = 64,
-  GREY_KV_TXN_FLAG_KADDTTL = 128
+  GREY_ONLY_IF_MISSING = 1,
+  GREY_ONLY_IF_PRESENT = 2,
+  GREY_KEEP_TTL = 4,
+  GREY_ONLY_IF_LASTING = 8,
+  GREY_ONLY_IF_EXPIRING = 16,
+  GREY_ONLY_IF_LATER = 32,
+  GREY_ONLY_IF_SOONER = 64,
+  GREY_ADD_TTL = 128
 };
 typedef uint32_t grey_kv_txn_flag;
 
@@ -1788,14 +1801,14 @@ struct grey_kv_txns {
 };
 
 enum {
-  GREY_KV_INTEGER_COMPARE_KKVATLEAST = 5,
-  GREY_KV_INTEGER_COMPARE_KKVATMOST = 6
+  GREY_KV_AT_LEAST = 5,
+  GREY_KV_AT_MOST = 6
 };
 typedef uint32_t grey_kv_integer_compare;
 
 enum {
-  GREY_KV_VERSIONS_KKVVERSIONIS = 7,
-  GREY_KV_VERSIONS_KKVGETVERSION = 256
+  GREY_KV_VERSION_IS = 7,
+  GREY_KV_GET_VERSION = 256
 };
 typedef uint32_t grey_kv_versions;
 
@@ -1844,7 +1857,7 @@ struct grey_kv_transactions {
 };
 
 enum {
-  GREY_KV_WATCH_CODE_KKVCOMPACTED = 16
+  GREY_KV_COMPACTED = 16
 };
 typedef uint32_t grey_kv_watch_code;
 
@@ -1877,8 +1890,8 @@ struct grey_kv_event_batch {
 };
 
 enum {
-  GREY_KV_WATCH_FLAG_KKVWATCHPREFIX = 1,
-  GREY_KV_WATCH_FLAG_KKVWATCHINITIAL = 2
+  GREY_KV_WATCH_PREFIX = 1,
+  GREY_KV_WATCH_INITIAL = 2
 };
 typedef uint32_t grey_kv_watch_flag;
 
@@ -2343,9 +2356,72 @@ struct grey_transport {
   const struct grey_transport_functions *functions;
 };
 
+/* How the header spelled these flags and codes before SDK 1.1. */
+enum {
+  GREY_KV_ACCESS_CODE_KKVUNAUTHENTICATED = 14,
+  GREY_KV_ACCESS_CODE_KKVFORBIDDEN = 15,
+  GREY_KV_TXN_FLAG_KONLYIFMISSING = 1,
+  GREY_KV_TXN_FLAG_KONLYIFPRESENT = 2,
+  GREY_KV_TXN_FLAG_KKEEPTTL = 4,
+  GREY_KV_TXN_FLAG_KONLYIFLASTING = 8,
+  GREY_KV_TXN_FLAG_KONLYIFEXPIRING = 16,
+  GREY_KV_TXN_FLAG_KONLYIFLATER = 32,
+  GREY_KV_TXN_FLAG_KONLYIFSOONER = 64,
+  GREY_KV_TXN_FLAG_KADDTTL = 128,
+  GREY_KV_INTEGER_COMPARE_KKVATLEAST = 5,
+  GREY_KV_INTEGER_COMPARE_KKVATMOST = 6,
+  GREY_KV_VERSIONS_KKVVERSIONIS = 7,
+  GREY_KV_VERSIONS_KKVGETVERSION = 256,
+  GREY_KV_WATCH_CODE_KKVCOMPACTED = 16,
+  GREY_KV_WATCH_FLAG_KKVWATCHPREFIX = 1,
+  GREY_KV_WATCH_FLAG_KKVWATCHINITIAL = 2
+};
+
+static inline const char *grey_status_name(uint32_t code) {
+  switch (code) {
+    case GREY_STATUS_CODE_OK: return "ok";
+    case GREY_STATUS_CODE_CANCELLED: return "cancelled";
+    case GREY_STATUS_CODE_NOT_FOUND: return "not_found";
+    case GREY_STATUS_CODE_ALREADY_EXISTS: return "already_exists";
+    case GREY_STATUS_CODE_INVALID_ARGUMENT: return "invalid_argument";
+    case GREY_STATUS_CODE_FAILED_PRECONDITION: return "failed_precondition";
+    case GREY_STATUS_CODE_CORRUPTION: return "corruption";
+    case GREY_STATUS_CODE_IO_ERROR: return "io_error";
+    case GREY_STATUS_CODE_NO_SPACE: return "no_space";
+    case GREY_STATUS_CODE_BUSY: return "busy";
+    case GREY_STATUS_CODE_WOULD_BLOCK: return "would_block";
+    case GREY_STATUS_CODE_TIMED_OUT: return "timed_out";
+    case GREY_STATUS_CODE_CLOSED: return "closed";
+    case GREY_STATUS_CODE_REFUSED: return "refused";
+    case GREY_STATUS_CODE_UNREACHABLE: return "unreachable";
+    case GREY_STATUS_CODE_NOT_LEADER: return "not_leader";
+    case GREY_STATUS_CODE_NOT_PROPOSED: return "not_proposed";
+    case GREY_STATUS_CODE_LOST: return "lost";
+    case GREY_STATUS_CODE_UNKNOWN_OUTCOME: return "unknown_outcome";
+    case GREY_STATUS_CODE_NO_QUORUM: return "no_quorum";
+    case GREY_STATUS_CODE_UNSUPPORTED: return "unsupported";
+    case GREY_STATUS_CODE_INCOMPATIBLE: return "incompatible";
+    case GREY_STATUS_CODE_PERMISSION_DENIED: return "permission_denied";
+    case GREY_STATUS_CODE_EXPIRED: return "expired";
+    case GREY_STATUS_CODE_TOO_LARGE: return "too_large";
+    case GREY_STATUS_CODE_FAILED: return "failed";
+    default: return "unknown_code";
+  }
+}
+static inline struct grey_status grey_make_status(uint32_t code, const char *text, int32_t os_error) {
+  struct grey_status status = {code, os_error, text};
+  return status;
+}
+static inline struct grey_status grey_ok_status(void) {
+  return grey_make_status(GREY_STATUS_CODE_OK, "", 0);
+}
+static inline bool grey_status_ok(struct grey_status status) {
+  return status.code == GREY_STATUS_CODE_OK;
+}
+
 /* The first members of every descriptor. One with options says .option_count, too. */
 #define GREY_DESCRIPTOR_HEAD                                                                 \
-  .magic = {'G', 'R', 'E', 'Y', 'P', 'L', 'U', 'G'}, .struct_size = sizeof(struct grey_plugin_descriptor), \
+  .magic = GREY_DESCRIPTOR_MAGIC, .struct_size = sizeof(struct grey_plugin_descriptor),      \
   .sdk_major = GREY_SDK_MAJOR, .sdk_minor = GREY_SDK_MINOR
 
 /* What a plugin defines: its descriptor, in a section that is read before any code runs, and its one
