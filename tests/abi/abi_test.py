@@ -1,87 +1,79 @@
 #!/usr/bin/env python3
-"""What is frozen of the SDK is what it was: abi_test.py [--write]
+"""Checks the SDK's headers against every release: its contract (sdk-X.Y.txt) and its layout (sdk-X.Y.abi).
 
-Compares the types of the headers in grey/ with sdk-1.0.abi, which abidw (libabigail) has written of them.
---write writes it anew: only where something has grown that may, such as a struct with a struct_size."""
-import glob
-import os
+After raising kSdkMinor, --write adds the two files of that version. It never replaces a file. To extend a version
+that is not released yet, delete its two files first. When it is released, add them to released.sha256."""
+import argparse
+import hashlib
 import platform
-import re
 import shutil
-import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-INCLUDE = os.path.join(HERE, "..", "..", "sdk", "include")
-KEPT = os.path.join(HERE, "sdk-1.0.abi")
+HERE = Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parents[1] / "sdk/c"))
+import abigail  # noqa: E402
+import contract  # noqa: E402
+import sdk_model  # noqa: E402
+
 SKIPPED = 77
 
 
-def snake(name):
-    return re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "_", name).lower()
+def altered_files(baselines):
+    for line in (baselines / "released.sha256").read_text("utf-8").splitlines():
+        digest, name = line.split()
+        path = baselines / name
+        if not path.exists() or hashlib.sha256(path.read_bytes()).hexdigest() != digest:
+            yield f"{name} belongs to a release and must not change: restore it from git"
 
 
-def types_of(path):
-    """[(name, body)] of a header."""
-    with open(path, encoding="utf-8") as file:
-        return re.findall(r"^(?:class|struct|enum class) (\w+)[^;{]*\{([^\n]*?|\n.*?^)\};", file.read(), re.M | re.S)
+def incompatibilities(sdk, library, baselines):
+    for version, facts in contract.releases(baselines).items():
+        yield from (f"SDK {version}: {each}" for each in contract.violations(facts, sdk))
+        if library:
+            if report := abigail.differences(baselines / f"sdk-{version}.abi", library, contract.grown(facts, sdk)):
+                yield f"SDK {version}: {report}"
 
 
-def frozen_in_c():
-    """The C header up to the first type of a draft: what is frozen knows those by name only."""
-    with open(f"{INCLUDE}/grey/c/grey.h", encoding="utf-8") as file:
-        text = file.read()
-    drafts = "|".join(snake(name) for path in glob.glob(f"{INCLUDE}/grey/draft/*.h") for name, _ in types_of(path))
-    end = re.search(rf"^(struct|enum) grey_({drafts})(_functions)? \{{", text, re.M).start()
-    return text[:end] + "}\n#endif\n"
-
-
-def source():
-    """Functions that show every type of the frozen headers. abidw leaves out methods that have no body, as all of
-    an interface have: the C header has them as tables of functions, and sdk/c/make_header.py holds both together."""
-    in_c = frozen_in_c()
-    tables = set(re.findall(r"^struct (grey_\w+_functions) \{", in_c, re.M))
-    lines = [in_c]
-    for path in sorted(glob.glob(f"{INCLUDE}/grey/*.h")):
-        lines.append(f'#include "grey/{os.path.basename(path)}"')
-        for name, body in types_of(path):
-            found = re.search(r'kInterfaceId\[\] = "([^"]+)"', body)
-            mark = "_" + re.sub(r"\W", "_", found.group(1)) if found else ""
-            table = f"grey_{snake(name)}_functions"
-            shown = f"::{table}" if table in tables else f"grey::{name}"
-            lines.append(f'extern "C" void show_{name}{mark}({shown}*) {{}}')
-    return "\n".join(lines) + "\n"
-
-
-def build(folder):
-    library = os.path.join(folder, "sdk.so")
-    subprocess.run(["g++", "-std=c++20", "-g", "-O0", "-fPIC", "-shared", f"-I{INCLUDE}", "-x", "c++", "-", "-o", library],
-                   input=source(), text=True, check=True)
-    return library
+def run(options, scratch):
+    if altered := list(altered_files(options.baselines)):
+        sys.exit("\n".join(altered))
+    sdk = sdk_model.load(options.include.resolve())
+    text, layout = (options.baselines / f"sdk-{sdk.version}.{suffix}" for suffix in ("txt", "abi"))
+    if options.write and (text.exists() or layout.exists()):
+        sys.exit(f"SDK {sdk.version} already has a baseline, and --write never replaces one: raise kSdkMinor")
+    library = abigail.build(sdk, scratch) if platform.machine() == "x86_64" and shutil.which("abidw") else None
+    if problems := list(incompatibilities(sdk, library, options.baselines)):
+        sys.exit("\n".join(problems) + "\nThis would break existing plugins. Add a new interface instead; see "
+                 "docs/sdk-reference.md#compatibility-rules")
+    if options.write:
+        if not library:
+            sys.exit("--write needs x86_64 and abidw (packaging/install-deps.sh --tests installs it)")
+        contents = {text: contract.render(sdk), layout: abigail.render(library)}
+        for path, content in contents.items():
+            path.write_text(content, "utf-8")
+    elif not text.exists():
+        sys.exit(f"SDK {sdk.version} has no baseline: run {sys.argv[0]} --write")
+    elif not library:
+        print("The contracts hold. The layouts were not compared: that needs x86_64 and abidw")
+    return 0
 
 
 def main():
-    if platform.machine() != "x86_64":
-        print("skipped: what was written of SDK 1.0 is for x86_64")
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--write", action="store_true", help="add the baseline of a new SDK version")
+    parser.add_argument("--include", type=Path, default=sdk_model.INCLUDE, help="the headers to check")
+    parser.add_argument("--baselines", type=Path, default=HERE, help="the directory of the baselines")
+    options = parser.parse_args()
+    if not sdk_model.CLANG:
+        print("skipped: there is no clang++ (packaging/install-deps.sh --tests installs it)")
         return SKIPPED
-    if not shutil.which("abidw"):
-        print("skipped: there is no abidw (packaging/install-deps.sh --tests installs it)")
-        return SKIPPED
-    with tempfile.TemporaryDirectory() as folder:
-        library = build(folder)
-        if sys.argv[1:] == ["--write"]:
-            subprocess.run(["abidw", "--no-corpus-path", "--no-comp-dir-path", "--no-show-locs", "--out-file", KEPT,
-                            library], check=True)
-            return 0
-        done = subprocess.run(["abidiff", "--no-show-locs", KEPT, library], stdout=subprocess.PIPE, text=True,
-                              check=False)
-    if done.returncode == 0:
-        return 0
-    print(f"{done.stdout}\nThis is frozen since SDK 1.0, and plugins that were built for it would break. What is new gets an "
-          "interface of its own (docs/writing-a-plugin.md, \"Versions\"). If only a struct has grown that may: "
-          f"{os.path.relpath(__file__)} --write")
-    return 1
+    with tempfile.TemporaryDirectory() as scratch:
+        try:
+            return run(options, Path(scratch))
+        except sdk_model.SdkError as error:
+            sys.exit(str(error))
 
 
 if __name__ == "__main__":
