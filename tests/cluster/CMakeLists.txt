@@ -19,11 +19,11 @@ add_library(shifted_clock MODULE shifted_clock.cc)
 add_library(loopback_names MODULE loopback_names.cc)
 
 # These tests mostly wait, so they run beside others. Every other *_test.py runs alone.
-set(parallel_tests doctor_bundle members returns gossip levels time_to_live probes company_certificates
+set(parallel_tests archived_plugins doctor_bundle members returns gossip levels time_to_live probes company_certificates
     access_table access_isolation access_lifecycle diagnostics estimates lease_http watch_http watch_proxy coordination_cli clock_jump lost_history
     console_access console_cluster console_editing console_keys console_pages
     redis_differential redis_info redis_keyspace redis_order redis_pubsub redis_script
-    slow_request dashboard openapi openapi_responses resp_notifications)
+    assembled_node membership_example slow_request dashboard openapi openapi_responses resp_notifications)
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
 foreach(script IN LISTS scripts)
   string(REPLACE "_test.py" "" name ${script})

@@ -101,6 +101,8 @@ def clang_tidy_commands(files: list[str], build_dir: Path) -> list[Command]:
         own_header = re.escape(stem + ".h") + "$" if stem + ".h" in files else "^$"
         commands.append(["clang-tidy", "--quiet", "--warnings-as-errors=*", f"--header-filter={own_header}",
                          "--extra-arg=-w", *includes, "-p", str(build_dir / "lint"), path])
+        if path.endswith(".c"):
+            commands[-1] += ["--", "-std=c11"]  # the database has only C++ flags to borrow
     return commands
 
 
