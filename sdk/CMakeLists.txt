@@ -23,6 +23,18 @@ if(GREY_BUILD_TESTS)
   target_link_libraries(template_storage PRIVATE grey::sdk SQLite::SQLite3)
   set_target_properties(template_storage PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
   grey_check_plugin(template_storage)
+
+  add_library(template_membership MODULE template/membership/plugin.cc)
+  target_link_libraries(template_membership PRIVATE grey::sdk)
+  set_target_properties(template_membership PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
+  grey_check_plugin(template_membership)
+
+  add_library(template_consensus MODULE
+              template/consensus/disk_watch.cc template/consensus/log_check.cc template/consensus/log_file.cc
+              template/consensus/plugin.cc template/consensus/replica.cc)
+  target_link_libraries(template_consensus PRIVATE grey::sdk)
+  set_target_properties(template_consensus PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
+  grey_check_plugin(template_consensus)
 endif()
 
 # What greyctl plugin new begins with; in the build tree it stands where an installation has it.
@@ -38,6 +50,17 @@ set_target_properties(grey_testkit_sim PROPERTIES EXPORT_NAME testkit_sim)
 install(TARGETS grey_sdk grey_testkit grey_testkit_sim EXPORT GreyDistributedTargets
         ARCHIVE DESTINATION lib/grey COMPONENT dev)
 install(EXPORT GreyDistributedTargets NAMESPACE grey:: DESTINATION ${cmake_package} COMPONENT dev)
+# Its optional components. The headers are listed by name because each one is supported permanently.
+function(grey_install_component name)
+  set_target_properties(grey_${name} PROPERTIES EXPORT_NAME ${name})
+  install(TARGETS grey_${name} EXPORT GreyDistributed_${name} ARCHIVE DESTINATION lib/grey COMPONENT dev)
+  install(EXPORT GreyDistributed_${name} NAMESPACE grey:: DESTINATION ${cmake_package} COMPONENT dev)
+  list(TRANSFORM ARGN PREPEND ${name}/include/grey/${name}/ OUTPUT_VARIABLE headers)
+  install(FILES ${headers} DESTINATION include/grey/${name} COMPONENT dev)
+endfunction()
+grey_install_component(backup format.h part.h reader.h staleness.h writer.h)
+grey_install_component(common base64.h client_identity.h pipelined_connection.h text.h)
+grey_install_component(credentials certificate.h credentials.h node_names.h trust.h)
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(GreyDistributedConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES cmake/GreyDistributedConfig.cmake cmake/GreyPlugin.cmake cmake/plugin.exports
@@ -47,9 +70,7 @@ install(DIRECTORY include/grey testkit/include/grey DESTINATION include COMPONEN
 install(DIRECTORY template/ DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/plugin-template COMPONENT dev
         USE_SOURCE_PERMISSIONS)
 install(FILES c/example.c DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/examples COMPONENT dev)
-install(DIRECTORY ../plugins/storage_memory DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/examples
-  COMPONENT dev PATTERN CMakeLists.txt EXCLUDE)
-install(FILES examples/storage_memory.cmake RENAME CMakeLists.txt COMPONENT dev
-  DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/examples/storage_memory)
-install(FILES ../docs/writing-a-plugin.md DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/grey-distributed-dev
-  COMPONENT dev)
+install(DIRECTORY ../plugins/storage_memory DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/examples COMPONENT dev)
+install(FILES ../docs/writing-a-plugin.md ../docs/sdk-reference.md
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/grey-distributed-dev COMPONENT dev)
+install(DIRECTORY ../docs/sdk DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/grey-distributed-dev COMPONENT dev)

@@ -41,9 +41,9 @@ Summary:        Write and test plugins for Grey Distributed
 
 %description dev
 This package contains the SDK headers, a CMake package that provides
-grey_add_plugin(), and plugin templates. For testing, it includes fake and
-simulated hosts, the deterministic cluster simulator greysim, and the
-conformance suite that greyctl plugin test runs.
+grey_add_plugin(), static support libraries, and plugin templates. For testing,
+it includes fake and simulated hosts, the deterministic cluster simulator
+greysim, and the conformance suite that greyctl plugin test runs.
 
 %install
 DESTDIR="%{buildroot}" cmake --install "%{grey_build}" --prefix %{_prefix} --component runtime

@@ -1,3 +1,9 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(api_http LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED COMPONENTS common)
+endif()
+
 find_package(Boost 1.81 REQUIRED COMPONENTS json url)
 grey_add_plugin(api_http ENTRY plugin.cc
   SOURCES admin_routes.cc backup_exchange.cc batch_exchange.cc body_reader.cc call.cc
@@ -15,6 +21,10 @@ grey_add_plugin(api_http ENTRY plugin.cc
 include(embed.cmake)
 include(console.cmake)
 include(openapi.cmake)
+
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
 grey_add_test(api_http_test
   SOURCES backup_exchange_test.cc batch_exchange_test.cc http_api_test.cc latency_window_test.cc preconditions_test.cc
           range_walk_test.cc

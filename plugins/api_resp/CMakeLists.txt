@@ -1,3 +1,9 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(api_resp LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED COMPONENTS common)
+endif()
+
 add_subdirectory(lua)
 grey_add_plugin(api_resp ENTRY plugin.cc
   SOURCES authentication.cc command.cc command_keys.cc connection.cc connection_commands.cc context.cc
@@ -19,6 +25,10 @@ grey_add_plugin(api_resp ENTRY plugin.cc
           values/bit_commands.cc values/bit_string.cc values/bitfield_commands.cc values/computed_commands.cc
           values/string_value.cc
   LIBRARIES api_resp_lua grey::common)
+
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
 grey_add_test(api_resp_test
   SOURCES command_test.cc request_parser_test.cc session_test.cc words_test.cc bus/bus_loop_test.cc
           introspection/introspection_test.cc keyspace/place_table_test.cc keyspace/random_key_search_test.cc

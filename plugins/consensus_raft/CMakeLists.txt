@@ -1,3 +1,9 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(consensus_raft LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED)
+endif()
+
 # Raft. core/ decides and does nothing, log/ keeps, driver/ connects both to the host.
 add_subdirectory(core)
 
@@ -40,4 +46,5 @@ if(GREY_BUILD_TESTS)
   # the sanitizer that would count as leaks.
   set_tests_properties(consensus_raft_log_test consensus_raft_driver_test PROPERTIES
     ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
+  grey_check_plugin(consensus_raft)
 endif()

@@ -1,3 +1,9 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(service_kv LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED COMPONENTS backup common credentials)
+endif()
+
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(OpenSSL 3.0 REQUIRED)
 
@@ -63,6 +69,9 @@ grey_add_plugin(service_kv ENTRY plugin.cc
           upkeep/accepted_loss.cc upkeep/log_replay.cc upkeep/record_upkeep.cc upkeep/shard_names.cc service.cc
   LIBRARIES Boost::json OpenSSL::Crypto grey::backup grey::common grey::credentials)
 
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
 grey_add_test(service_kv_test
   SOURCES testing/placed_cluster.cc testing/placement_model.cc testing/testing.cc testing/testing_consensus.cc
           layout/control_state_test.cc layout/genesis_record_test.cc layout/placement_test.cc layout/slots_test.cc
@@ -91,6 +100,5 @@ grey_add_test(service_kv_test
           service_diagnostics_test.cc
           watch/watch_token_test.cc
   LIBRARIES service_kv_objects storage_memory_objects grey::testkit)
-if(GREY_BUILD_TESTS)  # the fixture abandons the memory of the nodes that it kills
-  set_tests_properties(service_kv_test PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)
-endif()
+# The fixture abandons the memory of the nodes that it kills.
+set_tests_properties(service_kv_test PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)

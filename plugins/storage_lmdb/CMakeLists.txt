@@ -1,3 +1,9 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(storage_lmdb LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED)
+endif()
+
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 grey_add_plugin(storage_lmdb ENTRY plugin.cc
@@ -6,6 +12,10 @@ grey_add_plugin(storage_lmdb ENTRY plugin.cc
           lmdb_cursor.cc lmdb_holes.cc lmdb_integrity.cc lmdb_mapped_read.cc lmdb_salvage.cc
           lmdb_key_counts.cc lmdb_state.cc lmdb_write_txn.cc
   LIBRARIES PkgConfig::LMDB)
+
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
 grey_check_plugin(storage_lmdb write_buffer=4MiB)
 grey_add_test(storage_lmdb_test
   SOURCES lmdb_engine_test.cc lmdb_holes_test.cc power_cut_test.cc testing/recorded_disk.cc

@@ -1,3 +1,9 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(storage_rocksdb LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED)
+endif()
+
 find_package(RocksDB REQUIRED)
 grey_add_plugin(storage_rocksdb ENTRY plugin.cc
   SOURCES rocks_descriptors.cc rocks_engine.cc rocks_import.cc rocks_log.cc rocks_options.cc
@@ -8,6 +14,10 @@ grey_add_plugin(storage_rocksdb ENTRY plugin.cc
           rocks_footer.cc rocks_key_counts.cc rocks_lookup.cc rocks_table_check.cc
           rocks_cold_gets.cc rocks_compactor.cc rocks_resident_pages.cc rocks_tombstones.cc
   LIBRARIES RocksDB::rocksdb-shared)
+
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
 grey_add_test(storage_rocksdb_test
   SOURCES rocks_descriptors_test.cc rocks_storage_test.cc rocks_import_faults_test.cc
           rocks_pace_test.cc rocks_page_cache_test.cc rocks_partitioner_test.cc rocks_random_test.cc

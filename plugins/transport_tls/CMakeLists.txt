@@ -1,9 +1,19 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(transport_tls LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED COMPONENTS credentials)
+endif()
+
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(OpenSSL 3.0 REQUIRED)
 grey_add_plugin(transport_tls ENTRY plugin.cc
   SOURCES credential_files.cc failure_log.cc handshake_queue.cc newcomers.cc plain_connections.cc secure_stream.cc tls_context.cc tls_dial.cc
           tls_listener.cc tls_session.cc tls_transport.cc verified_streams.cc
   LIBRARIES grey::credentials OpenSSL::SSL Boost::json)
+
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
 grey_add_test(transport_tls_test SOURCES tls_session_test.cc
   LIBRARIES transport_tls_objects grey_credentials_testing LABELS unit asan)
 grey_check_plugin(transport_tls)

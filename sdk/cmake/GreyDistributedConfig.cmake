@@ -2,3 +2,37 @@
 # and grey::testkit_sim (the simulated host), and the function grey_add_plugin().
 include(${CMAKE_CURRENT_LIST_DIR}/GreyDistributedTargets.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/GreyPlugin.cmake)
+
+# Optional components: static libraries that are compiled into a plugin. Each needs one more
+# package, so it is defined only on request, as in find_package(GreyDistributed COMPONENTS common).
+#   grey::common       text, Base64, client identities and pipelined connections; needs OpenSSL
+#   grey::credentials  the certificates of security.tls; needs OpenSSL
+#   grey::backup       the backup format; needs zstd
+foreach(_grey_component IN LISTS GreyDistributed_FIND_COMPONENTS)
+  set(_grey_problem "does not exist (available: backup, common, credentials)")
+  set(_grey_usable FALSE)
+  if(_grey_component MATCHES "^(common|credentials)$")
+    find_package(OpenSSL 3.0 QUIET)
+    set(_grey_usable ${OpenSSL_FOUND})
+    set(_grey_problem "needs OpenSSL 3 (Debian: libssl-dev)")
+  elseif(_grey_component STREQUAL "backup")
+    find_package(zstd QUIET)
+    set(_grey_usable ${zstd_FOUND})
+    set(_grey_problem "needs zstd (Debian: libzstd-dev)")
+  endif()
+  if(_grey_usable)
+    include(${CMAKE_CURRENT_LIST_DIR}/GreyDistributed_${_grey_component}.cmake)
+  endif()
+
+  if(TARGET grey::${_grey_component})
+    set(GreyDistributed_${_grey_component}_FOUND TRUE)
+  else()
+    set(GreyDistributed_${_grey_component}_FOUND FALSE)
+    if(GreyDistributed_FIND_REQUIRED_${_grey_component})
+      set(GreyDistributed_FOUND FALSE)
+      set(GreyDistributed_NOT_FOUND_MESSAGE "The component ${_grey_component} ${_grey_problem}.")
+    endif()
+  endif()
+endforeach()
+unset(_grey_problem)
+unset(_grey_usable)

@@ -13,6 +13,7 @@ set_tests_properties(packages_build PROPERTIES LABELS packages TIMEOUT 1800 FIXT
                      RUN_SERIAL TRUE)
 grey_add_packages_test(rules 300)
 grey_add_packages_test(plugin_author 1200)
+grey_add_packages_test(out_of_tree 1800)
 grey_add_packages_test(life 600)
 
 # Needs no packages.

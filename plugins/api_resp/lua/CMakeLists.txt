@@ -13,6 +13,9 @@ target_link_libraries(api_resp_lua PUBLIC grey::sdk PRIVATE OpenSSL::Crypto PkgC
 set_target_properties(api_resp_lua PROPERTIES CXX_VISIBILITY_PRESET hidden
                       VISIBILITY_INLINES_HIDDEN ON POSITION_INDEPENDENT_CODE ON)
 
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
 grey_add_test(api_resp_lua_test
   SOURCES interpreter_test.cc sandbox_test.cc stock_comparison_test.cc
   LIBRARIES api_resp_lua PkgConfig::LUA)
