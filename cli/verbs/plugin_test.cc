@@ -41,9 +41,10 @@ Command plugin_test_command() {
       .details =
           "Each check runs in its own process and empty directory. A failure reports the\n"
           "violated SDK rule and how to reproduce it. OPTION=VALUE sets a plugin option.\n"
-          "Transport and membership plugins run on simulated machines, API and metrics\n"
-          "plugins in a separate greyd. Exits 0 if all checks pass, 1 otherwise. Requires\n"
-          "the package grey-distributed-dev.",
+          "Transport, membership and consensus plugins run on simulated machines, API and\n"
+          "metrics plugins in a separate greyd. A check that needs more replicas than a\n"
+          "consensus plugin supports is skipped, with the reason. Exits 1 if a check fails,\n"
+          "0 otherwise. Requires the package grey-distributed-dev.",
       .flags =
           {{.name = "only", .value = "NAME", .help = "run only this check", .repeatable = true},
            {.name = "list", .value = "", .help = "list the checks"},
@@ -63,6 +64,8 @@ Command plugin_test_command() {
                    {"greyctl plugin test --only views ./my_engine.so", "a single check"},
                    {"greyctl plugin test --say 'GET key\\n' ./my_protocol.so",
                     "an API plugin, with a sample request"},
+                   {"greyctl plugin test --seed 7 ./my_consensus.so",
+                    "a consensus plugin; the seed determines every fault"},
                    {"greyctl plugin test --times 100 ./my_engine.so cache=1MiB",
                     "a long run with a plugin option"}},
       .run = plugin_test};

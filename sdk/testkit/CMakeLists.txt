@@ -31,7 +31,12 @@ if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
     check/lent.cc check/lives.cc check/main.cc check/meeting.cc check/memberships.cc check/model.cc check/notes.cc
     check/report.cc check/servers.cc check/stage.cc check/starts.cc check/stream_end.cc check/sync_watch.cc check/transports.cc
     check/atomicity.cc check/failed_batch.cc check/syscall_hook.cc check/write_fault.cc
-    check/trial.cc check/trial_import.cc)
+    check/trial.cc check/trial_import.cc
+    check/consensus/call_checks.cc check/consensus/calls.cc check/consensus/cluster.cc
+    check/consensus/disk_checks.cc check/consensus/history.cc check/consensus/membership_checks.cc
+    check/consensus/model_group.cc check/consensus/model_machine.cc check/consensus/model_snapshot.cc
+    check/consensus/peer_links.cc check/consensus/random_check.cc check/consensus/replica.cc
+    check/consensus/replication_checks.cc check/consensus/rules.cc)
   find_package(Boost 1.81 REQUIRED COMPONENTS json)
   target_link_libraries(greyd-plugin-check PRIVATE grey::testkit grey::testkit_sim
                                                    grey_credentials_testing Boost::json)

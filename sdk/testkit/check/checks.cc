@@ -1,5 +1,6 @@
 #include "checks.h"
 
+#include "consensus/suite.h"
 #include "memberships.h"
 #include "servers.h"
 #include "transports.h"
@@ -60,6 +61,34 @@ std::vector<Check> membership_checks() {
   };
 }
 
+std::vector<Check> consensus_checks() {
+  using namespace consensus;
+  return {
+      {"proposals", "a proposal resolves once, later, on the group's loop", check_proposals},
+      {"order", "entries apply in order, with monotone timestamps", check_apply_order},
+      {"reads", "read_index waits for all earlier commits to be applied", check_read_index},
+      {"status", "status() reports what the service relies on", check_status},
+      {"groups", "groups on the same nodes are independent", check_groups},
+      {"stop", "stop() ends all calls and all use of the state machine", check_stop},
+      {"failures", "a replica stops when its state machine fails", check_failures},
+      {"durability", "acknowledged entries survive kills and power loss", check_durability},
+      {"disk-faults", "nothing commits while disks hang or fail", check_disk_faults},
+      {"retention", "the log is kept above durable_index", check_retention},
+      {"lost-log", "a replica that has lost its log does not serve", check_lost_log},
+      {"solo", "a single replica commits, and grows or refuses to", check_solo},
+      {"replica-ids", "the log knows its replica and does not drop a member", check_replica_ids},
+      {"elections", "a lost leader is replaced, and replicas agree", check_elections},
+      {"quorum", "nothing commits without a quorum", check_quorum},
+      {"stale-reads", "an isolated replica serves no stale read", check_stale_reads},
+      {"catch-up", "a lagging replica catches up, also after compaction", check_catch_up},
+      {"transfer", "transfer() moves leadership", check_transfer},
+      {"reconfigure", "replicas join, change roles and leave", check_reconfigure},
+      {"removal", "a removed replica can be dropped and replaced", check_removal},
+      {"snapshots", "a new replica is built from a snapshot", check_snapshots},
+      {"chance", "all rules hold under random faults", check_random_faults},
+  };
+}
+
 // Of api and metrics.
 std::vector<Check> server_checks() {
   return {
@@ -77,6 +106,7 @@ const std::vector<Suite>& all_suites() {
       {"storage", false, storage_checks()},
       {"transport", true, transport_checks()},
       {"membership", true, membership_checks()},
+      {"consensus", true, consensus_checks()},
       {"api", false, server_checks()},
       {"metrics", false, server_checks(),
        "GET /metrics HTTP/1.1\r\nHost: check\r\nConnection: close\r\n\r\n"}};

@@ -29,12 +29,23 @@ Stage::~Stage() {
 }
 
 void Stage::start(uint32_t number) {
+  boot(number, false);
+}
+
+bool Stage::try_start(uint32_t number) {
+  if (boot(number, true)) return true;
+  crash(number, false);
+  return false;
+}
+
+bool Stage::boot(uint32_t number, bool may_fail) {
   Machine& machine = machines_[number - 1];
   machine.node->power_on();
   SimProcess* process = machine.node->boot(kLoops);
   process->settings["node.id"] = machine.node->name();
   machine.host = process->make_host("check", {});
   if (prepare_) prepare_(process);
+  bool started = false;
   on_loop(number, [&] {
     const std::string name = job_.plugin.descriptor->name;
     ErrorText error = empty_error_text();
@@ -44,10 +55,12 @@ void Stage::start(uint32_t number) {
     if (!machine.plugin) notes().wrong("cannot create the plugin: " + std::string(error.text));
     notes().asks("start()");
     const Status status = machine.plugin->start(&error);
-    if (status.ok()) return;
+    started = status.ok();
+    if (started || (may_fail && error.text[0] != '\0')) return;
     notes().wrong("start() returned " + describe(status) + ": " +
                   (error.text[0] != '\0' ? error.text : "ErrorText is empty"));
   });
+  return started;
 }
 
 void Stage::end_stage_of_life(uint32_t number, const char* what,

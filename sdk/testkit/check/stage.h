@@ -36,6 +36,8 @@ class Stage {
   bool runs(uint32_t number) { return machines_[number - 1].plugin ? true : false; }
 
   void start(uint32_t number);
+  // Where start() may fail with an error message. Returns false then, and the process has ended.
+  bool try_start(uint32_t number);
   void stop(uint32_t number);
   // The process ends as by kill -9, or its machine loses power.
   void crash(uint32_t number, bool power_loss);
@@ -63,6 +65,7 @@ class Stage {
     Host* host = nullptr;
     Ref<Plugin> plugin;
   };
+  bool boot(uint32_t number, bool may_fail);
   void end_stage_of_life(uint32_t number, const char* what,
                          void (Plugin::*call)(Completion*) noexcept);
 
