@@ -17,3 +17,11 @@ add_test(NAME wrong_plugins_test
                  $<TARGET_FILE:greyd-plugin-check> $<TARGET_FILE:kept_storage> $<TARGET_FILE:wrong_transport>
                  $<TARGET_FILE:wrong_membership> $<TARGET_FILE:wrong_api>)
 set_tests_properties(wrong_plugins_test PROPERTIES TIMEOUT 600 LABELS unit)
+
+add_wrong_plugin(wrong_consensus wrong_consensus.cc)
+target_link_libraries(wrong_consensus PRIVATE ${CMAKE_DL_LIBS})
+add_test(NAME wrong_consensus_test
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/wrong_consensus_test.py
+                 $<TARGET_FILE:greyd-plugin-check> $<TARGET_FILE:wrong_consensus>
+                 $<TARGET_FILE:consensus_raft> $<TARGET_FILE:template_consensus>)
+set_tests_properties(wrong_consensus_test PROPERTIES TIMEOUT 600 LABELS unit)
