@@ -578,7 +578,7 @@ class PluginAndConfigTest(NodeTest):
     def test_a_new_plugin_has_its_name_everywhere(self):
         with tempfile.TemporaryDirectory() as folder:
             made = os.path.join(folder, "my_own")
-            for kind in ("storage", "api", "metrics", "transport"):
+            for kind in ("storage", "api", "metrics", "transport", "membership", "consensus"):
                 self.run_ok("plugin", "new", kind, "my_own", cwd=folder)
                 for path, _, names in os.walk(made):
                     for name in names:
@@ -590,7 +590,7 @@ class PluginAndConfigTest(NodeTest):
                 shutil.rmtree(made)
             for name in ("My", "a-b", "_a", "a__b", "../a", "a" * 32, "", "test"):
                 self.run_failing(2, "plugin", "new", "api", name, cwd=folder)
-            self.assertIn("storage, api", self.run_failing(2, "plugin", "new", "consensus", "a", cwd=folder))
+            self.assertIn("membership, consensus", self.run_failing(2, "plugin", "new", "service", "a", cwd=folder))
             self.assertEqual(os.listdir(folder), [])
 
     def test_inspect_of_files_that_are_no_plugins(self):

@@ -14,7 +14,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kKinds[] = {"storage", "api", "metrics", "transport"};
+constexpr const char* kKinds[] = {"storage",   "api",        "metrics",
+                                  "transport", "membership", "consensus"};
 constexpr size_t kLongestName = 31;  // what a descriptor has room for
 constexpr const char* kTargetsOfCMake[] = {"all", "clean", "help", "install", "package", "test"};
 
@@ -69,7 +70,8 @@ int plugin_new(Context& context) {
   const std::string& name = context.values()[1];
   if (std::find(std::begin(kKinds), std::end(kKinds), kind) == std::end(kKinds)) {
     throw Failure(kUsage, "no template for plugin kind '" + escape_for_display(kind) +
-                              "' (available: storage, api, metrics, transport)");
+                              "' (available: storage, api, metrics, transport, membership, "
+                              "consensus)");
   }
   if (name.size() > kLongestName ||
       !std::regex_match(name, std::regex("[a-z][a-z0-9]*(_[a-z0-9]+)*"))) {
@@ -105,7 +107,7 @@ int plugin_new(Context& context) {
 
 Command plugin_new_command() {
   return {.words = {"plugin", "new"},
-          .arguments = "storage|api|metrics|transport NAME",
+          .arguments = "storage|api|metrics|transport|membership|consensus NAME",
           .min_arguments = 2,
           .max_arguments = 2,
           .summary = "Create a plugin project from a template",
@@ -115,7 +117,10 @@ Command plugin_new_command() {
               "grey-distributed-dev.",
           .flags = {},
           .examples = {{"greyctl plugin new storage my_engine", "a storage engine based on SQLite"},
-                       {"greyctl plugin new api my_protocol", "a line-based protocol"}},
+                       {"greyctl plugin new api my_protocol", "a line-based protocol"},
+                       {"greyctl plugin new membership my_detector",
+                        "a failure detector with a static member list and heartbeats"},
+                       {"greyctl plugin new consensus my_log", "a durable single-replica log"}},
           .run = plugin_new};
 }
 
