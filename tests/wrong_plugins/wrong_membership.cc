@@ -55,6 +55,7 @@ class WrongMembership final : public grey::PluginBase {
     for (const std::string& id : buried_) {
       if (id == state->node_id) state->health = MemberHealth::dead;
     }
+    if (fault_ == "invents-health") state->health = MemberHealth{3};
     if (fault_ == "panics" && ++said_ % 5000 == 0) state->health = MemberHealth::dead;
     if (fault_ == "hopes" && state->health == MemberHealth::dead)
       state->health = MemberHealth::alive;

@@ -1,7 +1,8 @@
-// Who has heard of whom, in place of the links between nodes.
+// The links between the nodes of a formed cluster, for the membership suite.
 #ifndef GREY_TESTKIT_CHECK_ACQUAINTANCES_H_
 #define GREY_TESTKIT_CHECK_ACQUAINTANCES_H_
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -10,18 +11,19 @@
 
 namespace grey::testkit {
 
-// Every process hears of every other one that was ever started, with the addresses of its machine,
-// and never that one is gone: to find that out is the plugin's work. No messages go.
+// A link is up while the other process runs and the network passes both directions. Observers hear
+// of a change within a second. Messages arrive in order, and are lost as often as datagrams are.
 class Acquaintances {
  public:
   Acquaintances();
   ~Acquaintances();
-  // For a process that starts. Borrowed.
+  // For a process that starts; also makes its machine a member of the cluster. Borrowed.
   Peers* join(SimProcess* process);
 
  private:
   class Face;
-  std::vector<std::unique_ptr<Face>> faces_;
+  std::vector<std::unique_ptr<Face>> faces_;  // also of ended processes
+  std::map<uint32_t, Face*> latest_;          // by node number
 };
 
 }  // namespace grey::testkit

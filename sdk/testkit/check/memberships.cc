@@ -1,5 +1,7 @@
 #include "memberships.h"
 
+#include <cstring>
+
 #include "acquaintances.h"
 #include "grey/membership.h"
 
@@ -21,6 +23,8 @@ class Society {
   explicit Society(const Job& job)
       : stage_(job, kMachines, [this](SimProcess* process) {
           process->settings["network.gossip_addr"] = "0.0.0.0:7946";
+          process->settings["cluster.bootstrap_peers"] =
+              "10.0.0.1:9080,10.0.0.2:9080,10.0.0.3:9080,10.0.0.4:9080,10.0.0.5:9080";
           process->peers = acquaintances_.join(process);
         }) {}
 
@@ -30,17 +34,24 @@ class Society {
   const char* said(uint32_t by, uint32_t of) {
     struct Reader final : MemberVisitor {
       void member(const MemberState* state) noexcept override {
-        const std::string id = state->node_id;
+        const std::string id(state->node_id, strnlen(state->node_id, sizeof(state->node_id)));
+        malformed |= id.size() == sizeof(state->node_id) || state->health > MemberHealth::dead;
         if (!last.empty() && id <= last) unordered = "\"" + id + "\" after \"" + last + "\"";
         last = id;
         if (id == wanted) found = word_for(state->health);
       }
       std::string wanted, last, unordered;
       const char* found = nullptr;
+      bool malformed = false;
     } reader;
     reader.wanted = stage_.machine(of).name();
     stage_.notes().asks("visit()");
     stage_.get<Membership>(by)->visit(&reader);
+    if (reader.malformed) {
+      stage_.notes().wrong(
+          "visit() lists a malformed member; node_id must be terminated, and health must be "
+          "alive, suspect or dead");
+    }
     if (!reader.unordered.empty()) {
       stage_.notes().wrong("visit() lists " + reader.unordered +
                            "; members must be unique and sorted by id");
@@ -179,8 +190,13 @@ void check_datagrams(const Job& job) {
     to.ip[3] = static_cast<uint8_t>(1 + stage.random().below(kMachines));
     std::string text(stage.random().below(200), '\0');
     for (char& c : text) c = static_cast<char>(stage.random().next());
-    stage.notes().asks("a random datagram: " + quote(text));
-    stage.on_loop(5, [&] { socket->send(&to, view_of(text)); });
+    stage.notes().asks("a random datagram and peer message: " + quote(text));
+    stage.on_loop(5, [&] {
+      const ByteView bytes = view_of(text);
+      socket->send(&to, bytes);
+      // A member may run another plugin or version.
+      (void)stage.host(5)->peers()->send(to.ip[3], kChannelMembership, 0, &bytes, 1);
+    });
     stage.run_ms(3);
   }
   society.expect_all_alive("after random datagrams");
