@@ -174,6 +174,9 @@ void ClusterVerbs::finalize(const VerbRequest& request, Done done) {
 }
 
 void ClusterVerbs::rotate_key(const VerbRequest& request, Done done) {
+  if (!shared_->membership_keys) {
+    return done(unsafe("there is no gossip key: the membership plugin does not use one"));
+  }
   const GossipKeyRules rules = scheduler_->gossip_key_rules();
   if (!rules.wanted || state()->gossip.sealing == 0) {
     return done(unsafe(
