@@ -19,8 +19,10 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   durable_engine.cc partial_faults.cc recovery_operator.cc sim_cluster_operations.cc
   backup_call.cc bank_workload.cc list_workload.cc txn_call.cc txn_clients.cc txn_faults.cc txn_observer.cc txn_sender.cc
   change_observer.cc change_workload.cc lease_call.cc lease_client.cc lock_contender.cc prefix_listing.cc
-  served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc)
-target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing)
+  served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc
+  child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc)
+target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
+  PRIVATE greyd_plugin)
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
 find_package(mimalloc QUIET)
@@ -222,3 +224,13 @@ grey_add_sim_test(sim_smoke_watch 180 greysim_service_mutants --seeds 1..30 --no
 # The same seed gives the same run to the last byte, twice, and with the plugins as shipped.
 grey_add_sim_test(sim_determinism 180 ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/determinism_test.py $<TARGET_FILE:greysim> ${GREY_SIM_PLUGIN_FILES})
+
+foreach(part Consensus Membership CommandLine)
+  string(TOLOWER ${part} suffix)
+  grey_add_sim_test(sim_given_plugins_${suffix} 300 ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/given_plugins_test.py ${part} greysim=$<TARGET_FILE:greysim>
+    raft=$<TARGET_FILE:consensus_raft> single=$<TARGET_FILE:template_consensus>
+    swim=$<TARGET_FILE:membership_swim> static=$<TARGET_FILE:template_membership>
+    wrong_consensus=$<TARGET_FILE:wrong_consensus> wrong_membership=$<TARGET_FILE:wrong_membership>
+    storage=$<TARGET_FILE:storage_memory>)
+endforeach()

@@ -1,30 +1,19 @@
 #include "batch.h"
 
-#include <signal.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include <algorithm>
+#include <cctype>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
-#include <cstring>
 #include <sstream>
+
+#include "child_process.h"
 
 namespace grey::sim {
 namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-constexpr unsigned kRealSecondsPerSeed = 120;
 constexpr double kProgressSeconds = 60;  // between two words about a long batch
-
-void on_fatal_signal(int number) {
-  std::printf("the simulated code died of signal %d (%s); the last of the trace:\n", number,
-              ::strsignal(number));
-  print_trace_of_current_run();
-  ::_exit(100);
-}
 
 std::string encode(const RunResult& result) {
   std::ostringstream out;
@@ -63,43 +52,14 @@ bool decode(const std::string& text, RunResult* result) {
   return true;
 }
 
-[[noreturn]] void be_child(const SimOptions& options, int out) {
-  for (int number : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGALRM}) {
-    ::signal(number, on_fatal_signal);
-  }
-  ::alarm(kRealSecondsPerSeed);
-  PluginSet plugins;
+RunResult run_seed_in_child(const SimOptions& options) {
+  const std::string text = run_in_child([&options] {
+    PluginSet plugins;
+    RunResult result;
+    if (load_plugins(options, &plugins, &result.failure)) result = run_seed(options, plugins);
+    return encode(result);
+  });
   RunResult result;
-  if (load_plugin_set(options.plugins, &plugins, &result.failure) &&
-      (options.storage.empty() ||
-       testkit::load_sim_plugin(options.storage, &plugins.storage, &result.failure))) {
-    result = run_seed(options, plugins);
-  }
-  const std::string text = encode(result);
-  const ssize_t written = ::write(out, text.data(), text.size());
-  std::fflush(stdout);
-  ::_exit(written == static_cast<ssize_t>(text.size()) ? 0 : 101);
-}
-
-RunResult run_in_child(const SimOptions& options) {
-  int ends[2];
-  RunResult result;
-  if (::pipe(ends) != 0) {
-    result.failure = "no pipe";
-    return result;
-  }
-  std::fflush(stdout);
-  const pid_t child = ::fork();
-  if (child == 0) be_child(options, ends[1]);
-  ::close(ends[1]);
-  std::string text;
-  char bytes[4096];
-  for (ssize_t got; (got = ::read(ends[0], bytes, sizeof(bytes))) > 0;) {
-    text.append(bytes, static_cast<size_t>(got));
-  }
-  ::close(ends[0]);
-  int status = 0;
-  ::waitpid(child, &status, 0);
   if (!decode(text, &result)) result.failure = "the run did not come to its end";
   return result;
 }
@@ -146,7 +106,6 @@ struct Totals {
     }
     std::printf("; %llu held back in %llu seeds, where clients starved\n", ull(held_back),
                 ull(starved));
-    if (seeds > 1) coverage.print();
   }
   // Whether all kinds of faults happened and all marks were reached; names those that were not.
   bool is_complete() const {
@@ -177,6 +136,25 @@ bool is_expected(const Batch& batch, const std::string& failure) {
   return false;
 }
 
+std::string shell_word(const std::string& text) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::string_view("/._-+=:,@").find(char(c)) != std::string::npos;
+  };
+  if (std::ranges::all_of(text, is_plain)) return text;
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+std::string flags_for_plugin(const std::string& flag, const GivenPlugin& plugin) {
+  if (!plugin) return "";
+  std::string flags = " " + flag + " " + shell_word(plugin.path);
+  for (const auto& [name, value] : plugin.options) {
+    flags += " " + flag + "-option " + shell_word(name + "=" + value);
+  }
+  return flags;
+}
+
 }  // namespace
 
 std::string replay_command(const SimOptions& options, const std::string& program) {
@@ -184,7 +162,9 @@ std::string replay_command(const SimOptions& options, const std::string& program
                         std::to_string(options.nodes) + " --target " +
                         (options.target == Target::kv ? "kv" : "registers") + " --plugins " +
                         options.plugins;
-  if (!options.storage.empty()) command += " --storage " + options.storage;
+  if (!options.storage.empty()) command += " --storage " + shell_word(options.storage);
+  command += flags_for_plugin("--consensus", options.consensus);
+  command += flags_for_plugin("--membership", options.membership);
   if (options.sim_seconds != SimOptions().sim_seconds) {
     command += " --sim-seconds " + std::to_string(options.sim_seconds);
   }
@@ -218,7 +198,7 @@ bool run_batch(SimOptions options, const Batch& batch) {
     options.seed = seed;
     if (batch.both_sizes) options.nodes = seed % 2 == 1 ? 3 : 5;
     if (batch.both_targets) options.target = seed / 2 % 3 == 2 ? Target::kv : Target::registers;
-    const RunResult result = run_in_child(options);
+    const RunResult result = run_seed_in_child(options);
     totals.add(result);
     if (!result.failure.empty()) {
       std::printf("FAILED seed %llu: %s\n  replay: %s --trace\n", Totals::ull(seed),
@@ -239,6 +219,8 @@ bool run_batch(SimOptions options, const Batch& batch) {
     if (found) break;
   }
   totals.print(seconds());
+  // Most marks are in the built-in Raft.
+  if (totals.seeds > 1 && !options.consensus) totals.coverage.print();
   const bool complete =
       batch.require_marks ? totals.is_complete() : totals.has_reached(batch.required_prefixes);
   if (batch.expected.empty()) return totals.failed == 0 && complete;

@@ -7,12 +7,15 @@
 #include <string>
 
 #include "batch.h"
+#include "plugin_plan.h"
 
 namespace {
 
 constexpr char kUsage[] =
-    "greysim [--seed N | --seeds A..B | --minutes M [--seed N]] [--nodes 3|5|both]\n"
+    "greysim [--seed N | --seeds A..B | --minutes M [--seed N]] [--nodes 1|3|5|both]\n"
     "        [--target registers|kv|both] [--plugins static|DIR] [--storage FILE.so]\n"
+    "        [--consensus FILE.so [--consensus-option NAME=VALUE]...]\n"
+    "        [--membership FILE.so [--membership-option NAME=VALUE]...]\n"
     "        [--sim-seconds S] [--trace] [--debug] [--scenario NAME]\n"
     "        [--clients NAME] [--focus NAME] [--require-mark PREFIX]...\n"
     "        [--min-operations N] [--require-marks] [--lying-disk] [--tls] [--expect TEXT]...\n"
@@ -28,15 +31,30 @@ constexpr char kUsage[] =
     "                   (default: by seed)\n"
     "  --tls            use TLS between nodes; also inject certificate and date faults\n"
     "  --storage        use your storage engine; a power failure discards unsynced data\n"
+    "  --consensus      use your consensus plugin instead of Raft. Faults that do not apply to\n"
+    "                   it are listed and left out; a single-replica plugin runs on one node\n"
+    "  --membership     run your membership plugin on every node and check what it reports\n"
+    "  --consensus-option, --membership-option\n"
+    "                   set one of that plugin's options; the others keep their defaults\n"
     "  --lying-disk     inject a known disk bug to test the checkers\n"
     "  --expect         exit successfully once a seed fails with this text\n"
     "  --require-marks  fail if a coverage mark or fault type was never reached; for long\n"
     "                   runs with --nodes both --target both\n"
-    "  --require-mark   fail if a coverage mark with this prefix was never reached\n";
+    "  --require-mark   fail if a coverage mark with this prefix was never reached\n"
+    "\n"
+    "Examples:\n"
+    "  greysim --seeds 1..100 --nodes both --target both\n"
+    "  greysim --seeds 1..50 --target both --consensus my_consensus.so\n"
+    "  greysim --seeds 1..50 --target kv --membership my_membership.so --storage my_engine.so\n"
+    "  greysim --seed 7 --consensus consensus_raft.so --consensus-option lanes=2 --trace\n"
+    "\n"
+    "Exit status: 0 if all seeds pass, 1 if one fails, 64 for a usage error, which includes an\n"
+    "unusable --consensus or --membership plugin.\n";
 
 struct CommandLine {
   grey::sim::SimOptions options;
   grey::sim::Batch batch;
+  bool nodes_given = false;
 };
 
 bool parse_seeds(const char* text, grey::sim::Batch* batch) {
@@ -54,6 +72,20 @@ bool parse_name(const std::string& name, const char* const (&names)[kCount], Enu
   return found != std::end(names);
 }
 
+bool parse_plugin(const std::string& name, const std::string& text, CommandLine* line) {
+  grey::sim::GivenPlugin& plugin =
+      name.starts_with("--consensus") ? line->options.consensus : line->options.membership;
+  if (name == "--consensus" || name == "--membership") {
+    // dlopen() would search the library path for a bare file name.
+    if (!text.empty()) plugin.path = std::filesystem::absolute(text);
+    return !text.empty();
+  }
+  const size_t equals = text.find('=');
+  if (equals == std::string::npos) return false;
+  plugin.options[text.substr(0, equals)] = text.substr(equals + 1);
+  return name == "--consensus-option" || name == "--membership-option";
+}
+
 bool parse_value(const std::string& name, const char* value, CommandLine* line) {
   const std::string text = value;
   if (name == "--seed") {
@@ -65,8 +97,9 @@ bool parse_value(const std::string& name, const char* value, CommandLine* line) 
     return line->batch.minutes > 0;
   } else if (name == "--nodes") {
     line->batch.both_sizes = text == "both";
-    line->options.nodes = text == "5" ? 5 : 3;
-    return text == "3" || text == "5" || text == "both";
+    line->options.nodes = text == "5" ? 5 : text == "1" ? 1 : 3;
+    line->nodes_given = true;
+    return text == "1" || text == "3" || text == "5" || text == "both";
   } else if (name == "--target") {
     line->batch.both_targets = text == "both";
     line->options.target = text == "kv" ? grey::sim::Target::kv : grey::sim::Target::registers;
@@ -90,7 +123,7 @@ bool parse_value(const std::string& name, const char* value, CommandLine* line) 
   } else if (name == "--min-operations") {
     line->options.min_operations = static_cast<uint32_t>(std::strtoul(value, nullptr, 10));
   } else {
-    return false;
+    return parse_plugin(name, text, line);
   }
   return true;
 }
@@ -124,7 +157,12 @@ int main(int count, char** arguments) {
   CommandLine line;
   if (!parse(count, arguments, &line)) {
     std::fputs(kUsage, stderr);
-    return 64;
+    return grey::sim::kExitUsage;
+  }
+  if (const auto error = grey::sim::plan_for_plugins(line.batch, line.nodes_given, &line.options)) {
+    std::fflush(stdout);
+    std::fprintf(stderr, "greysim: %s\n", error->message.c_str());
+    return error->exit_code;
   }
   return grey::sim::run_batch(line.options, line.batch) ? 0 : 1;
 }

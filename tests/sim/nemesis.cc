@@ -28,12 +28,12 @@ Nemesis::Nemesis(SimCluster* cluster)
     careless_.emplace(cluster, random_.branch());
   }
   for (const Kind& kind : kinds()) {
-    if (cluster->tls() || !needs_tls(kind.cause)) counts_[kind.name] = 0;
+    if (applies(kind.cause)) counts_[kind.name] = 0;
   }
   while (allowed_.size() < 2) {
     allowed_.clear();
     for (const Kind& kind : kinds()) {
-      if (needs_tls(kind.cause) && !cluster->tls()) continue;
+      if (!applies(kind.cause)) continue;
       if (needs_kv(kind.cause) && cluster->options().target != Target::kv) continue;
       const bool always =
           kind.cause == &Nemesis::change_members || kind.cause == &Nemesis::long_outage;
@@ -106,6 +106,7 @@ void Nemesis::heal() {
   dismiss_operator();
   cluster_->network().unblock_all();
   cluster_->network().clear_extra_delays();
+  cluster_->network().options().datagram_loss_percent = 0;
   for (uint32_t number = 1; number <= cluster_->size(); ++number) {
     testkit::SimNode& node = cluster_->node(number);
     node.disk().after_changes(0, nullptr);
@@ -202,6 +203,12 @@ void Nemesis::reset() {
   for (int i = 0; i < 4; ++i) {
     later(10, 2000, [this, some] { cluster_->network().reset_connections(some); });
   }
+}
+
+void Nemesis::lose_datagrams() {
+  uint32_t& percent = cluster_->network().options().datagram_loss_percent;
+  percent = static_cast<uint32_t>(random_.between(10, 100));
+  later(500, 12000, [&percent] { percent = 0; });
 }
 
 // Now and then of all nodes at once.
@@ -372,7 +379,8 @@ void Nemesis::disk_error() {
                                            "/tail", "lane-0",   "FORMAT"};
   const uint32_t victim = any_node();
   testkit::SimDiskFaults& faults = cluster_->node(victim).disk().faults();
-  faults.only = kFiles[random_.below(std::size(kFiles))];
+  faults.only =
+      cluster_->options().consensus ? any_plugin_file() : kFiles[random_.below(std::size(kFiles))];
   const Status error = make_status(StatusCode::io_error, "medium error", EIO);
   const uint64_t which = random_.below(4);
   if (which != 1) faults.write_error = error;
@@ -385,7 +393,7 @@ void Nemesis::disk_error() {
 void Nemesis::fail_syncs() {
   const uint32_t victim = any_node();
   testkit::SimDiskFaults& faults = cluster_->node(victim).disk().faults();
-  faults.only = "raft/";
+  faults.only = cluster_->options().consensus ? any_plugin_file() : "raft/";
   faults.sync_error = make_status(StatusCode::io_error, "medium error", EIO);
   faults.failed_sync_keeps = random_.chance(30);
   later(20, 1000, [this, victim] { end_disk_faults(victim); });

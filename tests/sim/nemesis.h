@@ -33,6 +33,8 @@ class Nemesis {
   const std::map<std::string, uint64_t>& counts() const { return counts_; }
   uint64_t held_back() const { return held_back_; }  // strikes, for starving clients
   std::string allowed() const;
+  // The faults that the consensus plugin or the cluster's size rules out, by reason.
+  static std::map<std::string, std::string> left_out(const SimOptions& options);
 
  private:
   using Fault = void (Nemesis::*)();
@@ -54,6 +56,10 @@ class Nemesis {
   static bool needs_tls(Fault fault);
   static bool needs_kv(Fault fault);
   static bool destroys_data(Fault fault);
+  // Null if the plugin and the cluster's size allow the fault.
+  static const char* reason_to_omit(Fault fault, const SimOptions& options);
+  // Whether any seed with these options can have the fault.
+  bool applies(Fault fault) const;
   bool is_possible(Fault fault) const;
   bool changes_membership() const;
   uint32_t any_node();
@@ -65,6 +71,7 @@ class Nemesis {
   void bridge();
   void delay();
   void reset();
+  void lose_datagrams();
   void cut_power();
   void cut_power_in_a_write();
   void kill();
@@ -91,6 +98,7 @@ class Nemesis {
   void set_unfit(uint32_t number, bool unfit);
   void correct_the_year(uint32_t number);
   void restart_broken(uint32_t number);
+  std::string any_plugin_file();
   void end_disk_faults(uint32_t number);
   void inject_read_fault(uint32_t victim, StatusCode code);
   void end_transient_read_faults(uint32_t number);

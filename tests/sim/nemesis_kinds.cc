@@ -36,7 +36,8 @@ const std::vector<Nemesis::Kind>& Nemesis::kinds() {
                                           {"new certificate", &Nemesis::change_certificate},
                                           {"wrong key", &Nemesis::spoil_certificate},
                                           {"another's certificate", &Nemesis::pose},
-                                          {"wrong year", &Nemesis::mistake_the_year}};
+                                          {"wrong year", &Nemesis::mistake_the_year},
+                                          {"datagram loss", &Nemesis::lose_datagrams}};
   return kinds;
 }
 
@@ -53,6 +54,53 @@ bool Nemesis::needs_kv(Fault fault) {
 bool Nemesis::destroys_data(Fault fault) {
   return fault == &Nemesis::flip_bit || fault == &Nemesis::take_image ||
          fault == &Nemesis::corrupt_engine;
+}
+
+const char* Nemesis::reason_to_omit(Fault fault, const SimOptions& options) {
+  const auto is_one_of = [fault](std::initializer_list<Fault> faults) {
+    return std::find(faults.begin(), faults.end(), fault) != faults.end();
+  };
+  const bool reconfigures =
+      is_one_of({&Nemesis::change_membership, &Nemesis::part_halves, &Nemesis::change_members,
+                 &Nemesis::part_control_leader, &Nemesis::long_outage});
+  const bool hits_network = is_one_of(
+      {&Nemesis::partition, &Nemesis::one_way, &Nemesis::bridge, &Nemesis::delay, &Nemesis::reset});
+  if (options.nodes == 1 && (reconfigures || hits_network || destroys_data(fault))) {
+    return "one node";
+  }
+  if (reconfigures && !can_reconfigure(options)) return "the plugin refuses reconfigure()";
+  // The interface does not require a plugin to repair its log from other replicas.
+  if (options.consensus && is_one_of({&Nemesis::flip_bit, &Nemesis::take_image})) {
+    return "specific to the built-in Raft";
+  }
+  if (fault == &Nemesis::corrupt_engine && !options.consensus_traits.rebuilds) {
+    return "no grey.group.rebuild/1";
+  }
+  if (options.consensus && options.consensus_traits.files.empty() &&
+      is_one_of({&Nemesis::disk_error, &Nemesis::fail_syncs})) {
+    return "the plugin creates no files";
+  }
+  return nullptr;
+}
+
+std::map<std::string, std::string> Nemesis::left_out(const SimOptions& options) {
+  std::map<std::string, std::string> names;
+  for (const Kind& kind : kinds()) {
+    const char* reason = reason_to_omit(kind.cause, options);
+    if (reason) names[reason].append(names[reason].empty() ? "" : ", ").append(kind.name);
+  }
+  return names;
+}
+
+bool Nemesis::applies(Fault fault) const {
+  const SimOptions& options = cluster_->options();
+  if (fault == &Nemesis::lose_datagrams) return options.membership && options.nodes > 1;
+  return (options.tls || !needs_tls(fault)) && !reason_to_omit(fault, options);
+}
+
+std::string Nemesis::any_plugin_file() {
+  const std::vector<std::string>& files = cluster_->options().consensus_traits.files;
+  return files[random_.below(files.size())];
 }
 
 // Of the kv target the service decides who belongs to its groups, and an operator who belongs to

@@ -29,4 +29,13 @@ bool load_plugin_set(const std::string& where, PluginSet* out, std::string* erro
          testkit::load_sim_plugin(where + "/service_kv.so", &out->service, error);
 }
 
+bool load_plugins(const SimOptions& options, PluginSet* out, std::string* error) {
+  const auto load = [error](const std::string& path, testkit::SimPlugin* plugin) {
+    return path.empty() || testkit::load_sim_plugin(path, plugin, error);
+  };
+  return load_plugin_set(options.plugins, out, error) && load(options.storage, &out->storage) &&
+         load(options.consensus.path, &out->consensus) &&
+         load(options.membership.path, &out->membership);
+}
+
 }  // namespace grey::sim

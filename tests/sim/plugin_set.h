@@ -5,6 +5,7 @@
 #include <string>
 
 #include "grey/testkit/sim_plugin.h"
+#include "sim_options.h"
 
 namespace grey::sim {
 
@@ -14,10 +15,13 @@ struct PluginSet {
   testkit::SimPlugin storage;
   testkit::SimPlugin consensus;
   testkit::SimPlugin service;
+  testkit::SimPlugin membership;  // has no descriptor unless one was given
 };
 
 // `where`: "static" for those linked into this program, else the directory of the .so files.
 bool load_plugin_set(const std::string& where, PluginSet* out, std::string* error);
+// The set that `options` names, with the given plugins in place of the shipped ones.
+bool load_plugins(const SimOptions& options, PluginSet* out, std::string* error);
 
 }  // namespace grey::sim
 

@@ -296,7 +296,9 @@ std::string SimCluster::verdict() {
 
 std::vector<ReplicaPlacement> SimCluster::first_replicas(uint32_t group) const {
   // Five nodes: in half of the seeds two of them have none at first.
-  const uint32_t count = options_.nodes == 5 && options_.seed % 4 >= 2 ? 3 : options_.nodes;
+  const bool has_spares =
+      options_.nodes == 5 && options_.seed % 4 >= 2 && can_reconfigure(options_);
+  const uint32_t count = has_spares ? 3 : options_.nodes;
   std::vector<ReplicaPlacement> replicas;
   for (uint32_t i = 0; i < count; ++i) {
     const uint32_t node = (group + i) % options_.nodes + 1;
@@ -306,7 +308,7 @@ std::vector<ReplicaPlacement> SimCluster::first_replicas(uint32_t group) const {
 }
 
 uint32_t SimCluster::smallest_group() const {
-  if (options_.target == Target::kv) return 3;  // storage.replication_factor
+  if (options_.target == Target::kv) return replication_factor(options_);
   return static_cast<uint32_t>(first_replicas(0).size());
 }
 
@@ -382,7 +384,8 @@ std::string SimCluster::unrest_of(uint32_t group) {
   if (leader == 0) return "no leader";
   const GroupStatus leading = *status_of(leader, group);
   if (leading.joint != 0) return "a change is under way";
-  if (options_.target == Target::kv && !members_change() && leading.replica_count < 3) {
+  if (options_.target == Target::kv && !members_change() &&
+      leading.replica_count < smallest_group()) {
     return "replicas are missing";
   }
   const std::vector<ReplicaStatus> members = replicas_at(leader, group);

@@ -40,9 +40,9 @@ void SimDaemon::write_settings(const std::vector<uint32_t>& bootstrap_peers) {
   settings["consensus.election_timeout"] = "1000ms";
   settings["consensus.heartbeat_interval"] = "150ms";
   settings["storage.shards"] = std::to_string(kShards);
-  settings["storage.replication_factor"] = "3";
-  settings["storage.write_quorum"] = "2";
-  settings["storage.read_quorum"] = "2";
+  settings["storage.replication_factor"] = std::to_string(replication_factor(options_));
+  settings["storage.write_quorum"] = std::to_string(replication_factor(options_) / 2 + 1);
+  settings["storage.read_quorum"] = settings["storage.write_quorum"];
   settings["security.mtls.enabled"] = "true";
   settings["security.mtls.verify_client"] = "true";
   // Who poses as another does not check itself.
@@ -113,10 +113,7 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
       std::make_unique<MisreadingStorage>(storage_.get(), &engine_disk_->read_faults);
   process_->interfaces[Storage::kInterfaceId] = misreading_storage_.get();
 
-  if (!start_plugin(plugins.consensus, raft_options(options_.seed))) return false;
-  consensus_ = query_interface<Consensus>(loaded_.back().plugin.get());
-  spy_ = std::make_unique<SpyConsensus>(process_, consensus_.get(), judges_);
-  process_->interfaces[Consensus::kInterfaceId] = spy_.get();
+  if (!start_consensus() || !start_membership()) return false;
 
   if (options_.target != Target::kv) return true;
   if (!start_plugin(plugins.service, service_options(options_.seed))) return false;
@@ -135,6 +132,7 @@ Ref<Plugin> SimDaemon::start_plugin(const testkit::SimPlugin& plugin,
   if (!status.ok()) {
     problem_ = "plugin " + name + " does not start: " +
                (error.text[0] != '\0' ? std::string(error.text) : grey::describe(status));
+    if (options_.consensus || options_.membership) failed_plugin_ = made;
     return {};
   }
   loaded_.push_back({name, made});
@@ -215,7 +213,9 @@ void SimDaemon::open_register_group(uint32_t group) {
     return;
   }
   if (!status.ok()) {
-    problem_ = "group " + std::to_string(group) + " does not open: " + error.text;
+    problem_ = "group " + std::to_string(group) + " does not open: " +
+               (error.text[0] != '\0' ? std::string(error.text) : grey::describe(status));
+    unsupported_ = status.code == StatusCode::unsupported;
     process_->log("sim", LogLevel::error, problem_);
     return;
   }

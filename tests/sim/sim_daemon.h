@@ -13,6 +13,7 @@
 
 #include "durable_engine.h"
 #include "grey/kv.h"
+#include "grey/membership.h"
 #include "grey/peers.h"
 #include "grey/storage.h"
 #include "grey/testkit/sim_process.h"
@@ -97,6 +98,9 @@ class SimDaemon final : private PeerObserver {
   Storage* storage() { return storage_.get(); }
   testkit::SimProcess* process() { return process_; }
   SpyConsensus* consensus() { return spy_.get(); }
+  Membership* membership() { return membership_.get(); }  // null without --membership
+  // The consensus plugin refused to open a register group as unsupported.
+  bool unsupported() const { return unsupported_; }
   bool serving() const { return serving_; }
   // Why it could not start, or "".
   const std::string& problem() const { return problem_; }
@@ -125,6 +129,11 @@ class SimDaemon final : private PeerObserver {
   bool start_plugins(const PluginSet& plugins);
   Ref<Plugin> start_plugin(const testkit::SimPlugin& plugin,
                            const std::map<std::string, std::string>& options = {});
+  bool start_consensus();
+  bool start_membership();
+  // Returns null, and sets problem(), unless the plugin starts and provides the interface.
+  template <typename Interface>
+  Ref<Interface> start_given(const testkit::SimPlugin& plugin, const GivenPlugin& given);
   void join();
   void start_peers();
   void write_settings(const std::vector<uint32_t>& bootstrap_peers);
@@ -150,6 +159,8 @@ class SimDaemon final : private PeerObserver {
   Ref<Storage> storage_;
   std::unique_ptr<MisreadingStorage> misreading_storage_;
   Ref<Consensus> consensus_;
+  Ref<Membership> membership_;
+  Ref<Plugin> failed_plugin_;  // its start() failed
   Ref<KvService> kv_;
   std::unique_ptr<SpyConsensus> spy_;
   std::map<uint32_t, std::unique_ptr<RegisterMachine>> machines_;
@@ -161,6 +172,7 @@ class SimDaemon final : private PeerObserver {
   bool stopping_ = false;
   std::string problem_;
   bool lacks_group_ = false;
+  bool unsupported_ = false;
 };
 
 }  // namespace grey::sim

@@ -3,7 +3,9 @@
 #define GREY_TESTS_SIM_SIM_OPTIONS_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
+#include <vector>
 
 namespace grey::sim {
 
@@ -41,6 +43,23 @@ enum class TxnFocus {
 };
 inline constexpr const char* kTxnFocusNames[] = {"any", "general", "leases", "puts", "outages"};
 
+// A plugin file named on the command line.
+struct GivenPlugin {
+  std::string path;  // empty: none was given
+  std::map<std::string, std::string> options;
+
+  explicit operator bool() const { return !path.empty(); }
+};
+
+// What the consensus plugin supports. The defaults describe the built-in Raft; see plugin_probe.h.
+struct ConsensusTraits {
+  bool reconfigures = true;
+  bool recovers = true;  // its groups have GroupRecovery
+  bool rebuilds = true;  // its groups have GroupRebuild
+  // The directories and files that a given plugin creates at the top of the data directory.
+  std::vector<std::string> files;
+};
+
 struct SimOptions {
   uint64_t seed = 1;
   uint32_t nodes = 3;
@@ -58,6 +77,9 @@ struct SimOptions {
   bool debug_log = false;  // the plugins' debug lines too
   // A bug made on purpose, with which runs must fail: synced writes are not durable.
   bool lying_disk = false;
+  GivenPlugin consensus;   // replaces the built-in Raft
+  GivenPlugin membership;  // without it, nodes run no membership plugin
+  ConsensusTraits consensus_traits;
 };
 
 }  // namespace grey::sim

@@ -7,6 +7,7 @@
 
 #include "ledger_client.h"
 #include "linearizability.h"
+#include "membership_checker.h"
 #include "nemesis.h"
 #include "operations_checker.h"
 #include "partial_faults.h"
@@ -106,11 +107,16 @@ class Run {
     if (options.target == Target::kv) kv_ = std::make_unique<KvActors>(&cluster_);
     if (kv_ && options.clients != Clients::keys) txns_ = std::make_unique<TxnClients>(&cluster_);
     if (has_watch_clients(options)) watches_ = std::make_unique<WatchClients>(&cluster_);
+    if (options.membership) membership_ = std::make_unique<MembershipChecker>(&cluster_);
   }
 
   RunResult run() {
     current_trace = &cluster_.world().trace();
-    const std::string failure = course();
+    std::string failure = course();
+    if (failure.empty() && membership_) {
+      failure = membership_->check_detection(
+          [this](uint64_t until_ns, const auto& done) { return advance(until_ns, done); });
+    }
     RunResult result;
     result.failure = failure;
     result.trace_hash = cluster_.world().trace().hash();
@@ -153,6 +159,7 @@ class Run {
     while (cluster_.world().now_ns() < until_ns && !done()) {
       cluster_.world().run_until(cluster_.world().now_ns() + kCheckEveryNs);
       asleep_ += cluster_.sleepers();
+      if (membership_) membership_->check_lists();
       const std::string verdict = cluster_.verdict();
       if (!verdict.empty()) return verdict;
     }
@@ -342,7 +349,8 @@ class Run {
     if (!unrest.empty() && !cluster_.members_change()) return "not live: " + unrest;
     if (cluster_.members_change()) verdict = settle();
     if (verdict.empty() && cluster_.members_change()) verdict = join_idle_cluster();
-    if (verdict.empty() && kv_) {
+    // Its time limits are promises of the built-in Raft, not of the consensus interface.
+    if (verdict.empty() && kv_ && !options_.consensus) {
       const uint64_t length_ns = kv_->partial_faults.start();
       verdict = advance(cluster_.world().now_ns() + length_ns, [] { return false; });
     }
@@ -447,6 +455,7 @@ class Run {
   // Null for other targets, and with `--clients keys`.
   std::unique_ptr<TxnClients> txns_;
   std::unique_ptr<WatchClients> watches_;  // see has_watch_clients()
+  std::unique_ptr<MembershipChecker> membership_;  // null without --membership
   Workload workload_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   uint64_t asleep_ = 0;
@@ -456,6 +465,10 @@ class Run {
 
 RunResult run_seed(const SimOptions& options, const PluginSet& plugins) {
   return std::make_unique<Run>(options, plugins)->run();
+}
+
+void set_trace_of_current_run(testkit::SimTrace* trace) {
+  current_trace = trace;
 }
 
 void print_trace_of_current_run() {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "coverage.h"
+#include "grey/testkit/sim_world.h"
 #include "plugin_set.h"
 #include "sim_options.h"
 
@@ -34,6 +35,8 @@ RunResult run_seed(const SimOptions& options, const PluginSet& plugins);
 
 // The trace of the run under way, for a handler of fatal signals; null outside run_seed.
 void print_trace_of_current_run();
+// For a simulation other than run_seed. `trace` is borrowed until it is replaced.
+void set_trace_of_current_run(testkit::SimTrace* trace);
 
 }  // namespace grey::sim
 

@@ -1,5 +1,6 @@
 #include "sim_variety.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include "grey/testkit/sim_random.h"
@@ -93,17 +94,28 @@ bool has_frequent_txn_faults(const SimOptions& options) {
          (options.clients == Clients::watch && has(options.seed, 39, 30));
 }
 
+bool can_reconfigure(const SimOptions& options) {
+  return options.nodes > 1 && options.consensus_traits.reconfigures;
+}
+
+uint32_t replication_factor(const SimOptions& options) {
+  return std::min(3u, options.nodes);
+}
+
 Scenario scenario_of(const SimOptions& options) {
   if (options.target != Target::kv || options.clients == Clients::txn) return Scenario::fixed;
   if (options.scenario != Scenario::by_seed) return options.scenario;
+  if (!can_reconfigure(options)) return Scenario::fixed;
+  const Scenario recovery =
+      options.consensus_traits.recovers ? Scenario::recovery : Scenario::careful;
   // Runs that change the membership cost several times as much.
   if (options.clients == Clients::watch) {
     if (has(options.seed, 40, 70)) return Scenario::fixed;
-    return has(options.seed, 41, 25) ? Scenario::recovery : Scenario::careful;
+    return has(options.seed, 41, 25) ? recovery : Scenario::careful;
   }
   if (!has(options.seed, 14, 80)) return Scenario::fixed;
   if (has(options.seed, 30, 40)) return Scenario::careless;
-  return has(options.seed, 31, 45) ? Scenario::recovery : Scenario::careful;
+  return has(options.seed, 31, 45) ? recovery : Scenario::careful;
 }
 
 TxnFocus focus_of(const SimOptions& options) {

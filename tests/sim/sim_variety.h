@@ -46,6 +46,11 @@ bool has_short_pages(const SimOptions& options);
 // Whether faults are aimed at transactions about once a second.
 bool has_frequent_txn_faults(const SimOptions& options);
 
+// Whether the cluster's size and the consensus plugin allow groups to change their replicas.
+bool can_reconfigure(const SimOptions& options);
+// Of the kv target, until an operator changes it.
+uint32_t replication_factor(const SimOptions& options);
+
 // Never `by_seed`.
 Scenario scenario_of(const SimOptions& options);
 TxnFocus focus_of(const SimOptions& options);
