@@ -163,6 +163,16 @@ class StoredChanges final : private ScanDone {
   bool has_whole_set_ = false;
 };
 
+// If not, the caller asks again later. A consensus plugin need not give a new leader an entry to
+// apply.
+bool knows_history(ShardReplica* replica) {
+  if (replica->machine()->history().known()) return true;
+  if (replica->leads() && replica->status().applied_index == replica->status().last_index) {
+    replica->machine()->load_history();
+  }
+  return false;
+}
+
 }  // namespace
 
 Status reply_with_page(RouteHost* host, const ShardReplica& replica, Operation* operation,
@@ -189,7 +199,7 @@ Status serve_watch_start(RouteHost* host, ShardReplica* replica, Operation* oper
   WatchRead read;
   decode_watch_read(operation->payload.view(), &read);
   const AppliedHistory& history = replica->machine()->history();
-  if (!history.known()) return make_status(StatusCode::cancelled);
+  if (!knows_history(replica)) return make_status(StatusCode::cancelled);
   WatchPage page{history_position(replica->machine()->position())};
   const HistoryTable& table = history.table();
   if (const Area* area = table.find(read.area)) page.own_area = area->complete_after;
@@ -201,7 +211,7 @@ Status serve_watch_start(RouteHost* host, ShardReplica* replica, Operation* oper
 bool serve_watch_changes(RouteHost* host, ShardReplica* replica, Operation* operation,
                          const WatchReadDone& done) {
   AppliedHistory& history = replica->machine()->history();
-  if (!history.known()) return false;
+  if (!knows_history(replica)) return false;
   WatchRead read;
   decode_watch_read(operation->payload.view(), &read);
   read.after = std::max(read.after, operation->polled_through);

@@ -21,8 +21,14 @@ class AppliedHistory {
   AppliedHistory(Loop* loop, ApplyBatch* batch, bool empty)
       : batch_(batch), tail_(loop), known_(empty) {}
 
-  // It is loaded with the first entry that is applied, which every leader has.
+  // It is loaded with the first entry that is applied, or by KvMachine::load_history().
   bool known() const { return known_; }
+  // `table` is what the engine has at `revision`.
+  void set_loaded(HistoryTable table, uint64_t revision) {
+    table_ = std::move(table);
+    revision_ = revision;
+    known_ = true;
+  }
   // It includes the batch that is being applied, so it never promises what is being trimmed.
   const HistoryTable& table() const { return table_; }
   const HistoryTail& tail() const { return tail_; }

@@ -192,6 +192,36 @@ void KvMachine::load_metadata() {
   txns_.read();
 }
 
+void KvMachine::load_history() {
+  struct HistoryRead final : ValueDone {
+    explicit HistoryRead(KvMachine* owner) : machine(owner), revision(owner->position()) {}
+    void got(Status status, ByteView value) noexcept override {
+      const std::unique_ptr<HistoryRead> self(this);
+      if (machine->engine_.end()) machine->history_loaded(revision, status, value);
+    }
+    KvMachine* machine;
+    const uint64_t revision;
+    const std::string key = history_table_key();
+  };
+  if (entries_ || std::exchange(loading_history_, true)) return;
+  engine_.begin();
+  auto* read = new HistoryRead(this);
+  engine_.storage()->submit_get(engine_.loop(), engine_.partition(), view_of(read->key), read);
+}
+
+void KvMachine::history_loaded(uint64_t revision, Status status, ByteView value) {
+  loading_history_ = false;
+  const bool outdated = history_.known() || entries_ || position() != revision;
+  if (outdated || status.code == StatusCode::busy) return;
+  HistoryTable table;
+  if (status.ok()) status = decode_history_table(value, &table);
+  if (!status.ok() && status.code != StatusCode::not_found) {
+    return observer_->machine_failed(status);
+  }
+  history_.set_loaded(std::move(table), revision);
+  observer_->machine_history_changed();
+}
+
 void KvMachine::txns_loaded(Status status) {
   const bool cancelled = status.code == StatusCode::cancelled;
   if (status.ok()) {

@@ -67,6 +67,9 @@ class KvMachine final : public StateMachine, private BatchOwner {
 
   // Reads the shard's clock and transaction table. machine_changed() follows.
   void load_metadata();
+  // Reads the watch history's table when there is no entry to apply, which would load it.
+  // machine_history_changed() follows, unless the engine is busy.
+  void load_history();
   // The time of the shard, by the entries applied so far. Until it is known, nothing that expires
   // can be read.
   bool knows_time() const { return clock_.known(); }
@@ -102,6 +105,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   void abort_batch(Status status);
   void report_installed_sessions();
   void txns_loaded(Status status);
+  void history_loaded(uint64_t revision, Status status, ByteView value);
 
   void batch_fetched() override { resume(proceed()); }
   void batch_ended(Status status) override { resume(status.ok() ? finish_batch() : status); }
@@ -118,6 +122,8 @@ class KvMachine final : public StateMachine, private BatchOwner {
   AppliedHistory history_{engine_.loop(), &batch_, applied_.index == 0};
   Keyspace keys_{&batch_, &clock_, &txns_, &changes_, &history_};
   Sessions sessions_{&batch_, applied_.index == 0};
+
+  bool loading_history_ = false;
 
   // The apply() in progress. entries_ is null when there is none.
   const CommittedEntry* entries_ = nullptr;
