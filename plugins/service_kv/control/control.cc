@@ -12,6 +12,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint64_t kPrepareAgainNs = 10'000'000'000;
+constexpr uint64_t kRefusalChangeNs = 5'000'000'000;
 
 }  // namespace
 
@@ -120,13 +121,31 @@ void Control::open_replicas() {
 
 void Control::follow() {
   locals_.resize(shared_->routers.size());
+  const auto refused = [this](const std::vector<ReplicaPlacement>& replicas, Status why) {
+    post(host_->loop(0), [this, replicas, why] { refuse_joining(replicas, why); });
+  };
   for (auto& router : shared_->routers) {
-    post(router->own_loop(), [this, router = router.get()] {
-      locals_[router->own_loop()->index()] = std::make_unique<Local>(shared_, router);
+    post(router->own_loop(), [this, router = router.get(), refused] {
+      locals_[router->own_loop()->index()] = std::make_unique<Local>(shared_, router, refused);
     });
   }
   following_ = true;
   distribute();
+}
+
+// A node joins by getting a replica of the control group, so without one it would wait forever.
+// The keepers report the refusal again if this change fails.
+void Control::refuse_joining(const std::vector<ReplicaPlacement>& replicas, Status why) {
+  if (stopped_ || !writer_->idle()) return;
+  const auto edit = [replicas, note = "the consensus plugin refused the node: " + describe(why),
+                     now_ms = host_->clock()->wall_ms()](ControlState* state) {
+    bool changed = false;
+    for (const ReplicaPlacement& replica : replicas) {
+      changed = fail_admission(state, replica.node_number, note, now_ms) || changed;
+    }
+    return changed;
+  };
+  writer_->change(edit, host_->loop(0)->now_ns() + kRefusalChangeNs, [](KvCode) {});
 }
 
 void Control::distribute() {

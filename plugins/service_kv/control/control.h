@@ -60,7 +60,8 @@ class Control final : public Component, private ControlObserver {
  private:
   // One loop's part.
   struct Local {
-    Local(RouterShared* shared, Router* router) : resident(shared, router), keepers(router) {}
+    Local(RouterShared* shared, Router* router, Keepers::Refused refused)
+        : resident(shared, router), keepers(router, std::move(refused)) {}
     Resident resident;
     Keepers keepers;
   };
@@ -72,6 +73,7 @@ class Control final : public Component, private ControlObserver {
   void report_fault(Status status);
   void open_replicas();
   void distribute();
+  void refuse_joining(const std::vector<ReplicaPlacement>& replicas, Status why);
   void meet_members();
   void prepare_levels();
   void hand_on_keys();

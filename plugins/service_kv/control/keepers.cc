@@ -12,8 +12,9 @@ constexpr uint32_t kMaxShownReplicas = 64;
 
 }  // namespace
 
-Keepers::Keepers(Router* router)
+Keepers::Keepers(Router* router, Refused refused)
     : router_(router),
+      refused_(std::move(refused)),
       loop_(router->own_loop()),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))),
       query_(router) {}
@@ -31,6 +32,10 @@ KeeperStep Keepers::step_of(ShardReplica* replica, uint64_t* term) const {
   const ControlState& control = *router_->current_topology()->control;
   const GroupTarget& target = control.groups[replica->group_number()];
   KeeperStep step = next_step(now, target, control.members);
+  const auto refusal = refusals_.find(replica->group_number());
+  if (refusal != refusals_.end() && refusal->second.generation == target.generation) {
+    step.waits_for = refusal->second.text;
+  }
   const auto found = arrived_.find(replica->group_number());
   const bool is_there = step.last && found != arrived_.end() &&
                         found->second == Arrival{now.status.term, target.generation};
@@ -78,13 +83,17 @@ void Keepers::take(ShardReplica* replica, const KeeperStep& step, uint64_t term)
   const uint32_t group = replica->group_number();
   const uint64_t generation = router_->current_topology()->control->groups[group].generation;
   ++under_way_;
-  const auto done = [this, group, last = step.last,
+  const auto done = [this, group, last = step.last, replicas = step.replicas,
                      arrival = Arrival{term, generation}](Status status) {
     --under_way_;
     if (status.ok() && last) arrived_[group] = arrival;
     if (stopped_) {
       if (under_way_ == 0) std::exchange(stopped_, [] {})();
       return;
+    }
+    if (status.code == StatusCode::unsupported) {
+      refusals_[group] = {arrival.generation, describe(status)};
+      if (group == kControlGroup) refused_(replicas, status);
     }
     timer_->arm(loop_->now_ns() + (status.ok() ? 0 : kKeeperMovingLookNs));
   };

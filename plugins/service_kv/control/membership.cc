@@ -242,6 +242,19 @@ void readmit_wiped(ControlState* state, uint32_t number, const Newcomer& newcome
       std::exchange(wiped.replaces, 0);
 }
 
+bool fail_admission(ControlState* state, uint32_t number, const std::string& why, uint64_t now_ms) {
+  const auto member = state->members.find(number);
+  if (member == state->members.end() || member->second.state != MemberPhase::joining) return false;
+  for (const JobKind kind : {JobKind::add, JobKind::replace}) {
+    Job* job = job_about(state, kind, number);
+    if (!job) continue;
+    if (kind == JobKind::replace) keep_replaced(state, *job, now_ms);
+    end_job(job, JobState::failed, why, now_ms);
+  }
+  member->second.enter(MemberPhase::removed, now_ms);
+  return true;
+}
+
 std::string why_not_readmit(const ControlState& state, const Observations& seen, uint32_t node) {
   const Member* member = state.member(node);
   if (!member || !member->belongs()) return "it is no longer a member";

@@ -46,6 +46,10 @@ void replace(ControlState* state, uint32_t old, bool dead, const Newcomer& newco
 // joining, its job continues with the new one.
 void readmit_wiped(ControlState* state, uint32_t number, const Newcomer& newcomer, uint64_t now_ms);
 
+// Removes a member that is still joining, and fails the job that brought it in. False, and nothing
+// changed, for any other member.
+bool fail_admission(ControlState* state, uint32_t number, const std::string& why, uint64_t now_ms);
+
 // The member that the job moves replicas away from; 0 if there is none yet.
 uint32_t drained_by(const Job& job);
 

@@ -51,6 +51,18 @@ struct MembershipTest : ::testing::Test {
   std::map<uint32_t, uint64_t> silent;
 };
 
+TEST_F(MembershipTest, AFailedAdmissionKeepsTheMemberThatWasToBeReplaced) {
+  const Job& job = replace_second(false, newcomer("node-4", 9));
+  EXPECT_FALSE(fail_admission(&state, 1, "refused", kNowMs));
+  EXPECT_TRUE(fail_admission(&state, 4, "refused", kNowMs));
+  EXPECT_FALSE(fail_admission(&state, 4, "refused again", kNowMs));
+  advance(1);
+  EXPECT_EQ(job.state, JobState::failed);
+  EXPECT_EQ(job.note, "refused");
+  EXPECT_EQ(state.members[2].state, MemberPhase::active);
+  EXPECT_EQ(state.members[4].state, MemberPhase::removed);
+}
+
 TEST_F(MembershipTest, AWipedNodeGetsAnotherNumberInOneChange) {
   EXPECT_THAT(refuse_newcomer(state, newcomer("node-2", 9), "there:1"), HasSubstr("in use"));
   EXPECT_EQ(refuse_newcomer(state, newcomer("node-2", 9), "there:1", 2), "");

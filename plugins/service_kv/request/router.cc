@@ -66,6 +66,13 @@ void Router::open(ShardReplica* replica, const ReplicaAtStart& start) {
   }
   if (status.ok()) return;
   replica->set_problem(describe(status) + ": " + error.text);
+  if (status.code == StatusCode::unsupported && start.replica.founds &&
+      replica->group_number() == kControlGroup) {
+    const std::string reason =
+        std::string("the consensus plugin cannot run this cluster: ") + error.text +
+        ". Change the settings, and start again with an empty data directory";
+    return shared_->host->request_shutdown(reason.c_str());
+  }
   log_line(shared_->host, LogLevel::error, "the replica of ", group_name(replica->group_number()),
            " cannot be opened: ", describe(status), ": ", error.text);
 }
