@@ -31,6 +31,10 @@ class Surveyor {
     auto* log = node_->of<grey::LogRecord>("consensus");
     auto* record = node_->of<grey::ClusterRecord>("service");
     if (!ask("consensus")) return;
+    if (!node_->of<grey::Maintenance>("consensus")) {
+      examination_->found(grey::Damage::none, job_.config.consensus.engine,
+                          "the log was not checked", "this consensus plugin has no offline check");
+    }
     examine_identity(job_, data_dir_, record, log, examination_, &result_->files);
     identity_->correct(result_->files.owner);
     if (log) result_->copies = log->copies();
@@ -106,6 +110,12 @@ class Surveyor {
   bool engine_is_damaged(const std::string& how) {
     const std::string& engine = job_.config.storage.engine;
     result_->engine_folder = engine;
+    if (!node_->of<grey::LogRecord>("consensus")) {
+      // The log may have been truncated, and the service cannot find that out.
+      examination_->found(grey::Damage::lost, engine, how,
+                          "repair quarantines the directory if other replicas can rebuild it");
+      return true;
+    }
     examination_->found(grey::Damage::mendable, engine, how,
                         "repair quarantines the directory; its data is rebuilt from the consensus "
                         "log and other replicas");

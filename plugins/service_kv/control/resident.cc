@@ -161,7 +161,7 @@ void Resident::handle_leftovers(ShardReplica* replica, const ReplicaAtStart& ope
       return outdated ? erase() : create(replica, opened);
     }
     replica->set_problem(
-        "the Raft log cannot be read; check the disk and restart this node, or run greyctl repair");
+        "the log cannot be read; check the disk and restart this node, or run greyctl repair");
     ended(group, nullptr, 0, status);
   };
   shared_->consensus->drop_group(group, opened.replica.id, completion(probed));

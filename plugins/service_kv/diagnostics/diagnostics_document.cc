@@ -51,7 +51,9 @@ json::array lookups_json(const Topology& topology, const HealthFacts& health) {
 }
 
 json::value min_free_bytes(const HealthFacts& health) {
-  const auto setting = health.config.find("plugins.options.raft.min_free");
+  const auto engine = health.config.find("consensus.engine");
+  if (engine == health.config.end()) return nullptr;
+  const auto setting = health.config.find("plugins.options." + engine->second + ".min_free");
   if (setting == health.config.end()) return nullptr;
   const std::string& text = setting->second;
   uint64_t bytes = 0;

@@ -24,7 +24,7 @@ std::string when(const char* word, uint64_t at_ms) {
   return std::string(" ") + word + " " + std::string(text, size);
 }
 
-void tell_of(const LogReplay& replay, Examiner* examiner) {
+void tell_of(const LogReplay& replay, const char* consensus, Examiner* examiner) {
   constexpr char kBackup[] = "a backup may have them";
   if (const LostWrites& older = replay.older(); !older.groups.empty()) {
     tell(examiner, Damage::none, "storage engine",
@@ -32,7 +32,7 @@ void tell_of(const LogReplay& replay, Examiner* examiner) {
          kBackup);
   }
   if (const LostWrites& newest = replay.newest(); !newest.groups.empty()) {
-    tell(examiner, Damage::none, "raft",
+    tell(examiner, Damage::none, consensus ? consensus : "",
          "writes" + when("after", newest.at_ms) + " may be lost in " + name_shards(newest.groups),
          kBackup);
   }
@@ -95,7 +95,7 @@ Status AcceptedLoss::accept(bool only_tell, Examiner* examiner, ErrorText* error
   }
   if (!status.ok())
     return fail(status, "cannot rebuild from the remaining data: " + describe(status));
-  tell_of(replay, examiner);
+  tell_of(replay, host_->config()->text("consensus.engine"), examiner);
   return status;
 }
 

@@ -151,8 +151,9 @@ Status RecordUpkeep::compare_shards(const GenesisRecord& record, uint32_t own_nu
          kRemedy);
   }
   if (!ahead.empty()) {
-    tell(examiner, Damage::marked, "raft", "the log has lost entries for " + name_shards(ahead),
-         kRemedy);
+    const char* consensus = host_->config()->text("consensus.engine");
+    tell(examiner, Damage::marked, consensus ? consensus : "",
+         "the log has lost entries for " + name_shards(ahead), kRemedy);
   }
   return ok_status();
 }
