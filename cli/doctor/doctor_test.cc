@@ -224,6 +224,14 @@ TEST_F(Doctor, APairHasTheWorseOfItsTwoDirections) {
   EXPECT_THAT(findings(), ElementsAre("critical links.down b c"));
 }
 
+TEST_F(Doctor, BlamesTheGossipPortOnlyWithSwim) {
+  set("/nodes/1/links/1/gossip", "dead");
+  EXPECT_THAT(text(), HasSubstr("Open the gossip port"));
+  set("/nodes/2/config/plugins.membership", "heartbeats");
+  EXPECT_THAT(text(), HasSubstr("Use the same membership plugin"));
+  EXPECT_THAT(text(), testing::Not(HasSubstr("/dev/tcp")));
+}
+
 TEST_F(Doctor, BlamesTheNodeThatAllFaultyLinksShare) {
   set("/nodes/0/links/1/gossip", "dead");
   set("/nodes/1/links/1/gossip", "dead");

@@ -41,6 +41,14 @@ std::string port_probe(const Documents& documents, const std::string& peer, bool
   return kLogCommand;
 }
 
+// Only SWIM is known to use the gossip port.
+bool all_run_swim(const Documents& documents) {
+  const auto& nodes = list_at(documents.diagnostics.body, "nodes");
+  return std::all_of(nodes.begin(), nodes.end(), [](const boost::json::value& node) {
+    return config_value({field(node, "id"), node}, "plugins.membership", "swim") == "swim";
+  });
+}
+
 Finding link_finding(const Documents& documents, LinkFault fault, const std::string& node,
                      const std::vector<std::string>& peers) {
   const std::string between = " between " + node + " and " + joined(peers);
@@ -61,6 +69,11 @@ Finding link_finding(const Documents& documents, LinkFault fault, const std::str
     finding.id = "links.gossip_blocked";
     finding.cause = "Gossip fails" + between + ", so a working member is shown as dead.";
     finding.remedy = "Open the gossip port between them for UDP and TCP, in both directions.";
+    if (!all_run_swim(documents)) {
+      finding.remedy =
+          "Use the same membership plugin and options on all nodes, and open any port it needs.";
+      finding.command = kLogCommand;
+    }
   }
   return finding;
 }
