@@ -70,6 +70,25 @@ void Cluster::crash_all(bool power_loss) {
   for (uint32_t node = 1; node <= nodes_; ++node) stage_.crash(node, power_loss);
 }
 
+void Cluster::pause(uint32_t node) {
+  paused_.insert(node);
+  extend_pause(node);
+}
+
+// In short steps, because a simulated worker sleeps until the end of the pause that it has seen.
+void Cluster::extend_pause(uint32_t node) {
+  if (!paused_.contains(node)) return;
+  SimProcess* process = stage_.machine(node).process();
+  process->pause_until(process->world()->now_ns() + kSecondNs);
+  process->world()->after(kSecondNs / 2, process, [this, node] { extend_pause(node); });
+}
+
+void Cluster::resume(uint32_t node) {
+  paused_.erase(node);
+  SimProcess* process = stage_.machine(node).process();
+  process->pause_until(process->world()->now_ns());
+}
+
 void Cluster::stop(uint32_t node) {
   for (ModelGroup& group : groups_) group.stop(node);
   stage_.stop(node);

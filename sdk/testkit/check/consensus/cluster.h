@@ -3,6 +3,7 @@
 #define GREY_TESTKIT_CHECK_CONSENSUS_CLUSTER_H_
 
 #include <deque>
+#include <set>
 #include <string>
 
 #include "model_group.h"
@@ -35,6 +36,9 @@ class Cluster {
   // `load` is called every millisecond until then.
   void cut_power_during_write(uint32_t node, const std::function<void()>& load);
   void crash_all(bool power_loss);
+  // As SIGSTOP and SIGCONT. The process must not end in between.
+  void pause(uint32_t node);
+  void resume(uint32_t node);
   // An orderly shutdown.
   void stop(uint32_t node);
   // Starts the plugin and reopens the node's replicas.
@@ -46,7 +50,10 @@ class Cluster {
   void squeeze_disks();
 
  private:
+  void extend_pause(uint32_t node);
+
   const uint32_t nodes_;
+  std::set<uint32_t> paused_;
   PeerLinks links_;
   std::deque<ModelGroup> groups_;
   Stage stage_;  // last, because its plugins use the other members until they stop

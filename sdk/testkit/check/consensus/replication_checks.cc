@@ -108,12 +108,11 @@ void check_stale_reads(const Job& job) {
     (void)victim.read().wait();  // a plugin with leases now holds one
     cluster.links().isolate(victim.node());
     // A paused leader cannot notice that it has lost its quorum.
-    SimProcess* process = cluster.stage().machine(victim.node()).process();
-    if (round % 3 == 1) process->pause_until(process->world()->now_ns() + 200 * kSecondNs);
+    if (round % 3 == 1) cluster.pause(victim.node());
     group.write(concat("after ", victim.site().name(), " was isolated"), 3);
     constexpr uint64_t kTimeoutMs = 500;
     const ReadCall& read = victim.read(kTimeoutMs);
-    if (round % 3 == 1) process->pause_until(process->world()->now_ns());
+    if (round % 3 == 1) cluster.resume(victim.node());
     cluster.stage().run_ms(2 * kTimeoutMs);
     if (!read.done()) {
       victim.site().violated(kCompletion, concat("read_index() with a timeout of ", kTimeoutMs,
