@@ -41,7 +41,7 @@ class UnsyncedFiles final : public InterfaceOf<Files> {
 
   Status open(const char* path, uint32_t flags, File** out) noexcept override {
     const Status status = files_->open(path, flags, out);
-    if (status.ok()) *out = new UnsyncedFile(*out);
+    if (status.ok()) *out = make_ref<UnsyncedFile>(*out).detach();
     return status;
   }
   Status remove(const char* path) noexcept override { return files_->remove(path); }

@@ -45,7 +45,9 @@ class WrongMachine final : public StateMachine {
   }
   Status begin_install(AppliedState state, ByteView label, SnapshotWriter** out) noexcept override {
     const Status status = machine_->begin_install(state, label, out);
-    if (status.ok() && fault_ == "cuts-snapshots") *out = new WrongWriter(*out);
+    if (status.ok() && fault_ == "cuts-snapshots") {
+      *out = make_ref<WrongWriter>(*out).detach();
+    }
     return status;
   }
   ByteView installed_label() noexcept override { return machine_->installed_label(); }
