@@ -190,7 +190,7 @@ TEST_F(SwimMembershipTest, WhereNodesEncryptTheyAreSilentUntilTheyHaveAKey) {
     auto a = started(&a_host_, "0.0.0.0:1");
     auto b = started(&b_host_, "0.0.0.0:2");
     EXPECT_EQ(a_host_.peers_service.observer, nullptr);
-    EXPECT_TRUE(members(a.get()).empty()) << "links speak for it";
+    EXPECT_EQ(members(a.get()).size(), 1u) << "it lists only itself";
     hand_key(a, 1);
     meet(a_host_, "b", "b.example:2");
     run_until_sent(5);

@@ -102,6 +102,9 @@ class Membership(GreysimTest):
             self.passes("--seeds", "1..2", "--nodes", "both", *plugin)
             self.passes("--seed", "1", *CAREFUL_KV, *plugin)
 
+    def test_encrypted_gossip_passes(self):
+        self.passes("--seed", "1", "--tls", *FIXED_KV, *SWIM)
+
     def test_faults_are_found(self):
         for fault, verdict in (("forgets-itself", "does not list itself"),
                                ("backwards", "members must be unique and sorted by id"),
