@@ -72,7 +72,7 @@ enum class ReplicaProgress : uint32_t { replicate = 0, probe = 1, snapshot = 2, 
 // - It routes by `leader`, which on a leader is the node's own number, and by `quorum_reachable`.
 // - It changes no membership unless `configuration_committed` is 1.
 // - Stale reads and watches take their age from `current_at_ns`. It must keep advancing on an idle
-//   replica that is current.
+//   replica that is current, unless `asleep` is 1.
 // - `term`, `commit_index`, `applied_index`, `last_index` and `replica_count` must be accurate.
 //   From open_group() on, `last_index` covers every entry that is yet to be replayed.
 // - `problem` is never null. It is borrowed until the caller returns to its loop.
