@@ -247,6 +247,11 @@ class _Reader:
         if len(bases) > 1 or any(base.get("isVirtual") or base["access"] != "public" for base in bases):
             raise self.unsupported(node, "multiple, virtual or private inheritance")
         interface = Interface(**self._place(node), base=_type(bases[0]) if bases else None, id=None, methods=[])
+        access = "public" if node["tagUsed"] == "struct" else "private"
+        for each in _children(node):
+            access = each["access"] if each["kind"] == "AccessSpecDecl" else access
+            if each["kind"] == "CXXMethodDecl" and access != "public":
+                raise self.unsupported(each, "a method that is not public")
         for each in members:
             if each["kind"] == "CXXMethodDecl" and each.get("virtual"):
                 interface.methods.append(self._function(each))

@@ -81,8 +81,12 @@ def _interface_facts(sdk: Sdk, interface: Interface) -> Iterator[Fact]:
         yield f"id {name}", interface.id
     for slot, method in enumerate(interface.methods, len(table) - len(interface.methods)):
         yield f"method {name}::{method.name}", f"slot {slot}, {method.type}"
+        if method.parameters:  # the types alone would not show that two parameters were swapped
+            yield f"parameters {name}::{method.name}", ", ".join(each or "_" for each, _ in method.parameters)
         if method.has_body:
             yield f"default {name}::{method.name}", "exists"
+            body = re.sub(r"//.*", "", method.source.text).partition("{")[2]
+            yield f"default-body {name}::{method.name}", " ".join(["{", *body.split()])
 
 
 def _c_facts(header: Path) -> Iterator[Fact]:
