@@ -61,8 +61,9 @@ class Renderer:
 
     def inline(self, text: str) -> str:
         parts = TOKEN.split(" ".join(text.split()))
-        return "".join(self._token(part) if index % 2 else re.sub(r"([\\*<\[\]~$_])", r"\\\1", part)
-                       for index, part in enumerate(parts))
+        escaped = "".join(self._token(part) if index % 2 else re.sub(r"([\\*<\[\]~$_])", r"\\\1", part)
+                          for index, part in enumerate(parts))
+        return re.sub(r"\\\*(\w[\w ]*\w)\\\*", r"*\1*", escaped)  # keep emphasis
 
     def _token(self, token: str) -> str:
         bare = token.strip("`")
@@ -105,7 +106,8 @@ class Renderer:
         yield f"{self._summary(each)} Since SDK {self._since[each.name]}."
         if isinstance(each, Function):
             yield code(_signature(each))
-        yield from self.prose(each.source.comment)
+        if not isinstance(each, Struct) or each.source.comment != "Frozen.":  # the summary says so
+            yield from self.prose(each.source.comment)
         if isinstance(each, Enum):
             yield table(["Enumerator", "Value", "Description"],
                         ([f"`{member.name}`", _value(member), self._cell(member)]

@@ -11,9 +11,9 @@
 // see grey/membership_keys.h. The plugin starts before the service and stops after it, so it must
 // not list an interface of the service in `needs`, and the cluster may not exist yet in start().
 //
-// Required, eventually and with no fixed deadline: nodes that can reach each other report each
-// other alive, also after a restart or a partition. A node that crashed is reported dead. One that
-// is cut off is not reported alive, and one that stopped cleanly is dead or no longer listed.
+// Required eventually, of the founding nodes and any others that the plugin lists: nodes that can
+// reach each other report each other alive, also after a restart or a partition. A crashed node is
+// dead, one that is cut off is not alive, and one that stopped cleanly is dead or no longer listed.
 // Moderate packet loss may make a node suspect, but not dead. Using `suspect` is optional.
 #ifndef GREY_MEMBERSHIP_H_
 #define GREY_MEMBERSHIP_H_
