@@ -20,7 +20,9 @@ from harness import Settings  # noqa: E402
 
 PLUGINS = sorted(path.parent.name for path in pathlib.Path(built.TREE, "plugins").glob("*/CMakeLists.txt"))
 # The work directory as the builds see it. A constant path lets ccache reuse the results of earlier runs.
-MOUNT = "/mnt"
+MOUNT = "/media" if built.TREE.startswith("/mnt/") else "/mnt"
+UNSHARE = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
+SKIPPED = 77
 ISOLATE = f'mount -t tmpfs none "$1" && mount --bind "$2" {MOUNT} && cd {MOUNT} && shift 2 && exec "$@"'
 SDK = f"-DCMAKE_PREFIX_PATH={MOUNT}/dev/usr"
 # Without a build type the compiler does not optimize.
@@ -45,9 +47,8 @@ class OutOfTree(AccessTest):
 
     @classmethod
     def run_isolated(cls, *command):
-        as_root = [] if os.geteuid() == 0 else ["--map-root-user"]
-        return subprocess.run(["unshare", "--mount", *as_root, "sh", "-c", ISOLATE, "sh", built.TREE, cls.work,
-                               *command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        return subprocess.run([*UNSHARE, "sh", "-c", ISOLATE, "sh", built.TREE, cls.work, *command],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
 
     @classmethod
     def build_and_install(cls, name):
@@ -131,4 +132,7 @@ class OutOfTree(AccessTest):
 
 
 if __name__ == "__main__":
+    if subprocess.run([*UNSHARE, "true"], check=False).returncode != 0:
+        print("skipped: mount namespaces are not available")
+        sys.exit(SKIPPED)
     unittest.main()
