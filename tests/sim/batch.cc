@@ -219,8 +219,8 @@ bool run_batch(SimOptions options, const Batch& batch) {
     if (found) break;
   }
   totals.print(seconds());
-  // Most marks are in the built-in Raft.
-  if (totals.seeds > 1 && !options.consensus) totals.coverage.print();
+  // The marks are in Grey's own code and say nothing about a given plugin.
+  if (totals.seeds > 1 && !options.consensus && !options.membership) totals.coverage.print();
   const bool complete =
       batch.require_marks ? totals.is_complete() : totals.has_reached(batch.required_prefixes);
   if (batch.expected.empty()) return totals.failed == 0 && complete;

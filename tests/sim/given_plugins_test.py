@@ -102,6 +102,9 @@ class Membership(GreysimTest):
             self.passes("--seeds", "1..2", "--nodes", "both", *plugin)
             self.passes("--seed", "1", *CAREFUL_KV, *plugin)
 
+    def test_coverage_marks_are_not_reported(self):
+        self.assertNotIn("never reached", self.passes("--seeds", "1..2", *FIXED_KV, *STATIC))
+
     def test_encrypted_gossip_passes(self):
         self.passes("--seed", "1", "--tls", *FIXED_KV, *SWIM)
 
@@ -142,6 +145,17 @@ class CommandLine(GreysimTest):
                 self.refuses("own threads or I/O", flag, self.copy(name, "owns.so", (flags, "I", owned)))
         self.refuses("of kind membership, not storage", *RAFT, "--storage", FILES["swim"])
 
+    def test_unusable_storage_alone_exits_with_1(self):
+        for message, path in (("No such file or directory", FILES["storage"] + ".missing"),
+                              ("of kind membership, not storage", FILES["swim"]),
+                              ("own threads or I/O", self.copy("storage", "owns.so", (16, "I", 1)))):
+            with self.subTest(message):
+                self.assertRegex(self.greysim(1, "--storage", path), rf"\Agreysim: --storage: .*{message}.*\n\Z")
+
+    def test_too_few_operations_point_to_the_plugin_test(self):
+        verdict, _ = self.finds("operations came to an end", "--min-operations", "100000", *SINGLE)
+        self.assertIn("greyctl plugin test", verdict)
+
     def test_failing_start(self):
         self.refuses("plugin swim does not start: plugins.options.swim: probe_timeout must be below",
                      *SWIM, "--membership-option", "probe_timeout=2s")
@@ -150,6 +164,7 @@ class CommandLine(GreysimTest):
     def test_invalid_flags(self):
         self.refuses('no option "lane" (available: lanes, ', *RAFT, "--consensus-option", "lane=2")
         self.refuses('"65" is not valid for option lanes', *RAFT, "--consensus-option", "lanes=65")
+        self.refuses('--consensus-option: expected NAME=VALUE, got "lanes"', *RAFT, "--consensus-option", "lanes")
         self.refuses("--membership-option needs --membership", "--membership-option", "a=b")
         self.refuses("marks of the built-in Raft", "--require-marks", *RAFT)
 

@@ -49,12 +49,14 @@ constexpr char kUsage[] =
     "  greysim --seed 7 --consensus consensus_raft.so --consensus-option lanes=2 --trace\n"
     "\n"
     "Exit status: 0 if all seeds pass, 1 if one fails, 64 for a usage error, which includes an\n"
-    "unusable --consensus or --membership plugin.\n";
+    "unusable --consensus or --membership plugin. An unusable --storage plugin gives 64 if\n"
+    "one of those is given too, otherwise 1.\n";
 
 struct CommandLine {
   grey::sim::SimOptions options;
   grey::sim::Batch batch;
   bool nodes_given = false;
+  std::string problem;  // if set, printed instead of the usage
 };
 
 bool parse_seeds(const char* text, grey::sim::Batch* batch) {
@@ -80,10 +82,14 @@ bool parse_plugin(const std::string& name, const std::string& text, CommandLine*
     if (!text.empty()) plugin.path = std::filesystem::absolute(text);
     return !text.empty();
   }
+  if (name != "--consensus-option" && name != "--membership-option") return false;
   const size_t equals = text.find('=');
-  if (equals == std::string::npos) return false;
+  if (equals == std::string::npos) {
+    line->problem = "greysim: " + name + ": expected NAME=VALUE, got \"" + text + "\"\n";
+    return false;
+  }
   plugin.options[text.substr(0, equals)] = text.substr(equals + 1);
-  return name == "--consensus-option" || name == "--membership-option";
+  return true;
 }
 
 bool parse_value(const std::string& name, const char* value, CommandLine* line) {
@@ -156,7 +162,7 @@ int main(int count, char** arguments) {
   }
   CommandLine line;
   if (!parse(count, arguments, &line)) {
-    std::fputs(kUsage, stderr);
+    std::fputs(line.problem.empty() ? kUsage : line.problem.c_str(), stderr);
     return grey::sim::kExitUsage;
   }
   if (const auto error = grey::sim::plan_for_plugins(line.batch, line.nodes_given, &line.options)) {

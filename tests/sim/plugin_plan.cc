@@ -126,6 +126,9 @@ std::optional<PlanError> plan_for_plugins(const Batch& batch, bool nodes_given,
   if (is_named(options->consensus) || is_named(options->membership)) {
     if (auto error = check_plugin_files(*options)) return error;
     if (auto error = choose_nodes(batch, nodes_given, options)) return error;
+  } else if (auto error = check_plugin_files(*options)) {
+    // Scripts written for --storage alone expect this status.
+    return PlanError{kExitFailure, error->message};
   }
   if (auto error = check_applicable(batch, *options)) return error;
   print_left_out(batch, *options);

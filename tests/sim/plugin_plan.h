@@ -1,4 +1,4 @@
-// Adapts a batch to the plugins given with --consensus and --membership.
+// Adapts a batch to the plugins given with --consensus, --membership and --storage.
 #ifndef GREY_TESTS_SIM_PLUGIN_PLAN_H_
 #define GREY_TESTS_SIM_PLUGIN_PLAN_H_
 

@@ -288,7 +288,9 @@ class Run {
 
   std::string minima_missing() const {
     if (workload_.done < options_.min_operations) {
-      return "only " + std::to_string(workload_.done) + " operations came to an end";
+      const bool given = options_.consensus || options_.membership || !options_.storage.empty();
+      return "only " + std::to_string(workload_.done) + " operations came to an end" +
+             (given ? "; run `greyctl plugin test` on your plugin to look for the cause" : "");
     }
     if (nemesis_.total() < options_.min_faults) {
       return "only " + std::to_string(nemesis_.total()) + " faults happened";
