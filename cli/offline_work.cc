@@ -1,8 +1,10 @@
 #include "offline_work.h"
 
 #include <boost/json/parse.hpp>
+#include <sstream>
 
 #include "child_process.h"
+#include "encoding.h"
 #include "failure.h"
 #include "json_view.h"
 #include "progress_line.h"
@@ -19,6 +21,18 @@ double part_of(const json::object& event) {
   if (!done || !total || !done->is_number() || !total->is_number()) return -1;
   const auto all = total->to_number<double>();
   return all > 0 ? done->to_number<double>() / all : -1;
+}
+
+// greyd reports several errors as one message with a line for each.
+std::string message_lines(const json::value& event) {
+  const json::value* message = member(event, "message");
+  if (!message || !message->is_string()) return "";
+  std::istringstream lines{std::string(message->get_string())};
+  std::string text;
+  for (std::string line; std::getline(lines, line);) {
+    text += (text.empty() ? "" : "\n") + escape_for_display(line);
+  }
+  return text;
 }
 
 std::vector<std::string> words_for(Context& context, const OfflineWork& work) {
@@ -66,7 +80,7 @@ OfflineEnd run_offline(Context& context, const OfflineWork& work,
     progress.clear();
     if (name != "end") return on_event(event.get_object());
     ended = true;
-    end.message = field(event, "message");
+    end.message = message_lines(event);
   });
   if (!ended) {
     throw Failure(kCouldNotCheck,

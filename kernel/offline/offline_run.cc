@@ -39,6 +39,9 @@ int run_offline(const OfflineRequest& request, const std::string& plugin_dir,
     return report.end(kOfflineNotDone, error);
   }
   const std::vector<PluginFile> plugins = offline_plugins(*config, &error);
+  if (plugins.empty() && request.config_file.empty()) {
+    error += "\nIf the node has plugins in another directory, use --config instead of --data-dir.";
+  }
   if (plugins.empty()) return report.end(kOfflineNotDone, error);
   (void)raise_file_limit();  // an engine opens many
   return verb->run({request, *config, plugins, version, report});

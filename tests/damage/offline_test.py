@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
@@ -96,6 +97,14 @@ class Offline(ClusterTest):
         self.assertEqual(self.digest(node), before)
         node.start()
         self.cluster.wait_healthy()
+
+    def test_missing_plugins_are_listed_and_config_is_suggested(self):
+        with tempfile.TemporaryDirectory() as directory:
+            with open(os.path.join(directory, "FORMAT"), "w", encoding="ascii") as file:
+                file.write("grey-data 1\nsdk 1.0\ncreated_by greyd 0.1.0\nconsensus my_log\nstorage my_engine\n")
+            status, _, err = run(Settings.greyctl(), "fsck", "--data-dir", directory)
+        self.assertEqual(status, 65)
+        self.assertRegex(err, r'\A.*"my_log" was not found.*\n.*"my_engine" was not found.*\n.*use --config.*\n\Z')
 
     def test_wrong_usage_and_what_is_no_data_directory(self):
         folder = make_directory("empty-")
