@@ -593,6 +593,47 @@ class PluginAndConfigTest(NodeTest):
             self.assertIn("membership, consensus", self.run_failing(2, "plugin", "new", "service", "a", cwd=folder))
             self.assertEqual(os.listdir(folder), [])
 
+    def test_new_plugin_names_that_collide(self):
+        with tempfile.TemporaryDirectory() as folder:
+            self.assertIn("start with a letter", self.run_failing(2, "plugin", "new", "api", "9a", cwd=folder))
+            for kind in ("storage", "consensus"):
+                for name in ("identity", "quarantine", "reserve", "service_kv"):
+                    self.assertIn("reserved by greyd", self.run_failing(2, "plugin", "new", kind, name, cwd=folder))
+            self.assertEqual(os.listdir(folder), [])
+            warnings = {"identity": "must not store files"}
+            for file in os.listdir(os.path.join(os.path.dirname(GREYCTL), "../lib/grey/plugins")):
+                stem = file.removesuffix(".so")
+                warnings |= {stem: f"overwrite Grey's {file}", stem.partition("_")[2]: f"{file} is also named"}
+            for name, warning in warnings.items():
+                result = run("plugin", "new", "api", name, cwd=folder)
+                self.assertEqual(result.returncode, 0, result.stderr)
+                self.assertIn(warning, result.stderr.decode())
+
+    def run_cluster_script(self, greyd, greyctl):
+        """Runs a new project's cluster.sh with shell scripts in place of the two programs."""
+        with tempfile.TemporaryDirectory() as folder:
+            self.run_ok("plugin", "new", "storage", "mine", cwd=folder)
+            os.makedirs(f"{folder}/mine/build/lib/grey/plugins")
+            for name, body in (("greyd", greyd), ("greyctl", greyctl), ("mine/build/lib/grey/plugins/mine.so", "")):
+                with open(f"{folder}/{name}", "w", encoding="ascii") as script:
+                    script.write(f"#!/bin/sh\n{body}\n")
+                os.chmod(script.name, stat.S_IRWXU)
+            result = run("true", greyctl=f"{folder}/mine/cluster.sh", env={"PATH": f"{folder}:{os.environ['PATH']}"})
+        return result.returncode, result.stderr.decode()
+
+    def test_cluster_script_stops_when_a_node_exits(self):
+        greyd = """case $2 in *node-2.yaml) ;; *) exec sleep 60;; esac
+                   for n in 1 2 3; do echo "0$n ERROR shard $n is broken"; done >&2
+                   for n in 1 2 3 4 5; do echo "1$n INFO stopping"; done >&2
+                   exit 70"""
+        self.assertEqual(self.run_cluster_script(greyd, "exec sleep 60"),
+                         (1, "cluster.sh: node-2 exited with status 70\nnode-2.log: 01 ERROR shard 1 is broken\n"))
+
+    def test_cluster_script_reports_the_wait_only_if_it_fails(self):
+        self.assertEqual(self.run_cluster_script("exec sleep 60", "echo waiting >&2"), (0, ""))
+        self.assertEqual(self.run_cluster_script("exec sleep 60", "echo timed out >&2; exit 1"),
+                         (1, "cluster.sh: the cluster is not ready: timed out\n"))
+
     def test_inspect_of_files_that_are_no_plugins(self):
         self.run_failing(4, "plugin", "inspect", "/nonexistent.so")
         self.assertIn("not an ELF file", self.run_failing(1, "plugin", "inspect", __file__))

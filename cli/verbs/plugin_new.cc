@@ -18,6 +18,13 @@ constexpr const char* kKinds[] = {"storage",   "api",        "metrics",
                                   "transport", "membership", "consensus"};
 constexpr size_t kLongestName = 31;  // what a descriptor has room for
 constexpr const char* kTargetsOfCMake[] = {"all", "clean", "help", "install", "package", "test"};
+// Only those that are valid plugin names; see docs/formats/data-directory.md.
+constexpr const char* kDataDirEntries[] = {"identity", "quarantine", "reserve", "service_kv"};
+// Each is KIND_NAME, and is installed as KIND_NAME.so.
+constexpr std::string_view kShippedPlugins[] = {
+    "api_http",           "api_resp",      "consensus_raft", "membership_swim",
+    "metrics_prometheus", "service_kv",    "storage_lmdb",   "storage_memory",
+    "storage_rocksdb",    "transport_tcp", "transport_tls"};
 
 // Installed beside the programs; the package of plugin authors has it.
 fs::path template_folder() {
@@ -65,6 +72,28 @@ void copy_all(const fs::path& from, const fs::path& to, const std::string& name)
   }
 }
 
+// A plugin keeps its files in DATA_DIR/NAME. Engines always have files; other kinds may have none.
+void check_data_dir_entry(Context& context, const std::string& kind, const std::string& name) {
+  if (std::ranges::find(kDataDirEntries, name) == std::end(kDataDirEntries)) return;
+  const std::string reason = "DATA_DIR/" + name + " is reserved by greyd";
+  if (kind == "storage" || kind == "consensus") {
+    throw Failure(kUsage, "'" + name + "' is not a valid " + kind + " plugin name: " + reason);
+  }
+  context.err() << "warning: " << reason << ", so the plugin must not store files there\n";
+}
+
+void warn_of_shipped_name(Context& context, const std::string& name) {
+  for (const std::string_view file : kShippedPlugins) {
+    if (name == file) {
+      context.err() << "warning: installing this plugin would overwrite Grey's " << file << ".so\n";
+    } else if (name == file.substr(file.find('_') + 1)) {
+      context.err() << "warning: Grey's " << file << ".so is also named '" << name
+                    << "'; greyd refuses two plugins of that name if they are of the same kind or "
+                       "both selected\n";
+    }
+  }
+}
+
 int plugin_new(Context& context) {
   const std::string& kind = context.values()[0];
   const std::string& name = context.values()[1];
@@ -76,8 +105,8 @@ int plugin_new(Context& context) {
   if (name.size() > kLongestName ||
       !std::regex_match(name, std::regex("[a-z][a-z0-9]*(_[a-z0-9]+)*"))) {
     throw Failure(kUsage, "'" + escape_for_display(name) +
-                              "' is not a valid plugin name: use lowercase letters, digits and "
-                              "single underscores; maximum length " +
+                              "' is not a valid plugin name: start with a letter and use "
+                              "lowercase letters, digits and single underscores; maximum length " +
                               std::to_string(kLongestName));
   }
   if (std::find(std::begin(kTargetsOfCMake), std::end(kTargetsOfCMake), name) !=
@@ -85,6 +114,8 @@ int plugin_new(Context& context) {
     throw Failure(kUsage,
                   "'" + name + "' is not a valid plugin name: it is a reserved CMake target");
   }
+  check_data_dir_entry(context, kind, name);
+  warn_of_shipped_name(context, name);
   const fs::path source = template_folder();
   if (fs::exists(name)) throw Failure(kFailed, "file or directory " + name + " already exists");
   try {

@@ -17,6 +17,25 @@ end() {
 }
 trap end EXIT
 
+# Prints the reason and the nodes' errors. Lines that differ only in numbers, such as the time, the
+# node or the shard, are printed once.
+fail() {
+  echo "cluster.sh: $1"
+  (cd "$DATA" && awk '$2 == "INFO" || $2 == "DEBUG" { next }
+    { key = $0; gsub(/[0-9]+/, "", key) }
+    !seen[key]++ { print FILENAME ": " $0 }' node-*.log)
+  exit 1
+} >&2
+
+check_nodes() {
+  for node in "${!pids[@]}"; do
+    kill -0 "${pids[node]}" 2>/dev/null && continue
+    status=0
+    wait "${pids[node]}" || status=$?
+    fail "node-$node exited with status $status"
+  done
+}
+
 # greyd takes no plugin from a folder that others may write to.
 mkdir "$DATA/plugins"
 install -m 755 build/lib/grey/plugins/*.so "$DATA/plugins"
@@ -39,14 +58,19 @@ YAML
     sed "s|FOLDER|$DATA/plugins|; s|NODE|$node|" greyd.yaml
   } >"$DATA/node-$node.yaml"
   greyd --config "$DATA/node-$node.yaml" 2>"$DATA/node-$node.log" &
+  pids[node]=$!
 done
 
 GREY_ENDPOINTS=$(seq -s , -f 'http://127.0.0.1:1808%g' "$count")
 export GREY_ENDPOINTS
-if ! greyctl cluster wait --limit 60s; then
-  tail -n 5 "$DATA"/node-*.log >&2
-  exit 1
-fi
+greyctl cluster wait --limit 60s 2>"$DATA/wait.err" &
+waiter=$!
+while kill -0 "$waiter" 2>/dev/null; do
+  check_nodes
+  sleep 0.1
+done
+check_nodes
+wait "$waiter" || fail "the cluster is not ready: $(tail -n 1 "$DATA/wait.err")"
 if [ $# -ne 0 ]; then
   bash -euo pipefail -c "$1"
   exit
