@@ -175,6 +175,9 @@ void ConfigReader::unknown_key(const std::string& section, const YamlNode& name)
     const auto last_dot = key.name.rfind('.');
     if (suggestion.empty() && key.name.substr(last_dot + 1) == name.text) suggestion = key.name;
   }
+  if (section == "plugins" && (name.text == "consensus" || name.text == "storage")) {
+    suggestion = name.text + ".engine";
+  }
   ConfigError& error =
       report(ConfigErrorKind::unknown_key, name.mark, join(section, printable(name.text)),
              name.text.find('.') == std::string::npos

@@ -34,6 +34,13 @@ TEST(ConfigReaderTest, RightNameInTheWrongSectionIsSuggestedInFull) {
               StartsWith("grey.yaml:3:1: shards: unknown key; did you mean \"storage.shards\"?"));
 }
 
+TEST(ConfigReaderTest, EnginesUnderPluginsPointToTheirOwnSections) {
+  for (const std::string kind : {"consensus", "storage"}) {
+    EXPECT_THAT(errors_of(kNode + "plugins: {" + kind + ": mine}\n"),
+                HasSubstr("unknown key; did you mean \"" + kind + ".engine\"?"));
+  }
+}
+
 TEST(ConfigReaderTest, DottedNamesAreNotASecondWay) {
   EXPECT_THAT(errors_of(kNode + "storage.shards: 3\n"),
               StartsWith("grey.yaml:3:1: storage.shards: unknown key (sections are nested"));

@@ -86,6 +86,9 @@ class Composer {
     problem += of_kind.empty()
                    ? " (no " + request.kind + " plugin is installed)"
                    : " (" + request.kind + " plugins available: " + joined(of_kind, ", ") + ")";
+    if (const PluginFile* other = registry_.find_name(request.name)) {
+      problem += "; \"" + request.name + "\" is a plugin of kind " + other->descriptor.kind;
+    }
     if (!registry_.refusals().empty()) {
       problem += "; refused: " + joined(registry_.refusals(), "; ");
     }

@@ -68,6 +68,11 @@ TEST(Composition, NamesKeyLineAndFoldersOfWhatIsMissing) {
                         "in /plugins (storage plugins available: rocksdb)"));
 }
 
+TEST(Composition, NamesTheKindOfAPluginSelectedAsAnotherKind) {
+  const Composition result = compose(config("consensus:\n  engine: swim\n"), Registry(node()));
+  EXPECT_THAT(errors_text(result.errors), HasSubstr("; \"swim\" is a plugin of kind membership"));
+}
+
 TEST(Composition, NeverReplacesTlsByPlainText) {
   const Composition result = compose(
       config("security:\n  tls: {enabled: true, cert_file: /c, key_file: /k, ca_file: /a}\n"),
