@@ -7,5 +7,7 @@ grey_add_plugin(my_plugin ENTRY plugin.cc SOURCES disk_watch.cc log_check.cc log
 
 # The conformance suite, and a node that uses the plugin.
 add_test(NAME conformance COMMAND greyctl plugin test $<TARGET_FILE:my_plugin>)
+# With a small log, every check also exercises truncation.
+add_test(NAME conformance_small_log COMMAND greyctl plugin test $<TARGET_FILE:my_plugin> log_size=4KiB)
 add_test(NAME cluster COMMAND ${CMAKE_SOURCE_DIR}/cluster.sh
                               "greyctl kv put greeting hello && test $(greyctl kv get greeting) = hello")

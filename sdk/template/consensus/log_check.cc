@@ -16,12 +16,16 @@ uint32_t LogPositions::node_number() noexcept {
 grey::LogFit LogPositions::compare(uint32_t group, uint64_t applied_index,
                                    uint64_t /*applied_term*/, grey::ByteView /*label*/) noexcept {
   const auto found = headers_.find(group);
-  return found == headers_.end() ? grey::LogFit::unknown : fit_of(found->second, applied_index);
+  if (found != headers_.end()) return fit_of(found->second, applied_index);
+  // Only a cluster member is asked, and it had a list when it joined.
+  return has_list_ ? grey::LogFit::unknown : grey::LogFit::ahead;
 }
 
 grey::Status LogCheck::check(grey::Examiner* examiner, grey::ErrorText* error) noexcept {
   std::map<uint32_t, StoredLog> logs;
-  const grey::Status status = load_logs(host_->files(), &logs);
+  bool has_list = false;
+  const grey::Status status = load_logs(host_->files(), &logs, &has_list);
+  positions_->set_has_list(has_list);
   for (const auto& [group, log] : logs) {
     if (log.status.ok()) {
       positions_->add(log.file.header());

@@ -16,6 +16,7 @@ class LogPositions final : public grey::InterfaceOf<grey::LogRecord> {
   using InterfaceOf::InterfaceOf;
 
   void add(const LogHeader& header) { headers_[header.group] = header; }
+  void set_has_list(bool has_list) { has_list_ = has_list; }
 
   uint32_t node_number() noexcept override;
   uint32_t copies() noexcept override { return 1; }
@@ -24,6 +25,7 @@ class LogPositions final : public grey::InterfaceOf<grey::LogRecord> {
 
  private:
   std::map<uint32_t, LogHeader> headers_;
+  bool has_list_ = false;
 };
 
 class LogCheck final : public grey::InterfaceOf<grey::Maintenance> {

@@ -1,6 +1,7 @@
 #include "log_file.h"
 
 #include <charconv>
+#include <set>
 
 #include "grey/glue/crc32c.h"
 #include "grey/glue/wire.h"
@@ -14,6 +15,12 @@ using grey::StatusCode;
 constexpr std::string_view kFormat = "log v1\n";
 constexpr std::string_view kPrefix = "group-";
 constexpr uint64_t kHeaderBytes = 128;
+// Byte N of the list is kListed if group N has a log, so the groups can write it without a lock.
+constexpr std::string_view kListed = "L";
+
+std::string list_path() {
+  return std::string(kDirectory) + "/groups";
+}
 
 // A record is a checksum and a length-prefixed body.
 void put_record(const std::string& body, std::string* out) {
@@ -106,6 +113,17 @@ Status open_file(grey::Files* files, const std::string& path, uint32_t flags,
   return status;
 }
 
+Status read_file(grey::Files* files, const std::string& path, std::vector<uint8_t>* bytes) {
+  grey::Ref<grey::File> file;
+  uint64_t size = 0;
+  Status status = open_file(files, path, grey::kFileReadOnly, &file);
+  if (status.ok()) status = file->size(&size);
+  bytes->resize(size);
+  if (status.ok()) status = file->read(0, bytes->data(), bytes->size(), &size);
+  bytes->resize(size);
+  return status;
+}
+
 class GroupLister final : public grey::FileVisitor {
  public:
   void entry(const char* name, uint64_t /*size*/, bool /*is_directory*/) noexcept override {
@@ -113,10 +131,10 @@ class GroupLister final : public grey::FileVisitor {
     if (!text.starts_with(kPrefix)) return;
     uint32_t group = 0;
     const auto parsed = std::from_chars(name + kPrefix.size(), name + text.size(), group);
-    if (parsed.ec == std::errc() && std::string_view(parsed.ptr) == ".log") groups.push_back(group);
+    if (parsed.ec == std::errc() && std::string_view(parsed.ptr) == ".log") groups.insert(group);
   }
 
-  std::vector<uint32_t> groups;
+  std::set<uint32_t> groups;
 };
 
 }  // namespace
@@ -127,14 +145,13 @@ std::string LogFile::path() const {
 }
 
 Status LogFile::load(std::vector<Entry>* entries) {
-  grey::Ref<grey::File> file;
-  uint64_t size = 0;
-  Status status = open_file(files_, path(), grey::kFileReadOnly, &file);
-  if (status.ok()) status = file->size(&size);
-  std::vector<uint8_t> bytes(size);
-  if (status.ok()) status = file->read(0, bytes.data(), bytes.size(), &size);
+  std::vector<uint8_t> bytes;
+  Status status = read_file(files_, path(), &bytes);
+  if (status.code == StatusCode::not_found) {
+    return make_status(StatusCode::corruption, "the file is missing");
+  }
   if (!status.ok()) return status;
-  grey::WireReader in({bytes.data(), size});
+  grey::WireReader in({bytes.data(), bytes.size()});
   status = decode_header(grey::WireReader(in.raw(kHeaderBytes)), &header_);
   return status.ok() ? decode_entries(in, header_, entries) : status;
 }
@@ -142,9 +159,22 @@ Status LogFile::load(std::vector<Entry>* entries) {
 Status LogFile::begin_term() {
   LogHeader next = header_;
   ++next.term;
-  const Status status = open_file(files_, path(), 0, &file_);
-  if (status.code == StatusCode::not_found && next.entry_bytes == 0) return replace(next, "");
-  return status.ok() ? write_header(next) : status;
+  Status status = open_file(files_, path(), 0, &file_);
+  if (status.ok()) {
+    status = write_header(next);
+  } else if (status.code == StatusCode::not_found && next.entry_bytes == 0) {
+    status = replace(next, "");
+  }
+  return status.ok() ? add_to_list() : status;
+}
+
+Status LogFile::add_to_list() {
+  grey::Ref<grey::File> list;
+  Status status = open_file(files_, list_path(), 0, &list);
+  // A lost list is not recreated: it would omit the groups whose logs were lost with it.
+  if (status.code == StatusCode::not_found) return grey::ok_status();
+  if (status.ok()) status = list->write(header_.group, grey::view_of(kListed));
+  return status.ok() ? as_fatal(list->sync()) : status;
 }
 
 Status LogFile::append(const std::vector<Entry>& entries) {
@@ -199,15 +229,28 @@ Status LogFile::replace(const LogHeader& header, const std::string& entry_bytes)
   return as_fatal(files_->sync_directory(kDirectory));
 }
 
-Status load_logs(grey::Files* files, std::map<uint32_t, StoredLog>* logs) {
+Status load_logs(grey::Files* files, std::map<uint32_t, StoredLog>* logs, bool* has_list) {
+  std::vector<uint8_t> list;
+  Status status = read_file(files, list_path(), &list);
+  *has_list = status.ok();
+  if (!status.ok() && status.code != StatusCode::not_found) return status;
   GroupLister lister;
-  const Status status = files->list(kDirectory, &lister);
+  status = files->list(kDirectory, &lister);
+  for (uint32_t group = 0; group < list.size(); ++group) {
+    if (list[group] == kListed[0]) lister.groups.insert(group);
+  }
   for (const uint32_t group : lister.groups) {
     StoredLog log{LogFile(files, {.group = group}), {}};
     log.status = log.file.load(&log.entries);
     logs->emplace(group, std::move(log));
   }
   return status.code == StatusCode::not_found ? grey::ok_status() : status;
+}
+
+Status create_list(grey::Files* files) {
+  grey::Ref<grey::File> list;
+  const Status status = open_file(files, list_path(), grey::kFileCreate, &list);
+  return status.ok() ? list->sync() : status;
 }
 
 }  // namespace mine

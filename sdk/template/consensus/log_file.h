@@ -4,6 +4,9 @@
 // sector, so it is written atomically. Bytes beyond its size were never acknowledged and are
 // ignored, and a bad checksum within its size is corruption. The price of that certainty is a
 // second sync.
+//
+// A missing log must not pass for a new group, so the file `groups` lists the groups that have one.
+// It is created before the node joins a cluster, and a group is listed before it commits anything.
 #ifndef MY_PLUGIN_LOG_FILE_H_
 #define MY_PLUGIN_LOG_FILE_H_
 
@@ -49,13 +52,15 @@ class LogFile {
   std::string path() const;
 
   grey::Status load(std::vector<Entry>* entries);
-  // Stores the next term. This also makes durable whatever a killed process had not yet synced.
+  // Stores the next term and lists the group. This also makes durable whatever a killed process
+  // had not yet synced.
   grey::Status begin_term();
   grey::Status append(const std::vector<Entry>& entries);
   // Drops the entries up to and including `index`, by rewriting the file.
   grey::Status truncate_through(uint64_t index);
 
  private:
+  grey::Status add_to_list();
   grey::Status write_header(const LogHeader& header);
   grey::Status replace(const LogHeader& header, const std::string& entry_bytes);
 
@@ -70,8 +75,12 @@ struct StoredLog {
   grey::Status status = grey::ok_status();  // of loading it
 };
 
-// Loads every log in the directory, by group. Blocks, and writes nothing.
-grey::Status load_logs(grey::Files* files, std::map<uint32_t, StoredLog>* logs);
+// Loads every log, by group; one that is listed but missing has the status `corruption`. Without
+// the list (`has_list`), any other group may have lost its log. Blocks, and writes nothing.
+grey::Status load_logs(grey::Files* files, std::map<uint32_t, StoredLog>* logs, bool* has_list);
+
+// Creates the list of groups, unless it exists. The caller syncs the directory. Blocks.
+grey::Status create_list(grey::Files* files);
 
 }  // namespace mine
 

@@ -32,9 +32,14 @@ class Groups final : public grey::InterfaceOf<grey::Consensus> {
     grey::Files* files = host_->files();
     Status status = files->make_directory(kDirectory);
     if (status.ok()) status = files->sync_directory(".");
+    grey::Identity identity{};
+    identity.struct_size = sizeof(identity);
+    host_->identity(&identity);
+    // A node that is already a cluster member and has no list has lost it.
+    if (status.ok() && identity.number == 0) status = create_list(files);
     // A killed process may have renamed a log without syncing the directory.
     if (status.ok()) status = files->sync_directory(kDirectory);
-    if (status.ok()) status = load_logs(files, &stored_);
+    if (status.ok()) status = load_logs(files, &stored_, &has_list_);
     if (!status.ok()) {
       set_error(error, std::string("cannot use ") + kDirectory +
                            " in the data directory: " + describe(status));
@@ -87,6 +92,11 @@ class Groups final : public grey::InterfaceOf<grey::Consensus> {
     }
     const auto stored = stored_.find(group);
     const bool is_new = stored == stored_.end();
+    if (is_new && !has_list_) {
+      return refuse(StatusCode::corruption,
+                    std::string(kDirectory) + " has lost this group's log; restore a backup",
+                    error);
+    }
     Status status = is_new ? check_configuration(*options, error) : grey::ok_status();
     if (!status.ok()) return status;
     StoredLog empty{LogFile(host_->files(), is_new ? first_header(*options) : LogHeader{}), {}};
@@ -116,8 +126,13 @@ class Groups final : public grey::InterfaceOf<grey::Consensus> {
   }
 
  private:
-  // No replicas at all would mean an empty replica that waits for a leader on another node.
   static Status check_configuration(const grey::GroupOptions& options, grey::ErrorText* error) {
+    if (options.replica_count == 0) {
+      return refuse(
+          StatusCode::unsupported,
+          "my_plugin supports only one node, so it cannot receive a replica from another node",
+          error);
+    }
     if (options.replica_count != 1) {
       return refuse(StatusCode::unsupported,
                     "my_plugin supports only one node: list just this node in "
@@ -168,6 +183,7 @@ class Groups final : public grey::InterfaceOf<grey::Consensus> {
   std::map<uint32_t, uint64_t> replica_ids_;
   std::map<uint32_t, StoredLog> stored_;  // not opened yet
   std::map<uint32_t, grey::Ref<Replica>> open_;
+  bool has_list_ = false;
   bool stopping_ = false;
 };
 
