@@ -9,7 +9,7 @@ find_package(OpenSSL 3.0 REQUIRED)
 
 grey_add_plugin(service_kv ENTRY plugin.cc
   SOURCES layout/control_state.cc layout/genesis_record.cc layout/gossip_ring.cc layout/placement.cc
-          layout/access_file.cc layout/access_rules.cc layout/small_file.cc
+          layout/access_file.cc layout/access_rules.cc layout/growth_marker.cc layout/small_file.cc
           layout/settings.cc layout/slots.cc layout/topology.cc
           runtime/broadcasts.cc runtime/component.cc runtime/peer_rpc.cc
           shard/command.cc shard/fence.cc shard/session_names.cc shard/session_table.cc shard/shard_clock.cc shard/snapshot.cc

@@ -7,7 +7,6 @@
 #include "backup/replica_checks.h"
 #include "cluster/admissions.h"
 #include "cluster/cluster_operations.h"
-#include "cluster/genesis_store.h"
 #include "cluster/introductions.h"
 #include "cluster/member_search.h"
 #include "cluster/scheduler.h"
@@ -240,9 +239,6 @@ void KvPlugin::serve(const Topology& topology) {
 
 void KvPlugin::set_topology(const std::shared_ptr<const Topology>& topology) {
   components_->set_topology(topology);
-  if (!grown_ && topology->record.members.size() == 1 && topology->control->members.size() > 1) {
-    grown_ = submit(host()->workers(), [files = host()->files()] { note_growth(files); });
-  }
   const Member* own = topology->control->member(topology->own_number);
   if (own && !own->belongs()) {
     expulsion_->expel(own->node_id + " " + why_gone(*topology->control, *own));

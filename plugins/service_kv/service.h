@@ -91,7 +91,6 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   std::atomic<bool> ready_{false};
   bool stopping_ = false;
   bool was_member_ = false;  // when it started
-  bool grown_ = false;  // and said so on disk, see note_growth()
   std::atomic<uint64_t> malformed_logged_ns_{0};
   Ref<Instrument> used_bytes_;
 };

@@ -39,17 +39,6 @@ Status restore_genesis_record(Files* files, const Uuid& cluster_id, GenesisRecor
   return ok_status();
 }
 
-void note_growth(Files* files) {
-  constexpr std::string_view kText = "This cluster started with one node and later grew.\n";
-  // Where it fails, the logs still name the others, and the next start tries again.
-  (void)save_small_file(files, kGrownPath, {kText.begin(), kText.end()});
-}
-
-bool has_grown(Files* files) {
-  std::vector<uint8_t> bytes;
-  return load_small_file(files, kGrownPath, &bytes).ok();
-}
-
 std::string how_to_get_record(Host* host) {
   Identity identity{};
   identity.struct_size = sizeof(identity);

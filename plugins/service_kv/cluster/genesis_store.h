@@ -16,10 +16,6 @@ inline constexpr char kGenesisPath[] = "service_kv/genesis";
 // Of the record that counts, once the node has joined: without it a node knows nothing any more.
 inline constexpr char kGenesisCopyPath[] = "service_kv/genesis.copy";
 
-// There once the cluster of a node that founded it alone has had other members: what this node lost
-// may be theirs to have. Its content is for people.
-inline constexpr char kGrownPath[] = "service_kv/grown";
-
 // `not_found` when there is none.
 Status load_genesis_record(Files* files, GenesisRecord* out, const char* path = kGenesisPath);
 
@@ -29,9 +25,6 @@ Status save_genesis_record(Files* files, const GenesisRecord& record,
 // The record of a node that has joined `cluster_id`, from whichever of its two files is good; the
 // other one is written anew, if it can be. Otherwise what is wrong with the first.
 Status restore_genesis_record(Files* files, const Uuid& cluster_id, GenesisRecord* out);
-
-void note_growth(Files* files);
-bool has_grown(Files* files);
 
 // What a person can do when both files are lost: the command that copies them from another node, as
 // far as the configuration names one.

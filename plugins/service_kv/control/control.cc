@@ -7,12 +7,30 @@
 #include "grey/glue/address.h"
 #include "grey/peer_directory.h"
 #include "layout/access_rules.h"
+#include "layout/growth_marker.h"
 
 namespace grey::kv {
 namespace {
 
 constexpr uint64_t kPrepareAgainNs = 10'000'000'000;
 constexpr uint64_t kRefusalChangeNs = 5'000'000'000;
+
+// Whether a node that bootstrapped alone may share data or votes with another. A newcomer has only
+// a non-voting control replica until it is active, so an admission that ends earlier does not
+// count.
+bool founder_has_company(const Topology& topology) {
+  if (topology.record.members.size() != 1) return false;
+  const ControlState& control = *topology.control;
+  for (const auto& [number, member] : control.members) {
+    if (number == topology.own_number) continue;
+    if (member.state == MemberPhase::active) return true;
+    for (uint32_t group = 0; group < control.groups.size(); ++group) {
+      const ReplicaPlacement* replica = control.groups[group].on(number);
+      if (replica && (group != kControlGroup || replica->role == ReplicaRole::voter)) return true;
+    }
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -92,8 +110,13 @@ void Control::read(Status status, const std::shared_ptr<const ControlState>& sta
     log_line(host_, LogLevel::error, "the control state cannot be read: ", describe(status));
   }
   if (state && state->groups.size() == topology_->groups()) {
+    const bool had_company = founder_has_company(*topology_);
     topology_ =
         make_topology(record_, state, topology_->own_number, topology_->election_timeout_ns);
+    // Blocks, once: the marker must be on disk before the keepers can act on this state.
+    if (!had_company && founder_has_company(*topology_) && !has_grown(host_->files())) {
+      note_growth(host_->files());
+    }
     prepare_levels();
     meet_members();
     hand_on_keys();

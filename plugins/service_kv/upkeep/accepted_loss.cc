@@ -7,6 +7,7 @@
 #include "backup/partition_filler.h"
 #include "cluster/genesis_store.h"
 #include "grey/glue/finding.h"
+#include "layout/growth_marker.h"
 #include "upkeep/log_replay.h"
 #include "upkeep/shard_names.h"
 

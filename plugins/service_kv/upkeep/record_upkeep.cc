@@ -10,6 +10,7 @@
 #include "grey/glue/finding.h"
 #include "grey/glue/sized.h"
 #include "grey/storage.h"
+#include "layout/growth_marker.h"
 #include "layout/placement.h"
 #include "layout/topology.h"
 #include "upkeep/shard_names.h"
@@ -42,6 +43,13 @@ struct BothRecords {
 
 bool is_damage(Status status) {
   return status.code == StatusCode::corruption || status.code == StatusCode::not_found;
+}
+
+uint32_t copies_by_record(const GenesisRecord& record, Files* files) {
+  const uint32_t copies = std::min(record.settings.replication_factor, record.settings.nodes());
+  // The settings are those of the founding, and others have come since.
+  const bool has_others = record.members.size() > 1 || has_grown(files);
+  return has_others ? std::max(copies, 2u) : copies;
 }
 
 }  // namespace
@@ -142,18 +150,20 @@ Status RecordUpkeep::compare_shards(const GenesisRecord& record, uint32_t own_nu
     }
   }
   const char* engine = host_->config()->text("storage.engine");
-  constexpr char kRemedy[] =
-      "no action needed: these replicas do not vote or lead until they have caught up";
+  const bool only_copy = std::max(log->copies(), copies_by_record(record, host_->files())) == 1;
+  const char* remedy =
+      only_copy ? "no other node has this data, so these shards stay unavailable"
+                : "no action needed: these replicas do not vote or lead until they have caught up";
   if (!behind.empty()) {
     tell(examiner, Damage::marked, engine ? engine : "",
          "the storage engine is missing entries already truncated from the log for " +
              name_shards(behind),
-         kRemedy);
+         remedy);
   }
   if (!ahead.empty()) {
     const char* consensus = host_->config()->text("consensus.engine");
     tell(examiner, Damage::marked, consensus ? consensus : "",
-         "the log has lost entries for " + name_shards(ahead), kRemedy);
+         "the log has lost entries for " + name_shards(ahead), remedy);
   }
   return ok_status();
 }
@@ -169,10 +179,7 @@ Status RecordUpkeep::Record::member(uint32_t number, const char* node_id,
     std::copy(found.good.cluster_id.begin(), found.good.cluster_id.end(), known.cluster_id);
     std::copy(member.instance.begin(), member.instance.end(), known.instance_uuid);
     std::strncpy(known.node_id, member.node_id.c_str(), sizeof(known.node_id) - 1);
-    known.copies = std::min(found.good.settings.replication_factor, found.good.settings.nodes());
-    // The settings are those of the founding, and others have come since.
-    const bool has_others = found.good.members.size() > 1 || has_grown(host_->files());
-    if (has_others) known.copies = std::max(known.copies, 2u);
+    known.copies = copies_by_record(found.good, host_->files());
     fill_struct(out, known);
     return ok_status();
   }
