@@ -9,9 +9,10 @@ namespace {
 std::string summary(int exit, const Survey& survey, const Examination& examination) {
   if (exit == kOfflineDamaged) return "corrupt: run greyctl repair before starting the node";
   if (exit == kOfflineBeyondRepair) {
-    return survey.copies == 1 ? "corrupt, and no other node has a replica: restore a backup, or "
-                                "accept the data loss with greyctl repair --accept-loss"
-                              : "corrupt beyond repair: see the remedies above";
+    if (survey.copies != 1) return "corrupt beyond repair: see the remedies above";
+    return std::string("corrupt, and no other node has a replica: restore a backup") +
+           (survey.can_accept_loss ? ", or accept the data loss with greyctl repair --accept-loss"
+                                   : "");
   }
   return examination.count(grey::Damage::marked) == 0
              ? "clean"

@@ -89,8 +89,8 @@ std::string refusal(const Survey& survey, const Examination& examination, Wish* 
   if (wish->accept_loss && !survey.loss_refusal.empty()) return survey.loss_refusal;
   if (examination.count(grey::Damage::beyond_repair) != 0) return "see the remedies above";
   if (beyond && !wish->accept_loss) {
-    return "no other node has the lost data; restore a backup, or accept the loss with greyctl "
-           "repair --accept-loss";
+    return std::string("no other node has the lost data; restore a backup") +
+           (survey.can_accept_loss ? ", or accept the loss with greyctl repair --accept-loss" : "");
   }
   wish->accept_loss = beyond;
   return "";

@@ -30,6 +30,8 @@ class Surveyor {
   void run() {
     auto* log = node_->of<grey::LogRecord>("consensus");
     auto* record = node_->of<grey::ClusterRecord>("service");
+    result_->can_accept_loss =
+        node_->of<grey::LogRemains>("consensus") && node_->of<grey::LossAcceptance>("service");
     if (!ask("consensus")) return;
     if (!node_->of<grey::Maintenance>("consensus")) {
       examination_->found(grey::Damage::none, job_.config.consensus.engine,
@@ -110,15 +112,20 @@ class Surveyor {
   bool engine_is_damaged(const std::string& how) {
     const std::string& engine = job_.config.storage.engine;
     result_->engine_folder = engine;
+    const bool only_copy = result_->copies == 1;
     if (!node_->of<grey::LogRecord>("consensus")) {
       // The log may have been truncated, and the service cannot find that out.
-      examination_->found(grey::Damage::lost, engine, how,
-                          "repair quarantines the directory if other replicas can rebuild it");
+      examination_->found(
+          grey::Damage::lost, engine, how,
+          only_copy ? "no other node has this data"
+                    : "repair quarantines the directory if other replicas can rebuild it");
       return true;
     }
     examination_->found(grey::Damage::mendable, engine, how,
-                        "repair quarantines the directory; its data is rebuilt from the consensus "
-                        "log and other replicas");
+                        only_copy ? "no other node has this data; repair can rebuild it only if "
+                                    "the consensus log is complete"
+                                  : "repair quarantines the directory; its data is rebuilt from "
+                                    "the consensus log and other replicas");
     return true;
   }
 

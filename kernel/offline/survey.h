@@ -17,6 +17,7 @@ struct Survey {
   // How many replicas there are of what has the fewest; 0: nobody says. What the only one has lost
   // nobody brings back.
   uint32_t copies = 0;
+  bool can_accept_loss = false;   // the plugins support repair --accept-loss
   std::set<std::string> to_mend;  // kinds of the plugins that found something to mend
   std::string engine_folder;      // to be set aside, of an engine that has not said how; or empty
   std::string loss_refusal;       // why the node cannot go on without what it has lost; or empty
