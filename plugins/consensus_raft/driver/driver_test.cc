@@ -320,6 +320,21 @@ TEST_F(DriverTest, StopResolvesWhatIsOutstanding) {
   EXPECT_EQ(read.status.code, StatusCode::cancelled);
 }
 
+TEST_F(DriverTest, AStoppedReplicaIsNotReopened) {
+  start_all();
+  put("a");
+  TestNode& node = *nodes_[1];
+  Done stopped;
+  node.groups[1]->stop(&stopped);
+  ASSERT_TRUE(world_.run_until([&] { return stopped.done; }, kSecond));
+  node.groups[1] = {};
+  world_.run_for(kSecond);
+  node.open(1, {1, 2, 3});
+  world_.run_for(kSecond);
+  EXPECT_EQ(node.open_status.code, StatusCode::failed_precondition);
+  EXPECT_NE(node.open_error.find("was stopped"), std::string::npos) << node.open_error;
+}
+
 TEST_F(DriverTest, SlowStateMachineIsWaitedFor) {
   start_all();
   wait_for_leader();

@@ -109,7 +109,7 @@ Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Lane
   if (!group->restored) {
     // Opened before in this process: what the core knew then is gone with it.
     set_error(error, name + " was stopped; restart the node to reopen it");
-    return make_status(StatusCode::unsupported);
+    return make_status(StatusCode::failed_precondition);
   }
   auto replica =
       make_ref<GroupReplica>(static_cast<GroupHost*>(this), lane, group,

@@ -66,7 +66,7 @@ void Router::open(ShardReplica* replica, const ReplicaAtStart& start) {
   }
   if (status.ok()) return;
   replica->set_problem(describe(status) + ": " + error.text);
-  if (status.code == StatusCode::unsupported && start.replica.founds &&
+  if (start.status.ok() && status.code == StatusCode::unsupported && start.replica.founds &&
       replica->group_number() == kControlGroup) {
     const std::string reason =
         std::string("the consensus plugin cannot run this cluster: ") + error.text +
