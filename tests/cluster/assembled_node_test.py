@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from harness import (SOURCE_DIR, ClusterTest, Node, Settings, Unanswered, main, make_directory, shard_tags,
                      start_process, wait_until)
-from members_test import greyctl
+from members_test import greyctl, members_of
 
 SHARDS = 4
 LOG_SIZE = 4096
@@ -38,12 +38,18 @@ def without_optional_interfaces(text):
     return text.replace(', "grey.maintenance/1", "grey.log_record/1"', "")
 
 
+def without_partitions(text):
+    return text.replace("return engine_.open_partition(partition, state);",
+                        "return grey::make_status(grey::StatusCode::unsupported);")
+
+
 def setUpModule():
     global plugins
     plugins = pathlib.Path(make_directory("assembled-"))
     with ThreadPoolExecutor(2) as pool:
         builds = [pool.submit(generate, kind, f"my_{kind}") for kind in KINDS]
         builds.append(pool.submit(generate, "consensus", "bare_consensus", without_optional_interfaces))
+        builds.append(pool.submit(generate, "storage", "broken_storage", without_partitions))
     for build in builds:
         build.result()
 
@@ -84,6 +90,7 @@ class Writer(threading.Thread):
 
 class AssembledNode(ClusterTest):
     def assemble(self, count=1, consensus="my_consensus", storage="my_storage", log_size=LOG_SIZE):
+        options = "" if consensus == "raft" else f"{consensus}: {{log_size: {log_size}B, min_free: 1MiB}}"
         return self.make_cluster(count, {
             "engine: rocksdb": f"engine: {storage}", "shards: 32": f"shards: {SHARDS}",
             "consensus:": f"consensus:\n  engine: {consensus}",
@@ -95,7 +102,7 @@ plugins:
   membership: my_membership
   metrics: [my_metrics]
   options:
-    {consensus}: {{log_size: {log_size}B, min_free: 1MiB}}
+    {options}
     my_metrics: {{period: 200ms}}
     kv: {{bootstrap_wait: 0s}}
 """)
@@ -107,6 +114,19 @@ plugins:
     def restart_unhealthy(self, node):
         node.start()
         wait_until(lambda: node.has_started() and node.log().count(f"serving {SHARDS} shards") == 2, 60, "a restart")
+
+    def start_newcomer(self, node, edit=lambda text: text):
+        other = Node(node.cluster, 1)
+        pathlib.Path(other.config_file).write_text(edit(node.cluster.config_of(other)))
+        self.addCleanup(other.start().kill)
+        return other
+
+    def begin_adding(self, node, other):
+        with open(os.devnull, "wb") as discard:
+            adding = start_process([Settings.greyctl(), "--endpoint", f"http://{node.host}:{node.api_port}",
+                                    "cluster", "add-member", f"{other.host}:{other.raft_port}"], discard)
+        self.addCleanup(adding.wait)
+        self.addCleanup(adding.kill)
 
     def run_ok(self, node, *arguments):
         status, output = greyctl(node, *arguments)
@@ -187,7 +207,7 @@ plugins:
         self.assertIn("group-1.log", self.run_ok(node, "cluster", "status"))
 
     def test_a_lost_log_or_engine_is_not_served_as_empty(self):
-        for lost, message in (("my_consensus", "lacks entries that the storage engine has applied"),
+        for lost, message in (("my_consensus", "has lost this group's log"),
                               ("my_storage", "lacks entries that were truncated")):
             with self.subTest(lost):
                 node = self.start(self.assemble().nodes[0])
@@ -199,10 +219,101 @@ plugins:
                 self.assertEqual(status, 2, output)
                 self.assertIn(lost, output)
                 self.assertNotIn("raft", output)
+                self.assertNotIn("no action needed", output)
                 self.restart_unhealthy(node)
                 self.assertIn(message, self.run_ok(node, "cluster", "status", "-o", "json"))
                 with node.client(60) as client:
                     self.assertEqual(client.get(f"{{{shard_tags(SHARDS)[0]}}}0", "?timeout=200ms").status, 503)
+
+    def test_a_missing_log_is_corruption_even_if_the_engine_is_not_ahead(self):
+        """RocksDB loses its unflushed writes in a kill, so only the log had them."""
+        for lost in ("group-1.log", "*", "."):
+            with self.subTest(lost):
+                node = self.start(self.assemble(storage="rocksdb", log_size=1 << 20).nodes[0])
+                self.fill(node, 5)
+                node.kill()
+                directory = log_of(node, 0).parent
+                if lost == ".":
+                    shutil.rmtree(directory)
+                else:
+                    for path in list(directory.glob(lost)):
+                        path.unlink()
+                self.assertEqual(offline(node, "fsck")[0], 2)
+                self.restart_unhealthy(node)
+                tags = shard_tags(SHARDS)
+                with node.client(60) as client:
+                    self.assertEqual(client.get(f"{{{tags[0]}}}0", "?timeout=200ms").status, 503)
+                    if lost == "group-1.log":
+                        self.assertEqual(client.get(f"{{{tags[1]}}}0").status, 200)
+                node.kill()
+                self.assertEqual(offline(node, "fsck")[0], 2, "the start hid the loss")
+
+    def test_a_log_that_was_never_listed_is_created(self):
+        """The state after a crash between joining the cluster and creating the logs."""
+        node = self.start(self.assemble(storage="memory").nodes[0])
+        node.kill()
+        for path in log_of(node, 0).parent.glob("*.log"):
+            path.unlink()
+        log_of(node, 0).with_name("groups").write_bytes(b"")
+        self.assertEqual(offline(node, "fsck")[0], 0)
+        self.fill(self.start(node), 1)
+
+    def destroy_lmdb(self, node):
+        """Stops the node when its logs are truncated, and returns the corrupted file."""
+        self.fill(node, 10)
+        wait_until(lambda: log_of(node, 0).stat().st_size < LOG_SIZE, 60, "a truncated log")
+        self.assertEqual(node.stop(), 0)
+        database = pathlib.Path(node.data_dir, "lmdb/data.mdb")
+        with database.open("r+b") as file:
+            file.write(b"\xff" * 2 * os.sysconf("SC_PAGESIZE"))
+        return database
+
+    def test_the_remedies_for_the_only_copy_promise_nothing_impossible(self):
+        node = self.start(self.assemble(storage="lmdb").nodes[0])
+        self.destroy_lmdb(node)
+        for command, expected in (("fsck", 2), ("repair", 1)):
+            status, output = offline(node, command)
+            self.assertEqual(status, expected, output)
+            self.assertIn("restore a backup", output)
+            for promise in ("--accept-loss", "no action needed", "other replicas"):
+                with self.subTest(command=command, promise=promise):
+                    self.assertNotIn(promise, output)
+
+    def test_a_refused_node_does_not_count_as_a_copy(self):
+        node = self.start(self.assemble(storage="lmdb").nodes[0])
+        other = self.start_newcomer(node)
+        self.assertEqual(greyctl(node, "cluster", "add-member", f"{other.host}:{other.raft_port}")[0], 1)
+        database = self.destroy_lmdb(node)
+        self.assertEqual(offline(node, "fsck")[0], 2)
+        self.assertEqual(offline(node, "repair")[0], 1)
+        self.assertTrue(database.exists())
+
+    def test_a_node_that_never_finished_joining_does_not_count_as_a_copy(self):
+        node = self.start(self.assemble(consensus="raft").nodes[0])
+        other = self.start_newcomer(node, lambda text: text.replace("my_storage", "broken_storage"))
+        self.begin_adding(node, other)
+        wait_until(lambda: "joining" in [member["state"] for member in members_of(node).values()], 60, "an admission")
+        self.run_ok(node, "cluster", "jobs", "--cancel", "1")
+        self.assertEqual(node.stop(), 0)
+        shutil.rmtree(os.path.join(node.data_dir, "raft"))
+        status, output = offline(node, "fsck")
+        self.assertEqual(status, 2, output)
+        self.assertIn("--accept-loss", output)
+        status, output = offline(node, "repair", "--accept-loss")
+        self.assertEqual(status, 0, output)
+
+    def test_an_empty_replica_is_refused_with_its_own_message(self):
+        node = self.start(self.assemble(consensus="raft").nodes[0])
+        other = self.start_newcomer(node, lambda text: text.replace("engine: raft", "engine: my_consensus"))
+        self.begin_adding(node, other)
+        wait_until(lambda: "supports only one node" in other.log(), 20, other.log)
+        self.assertIn("cannot receive a replica from another node", other.log())
+
+    def test_the_consensus_plugin_is_not_blamed_for_the_engine(self):
+        node = self.assemble(storage="broken_storage").nodes[0].start()
+        wait_until(lambda: "the storage engine cannot open the shard" in node.log(), 60, "the engine's failure")
+        node.stop()
+        self.assertNotIn("the consensus plugin cannot run", node.log())
 
     def test_repair_keeps_the_only_copy_if_the_log_cannot_be_checked(self):
         node = self.start(self.assemble(consensus="bare_consensus").nodes[0])
@@ -238,7 +349,7 @@ plugins:
         self.assertEqual(first.process.wait(60), 1)
         self.assertRegex(first.log(), "requested shutdown: .* supports only one node: .*cluster.bootstrap_peers")
         for node in cluster.nodes:
-            self.assertEqual(list(pathlib.Path(node.data_dir).glob("my_consensus/*")), [])
+            self.assertEqual(list(pathlib.Path(node.data_dir).glob("my_consensus/*.log")), [])
 
     def test_a_second_node_is_refused(self):
         node = self.start(self.assemble().nodes[0])
