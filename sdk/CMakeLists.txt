@@ -35,6 +35,9 @@ if(GREY_BUILD_TESTS)
   target_link_libraries(template_consensus PRIVATE grey::sdk)
   set_target_properties(template_consensus PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
   grey_check_plugin(template_consensus)
+  add_test(NAME template_consensus_small_log_check
+           COMMAND greyd-plugin-check --seed 1 $<TARGET_FILE:template_consensus> log_size=4KiB)
+  set_tests_properties(template_consensus_small_log_check PROPERTIES TIMEOUT 600 LABELS unit)
 endif()
 
 # What greyctl plugin new begins with; in the build tree it stands where an installation has it.

@@ -20,6 +20,7 @@ set_tests_properties(wrong_plugins_test PROPERTIES TIMEOUT 600 LABELS unit)
 
 add_wrong_plugin(wrong_consensus wrong_consensus.cc)
 target_link_libraries(wrong_consensus PRIVATE ${CMAKE_DL_LIBS})
+include(log_mutants.cmake)
 add_test(NAME wrong_consensus_test
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/wrong_consensus_test.py
                  $<TARGET_FILE:greyd-plugin-check> $<TARGET_FILE:wrong_consensus>

@@ -106,19 +106,21 @@ class WrongGroup final : public Implements<Group> {
     group_->propose(payload, proposal);
   }
   void read_index(uint64_t timeout_ns, ReadDone* done) noexcept override {
+    if (fault_ == "ignores-timeout") timeout_ns = 3'600'000'000'000;
     const bool unchecked = fault_ == "reads-blindly" || (fault_ == "stale-reads" && leads());
     if (!unchecked) return group_->read_index(timeout_ns, done);
     post(loop(), [done] { done->readable(ok_status()); });
   }
   void status(GroupStatus* out) noexcept override {
     group_->status(out);
+    if (fault_ == "always-current") out->current_at_ns = loop()->now_ns();
     if (fault_ == "reuses-terms") out->term = 1;
     if (fault_ == "hides-failures" && out->role == GroupRole::failed) {
       out->role = GroupRole::follower;
     }
   }
   uint32_t replicas(ReplicaStatus* out, uint32_t capacity) noexcept override {
-    return group_->replicas(out, capacity);
+    return group_->replicas(out, fault_ == "ignores-capacity" && capacity == 0 ? 1 : capacity);
   }
   void transfer(uint32_t node_number, Completion* done) noexcept override {
     fault_ == "fakes-transfer" ? succeed(done) : group_->transfer(node_number, done);

@@ -2,6 +2,7 @@
 """greyctl plugin test names the rule that each injected consensus fault breaks:
 wrong_consensus_test.py CHECK WRAPPER RAFT SINGLE_REPLICA"""
 import json
+import os
 import subprocess
 import sys
 import unittest
@@ -38,6 +39,15 @@ FAULTS = [
     ("fakes-drops", "replica-ids", "replica lifecycle", r"drop_group\(\) of an open replica completed with ok"),
     ("hides-reason", "proposals", "opening", r"returned unsupported: ErrorText is empty"),
 ]
+# These must also be found in a plugin that has only one replica.
+SINGLE_REPLICA_FAULTS = [
+    ("always-current", "reads", "status", r"current_at_ns is \d+, but index \d+ was committed by \d+"),
+    ("ignores-timeout", "reads", "completion", r"read_index\(\) with a timeout of 500 ms is still pending"),
+    ("ignores-capacity", "status", "status", r"replicas\(\) wrote beyond a capacity of 0"),
+]
+# The mutants of log_mutants.cmake, and the rule that each breaks.
+LOG_MUTANTS = [("without_sync", "durability"), ("without_directory_sync", "durability"),
+               ("truncates_applied", "retention")]
 NEED_THREE_REPLICAS = {"elections", "quorum", "stale-reads", "catch-up", "transfer", "reconfigure", "removal",
                        "snapshots"}
 
@@ -56,9 +66,29 @@ class WrongConsensus(unittest.TestCase):
         self.assertEqual(status, 0)
 
     def test_each_fault_is_named(self):
-        for fault, name, rule, evidence in FAULTS:
+        self.find_each(FAULTS + SINGLE_REPLICA_FAULTS, RAFT)
+
+    def test_faults_of_a_single_replica_are_named(self):
+        self.find_each(SINGLE_REPLICA_FAULTS, SINGLE_REPLICA)
+
+    def test_each_mistake_in_log_compaction_is_found_with_default_options(self):
+        for mutant, rule in LOG_MUTANTS:
+            with self.subTest(mutant):
+                plugin = os.path.join(os.path.dirname(WRAPPER), f"log_{mutant}.so")
+                status, (result,) = check("--only", "retention", plugin)
+                self.assertEqual(status, 1)
+                self.assertRegex(result["text"], rf'^rule "{rule}"')
+
+    def test_an_invalid_option_is_refused_with_its_range(self):
+        done = subprocess.run([CHECK, SINGLE_REPLICA, "log_size=1"], capture_output=True, text=True, timeout=300,
+                              check=False)
+        self.assertEqual(done.returncode, 2)
+        self.assertRegex(done.stderr, r"for option log_size \(allowed: .*4KiB.*1GiB")
+
+    def find_each(self, faults, wrapped):
+        for fault, name, rule, evidence in faults:
             with self.subTest(fault, check=name):
-                status, (result,) = check("--only", name, WRAPPER, f"wraps={RAFT}", f"fault={fault}")
+                status, (result,) = check("--only", name, WRAPPER, f"wraps={wrapped}", f"fault={fault}")
                 self.assertEqual((status, result["result"]), (1, "wrong"))
                 self.assertRegex(result["text"], rf'^rule "{rule}" \(.+\) is broken at \d+ ms: .*({evidence})')
                 self.assertIn(f"greyctl plugin test --only {name} --seed 1", result["again"])

@@ -98,6 +98,49 @@ void expect_struct_size_respected(Replica& replica) {
   replica.site().violated(kStatus, concat("status() wrote beyond a struct_size of ", kSize));
 }
 
+void expect_capacity_respected(Replica& replica) {
+  const auto count = static_cast<uint32_t>(replica.members().size());
+  std::vector<ReplicaStatus> untouched(count);
+  std::memset(untouched.data(), 0xA5, count * sizeof(ReplicaStatus));
+  for (uint32_t capacity = 0; capacity < count; ++capacity) {
+    std::vector<ReplicaStatus> out(count);
+    std::memcpy(out.data(), untouched.data(), count * sizeof(ReplicaStatus));
+    uint32_t returned = 0;
+    replica.inspect([&](Group* group) { returned = group->replicas(out.data(), capacity); });
+    if (std::memcmp(&out[capacity], &untouched[capacity],
+                    (count - capacity) * sizeof(ReplicaStatus)) != 0) {
+      replica.site().violated(kStatus, concat("replicas() wrote beyond a capacity of ", capacity));
+    }
+    if (returned != count) {
+      replica.site().violated(kStatus, concat("replicas() returned ", returned, " instead of ",
+                                              count, " for a capacity of ", capacity));
+    }
+  }
+}
+
+// A hanging apply() is the only way to make a read wait on a group of one replica.
+void expect_read_timeout(ModelGroup& group) {
+  constexpr uint64_t kTimeoutMs = 500;
+  constexpr uint64_t kWaitMs = 2000;
+  Replica& leader = group.leader("on a healthy cluster");
+  group.behavior().apply_hangs = true;
+  leader.propose();
+  group.await([&] { return leader.apply_blocked(); }, kProgress, "on a healthy cluster",
+              "a proposal to the leader has not reached apply()");
+  const ReadCall& read = leader.read(kTimeoutMs);
+  leader.site().stage().run_ms(kWaitMs);
+  if (!read.done()) {
+    leader.site().violated(
+        kCompletion, concat("read_index() with a timeout of ", kTimeoutMs,
+                            " ms is still pending after ", kWaitMs, " ms of a blocked apply()"));
+  }
+  if (read.status().ok()) {
+    leader.site().violated(kFreshReads,
+                           "read_index() succeeded while an earlier apply() was still blocked");
+  }
+  group.behavior().apply_hangs = false;
+}
+
 }  // namespace
 
 void check_proposals(const Job& job) {
@@ -171,6 +214,7 @@ void check_read_index(const Job& job) {
       cluster.stage().run_ms(100);
     }
   }
+  expect_read_timeout(group);
   // The state machine of a restarted replica is behind what was acknowledged.
   group.behavior().flushes_unasked = false;
   group.write("on a healthy cluster", 10);
@@ -190,6 +234,7 @@ void check_status(const Job& job) {
   for (Replica* replica : group.running()) {
     expect_idle_status(group, *replica);
     expect_struct_size_respected(*replica);
+    expect_capacity_respected(*replica);
   }
   const uint64_t applied = group.replica(1).applied_index();
   for (Replica* replica : group.running()) {

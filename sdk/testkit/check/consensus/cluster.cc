@@ -6,7 +6,6 @@ namespace {
 constexpr uint32_t kVoters = 3;
 constexpr uint32_t kGroupsTried = 8;
 constexpr uint64_t kSqueezedFreeBytes = 24 << 20;
-constexpr uint64_t kSqueezeMs = 15'000;
 
 }  // namespace
 
@@ -108,11 +107,11 @@ void Cluster::heal() {
   }
 }
 
-void Cluster::squeeze_disks() {
+void Cluster::squeeze_disks(const std::function<void()>& meanwhile) {
   for (uint32_t node = 1; node <= nodes_; ++node) {
     disk(node).set_capacity_bytes(disk(node).used_bytes() + kSqueezedFreeBytes);
   }
-  stage_.run_ms(kSqueezeMs);
+  meanwhile ? meanwhile() : stage_.run_ms(kSqueezeMs);
   for (uint32_t node = 1; node <= nodes_; ++node) {
     disk(node).set_capacity_bytes(SimDisk::kUsualCapacity);
   }

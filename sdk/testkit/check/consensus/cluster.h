@@ -10,6 +10,8 @@
 
 namespace grey::testkit::consensus {
 
+inline constexpr uint64_t kSqueezeMs = 15'000;
+
 class Cluster {
  public:
   explicit Cluster(const Job& job, uint32_t nodes = 3);
@@ -45,9 +47,9 @@ class Cluster {
   void start(uint32_t node);
   // Ends all network and disk faults and starts the nodes that are down.
   void heal();
-  // Makes the disks nearly full for a while. That is the only way to ask for log compaction that
-  // does not depend on a plugin's options.
-  void squeeze_disks();
+  // Makes the disks nearly full for kSqueezeMs, or while `meanwhile` runs. That is the only way to
+  // ask for log compaction that does not depend on a plugin's options.
+  void squeeze_disks(const std::function<void()>& meanwhile = {});
 
  private:
   void extend_pause(uint32_t node);

@@ -45,6 +45,54 @@ void expect_no_service_after_log_loss(const Job& job, bool older_copy) {
   group.history().allow_commits();
 }
 
+// Proposes until `done` holds, for at most kSqueezeMs. A nearly full node may refuse the proposals.
+void propose_until(Cluster& cluster, ModelGroup& group, const std::function<bool()>& done) {
+  Stage& stage = cluster.stage();
+  const uint64_t deadline_ms = stage.now_ms() + kSqueezeMs;
+  while (!done() && stage.now_ms() < deadline_ms) {
+    group.leader("while the disks were nearly full").propose(32 << 10);
+    const uint64_t next_ms = stage.now_ms() + cluster.random().between(50, 130);
+    stage.run_until([&] { return done() || stage.now_ms() >= next_ms; }, 1);
+  }
+}
+
+enum class PowerCut {
+  after_squeeze,
+  during_compaction,
+  after_compaction,   // before an append can sync what the compaction did not
+  after_next_writes,  // they are lost if the old log comes back
+};
+
+// Provokes a compaction while entries are applied beyond durable_index(), and restarts all nodes.
+// Returns whether the leader's first_index advanced before that.
+bool compact_and_lose_power(Cluster& cluster, ModelGroup& group, PowerCut cut) {
+  for (int burst = 0; burst < 8; ++burst) group.write("while the log grew", 8, 32 << 10);
+  const Replica& leader = group.leader("while the log grew");
+  const uint64_t first_index = leader.status().first_index;
+  const uint64_t flushed_index = leader.flushed_index();
+  const auto compacted = [&] { return leader.status().first_index > first_index; };
+  const auto may_compact = [&] { return leader.flushed_index() > flushed_index || compacted(); };
+  cluster.squeeze_disks([&] {
+    if (cut == PowerCut::after_squeeze) return propose_until(cluster, group, [] { return false; });
+    propose_until(cluster, group, may_compact);
+    if (cut == PowerCut::during_compaction) {
+      cluster.cut_power_during_write(leader.node(), [] {});
+    } else if (!cluster.stage().run_until(compacted, 1)) {
+      propose_until(cluster, group, compacted);
+    }
+  });
+  if (cut == PowerCut::after_squeeze || cut == PowerCut::after_next_writes) {
+    group.write("after the disks were nearly full", 20);
+  }
+  for (uint32_t node = 1; node <= cluster.node_count(); ++node) {
+    cluster.stage().machine(node).clock().jump_wall_ms(-60'000);
+  }
+  cluster.crash_all(true);
+  cluster.heal();
+  group.converge("after the state machines fell back to durable_index()", kRetention);
+  return compacted();
+}
+
 }  // namespace
 
 void check_durability(const Job& job) {
@@ -104,16 +152,13 @@ void check_retention(const Job& job) {
   ModelGroup& group = cluster.any_group();
   group.behavior().flushes_unasked = false;
   group.behavior().make_durable_ms = 2000;
-  for (int round = 0; round < 2; ++round) {
-    for (int burst = 0; burst < 8; ++burst) group.write("while the log grew", 8, 32 << 10);
-    cluster.squeeze_disks();
-    group.write("after the disks were nearly full", 20);
-    for (uint32_t node = 1; node <= cluster.node_count(); ++node) {
-      cluster.stage().machine(node).clock().jump_wall_ms(-60'000);
-    }
-    cluster.crash_all(true);
-    cluster.heal();
-    group.converge("after the state machines fell back to durable_index()", kRetention);
+  // Further rounds would only grow the log of a plugin that does not compact it.
+  if (!compact_and_lose_power(cluster, group, PowerCut::after_squeeze)) return;
+  // A power cut spares unsynced data about one time in three, so each kind is repeated.
+  for (uint64_t round = 0; round < 6 * job.times; ++round) {
+    if (round % 2 == 0) compact_and_lose_power(cluster, group, PowerCut::during_compaction);
+    compact_and_lose_power(cluster, group, PowerCut::after_compaction);
+    compact_and_lose_power(cluster, group, PowerCut::after_next_writes);
   }
 }
 

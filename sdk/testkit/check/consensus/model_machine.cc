@@ -54,12 +54,17 @@ Status ModelMachine::apply(const CommittedEntry* entries, uint32_t count,
   check_batch(entries, count);
   if (!chance(behavior_->block_percent)) return execute(entries, count);
   blocked_ = true;
-  // The entries are read only at the end, because they must stay valid until then.
-  site_.after_ms(site_.stage().random().between(0, behavior_->apply_ms), [=, this] {
-    blocked_ = false;
-    later->complete(execute(entries, count));
-  });
+  execute_later(entries, count, later);
   return make_status(StatusCode::would_block);
+}
+
+// The entries are read only at the end, because they must stay valid until then.
+void ModelMachine::execute_later(const CommittedEntry* entries, uint32_t count, Completion* done) {
+  site_.after_ms(site_.stage().random().between(0, behavior_->apply_ms), [=, this] {
+    if (behavior_->apply_hangs) return execute_later(entries, count, done);
+    blocked_ = false;
+    done->complete(execute(entries, count));
+  });
 }
 
 Status ModelMachine::execute(const CommittedEntry* entries, uint32_t count) {

@@ -24,6 +24,7 @@ struct MachineBehavior {
   uint64_t make_durable_ms = 20;
   bool flushes_unasked = true;
   bool apply_fails = false;
+  bool apply_hangs = false;  // a blocked apply() does not complete while this is set
 };
 
 // Its state is just its position: History checks that the entries up to there are the group's.
@@ -35,6 +36,7 @@ class ModelMachine final : public StateMachine {
 
   const AppliedState& state() const { return state_; }
   uint64_t flushed_index() const { return durable_->applied.index; }
+  bool blocked() const { return blocked_; }
   // The group's stop() has completed: any further call breaks a rule.
   void close() { closed_ = true; }
 
@@ -55,6 +57,7 @@ class ModelMachine final : public StateMachine {
   void enter_getter(const char* method) const;
   bool chance(uint32_t percent) const { return site_.stage().random().chance(percent); }
   void check_batch(const CommittedEntry* entries, uint32_t count) const;
+  void execute_later(const CommittedEntry* entries, uint32_t count, Completion* done);
   Status execute(const CommittedEntry* entries, uint32_t count);
   void flush_periodically();
   void flush(AppliedState state);

@@ -87,6 +87,20 @@ void Replica::observe() {
     site_.violated(kRetention, concat("the log begins at index ", status_.first_index,
                                       ", but durable_index() is ", machine_.flushed_index()));
   }
+  check_current_at();
+}
+
+void Replica::check_current_at() {
+  const uint64_t committed = std::max(history_->committed_index(), status_.commit_index);
+  if (unapplied_.empty() || committed > unapplied_.back().index) {
+    unapplied_.push_back({site_.stage().machine(node()).clock().monotonic_ns(), committed});
+  }
+  while (!unapplied_.empty() && unapplied_.front().index <= applied_index()) unapplied_.pop_front();
+  if (unapplied_.empty() || status_.current_at_ns <= unapplied_.front().at_ns) return;
+  site_.violated(kStatus,
+                 concat("current_at_ns is ", status_.current_at_ns, ", but index ",
+                        unapplied_.front().index, " was committed by ", unapplied_.front().at_ns,
+                        " and the state machine is at index ", applied_index()));
 }
 
 void Replica::inspect(const std::function<void(Group*)>& action) {

@@ -2,6 +2,7 @@
 #ifndef GREY_TESTKIT_CHECK_CONSENSUS_REPLICA_H_
 #define GREY_TESTKIT_CHECK_CONSENSUS_REPLICA_H_
 
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -27,6 +28,8 @@ class Replica {
   bool running() const { return group_ && !stopping_ && site_.alive(); }
   bool leads() const { return running() && status_.role == GroupRole::leader; }
   uint64_t applied_index() const { return machine_.state().index; }
+  uint64_t flushed_index() const { return machine_.flushed_index(); }
+  bool apply_blocked() const { return machine_.blocked(); }
   // Both are polled, and may be a few milliseconds old.
   const GroupStatus& status() const { return status_; }
   const std::vector<ReplicaStatus>& members() const { return members_; }
@@ -50,6 +53,12 @@ class Replica {
   const Call* pending_call() const;
 
  private:
+  // `index` was committed no later than `at_ns` on this node's clock.
+  struct KnownCommit {
+    uint64_t at_ns;
+    uint64_t index;
+  };
+
   template <typename Kind, typename... Args>
   Kind& add_call(Args&&... args) {
     auto call = std::make_unique<Kind>(site_, std::forward<Args>(args)...);
@@ -60,6 +69,7 @@ class Replica {
   void on_group_changed();
   void poll();
   void observe();
+  void check_current_at();
 
   const Site site_;
   History* const history_;
@@ -70,6 +80,7 @@ class Replica {
   GroupStatus status_{};
   GroupStatus announced_{};  // at the last group_changed()
   uint32_t unannounced_polls_ = 0;
+  std::deque<KnownCommit> unapplied_;  // oldest first
   std::string problem_;
   std::vector<ReplicaStatus> members_;
   std::vector<std::unique_ptr<Call>> calls_;
