@@ -44,7 +44,8 @@ Command plugin_test_command() {
           "Transport, membership and consensus plugins run on simulated machines, API and\n"
           "metrics plugins in a separate greyd. A check that needs more replicas than a\n"
           "consensus plugin supports is skipped, with the reason. Exits 1 if a check fails,\n"
-          "0 otherwise. Requires the package grey-distributed-dev.",
+          "2 if the arguments or the plugin file are invalid, and 0 otherwise. Requires the\n"
+          "package grey-distributed-dev.",
       .flags =
           {{.name = "only", .value = "NAME", .help = "run only this check", .repeatable = true},
            {.name = "list", .value = "", .help = "list the checks"},

@@ -39,7 +39,7 @@ if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
     check/consensus/replication_checks.cc check/consensus/rules.cc)
   find_package(Boost 1.81 REQUIRED COMPONENTS json)
   target_link_libraries(greyd-plugin-check PRIVATE grey::testkit grey::testkit_sim
-                                                   grey_credentials_testing Boost::json)
+                                                   grey_credentials_testing grey::common Boost::json)
   target_include_directories(greyd-plugin-check PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   # greyctl plugin test runs it.
   install(TARGETS greyd-plugin-check RUNTIME DESTINATION lib/grey COMPONENT dev)

@@ -21,10 +21,21 @@ class WrongMembership final : public grey::PluginBase {
   grey::Status start(grey::ErrorText* error) noexcept override { return right_->start(error); }
   void drain(grey::Completion* done) noexcept override { right_->drain(done); }
   void stop(grey::Completion* done) noexcept override {
+    if (fault_ == "keeps-ticking") {
+      ticker_.timer = grey::Ref<grey::Timer>::adopt(host()->loop(0)->make_timer(&ticker_));
+      ticker_.loop = host()->loop(0);
+      ticker_.run();
+    }
     fault_ == "never-stops" ? void() : right_->stop(done);
   }
 
  private:
+  struct Ticker final : grey::Task {
+    void run() noexcept override { timer->arm(loop->now_ns() + 1'000'000'000); }
+    grey::Loop* loop = nullptr;
+    grey::Ref<grey::Timer> timer;
+  };
+
   struct Members final : grey::MemberVisitor {
     void member(const MemberState* state) noexcept override { all.push_back(*state); }
     std::vector<MemberState> all;
@@ -66,6 +77,7 @@ class WrongMembership final : public grey::PluginBase {
   std::string fault_;
   std::vector<std::string> buried_;
   uint64_t said_ = 0;
+  Ticker ticker_;
   Face face_;
 };
 

@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 import unittest
 
 # What is wrong: the check that finds it, and what its sentence has to say.
@@ -82,6 +83,7 @@ WRONG_MEMBERSHIP = [
     ("forgets-itself", "meetings", r"120 s later, node-(\d) does not list node-\1; expected alive"),
     ("invents-health", "meetings", r"health must be alive, suspect or dead"),
     ("never-stops", "meetings", r"stop\(\) did not complete within 60 simulated seconds"),
+    ("keeps-ticking", "meetings", r"still runs on loop 0 120 s after stop\(\) completed"),
     ("hopes", "deaths", r"after node-\d lost power, 120 s later, node-\d reports node-\d is alive; expected dead"),
     ("buries-for-ever", "deaths", r"after node-\d restarted, 120 s later, node-\d reports node-\d is dead"),
     ("panics", "losses", r"with 20% packet loss, node-\d reports that node-\d is dead"),
@@ -151,6 +153,14 @@ class WrongPlugins(unittest.TestCase):
             status, output = check(*words)
             self.assertEqual(status, 2, output)
             self.assertIn(sentence, output)
+
+    def test_a_truncated_file_is_refused_before_it_is_loaded(self):
+        with open(STORAGE, "rb") as whole, tempfile.NamedTemporaryFile(suffix=".so") as truncated:
+            truncated.write(whole.read(5000))
+            truncated.flush()
+            status, output = check(truncated.name)
+        self.assertEqual(status, 2, output)
+        self.assertRegex(output, r"^greyctl: \S+\.so: is truncated")
 
 
 if __name__ == "__main__":

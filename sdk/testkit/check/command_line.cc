@@ -1,13 +1,16 @@
 #include "command_line.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <charconv>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 #include <random>
 
 #include "checks.h"
+#include "grey/common/elf_reader.h"
 #include "grey/glue/duration.h"
 #include "units.h"
 
@@ -88,7 +91,7 @@ bool fits(const OptionDescriptor& option, const std::string& value) {
   if (type == "boolean") return is_true(value) || is_false(value);
   if (type == "duration" && parse_duration_ms(value, UINT64_MAX / 1'000'000)) return true;
   if (type == "duration") return is_number && number >= 0 && has_unit(end, kDurations);
-  if (type == "size") return is_number && number >= 0 && has_unit(end, kSizes);
+  if (type == "size") return value == "0" || (is_number && number >= 0 && has_unit(end, kSizes));
   const std::string allowed = "|" + std::string(option.allowed) + "|";
   return type != "enum" || allowed.find("|" + value + "|") != std::string::npos;
 }
@@ -100,6 +103,42 @@ std::string names_of_options(const PluginDescriptor& descriptor) {
     names.append(i == 0 ? " " : ", ").append(descriptor.options[i].name);
   }
   return names;
+}
+
+// The dynamic loader crashes on a truncated file, so the file is read before it is loaded.
+std::string file_problem(const std::string& path) {
+  std::error_code error;
+  const uint64_t size = std::filesystem::file_size(path, error);
+  if (error) return "is not a regular file";
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return std::string("cannot be opened: ") + std::strerror(errno);
+  ElfReader elf(size, [&file](uint64_t offset, std::span<uint8_t> out) {
+    file.seekg(static_cast<std::streamoff>(offset));
+    file.read(reinterpret_cast<char*>(out.data()), static_cast<std::streamsize>(out.size()));
+    return file.good();
+  });
+  std::string problem = elf.open();
+  if (!problem.empty()) return problem;
+  const std::vector<uint8_t> descriptor =
+      elf.section(kDescriptorSection, sizeof(PluginDescriptor), &problem);
+  if (!problem.empty()) return problem;
+  if (descriptor.empty()) {
+    return std::string("is not a Grey plugin: it has no section ") + kDescriptorSection;
+  }
+  return descriptor.size() < sizeof(PluginDescriptor) ? "has a truncated plugin descriptor" : "";
+}
+
+std::string option_problem(const PluginDescriptor& descriptor, const std::string& name,
+                           const std::string& value) {
+  for (uint32_t i = 0; i < descriptor.option_count; ++i) {
+    const OptionDescriptor& option = descriptor.options[i];
+    if (option.name != name) continue;
+    if (fits(option, value)) return {};
+    const std::string allowed = option.allowed;
+    return "\"" + value + "\" is not a valid " + option.type + " for option " + name +
+           (allowed.empty() ? "" : " (allowed: " + allowed + ")");
+  }
+  return "the plugin has no option \"" + name + "\"; " + names_of_options(descriptor);
 }
 
 }  // namespace
@@ -144,8 +183,9 @@ std::string read_words(int argc, char** argv, Wish* wish) {
 }
 
 std::string load(Wish* wish) {
-  std::string error;
   if (!std::filesystem::exists(wish->job.file)) return "no such file: " + wish->job.file;
+  std::string error = file_problem(wish->job.file);
+  if (!error.empty()) return wish->job.file + ": " + error;
   if (!load_plugin(wish->job.file, &wish->job.plugin, &error)) return error;
   const PluginDescriptor& descriptor = *wish->job.plugin.descriptor;
   wish->suite = suite_of(descriptor.kind);
@@ -164,15 +204,8 @@ std::string load(Wish* wish) {
            "or kOwnsIo";
   }
   for (const auto& [name, value] : wish->job.settings) {
-    const auto* end = descriptor.options + descriptor.option_count;
-    const auto* option =
-        std::find_if(descriptor.options, end, [&](const auto& one) { return one.name == name; });
-    if (option == end) {
-      return "the plugin has no option \"" + name + "\"; " + names_of_options(descriptor);
-    }
-    if (!fits(*option, value)) {
-      return "\"" + value + "\" is not a valid " + option->type + " for option " + name;
-    }
+    const std::string problem = option_problem(descriptor, name, value);
+    if (!problem.empty()) return problem;
   }
   return {};
 }

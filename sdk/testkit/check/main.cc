@@ -44,7 +44,7 @@ void judge(const Wish& wish, const Check& check, const std::string& folder, Repo
 }
 
 int fail(const std::string& sentence) {
-  std::cerr << "greyd-plugin-check: " << sentence << '\n';
+  std::cerr << "greyctl: " << sentence << '\n';
   return 2;
 }
 

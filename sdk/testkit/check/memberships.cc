@@ -92,6 +92,25 @@ class Society {
   Stage stage_;
 };
 
+// With the other machines down, only the plugin itself can keep a loop busy. A loop's clock
+// advances only when the loop runs.
+void expect_idle_after_stop(Stage& stage) {
+  for (uint32_t other = 2; other <= kMachines; ++other) stage.crash(other, true);
+  stage.stop(1, [&] {
+    for (uint32_t index = 0; index < stage.host(1)->loop_count(); ++index) {
+      const auto runs_again = [&] {
+        const uint64_t before_ns = stage.loop(1, index)->now_ns();
+        stage.run_ms(kSeconds * 1000);
+        return stage.loop(1, index)->now_ns() != before_ns;
+      };
+      if (!runs_again() || !runs_again()) continue;
+      stage.notes().wrong("the plugin still runs on loop " + std::to_string(index) + " " +
+                          std::to_string(kSeconds) +
+                          " s after stop() completed; stop() must cancel its timers");
+    }
+  });
+}
+
 }  // namespace
 
 void check_meetings(const Job& job) {
@@ -107,6 +126,7 @@ void check_meetings(const Job& job) {
                                     society.stage().machine(of).name() + " is alive");
     }
   }
+  expect_idle_after_stop(society.stage());
 }
 
 void check_deaths(const Job& job) {

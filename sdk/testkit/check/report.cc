@@ -66,10 +66,12 @@ void Report::progress(const Check& check, const std::string& so_far) {
 
 void Report::end(const Check& check, const Ending& ending, const std::string& log, double seconds) {
   const auto same = std::find_if(lines_.begin(), lines_.end(), [&](const Line& line) {
-    return ending.kind == Ending::Kind::wrong && line.ending.text == ending.text;
+    return (ending.kind == Ending::Kind::wrong || ending.kind == Ending::Kind::skipped) &&
+           line.ending.kind == ending.kind && line.ending.text == ending.text;
   });
-  const std::string text =
-      same == lines_.end() ? ending.text : std::string("same failure as in ") + same->check->name;
+  const std::string repeated =
+      ending.kind == Ending::Kind::wrong ? "same failure as in " : "same reason as in ";
+  const std::string text = same == lines_.end() ? ending.text : repeated + same->check->name;
   lines_.push_back({&check, ending, seconds});
   if (wish_.json) return;
   std::printf("%s%-7s %-11s %s (%.1f s)\n", is_terminal_ ? "\r\033[K" : "", word_for(ending.kind),
@@ -104,8 +106,8 @@ int Report::finish() {
   if (wish_.json) {
     std::cout << json() << std::endl;
   } else {
-    std::cout << lines_.size() << " checks, " << wrong << " wrong, "
-              << count(Ending::Kind::skipped) << " skipped" << std::endl;
+    std::cout << lines_.size() << (lines_.size() == 1 ? " check, " : " checks, ") << wrong
+              << " wrong, " << count(Ending::Kind::skipped) << " skipped" << std::endl;
   }
   return wrong == 0 ? 0 : 1;
 }

@@ -75,11 +75,12 @@ void Stage::end_stage_of_life(uint32_t number, const char* what,
   }
 }
 
-void Stage::stop(uint32_t number) {
+void Stage::stop(uint32_t number, const std::function<void()>& stopped) {
   end_stage_of_life(number, "drain()", &Plugin::drain);
   end_stage_of_life(number, "stop()", &Plugin::stop);
   notes().asks("destroying the plugin");
   run_ms(kAfterEndMs);
+  if (stopped) stopped();
   on_loop(number, [&] { machines_[number - 1].plugin = {}; });
   run_ms(kAfterEndMs);
   machine(number).retire();

@@ -38,7 +38,8 @@ class Stage {
   void start(uint32_t number);
   // Where start() may fail with an error message. Returns false then, and the process has ended.
   bool try_start(uint32_t number);
-  void stop(uint32_t number);
+  // `stopped` runs between the completion of stop() and the destruction of the plugin.
+  void stop(uint32_t number, const std::function<void()>& stopped = {});
   // The process ends as by kill -9, or its machine loses power.
   void crash(uint32_t number, bool power_loss);
 
