@@ -172,7 +172,10 @@ class WatchTest(CoordinationTest):
         lines = [line for number in range(35) for line in (
             lambda: time.sleep(0.1), json.dumps(events(put(f"k{number}", 1))).encode() + b'\n{"behind_ms":null}\n')]
         self.script("GET", "/v1/watch", lambda _: stream(*lines, DENIED))
-        self.assertNotIn("fallen behind", self.watch("--initial", "--timeout", "1s")[1])
+        out, err = self.watch("--initial", "--timeout", "1s")
+        self.assertEqual(out, "".join(f"put\tk{number}\t1\tv\n" for number in range(35)))
+        self.assertEqual(self.positions(), ["true"])
+        self.assertEqual(err, "greyctl: the watch was ended: no permission (forbidden)\n")
 
     def test_compacted_is_a_failure(self):
         for ending in (COMPACTED, stream({"error": {"code": "compacted"}})):

@@ -7,6 +7,7 @@
 #include <set>
 #include <stdexcept>
 #include <string>
+#include <system_error>
 #include <vector>
 
 namespace grey::http {
@@ -49,13 +50,33 @@ TEST_F(OpenApiDocument, EveryRouteButTheConsoleIsAnOperationWithItsOwnId) {
             }));
 }
 
-TEST_F(OpenApiDocument, EveryComponentIsUsed) {
+// Follows references as a client generator does, which fails at one that has no target.
+void follow_references(const boost::json::value& document, const boost::json::value& from,
+                       std::set<std::string>* reached) {
+  if (const auto* array = from.if_array()) {
+    for (const auto& element : *array) follow_references(document, element, reached);
+  }
+  if (!from.is_object()) return;
+  for (const auto& [name, member] : from.as_object()) {
+    if (name != "$ref") {
+      follow_references(document, member, reached);
+    } else if (reached->emplace(member.as_string()).second) {
+      std::error_code error;
+      const auto* target = document.find_pointer(member.as_string().subview(1), error);
+      ASSERT_NE(target, nullptr) << member << " is not defined";
+      follow_references(document, *target, reached);
+    }
+  }
+}
+
+TEST_F(OpenApiDocument, EveryReferenceResolvesAndEveryComponentIsUsed) {
   const boost::json::value built = document();
-  const std::string text = boost::json::serialize(built);
+  std::set<std::string> reached;
+  follow_references(built, built.at("paths"), &reached);
   for (const std::string kind : {"schemas", "parameters", "headers", "responses"}) {
     for (const auto& component : built.at("components").at(kind).as_object()) {
       const std::string reference = "#/components/" + kind + "/" + std::string(component.key());
-      EXPECT_NE(text.find(reference + '"'), std::string::npos) << reference;
+      EXPECT_TRUE(reached.contains(reference)) << "no operation uses " << reference;
     }
   }
 }

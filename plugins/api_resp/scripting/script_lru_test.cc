@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <string>
+#include <vector>
+
 namespace grey::resp {
 namespace {
 
@@ -20,11 +23,25 @@ TEST(ScriptLru, EvictsTheLeastRecentlyUsedAtTheCountLimit) {
 
 TEST(ScriptLru, EvictsAtTheByteLimit) {
   ScriptLru scripts;
-  for (size_t n = 0; n <= ScriptLru::kMaxBytes / kMaxScriptBytes; ++n) {
-    std::string source = std::to_string(n);
-    source.resize(kMaxScriptBytes);
-    scripts.add(std::make_shared<Script>(source));
+  const auto add = [&](std::string source, size_t bytes) {
+    source.resize(bytes);
+    const auto script = std::make_shared<Script>(source);
+    scripts.add(script);
+    return script->sha1;
+  };
+  std::vector<std::string> kept = {add("oldest, but used again", kMaxScriptBytes)};
+  const std::string first_half = add("first half", kMaxScriptBytes / 2);
+  const std::string second_half = add("second half", kMaxScriptBytes / 2);
+  for (size_t n = 2; n < ScriptLru::kMaxBytes / kMaxScriptBytes; ++n) {
+    kept.push_back(add(std::to_string(n), kMaxScriptBytes));
   }
+  EXPECT_EQ(scripts.bytes(), ScriptLru::kMaxBytes);
+  EXPECT_TRUE(scripts.find(kept.front()));
+
+  kept.push_back(add("needs the space of both halves", kMaxScriptBytes));
+  EXPECT_FALSE(scripts.find(first_half));
+  EXPECT_FALSE(scripts.find(second_half));
+  for (const std::string& sha1 : kept) EXPECT_TRUE(scripts.find(sha1)) << sha1;
   EXPECT_EQ(scripts.bytes(), ScriptLru::kMaxBytes);
   scripts.clear();
   EXPECT_EQ(scripts.bytes() + scripts.count(), 0U);
