@@ -306,7 +306,7 @@ plugins:
         node = self.start(self.assemble(consensus="raft").nodes[0])
         other = self.start_newcomer(node, lambda text: text.replace("engine: raft", "engine: my_consensus"))
         self.begin_adding(node, other)
-        wait_until(lambda: "supports only one node" in other.log(), 20, other.log)
+        wait_until(lambda: "supports only one node" in other.log(), 60, other.log)
         self.assertIn("cannot receive a replica from another node", other.log())
 
     def test_the_consensus_plugin_is_not_blamed_for_the_engine(self):

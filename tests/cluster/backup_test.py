@@ -128,7 +128,7 @@ class Backups(ClusterTest):
     def test_onto_another_number_of_nodes(self):
         cluster = self.start()
         with InsertLoad(cluster.nodes, "on") as load:
-            wait_until(lambda: load.total() > 500, 20, "some data")
+            wait_until(lambda: load.total() > 500, 60, "some data")
         with cluster.nodes[0].client() as client:
             last = max(revisions(client))
         self.assertEqual(self.create(cluster.nodes[0]).returncode, 0)
@@ -172,7 +172,7 @@ class Backups(ClusterTest):
                 self.assertEqual(done.returncode, 65, done)
                 self.assertIn("restore again", done.stderr + done.stdout)
             node.start()
-            self.assertNotEqual(node.process.wait(20), 0, "it started on half of the data")
+            self.assertNotEqual(node.process.wait(60), 0, "it started on half of the data")
         spare = self.make_cluster(count=1, replace=ONE_COPY).nodes[0]  # interrupted in its first write
         os.makedirs(spare.data_dir)
         open(os.path.join(spare.data_dir, "FORMAT.restoring.tmp"), "wb").close()
@@ -218,7 +218,7 @@ class Backups(ClusterTest):
             self.assertEqual(os.listdir(blank.nodes[0].data_dir), ["LOCK"])
         # What is not greyd's stays, also where its node has never belonged to a cluster.
         blank.nodes[0].start()
-        wait_until(blank.nodes[0].has_started, 20, "a node that waits for its peers")
+        wait_until(blank.nodes[0].has_started, 60, "a node that waits for its peers")
         blank.nodes[0].stop()
         notes = os.path.join(blank.nodes[0].data_dir, "notes.txt")
         with open(notes, "w", encoding="utf-8") as file:
@@ -229,7 +229,7 @@ class Backups(ClusterTest):
         self.assertEqual(restore(blank.nodes[0], self.path).returncode, 0)
         self.assertIn("already contains a restored snapshot", restore(blank.nodes[0], bad).stderr)
         blank.start()
-        wait_until(lambda: "the data of snapshot" in blank.nodes[0].log(), 20, "a reason")
+        wait_until(lambda: "the data of snapshot" in blank.nodes[0].log(), 60, "a reason")
         self.assertIn("no restored data", blank.nodes[0].log())
 
 

@@ -261,10 +261,10 @@ class CorruptReplica(ClusterTest):
         obstacle.touch()
         wait_until(lambda: cluster.shard_leaders(other)[0] == odd.id, 60, "the preferred leader")
         self.assertIn("not replaced", greyctl(other, "cluster", "verify")[1])
-        wait_until(lambda: cluster.shard_leaders(other)[0] != odd.id, 20, "another leader")
+        wait_until(lambda: cluster.shard_leaders(other)[0] != odd.id, 60, "another leader")
         self.assertEqual(odd.stop(), 0)
         odd.start()
-        wait_until(lambda: "the replica differs" in greyctl(odd, "cluster", "status")[1], 20, "the report")
+        wait_until(lambda: "the replica differs" in greyctl(odd, "cluster", "status")[1], 60, "the report")
         backup = pathlib.Path(cluster.directory, "backup")
         for consistency in ("--consistency", "stale"), ():
             cluster.wait_caught_up(60)

@@ -8,7 +8,7 @@ import socket
 import tempfile
 
 from doctor_fixture import PATIENCE_S, DoctorTest, faults, results
-from harness import Endpoint, Loopback, Ports, Settings, main, shard_of, start_process, wait_until
+from harness import Endpoint, Loopback, Ports, Settings, alone, main, shard_of, start_process, wait_until
 
 SHARDS = 6
 
@@ -83,11 +83,13 @@ class Faults(DoctorTest):
             finding = self.expect_fault("clocks.offset", ["node-2"], node=node, alone=True)
             self.assertRegex(finding["cause"], r"is (1h|59m\d+s) ahead")
 
+    @alone  # the other disks must be fast
     def test_4_slow_disk(self):
         self.machines.delay_syncs(2, 300)
         self.addCleanup(self.machines.delay_syncs, 2, 0)
         self.expect_fault("disk_latency.slow", ["node-3"], meanwhile=self.write_keys, alone=True)
 
+    @alone  # needs a high request rate
     def test_5_hot_shard(self):
         def read_one_key():
             request = b"GET /v1/kv/hot HTTP/1.1\r\nHost: localhost\r\n"
@@ -138,6 +140,7 @@ class Faults(DoctorTest):
 
 
 class SingleNode(DoctorTest):
+    @alone  # its ports are outside the reserved blocks
     def test_development_node(self):
         self.cluster = self.make_cluster(0)
         defaults = (8080, 9080, 7946, 10080, 6379)

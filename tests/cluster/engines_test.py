@@ -6,8 +6,7 @@ import re
 import subprocess
 
 import snapshot_test
-from harness import (EX_CONFIG, SOURCE_DIR, ClusterTest, Settings, main, report, run_greyd,
-                     wait_until)
+from harness import EX_CONFIG, SOURCE_DIR, ClusterTest, Settings, alone, main, report, run_greyd, wait_until
 from workload import InsertLoad
 
 SHARDS = 4
@@ -15,6 +14,10 @@ SHARDS = 4
 
 class LmdbSnapshots(snapshot_test.Snapshots):
     engine = "lmdb"
+
+    @alone  # CMake does not see an inherited mark
+    def test_filled_while_writes_go_on(self):
+        super().test_filled_while_writes_go_on()
 
 
 class Change(ClusterTest):
@@ -68,7 +71,7 @@ class Change(ClusterTest):
                 self.assertTrue(os.path.exists(f"{node.data_dir}/lmdb/data.mdb"))
                 self.assertFalse(os.path.exists(f"{node.data_dir}/rocksdb"))
             acknowledged = load.total()
-            wait_until(lambda: load.total() > acknowledged + 20, 10, "writes go on")
+            wait_until(lambda: load.total() > acknowledged + 20, 60, "writes go on")
             for node in cluster.nodes:
                 node.kill()
             for node in cluster.nodes:

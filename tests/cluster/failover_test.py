@@ -6,7 +6,7 @@ import re
 import shutil
 import time
 
-from harness import Client, ClusterTest, Settings, SHARDS, Unanswered, main, on_each, report, wait_until
+from harness import Client, ClusterTest, Settings, SHARDS, Unanswered, alone, main, on_each, report, wait_until
 from workload import InsertLoad, RegisterLoad, check_kept, replica_differences
 
 RESUME_LIMIT_S = 3
@@ -29,7 +29,7 @@ class FaultTest(ClusterTest):
         for load in (inserts, registers):
             load.__enter__()
             self.addCleanup(load._stop.set)
-        wait_until(lambda: min(inserts.acknowledged) >= 5, 20,
+        wait_until(lambda: min(inserts.acknowledged) >= 5, 60,
                    lambda: f"every shard takes writes: {inserts.acknowledged} {inserts.outcomes}")
         self.loads.append((inserts, registers))
         return inserts, registers
@@ -48,14 +48,14 @@ class FaultTest(ClusterTest):
             registers.read_everywhere(self.nodes)
             self.assertIsNone(registers.check())
         self.cluster.wait_caught_up()
-        wait_until(lambda: self.lag() == 0, 10, lambda: f"nobody lags: {self.lag()}")
+        wait_until(lambda: self.lag() == 0, 60, lambda: f"nobody lags: {self.lag()}")
         seen = []
 
         def equal():
             seen[:] = replica_differences(self.nodes)
             return not seen
 
-        wait_until(equal, 10, lambda: f"replicas are equal: {seen}", interval_s=0.2)
+        wait_until(equal, 60, lambda: f"replicas are equal: {seen}", interval_s=0.2)
 
     def wait_resumed(self, inserts, begin, end, what, limit_s=RESUME_LIMIT_S):
         """Every shard acknowledges a write that began after the fault was complete, at `end`,
@@ -90,6 +90,7 @@ class FaultTest(ClusterTest):
         return order[0]
 
 
+@alone
 class KillOne(FaultTest):
     def test_kill_any_one_node(self):
         """In turn the leader of the control group, the leader of most shards, the one of fewest."""
@@ -122,6 +123,7 @@ class KillOne(FaultTest):
         self.check_everything()
 
 
+@alone
 class FreezeOne(FaultTest):
     def test_frozen_leader(self):
         """SIGSTOP: its links stay open, so that only timeouts tell. It comes back believing that it
@@ -152,6 +154,7 @@ class FreezeOne(FaultTest):
         self.check_everything()
 
 
+@alone
 class KillAll(FaultTest):
     def test_all_at_once(self):
         inserts, _ = self.load("all")
@@ -170,6 +173,7 @@ class KillAll(FaultTest):
         self.check_everything()
 
 
+@alone
 class NoQuorum(FaultTest):
     def first_moments(self, survivor, keys):
         """Before the loss is noticed a leader takes a write into its log: that may end as unknown,
@@ -256,7 +260,7 @@ class RestoredImage(FaultTest):
             victim.start()
             self.cluster.wait_healthy()
             seen = inserts.total()
-            wait_until(lambda: inserts.total() > seen + 200, 20, "writes that the image lacks")
+            wait_until(lambda: inserts.total() > seen + 200, 60, "writes that the image lacks")
             victim.kill()
             shutil.rmtree(victim.data_dir)
             os.rename(image, victim.data_dir)
@@ -270,6 +274,7 @@ class RestoredImage(FaultTest):
         self.check_everything()
 
 
+@alone
 class OrderlyStop(FaultTest):
     def test_sigterm_under_load(self):
         inserts, _ = self.load("sigterm")

@@ -79,7 +79,7 @@ class GossipTest(ClusterTest):
     def wait_alive(self, cluster, count=3):
         """Each holds all for alive, and has heard them itself."""
         for node in cluster.nodes:
-            wait_until(lambda node=node: self.metric(node, 'grey_gossip_members{state="alive"}') == count, 20,
+            wait_until(lambda node=node: self.metric(node, 'grey_gossip_members{state="alive"}') == count, 60,
                        f"{count} members alive in the eyes of {node.id}")
 
     def forged(self, cluster, sender_nonce, victim_nonce):
@@ -98,14 +98,14 @@ class GossipTest(ClusterTest):
         """What the other test shows to be impossible there is possible here."""
         cluster = self.make_cluster()
         sniffer = self.sniff(cluster)
-        cluster.start().wait_healthy(30)
+        cluster.start().wait_healthy(60)
         self.wait_alive(cluster)
         nonces = {}
         for sender, _, packet in list(sniffer.datagrams):
             self.assertEqual(packet[23:29].decode(), sender.id)
             nonces[sender.id], = struct.unpack_from("<Q", packet, 29)
         self.send(cluster.nodes[0], self.forged(cluster, nonces["node-2"], nonces["node-3"]))
-        wait_until(lambda: re.search("member node-3 .*is dead", cluster.nodes[0].log()), 5, "the lie to be believed")
+        wait_until(lambda: re.search("member node-3 .*is dead", cluster.nodes[0].log()), 60, "the lie to be believed")
 
     def test_with_tls_nobody_reads_lies_or_repeats(self):
         directory = make_directory("certificates-")
@@ -113,7 +113,7 @@ class GossipTest(ClusterTest):
         cluster = TlsCluster(Authority(os.path.join(directory, "authority")))
         self.addCleanup(lambda: cluster.close(keep=self._has_failed()))
         sniffer = self.sniff(cluster)
-        cluster.start().wait_healthy(30)
+        cluster.start().wait_healthy(60)
         self.wait_alive(cluster)
         first, second, third = cluster.nodes
         runs = {sender.id: SEAL.unpack_from(packet)[2] for sender, _, packet in list(sniffer.datagrams)}
@@ -121,14 +121,14 @@ class GossipTest(ClusterTest):
         with self.subTest("a lie without a seal"):
             before = self.metric(first, "grey_gossip_refused_seals_total")
             self.send(first, self.forged(cluster, runs["node-2"], runs["node-3"]))
-            wait_until(lambda: self.metric(first, "grey_gossip_refused_seals_total") > before, 5, "it is refused")
+            wait_until(lambda: self.metric(first, "grey_gossip_refused_seals_total") > before, 60, "it is refused")
         with self.subTest("repeated to whom it was for, and to another"):
             heard = [packet for sender, to, packet in list(sniffer.datagrams) if (sender, to) == (second, first)][-20:]
             for node in (first, third):
                 before = self.metric(node, "grey_gossip_refused_seals_total")
                 self.send(node, *heard)
                 wait_until(lambda node=node, before=before: self.metric(
-                    node, "grey_gossip_refused_seals_total") >= before + len(heard), 5, "all are refused")
+                    node, "grey_gossip_refused_seals_total") >= before + len(heard), 60, "all are refused")
 
         keys = self.keys_in_use(sniffer)
         self.assertEqual(len(keys), 1)
@@ -142,10 +142,10 @@ class GossipTest(ClusterTest):
 
         with self.subTest("a node that was away meanwhile"):
             third.stop()
-            wait_until(lambda: first.state() == "degraded", 10, "it is missed")
+            wait_until(lambda: first.state() == "degraded", 60, "it is missed")
             self.rotate(second)
             third.start()
-            cluster.wait_healthy(30)
+            cluster.wait_healthy(60)
             self.wait_alive(cluster)
 
         wait_until(lambda: len(sniffer.datagrams) > 100 and len(sniffer.streams) > 100, 60, "enough to judge")
@@ -158,7 +158,7 @@ class GossipTest(ClusterTest):
     def keys_in_use(self, sniffer):
         """Those of the last second or so."""
         seen = len(sniffer.datagrams)
-        wait_until(lambda: len(sniffer.datagrams) >= seen + 10, 10, "gossip")
+        wait_until(lambda: len(sniffer.datagrams) >= seen + 10, 60, "gossip")
         return {SEAL.unpack_from(packet)[1] for _, _, packet in list(sniffer.datagrams)[seen:]}
 
     def rotate(self, node):

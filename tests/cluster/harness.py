@@ -5,8 +5,8 @@ timeout, and a watchdog ends a test program that hangs. Only processes started h
 signalled; they die with this program (parent-death signal), however it ends.
 
 Every test program takes  --build-dir DIR  (default: the environment variable GREY_BUILD, else
-build/release of the source tree),  --rounds N  for the loops of faults, and then what unittest
-takes.
+build/release of the source tree),  --rounds N  for the loops of faults,  --cases all|parallel|alone
+(see case_selection.py), and then what unittest takes.
 """
 import argparse
 import atexit
@@ -33,10 +33,13 @@ import time
 import unittest
 import urllib.parse
 
+from case_selection import SELECTIONS, SelectingProgram, alone  # noqa: F401 (tests import `alone` from here)
+
 SOURCE_DIR = os.path.realpath(os.path.join(os.path.dirname(__file__), "..", ".."))
 GUIDE_YAML = os.path.join(SOURCE_DIR, "kernel/config/testdata/guide_node1.yaml")
 SHARDS = 32  # of the guide's configuration
-WATCHDOG_S = 600  # of a whole test program
+WATCHDOG_S = 1200  # of a whole test program
+PATIENCE_S = 60  # for waits that assert no time bound
 EX_CONFIG = 78
 
 
@@ -331,7 +334,7 @@ def start_process(command, log, env=None):
     return process
 
 
-def run_greyd(*arguments, greyd=None, env=None, limit_s=20):
+def run_greyd(*arguments, greyd=None, env=None, limit_s=PATIENCE_S):
     """Runs greyd to its end: (exit status, output)."""
     done = subprocess.run([greyd or Settings.greyd(), *arguments], stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=env,
@@ -415,10 +418,10 @@ class Node(Endpoint):
     def kill(self):
         """kill -9."""
         self.process.kill()
-        self.process.wait(10)
+        self.process.wait(PATIENCE_S)
         return self._ended()
 
-    def stop(self, limit_s=20):
+    def stop(self, limit_s=PATIENCE_S):
         """SIGTERM, and the exit status."""
         self.process.terminate()
         self.process.wait(limit_s)
@@ -494,7 +497,7 @@ class Cluster:
             node.start()
         return self
 
-    def wait_healthy(self, limit_s=20, nodes=None):
+    def wait_healthy(self, limit_s=PATIENCE_S, nodes=None):
         """Until every node calls the cluster healthy; how long that took."""
         begin = time.monotonic()
         seen = {}
@@ -511,7 +514,7 @@ class Cluster:
         wait_until(all_healthy, limit_s, lambda: f"every node healthy; seen: {seen}")
         return time.monotonic() - begin
 
-    def wait_caught_up(self, limit_s=20):
+    def wait_caught_up(self, limit_s=PATIENCE_S):
         """Until every replica of every shard is level with its leader."""
 
         def level():
@@ -649,7 +652,9 @@ def main():
     parser = argparse.ArgumentParser()
     add_arguments(parser)
     parser.add_argument("--rounds", type=int, default=Settings.rounds)
+    parser.add_argument("--cases", choices=SELECTIONS, default="all",
+                        help="alone: only the cases marked @alone; parallel: only the others")
     known, rest = parser.parse_known_args()
     Settings.rounds = known.rounds
     set_up(known, WATCHDOG_S * max(1, known.rounds // 3))
-    unittest.main(module="__main__", argv=[sys.argv[0], *rest], verbosity=2)
+    SelectingProgram(known.cases, module="__main__", argv=[sys.argv[0], *rest], verbosity=2)

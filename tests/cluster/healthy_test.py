@@ -10,7 +10,7 @@ import subprocess
 import time
 import unittest
 
-from harness import (SHARDS, Client, ClusterTest, Settings, guide_text, main, make_directory,
+from harness import (SHARDS, Client, ClusterTest, Settings, alone, guide_text, main, make_directory,
                      on_each, report, run_greyd, shard_of, shard_tags, wait_until)
 
 GUIDE_METRICS = ["grey_raft_leader", "grey_raft_term", "grey_storage_used_bytes",
@@ -45,6 +45,7 @@ class GuideConfiguration(unittest.TestCase):
             self.assertIn(said, done.stdout)
 
 
+@alone
 class Start(ClusterTest):
     def test_healthy_in_under_five_seconds(self):
         cluster = self.make_cluster().start()
@@ -214,7 +215,7 @@ class Api(SharedCluster):
     def test_stale_reads(self):
         etag = self.clients[0].put("stale", "v").etag
         for client in self.clients:
-            wait_until(lambda c=client: c.get("stale", "?consistency=stale").etag == etag, 5,
+            wait_until(lambda c=client: c.get("stale", "?consistency=stale").etag == etag, 60,
                        "a stale read sees the write in the end")
             answer = client.get("stale", "?consistency=stale")
             self.assertEqual(answer.body, b"v")
@@ -410,7 +411,7 @@ class Api(SharedCluster):
             led = counts().values()
             return sum(led) == SHARDS and max(led) - min(led) <= 1
 
-        wait_until(spread, 20, lambda: f"leaders are spread evenly: {counts()}")
+        wait_until(spread, 60, lambda: f"leaders are spread evenly: {counts()}")
         report(f"leaders of shards: {counts()}")
 
 
@@ -537,7 +538,7 @@ class Metrics(SharedCluster):
                 self.nodes[0].document("/v1/cluster/leader")["leader"]]
             return all(self.samples(node).get("grey_raft_leader") == wanted for node in self.nodes)
 
-        wait_until(agree, 10, lambda: "grey_raft_leader is on every node what the API says: " + str(
+        wait_until(agree, 60, lambda: "grey_raft_leader is on every node what the API says: " + str(
             [self.samples(node).get("grey_raft_leader") for node in self.nodes]), interval_s=0.2)
         all_samples = on_each(self.nodes, self.samples)
         terms = [samples["grey_raft_term"] for samples in all_samples]

@@ -13,7 +13,7 @@ class Levels(ClusterTest):
         self.assertEqual(node.stop(60), 0, node.log()[-2000:])
         node.greyd = greyd
         node.start()
-        wait_until(node.has_started, 20, f"{node.id} has started")
+        wait_until(node.has_started, 60, f"{node.id} has started")
         self.cluster.wait_healthy()
 
     def test_up_and_down_until_it_is_finalized(self):
@@ -22,7 +22,7 @@ class Levels(ClusterTest):
         self.cluster.wait_healthy()
         nodes = self.cluster.nodes
         with nodes[0].client() as client:  # a TTL is accepted once the new cluster has left level 1
-            wait_until(lambda: client.put("level", "v", "?ttl=1h").status < 300, 20, "the initial level is active")
+            wait_until(lambda: client.put("level", "v", "?ttl=1h").status < 300, 60, "the initial level is active")
         with InsertLoad(nodes, "levels") as load:
             for node in nodes[:2]:
                 self.restart(node, newer)
@@ -50,7 +50,7 @@ class Levels(ClusterTest):
         blank.write_config()
         blank.start()
         wait_until(lambda: "reads feature levels 1 to 3, but the other nodes write level 4: install a newer greyd"
-                   in blank.log(), 20, lambda: f"a refusal; the log says {blank.log()[-2000:]}")
+                   in blank.log(), 60, lambda: f"a refusal; the log says {blank.log()[-2000:]}")
         blank.kill()
 
 

@@ -127,11 +127,11 @@ class Members(ClusterTest):
             as_documented("Adding a node", founders[0],
                           {"node-4.grey.internal:9080": f"{node.host}:{node.raft_port}"})
             # Another node may hear of it a moment later.
-            wait_until(lambda: members_of(founders[1])["node-4"]["state"] == "active", 5, "node-4 active")
+            wait_until(lambda: members_of(founders[1])["node-4"]["state"] == "active", 60, "node-4 active")
             self.add(cluster, node)  # again: it is so already
             self.wait_balanced(cluster.nodes)
             as_documented("Removing a node", founders[2])
-            wait_until(lambda: "node-4" not in members_of(founders[0]), 5, "node-4 gone")
+            wait_until(lambda: "node-4" not in members_of(founders[0]), 60, "node-4 gone")
             self.wait_balanced(founders)
         self.assertTrue(node.running(), node.log()[-2000:])
         report(f"{load.total()} writes acknowledged, others {load.failures()}; lists: {lists.outcomes}")
@@ -195,7 +195,7 @@ class Members(ClusterTest):
             as_documented("Force-removing a dead node", cluster.nodes[0])
             self.wait_balanced(cluster.nodes)
             dead.start()  # it has to hear that it does not belong any more
-            wait_until(lambda: "removed" in dead.log(), 20, lambda: dead.log()[-2000:])
+            wait_until(lambda: "removed" in dead.log(), 60, lambda: dead.log()[-2000:])
             dead.kill()
         report(f"{load.total()} writes acknowledged, others {load.failures()}")
         self.assertEqual(check_kept(load.expected(), cluster.nodes, load.prefix), [])

@@ -10,7 +10,7 @@ import socket
 import subprocess
 import urllib.request
 
-from harness import (EX_CONFIG, SOURCE_DIR, ClusterTest, Settings, main, make_directory, report,
+from harness import (EX_CONFIG, SOURCE_DIR, ClusterTest, Settings, alone, main, make_directory, report,
                      run_greyd, wait_until)
 
 CLANG = shutil.which("clang++-14") or shutil.which("clang++")
@@ -21,7 +21,7 @@ def build_plugin(sources, output, compiler, *flags):
     command = [compiler, "-std=c++20", "-O1", "-fPIC", "-shared", "-fvisibility=hidden",
                f"-I{SDK}/include", f"-Wl,--version-script={SDK}/cmake/plugin.exports", *flags,
                *sources, "-o", output]
-    return subprocess.run(command, capture_output=True, text=True, timeout=180, check=False)
+    return subprocess.run(command, capture_output=True, text=True, timeout=600, check=False)
 
 
 class PluginTest(ClusterTest):
@@ -187,6 +187,7 @@ class Faulty(PluginTest):
                 self.assertNotEqual(status, 0)
                 self.assertIn(sentence, output)
 
+    @alone  # asserts that no event loop stalls
     def test_what_goes_wrong_later(self):
         for fault, sentence in (("blocks", "the plugin faulty has held event loop 0"),
                                 ("completes-twice", "plugin faulty has completed its drain() twice"),

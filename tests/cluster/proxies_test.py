@@ -34,7 +34,7 @@ class ProxiesTest(ClusterTest):
                             os.path.join(cls.cluster.certificates(node), name))
         cls.greyctl("--client", "haproxy", "--client", "nginx", "--client", "app", "public")
         cls.ca_file = authority.file
-        cls.cluster.start().wait_healthy(30)
+        cls.cluster.start().wait_healthy(60)
 
     @classmethod
     def greyctl(cls, *arguments):
@@ -79,7 +79,7 @@ class ProxiesTest(ClusterTest):
                             client.get("through").body == b"a proxy")
                 except Unanswered:
                     return False
-        wait_until(serves, 20, lambda: tail(log_file))
+        wait_until(serves, 60, lambda: tail(log_file))
 
     def check_both(self, passed, ended, log_file):
         app = self.client("app")

@@ -189,7 +189,7 @@ class RedisDifferentialTest(RedisClusterTest):
         def accepts() -> bool:
             with socket.socket(socket.AF_UNIX) as probe:
                 return probe.connect_ex(path) == 0
-        wait_until(accepts, 20, "redis-server accepts connections")
+        wait_until(accepts, 60, "redis-server accepts connections")
         with contextlib.closing(ExactConnection(path)) as connection:
             if b"redis_version:7.0." not in connection.call("INFO", "server"):
                 raise unittest.SkipTest("the reference is Redis 7.0; other versions differ in details")

@@ -10,7 +10,7 @@ import threading
 import time
 
 from access_fixture import PATIENCE_S, AccessCluster, error_code
-from harness import SOURCE_DIR, ClusterTest, Settings, main, wait_until
+from harness import SOURCE_DIR, ClusterTest, Settings, alone, main, wait_until
 from resp_client import RedisClusterTest, RespClient, redis_cluster, wait_until_finalized
 
 LIMITER = """
@@ -68,6 +68,7 @@ class RedisScriptTest(RedisClusterTest):
                 self.assertIn(error, client("EVAL", "redis.call('set', KEYS[1], 1) " + body, 1, "untouched"))
                 self.assertEqual(client("EXISTS", "untouched", "many1"), 0)
 
+    @alone  # two requests must finish before the endless scripts are aborted
     def test_endless_scripts_do_not_stall_other_clients(self):
         endless = [self.connect() for _ in range(8)]
         for client in endless:

@@ -107,7 +107,7 @@ plugins:
 """)
         cluster.start()
         cluster.wait_healthy()
-        wait_until(lambda: ask(cluster.nodes[0], "SET", "first", 1, "EX", 1) == "+OK", 20, "times to live are there")
+        wait_until(lambda: ask(cluster.nodes[0], "SET", "first", 1, "EX", 1) == "+OK", 60, "times to live are there")
         return cluster
 
     def test_clients_of_others_work_unchanged(self):
@@ -129,12 +129,13 @@ plugins:
 
     def test_counters_count_each_call_once(self):
         cluster = self.start_cluster()
-        ends = time.monotonic() + COUNTING_S
+        stop = threading.Event()
+        self.addCleanup(stop.set)
         counted, unknown = [], []  # (begin, end, number), and when
 
         def count(caller):
             client = None
-            while time.monotonic() < ends:
+            while not stop.is_set():
                 begin = time.monotonic()
                 try:
                     client = client or RedisClient(random.choice(cluster.nodes).redis_port)
@@ -152,14 +153,20 @@ plugins:
             if client:
                 client.close()
 
+        def keep_counting(least_s):
+            ends, target = time.monotonic() + least_s, len(counted) + 200
+            wait_until(lambda: time.monotonic() >= ends and len(counted) >= target, 60, "200 more increments")
+
         callers = [threading.Thread(target=count, args=(caller,)) for caller in range(CALLERS)]
         for caller in callers:
             caller.start()
         for node in cluster.nodes[:2]:
-            time.sleep(COUNTING_S / 5)
+            keep_counting(COUNTING_S / 5)
             node.kill()
             time.sleep(COUNTING_S / 10)
             node.start()
+        keep_counting(2 * COUNTING_S / 5)
+        stop.set()
         for caller in callers:
             caller.join()
         cluster.wait_healthy()

@@ -65,7 +65,7 @@ class Returns(ClusterTest):
         second.stop()
         shutil.rmtree(second.data_dir)
         second.start()
-        wait_until(lambda: "waiting to be added" in why_not_ready(second), 20, lambda: why_not_ready(second))
+        wait_until(lambda: "waiting to be added" in why_not_ready(second), 60, lambda: why_not_ready(second))
         third.start()  # now there is a quorum without the wiped one
         self.wait_members(first, 3)
 
@@ -82,12 +82,12 @@ class Returns(ClusterTest):
             self.assertEqual(greyctl(first, *replace)[0], 0)  # again: it is so already
             self.assertNotIn("node-2", members_of(first))
             self.wait_members(first, 3)
-            wait_until(lambda: "node-2 was replaced by node-4" in why_not_ready(second), 10,
+            wait_until(lambda: "node-2 was replaced by node-4" in why_not_ready(second), 60,
                        lambda: why_not_ready(second))
             for _ in range(2):  # and goes on saying so, whoever is there
                 second.stop()
                 second.start()
-                wait_until(lambda: "replaced by node-4" in why_not_ready(second), 10, second.log)
+                wait_until(lambda: "replaced by node-4" in why_not_ready(second), 60, second.log)
             status, output = greyctl(first, "cluster", "replace-member", "node-1", f"{first.host}:{first.raft_port}")
             self.assertEqual(status, 1, output)
             self.assertIn("node-1 is still running", output)

@@ -121,14 +121,14 @@ class KillLeaders(ClusterTest):
         cluster.wait_healthy()
         nodes = cluster.nodes
         with Counters(nodes) as counters:
-            wait_until(lambda: min(counters.counted) > 5, 20, "every counter moves")
+            wait_until(lambda: min(counters.counted) > 5, 60, "every counter moves")
             for number in range(Settings.rounds):
                 leaders = cluster.shard_leaders(nodes[0])
                 victim = max(nodes, key=lambda node: leaders.count(node.id))
                 victim.kill()
                 before = list(counters.counted)
                 wait_until(lambda: all(now > then for now, then in zip(counters.counted, before)),
-                           20, f"every counter moves without {victim.id}")
+                           60, f"every counter moves without {victim.id}")
                 victim.start()
                 cluster.wait_healthy()
             counters.stop()
@@ -231,7 +231,7 @@ class Forgetting(ClusterTest):
             tags.add(answer.headers.get("ETag"))
             return answer.status == 409 and answer.error_code() == "session_expired"
 
-        wait_until(forgotten, 20, "the session is forgotten")
+        wait_until(forgotten, 60, "the session is forgotten")
         self.assertLessEqual(len(tags), 2, "the first outcome, or none")
         with cluster.nodes[2].client() as client:
             self.assertEqual(client.put("k", "2", headers=session.headers(2)).status, 200)
@@ -241,7 +241,7 @@ class Forgetting(ClusterTest):
                 client.put("k", "3")  # the log is the clock
             return sum(metric_of(node, "grey_kv_sessions") for node in cluster.nodes) == 0
 
-        wait_until(removed, 20, "no replica remembers a session", interval_s=0.2)
+        wait_until(removed, 60, "no replica remembers a session", interval_s=0.2)
 
 
 if __name__ == "__main__":

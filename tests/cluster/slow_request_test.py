@@ -39,7 +39,7 @@ class SlowRequests(harness.ClusterTest):
         return cluster
 
     def wait_for_line(self, node, pattern):
-        wait_until(lambda: any(re.match(pattern, line) for line in slow_lines(node)), 20, f"a line {pattern}")
+        wait_until(lambda: any(re.match(pattern, line) for line in slow_lines(node)), 60, f"a line {pattern}")
 
     def test_lines_name_the_shard_the_node_and_the_phase(self):
         cluster = self.start("100ms")

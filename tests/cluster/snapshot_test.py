@@ -5,7 +5,7 @@ import hashlib
 import threading
 import time
 
-from harness import Client, ClusterTest, main, report, shard_tags, wait_until
+from harness import Client, ClusterTest, alone, main, report, shard_tags, wait_until
 from workload import InsertLoad
 
 SHARDS = 4
@@ -75,8 +75,8 @@ class Snapshots(ClusterTest):
 
     def check_all_equal(self, cluster, load):
         cluster.wait_healthy(limit_s=60)
-        cluster.wait_caught_up(limit_s=30)
-        wait_until(lambda: len({self.digest(node) for node in cluster.nodes}) == 1, 10,
+        cluster.wait_caught_up(limit_s=60)
+        wait_until(lambda: len({self.digest(node) for node in cluster.nodes}) == 1, 60,
                    lambda: f"replicas equal: {[self.digest(node) for node in cluster.nodes]}")
         count, _ = self.digest(cluster.nodes[2])
         self.assertEqual(count, self.written + sum(load.acknowledged))
@@ -99,6 +99,7 @@ class Snapshots(ClusterTest):
         except Exception:  # noqa: it starts, or has just been killed
             return 0
 
+    @alone  # an election would repeat a transfer
     def test_filled_while_writes_go_on(self):
         cluster = self.start("32MiB")
         first, second, third = cluster.nodes

@@ -15,7 +15,7 @@ class TimeToLiveTest(ClusterTest):
         first, second, third = cluster.nodes
         with first.client() as client:
             # For a moment after its founding a cluster answers 503 to them.
-            wait_until(lambda: client.put("short-0", "v", f"?ttl={SHORT_S}s").status < 300, 20, "the first one is kept")
+            wait_until(lambda: client.put("short-0", "v", f"?ttl={SHORT_S}s").status < 300, 60, "the first one is kept")
             began = time.monotonic()
             for i in range(40):
                 self.assertLess(client.put(f"short-{i}", "v", f"?ttl={SHORT_S}s").status, 300)

@@ -47,7 +47,7 @@ class LoneNode(Endpoint):
                                      **ports))
         with open(self.log_file, "wb") as log:
             self.process = start_process([Settings.greyd(), "--config", config], log)
-        wait_until(lambda: "serving" in self.log(), 20, lambda: tail(self.log_file))
+        wait_until(lambda: "serving" in self.log(), 60, lambda: tail(self.log_file))
 
     def log(self):
         with open(self.log_file, encoding="utf-8") as file:
@@ -162,7 +162,7 @@ class TlsPortsTest(ClusterTest):
             with self.subTest(reason):
                 self.assertFalse(node.serves("api", ClientTls(
                     self.authority.file, "node-1.grey.internal", certificate)))
-                wait_until(lambda: reason in node.log(), 5, lambda: tail(node.log_file))
+                wait_until(lambda: reason in node.log(), 60, lambda: tail(node.log_file))
         self.assertTrue(node.serves("api", self.tls("good")))
 
     def test_a_thousand_that_never_finish_keep_nobody_out(self):

@@ -8,7 +8,7 @@ import threading
 import time
 
 from certificates import Authority, ClientTls
-from harness import Client, Cluster, ClusterTest, Settings, Unanswered, main, make_directory, wait_until
+from harness import Client, Cluster, ClusterTest, Settings, Unanswered, alone, main, make_directory, wait_until
 
 GUIDE_SECURITY = """
 security:
@@ -127,7 +127,7 @@ class TlsTest(ClusterTest):
 
     def test_the_guides_certificates_make_an_encrypted_cluster(self):
         cluster = self.make_tls_cluster().start()
-        cluster.wait_healthy(30)
+        cluster.wait_healthy(60)
         first = cluster.nodes[0]
         with first.client() as client:
             self.assertIn(client.put("a", "secret").status, (200, 204))
@@ -162,7 +162,7 @@ class TlsTest(ClusterTest):
                 client.get("a")
             with Client(first.api_port) as client:
                 self.assertEqual(client.get("a").error_code(), "tls_required")
-            wait_until(lambda: "the required certificate" in first.log(), 5, "the reason in the log")
+            wait_until(lambda: "the required certificate" in first.log(), 60, "the reason in the log")
         with self.subTest("a node that is killed is missed at once"):
             cluster.nodes[1].kill()
             wait_until(lambda: first.state() == "degraded", 5, "the others miss it")
@@ -176,6 +176,7 @@ class TlsTest(ClusterTest):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
+    @alone  # asserts that no election happens
     def test_authorities_and_certificates_change_under_load(self):
         # No leader hands over to another one by itself.
         cluster = self.make_tls_cluster(sections="\nplugins: {options: {raft: {rebalance: false}}}\n").start()
@@ -218,7 +219,7 @@ class TlsTest(ClusterTest):
 
     def test_a_bad_file_leaves_the_old_ones_in_force(self):
         cluster = self.make_tls_cluster().start()
-        cluster.wait_healthy(30)
+        cluster.wait_healthy(60)
         node = cluster.nodes[0]
         with open(os.path.join(cluster.certificates(node), "server.key"), "w") as file:
             file.write("no key")
@@ -237,7 +238,7 @@ class TlsTest(ClusterTest):
         cluster = self.make_tls_cluster(tls=False, more="    plaintext: accept")
         for node in cluster.nodes:
             node.plain_tls, node.tls = node.tls, None
-        cluster.start().wait_healthy(30)
+        cluster.start().wait_healthy(60)
 
         def restart_each(with_tls):
             cluster.with_tls = with_tls
@@ -246,7 +247,7 @@ class TlsTest(ClusterTest):
                 node.restarting = True
                 node.stop()
                 node.start()
-                cluster.wait_healthy(30)
+                cluster.wait_healthy(60)
                 node.restarting = False
 
         with Load(cluster) as load:  # without TLS all the time
@@ -256,9 +257,10 @@ class TlsTest(ClusterTest):
                 notices = client.document("/v1/cluster/status")["notices"]
             self.assertIn("0 peer,", " ".join(notices))
             with Client(with_tls.api_port, tls=with_tls.plain_tls) as client:
-                wait_until(lambda: "gossip" not in " ".join(client.document("/v1/cluster/status")["notices"]), 20,
+                wait_until(lambda: "gossip" not in " ".join(client.document("/v1/cluster/status")["notices"]), 60,
                            "all members to seal their gossip")
             restart_each(False)
+            wait_until(lambda: load.done > 100, 60, "more than 100 writes")
         self.assertEqual(load.failures, [])
         self.assertGreater(load.done, 100)
 

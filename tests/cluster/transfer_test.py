@@ -5,8 +5,7 @@ import json
 import threading
 import time
 
-from harness import (Client, ClusterTest, SHARDS, Unanswered, main, report, shard_tags,
-                     wait_until)
+from harness import Client, ClusterTest, SHARDS, Unanswered, alone, main, report, shard_tags, wait_until
 from workload import InsertLoad, check_kept
 
 HAND_BACK_S = 8  # rebalancing takes leadership back after 3 s and some
@@ -49,7 +48,7 @@ class TransferTest(ClusterTest):
         load = InsertLoad(self.nodes, "transfer", pace_s=0.01)
         load.__enter__()
         self.addCleanup(load._stop.set)
-        wait_until(lambda: min(load.acknowledged) >= 5, 20, "every shard takes writes")
+        wait_until(lambda: min(load.acknowledged) >= 5, 60, "every shard takes writes")
         return load
 
     def end(self, load):
@@ -57,6 +56,7 @@ class TransferTest(ClusterTest):
         self.assertEqual(load.failures(), {}, "a request failed")
         self.assertEqual(check_kept(load.expected(), self.nodes, load.prefix), [])
 
+    @alone  # an election would move leaders
     def test_no_request_fails_while_leaders_go_round(self):
         self.start()
         load = self.load()
@@ -73,6 +73,7 @@ class TransferTest(ClusterTest):
         report(f"{load.total()} writes acknowledged; longest pause of a shard "
                f"{max(pauses) * 1000:.0f} ms")
 
+    @alone  # an election would move leaders
     def test_one_group_through_every_node_again_and_again(self):
         self.start()
         load = self.load()
@@ -91,6 +92,7 @@ class TransferTest(ClusterTest):
         self.assertNotEqual(self.done(self.nodes[1])["leader"], before)
         self.end(load)
 
+    @alone  # measures the hold time
     def test_it_holds_against_rebalancing_for_its_time(self):
         hold_s = 14
         self.start(hold=f"{hold_s}s")
@@ -118,13 +120,14 @@ class TransferTest(ClusterTest):
         answer = self.transfer(second, {"to": third.id})
         self.assertEqual((answer.status, answer.error_code()), (503, "node_unavailable"), answer)
         second.kill()
-        wait_until(lambda: self.transfer(first, {"to": second.id}).error_code() == "no_quorum", 10,
+        wait_until(lambda: self.transfer(first, {"to": second.id}).error_code() == "no_quorum", 60,
                    lambda: f"no quorum: {self.transfer(first, {'to': second.id})}")
         second.start()
         third.start()
         self.cluster.wait_healthy()
         self.done(first, {"to": third.id})
 
+    @alone  # each client must send a request while the node drains
     def test_clients_of_a_node_that_stops_get_answers(self):
         """A connection on which requests are made is not cut between question and answer."""
         self.start()

@@ -54,7 +54,7 @@ class Upgrade(ClusterTest):
             self.check_due(nodes[restarted:])
             node.stop()
             node.start()
-            wait_until(node.has_started, 20, f"{node.id} has started")
+            wait_until(node.has_started, 60, f"{node.id} has started")
             self.cluster.wait_healthy()
         self.check_due([])
 

@@ -54,7 +54,7 @@ class Writer:
         self.ever = collections.defaultdict(set)
         self.number = 0
 
-    def write(self, node, keys, limit_s=20):
+    def write(self, node, keys, limit_s=60):
         """Until each is acknowledged."""
         deadline = time.monotonic() + limit_s
         with node.client(timeout_s=10) as client:
@@ -162,7 +162,7 @@ class Campaign:
                 time.sleep(self.chance.random() * 0.15)
                 os.killpg(process.pid, signal.SIGKILL)
         # What was killed holds the directory until the kernel is done with its last write.
-        deadline = time.monotonic() + 20
+        deadline = time.monotonic() + 60
         while True:
             status, document = self.greyctl("repair", victim)
             if "is in use by" not in document["summary"] or time.monotonic() > deadline:
@@ -196,8 +196,8 @@ class Campaign:
 
     def watch_the_two(self, victim, absent, keys):
         """They are a majority, but what was written last only the damaged one can know."""
-        up = wait_until(lambda: victim.has_started() or not victim.running(), 20, "a start")
-        wait_until(absent.has_started, 20, "the start of the one that is whole")
+        up = wait_until(lambda: victim.has_started() or not victim.running(), 60, "a start")
+        wait_until(absent.has_started, 60, "the start of the one that is whole")
         until = time.monotonic() + (1.5 if up else 0)
         while time.monotonic() < until:
             for node in (victim, absent):
@@ -217,7 +217,7 @@ class Campaign:
 
         for node in self.cluster.nodes:
             self.writer.look(node, self.writer.keys, must_answer=True)
-        wait_until(lambda: len({tuple(contents(node)) for node in self.cluster.nodes}) == 1, 20,
+        wait_until(lambda: len({tuple(contents(node)) for node in self.cluster.nodes}) == 1, 60,
                    "equal replicas")
 
     def report(self):

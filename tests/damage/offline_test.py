@@ -275,7 +275,7 @@ class Offline(ClusterTest):
         node.start()
         self.cluster.wait_healthy(limit_s=60)
         with node.client() as client:
-            wait_until(lambda: client.get("key7", "?consistency=stale").body == b"value", 10,
+            wait_until(lambda: client.get("key7", "?consistency=stale").body == b"value", 60,
                        "the value on the node that was repaired")
 
 
@@ -285,7 +285,7 @@ class Offline(ClusterTest):
         record = "service_kv/genesis"
         shutil.rmtree(self.path(node, "service_kv"))
         node.start()
-        self.assertEqual(node.process.wait(20), 65, "a service must not try again and again")
+        self.assertEqual(node.process.wait(60), 65, "a service must not try again and again")
         node.process = None
         status, findings = self.findings("fsck", node)
         self.assertEqual(status, 2)

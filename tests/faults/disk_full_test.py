@@ -109,7 +109,7 @@ class DiskFull(ClusterTest):
             seen[:] = replica_differences(self.nodes)
             return not seen
 
-        wait_until(same, 20, lambda: f"the same on every node: {seen}")
+        wait_until(same, 60, lambda: f"the same on every node: {seen}")
 
     def fill_until_said(self, full, writer):
         """Fills the disks, writing through `writer`, until every node of `full` is known to be so."""
@@ -133,10 +133,10 @@ class Survives(DiskFull):
         self.make_small([1])
         inserts = InsertLoad([self.nodes[0], self.nodes[2]], "load")
         with inserts:
-            wait_until(lambda: min(inserts.acknowledged) > 0, 20, "every shard takes writes")
+            wait_until(lambda: min(inserts.acknowledged) > 0, 60, "every shard takes writes")
             kept = self.fill_until_said([self.nodes[1]], self.nodes[0])
             moment = time.monotonic()
-            wait_until(lambda: None not in inserts.outages(moment), 20, lambda:
+            wait_until(lambda: None not in inserts.outages(moment), 60, lambda:
                        f"writes of every shard while one disk is full: {inserts.outages(moment)} "
                        f"{inserts.outcomes}")
             for node in (self.nodes[0], self.nodes[2]):
@@ -178,7 +178,7 @@ class Survives(DiskFull):
         self.make_small([0, 1, 2])
         reserves = [os.path.join(node.data_dir, "reserve") for node in self.nodes]
         wait_until(lambda: all(os.path.exists(path) and os.path.getsize(path) > 0
-                               for path in reserves), 20, "every node keeps a reserve")
+                               for path in reserves), 60, "every node keeps a reserve")
         size = os.path.getsize(reserves[0])
         doomed = ["doomed/0", "doomed/1", "doomed/2"]
         with self.nodes[0].client() as client:
