@@ -3,10 +3,10 @@
 
 C++: clang-format and clang-tidy. Python: flake8, and mypy unless it is a *_test.py. Shell: shellcheck.
 JavaScript and TypeScript: Prettier and ESLint, and tsc for the web console. CSS and HTML: Prettier.
+Recently changed C++ sources, old or new, must also compile alone, which a unity build does not prove.
 Exit status: 0 clean, 1 findings, 2 the check could not run.
 """
 import argparse
-import json
 import os
 import re
 import subprocess
@@ -14,16 +14,19 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import cpp_checks
+import cpp_units
+from lint_tools import CORES, Command, LintError, passes
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "npm"))
 import npm_tools  # noqa: E402
 
 CONSOLE = "plugins/api_http/console/"
 BASELINE = "c485336ebcaf14022cedb02603f021b998461913"
-Command = list[str]
-
-
-class LintError(Exception):
-    """The check cannot run."""
+LAST_BUILD_WITHOUT_UNITY = "bde5898d"
+BUILD_DIR = Path("build/lint")
+CPP = (".cc", ".h", ".c")
+MAX_CHANGED = 12
 
 
 def git(*arguments: str) -> list[str]:
@@ -47,6 +50,18 @@ def new_files(baseline: str) -> list[str]:
     return sorted(path for path in set(present) - exempt if os.path.isfile(path))
 
 
+def changed_files(since: str) -> list[str]:
+    """Uncommitted files, then committed ones, newest first."""
+    paths = git("diff", "-z", "--name-only", "HEAD") + git("ls-files", "-z", "--others", "--exclude-standard")
+    paths += git("log", "-z", "--format=", "--name-only", f"{since}..HEAD")
+    return list(dict.fromkeys(paths))
+
+
+def select(paths: list[str], selected: set[str]) -> list[str]:
+    return [path for path in paths
+            if os.path.isfile(path) and (not selected or selected & {path, *map(str, Path(path).parents)})]
+
+
 def is_script(path: str, suffix: str, interpreter: bytes) -> bool:
     with open(path, "rb") as file:
         return path.endswith(suffix) or re.match(rb"#!.*\b" + interpreter + rb"\b", file.readline(200)) is not None
@@ -58,7 +73,8 @@ def python_commands(files: list[str]) -> list[Command]:
     # One run per directory, because scripts import their siblings by bare name.
     for directory in sorted({os.path.dirname(path) for path in sources}):
         commands.append(["mypy", "--strict", "--allow-untyped-calls", "--allow-subclassing-any", "--no-warn-return-any",
-                         "--follow-imports=silent", "--ignore-missing-imports", "--cache-dir=/dev/null",
+                         "--follow-imports=silent", "--ignore-missing-imports",
+                         f"--cache-dir={BUILD_DIR}/mypy/{directory}",
                          *(path for path in sources if os.path.dirname(path) == directory)])
     return commands
 
@@ -79,35 +95,26 @@ def web_commands(files: list[str], rewrite: bool) -> list[Command]:
     return commands
 
 
-def clang_tidy_commands(files: list[str], build_dir: Path) -> list[Command]:
-    if not files:
+def check_cpp(files: list[str], selected: set[str], options: argparse.Namespace) -> list[bool]:
+    new = [path for path in files if path.endswith(CPP)]
+    candidates = git("ls-files", "-z") if options.each else changed_files(options.since)
+    candidates = [path for path in select(candidates, selected) if path.endswith(CPP)]
+    if not new and not candidates:
         return []
-    database = build_dir / "compile_commands.json"
-    if not database.exists():
-        raise LintError(f"{database} is missing: run cmake --preset release, or pass --fast")
-    # One entry per file, without GCC's precompiled header, which Clang cannot read.
-    entries = {entry["file"]: entry for entry in reversed(json.loads(database.read_text()))}
-    for entry in entries.values():
-        entry["command"] = re.sub(r' -include ("[^"]*cmake_pch\.hxx"|\S*cmake_pch\.hxx)', "", entry["command"])
-    (build_dir / "lint").mkdir(exist_ok=True)
-    (build_dir / "lint" / database.name).write_text(json.dumps(list(entries.values())))
-    # A header has no entry and borrows the flags of a similar file, which may not use the SDK.
-    includes = [f"--extra-arg=-I{path}" for path in sorted(Path.cwd().glob("sdk/**/include"))]
-    commands = []
-    for path in files:
-        stem = os.path.splitext(path)[0]
-        if path.endswith(".h") and stem + ".cc" in files:
-            continue  # checked with its source file
-        own_header = re.escape(stem + ".h") + "$" if stem + ".h" in files else "^$"
-        commands.append(["clang-tidy", "--quiet", "--warnings-as-errors=*", f"--header-filter={own_header}",
-                         "--extra-arg=-w", *includes, "-p", str(build_dir / "lint"), path])
-        if path.endswith(".c"):
-            commands[-1] += ["--", "-std=c11"]  # the database has only C++ flags to borrow
-    return commands
+    if not options.build_dir:
+        cpp_units.configure(BUILD_DIR)
+    database = cpp_units.load_database(options.build_dir or BUILD_DIR)
+    singly = set(new) if options.each else set()
+    for source in filter(None, (cpp_units.source_for(path, database) for path in candidates)):
+        if not options.each and len(singly | {source}) > MAX_CHANGED:
+            print(f"lint: only the last {MAX_CHANGED} changed sources are checked singly; --each checks all")
+            break
+        singly.add(source)
+    return cpp_checks.check(cpp_units.make_units(new, sorted(singly - set(new)), database), singly)
 
 
-def lint_commands(files: list[str], build_dir: Path, fast: bool) -> list[Command]:
-    cpp = [path for path in files if path.endswith((".cc", ".h", ".c"))]
+def lint_commands(files: list[str]) -> list[Command]:
+    cpp = [path for path in files if path.endswith(CPP)]
     shell = [path for path in files if is_script(path, ".sh", rb"(ba)?sh")]
     commands = python_commands([path for path in files if is_script(path, ".py", rb"python3?")])
     commands += web_commands(files, rewrite=False)
@@ -115,37 +122,29 @@ def lint_commands(files: list[str], build_dir: Path, fast: bool) -> list[Command
         commands.append(["shellcheck", *shell])
     if cpp:
         commands.append(["clang-format", "--dry-run", "--Werror", *cpp])
-    return commands if fast else commands + clang_tidy_commands(cpp, build_dir)
-
-
-def passes(command: Command) -> bool:
-    try:
-        done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    except FileNotFoundError as error:
-        raise LintError(f"{command[0]} is not installed: run packaging/install-deps.sh --tests") from error
-    if done.returncode != 0:
-        print(f"{os.path.basename(command[0])} failed:\n{done.stdout}", flush=True)
-    return done.returncode == 0
+    return commands
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("files", nargs="*", help="lint only the new files among or under these paths")
-    parser.add_argument("--fast", action="store_true", help="skip clang-tidy")
+    parser.add_argument("--fast", action="store_true", help="skip clang-tidy and the compiler")
+    parser.add_argument("--each", action="store_true", help="check every C++ source singly (slow)")
     parser.add_argument("--format", action="store_true", help="reformat with Prettier instead of checking")
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the repository")
-    parser.add_argument("--build-dir", type=Path, default=Path("build/release"), help="relative to the repository")
+    parser.add_argument("--build-dir", type=Path, help=f"use this non-unity build instead of configuring {BUILD_DIR}")
+    parser.add_argument("--since", default=LAST_BUILD_WITHOUT_UNITY, help="only later commits count as changes")
     parser.add_argument("--baseline", default=BASELINE, help="the commit whose files are exempt")
     options = parser.parse_args()
     selected = {os.path.relpath(path, options.root) for path in options.files}
     os.chdir(options.root)
     try:
-        files = [path for path in new_files(options.baseline)
-                 if not selected or selected & {path, *map(str, Path(path).parents)}]
-        commands = (web_commands(files, rewrite=True) if options.format
-                    else lint_commands(files, options.build_dir, options.fast))
-        with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        files = select(new_files(options.baseline), selected)
+        commands = web_commands(files, rewrite=True) if options.format else lint_commands(files)
+        with ThreadPoolExecutor(CORES) as pool:
             results = list(pool.map(passes, commands))
+        if not options.fast and not options.format:
+            results += check_cpp(files, selected, options)
     except (LintError, npm_tools.InstallError) as error:
         print(f"lint: {error}", file=sys.stderr)
         return 2

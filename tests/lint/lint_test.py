@@ -1,11 +1,17 @@
 #!/usr/bin/env python3
 """Each linter fails the lint step on a new file, and none looks at a file of the baseline."""
 import json
+import os
+import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
+
+import pass_cache
 
 HERE = Path(__file__).resolve().parent
 CONSOLE = "plugins/api_http/console"
@@ -39,21 +45,29 @@ BANNED = (
 )
 
 
-class Lint(unittest.TestCase):
+class Repository(unittest.TestCase):
+    flags = ()
+
     def setUp(self):
-        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.scratch = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.root = self.scratch / "checkout"
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.scratch / "cache")))
         for name in SETTINGS:
             self.write(name, (HERE.parents[1] / name).read_text())
         for name, (_, text) in FAULTS.items():
             self.write(f"old/{name}", text)
-        source = self.root / "pointer.cc"
-        self.write("build/release/compile_commands.json", json.dumps(
-            [{"directory": str(self.root), "file": str(source), "command": f"c++ -std=c++20 -c {source}"}]))
+        self.configure("pointer.cc")
         (self.root / "build/npm").symlink_to(HERE.parents[1] / "build/npm")
         self.git("init")
         self.git("add", ".")
         self.git("commit", "-m", "Baseline")
         self.git("tag", "baseline")
+
+    def configure(self, *sources):
+        self.write("build/lint/compile_commands.json", json.dumps([
+            {"directory": str(self.root), "file": str(self.root / source),
+             "command": shlex.join(["c++", "-std=c++20", f"-I{self.root}", *self.flags, "-c", source])}
+            for source in sources]))
 
     def git(self, *arguments):
         subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.com", *arguments],
@@ -65,10 +79,13 @@ class Lint(unittest.TestCase):
 
     def lint(self, status, *arguments, baseline="baseline"):
         done = subprocess.run([sys.executable, HERE / "lint.py", "--root", self.root, "--baseline", baseline,
-                               *arguments], capture_output=True, text=True, check=False)
+                               "--build-dir=build/lint", "--since=HEAD", *arguments],
+                              capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
+
+class Lint(Repository):
     def test_each_linter_can_fail_the_step(self):
         for name, (tool, text) in FAULTS.items():
             with self.subTest(name):
@@ -113,6 +130,100 @@ class Lint(unittest.TestCase):
 
     def test_a_missing_baseline_is_an_error(self):
         self.assertIn("full history", self.lint(2, baseline="0" * 40))
+
+
+class Batches(Repository):
+    SOURCES = ("src/a_test.cc", "src/b_test.cc", "old/layout.cc")
+
+    def setUp(self):
+        super().setUp()
+        self.configure(*self.SOURCES)
+        self.write("src/shared.h", "#pragma once\nnamespace lib {\nstruct Shared {};\n}  // namespace lib\n")
+        self.write("old/layout.cc", "int* exempt = 0;\n")
+        self.write("old/lone.h", "using Number = int;\ninline int* exempt = 0;\n")
+        self.commit('#include "shared.h"\n', '#include "old/lone.h"\nNumber number = 0;\n')
+
+    def commit(self, *texts):
+        for name, text in zip(self.SOURCES, texts):
+            self.write(name, text)
+        self.git("add", ".")
+        self.git("commit", "-m", "Change")
+
+    def test_a_finding_has_its_true_line_and_is_never_cached(self):
+        self.commit("int one;\n", "int two;\nint* pointer = 0;\n")
+        for counts in ("0 cached, 2 batched, 1 single", "2 cached, 0 batched, 1 single"):
+            self.assertRegex(self.lint(1), rf"(?s)src/b_test\.cc:2:16.*{counts}")
+
+    def test_a_finding_in_a_header(self):
+        self.write("src/b_test.h", "inline int* own = 0;\n")
+        self.write("src/unused.h", "inline int* unused = 0;\n")
+        self.commit("int one;\n", '#include "b_test.h"\n')
+        output = self.lint(1)
+        self.assertIn("b_test.h:1:", output)
+        self.assertIn("unused.h:1:", output)
+
+    def test_a_main_file_check_sees_batched_sources(self):
+        self.commit('#include "shared.h"\nusing lib::Shared;\nenum class Mode { Shared };\n')
+        self.assertRegex(self.lint(1), "(?s)rechecking.*misc-unused-using-decls")
+
+    def test_a_use_in_another_file_does_not_hide_an_unused_declaration(self):
+        using = '#include "shared.h"\nusing lib::Shared;\n'
+        self.commit(using, using + "Shared shared;\n")
+        self.assertIn("a_test.cc:2:", self.lint(1))
+
+    def test_local_names_of_tests_do_not_collide(self):
+        self.commit(*["namespace {\nint same = 1;\n}  // namespace\n"] * 2)
+        self.assertIn("3 batched, 0 single", self.lint(0))
+
+    def test_other_collisions_cost_a_single_run(self):
+        self.commit(*["static int same = 1;\n"] * 2)
+        self.assertIn("2 batched, 1 single", self.lint(0))
+
+    def test_another_checkout_uses_the_cache(self):
+        self.assertIn("3 batched", self.lint(0))
+        self.root = shutil.move(self.root, self.scratch / "path with spaces")
+        self.configure(*self.SOURCES)
+        self.assertIn("3 cached", self.lint(0))
+
+    def test_a_changed_header_invalidates_the_cache(self):
+        self.lint(0)
+        self.write("old/lone.h", "using Number = int*;\n")
+        self.commit()
+        self.assertIn("b_test.cc:2:", self.lint(1))
+
+    def test_changed_settings_invalidate_the_cache(self):
+        self.lint(0)
+        self.flags = ["-DOTHER"]
+        self.configure(*self.SOURCES)
+        self.assertIn("0 cached", self.lint(0))
+        self.write(".clang-tidy", "Checks: -*,cppcoreguidelines-avoid-non-const-global-variables\n")
+        self.assertIn("b_test.cc:2:", self.lint(1))
+
+    def test_the_cache_may_be_unwritable(self):
+        (self.scratch / "cache").touch()
+        self.lint(0)
+
+    def test_the_cache_evicts_the_least_recently_used(self):
+        for time, key in enumerate("abc"):
+            pass_cache.add(key)
+            os.utime(pass_cache.directory() / key, (time, time))
+        pass_cache.contains("a")
+        pass_cache.trim(2)
+        self.assertEqual(list(filter(pass_cache.contains, "abc")), ["a", "c"])
+
+    def test_a_missing_include_is_found_after_its_batch_passed(self):
+        self.commit('#include "shared.h"\n', "lib::Shared in_new;\n", "lib::Shared in_old;\n")
+        self.lint(0)
+        for option in ("--since=HEAD~", "--each"):
+            output = self.lint(1, option)
+            self.assertIn("b_test.cc:1:", output)
+            self.assertIn("layout.cc:1:", output)
+
+    def test_an_old_source_is_compiled_when_its_first_include_changes(self):
+        self.commit("", "", '#include "lone.h"\nint* unlinted = 0;\n')
+        self.lint(0, "--each")
+        self.write("old/lone.h", "std::string missing;\n")
+        self.assertIn("lone.h:1:", self.lint(1))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Each header that is not some source file's first include compiles alone. (The others do: the file
-that includes them first compiles.)
+that includes them first is compiled alone by tests/lint/lint.py.)
 
     headers_test.py COMPILER
 """
@@ -8,12 +8,14 @@ that includes them first compiles.)
 import concurrent.futures
 import os
 import re
+import shutil
 import subprocess
 import sys
 
 from tidy_test import source_files
 
 ROOT = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
+CCACHE = ["ccache"] if shutil.which("ccache") else []
 
 
 def first_includes():
@@ -42,10 +44,10 @@ def folders_of(path):
 
 
 def compiled(compiler, path):
-    command = [compiler, "-std=c++20", "-fsyntax-only", "-x", "c++", "-w",
-               *(f"-I{folder}" for folder in folders_of(path)),
-               os.path.join(ROOT, path)]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    command = [*CCACHE, compiler, "-std=c++20", "-fsyntax-only", "-x", "c++", "-w",
+               *(f"-I{os.path.relpath(folder, ROOT)}" for folder in folders_of(path)),
+               "-c", path]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=120, check=False)
     return "" if done.returncode == 0 else f"{path} does not compile alone:\n{done.stderr[:2000]}"
 
 
@@ -57,7 +59,7 @@ def main():
                        for folder in [*folders_of(path), os.path.join(ROOT, os.path.dirname(path))]}
     headers = [path for path in source_files(ROOT)
                if path.endswith(".h") and path not in seen_first]
-    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         problems = [problem for problem in pool.map(
             lambda path: compiled(compiler, path), headers) if problem]
     for problem in problems:
