@@ -30,6 +30,16 @@ def put_all(node: Node, values: dict[str, bytes], query: str = "") -> None:
             wait_until(lambda: client.put(key, value, query).status == 200, 30, f"a put of {key}")
 
 
+def pack(node: Node, archive: pathlib.Path) -> None:
+    subprocess.run(["tar", "--create", "--xz", "--sparse", "--numeric-owner", "--exclude=./reserve",
+                    "--file", archive, "--directory", node.data_dir, "."], check=True)
+
+
+def unpack(node: Node, archive: pathlib.Path) -> None:
+    os.mkdir(node.data_dir)
+    subprocess.run(["tar", "--extract", "--no-same-owner", "--file", archive, "--directory", node.data_dir], check=True)
+
+
 def write_fixture(cluster: Cluster, engine: str, directory: pathlib.Path) -> None:
     node = cluster.nodes[0]
     cluster.start().wait_healthy()
@@ -42,8 +52,7 @@ def write_fixture(cluster: Cluster, engine: str, directory: pathlib.Path) -> Non
         status, output = greyctl(node, *command)
         assert status == 0, output
     node.kill()
-    subprocess.run(["tar", "--create", "--xz", "--sparse", "--numeric-owner", "--exclude=./reserve",
-                    "--file", directory / f"{engine}.tar.xz", "--directory", node.data_dir, "."], check=True)
+    pack(node, directory / f"{engine}.tar.xz")
 
 
 def main() -> None:

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Data directories and a backup that release c485336 wrote open whole. fixtures.py describes their content."""
-import os
 import pathlib
-import subprocess
 
 import fixtures
 from backup_test import greyctl as offline_greyctl, restore
@@ -26,9 +24,7 @@ class ReleasedData(ClusterTest):
 
     def open_data_directory(self, engine):
         node = self.stopped_node(engine)
-        os.mkdir(node.data_dir)
-        subprocess.run(["tar", "--extract", "--no-same-owner", "--file", RELEASE / f"{engine}.tar.xz",
-                        "--directory", node.data_dir], check=True)
+        fixtures.unpack(node, RELEASE / f"{engine}.tar.xz")
         checked = offline_greyctl("fsck", "--data-dir", node.data_dir)
         self.assertEqual(checked.returncode, 0, checked)
         self.start_and_check(node)

@@ -6,7 +6,7 @@ import struct
 
 TREE = pathlib.Path(__file__).resolve().parents[2]
 FILES = {
-    "backup": ["tests/compat/c485336/*.snap"],
+    "backup": ["tests/compat/*/*.snap"],
     "config": ["config/grey*.yaml", "kernel/config/testdata/*.yaml"],
 }
 OPERATIONS = [
