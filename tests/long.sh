@@ -3,19 +3,26 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-release=c485336
+releases=(c485336 bde5898d)
 
 build_release() {
+  local release=$1
   mkdir -p "build/$release"
   git archive "$release" | tar -x -C "build/$release"
   (cd "build/$release" && cmake --preset package >/dev/null && cmake --build --preset package)
 }
 
 campaign_aged() {
-  build_release
   # One process per class, so that each has the harness's whole time limit.
-  for class in Members Returns Backups LostHistory Repair EngineChange Levels ReleaseUpgrade; do
-    GREY_RELEASED_GREYD=$PWD/build/$release/build/package/bin/greyd python3 tests/aged/aged_test.py "$class"
+  for class in Members Returns Backups LostHistory Repair EngineChange Levels; do
+    python3 tests/aged/aged_test.py "$class"
+  done
+  for release in "${releases[@]}"; do
+    build_release "$release"
+    for engine in rocksdb lmdb; do
+      GREY_RELEASED_GREYD=$PWD/build/$release/build/package/bin/greyd \
+        python3 tests/aged/aged_test.py "ReleaseUpgrade.test_$engine"
+    done
   done
   python3 tests/aged/coordination_test.py
 }

@@ -17,7 +17,8 @@ import members_test  # noqa: E402
 import offline_test  # noqa: E402
 import returns_test  # noqa: E402
 from aged_cluster import AgedCluster  # noqa: E402
-from harness import Client, ClusterTest, Settings, main, wait_until  # noqa: E402
+from feature_load import FeatureLoad  # noqa: E402
+from harness import Client, ClusterTest, Settings, main, run_greyd, wait_until  # noqa: E402
 from members_test import greyctl  # noqa: E402
 from workload import InsertLoad, check_kept  # noqa: E402
 
@@ -125,15 +126,43 @@ class Repair(Aged):
         self.repair_each_node("lmdb", "lmdb/data.mdb")
 
 
-@unittest.skipUnless("GREY_RELEASED_GREYD" in os.environ, "set GREY_RELEASED_GREYD to greyd of the last release")
+@unittest.skipUnless("GREY_RELEASED_GREYD" in os.environ, "set GREY_RELEASED_GREYD to greyd of a release")
 class ReleaseUpgrade(Aged, lost_history_test.HistoryTest):
     def upgrade(self, engine):
         released = os.environ["GREY_RELEASED_GREYD"]
         cluster = self.make_cluster(greyd=released, replace={"engine: rocksdb": f"engine: {engine}"})
-        # The release cannot add a node once its logs are truncated, so this cluster keeps its founders.
-        first, second, third = nodes = [node.start() for node in cluster.nodes]
+        if run_greyd("--version", greyd=released)[1].startswith("greyd 0.1."):
+            self.upgrade_from_level_2(cluster)
+        else:
+            self.upgrade_from_level_3(cluster)
+
+    def upgrade_from_level_2(self, cluster):
+        def check(node):
+            if node.greyd == Settings.greyd():
+                self.assert_needs_finalize(node)
+                self.check_diagnostics(node, [each.greyd == Settings.greyd() for each in cluster.nodes])
+
+        # Release 0.1.0 cannot add a node once its logs are truncated, so this cluster keeps its founders.
+        for node in cluster.nodes:
+            node.start()
         cluster.fill()
-        current = Settings.greyd()
+        self.roll(cluster, check)
+
+    def upgrade_from_level_3(self, cluster):
+        def check(node):
+            features.check_progress(node)
+            self.check_diagnostics(node, [True] * len(cluster.nodes))
+
+        with FeatureLoad(cluster.start().nodes) as features:
+            check(cluster.nodes[0])
+            self.roll(cluster, check)
+            check(cluster.nodes[0])
+            features.finish()
+
+    def roll(self, cluster, check):
+        """Upgrades under load, with one downgrade, and finalizes. Calls check(node) after each restart."""
+        first, second, third = nodes = cluster.nodes
+        released, current = cluster.greyd, Settings.greyd()
         with InsertLoad(nodes, "upgrade") as load:
             for node, greyd in ((first, current), (first, released), (first, current), (second, current),
                                 (third, current)):
@@ -146,9 +175,7 @@ class ReleaseUpgrade(Aged, lost_history_test.HistoryTest):
                     backup = os.path.join(cluster.directory, "backup.snap")
                     self.succeeds(asked, "snapshot", "create", "--output", backup)
                     os.remove(backup)
-                if greyd == current:
-                    self.assert_needs_finalize(node)
-                    self.check_diagnostics(node, [each.greyd == current for each in nodes])
+                check(node)
             self.succeeds(first, "cluster", "finalize")
             self.assert_features_work(third)
             cluster.fill()
@@ -156,7 +183,7 @@ class ReleaseUpgrade(Aged, lost_history_test.HistoryTest):
         self.succeeds(second, "cluster", "verify")
 
     def check_diagnostics(self, asked, upgraded):
-        """Nodes of the release appear with their ordinary report, and get no message that they do not know."""
+        """Nodes of release 0.1.0 appear with their ordinary report, and get no message that they do not know."""
         for path in ("/v1/cluster/stats", "/v1/cluster/diagnostics"):
             def described(path=path):
                 return [(entry["responded"], bool(entry.get("started_ms"))) for entry in asked.document(path)["nodes"]]

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 from harness import Answer, Client, Node, Unanswered, quote
 
-PREFIX = "app/"  # the watched keys
+PREFIX = "watched/"  # apart from the keys that lost_history_test.py watches
 LOCK_PREFIX = "lock/{journal}/"
 REQUEST_TIMEOUT_S = 2  # a client then retries through another node
 TEMPORARY_STATUSES = (429, 503, 504)
