@@ -99,11 +99,11 @@ class LockSession {
   }
 
   void queue_again(const std::string& reason) {
-    constexpr std::chrono::milliseconds kPause{250};
+    constexpr std::chrono::milliseconds kRetryPause{250};
     context_.err() << "greyctl: warning: lost the place in the queue for " << name_ << ": "
                    << reason << "; joining it again\n";
     release();
-    poller_.wait({signals_.fd()}, boot_time() + kPause);
+    poller_.wait({signals_.fd()}, boot_time() + kRetryPause);
     contender_ = std::make_unique<Contender>(api_, candidacy_, true);
   }
 

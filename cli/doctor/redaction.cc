@@ -11,7 +11,7 @@ namespace greyctl::doctor {
 namespace {
 
 constexpr std::string_view kOptionsPrefix = "plugins.options.";
-constexpr std::string_view kShippedPlugins[] = {
+constexpr std::string_view kBundledPlugins[] = {
     "http", "kv", "lmdb", "memory", "prometheus", "raft", "resp", "rocksdb", "swim", "tcp", "tls"};
 
 // Whether `rest`, which follows a word such as "key", starts with data: `: x`, ` 'x'` or ` 6b6579`.
@@ -47,7 +47,7 @@ std::string without_user_data(std::string_view text) {
 bool is_third_party_option(std::string_view key) {
   if (!key.starts_with(kOptionsPrefix)) return false;
   key.remove_prefix(kOptionsPrefix.size());
-  return std::count(std::begin(kShippedPlugins), std::end(kShippedPlugins),
+  return std::count(std::begin(kBundledPlugins), std::end(kBundledPlugins),
                     key.substr(0, key.find('.'))) == 0;
 }
 

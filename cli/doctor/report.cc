@@ -33,7 +33,7 @@ boost::json::value text_or_null(const std::string& text) {
   return text.empty() ? boost::json::value() : boost::json::value(text);
 }
 
-void print_finding(std::ostream& out, const Finding& finding, bool colour) {
+void print_diagnosis(std::ostream& out, const Finding& finding, bool colour) {
   out << styled(severity_name(finding.severity), severity_style(finding.severity), colour) << ": "
       << finding.id << (finding.nodes.empty() ? "" : " (" + joined(finding.nodes) + ")") << "\n  "
       << finding.cause << "\n  " << finding.remedy << "\n  "
@@ -66,7 +66,7 @@ Report::Report(const Documents& documents, BackupAgeLimit max_backup_age,
 }
 
 void Report::print(std::ostream& out, bool colour) const {
-  for (const Finding& finding : findings_) print_finding(out, finding, colour);
+  for (const Finding& finding : findings_) print_diagnosis(out, finding, colour);
   print_unknown(out, colour);
   print_passed(out, colour);
   out << styled(verdict(), is_healthy() ? Style::good : Style::bad, colour) << '\n';

@@ -11,7 +11,7 @@ constexpr uint64_t kMs = 1'000'000;
 using Nodes = std::set<uint32_t>;
 
 // Detectors that exchange reports as the driver does. An idle node syncs only when it probes.
-class SlowDiskTest : public testing::Test {
+class SlowDiskTest : public ::testing::Test {
  protected:
   struct Node {
     SlowDiskDetector detector{50 * kMs, 30'000 * kMs};

@@ -15,7 +15,6 @@
 namespace grey::raft::testing {
 
 inline constexpr uint64_t kMs = 1'000'000;
-inline constexpr uint64_t kSecond = 1000 * kMs;
 
 class DriverTest : public ::testing::Test {
  protected:

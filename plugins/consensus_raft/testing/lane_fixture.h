@@ -14,7 +14,6 @@
 
 namespace grey::raft::testing {
 
-inline constexpr uint64_t kSecond = 1'000'000'000;
 inline constexpr char kSegment1[] = "lane/segment-000001";
 
 // Stands for the core and the state machine of one group.

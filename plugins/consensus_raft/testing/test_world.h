@@ -20,6 +20,8 @@
 
 namespace grey::raft::testing {
 
+inline constexpr uint64_t kSecond = 1'000'000'000;
+
 class TestHost;
 
 class TestWorld {

@@ -8,7 +8,7 @@
 namespace grey::kv {
 namespace {
 
-class AuditFileTest : public testing::Test {
+class AuditFileTest : public ::testing::Test {
  protected:
   AuditFile open() { return {host.files(), kPath}; }
   std::vector<std::string> last(size_t count) {

@@ -12,7 +12,7 @@
 namespace grey::kv {
 namespace {
 
-class PolicyTest : public testing::Test {
+class PolicyTest : public ::testing::Test {
  protected:
   // The HTTP status of the change. A new token's secret is `secret`.
   uint32_t edit(const std::string& name, const std::string& body, const std::string& secret = "") {

@@ -5,7 +5,7 @@
 namespace grey::kv {
 namespace {
 
-struct Fixture : testing::Test {
+struct Fixture : ::testing::Test {
   Operation* make(OperationKind kind, uint64_t hash = 1) {
     all.push_back(std::make_unique<Operation>());
     all.back()->kind = kind;
