@@ -141,12 +141,13 @@ def judge_end(name, status, done, output):
         f"{name}: the shell ended with exit status {status}:\n{output}"
 
 
-def build_package(folder):
-    """The package of this tree as it is now."""
-    with tempfile.TemporaryDirectory() as built:
-        subprocess.run([os.path.join(ROOT, "packaging", "build-packages.sh"), "--deb", "--output", built],
-                       check=True)
-        package, = glob.glob(os.path.join(built, "grey-distributed_*.deb"))
+def build_package(folder, built):
+    """The package in the directory `built`, or else that of this tree as it is now."""
+    with tempfile.TemporaryDirectory() as output:
+        if not built:
+            subprocess.run([os.path.join(ROOT, "packaging", "build-packages.sh"), "--deb", "--output", output],
+                           check=True)
+        package, = glob.glob(os.path.join(built or output, "grey-distributed_*.deb"))
         shutil.copy(package, folder)
 
 
@@ -192,6 +193,7 @@ def main():
     parser.add_argument("--verbose", action="store_true", help="show what each command wrote")
     parser.add_argument("--preload-mib", type=int, default=0, metavar="N",
                         help="write N MiB before the Operations section, and check that no key is lost")
+    parser.add_argument("--packages", metavar="DIR", help="use the .deb in this directory instead of building one")
     parser.add_argument("file", nargs="+", help="one after the other, on the same machines")
     options = parser.parse_args()
     found = []
@@ -204,7 +206,7 @@ def main():
 
     with tempfile.TemporaryDirectory(prefix="grey-repository-") as repository:
         os.chmod(repository, 0o755)
-        build_package(repository)
+        build_package(repository, options.packages)
         names = differences.NODES + differences.BESIDE + differences.LATER
         with machine.Machines(names, packages=PACKAGES, folders=[repository]) as machines:
             started = time.monotonic()

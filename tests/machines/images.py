@@ -74,8 +74,10 @@ def index(folder):
     """Makes a folder of .deb files a repository, or up to date as one."""
     listing = _run("dpkg-scanpackages", "--multiversion", ".", cwd=folder,
                    stderr=subprocess.DEVNULL)
-    with open(os.path.join(folder, "Packages"), "w", encoding="utf-8") as file:
+    unfinished = os.path.join(folder, f"Packages.{os.getpid()}")  # other tests may be reading the index
+    with open(unfinished, "w", encoding="utf-8") as file:
         file.write(listing)
+    os.rename(unfinished, os.path.join(folder, "Packages"))
 
 
 def needed_by(folder):

@@ -293,6 +293,8 @@ def _remove_group(path):
     while True:
         try:
             return os.rmdir(path)
+        except FileNotFoundError:
+            return None  # a concurrent test removed it
         except OSError:
             if time.monotonic() > end:
                 raise
