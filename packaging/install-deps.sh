@@ -2,7 +2,8 @@
 # Installs dependencies on Debian 12, Debian 13 and Ubuntu 24.04. On other systems, prints what is
 # needed and succeeds, leaving the check to CMake. Needs no privileges when nothing is missing.
 #   packaging/install-deps.sh                 for the build
-#   packaging/install-deps.sh --quick-tests   also for lint, unit and cluster tests
+#   packaging/install-deps.sh --core-tests    also for tests/run.sh
+#   packaging/install-deps.sh --full-tests    also for tests/run.sh --full (alias: --quick-tests)
 #   packaging/install-deps.sh --tests         also for all tests
 #   packaging/install-deps.sh --packages      also for building .deb and .rpm packages
 #   packaging/install-deps.sh --containers    also for the tests of the image and the Helm chart
@@ -18,17 +19,18 @@ build=(
 )
 optional=(ccache mold libmimalloc-dev liburing-dev)
 servers=(haproxy nginx prometheus redis-server)
-quick_tests=(
-  libgtest-dev libgmock-dev libsqlite3-dev python3 git make openssl abigail-tools e2fsprogs xz-utils jq
+core_tests=(libgtest-dev libgmock-dev libsqlite3-dev python3 openssl)
+full_tests=(
+  "${core_tests[@]}" git make abigail-tools e2fsprogs xz-utils jq
   clang libc++-dev libc++abi-dev redis-tools python3-redis "${servers[@]}"
   clang-format clang-tidy flake8 mypy shellcheck
 )
 # Node.js often comes from another source, with its own npm, which Debian's packages would replace.
-command -v node >/dev/null || quick_tests+=(nodejs)
-command -v npm >/dev/null || quick_tests+=(npm)
+command -v node >/dev/null || full_tests+=(nodejs)
+command -v npm >/dev/null || full_tests+=(npm)
 # Ubuntu has Chromium only as a snap, so the web console's tests are skipped there.
 [[ $(cat "$root/etc/os-release" 2>/dev/null) == *noble* ]] ||
-  quick_tests+=(chromium chromium-driver python3-selenium fonts-dejavu-core)
+  full_tests+=(chromium chromium-driver python3-selenium fonts-dejavu-core)
 other_tests=(
   iproute2 iptables libnetfilter-queue-dev btrfs-progs libclang-rt-dev llvm
   debootstrap dpkg-dev lintian rpmlint systemd-container python3-jsonschema python3-yaml
@@ -99,11 +101,12 @@ install_without_services() (
 
 case "$*" in
   "") extra=() ;;
-  --quick-tests) extra=("${quick_tests[@]}") ;;
-  --tests) extra=("${quick_tests[@]}" "${other_tests[@]}") ;;
+  --core-tests) extra=("${core_tests[@]}") ;;
+  --full-tests | --quick-tests) extra=("${full_tests[@]}") ;;
+  --tests) extra=("${full_tests[@]}" "${other_tests[@]}" "${packages[@]}") ;;
   --packages) extra=("${packages[@]}") ;;
   --containers) extra=("${containers[@]}") ;;
-  *) echo "usage: ${0##*/} [--quick-tests | --tests | --packages | --containers]" >&2; exit 2 ;;
+  *) echo "usage: ${0##*/} [--core-tests | --full-tests | --tests | --packages | --containers]" >&2; exit 2 ;;
 esac
 
 boost=$(boost_version) || { print_requirements "${extra[@]}"; exit 0; }
@@ -119,7 +122,10 @@ fi
 echo "Installing ${#missing[@]} packages: ${missing[*]}"
 apt_get update
 install_without_services "${missing[@]}"
-for package in $(not_installed "${optional[@]}"); do
-  echo "Installing optional package $package"
+mapfile -t missing < <(not_installed "${optional[@]}")
+[ "${#missing[@]}" -gt 0 ] || exit 0
+echo "Installing optional packages: ${missing[*]}"
+! apt_get install "${missing[@]}" || exit 0
+for package in "${missing[@]}"; do
   apt_get install "$package" || echo "Continuing without $package"
 done

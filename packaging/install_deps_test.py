@@ -60,6 +60,14 @@ class InstallDepsTest(unittest.TestCase):
         self.assertEqual(self.install("--quick-tests", missing="debootstrap|iptables"), "")
         self.assertIn("haproxy debootstrap", self.install("--tests", missing="haproxy|debootstrap"))
 
+    def test_the_core_tests_need_no_browser_npm_clang_or_server(self):
+        for name in ("node", "npm"):
+            (self.root / "bin" / name).unlink()
+        calls = self.install("--core-tests")
+        self.assertIn("libgtest-dev", calls)
+        self.assertNotRegex(calls, "chromium|npm|nodejs|clang|nginx|redis-server")
+        self.assertEqual(self.install("--full-tests"), self.install("--quick-tests"))
+
     def test_only_the_container_tests_need_buildah(self):
         self.assertEqual(self.install("--tests", missing="buildah"), "")
         self.assertIn("buildah debootstrap", self.install("--containers", missing="buildah|debootstrap"))
