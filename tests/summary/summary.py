@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Counts the results of tests/run.sh.
+"""Counts the results of tests/run.sh, and shows where its time went.
 
-Each step leaves NAME.status with its exit status. A ctest step also leaves NAME.xml in JUnit format.
+Each step leaves NAME.status with its exit status, and NAME.time with its start, duration, user and system time in
+seconds. A ctest step also leaves NAME.xml in JUnit format.
 """
 import argparse
 import pathlib
@@ -36,11 +37,33 @@ def step_results(status_file: pathlib.Path) -> list[Result]:
     return results or [(PASSED, status_file.stem)]
 
 
+def minutes(seconds: float) -> str:
+    return "{:4}:{:02}".format(*divmod(round(seconds), 60))
+
+
+def print_times(directory: pathlib.Path) -> None:
+    stages = []
+    for path in directory.glob("*.time"):
+        if found := re.search(r"(?m)^(\d+) (\d+) (\d+) (\d+)$", path.read_text()):  # absent if the step was killed
+            start, duration, user, system = map(int, found.groups())
+            stages.append((start, duration, user + system, path.stem))
+    print(f"{'start':>7} {'time':>7} {'CPU':>7}  stage")
+    for start, duration, cpu, name in sorted(stages):
+        print(f"{minutes(start)} {minutes(duration)} {minutes(cpu)}  {name}")
+    tests = [(float(case.get("time", "0")), f"{case.get('name')} ({path.stem})")
+             for path in directory.glob("*.xml") for case in ElementTree.parse(path).iter("testcase")]
+    print(f"\n{'time':>7}  slowest tests")
+    for seconds, name in sorted(tests, reverse=True)[:10]:
+        print(f"{minutes(seconds)}  {name}")
+    print()
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--no-skips", action="store_true", help="fail if a test was skipped")
     parser.add_argument("directory", type=pathlib.Path)
     options = parser.parse_args()
+    print_times(options.directory)
     results = [result for step in sorted(options.directory.glob("*.status")) for result in step_results(step)]
     for outcome, name in results:
         if outcome != PASSED:

@@ -37,6 +37,20 @@ class Summary(unittest.TestCase):
             self.assertEqual(summarize(skip), (0, "1 passed, 0 failed, 1 skipped"))
             self.assertEqual(summarize(skip, flags=["--no-skips"])[0], 1)
 
+    def test_stages_are_in_order_and_the_ten_slowest_tests_follow(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (directory / "z build.time").write_text("0 125 200 41\n")
+        (directory / "suite.time").write_text("125 9 1 1\n")
+        (directory / "killed.time").write_text("")
+        (directory / "suite.status").write_text("0")
+        cases = "".join(f'<testcase name="t{time}" time="{time}" status="run"/>' for time in range(12))
+        (directory / "suite.xml").write_text(f"<testsuite>{cases}</testsuite>")
+        stages, tests, counts = subprocess.check_output([sys.executable, SUMMARY, directory], text=True).split("\n\n")
+        self.assertEqual(stages.split()[4:], "0:00 2:05 4:01 z build 2:05 0:09 0:02 suite".split())
+        self.assertEqual([line.split()[:2] for line in tests.splitlines()[1:]],
+                         [[f"0:{time:02}", f"t{time}"] for time in range(11, 1, -1)])
+        self.assertEqual(counts, "12 passed, 0 failed, 0 skipped\n")
+
 
 if __name__ == "__main__":
     unittest.main()
