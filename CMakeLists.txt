@@ -17,6 +17,9 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 string(REPLACE "-DNDEBUG" "" CMAKE_CXX_FLAGS_RELEASE "${CMAKE_CXX_FLAGS_RELEASE}")
 string(REPLACE "-DNDEBUG" "" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor)
+if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  add_compile_options(-Wno-subobject-linkage)  # it mistakes the batched sources for headers
+endif()
 
 option(GREY_BUILD_TESTS "Build the unit tests, the simulator and the test tools" ON)
 option(GREY_BUILD_DEV "Build what the package for authors of plugins has besides: greysim, greyd-plugin-check" OFF)
@@ -36,16 +39,12 @@ endif()
 include(CheckPIESupported)
 check_pie_supported()
 # No path of the building machine in what is built: two builds of one tree are equal.
-add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}=.)
+add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}=. -ffile-prefix-map=${CMAKE_BINARY_DIR}=./build/release)
 
 find_program(CCACHE ccache)
 if(CCACHE)
-  # The words with which ccache's manual lets it keep what precompiled headers were used for.
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-      ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
-  if(GREY_BUILD_TESTS)  # lets checkouts share the cache; packages keep their source paths
-    list(INSERT CMAKE_CXX_COMPILER_LAUNCHER -1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR})
-  endif()
+  # The base directory lets checkouts and build directories share the cache.
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
 endif()
 find_program(MOLD mold)
 if(MOLD)
@@ -69,6 +68,19 @@ enable_testing()
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/sdk/cmake)
 include(GreyPlugin)
 include(GreyTest)
+
+# What a node needs to run, and what `cmake --install` needs.
+add_custom_target(product)
+add_dependencies(product greyd greyctl)
+add_custom_target(installable)
+add_dependencies(installable product manual grey_testkit grey_testkit_sim)
+if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
+  add_dependencies(installable greysim greyd-plugin-check)
+endif()
+# Scripts written for release 0.2 expect the binaries in build/package.
+if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release" AND NOT EXISTS ${CMAKE_SOURCE_DIR}/build/package)
+  file(CREATE_LINK release ${CMAKE_SOURCE_DIR}/build/package SYMBOLIC)
+endif()
 
 add_subdirectory(sdk)
 add_subdirectory(kernel)

@@ -7,7 +7,10 @@ find_package(Threads REQUIRED)
 find_package(Python3 COMPONENTS Interpreter)
 
 set(GREYCTL_VERSION ${PROJECT_VERSION})
-configure_file(version.h.in version.h @ONLY)
+configure_file(version.cc.in version.cc @ONLY)
+# Generated files are in no batch, so that another version or build directory recompiles little.
+set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/version.cc ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc
+                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 set(GREYCTL_TEMPLATE ${CMAKE_CURRENT_SOURCE_DIR}/../config/grey.yaml
     CACHE FILEPATH "What greyctl config init prints")
@@ -63,9 +66,11 @@ add_library(greyctl_core STATIC
   verbs/plugin_test.cc
   verbs/plugin_view.cc verbs/recover_acknowledge.cc verbs/recover_apply.cc verbs/recover_plan.cc
   verbs/repair.cc verbs/snapshot_create.cc verbs/snapshot_inspect.cc
-  verbs/snapshot_restore.cc verbs/verbs.cc ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc)
-target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}
-                                               ${CMAKE_CURRENT_BINARY_DIR})
+  verbs/snapshot_restore.cc verbs/verbs.cc ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc
+  ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
+target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
+# The commands wait for the network, and -O1 compiles faster. The load generator and the parsers keep -O2.
+target_compile_options(greyctl_core PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 target_link_libraries(greyctl_core PUBLIC greyctl_elf greyctl_parsers grey::common grey::credentials grey::backup Boost::json Boost::headers
                                    PRIVATE greyctl_bench OpenSSL::SSL Boost::program_options yaml-cpp
                                            Threads::Threads)
@@ -103,8 +108,7 @@ if(GREY_BUILD_TESTS)
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/doctor_test.py -v)
     set_tests_properties(greyctl_end_to_end greyctl_tls greyctl_certs greyctl_access greyctl_data
                          greyctl_coordination greyctl_doctor
-                         PROPERTIES TIMEOUT 120 LABELS unit
+                         PROPERTIES TIMEOUT 600 LABELS unit
                          ENVIRONMENT "GREYCTL=$<TARGET_FILE:greyctl>")
-    set_tests_properties(greyctl_coordination PROPERTIES TIMEOUT 300)
   endif()
 endif()

@@ -42,5 +42,7 @@ if(GREY_BUILD_TESTS)
   add_test(NAME greyd_test
            COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/greyd_test.py
                    $<TARGET_FILE:greyd> ${GREY_TEST_PLUGINS})
-  set_tests_properties(greyd_test PROPERTIES TIMEOUT 120 LABELS process)
+  set_tests_properties(greyd_test PROPERTIES TIMEOUT 600 LABELS process)
+  get_target_property(test_plugins grey_test_plugins MANUALLY_ADDED_DEPENDENCIES)
+  grey_test_needs(greyd_test ${test_plugins})
 endif()

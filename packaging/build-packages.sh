@@ -6,31 +6,38 @@
 #   packaging/build-packages.sh --rpm            .rpm only
 #   packaging/build-packages.sh --version X      set the package version
 #   packaging/build-packages.sh --output DIR     output directory (default: dist/)
+#   packaging/build-packages.sh --clean          compile in a new directory instead of build/release
 # If you publish the packages, set GREY_MAINTAINER='Name <mail address>'.
 set -euo pipefail
 umask 022  # an installed greyd refuses group-writable plugin directories
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-formats=(deb rpm) version='' output=./dist
+formats=(deb rpm) version='' output=./dist clean=0
 while [ $# -gt 0 ]; do
   case "$1" in
     --deb) formats=(deb); shift ;;
     --rpm) formats=(rpm); shift ;;
+    --clean) clean=1; shift ;;
     --version) version=${2:?--version needs a version, such as 0.1.1}; shift 2 ;;
     --output) output=${2:?--output needs a directory}; shift 2 ;;
-    -h | --help) sed -n '2,9p' "${BASH_SOURCE[0]}" | cut -c3-; exit 0 ;;
+    -h | --help) sed -n '2,10p' "${BASH_SOURCE[0]}" | cut -c3-; exit 0 ;;
     *) echo "${0##*/}: unknown argument $1; see --help" >&2; exit 2 ;;
   esac
 done
-version=${version:-$(sed -n 's/^#define GREY_RELEASE_VERSION "\(.*\)"/\1/p' sdk/include/grey/version.h)}
+tree_version=$(sed -n 's/^#define GREY_RELEASE_VERSION "\(.*\)"/\1/p' sdk/include/grey/version.h)
+version=${version:-$tree_version}
 # The project has no address of its own; this one is reserved for leading nowhere.
 maintainer=${GREY_MAINTAINER:-The authors of Grey Distributed <authors@grey-distributed.invalid>}
 [[ $maintainer =~ ^[^\<\>]+\ \<[^\<\>@\ ]+@[^\<\>@\ ]+\>$ ]] || {
   echo "${0##*/}: GREY_MAINTAINER is '$maintainer'; expected 'Name <mail@example.org>'" >&2
   exit 2
 }
-build=$PWD/build/packages
-stage=$build/stage
+build=$PWD/build/release variables=(-DGREY_BUILD_DEV=ON)
+if [ "$clean" = 1 ] || [ "$version" != "$tree_version" ]; then
+  build=$PWD/build/packages
+  variables+=(-DGREY_VERSION="$version")
+fi
+stage=$PWD/build/packages/stage
 
 step() { printf '== %s (%s s)\n' "$*" "$SECONDS"; }
 
@@ -79,9 +86,9 @@ SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null ||
   filled_in changelog | dpkg-parsechangelog -l - -S Timestamp)}
 export SOURCE_DATE_EPOCH
 
-step "compiling (about four minutes on two cores, the first time)"
-cmake --preset package -B "$build" -DGREY_BUILD_DEV=ON -DGREY_VERSION="$version" >/dev/null
-packaging/with-progress.sh cmake --build "$build"
+step "compiling (about five minutes on two cores, or one after the quick start)"
+[ "$clean" = 0 ] || rm -rf "$build"
+packaging/build.sh -B "$build" "${variables[@]}" installable
 
 mkdir -p "$output"
 for format in "${formats[@]}"; do

@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-build=build/package
+build=build/release
 home=build/quickstart
 
 # Node N listens on each of these ports plus N plus $offset.
@@ -79,9 +79,8 @@ esac
 
 echo "== dependencies"
 packaging/install-deps.sh
-echo "== build (about three minutes on two cores, the first time)"
-cmake --preset package >/dev/null
-packaging/with-progress.sh cmake --build --preset package
+echo "== build (about four minutes on two cores, the first time)"
+packaging/build.sh product
 
 echo "== three nodes from config/grey.yaml"
 stop_cluster
@@ -125,7 +124,7 @@ echo "== greyctl cluster status"
 
 cat <<TEXT
 
-The cluster is running. Try:
+The cluster is running, after $((SECONDS / 60)) min $((SECONDS % 60)) s. Try:
   $build/bin/greyctl --endpoint $(api 1) cluster members
   curl -X PUT --data-binary 'a value' http://$(api 1)/v1/kv/my-key
   curl http://$(api 2)/v1/kv/my-key

@@ -1,12 +1,6 @@
 # One folder, one shared object. The folders know nothing of each other.
-add_subdirectory(transport_tcp)
-add_subdirectory(transport_tls)
-add_subdirectory(consensus_raft)
-add_subdirectory(storage_lmdb)
-add_subdirectory(storage_memory)
-add_subdirectory(storage_rocksdb)
-add_subdirectory(membership_swim)
-add_subdirectory(metrics_prometheus)
-add_subdirectory(service_kv)
-add_subdirectory(api_http)
-add_subdirectory(api_resp)
+foreach(plugin transport_tcp transport_tls consensus_raft storage_lmdb storage_memory storage_rocksdb
+               membership_swim metrics_prometheus service_kv api_http api_resp)
+  add_subdirectory(${plugin})
+  add_dependencies(product ${plugin})
+endforeach()

@@ -38,6 +38,7 @@ if(GREY_BUILD_TESTS)
   add_test(NAME template_consensus_small_log_check
            COMMAND greyd-plugin-check --seed 1 $<TARGET_FILE:template_consensus> log_size=4KiB)
   set_tests_properties(template_consensus_small_log_check PROPERTIES TIMEOUT 600 LABELS unit)
+  grey_test_needs(template_consensus_small_log_check greyd-plugin-check template_consensus)
 endif()
 
 # What greyctl plugin new begins with; in the build tree it stands where an installation has it.

@@ -1,6 +1,8 @@
 # Unit tests stand beside what they test; here is what needs more than one part.
+include(cluster/harness.cmake)
 add_subdirectory(lint)
 add_subdirectory(tidy)
+add_subdirectory(runner)
 add_subdirectory(summary)
 add_subdirectory(sdk)
 add_subdirectory(abi)

@@ -12,6 +12,15 @@ build_release() {
   (cd "build/$release" && cmake --preset package >/dev/null && cmake --build --preset package)
 }
 
+campaign_lint() {
+  tests/lint/lint.py --each
+}
+
+campaign_reproducible() {
+  python3 tests/packages/built.py --recompile
+  python3 tests/packages/rules_test.py Rules.test_two_builds_are_equal
+}
+
 campaign_aged() {
   # One process per class, so that each has the harness's whole time limit.
   for class in Members Returns Backups LostHistory Repair EngineChange Levels; do

@@ -1,9 +1,13 @@
 #!/usr/bin/env bash
 # Installs the dependencies, builds and runs the tests; see docs/testing.md.
-#   tests/run.sh                  lint, unit and cluster tests, a short simulation
+#   tests/run.sh                  core unit tests, simulator seeds, a cluster test of each major feature
+#   tests/run.sh --full           also lint, all other unit and cluster tests, a short simulation
 #   tests/run.sh --system         also network faults, packages, the guide and ASan; needs root
-#   tests/run.sh --long           also --system and the campaigns of tests/long.sh; takes hours
-#   tests/run.sh --soak MINUTES   simulate for this many minutes
+#   tests/run.sh --long           also the campaigns of tests/long.sh; takes hours
+#   tests/run.sh --only PATTERN   build and run only the tests whose names match, such as 'watch|lease';
+#                                 add --full or --system to install the tools of that tier
+#   tests/run.sh --list           print the names of the tests instead of running them
+#   tests/run.sh --soak MINUTES   --full, and simulate for this many minutes
 #   tests/run.sh --no-asan        leave out the sanitizer builds and fuzzing
 #   tests/run.sh --no-machines    leave out the packages, the guide, containers and Debian 13
 #   tests/run.sh --no-skips       fail if a test is skipped
@@ -11,53 +15,82 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 umask 022  # greyd refuses plugins that other users can change
 
+usage_error() { echo "${0##*/}: $*" >&2; exit 2; }
+
 sim_minutes=1
 marks_minutes=60  # so long a run must come to every mark
 asan=1
 machines=1
+full=0
 system=0
 long=0
+list=0
+only=
 summary_flags=()
 while [ $# -gt 0 ]; do
   case "$1" in
     --soak)
-      sim_minutes=${2:-}
-      [[ $sim_minutes =~ ^[0-9]+$ ]] || { echo "${0##*/}: --soak needs a number of minutes" >&2; exit 2; }
+      sim_minutes=${2:-} full=1
+      [[ $sim_minutes =~ ^[0-9]+$ ]] || usage_error "--soak needs a number of minutes"
       shift 2 ;;
-    --system) system=1; shift ;;
-    --long) system=1; long=1; shift ;;
+    --only)
+      [[ ${2:-} == [!-]* ]] || usage_error "--only needs a regular expression, such as 'watch|lease'"
+      only+=${only:+|}$2
+      shift 2 ;;
+    --full) full=1; shift ;;
+    --system) full=1; system=1; shift ;;
+    --long) full=1; system=1; long=1; shift ;;
+    --list) list=1; shift ;;
     --no-asan) asan=0; shift ;;
     --no-machines) machines=0; shift ;;
     --no-skips) summary_flags=(--no-skips); shift ;;
-    -h | --help) sed -n '2,9p' tests/run.sh | cut -c3-; exit 0 ;;
-    *) echo "${0##*/}: unknown argument $1; see --help" >&2; exit 2 ;;
+    -h | --help) sed -n '2,13p' tests/run.sh | cut -c3-; exit 0 ;;
+    *) usage_error "unknown argument $1; see --help" ;;
   esac
 done
 
-jobs=$(nproc)
+cores=$(nproc)
+slots=$((cores < 6 ? 3 * cores : 18))  # most tests wait; beyond 18, the disk and the test ports run short
 results=$PWD/build/test-results
-system_labels="faults|machines|packages|guide|long-sample"
+# shellcheck source=tests/runner/stages.sh
+. tests/runner/stages.sh
 
-step() { printf '\n== %s (%s s)\n' "$*" "$SECONDS"; }
+excluded="asan-only"  # labels
+[ "$system" = 1 ] || [ -n "$only" ] || excluded+="|faults|machines|packages|guide|long-sample"
+[ "$machines" = 1 ] || excluded+="|packages|guide"
+filter=()
+if [ -n "$only" ]; then filter=(-R "$only"); elif [ "$full" = 0 ]; then filter=(-L quick); fi
 
-# check NAME COMMAND...: a failure is recorded for the summary and does not end the run.
-check() {
-  local name=$1 status=0
-  shift
-  step "$name"
-  "$@" || status=$?
-  echo "$status" >"$results/$name.status"
+prepare() {
+  local tier=--core-tests
+  [ "$full" = 0 ] || tier=--full-tests
+  [ "$system" = 0 ] || tier=--tests
+  packaging/install-deps.sh "$tier" &&
+    { [ "$full" = 0 ] || tests/npm/npm_tools.py; } &&
+    cmake --preset release >/dev/null
+}
+
+# test_names CTEST-FILTER...
+test_names() {
+  ctest --test-dir build/release -N "$@" 2>/dev/null | sed -n 's/^ *Test *#[0-9]*: //p'
+}
+
+# build_for CTEST-FILTER...
+build_for() {
+  local targets
+  targets=$(tests/runner/build_targets.py build/release "$@") &&
+    printf %s "$targets" | xargs --no-run-if-empty --delimiter='\n' packaging/build.sh
 }
 
 # suite NAME PRESET CTEST-ARGUMENT...
 suite() {
-  check "$1" ctest --test-dir "build/$2" --output-on-failure --no-tests=error \
+  stage "$1" ctest --test-dir "build/$2" --output-on-failure --no-tests=error \
     --output-junit "$results/$1.xml" --test-output-truncation head "${@:3}"
 }
 
 build_asan() {
   cmake --preset asan >/dev/null &&
-    nice -n 19 packaging/with-progress.sh cmake --build --preset asan -j "$jobs" --target asan_tests
+    packaging/with-progress.sh cmake --build --preset asan -j "$cores" --target asan_tests
 }
 
 simulate() {
@@ -69,48 +102,59 @@ simulate() {
   fi
 }
 
-step "dependencies"
-if [ "$system" = 1 ]; then packaging/install-deps.sh --tests; else packaging/install-deps.sh --quick-tests; fi
-tests/npm/npm_tools.py
+# run_selected NAME CTEST-FILTER...
+run_selected() {
+  required_stage "$1 build" build_for "${@:2}"
+  suite "$1 tests" release -j "$slots" "${@:2}"
+}
+
+# Everything in --full or --system that the quick tier has not run.
+run_remaining() {
+  local sanitize=$((system && asan))
+  required_stage "full build" packaging/build.sh all
+  on_idle_cores stage "lint" tests/lint/lint.py
+  [ "$sanitize" = 0 ] || on_idle_cores stage "sanitizer build" build_asan
+  suite "parallel tests" release -j "$slots" -LE "$excluded|quick|serial|compute"
+  # These have time limits, so they start only now, when there is idle time.
+  on_idle_cores suite "compute tests" release -j "$cores" -L compute -LE "$excluded|quick"
+  suite "serial tests" release -L serial -LE "$excluded|quick"
+  wait_for_idle_stages
+  stage "simulation" simulate
+  [ "$sanitize" = 0 ] || suite "sanitizer tests" asan -j "$cores" -L asan
+}
+
+run_campaigns() {
+  local campaign campaigns=(lint aged applications corruption disks simulation)
+  [ "$asan" = 0 ] || campaigns+=(sanitizers fuzzing)
+  [ "$machines" = 0 ] || campaigns+=(reproducible guide containers debian13)
+  for campaign in "${campaigns[@]}"; do
+    stage "$campaign campaign" tests/long.sh "$campaign"
+  done
+}
+
+require_a_match() {
+  [ -n "$(test_names "${filter[@]}" -LE "$excluded")" ] ||
+    usage_error "no test name matches '$only'; tests/run.sh --list --only . prints them all"
+}
+
+if [ "$list" = 1 ]; then
+  full=0 system=0 prepare >&2
+  require_a_match
+  test_names "${filter[@]}" -LE "$excluded"
+  exit
+fi
+
 rm -rf "$results"
 mkdir -p "$results"
-
-step "build"
-cmake --preset release -DGREY_BUILD_TESTS=ON >/dev/null
-packaging/with-progress.sh cmake --build --preset release -j "$jobs"
-
-# Many tests mostly wait, so the linters and the compiler use the idle cores.
-check "lint" chrt --idle 0 tests/lint/lint.py >"$results/lint.log" 2>&1 &
-suite "parallel tests" release -j "$jobs" -LE "asan-only|serial|$system_labels"
-check "simulation" simulate
-suite "serial tests" release -L serial -LE "$system_labels"
-[ "$system" = 0 ] || suite "faults" release -L "faults|machines|long-sample"
-wait
-cat "$results/lint.log"
-
-if [ "$system" = 1 ]; then
-  if [ "$machines" = 1 ]; then
-    [ "$asan" = 0 ] || build_asan >/dev/null 2>&1 &  # the build below shows its errors
-    suite "packages and guide" release -L "packages|guide"
-    wait
-  fi
-  if [ "$asan" = 1 ]; then
-    check "sanitizer build" build_asan
-    suite "sanitizer tests" asan -j "$jobs" -L asan
-  fi
+required_stage "dependencies" prepare
+require_a_match
+if [ -n "$only" ]; then
+  run_selected selected "${filter[@]}" -LE "$excluded"
+else
+  run_selected quick -L quick
+  [ "$full" = 0 ] || run_remaining
+  [ "$long" = 0 ] || run_campaigns
 fi
 
-if [ "$long" = 1 ]; then
-  for campaign in aged applications corruption disks simulation; do
-    check "$campaign campaign" tests/long.sh "$campaign"
-  done
-  for campaign in sanitizers fuzzing; do
-    [ "$asan" = 0 ] || check "$campaign campaign" tests/long.sh "$campaign"
-  done
-  for campaign in guide containers debian13; do
-    [ "$machines" = 0 ] || check "$campaign campaign" tests/long.sh "$campaign"
-  done
-fi
-
-step "summary"
+heading "summary"
 python3 tests/summary/summary.py "${summary_flags[@]}" "$results"

@@ -45,11 +45,10 @@ if(GREY_BUILD_TESTS)
   # The same without io_uring.
   add_test(NAME greyd_host_net_plain_test COMMAND greyd_host_net_test)
   set_tests_properties(greyd_host_net_plain_test PROPERTIES ENVIRONMENT GREY_TEST_PLAIN_SOCKETS=1)
+  grey_test_needs(greyd_host_net_plain_test greyd_host_net_test)
 endif()
 # Real sockets and short real time-outs: by itself, not beside simulations that fill the machine.
-if(GREY_BUILD_TESTS)
-  set_tests_properties(greyd_host_net_test greyd_host_net_plain_test PROPERTIES RUN_SERIAL TRUE)
-endif()
+grey_label_tests(serial greyd_host_net_test greyd_host_net_plain_test)
 grey_add_test(greyd_host_misc_test
   SOURCES log_sink_test.cc log_text_test.cc log_writer_test.cc metric_registry_test.cc system_random_test.cc
   LIBRARIES greyd_host)

@@ -5,6 +5,4 @@ target_include_directories(greyd_peers PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 grey_add_test(greyd_peers_test SOURCES claims_test.cc frame_test.cc member_certificate_test.cc peer_directory_test.cc peer_links_outsider_test.cc peer_links_test.cc probe_test.cc relay_test.cc renewal_test.cc
   LIBRARIES greyd_peers greyd_host grey::testkit)
 # Real sockets and short real time-outs: by itself, not beside simulations that fill the machine.
-if(GREY_BUILD_TESTS)
-  set_tests_properties(greyd_peers_test PROPERTIES RUN_SERIAL TRUE)
-endif()
+grey_label_tests(serial greyd_peers_test)

@@ -99,6 +99,6 @@ grey_add_test(service_kv_test
           diagnostics/loss_outlook_test.cc diagnostics/node_facts_test.cc request/shard_load_test.cc
           service_diagnostics_test.cc
           watch/watch_token_test.cc
-  LIBRARIES service_kv_objects storage_memory_objects grey::testkit)
+  LIBRARIES service_kv_objects storage_memory_objects grey::testkit LABELS unit quick)
 # The fixture abandons the memory of the nodes that it kills.
 set_tests_properties(service_kv_test PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)

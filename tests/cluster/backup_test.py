@@ -9,7 +9,7 @@ import subprocess
 import threading
 import time
 
-from harness import (ClusterTest, Settings, Unanswered, main, make_directory, report, wait_until)
+from harness import (ClusterTest, Settings, Unanswered, main, quick, make_directory, report, wait_until)
 from workload import InsertLoad, check_kept, expected_inserts
 
 FEWER_SHARDS = {"shards: 32": "shards: 5"}
@@ -125,6 +125,7 @@ class Backups(ClusterTest):
                     self.assertGreaterEqual(length, least)
             restored.close()
 
+    @quick
     def test_onto_another_number_of_nodes(self):
         cluster = self.start()
         with InsertLoad(cluster.nodes, "on") as load:

@@ -12,7 +12,7 @@ import threading
 from access_fixture import AccessCluster, AccessTest, Redis, error_code
 from backup_test import FEWER_SHARDS, ONE_COPY, restore
 from bank_fixture import ACCOUNTS, PATIENCE_S, PREFIX, Bank, Snapshot
-from harness import SOURCE_DIR, Settings, main, on_each, report, shard_of, shard_tags, wait_until
+from harness import SOURCE_DIR, Settings, main, quick, on_each, report, shard_of, shard_tags, wait_until
 from members_test import greyctl
 
 SHARDS = 8
@@ -57,6 +57,7 @@ class BankCluster(AccessCluster):
         on_each(shard_tags(SHARDS), overwrite)
 
 
+@quick
 class BankTest(AccessTest):
     def setUp(self):
         self.cluster = BankCluster()

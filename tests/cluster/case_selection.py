@@ -1,11 +1,11 @@
-"""Splits a test program into the cases that tolerate a busy machine and those that need an idle one."""
+"""Splits the cases of a test program into the quick tier, those that need an idle machine, and the rest."""
 import sys
 import unittest
 from collections.abc import Iterator
 from typing import Any, TypeVar
 
-SELECTIONS = ("all", "parallel", "alone")
-_MARK = "_runs_alone"
+SELECTIONS = ("all", "quick", "parallel", "alone")
+_MARK = "_selection"
 Target = TypeVar("Target")
 
 
@@ -13,7 +13,13 @@ def alone(target: Target) -> Target:
     """Marks a test method or class that load would break, such as one that asserts a latency.
 
     Subclasses inherit the mark, but CMake finds it only in the text of the script that it registers."""
-    setattr(target, _MARK, True)
+    setattr(target, _MARK, "alone")
+    return target
+
+
+def quick(target: Target) -> Target:
+    """Marks a test method or class for the default tier of tests/run.sh. It must tolerate a busy machine."""
+    setattr(target, _MARK, "quick")
     return target
 
 
@@ -27,21 +33,21 @@ def _cases(test: unittest.TestSuite | unittest.TestCase) -> Iterator[unittest.Te
 
 def _selection_of(case: unittest.TestCase) -> str:
     method = getattr(case, case._testMethodName)
-    return "alone" if hasattr(case, _MARK) or hasattr(method, _MARK) else "parallel"
+    return getattr(method, _MARK, getattr(case, _MARK, "parallel"))
 
 
 class SelectingProgram(unittest.TestProgram):
-    """unittest.main() for one of SELECTIONS. The other cases are neither set up nor reported."""
+    """unittest.main() for some of SELECTIONS. The other cases are neither set up nor reported."""
 
-    def __init__(self, selection: str, **arguments: Any) -> None:
-        self._selection = selection
+    def __init__(self, selections: list[str], **arguments: Any) -> None:
+        self._selections = set(selections)
         super().__init__(**arguments)
 
     def runTests(self) -> None:
         if errors := unittest.defaultTestLoader.errors:
             sys.exit("\n".join(map(str, errors)))
-        selected = [case for case in _cases(self.test) if self._selection in ("all", _selection_of(case))]
+        selected = [case for case in _cases(self.test) if self._selections & {"all", _selection_of(case)}]
         if not selected:
-            sys.exit(f"--cases {self._selection} selects no test case: check the test names and the @alone marks")
+            sys.exit("--cases selects no test case: check the test names and the @quick and @alone marks")
         self.test: unittest.TestSuite = unittest.TestSuite(selected)
         super().runTests()

@@ -10,7 +10,7 @@ from harness import Settings, main
 # The decorator has another name here, so that CMake does not register this script twice.
 PROGRAM = """
 import unittest
-from harness import alone as mark, main
+from harness import alone as mark, main, quick as other_mark
 
 class Base(unittest.TestCase):
     @classmethod
@@ -28,6 +28,8 @@ class Mixed(Base):
     def test_unmarked(self): print("unmarked")
 
 class Plain(Base):
+    @other_mark
+    def test_short(self): print("short")
     def test_plain(self): print("plain")
 
 main()
@@ -52,10 +54,14 @@ class CaseSelection(unittest.TestCase):
         self.assertIn(message, done.stderr)
 
     def test_the_default_is_all(self) -> None:
-        self.assert_runs("Marked class MarkedChild class Mixed method unmarked Plain plain")
+        self.assert_runs("Marked class MarkedChild class Mixed method unmarked Plain plain short")
 
     def test_parallel(self) -> None:
         self.assert_runs("Mixed unmarked Plain plain", "--cases", "parallel")
+
+    def test_quick_and_repeated_selections(self) -> None:
+        self.assert_runs("Plain short", "--cases", "quick")
+        self.assert_runs("Mixed unmarked Plain plain short", "--cases", "quick", "--cases", "parallel")
 
     def test_alone(self) -> None:
         self.assert_runs("Marked class MarkedChild class Mixed method", "--cases", "alone")

@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 from access_fixture import PATIENCE_S, AccessTest
-from harness import Settings, main, quote, start_process, wait_until
+from harness import Settings, main, quick, quote, start_process, wait_until
 
 # Prints the lock's key, its token and its own PID, and keeps running.
 HOLD = ["--", "sh", "-c", 'echo "$GREY_LOCK_KEY $GREY_LOCK_TOKEN $$"; exec sleep 600']
@@ -93,6 +93,7 @@ class CoordinationCliTest(AccessTest):
             self.greyctl("lease", verb, lease, status=4)
         self.greyctl("kv", "put", "leased/a", "1", "--lease", lease, status=4)
 
+    @quick
     def test_contenders_exclude_each_other_with_rising_tokens(self):
         log = Path(self.cluster.directory, "critical-sections")
         script = 'echo "$GREY_LOCK_TOKEN" >>"$0"; sleep 0.1; echo "$GREY_LOCK_TOKEN" >>"$0"'
@@ -142,6 +143,7 @@ class CoordinationCliTest(AccessTest):
         self.assertEqual(paused.wait(), 1)
         self.assertIn("lost 'fence'", paused.text())
 
+    @quick
     def test_election(self):
         observer = self.start("elect", "chief", "--observe")
         observer.wait_for_lines(1)

@@ -6,7 +6,7 @@ import re
 import subprocess
 
 import snapshot_test
-from harness import EX_CONFIG, SOURCE_DIR, ClusterTest, Settings, alone, main, report, run_greyd, wait_until
+from harness import EX_CONFIG, SOURCE_DIR, ClusterTest, Settings, alone, main, quick, report, run_greyd, wait_until
 from workload import InsertLoad
 
 SHARDS = 4
@@ -20,6 +20,7 @@ class LmdbSnapshots(snapshot_test.Snapshots):
         super().test_filled_while_writes_go_on()
 
 
+@quick
 class Change(ClusterTest):
     def commands(self):
         with open(os.path.join(SOURCE_DIR, "docs/operations.md"), encoding="utf-8") as file:

@@ -43,7 +43,7 @@ class FirstMinuteTest(unittest.TestCase):
 
     def copy_build_tree(self):
         """Returns a build tree with the permissions that umask 002 gives."""
-        build = self.root / "build/package"
+        build = self.root / "build/release"
         shutil.copytree(Path(Settings.build_dir, "lib/grey/plugins"), build / "lib/grey/plugins")
         (build / "bin").mkdir()
         shutil.copy(Settings.greyd(), build / "bin")

@@ -5,7 +5,7 @@ timeout, and a watchdog ends a test program that hangs. Only processes started h
 signalled; they die with this program (parent-death signal), however it ends.
 
 Every test program takes  --build-dir DIR  (default: the environment variable GREY_BUILD, else
-build/release of the source tree),  --rounds N  for the loops of faults,  --cases all|parallel|alone
+build/release of the source tree),  --rounds N  for the loops of faults,  --cases SELECTION
 (see case_selection.py), and then what unittest takes.
 """
 import argparse
@@ -33,7 +33,7 @@ import time
 import unittest
 import urllib.parse
 
-from case_selection import SELECTIONS, SelectingProgram, alone  # noqa: F401 (tests import `alone` from here)
+from case_selection import SELECTIONS, SelectingProgram, alone, quick  # noqa: F401 (tests import the marks from here)
 
 SOURCE_DIR = os.path.realpath(os.path.join(os.path.dirname(__file__), "..", ".."))
 GUIDE_YAML = os.path.join(SOURCE_DIR, "kernel/config/testdata/guide_node1.yaml")
@@ -652,9 +652,9 @@ def main():
     parser = argparse.ArgumentParser()
     add_arguments(parser)
     parser.add_argument("--rounds", type=int, default=Settings.rounds)
-    parser.add_argument("--cases", choices=SELECTIONS, default="all",
-                        help="alone: only the cases marked @alone; parallel: only the others")
+    parser.add_argument("--cases", choices=SELECTIONS, action="append",
+                        help="quick, alone: the cases with that mark; parallel: the unmarked ones; may be repeated")
     known, rest = parser.parse_known_args()
     Settings.rounds = known.rounds
     set_up(known, WATCHDOG_S * max(1, known.rounds // 3))
-    SelectingProgram(known.cases, module="__main__", argv=[sys.argv[0], *rest], verbosity=2)
+    SelectingProgram(known.cases or ["all"], module="__main__", argv=[sys.argv[0], *rest], verbosity=2)

@@ -10,7 +10,7 @@ import subprocess
 import time
 import unittest
 
-from harness import (SHARDS, Client, ClusterTest, Settings, alone, guide_text, main, make_directory,
+from harness import (SHARDS, Client, ClusterTest, Settings, alone, guide_text, main, quick, make_directory,
                      on_each, report, run_greyd, shard_of, shard_tags, wait_until)
 
 GUIDE_METRICS = ["grey_raft_leader", "grey_raft_term", "grey_storage_used_bytes",
@@ -93,6 +93,7 @@ class SharedCluster(ClusterTest):
         self.assertTrue(answer.json()["error"]["message"])
 
 
+@quick
 class Api(SharedCluster):
     def test_written_through_any_read_through_any(self):
         for shard, tag in enumerate(shard_tags()):
@@ -425,6 +426,7 @@ def without_time(document):
     return document
 
 
+@quick
 class Greyctl(SharedCluster):
     def greyctl(self, *words, node=None, stdin=b""):
         endpoint = f"http://127.0.0.1:{(node or self.nodes[0]).api_port}"

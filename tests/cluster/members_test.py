@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import time
 
-from harness import SHARDS, SOURCE_DIR, Client, ClusterTest, Node, Settings, main, report, wait_until
+from harness import SHARDS, SOURCE_DIR, Client, ClusterTest, Node, Settings, main, quick, report, wait_until
 from workload import InsertLoad, ListLoad, RegisterLoad, check_kept
 
 
@@ -183,6 +183,7 @@ class Members(ClusterTest):
         self.assertEqual(refusal.returncode, 1, refusal.stdout)
         self.assertRegex(refusal.stdout + refusal.stderr, "the cluster has had (other|2) nodes")
 
+    @quick
     def test_a_dead_node_is_given_up(self):
         cluster = self.make_cluster(4, more="\nruntime: {loops: 2}\n").start()
         cluster.wait_healthy()

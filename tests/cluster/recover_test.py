@@ -11,7 +11,7 @@ import time
 
 from backup_test import ONE_COPY
 from corrupt_replica_test import flip_bit
-from harness import SOURCE_DIR, ClusterTest, Settings, main, shard_tags, wait_until
+from harness import SOURCE_DIR, ClusterTest, Settings, main, quick, shard_tags, wait_until
 
 SHARDS = 5
 KEYS = [f"{{{tag}}}key" for tag in shard_tags(SHARDS)]
@@ -152,6 +152,7 @@ class Recover(ClusterTest):
         self.assertEqual(read_all(survivor), ["new"] * SHARDS)
         self.assert_new_revisions(survivor)
 
+    @quick
     def test_the_documented_recovery_with_truncated_logs(self):
         survivor, *lost = self.start(3, SMALL_LOGS)
         self.truncate_logs()

@@ -12,7 +12,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
-from harness import SOURCE_DIR, ClusterTest, Settings, main, make_directory, wait_until  # noqa: E402
+from harness import SOURCE_DIR, ClusterTest, Settings, main, quick, make_directory, wait_until  # noqa: E402
 
 SEGMENT = "raft/lane-0/segment-000001"
 
@@ -343,6 +343,7 @@ class Offline(ClusterTest):
                     env={**os.environ, "GREY_ENDPOINTS": f"http://127.0.0.1:{node.api_port}"})
                 self.assertEqual(done.returncode, 0, f"{command}: {done.stdout}{done.stderr}")
 
+    @quick
     def test_the_documented_commands_work_as_written(self):
         node = self.directory_of(3)
         self.carry_out("Checking a node", node, damaged=False)

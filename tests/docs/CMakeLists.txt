@@ -23,4 +23,6 @@ grey_add_docs_test(docs_links links.py)
 grey_add_docs_test(docs_checkers_test checkers_test.py)
 grey_add_docs_test(docs_examples_test examples_test.py --build-dir ${CMAKE_BINARY_DIR})
 # The examples do not retry, so they must not compete with other tests for the CPU.
-set_tests_properties(docs_examples_test PROPERTIES RUN_SERIAL ON)
+grey_label_tests(serial docs_examples_test)
+grey_test_needs(configuration_docs grey-config-reference)
+grey_label_tests(quick docs_links)

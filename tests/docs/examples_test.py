@@ -20,7 +20,7 @@ class Examples(ClusterTest):
             wait_until(lambda: client.put("ready", "", "?ttl=1ms").status == 200, 60, "TTLs are enabled")
         build = Path(cluster.directory, "build")
         (build / "quickstart").mkdir(parents=True)
-        (build / "package").symlink_to(Settings.build_dir)
+        (build / "release").symlink_to(Settings.build_dir)
         for node in cluster.nodes:
             (build / "quickstart" / f"{node.id}.pid").write_text(str(node.process.pid))
             (build / "quickstart" / f"{node.id}.yaml").symlink_to(node.config_file)

@@ -14,31 +14,25 @@ pkg_check_modules(NETFILTER_QUEUE IMPORTED_TARGET libnetfilter_queue)
 if(NETFILTER_QUEUE_FOUND)
   add_executable(delay_queue delay_queue.cc)
   target_link_libraries(delay_queue PRIVATE PkgConfig::NETFILTER_QUEUE)
+  set(delay_queue delay_queue)
 endif()
 
-# 77: the machine does not allow it; the output says why.
-function(grey_add_fault_test name timeout)
-  add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${ARGN} --build-dir ${CMAKE_BINARY_DIR})
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${timeout} RUN_SERIAL ON SKIP_RETURN_CODE 77
-                       LABELS "faults;serial")
+function(grey_add_fault_test name script)
+  grey_add_harness_test(${name} ${script} LABELS faults ${ARGN})
 endfunction()
-grey_add_fault_test(faults_namespaces_test 120 ${CMAKE_CURRENT_SOURCE_DIR}/namespaces_test.py)
-grey_add_fault_test(faults_names 120 ${CMAKE_CURRENT_SOURCE_DIR}/names_test.py)
-grey_add_fault_test(faults_cut_link 300 ${CMAKE_CURRENT_SOURCE_DIR}/cut_link_test.py)
-grey_add_fault_test(faults_doctor 400 ${CMAKE_CURRENT_SOURCE_DIR}/doctor_faults_test.py)
-grey_add_fault_test(faults_memory_limit 600 ${CMAKE_CURRENT_SOURCE_DIR}/memory_limit_test.py)
-grey_add_fault_test(faults_nemesis 300
-  ${CMAKE_CURRENT_SOURCE_DIR}/nemesis_run.py --seconds 15 --nodes 3)
-grey_add_fault_test(faults_nemesis_lmdb 300
-  ${CMAKE_CURRENT_SOURCE_DIR}/nemesis_run.py --seconds 15 --nodes 3 --engine lmdb)
-grey_add_fault_test(faults_disk_full 300
-  ${CMAKE_CURRENT_SOURCE_DIR}/disk_full_test.py Survives)
-grey_add_fault_test(faults_disk_full_lmdb 300
-  ${CMAKE_CURRENT_SOURCE_DIR}/disk_full_test.py SurvivesLmdb)
+grey_add_fault_test(faults_namespaces_test namespaces_test.py LABELS serial NEEDS ${delay_queue})
+grey_add_fault_test(faults_names names_test.py LABELS serial)
+grey_add_fault_test(faults_cut_link cut_link_test.py)
+grey_add_fault_test(faults_doctor doctor_faults_test.py)
+# These load a cluster for a fixed time, so beside other tests they would test less.
+grey_add_fault_test(faults_memory_limit memory_limit_test.py LABELS serial NEEDS grey_bench)
+grey_add_fault_test(faults_strangers strangers_run.py LABELS serial NEEDS grey_bench ARGS --seconds 15)
+grey_add_fault_test(faults_nemesis nemesis_run.py SLOTS 3 NEEDS grey_judge ${delay_queue}
+  ARGS --seconds 15 --nodes 3)
+grey_add_fault_test(faults_nemesis_lmdb nemesis_run.py SLOTS 3 NEEDS grey_judge ${delay_queue}
+  ARGS --seconds 15 --nodes 3 --engine lmdb)
+grey_add_fault_test(faults_disk_full disk_full_test.py SLOTS 2 ARGS Survives)
+grey_add_fault_test(faults_disk_full_lmdb disk_full_test.py SLOTS 2 ARGS SurvivesLmdb)
 # What the contract promises of requests while disks are full.
-grey_add_fault_test(faults_disk_full_answers 300
-  ${CMAKE_CURRENT_SOURCE_DIR}/disk_full_test.py Answers)
-grey_add_fault_test(faults_disk_reclaim 600
-  ${CMAKE_CURRENT_SOURCE_DIR}/disk_reclaim_test.py OneNode OneNodeLmdb)
-grey_add_fault_test(faults_strangers 300
-  ${CMAKE_CURRENT_SOURCE_DIR}/strangers_run.py --seconds 15)
+grey_add_fault_test(faults_disk_full_answers disk_full_test.py SLOTS 2 ARGS Answers)
+grey_add_fault_test(faults_disk_reclaim disk_reclaim_test.py ARGS OneNode OneNodeLmdb)

@@ -1,6 +1,7 @@
 # One target for each parser of outside bytes. With the preset "fuzz" they are libFuzzer programs,
 # which campaign.py runs. In other builds they run a fixed number of made-up inputs, as tests.
 add_custom_target(fuzz_targets)
+add_library(fuzz_replay_main OBJECT EXCLUDE_FROM_ALL replay_main.cc)
 
 function(grey_add_fuzz_target name)
   add_executable(${name} ${name}.cc)
@@ -9,9 +10,12 @@ function(grey_add_fuzz_target name)
   if(GREY_SANITIZE MATCHES fuzzer)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
   else()
-    target_sources(${name} PRIVATE replay_main.cc)
+    target_link_libraries(${name} PRIVATE fuzz_replay_main)
+    target_compile_options(${name} PRIVATE -Og)
     add_test(NAME ${name} COMMAND ${name})
-    set_tests_properties(${name} PROPERTIES TIMEOUT 120 LABELS fuzz)
+    set_tests_properties(${name} PROPERTIES LABELS fuzz)
+    grey_label_tests(compute ${name})
+    grey_test_needs(${name} ${name})
   endif()
 endfunction()
 

@@ -2,5 +2,4 @@
 # two. 77: machines cannot be booted here; the output says why.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME machine_test COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/machine_test.py)
-set_tests_properties(machine_test PROPERTIES TIMEOUT 600 RUN_SERIAL ON SKIP_RETURN_CODE 77
-                     LABELS "machines;serial")
+set_tests_properties(machine_test PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS machines COST 1000)

@@ -28,9 +28,8 @@ def main():
     build(NEXT, "--deb", "--version", NEXT_VERSION, GREY_MAINTAINER=PUBLISHER)
     package, = glob.glob(f"{NEXT}/grey-distributed_*.deb")
     next_package.make(package, package)
-    build(AGAIN)
-    # Once more from the very beginning, but for what ccache knows: CCACHE_RECACHE=1 has it compiled again.
-    subprocess.run(["rm", "-rf", os.path.join(TREE, "build/packages")], check=True)
+    # ccache supplies the objects, unless the `reproducible` campaign turns it off.
+    build(AGAIN, "--clean", **({"CCACHE_RECACHE": "1"} if sys.argv[1:] == ["--recompile"] else {}))
     build(THIS)
 
 

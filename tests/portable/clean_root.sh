@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Runs the README's commands on the last commit in a new Debian root: as a user with sudo, under
 # umask 002 and in a path with spaces. Needs root and debootstrap.
-#   tests/portable/clean_root.sh bookworm|trixie                the quick start and tests/run.sh
+#   tests/portable/clean_root.sh bookworm|trixie                the quick start, tests/run.sh and --full
 #   tests/portable/clean_root.sh bookworm|trixie --quickstart   only the quick start
 # The root stays in build/roots if a command fails.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 case "$*" in
-  bookworm | trixie) tests=tests/run.sh ;;
+  bookworm | trixie) tests="tests/run.sh && tests/run.sh --full" ;;
   "bookworm --quickstart" | "trixie --quickstart") tests=true ;;
   *) sed -n '2,6p' tests/portable/clean_root.sh | cut -c3- >&2; exit 2 ;;
 esac
@@ -51,5 +51,5 @@ in_root runuser -u tester -- bash -ec '
   cd "$0"
   packaging/quickstart.sh
   packaging/quickstart.sh clean
-  "$1"' "$checkout" "$tests"
+  eval "$1"' "$checkout" "$tests"
 rm -rf --one-file-system "$root"

@@ -10,5 +10,6 @@ foreach(header ${headers})
 endforeach()
 add_library(headers_compile_alone OBJECT ${sources})
 target_link_libraries(headers_compile_alone PRIVATE grey::sdk)
+set_target_properties(headers_compile_alone PROPERTIES UNITY_BUILD OFF)
 
 grey_add_test(sdk_glue_test SOURCES glue_test.cc LIBRARIES grey::sdk LABELS unit asan)

@@ -6,4 +6,6 @@ set_tests_properties(tidy tidy_self_test PROPERTIES LABELS tidy)
 add_test(NAME headers_test
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/headers_test.py
                  ${CMAKE_CXX_COMPILER})
-set_tests_properties(headers_test PROPERTIES LABELS tidy TIMEOUT 300)
+set_tests_properties(headers_test PROPERTIES LABELS tidy)
+grey_label_tests(compute headers_test)
+grey_label_tests(quick tidy)

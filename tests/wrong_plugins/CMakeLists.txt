@@ -1,5 +1,6 @@
 # Plugins that are right, and the same with one thing wrong at a time: greyd-plugin-check has to tell.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
+add_compile_options(-Og)  # compiles fastest
 function(add_wrong_plugin name)
   add_library(${name} MODULE ${ARGN})
   target_link_libraries(${name} PRIVATE grey::sdk)
@@ -17,6 +18,7 @@ add_test(NAME wrong_plugins_test
                  $<TARGET_FILE:greyd-plugin-check> $<TARGET_FILE:kept_storage> $<TARGET_FILE:wrong_transport>
                  $<TARGET_FILE:wrong_membership> $<TARGET_FILE:wrong_api>)
 set_tests_properties(wrong_plugins_test PROPERTIES TIMEOUT 600 LABELS unit)
+add_dependencies(wrong_api product)  # its check runs in greyd
 
 add_wrong_plugin(wrong_consensus wrong_consensus.cc)
 target_link_libraries(wrong_consensus PRIVATE ${CMAKE_DL_LIBS})

@@ -20,6 +20,7 @@ function(add_log_mutant name part correct faulty)
   list(REMOVE_ITEM log_parts ${part})
   list(TRANSFORM log_parts PREPEND log_part_)
   target_link_libraries(log_${name} PRIVATE ${log_parts})
+  add_dependencies(wrong_consensus log_${name})
 endfunction()
 # A new log begins at index 1 and keeps its syncs, so that only compaction is wrong.
 add_log_mutant(without_sync log_file "status = file->sync()"

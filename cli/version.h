@@ -1,9 +1,9 @@
-// Made by CMake.
+// The version of this build.
 #ifndef GREY_CLI_VERSION_H_
 #define GREY_CLI_VERSION_H_
 
 namespace greyctl {
-inline constexpr char kVersion[] = "@GREYCTL_VERSION@";
+extern const char kVersion[];
 }  // namespace greyctl
 
 #endif  // GREY_CLI_VERSION_H_

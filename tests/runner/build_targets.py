@@ -1,0 +1,39 @@
+#!/usr/bin/env python3
+"""Prints the build targets that some tests need, one per line.
+
+    build_targets.py BUILD_DIR CTEST_FILTER...
+
+A test needs the build outputs in its command, its environment and its REQUIRED_FILES (see grey_test_needs in
+GreyTest.cmake). A test that is given the build directory itself needs the target `product`.
+"""
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+
+def mentioned_paths(test: dict[str, Any]) -> Iterator[str]:
+    words = list(test.get("command", []))  # ctest omits the command if its program is not built yet
+    for entry in test.get("properties", []):
+        if entry["name"] in ("REQUIRED_FILES", "ENVIRONMENT"):
+            words += entry["value"]
+    for word in words:
+        path = word if os.path.isabs(word) else word.partition("=")[2]
+        if os.path.isabs(path):
+            yield os.path.realpath(path)
+
+
+def main() -> None:
+    build_dir, filters = os.path.realpath(sys.argv[1]), sys.argv[2:]
+    tests = json.loads(subprocess.check_output(["ctest", "--show-only=json-v1", *filters], cwd=build_dir))["tests"]
+    listing = subprocess.check_output(["ninja", "-t", "targets", "all"], cwd=build_dir, text=True)
+    outputs = [line.rpartition(": ")[0] for line in listing.splitlines() if not line.endswith(": phony")]
+    targets = {build_dir: "product", **{os.path.join(build_dir, output): output for output in outputs}}
+    for target in sorted({targets[path] for test in tests for path in mentioned_paths(test) if path in targets}):
+        print(target)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+"""tests/run.sh with real CMake, Ninja and ctest, on a miniature project whose tests record that they ran."""
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+TREE = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(TREE / "tests/cluster"))
+from harness import wait_until  # noqa: E402
+
+COPIED = ("CMakePresets.json", "packaging/build.sh", "packaging/with-progress.sh", "tests/run.sh",
+          "tests/runner/build_targets.py", "tests/runner/stages.sh", "tests/summary/summary.py")
+MOCKED = ("packaging/install-deps.sh", "tests/npm/npm_tools.py", "tests/lint/lint.py", "tests/long.sh",
+          "build/release/bin/greysim", "record")
+PROJECT = """
+cmake_minimum_required(VERSION 3.25)
+project(miniature NONE)
+enable_testing()
+set(record ${CMAKE_SOURCE_DIR}/record)
+foreach(name product argument variable declared)
+  add_custom_command(OUTPUT ${name}.out COMMAND ${record} built ${name} COMMAND touch ${name}.out)
+  add_custom_target(${name} ALL DEPENDS ${name}.out)
+endforeach()
+add_custom_target(asan_tests)
+function(test name labels)
+  add_test(NAME ${name} COMMAND ${record} ran ${name} ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}")
+endfunction()
+test(core "quick;serial" ${CMAKE_BINARY_DIR})
+test(plain asan file=${CMAKE_BINARY_DIR}/argument.out)
+test(timed serial)
+test(seeds compute)
+test(partition faults)
+test(deb packages)
+set_tests_properties(timed PROPERTIES ENVIRONMENT TOOL=${CMAKE_BINARY_DIR}/variable.out)
+set_tests_properties(seeds PROPERTIES REQUIRED_FILES ${CMAKE_BINARY_DIR}/declared.out)
+"""
+
+
+class Runner(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="a checkout ")))
+        self.log = self.root / "log"
+        for path in COPIED + MOCKED:
+            (self.root / path).parent.mkdir(parents=True, exist_ok=True)
+        for path in COPIED:
+            shutil.copy(TREE / path, self.root / path)
+        for path in MOCKED:
+            self.mock(path, f'call="${{0##*/}} $1 $2"; echo $call >>"{self.log}"; [[ $call != $FAIL* ]]')
+        (self.root / "CMakeLists.txt").write_text(PROJECT)
+
+    def mock(self, path, body):
+        (self.root / path).write_text(f"#!/bin/bash\n{body}\n")
+        (self.root / path).chmod(0o755)
+
+    def run_tests(self, *arguments, fail="nothing", status=0):
+        self.log.write_text("")
+        done = subprocess.run([self.root / "tests/run.sh", *arguments], env={**os.environ, "FAIL": fail},
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + (done.stderr if status else "")
+
+    def calls(self, prefix):
+        return sorted(line[len(prefix):].strip() for line in self.log.read_text().splitlines()
+                      if line.startswith(prefix))
+
+    def test_the_default_builds_and_runs_only_the_quick_tier(self):
+        output = self.run_tests()
+        self.assertEqual(self.calls(""), ["install-deps.sh --core-tests", "record built product", "record ran core"])
+        self.assertRegex(output, r"\d:\d\d  quick build\n")
+        self.assertTrue(output.endswith("\n1 passed, 0 failed, 0 skipped\n"), output)
+
+    def test_each_tier_includes_the_one_before(self):
+        full = ["core", "plain", "seeds", "timed"]
+        for flags, more in (("--full", []), ("--system --no-asan --no-machines", ["partition"]),
+                            ("--long", ["partition", "deb", "plain"])):
+            self.run_tests(*flags.split())
+            self.assertEqual(self.calls("record ran"), sorted(full + more))
+            self.assertEqual((len(self.calls("lint.py")), len(self.calls("greysim"))), (1, 2))
+        campaigns = [line[len("campaign_"):].split("(")[0] for line in (TREE / "tests/long.sh").read_text().splitlines()
+                     if line.startswith("campaign_")]
+        self.assertEqual(self.calls("long.sh"), sorted(campaigns))
+
+    def test_only_builds_what_the_matching_tests_need(self):
+        for name, built in (("plain", ["argument"]), ("timed", ["variable"]), ("seeds", ["declared"]), ("deb", [])):
+            self.run_tests("--only", name)
+            self.assertEqual((self.calls("record ran"), self.calls("record built")), ([name], built))
+        self.assertEqual(self.run_tests("--list", "--only", "^p", "--only", "deb"), "plain\npartition\ndeb\n")
+
+    def test_a_pattern_must_match(self):
+        for pattern in ("absent", "(", "", "--full"):
+            self.assertRegex(self.run_tests("--only", pattern, status=2), "no test name matches|--only needs")
+            self.assertEqual(self.calls("record"), [])
+
+    def test_a_failed_build_ends_the_run(self):
+        self.run_tests("--full", fail="record built product", status=1)
+        self.assertEqual(self.calls("record ran"), [])
+
+    def test_a_failure_in_any_stage_fails_the_run(self):
+        for call, name in (("lint.py", "lint"), ("record ran seeds", "seeds"), ("record ran core", "core")):
+            self.assertIn(f"failed: {name}\n", self.run_tests("--full", fail=call, status=1))
+            self.assertIn("timed", self.calls("record ran"))
+
+    def test_ctrl_c_ends_the_background_stages(self):
+        self.mock("tests/lint/lint.py", "echo $$ >new; mv new pid; exec sleep 100")
+        # A process group, as a shell gives to a job.
+        with subprocess.Popen(["env", "--default-signal=INT", "FAIL=nothing", self.root / "tests/run.sh", "--full"],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, process_group=0) as run:
+            wait_until((self.root / "pid").exists, 300, "lint starts")
+            program = f"/proc/{int((self.root / 'pid').read_text())}/exe"
+            os.killpg(run.pid, signal.SIGINT)
+        wait_until(lambda: not os.path.exists(program), 60, "lint ends")
+
+
+if __name__ == "__main__":
+    unittest.main()

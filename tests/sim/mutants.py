@@ -1,0 +1,145 @@
+#!/usr/bin/env python3
+"""Injects switchable bugs into the product's sources, for greysim_mutants.
+
+    mutants.py --list             print the mutated files as a CMake list
+    mutants.py OUTPUT SOURCE...   concatenate the sources, with their bugs; paths are relative to the tree
+
+The environment variable GREY_SIM_MUTANT selects one bug at run time, so that all of them share one
+compilation and one link. In a replacement, BUG is true if that bug is selected, and OLD is the
+replaced text.
+"""
+import pathlib
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+# name: (file, text, replacement). tests/sim/CMakeLists.txt has a test for each name.
+RAFT_MUTANTS = {
+    "commits_without_quorum": (
+        "core/quorum.cc", "return *wanted;", "if (BUG) return *std::max_element(values->begin(), values->end()); OLD"),
+    "votes_for_stale_logs": ("core/candidate.cc", "at_least_as_fresh(request.last, log_.last())", "(BUG || OLD)"),
+    # Followers acknowledge entries that they have not synced.
+    "answers_before_sync": (
+        "core/follower.cc", "durable = std::min(log_.stable(), follower.verified)",
+        "durable = BUG ? follower.verified : std::min(log_.stable(), follower.verified)"),
+    # Plain puts are acknowledged before they are applied, and reads do not wait for that.
+    "reads_what_is_applied": ("driver/group_replica.cc", "read.index, applier_->applied()", "BUG ? LogIndex(0) : OLD"),
+    # In a joint configuration, the incoming voters alone decide what is committed.
+    "commits_by_one_half": (
+        "core/leader.cc", "quorum_value(configuration(), write_quorum_, stored, &scratch_)",
+        "BUG ? quorum_value(Configuration{.voters = configuration().voters}, write_quorum_, stored, &scratch_) : OLD"),
+    "ignores_slow_disks": ("driver/slow_disk_detector.cc", "if (threshold_ns_ != 0)", "if (!BUG) OLD"),
+}
+PEER_MUTANTS = {
+    # Any certificate from the CA can identify any node.
+    "compares_no_names": (
+        "certificate_refusal.cc", "grey::credentials::stands_for(names, {node_id, host}, peer_names)", "BUG || OLD"),
+    "never_relays": ("loop_links.cc", "may_be_network && !stopping_", "!BUG && OLD"),
+}
+SERVICE_MUTANTS = {
+    # A second bootstrap record is created while a slow disk is still writing the first.
+    "mints_twice": ("cluster/genesis.cc", "!saving_) save(mint());", "BUG || OLD"),
+    "forgets_sessions": ("shard/sessions.cc", "store(tag.client, &client);", "if (!BUG) OLD"),
+    # A leader acts on placement targets without a linearizable read.
+    "trusts_old_targets": (
+        "control/keepers.cc", "if (!terms.empty() && !query_.under_way()) {", "if (BUG) act(terms); else OLD"),
+    # A starting node bootstraps every replica assigned to it, as if its group were new.
+    "opens_by_target": ("control/resident.cc", "target.generation == 1 ?", "BUG || OLD"),
+    "lets_empty_replicas_vote": (
+        "control/keeper.cc", "!away && known->progress == ReplicaProgress::replicate && lacks <= kMaxLagOfNewVoter",
+        "BUG || (OLD)"),
+    "removes_too_early": ("control/membership.cc", "holds_nothing(*state, seen, number)", "(BUG || OLD)"),
+    # A node does not read a control state that arrives as a snapshot.
+    "ignores_snapshots": ("shard/state_machine.cc", "observer_->machine_applied(0);", "if (!BUG) OLD"),
+    "expels_needed_nodes": ("control/quorum_check.cc", "if (check.safe()) return check;", "if (BUG) return {}; OLD"),
+    # A retried write can overtake a later write to the same key.
+    "reorders_pipelines": (
+        "request/write_order.cc", "bool WriteOrder::add(Operation* operation) {", "OLD if (BUG) return true;"),
+    "no_floor": ("shard/txn_handler.cc", "part.id.birth <= floor.refused", "!BUG && OLD"),
+    "shared_locks_let_writes_pass": (
+        "shard/txn_handler.cc", "lock.keys = claims_of(part.program);",
+        'OLD for (KeyClaim& claim : lock.keys) if (BUG && !claim.exclusive) claim.key = "other";'),
+    "read_old_at_once": ("request/local_reader.cc", "blocking.empty() ||", "BUG || OLD"),
+    "read_without_second_look": (
+        "request/local_reader.cc", "routing_->confirm_again(operation);",
+        "if (BUG && code == KvCode::ok) return read(operation); OLD"),
+    "snapshot_without_second_round": ("txn/atomic_read.cc", "!validated && !atomic", "!BUG && OLD"),
+    "snapshot_ignores_time": (
+        "request/txn_read.cc", "machine->clock().has_expired(request.valid_until)",
+        "(!BUG && OLD)"),
+    "forget_at_once": (
+        "request/txn_resolver.cc", "for (const Participant& participant : participants) {",
+        "if (BUG) finish(home, resolution, abandoned, nullptr); OLD"),
+    "no_forgotten_floor": (
+        "shard/txn_handler.cc", "{id.birth, id.birth}", "{id.birth, BUG ? 0 : id.birth}"),
+    "id_without_nonce": (
+        "request/txn_shared.cc", "{node, nonce_, ++birth_}", "{node, BUG ? 0 : nonce_, ++birth_}"),
+    "resend_prepare": (
+        "txn/coordinator.cc", "const bool succeeded = replies_[part].take(answer);",
+        "if (BUG && answer.code == KvCode::unknown_outcome && !router_->calls()->stopping() &&"
+        " router_->calls()->loop()->now_ns() < settings_.deadline_ns) return prepare(part); OLD"),
+    "time_goes_on_under_locks": (
+        "shard/txn_handler.cc", "lock.time = context.clock->now();",
+        "OLD if (BUG) lock.time = ~ShardTime{0};"),
+    "locks_join_overdue_keys": ("shard/txn_handler.cc", "overdue ||", "(!BUG && overdue) ||"),
+    "foretell_ignores_locks": (
+        "shard/state_machine.cc", "txns_.conflicts({*key, true})", "(!BUG && OLD)"),
+    "token_too_high": (
+        "watch/watch.cc", "token.positions.push_back(cursor.reached());",
+        "token.positions.push_back(cursor.reached() + (uint64_t{BUG} << kChangeSetBits));"),
+    "refused_batch_is_skipped": ("watch/watch.cc", "cursor.position = before;", "if (!BUG) OLD"),
+    "listing_skips_changes": (
+        "watch/watch_catch_up.cc", "offer_sets(lag.index, page.sets, lag.listed)", "(BUG || OLD)"),
+    "trimming_is_silent": ("request/history_read.cc", "page_.compacted = true;", "if (!BUG) OLD"),
+    "snapshot_without_history": (
+        "shard/snapshot.cc", "const Buffer chunk = encode_snapshot_chunk(items, count);",
+        "std::vector<ScanItem> kept(items, items + count);"
+        " if (BUG) std::erase_if(kept, [](auto& item) { return item.key.data[0] == 0 && item.key.data[1] == 0x41; });"
+        " const Buffer chunk = encode_snapshot_chunk(kept.data(), kept.size());"),
+    "sweep_without_event": (
+        "shard/keyspace.cc", "record_removal(KvEventType::expired, kept, position_);", "if (!BUG) OLD"),
+    "overwrite_without_expiry": ("shard/keyspace.cc", "if (previous.expired)", "if (!BUG) OLD"),
+    "stamp_counts_outage": (
+        "request/time_keeper.cc", "clock->use();\n    base_ = applied;",
+        "OLD if (BUG) base_ = UINT64_MAX - host_->timed_machine()->time_left_ms(UINT64_MAX);"),
+    "sweep_ignores_expiry": ("shard/sweep_handler.cc", "stored.timer != item.expires", "!BUG && OLD"),
+    "sweep_ignores_lease": ("shard/sweep_handler.cc", "stored.lease == item.lease", "BUG || OLD"),
+    "sweep_ignores_keep_alives": ("shard/sweep_handler.cc", "lease.expires > now", "!BUG && OLD"),
+    "guard_accepts_missing_key": (
+        "shard/txn_evaluation.cc", "slot.exists && slot.revision == compare.revision",
+        "(BUG && !slot.exists) || (OLD)"),
+}
+MUTANTS = {name: (f"{directory}/{file}", old, replacement)
+           for directory, mutants in (("plugins/consensus_raft", RAFT_MUTANTS), ("kernel/peers", PEER_MUTANTS),
+                                      ("plugins/service_kv", SERVICE_MUTANTS))
+           for name, (file, old, replacement) in mutants.items()}
+# How often a mutant's text occurs in its file, if more than once.
+OCCURRENCES = {"votes_for_stale_logs": 3, "ignores_snapshots": 2}
+
+PROLOGUE = """#include <cstdlib>
+#include <string_view>
+static const char* const selected_mutant = std::getenv("GREY_SIM_MUTANT");
+static bool is_mutant(std::string_view name) { return selected_mutant && name == selected_mutant; }
+"""
+
+
+def mutate(source: str) -> str:
+    text = (ROOT / source).read_text("utf-8")
+    for name, (file, old, replacement) in MUTANTS.items():
+        if file != source:
+            continue
+        if text.count(old) != (expected := OCCURRENCES.get(name, 1)):
+            sys.exit(f'mutant {name}: found "{old}" {text.count(old)} times in {file}, expected {expected}')
+        text = text.replace(old, replacement.replace("BUG", f'is_mutant("{name}")').replace("OLD", old))
+    return f'#line 1 "{source}"\n{text}'
+
+
+def main() -> None:
+    if sys.argv[1:] == ["--list"]:
+        print(";".join(sorted({file for file, _, _ in MUTANTS.values()})))
+    else:
+        pathlib.Path(sys.argv[1]).write_text(PROLOGUE + "".join(map(mutate, sys.argv[2:])), "utf-8")
+
+
+if __name__ == "__main__":
+    main()
