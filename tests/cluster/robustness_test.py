@@ -11,7 +11,7 @@ import socket
 import struct
 import time
 
-from harness import (EX_CONFIG, Client, ClusterTest, Loopback, Node, Unanswered, guide_text, main,
+from harness import (EX_CONFIG, Client, ClusterTest, Loopback, Node, Unanswered, guide_text, alone, main,
                      make_directory, report, run_greyd, shard_tags, wait_until)
 
 SEED = int(os.environ.get("GREY_SEED", "1"))
@@ -170,6 +170,7 @@ class Garbage(ClusterTest):
             answer = answer_to(port, request)
             self.assertRegex(answer, rb"\AHTTP/1\.1 (?:%s) " % b"|".join(statuses))
 
+    @alone  # on a busy machine, reading 640 MiB causes elections
     def test_api_answers_that_nobody_reads(self):
         """Clients that ask for megabytes, do not read, and go away."""
         with self.nodes[0].client() as client:
