@@ -5,7 +5,7 @@ add_library(loopback_names MODULE loopback_names.cc)
 
 # Every *_test.py is registered, and runs beside other tests unless it is labelled serial.
 # options_NAME holds further arguments of grey_add_harness_test.
-foreach(name access_table bulk doctor_bundle lease_http redis_keyspace sessions tls_ports watch_http)
+foreach(name access_table bulk doctor_bundle lease_http redis_keyspace sessions watch_http)
   set(options_${name} LABELS quick)
 endforeach()
 foreach(name first_minute large_shard slow_disk)

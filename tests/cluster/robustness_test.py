@@ -66,6 +66,7 @@ def answer_to(port, data):
     return answer
 
 
+@alone  # requires a quorum right after bursts that cause elections on a busy machine
 class Garbage(ClusterTest):
     @classmethod
     def setUpClass(cls):
@@ -170,7 +171,6 @@ class Garbage(ClusterTest):
             answer = answer_to(port, request)
             self.assertRegex(answer, rb"\AHTTP/1\.1 (?:%s) " % b"|".join(statuses))
 
-    @alone  # on a busy machine, reading 640 MiB causes elections
     def test_api_answers_that_nobody_reads(self):
         """Clients that ask for megabytes, do not read, and go away."""
         with self.nodes[0].client() as client:

@@ -8,7 +8,7 @@ import threading
 import time
 
 from certificates import Authority, ClientTls
-from harness import Client, Cluster, ClusterTest, Settings, Unanswered, alone, main, make_directory, wait_until
+from harness import Client, Cluster, ClusterTest, Settings, Unanswered, alone, main, make_directory, quick, wait_until
 
 GUIDE_SECURITY = """
 security:
@@ -125,6 +125,7 @@ class TlsTest(ClusterTest):
         self.addCleanup(lambda: cluster.close(keep=self._has_failed()))
         return cluster
 
+    @alone  # a killed node must be noticed within 5 s
     def test_the_guides_certificates_make_an_encrypted_cluster(self):
         cluster = self.make_tls_cluster().start()
         cluster.wait_healthy(60)
@@ -234,6 +235,7 @@ class TlsTest(ClusterTest):
         node.process.send_signal(signal.SIGHUP)
         wait_until(lambda: not node.document("/v1/cluster/status")["problems"], 10, "mended")
 
+    @quick
     def test_from_plain_to_tls_and_back_under_load(self):
         cluster = self.make_tls_cluster(tls=False, more="    plaintext: accept")
         for node in cluster.nodes:

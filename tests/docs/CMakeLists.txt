@@ -8,7 +8,7 @@ set_tests_properties(raft_docs PROPERTIES LABELS docs)
 add_test(NAME bug_classes_docs
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/bug_classes_docs.py
                  ${CMAKE_CTEST_COMMAND} ${CMAKE_BINARY_DIR})
-set_tests_properties(bug_classes_docs PROPERTIES LABELS docs)
+set_tests_properties(bug_classes_docs PROPERTIES LABELS docs DEPENDS packages_build)  # that reconfigures the tree
 add_test(NAME levels_docs COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/levels_docs.py)
 set_tests_properties(levels_docs PROPERTIES LABELS docs)
 

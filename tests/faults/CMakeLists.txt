@@ -22,14 +22,14 @@ function(grey_add_fault_test name script)
 endfunction()
 grey_add_fault_test(faults_namespaces_test namespaces_test.py LABELS serial NEEDS ${delay_queue})
 grey_add_fault_test(faults_names names_test.py LABELS serial)
-grey_add_fault_test(faults_cut_link cut_link_test.py)
+grey_add_fault_test(faults_cut_link cut_link_test.py LABELS serial)
 grey_add_fault_test(faults_doctor doctor_faults_test.py)
 # These load a cluster for a fixed time, so beside other tests they would test less.
 grey_add_fault_test(faults_memory_limit memory_limit_test.py LABELS serial NEEDS grey_bench)
 grey_add_fault_test(faults_strangers strangers_run.py LABELS serial NEEDS grey_bench ARGS --seconds 15)
-grey_add_fault_test(faults_nemesis nemesis_run.py SLOTS 3 NEEDS grey_judge ${delay_queue}
+grey_add_fault_test(faults_nemesis nemesis_run.py LABELS serial NEEDS grey_judge ${delay_queue}
   ARGS --seconds 15 --nodes 3)
-grey_add_fault_test(faults_nemesis_lmdb nemesis_run.py SLOTS 3 NEEDS grey_judge ${delay_queue}
+grey_add_fault_test(faults_nemesis_lmdb nemesis_run.py LABELS serial NEEDS grey_judge ${delay_queue}
   ARGS --seconds 15 --nodes 3 --engine lmdb)
 grey_add_fault_test(faults_disk_full disk_full_test.py SLOTS 2 ARGS Survives)
 grey_add_fault_test(faults_disk_full_lmdb disk_full_test.py SLOTS 2 ARGS SurvivesLmdb)

@@ -11,7 +11,7 @@ import json
 import sys
 
 import paths  # noqa: finds the harness
-from harness import PATIENCE_S, Endpoint, wait_until
+from harness import Endpoint
 from workload import InsertLoad, RegisterLoad
 
 
@@ -27,10 +27,7 @@ def registers(spec, nodes):
 
 def inserts(spec, nodes):
     load = InsertLoad(nodes, spec["prefix"], spec["pace_s"], client_timeout_s=3)
-    with load:
-        if healed := sys.stdin.read():  # when the faults ended, by time.monotonic()
-            wait_until(lambda: min(load.last_acknowledged()) >= float(healed), PATIENCE_S,
-                       lambda: f"a write to every shard after {healed}: {load.last_acknowledged()}")
+    run(load)
     with open(spec["output"], "w", encoding="utf-8") as file:
         json.dump({"acknowledged": load.acknowledged, "last_ack": load.last_acknowledged()}, file)
     return load

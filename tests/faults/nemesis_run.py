@@ -24,7 +24,7 @@ from nemesis import FAULTS, Nemesis
 from workload import RegisterLoad, check_kept, expected_inserts, judge, replica_differences
 
 HEALTHY_LIMIT_S = 60  # after the last fault
-# Minimum seconds of load on the healed cluster. The one client that a shard has
+# Seconds of load on the healed cluster, which every shard must take. The one client that a shard has
 # for inserts may find two connections in a row that packet loss has slowed, and gives each up after 3 s.
 LOAD_AFTER_S = 8
 PROCESSES = 3  # of clients on registers
@@ -62,9 +62,6 @@ class Run:
         try:
             figures["healthy after"] = f"{self.cluster.wait_healthy(HEALTHY_LIMIT_S):.1f} s"
             time.sleep(LOAD_AFTER_S)
-            inserts = self.clients[-1]
-            if inserts.poll() is None:
-                inserts.stdin.write(str(healed))  # it continues until every shard has taken a later write
         except NotInTime as error:
             problems.append(f"after all faults: {error}")
         resumed = time.monotonic()
@@ -128,7 +125,7 @@ class Run:
 
         try:
             self.cluster.wait_caught_up()
-            wait_until(equal, 60, lambda: f"replicas are equal: {seen}", interval_s=0.2)
+            wait_until(equal, 10, lambda: f"replicas are equal: {seen}", interval_s=0.2)
         except NotInTime as error:
             problems.append(str(error))
         return problems

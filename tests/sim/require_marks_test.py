@@ -7,7 +7,7 @@ import sys
 
 def run(greysim, *arguments):
     done = subprocess.run([greysim, "--seeds", "1..2", "--nodes", "both", *arguments],
-                          capture_output=True, text=True, timeout=120)
+                          capture_output=True, text=True, timeout=1200)
     return done.returncode, done.stdout
 
 

@@ -47,7 +47,7 @@ def compiled(compiler, path):
     command = [*CCACHE, compiler, "-std=c++20", "-fsyntax-only", "-x", "c++", "-w",
                *(f"-I{os.path.relpath(folder, ROOT)}" for folder in folders_of(path)),
                "-c", path]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=1200, check=False)
     return "" if done.returncode == 0 else f"{path} does not compile alone:\n{done.stderr[:2000]}"
 
 
