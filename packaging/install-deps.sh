@@ -19,9 +19,9 @@ build=(
 )
 optional=(ccache mold libmimalloc-dev liburing-dev)
 servers=(haproxy nginx prometheus redis-server)
-core_tests=(libgtest-dev libgmock-dev libsqlite3-dev python3 openssl)
+core_tests=(libgtest-dev libgmock-dev libsqlite3-dev python3 openssl xz-utils)
 full_tests=(
-  "${core_tests[@]}" git make abigail-tools e2fsprogs xz-utils jq
+  "${core_tests[@]}" git make abigail-tools e2fsprogs jq
   clang libc++-dev libc++abi-dev redis-tools python3-redis "${servers[@]}"
   clang-format clang-tidy flake8 mypy shellcheck
 )
