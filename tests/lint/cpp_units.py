@@ -52,9 +52,7 @@ def load_database(build_dir: Path) -> Database:
                 next(words)
             else:
                 command.append(word + next(words) if word in ("-isystem", "-include") else word)
-        # The precompiled header would hide missing includes.
-        database.setdefault(os.path.relpath(os.path.realpath(entry["file"])),
-                            [word for word in command if "cmake_pch" not in word])
+        database.setdefault(os.path.relpath(os.path.realpath(entry["file"])), command)
     return database
 
 

@@ -14,7 +14,7 @@ def run(command: Command, stderr: int = subprocess.STDOUT) -> subprocess.Complet
     try:
         return subprocess.run(command, stdout=subprocess.PIPE, stderr=stderr, text=True, errors="replace", check=False)
     except FileNotFoundError as error:
-        raise LintError(f"{command[0]} is not installed: run packaging/install-deps.sh --tests") from error
+        raise LintError(f"{command[0]} is not installed: run packaging/install-deps.sh --full-tests") from error
 
 
 def passes(command: Command) -> bool:
