@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-if(NOT DEFINED GREY_VERSION)  # tests of upgrades build this tree as another version
+if(NOT GREY_VERSION)  # tests of upgrades build this tree as another version
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sdk/include/grey/version.h)
   file(STRINGS sdk/include/grey/version.h version_line REGEX "^#define GREY_RELEASE_VERSION")
   string(REGEX MATCH "[0-9.]+" GREY_VERSION "${version_line}")
@@ -78,8 +78,12 @@ if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
   add_dependencies(installable greysim greyd-plugin-check)
 endif()
 # Scripts written for release 0.2 expect the binaries in build/package.
-if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release" AND NOT EXISTS ${CMAKE_SOURCE_DIR}/build/package)
-  file(CREATE_LINK release ${CMAKE_SOURCE_DIR}/build/package SYMBOLIC)
+if(CMAKE_BINARY_DIR STREQUAL "${CMAKE_SOURCE_DIR}/build/release" AND NOT IS_SYMLINK ${CMAKE_SOURCE_DIR}/build/package)
+  if(EXISTS ${CMAKE_SOURCE_DIR}/build/package)
+    message(WARNING "build/package is no longer updated. Delete it, and it becomes a link to build/release.")
+  else()
+    file(CREATE_LINK release ${CMAKE_SOURCE_DIR}/build/package SYMBOLIC)
+  endif()
 endif()
 
 add_subdirectory(sdk)

@@ -4,16 +4,18 @@
 #   packaging/build.sh TARGET...        these targets; `product` is greyd, greyctl and the plugins
 #   packaging/build.sh -DNAME=VALUE     also set a CMake variable
 #   packaging/build.sh -B DIR           use another directory, without tests
+#   packaging/build.sh --preset NAME    use another preset, in build/NAME
 # CMAKE_BUILD_PARALLEL_LEVEL sets the number of jobs. The default is one per core and 1.5 GiB of memory.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-build=build/release variables=() targets=()
+build=build/release preset='' variables=() targets=()
 while [ $# -gt 0 ]; do
   case "$1" in
     -B) build=${2:?-B needs a directory}; shift ;;
+    --preset) preset=${2:?--preset needs a name}; build=build/${preset/#package/release}; shift ;;
     -D?*) variables+=("$1") ;;
-    -h | --help) sed -n '2,7p' packaging/build.sh | cut -c3-; exit 0 ;;
+    -h | --help) sed -n '2,8p' packaging/build.sh | cut -c3-; exit 0 ;;
     -*) echo "${0##*/}: unknown argument $1; see --help" >&2; exit 2 ;;
     *) targets+=("$1") ;;
   esac
@@ -33,9 +35,9 @@ mkdir -p "$build"
 exec 9>"$build/.lock"
 flock -n 9 || { echo "Waiting for another build in $build"; flock 9; }
 
-# The presets compile the product identically. A tree that has tests keeps them.
-preset=package
-[ ! -e "$build/tests/cluster/CTestTestfile.cmake" ] || preset=release
+# These two presets compile the product identically. A tree that has tests keeps them.
+[ ! -e "$build/tests/cluster/CTestTestfile.cmake" ] || : "${preset:=release}"
+: "${preset:=package}"
 cmake --preset "$preset" -B "$build" "${variables[@]}" >/dev/null
 packaging/with-progress.sh cmake --build "$build" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(default_jobs)}" \
   --target "${targets[@]:-installable}"

@@ -80,7 +80,7 @@ esac
 echo "== dependencies"
 packaging/install-deps.sh
 echo "== build (about four minutes on two cores, the first time)"
-packaging/build.sh product
+packaging/build.sh
 
 echo "== three nodes from config/grey.yaml"
 stop_cluster

@@ -49,6 +49,8 @@ while [ $# -gt 0 ]; do
   esac
 done
 
+[[ -z $only || ($long = 0 && $sim_minutes = 1) ]] || usage_error "--only cannot be combined with --long or --soak"
+
 cores=$(nproc)
 slots=$((cores < 6 ? 3 * cores : 18))  # most tests wait; beyond 18, the disk and the test ports run short
 results=$PWD/build/test-results
@@ -67,7 +69,7 @@ prepare() {
   [ "$system" = 0 ] || tier=--tests
   packaging/install-deps.sh "$tier" &&
     { [ "$full" = 0 ] || tests/npm/npm_tools.py; } &&
-    cmake --preset release >/dev/null
+    mkdir -p build/release && flock build/release/.lock cmake --preset release >/dev/null
 }
 
 # test_names CTEST-FILTER...
@@ -86,11 +88,6 @@ build_for() {
 suite() {
   stage "$1" ctest --test-dir "build/$2" --output-on-failure --no-tests=error \
     --output-junit "$results/$1.xml" --test-output-truncation head "${@:3}"
-}
-
-build_asan() {
-  cmake --preset asan >/dev/null &&
-    packaging/with-progress.sh cmake --build --preset asan -j "$cores" --target asan_tests
 }
 
 simulate() {
@@ -113,7 +110,7 @@ run_remaining() {
   local sanitize=$((system && asan))
   required_stage "full build" packaging/build.sh all
   on_idle_cores stage "lint" tests/lint/lint.py
-  [ "$sanitize" = 0 ] || on_idle_cores stage "sanitizer build" build_asan
+  [ "$sanitize" = 0 ] || on_idle_cores stage "sanitizer build" packaging/build.sh --preset asan asan_tests
   suite "parallel tests" release -j "$slots" -LE "$excluded|quick|serial|compute"
   # These have time limits, so they start only now, when there is idle time.
   on_idle_cores suite "compute tests" release -j "$cores" -L compute -LE "$excluded|quick"
