@@ -47,7 +47,8 @@ class SelectingProgram(unittest.TestProgram):
         if errors := unittest.defaultTestLoader.errors:
             sys.exit("\n".join(map(str, errors)))
         selected = [case for case in _cases(self.test) if self._selections & {"all", _selection_of(case)}]
-        if not selected:
+        # The unmarked cases are registered as a test even if there are none.
+        if not selected and not ("parallel" in self._selections and self.test.countTestCases()):
             sys.exit("--cases selects no test case: check the test names and the @quick and @alone marks")
         self.test: unittest.TestSuite = unittest.TestSuite(selected)
         super().runTests()

@@ -72,6 +72,9 @@ class CaseSelection(unittest.TestCase):
     def test_an_empty_selection_fails(self) -> None:
         self.assert_fails("selects no test case", "--cases", "alone", "Plain")
 
+    def test_all_cases_may_be_marked(self) -> None:
+        self.assert_runs("", "--cases", "parallel", "Marked")
+
     def test_an_unknown_name_fails(self) -> None:
         self.assert_fails("Mistyped", "--cases", "alone", "Mixed", "Mistyped")
 
