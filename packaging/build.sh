@@ -11,9 +11,10 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 build=build/release preset='' variables=() targets=()
 while [ $# -gt 0 ]; do
+  [[ $# -gt 1 || ! $1 =~ ^(-B|--preset)$ ]] || { echo "${0##*/}: $1 needs a value; see --help" >&2; exit 2; }
   case "$1" in
-    -B) build=${2:?-B needs a directory}; shift ;;
-    --preset) preset=${2:?--preset needs a name}; build=build/${preset/#package/release}; shift ;;
+    -B) build=$2; shift ;;
+    --preset) preset=$2; build=build/${preset/#package/release}; shift ;;
     -D?*) variables+=("$1") ;;
     -h | --help) sed -n '2,8p' packaging/build.sh | cut -c3-; exit 0 ;;
     -*) echo "${0##*/}: unknown argument $1; see --help" >&2; exit 2 ;;

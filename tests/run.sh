@@ -5,7 +5,7 @@
 #   tests/run.sh --system         also network faults, packages, the guide and ASan; needs root
 #   tests/run.sh --long           also the campaigns of tests/long.sh; takes hours
 #   tests/run.sh --only PATTERN   build and run only the tests whose names match, such as 'watch|lease';
-#                                 add --full or --system to install the tools of that tier
+#                                 repeatable; add --full or --system to install the tools of that tier
 #   tests/run.sh --list           print the names of the tests instead of running them
 #   tests/run.sh --soak MINUTES   --full, and simulate for this many minutes
 #   tests/run.sh --no-asan        leave out the sanitizer builds and fuzzing
@@ -131,7 +131,7 @@ run_campaigns() {
 
 require_a_match() {
   [ -n "$(test_names "${filter[@]}" -LE "$excluded")" ] ||
-    usage_error "no test name matches '$only'; tests/run.sh --list --only . prints them all"
+    usage_error "no test name matches '$only', or it is not a regular expression; see --list --system"
 }
 
 if [ "$list" = 1 ]; then
@@ -141,6 +141,9 @@ if [ "$list" = 1 ]; then
   exit
 fi
 
+mkdir -p build
+exec 8>"$results.lock"
+flock -n 8 || { echo "Waiting for another tests/run.sh in this checkout"; flock 8; }
 rm -rf "$results"
 mkdir -p "$results"
 required_stage "dependencies" prepare

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """tests/run.sh with real CMake, Ninja and ctest, on a miniature project whose tests record that they ran."""
+import fcntl
 import os
 import shutil
 import signal
@@ -106,6 +107,15 @@ class Runner(unittest.TestCase):
             self.assertIn(f"failed: {name}\n", self.run_tests("--full", fail=call, status=1))
             self.assertIn("timed", self.calls("record ran"))
 
+    def test_a_second_run_waits_for_the_first(self):
+        with open(self.root / "build/test-results.lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            run = self.enterContext(subprocess.Popen(["env", "FAIL=nothing", self.root / "tests/run.sh"], text=True,
+                                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+            self.assertIn("Waiting for another", run.stdout.readline())
+            self.assertFalse(self.log.exists())
+        self.assertIn("1 passed, 0 failed", run.stdout.read())
+
     def test_ctrl_c_ends_the_background_stages(self):
         self.mock("tests/lint/lint.py", "echo $$ >new; mv new pid; exec sleep 100")
         # A process group, as a shell gives to a job.
@@ -114,7 +124,7 @@ class Runner(unittest.TestCase):
             wait_until((self.root / "pid").exists, 300, "lint starts")
             program = f"/proc/{int((self.root / 'pid').read_text())}/exe"
             os.killpg(run.pid, signal.SIGINT)
-        wait_until(lambda: not os.path.exists(program), 60, "lint ends")
+            wait_until(lambda: not os.path.exists(program), 60, "lint ends")
 
 
 if __name__ == "__main__":

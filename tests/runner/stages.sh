@@ -2,6 +2,7 @@
 # Runs the stages of tests/run.sh, and records them in the directory $results for tests/summary.
 : "${results:?}"
 idle_logs=()
+trap 'exit 130' INT  # also if the interrupted command handles the signal
 
 heading() { printf '\n== %s (%s s)\n' "$*" "$SECONDS"; }
 
@@ -11,8 +12,8 @@ stage() {
   shift
   heading "$name"
   echo 1 >"$results/$name.status"  # a stage that is killed has failed
-  # The subshell keeps the CPU time of background stages out of this one's.
-  (time "$@" 2>&3 3>&-) 3>&2 2>"$results/$name.time" || status=$?
+  # The subshell keeps the CPU time of background stages out of this one's. Descriptor 8 is the run's lock.
+  (time "$@" 2>&3 3>&- 8>&-) 3>&2 2>"$results/$name.time" || status=$?
   echo "$status" >"$results/$name.status"
 }
 
