@@ -58,6 +58,7 @@ class RedisScriptTest(RedisClusterTest):
         self.assertEqual(clients[1]("SCRIPT", "FLUSH"), "OK")
         self.assertEqual([error_code(client("EVALSHA", sha1, 0, 7)) for client in clients], ["NOSCRIPT"] * 3)
 
+    @alone  # the memory limit must be reached before the time limit
     def test_a_script_that_exceeds_a_limit_writes_nothing(self):
         client = self.connect()
         for body, error in (("while true do end", "time limit"),
