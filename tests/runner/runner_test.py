@@ -116,15 +116,27 @@ class Runner(unittest.TestCase):
             self.assertFalse(self.log.exists())
         self.assertIn("1 passed, 0 failed", run.stdout.read())
 
-    def test_ctrl_c_ends_the_background_stages(self):
-        self.mock("tests/lint/lint.py", "echo $$ >new; mv new pid; exec sleep 100")
+    def assert_signal_ends_the_background_stages(self, number, status):
+        # A shell script survives a SIGINT that arrives just as its child exits. This one survives any.
+        self.mock("tests/lint/lint.py", "trap '' INT; echo $$ >new; mv new pid; exec sleep 200")
         # A process group, as a shell gives to a job.
-        with subprocess.Popen(["env", "--default-signal=INT", "FAIL=nothing", self.root / "tests/run.sh", "--full"],
+        with subprocess.Popen(["env", "--default-signal", "FAIL=nothing", self.root / "tests/run.sh", "--full"],
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, process_group=0) as run:
             wait_until((self.root / "pid").exists, 300, "lint starts")
             program = f"/proc/{int((self.root / 'pid').read_text())}/exe"
-            os.killpg(run.pid, signal.SIGINT)
-            wait_until(lambda: not os.path.exists(program), 60, "lint ends")
+            self.assertTrue(os.path.exists(program))
+            os.killpg(run.pid, number)
+            wait_until(lambda: not os.path.exists(program), 120, "lint ends")
+        self.assertEqual(run.returncode, status)
+
+    def test_ctrl_c_ends_the_background_stages(self):
+        self.assert_signal_ends_the_background_stages(signal.SIGINT, 130)
+
+    def test_sigterm_ends_the_background_stages(self):
+        self.assert_signal_ends_the_background_stages(signal.SIGTERM, -signal.SIGTERM)
+
+    def test_a_hangup_ends_the_background_stages(self):
+        self.assert_signal_ends_the_background_stages(signal.SIGHUP, -signal.SIGHUP)
 
 
 if __name__ == "__main__":

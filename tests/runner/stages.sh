@@ -3,6 +3,7 @@
 : "${results:?}"
 idle_logs=()
 trap 'exit 130' INT  # also if the interrupted command handles the signal
+trap stop_idle_stages EXIT
 
 heading() { printf '\n== %s (%s s)\n' "$*" "$SECONDS"; }
 
@@ -27,11 +28,18 @@ required_stage() {
 # on_idle_cores FUNCTION NAME ARGUMENT...: runs a stage in the background, on CPU time that nothing else wants.
 on_idle_cores() {
   idle_logs+=("$results/$2.log")
+  set -m  # gives the stage its own process group, for stop_idle_stages
   (
-    trap 'exit 130' INT  # background jobs ignore Ctrl-C otherwise
     chrt --idle --pid 0 "$BASHPID" || renice 19 "$BASHPID" || true
     "$@"
-  ) >"${idle_logs[-1]}" 2>&1 &
+  ) </dev/null >"${idle_logs[-1]}" 2>&1 &
+  set +m
+}
+
+# Uses SIGTERM, because a shell script ignores a SIGINT that arrives just as its child exits.
+stop_idle_stages() {
+  local group
+  for group in $(jobs -pr); do kill -TERM -- "-$group" 2>/dev/null || true; done
 }
 
 wait_for_idle_stages() {
