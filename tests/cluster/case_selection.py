@@ -36,6 +36,10 @@ def _selection_of(case: unittest.TestCase) -> str:
     return getattr(method, _MARK, getattr(case, _MARK, "parallel"))
 
 
+def runs_alone(case: unittest.TestCase) -> bool:
+    return _selection_of(case) == "alone"
+
+
 class SelectingProgram(unittest.TestProgram):
     """unittest.main() for some of SELECTIONS. The other cases are neither set up nor reported."""
 
@@ -47,8 +51,11 @@ class SelectingProgram(unittest.TestProgram):
         if errors := unittest.defaultTestLoader.errors:
             sys.exit("\n".join(map(str, errors)))
         selected = [case for case in _cases(self.test) if self._selections & {"all", _selection_of(case)}]
-        # The unmarked cases are registered as a test even if there are none.
-        if not selected and not ("parallel" in self._selections and self.test.countTestCases()):
+        if not selected:
+            # The unmarked cases are registered as a test even if there are none.
+            if "parallel" in self._selections and self.test.countTestCases():
+                print("Ran 0 tests: every case is marked @quick or @alone", file=sys.stderr)
+                sys.exit(0)  # unittest fails an empty run since Python 3.12
             sys.exit("--cases selects no test case: check the test names and the @quick and @alone marks")
         self.test: unittest.TestSuite = unittest.TestSuite(selected)
         super().runTests()

@@ -6,7 +6,9 @@ import re
 import shutil
 import time
 
-from harness import Client, ClusterTest, Settings, SHARDS, Unanswered, alone, main, on_each, report, wait_until
+from case_selection import runs_alone
+from harness import (Client, ClusterTest, PATIENCE_S, Settings, SHARDS, Unanswered, alone, main, on_each, report,
+                     wait_until)
 from workload import InsertLoad, RegisterLoad, check_kept, replica_differences
 
 RESUME_LIMIT_S = 3
@@ -18,9 +20,13 @@ FROZEN_LIMIT_S = 5  # two election timeouts until it is given up, and an electio
 class FaultTest(ClusterTest):
     def setUp(self):
         self.cluster = self.make_cluster().start()
-        self.cluster.wait_healthy()
+        self.cluster.wait_healthy(self.limit_s(20))
         self.nodes = self.cluster.nodes
         self.loads = []
+
+    def limit_s(self, idle_s):
+        """A time bound holds only on an idle machine."""
+        return idle_s if runs_alone(self) else PATIENCE_S
 
     def load(self, prefix):
         """(inserts, registers), running until the test ends or end_load()."""
@@ -29,7 +35,7 @@ class FaultTest(ClusterTest):
         for load in (inserts, registers):
             load.__enter__()
             self.addCleanup(load._stop.set)
-        wait_until(lambda: min(inserts.acknowledged) >= 5, 60,
+        wait_until(lambda: min(inserts.acknowledged) >= 5, self.limit_s(20),
                    lambda: f"every shard takes writes: {inserts.acknowledged} {inserts.outcomes}")
         self.loads.append((inserts, registers))
         return inserts, registers
@@ -47,15 +53,15 @@ class FaultTest(ClusterTest):
             self.assertEqual(check_kept(inserts.expected(), self.nodes, inserts.prefix), [])
             registers.read_everywhere(self.nodes)
             self.assertIsNone(registers.check())
-        self.cluster.wait_caught_up()
-        wait_until(lambda: self.lag() == 0, 60, lambda: f"nobody lags: {self.lag()}")
+        self.cluster.wait_caught_up(self.limit_s(20))
+        wait_until(lambda: self.lag() == 0, self.limit_s(10), lambda: f"nobody lags: {self.lag()}")
         seen = []
 
         def equal():
             seen[:] = replica_differences(self.nodes)
             return not seen
 
-        wait_until(equal, 60, lambda: f"replicas are equal: {seen}", interval_s=0.2)
+        wait_until(equal, self.limit_s(10), lambda: f"replicas are equal: {seen}", interval_s=0.2)
 
     def wait_resumed(self, inserts, begin, end, what, limit_s=RESUME_LIMIT_S):
         """Every shard acknowledges a write that began after the fault was complete, at `end`,
@@ -109,7 +115,7 @@ class KillOne(FaultTest):
                        10, "the others say degraded")
             wait_until(lambda: self.lag() > 10, 10, lambda: f"{victim.id} lags: {self.lag()}")
             victim.start()
-            took = self.cluster.wait_healthy()
+            took = self.cluster.wait_healthy(self.limit_s(20))
             report(f"{victim.id} restarted, healthy again after {took:.2f} s")
             # Its return, and leaderships that go back to it, hold nobody up either.
             settled = time.monotonic() + SETTLE_S
@@ -148,7 +154,7 @@ class FreezeOne(FaultTest):
                 self.assertLess(took, FROZEN_LIMIT_S)
             finally:
                 victim.resume()
-            took = self.cluster.wait_healthy()
+            took = self.cluster.wait_healthy(self.limit_s(20))
             report(f"{victim.id} goes on, healthy again after {took:.2f} s")
         self.end_load("SIGSTOP")
         self.check_everything()
@@ -166,7 +172,7 @@ class KillAll(FaultTest):
             moment = time.monotonic()
             for node in self.nodes:
                 node.start()
-            took = self.cluster.wait_healthy()
+            took = self.cluster.wait_healthy(self.limit_s(20))
             report(f"all three killed; healthy {took:.2f} s after their restart")
             self.wait_resumed(inserts, moment, moment, "the restart of all", limit_s=10)
         self.end_load("kill -9 of all")
@@ -244,7 +250,7 @@ class NoQuorum(FaultTest):
             for key, value in zip(keys, values):
                 self.assertEqual(client.get(key).body.decode(), value)
         others[1].start()
-        took = self.cluster.wait_healthy()
+        took = self.cluster.wait_healthy(self.limit_s(20))
         report(f"the second is back: healthy after {took:.2f} s")
         self.end_load("two of three down")
         self.check_everything()
@@ -258,14 +264,14 @@ class RestoredImage(FaultTest):
             victim.stop()
             shutil.copytree(victim.data_dir, image)
             victim.start()
-            self.cluster.wait_healthy()
+            self.cluster.wait_healthy(self.limit_s(20))
             seen = inserts.total()
             wait_until(lambda: inserts.total() > seen + 200, 60, "writes that the image lacks")
             victim.kill()
             shutil.rmtree(victim.data_dir)
             os.rename(image, victim.data_dir)
             victim.start()
-            took = self.cluster.wait_healthy()
+            took = self.cluster.wait_healthy(self.limit_s(20))
             report(f"{victim.id} is set back: healthy after {took:.2f} s")
             problems = self.nodes[0].document("/v1/cluster/status")["problems"]
             self.assertTrue([text for text in problems
@@ -297,7 +303,7 @@ class OrderlyStop(FaultTest):
             for outcome in failures:
                 self.assertRegex(outcome, r"\A(?:refused|broken connection|(?:408|429|503) \w+)\Z")
             victim.start()
-            self.cluster.wait_healthy()
+            self.cluster.wait_healthy(self.limit_s(20))
         self.end_load("SIGTERM")
         self.check_everything()
 
@@ -313,7 +319,7 @@ class OrderlyRestart(FaultTest):
             with self.assertRaises(Unanswered):
                 node.document("/healthz")
             node.start()
-        took = self.cluster.wait_healthy()
+        took = self.cluster.wait_healthy(self.limit_s(20))
         report(f"all three stopped and started: healthy after {took:.2f} s")
         self.assertEqual({node.document("/v1/cluster/status")["cluster_id"]
                           for node in self.nodes}, ids)

@@ -79,7 +79,7 @@ class Run:
         if self.options.judge_latency and slower > MOST_SLOWER:
             problems.append(f"p99 is {slower:.1f} times that of the quiet cluster")
         try:
-            self.cluster.wait_healthy(60)
+            self.cluster.wait_healthy(30)
         except (NotInTime, AssertionError) as error:
             return problems + [str(error)]
         with self.cluster.nodes[0].client() as client:
