@@ -32,7 +32,7 @@ function(grey_add_harness_test name script)
   # Longer than the harness's WATCHDOG_S, which prints a stack trace. 77: skipped; the output says why.
   set_tests_properties(${tests} PROPERTIES TIMEOUT 1260 SKIP_RETURN_CODE 77)
   if(ARG_SLOTS)
-    set_tests_properties(${name} PROPERTIES PROCESSORS ${ARG_SLOTS} COST ${ARG_SLOTS}00)
+    set_tests_properties(${tests} PROPERTIES PROCESSORS ${ARG_SLOTS} COST ${ARG_SLOTS}00)
   endif()
   foreach(label IN LISTS ARG_LABELS)
     grey_label_tests(${label} ${tests})
