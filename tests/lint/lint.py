@@ -101,9 +101,11 @@ def check_cpp(files: list[str], selected: set[str], options: argparse.Namespace)
     candidates = [path for path in select(candidates, selected) if path.endswith(CPP)]
     if not new and not candidates:
         return []
-    if not options.build_dir:
+    database = cpp_units.load_database(options.build_dir) if options.build_dir else {}
+    # A unity build does not list the flags of each source.
+    if not options.build_dir or any("/Unity/unity_" in source for source in database):
         cpp_units.configure(BUILD_DIR)
-    database = cpp_units.load_database(options.build_dir or BUILD_DIR)
+        database = cpp_units.load_database(BUILD_DIR)
     singly = set(new) if options.each else set()
     for source in filter(None, (cpp_units.source_for(path, database) for path in candidates)):
         if not options.each and len(singly | {source}) > MAX_CHANGED:
@@ -132,7 +134,7 @@ def main() -> int:
     parser.add_argument("--each", action="store_true", help="check every C++ source singly (slow)")
     parser.add_argument("--format", action="store_true", help="reformat with Prettier instead of checking")
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the repository")
-    parser.add_argument("--build-dir", type=Path, help=f"use this non-unity build instead of configuring {BUILD_DIR}")
+    parser.add_argument("--build-dir", type=Path, help=f"a non-unity build to use instead of {BUILD_DIR}")
     parser.add_argument("--since", default=LAST_BUILD_WITHOUT_UNITY, help="only later commits count as changes")
     parser.add_argument("--baseline", default=BASELINE, help="the commit whose files are exempt")
     options = parser.parse_args()

@@ -93,6 +93,11 @@ class Lint(Repository):
                 self.assertIn(f"{tool} failed", self.lint(1))
             (self.root / name).unlink()
 
+    def test_the_flags_of_a_unity_build_are_not_used(self):
+        self.write("pointer.cc", "int* pointer = nullptr;\n")
+        self.configure("build/CMakeFiles/target.dir/Unity/unity_0_cxx.cxx")
+        self.assertIn("cannot configure build/lint", self.lint(2))  # this repository has no CMake project
+
     def test_the_console_may_not_parse_markup_or_evaluate_text(self):
         for index, statement in enumerate(BANNED):
             self.write(f"{CONSOLE}/banned_{index}.js", statement + "\n")
