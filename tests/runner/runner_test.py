@@ -107,6 +107,10 @@ class Runner(unittest.TestCase):
             self.assertIn(f"failed: {name}\n", self.run_tests("--full", fail=call, status=1))
             self.assertIn("timed", self.calls("record ran"))
 
+    def test_a_killed_stage_names_the_signal(self):
+        self.mock("tests/lint/lint.py", "kill -KILL $$")
+        self.assertIn("The stage 'lint' ended with status 137 (signal 9)", self.run_tests("--full", status=1))
+
     def test_a_second_run_waits_for_the_first(self):
         with open(self.root / "build/test-results.lock", "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
@@ -136,7 +140,7 @@ class Runner(unittest.TestCase):
         self.assert_signal_ends_the_background_stages(signal.SIGTERM, -signal.SIGTERM)
 
     def test_a_hangup_ends_the_background_stages(self):
-        self.assert_signal_ends_the_background_stages(signal.SIGHUP, -signal.SIGHUP)
+        self.assert_signal_ends_the_background_stages(signal.SIGHUP, 129)
 
 
 if __name__ == "__main__":

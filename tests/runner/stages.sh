@@ -3,6 +3,7 @@
 : "${results:?}"
 idle_logs=()
 trap 'exit 130' INT  # also if the interrupted command handles the signal
+trap 'trap "" HUP; exit 129' HUP  # closing a terminal sends two, and the second would abort the cleanup
 trap stop_idle_stages EXIT
 
 heading() { printf '\n== %s (%s s)\n' "$*" "$SECONDS"; }
@@ -15,6 +16,7 @@ stage() {
   echo 1 >"$results/$name.status"  # a stage that is killed has failed
   # The subshell keeps the CPU time of background stages out of this one's. Descriptor 8 is the run's lock.
   (time "$@" 2>&3 3>&- 8>&-) 3>&2 2>"$results/$name.time" || status=$?
+  [ "$status" -le 128 ] || echo "The stage '$name' ended with status $status (signal $((status - 128)))" >&2
   echo "$status" >"$results/$name.status"
 }
 
