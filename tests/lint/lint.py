@@ -138,6 +138,8 @@ def main() -> int:
     parser.add_argument("--since", default=LAST_BUILD_WITHOUT_UNITY, help="only later commits count as changes")
     parser.add_argument("--baseline", default=BASELINE, help="the commit whose files are exempt")
     options = parser.parse_args()
+    if missing := [path for path in options.files if not os.path.exists(path)]:
+        parser.error(f"no such file or directory: {', '.join(missing)}")
     selected = {os.path.relpath(path, options.root) for path in options.files}
     os.chdir(options.root)
     try:

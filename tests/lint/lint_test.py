@@ -93,6 +93,9 @@ class Lint(Repository):
                 self.assertIn(f"{tool} failed", self.lint(1))
             (self.root / name).unlink()
 
+    def test_a_mistyped_path_is_an_error(self):
+        self.assertIn("no such file or directory: absent", self.lint(2, "absent"))
+
     def test_the_flags_of_a_unity_build_are_not_used(self):
         self.write("pointer.cc", "int* pointer = nullptr;\n")
         self.configure("build/CMakeFiles/target.dir/Unity/unity_0_cxx.cxx")
