@@ -42,7 +42,7 @@ target_link_libraries(greyctl_parsers PUBLIC grey::common Boost::json Boost::hea
 add_library(greyctl_core STATIC
   aliases.cc import/batch_writer.cc import/redis_records.cc import/redis_url.cc input_file.cc key_progress.cc
   verbs/kv_count.cc verbs/kv_export.cc verbs/kv_import.cc verbs/kv_incr.cc verbs/kv_range.cc
-  verbs/kv_transaction.cc verbs/kv_ttl.cc verbs/kv_txn.cc verbs/txn_syntax.cc
+  verbs/kv_transaction.cc verbs/kv_ttl.cc verbs/kv_txn.cc verbs/txn_syntax.cc import/leased_keys.cc
   api.cc arguments.cc certs/issuer.cc certs/report.cc certs/rotation.cc certs/view.cc child_process.cc context.cc
   endpoint.cc greyctl.cc help.cc http_client.cc json_view.cc link.cc new_files.cc
   node_config.cc offline_work.cc progress_line.cc read_file.cc replaced_file.cc resolve.cc snapshot_view.cc suggest.cc table.cc tls/identity.cc

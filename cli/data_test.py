@@ -200,6 +200,17 @@ class BulkTest(ScriptedTest):
         self.assertEqual(out, b"Imported 3 keys\n")
         self.assertEqual(puts_of(self.node.requests[1]), [("a", "old"), ("a", "new")])
 
+    def test_import_reads_ttls_again_until_it_knows_the_leased_keys(self):
+        records = "".join(json.dumps({"key": key, "value": "1", "ttl": "5s"}) + "\n" for key in "abc").encode()
+        self.script("POST", "/v1/batch", ok(results=[failed("busy", True), {}, {}]),
+                    ok(results=[failed("forbidden", False), {"ttl": "4999ms"}, failed("too_large", False)]),
+                    ok(results=[{"ttl": "5000ms"}]), ok(results=[{}, {}]))
+        self.script("POST", "/v1/txn", ok(succeeded=True, results=[{}]))
+        self.assertEqual(self.run_ok("kv", "import", stdin=records), b"Imported 3 keys\n")
+        self.assertEqual(puts_of(self.node.requests[-2]), [("a", "1"), ("b", "1")])
+        self.assertEqual(json.loads(self.node.requests[-1][3])["then"],
+                         [{"put": {"keep_ttl": True, "key_base64": "Yw==", "value_base64": "MQ==", "ttl": "5000ms"}}])
+
     def test_import_names_the_rejected_record(self):
         self.script("POST", "/v1/batch", ok(results=[{}, failed("forbidden", False), {}]))
         message = self.run_failing(1, "kv", "import", stdin=lines(("a", "1"), ("b", "1"), ("c", "1")))

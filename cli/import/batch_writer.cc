@@ -1,12 +1,14 @@
 #include "import/batch_writer.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <span>
 #include <utility>
 
 #include "failure.h"
 #include "grey/common/base64.h"
+#include "import/leased_keys.h"
 #include "json_view.h"
 #include "verbs/kv_conditions.h"
 
@@ -16,16 +18,29 @@ namespace {
 constexpr size_t kBatchBytes = 512 << 10;  // Of keys and values.
 
 // Always base64: JSON escapes could make a value six times as long.
+void append_put_fields(const ImportRecord& record, std::string* body) {
+  body->append(R"("key_base64":")").append(grey::to_base64(record.key));
+  body->append(R"(","value_base64":")").append(grey::to_base64(record.value));
+  if (record.ttl_ms != 0) body->append(R"(","ttl":")" + std::to_string(record.ttl_ms) + "ms");
+  body->push_back('"');
+}
+
 std::string batch_body(std::span<const ImportRecord> records) {
   std::string body = R"({"ops":[)";
   for (const ImportRecord& record : records) {
-    body.append(R"({"put":{"key_base64":")").append(grey::to_base64(record.key));
-    body.append(R"(","value_base64":")").append(grey::to_base64(record.value));
-    if (record.ttl_ms != 0) body += R"(","ttl":")" + std::to_string(record.ttl_ms) + "ms";
-    body += R"("}},)";
+    body += R"({"put":{)";
+    append_put_fields(record, &body);
+    body += "}},";
   }
   body.back() = ']';
   return body + "}";
+}
+
+// The TTL applies only if the key has been deleted meanwhile.
+std::string keep_lease_body(const ImportRecord& record) {
+  std::string body = R"({"then":[{"put":{"keep_ttl":true,)";
+  append_put_fields(record, &body);
+  return body + "}}]}";
 }
 
 Failure failure_of_put(const boost::json::value& error) {
@@ -45,11 +60,34 @@ void BatchWriter::add(ImportRecord record) {
 }
 
 void BatchWriter::flush() {
+  find_leased_keys();
+  const auto is_leased = [this](const auto& record) { return leased_.contains(record.key); };
   while (!pending_.empty()) {
-    const size_t count = std::min(pending_.size(), batch_records_);
-    api_.retry([&] { count == 1 ? send_single() : send_batch(count); });
+    const auto plain = std::ranges::find_if(pending_, is_leased) - pending_.begin();
+    const size_t count = std::min(static_cast<size_t>(plain), batch_records_);
+    api_.retry([&] { count <= 1 ? send_single() : send_batch(count); });
   }
   pending_bytes_ = 0;
+}
+
+// A key whose own TTL happens to equal the record's is included, which changes nothing.
+void BatchWriter::find_leased_keys() {
+  std::map<std::string_view, uint64_t> last_ttls;
+  for (const ImportRecord& record : pending_) {
+    if (record.is_from_grey && is_lease_ttl(record.ttl_ms)) {
+      last_ttls[record.key] = record.ttl_ms;
+    } else {
+      last_ttls.erase(record.key);
+    }
+  }
+  std::vector<std::string> keys;
+  keys.reserve(last_ttls.size());
+  for (const auto& [key, ttl_ms] : last_ttls) keys.emplace_back(key);
+  const std::vector<uint64_t> ttls = read_ttls(api_, keys);
+  leased_.clear();
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (ttls[i] == last_ttls.at(keys[i])) leased_.insert(keys[i]);
+  }
 }
 
 // Sends a request that holds the first `count` pending records.
@@ -65,13 +103,21 @@ HttpResponse BatchWriter::call(const HttpRequest& request, size_t count) {
 // A large value is always alone. In base64 it might exceed limits.batch.
 void BatchWriter::send_single() {
   const ImportRecord& record = pending_[0];
-  std::string target = kv_target(record.key) + "?" + api_.timeout_parameter();
-  if (record.ttl_ms != 0) target += "&ttl=" + std::to_string(record.ttl_ms) + "ms";
-  call({.method = "PUT",
-        .target = target,
-        .headers = {{"Content-Type", "application/octet-stream"}},
-        .body = record.value},
-       1);
+  if (leased_.contains(record.key)) {
+    call({.method = "POST",
+          .target = "/v1/txn?" + api_.timeout_parameter(),
+          .headers = {{"Content-Type", "application/json"}},
+          .body = keep_lease_body(record)},
+         1);
+  } else {
+    std::string target = kv_target(record.key) + "?" + api_.timeout_parameter();
+    if (record.ttl_ms != 0) target += "&ttl=" + std::to_string(record.ttl_ms) + "ms";
+    call({.method = "PUT",
+          .target = target,
+          .headers = {{"Content-Type", "application/octet-stream"}},
+          .body = record.value},
+         1);
+  }
   if (uncertain_records_ > 0) --uncertain_records_;
   pending_.erase(pending_.begin());
   ++written_;

@@ -3,6 +3,7 @@
 #define GREY_CLI_IMPORT_BATCH_WRITER_H_
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@ namespace greyctl {
 
 // Holds at most one batch. Retries transient errors; of two records with the same key, the later
 // one wins. add() and flush() throw Failure, after which the writer only reports its state.
+// A key stays attached to its lease if the record has that lease's TTL.
 class BatchWriter {
  public:
   explicit BatchWriter(Api& api) : api_(api) {}
@@ -30,11 +32,13 @@ class BatchWriter {
 
  private:
   HttpResponse call(const HttpRequest& request, size_t count);
+  void find_leased_keys();
   void send_single();
   void send_batch(size_t count);
 
   Api& api_;
   std::vector<ImportRecord> pending_;
+  std::set<std::string> leased_;  // Keys of `pending_` that must keep their TTL or lease.
   size_t batch_records_ = 4000;
   size_t pending_bytes_ = 0;
   uint64_t written_ = 0;

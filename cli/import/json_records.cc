@@ -61,6 +61,7 @@ ImportRecord grey_record(const json::object& fields) {
                       "\"; a record has key, value and optionally ttl");
   }
   ImportRecord record;
+  record.is_from_grey = true;
   record.key = record_bytes(fields, "key");
   record.value = record_bytes(fields, "value");
   if (const json::value* ttl = fields.if_contains("ttl"); ttl != nullptr && !ttl->is_null()) {

@@ -16,8 +16,9 @@ namespace greyctl {
 struct ImportRecord {
   std::string key;
   std::string value;
-  uint64_t ttl_ms = 0;   // 0: none.
-  std::string position;  // For messages: "line 7". Empty if the source is not a file.
+  uint64_t ttl_ms = 0;        // 0: none.
+  std::string position;       // For messages: "line 7". Empty if the source is not a file.
+  bool is_from_grey = false;  // Its TTL may then be that of a lease.
 };
 
 // For messages: "key 'a'", shortened if it is long.

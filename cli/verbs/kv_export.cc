@@ -1,9 +1,11 @@
 #include <boost/json/serialize.hpp>
 #include <functional>
+#include <optional>
 
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
+#include "import/leased_keys.h"
 #include "json_view.h"
 #include "key_progress.h"
 #include "replaced_file.h"
@@ -14,13 +16,35 @@
 namespace greyctl {
 namespace {
 
+// Counts the keys of a page that still report the same TTL a moment later. Only round TTLs are
+// checked, which spares most keys of a cache the second read. Throws Failure.
+uint64_t count_leased_keys(Api& api, const boost::json::array& items) {
+  constexpr uint64_t kRoundTtlMs = 100;
+  std::vector<std::string> keys;
+  std::vector<uint64_t> listed;
+  for (const boost::json::value& item : items) {
+    const uint64_t ttl_ms = ttl_ms_of(item);
+    if (!is_lease_ttl(ttl_ms) || ttl_ms % kRoundTtlMs != 0) continue;
+    keys.push_back(bytes_field(item, "key"));
+    listed.push_back(ttl_ms);
+  }
+  if (keys.empty()) return 0;
+  api.wait(std::chrono::milliseconds(5));
+  const std::vector<uint64_t> ttls = read_ttls(api, keys);
+  uint64_t count = 0;
+  for (size_t i = 0; i < keys.size(); ++i) count += ttls[i] == listed[i];
+  return count;
+}
+
 // Passes the lines of each page to `write`, and returns the number of keys.
 uint64_t export_lines(Context& context, bool shows_progress,
                       const std::function<void(const std::string&)>& write) {
   const std::string query = range_query(context) + "&limit=10000";
   RangePages pages(context.api(), query, RangePages::Retries::yes);
-  KeyProgress progress(context, "Exported");
+  std::optional<KeyProgress> progress(std::in_place, context, "Exported");
   uint64_t count = 0;
+  uint64_t leased = 0;
+  bool counts_leased = context.flag("consistency") != "stale";  // It would need a quorum.
   while (const auto page = pages.next()) {
     std::string lines;
     for (const boost::json::value& item : array_field(page->document, "items")) {
@@ -32,7 +56,19 @@ uint64_t export_lines(Context& context, bool shows_progress,
       ++count;
     }
     write(lines);
-    if (shows_progress) progress.show(count);
+    if (shows_progress) progress->show(count);
+    try {
+      const boost::json::array& items = array_field(page->document, "items");
+      if (counts_leased) leased += count_leased_keys(context.api(), items);
+    } catch (const Failure&) {
+      counts_leased = false;  // The export does not depend on its warning.
+    }
+  }
+  progress.reset();
+  if (leased > 0) {
+    context.err() << "greyctl: warning: the export has " << keys_text(leased)
+                  << " with a lease, but not the leases. Import skips the keys of locks and "
+                     "elections, and recreates other keys with a plain TTL\n";
   }
   return count;
 }

@@ -7,6 +7,7 @@
 #include "failure.h"
 #include "import/batch_writer.h"
 #include "import/json_records.h"
+#include "import/leased_keys.h"
 #include "import/redis_records.h"
 #include "input_file.h"
 #include "key_progress.h"
@@ -76,9 +77,14 @@ struct ImportResult {
 ImportResult import_records(const Context& context, ImportSource& source, BatchWriter* writer) {
   KeyProgress progress(context, writer != nullptr ? "Imported" : "Checked");
   ImportResult result;
+  uint64_t lock_keys = 0;
   std::string error;
   try {
     result.notes = source.read([&](ImportRecord record) {
+      if (is_lock_key(record.key, record.ttl_ms)) {
+        ++lock_keys;
+        return;
+      }
       ++result.keys;
       if (writer != nullptr) writer->add(std::move(record));
       progress.show(writer != nullptr ? writer->written() : result.keys, source.part());
@@ -87,6 +93,11 @@ ImportResult import_records(const Context& context, ImportSource& source, BatchW
     error = source.name() + ", " + failure.what();
   }
   if (writer != nullptr) writer->flush();
+  if (lock_keys > 0) {
+    result.notes.skipped += lock_keys;
+    result.notes.warnings.push_back("skipped " + keys_text(lock_keys) +
+                                    " of locks or elections, which belong to a contender's lease");
+  }
   if (error.empty()) return result;
   if (!error.ends_with('?')) error += '.';
   throw SourceError(error + (writer == nullptr || result.keys == 0

@@ -132,6 +132,36 @@ class DataCommandsTest(ClusterTest):
             self.kv("import", stdin=exported)
             self.assertAlmostEqual(self.ttl_ms("keep/a"), HOUR_MS, delta=HOUR_MS / 4)
 
+    def grant(self, *keys):
+        lease = self.greyctl("lease", "grant", "--ttl", "1h").stdout.decode().strip()
+        for key in keys:
+            self.kv("put", key.replace("LEASE", lease), "old", "--lease", lease)
+        return lease
+
+    def test_import_keeps_a_key_attached_to_its_lease(self):
+        lease = self.grant("leased/b", "leased/d")
+        self.client.put("leased/a", "old")
+        self.client.put("leased/c", "old", "?ttl=1h")
+        exported = self.greyctl("kv", "export", "leased/")
+        self.assertIn(b"2 keys with a lease", exported.stderr)
+        self.client.put("leased/c", "old", "?ttl=10m")
+        self.assertEqual(self.kv("import", stdin=exported.stdout.replace(b"old", b"new")), "Imported 4 keys\n")
+        self.assertEqual(list(self.values("leased/").values()), ["new"] * 4)
+        self.assertGreater(self.ttl_ms("leased/c"), HOUR_MS / 2)
+        self.greyctl("lease", "revoke", lease)
+        self.assertEqual(list(self.values("leased/")), ["leased/a", "leased/c"])
+
+    def test_import_does_not_bring_back_a_released_lock(self):
+        lease = self.grant("lock/{job}/LEASE", "lock/{job}.owner")
+        self.client.put("lock/{plain}/" + lease, "old")
+        inputs = [self.greyctl("kv", *words, "lock/").stdout for words in (["export"], ["scan", "-o", "json"])]
+        self.greyctl("lease", "revoke", lease)
+        for exported in inputs:
+            done = self.greyctl("kv", "import", stdin=exported)
+            self.assertEqual(done.stdout, b"Imported 2 keys, skipped 1\n")
+            self.assertIn(b"locks or elections", done.stderr)
+            self.assertEqual(list(self.values("lock/")), ["lock/{job}.owner", "lock/{plain}/" + lease])
+
     def test_import_stops_at_a_bad_record(self):
         text = b'{"key":"bad/a","value":"1"}\r\n\r\n{"key":"bad/b"}\r\n{"key":"bad/c","value":"3"}\r\n'
         self.assertRegex(self.error(1, "import", "--dry-run", stdin=text), "line 3: .*Nothing was imported")
