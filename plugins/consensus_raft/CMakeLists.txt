@@ -41,7 +41,7 @@ if(GREY_BUILD_TESTS)
             driver/lost_engine_test.cc driver/snapshot_limits_test.cc driver/snapshot_bounds_test.cc driver/snapshot_test.cc driver/catch_up_test.cc
             driver/overfill_guard_test.cc driver/replica_rebuild_test.cc driver/status_test.cc driver/wire_test.cc
             driver/slow_disk_detector_test.cc
-    LIBRARIES consensus_raft_testing LABELS unit asan quick)
+    LIBRARIES consensus_raft_testing LABELS unit asan)
   # Nodes are cut off in the middle of their work here, and what they left is never destroyed: under
   # the sanitizer that would count as leaks.
   set_tests_properties(consensus_raft_log_test consensus_raft_driver_test PROPERTIES
