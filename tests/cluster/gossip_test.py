@@ -82,6 +82,12 @@ class GossipTest(ClusterTest):
             wait_until(lambda node=node: self.metric(node, 'grey_gossip_members{state="alive"}') == count, 60,
                        f"{count} members alive in the eyes of {node.id}")
 
+    def wait_sniffed(self, sniffer, cluster):
+        """A member may be known as alive before it has sent a datagram, or before the sniffer has read one."""
+        first, *others = cluster.nodes
+        wait_until(lambda: set(others) <= {sender for sender, to, _ in list(sniffer.datagrams) if to is first}, 60,
+                   f"a datagram from each other node to {first.id}")
+
     def forged(self, cluster, sender_nonce, victim_nonce):
         """node-2 says that node-3 is dead, as everybody could write it who knows these numbers."""
         cluster_id = bytes.fromhex(cluster.nodes[0].document("/v1/cluster/status")["cluster_id"].replace("-", ""))
@@ -100,6 +106,7 @@ class GossipTest(ClusterTest):
         sniffer = self.sniff(cluster)
         cluster.start().wait_healthy(60)
         self.wait_alive(cluster)
+        self.wait_sniffed(sniffer, cluster)
         nonces = {}
         for sender, _, packet in list(sniffer.datagrams):
             self.assertEqual(packet[23:29].decode(), sender.id)
@@ -115,6 +122,7 @@ class GossipTest(ClusterTest):
         sniffer = self.sniff(cluster)
         cluster.start().wait_healthy(60)
         self.wait_alive(cluster)
+        self.wait_sniffed(sniffer, cluster)
         first, second, third = cluster.nodes
         runs = {sender.id: SEAL.unpack_from(packet)[2] for sender, _, packet in list(sniffer.datagrams)}
 
