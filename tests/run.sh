@@ -3,7 +3,7 @@
 #   tests/run.sh                  core unit tests, simulator seeds, a cluster test of each major feature
 #   tests/run.sh --full           also lint, all other unit and cluster tests, a short simulation
 #   tests/run.sh --system         also network faults, packages, the guide and ASan; needs root
-#   tests/run.sh --long           also the campaigns of tests/long.sh; takes hours
+#   tests/run.sh --long           also all mutation tests, plugin builds, the campaigns of tests/long.sh; takes hours
 #   tests/run.sh --only PATTERN   build and run only the tests whose names match, such as 'watch|lease';
 #                                 repeatable; add --full or --system to install the tools of that tier
 #   tests/run.sh --list           print the names of the tests instead of running them
@@ -60,6 +60,7 @@ results=$PWD/build/test-results
 excluded="asan-only"  # labels
 [ "$system" = 1 ] || [ -n "$only" ] || excluded+="|faults|machines|packages|guide|long-sample"
 [ "$machines" = 1 ] || excluded+="|packages|guide"
+[ "$long" = 1 ] || [ -n "$only" ] || excluded+="|extended"
 filter=()
 if [ -n "$only" ]; then filter=(-R "$only"); elif [ "$full" = 0 ]; then filter=(-L quick); fi
 
@@ -111,9 +112,9 @@ run_remaining() {
   required_stage "full build" packaging/build.sh all
   on_idle_cores stage "lint" tests/lint/lint.py
   [ "$sanitize" = 0 ] || on_idle_cores stage "sanitizer build" packaging/build.sh --preset asan asan_tests
-  suite "parallel tests" release -j "$slots" -LE "$excluded|quick|serial|compute"
+  suite "parallel tests" release -j "$slots" -LE "$excluded|quick|serial|compute|extended"
   # These have time limits, so they start only now, when there is idle time.
-  on_idle_cores suite "compute tests" release -j "$cores" -L compute -LE "$excluded|quick"
+  on_idle_cores suite "compute tests" release -j "$cores" -L compute -LE "$excluded|quick|extended"
   suite "serial tests" release -L serial -LE "$excluded|quick"
   wait_for_idle_stages
   stage "simulation" simulate
@@ -124,6 +125,7 @@ run_campaigns() {
   local campaign campaigns=(lint aged applications corruption disks simulation)
   [ "$asan" = 0 ] || campaigns+=(sanitizers fuzzing)
   [ "$machines" = 0 ] || campaigns+=(reproducible guide containers debian13)
+  suite "extended tests" release -j "$cores" -L extended -LE "$excluded"
   for campaign in "${campaigns[@]}"; do
     stage "$campaign campaign" tests/long.sh "$campaign"
   done

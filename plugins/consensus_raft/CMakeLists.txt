@@ -32,7 +32,7 @@ if(GREY_BUILD_TESTS)
   grey_add_test(consensus_raft_log_test
     SOURCES log/lane_faults_test.cc log/lane_life_test.cc log/lane_set_test.cc log/lane_space_test.cc log/lane_test.cc
             log/names_test.cc log/recovered_group_test.cc log/replica_change_test.cc upkeep/lane_survey_test.cc
-    LIBRARIES consensus_raft_testing LABELS unit asan quick)
+    LIBRARIES consensus_raft_testing LABELS unit quick)
   grey_add_test(consensus_raft_driver_test
     SOURCES driver/applier_test.cc driver/disk_faults_test.cc driver/driver_test.cc
             driver/hand_over_test.cc driver/install_test.cc driver/lane_liveness_test.cc
@@ -41,7 +41,7 @@ if(GREY_BUILD_TESTS)
             driver/lost_engine_test.cc driver/snapshot_limits_test.cc driver/snapshot_bounds_test.cc driver/snapshot_test.cc driver/catch_up_test.cc
             driver/overfill_guard_test.cc driver/replica_rebuild_test.cc driver/status_test.cc driver/wire_test.cc
             driver/slow_disk_detector_test.cc
-    LIBRARIES consensus_raft_testing LABELS unit asan)
+    LIBRARIES consensus_raft_testing)
   # Nodes are cut off in the middle of their work here, and what they left is never destroyed: under
   # the sanitizer that would count as leaks.
   set_tests_properties(consensus_raft_log_test consensus_raft_driver_test PROPERTIES

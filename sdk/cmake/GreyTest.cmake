@@ -58,7 +58,7 @@ function(grey_test_needs test)
   endforeach()
 endfunction()
 
-# grey_label_tests(LABEL tests...)  docs/testing.md explains the labels `quick`, `compute` and `serial`.
+# grey_label_tests(LABEL tests...)  docs/testing.md explains the labels `quick`, `compute`, `serial` and `extended`.
 function(grey_label_tests label)
   if(NOT GREY_BUILD_TESTS)
     return()

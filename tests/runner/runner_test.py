@@ -38,6 +38,7 @@ test(timed serial)
 test(seeds compute)
 test(partition faults)
 test(deb packages)
+test(mutant "compute;extended")
 set_tests_properties(timed PROPERTIES ENVIRONMENT TOOL=${CMAKE_BINARY_DIR}/variable.out)
 set_tests_properties(seeds PROPERTIES REQUIRED_FILES ${CMAKE_BINARY_DIR}/declared.out)
 """
@@ -79,7 +80,7 @@ class Runner(unittest.TestCase):
     def test_each_tier_includes_the_one_before(self):
         full = ["core", "plain", "seeds", "timed"]
         for flags, more in (("--full", []), ("--system --no-asan --no-machines", ["partition"]),
-                            ("--long", ["partition", "deb", "plain"])):
+                            ("--long", ["partition", "deb", "plain", "mutant"])):
             self.run_tests(*flags.split())
             self.assertEqual(self.calls("record ran"), sorted(full + more))
             self.assertEqual((len(self.calls("lint.py")), len(self.calls("greysim"))), (1, 2))
@@ -88,7 +89,7 @@ class Runner(unittest.TestCase):
         self.assertEqual(self.calls("long.sh"), sorted(campaigns))
 
     def test_only_builds_what_the_matching_tests_need(self):
-        for name, built in (("plain", ["argument"]), ("timed", ["variable"]), ("seeds", ["declared"]), ("deb", [])):
+        for name, built in (("plain", ["argument"]), ("timed", ["variable"]), ("seeds", ["declared"]), ("mutant", [])):
             self.run_tests("--only", name)
             self.assertEqual((self.calls("record ran"), self.calls("record built")), ([name], built))
         self.assertEqual(self.run_tests("--list", "--only", "^p", "--only", "deb"), "plain\npartition\ndeb\n")

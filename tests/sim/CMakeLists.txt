@@ -58,9 +58,15 @@ function(grey_add_sim_test name program)
   endif()
 endfunction()
 
+# Nearly every seed finds these. The others can take hundreds, and run only with --long.
+set(GREY_SIM_SAMPLE_MUTANTS commits_without_quorum reads_what_is_applied forgets_sessions
+  read_old_at_once sweep_without_event token_too_high)
 function(grey_add_mutant_test name)
   grey_add_sim_test(sim_finds_${name} greysim_mutants ${ARGN})
   set_tests_properties(sim_finds_${name} PROPERTIES ENVIRONMENT GREY_SIM_MUTANT=${name})
+  if(NOT name IN_LIST GREY_SIM_SAMPLE_MUTANTS)
+    grey_label_tests(extended sim_finds_${name})
+  endif()
 endfunction()
 
 grey_add_sim_test(sim_smoke greysim --seeds 1..8 --nodes both)
@@ -80,6 +86,7 @@ set(GREY_SIM_LOST --expect "committed entry changed" --expect "not linearizable"
 grey_add_sim_test(sim_finds_lost_writes
   greysim --seeds 2150..2999 --nodes both --lying-disk ${GREY_SIM_LOST}
   --expect "a leader lacks committed entries")
+grey_label_tests(extended sim_finds_lost_writes)
 foreach(mutant commits_without_quorum votes_for_stale_logs commits_by_one_half)
   grey_add_mutant_test(${mutant}
     --seeds 1..1000 --nodes both ${GREY_SIM_LOST}
