@@ -71,10 +71,9 @@ TEST_F(OrderTest, WritesToOneKeyShareARoundTrip) {
 TEST(WriteOrderTest, ARefusedWriteIsRetriedOnlyIfNoLaterOneExecuted) {
   for (const KvCode later : {KvCode::ok, KvCode::unknown_outcome, KvCode::busy}) {
     WriteOrder order;
-    std::array<Operation, 2> writes;
+    std::array<Operation, 2> writes{Operation(OperationKind::put), Operation(OperationKind::put)};
     uint64_t sequence = 0;
     for (Operation& write : writes) {
-      write.kind = OperationKind::put;
       write.sequence = ++sequence;
       ASSERT_TRUE(order.add(&write));
       order.sent(write, 1);

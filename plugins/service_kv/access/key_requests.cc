@@ -65,8 +65,7 @@ bool admit(ClientContext* client, OperationKind kind, bool stale, HasPermission 
            uint64_t requests = 1) {
   if (!client->router()->serving()) return true;
   Authorizer& authorizer = client->authorizer;
-  const bool reads = kind == OperationKind::get || kind == OperationKind::scan;
-  const KvCode unavailable = reads ? KvCode::no_quorum : KvCode::read_only;
+  const KvCode unavailable = is_write_kind(kind) ? KvCode::read_only : KvCode::no_quorum;
   // A request that reaches its deadline while earlier ones are held must not overtake them.
   const bool ready = client->wait->empty() ? authorizer.rules_suffice(stale, unavailable)
                                            : authorizer.refuse_for_rules(unavailable);

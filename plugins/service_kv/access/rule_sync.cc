@@ -99,8 +99,7 @@ void RuleSync::hurry() {
   next_.clear();
   attempt_ns_ = std::max<uint64_t>(loop_->now_ns(), 1);
   attempt_version_ = active_->version();
-  auto* operation = new Operation;
-  operation->kind = OperationKind::get;
+  auto* operation = new Operation(OperationKind::get);
   operation->group = kControlGroup;
   // A node that has just started needs time to connect, and its peers may have to elect a leader.
   operation->deadline_ns = attempt_ns_ + (active_->loaded ? 1 : 2) * topology_->election_timeout_ns;

@@ -27,12 +27,13 @@ void Cut::ask_all(Stage stage, uint64_t limit_ns) {
   const Buffer payload = stage == Stage::hold ? encode_fence({result_.id, true})
                                               : Buffer::copy_of(bytes_of(result_.id));
   for (uint32_t shard = 0; shard < router_->shards(); ++shard) {
-    auto* operation = new Operation;
-    operation->kind = stage == Stage::hold ? OperationKind::fence : OperationKind::release;
+    auto* operation =
+        new Operation(stage == Stage::hold ? OperationKind::fence : OperationKind::release);
     operation->group = group_of_shard(shard);
     operation->deadline_ns = now_ns + limit_ns;
     operation->payload = payload;
-    operation->not_here = true;  // only the leader knows of its hold
+    // Only the leader knows of its hold.
+    if (stage != Stage::hold) operation->read().not_here = true;
     operation->sink = this;
     router_->submit_internal(operation);
   }

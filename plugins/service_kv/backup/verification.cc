@@ -51,8 +51,7 @@ void Verification::next_shard() {
   ++attempts_;
   fence_ = new_fence_id(host_->random());
   comparison_ = {};
-  auto* operation = new Operation;
-  operation->kind = OperationKind::fence;
+  auto* operation = new Operation(OperationKind::fence);
   operation->group = group_of_shard(shard_);
   operation->deadline_ns = host_->loop(0)->now_ns() + kFenceNs;
   operation->payload = encode_fence({fence_, false});

@@ -9,8 +9,7 @@ namespace grey::kv {
 
 void ControlQuery::ask(uint64_t timeout_ns, Done done) {
   done_ = std::move(done);
-  auto* operation = new Operation;
-  operation->kind = OperationKind::get;
+  auto* operation = new Operation(OperationKind::get);
   operation->group = kControlGroup;
   operation->deadline_ns = router_->own_loop()->now_ns() + timeout_ns;
   const std::string key = static_cast<char>(kDataPrefix) + std::string(kClusterRecordKey);

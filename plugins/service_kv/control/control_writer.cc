@@ -76,8 +76,7 @@ void ControlWriter::propose() {
     log_line(router_->host(), LogLevel::error, "rejected a control state change: ", wrong);
     return finish(KvCode::internal);
   }
-  auto* operation = new Operation;
-  operation->kind = OperationKind::txn;
+  auto* operation = new Operation(OperationKind::txn);
   operation->group = kControlGroup;
   operation->deadline_ns = std::min(changes_.front().deadline_ns, loop_->now_ns() + kTryNs);
   operation->payload = control_change(before, after);

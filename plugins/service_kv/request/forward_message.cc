@@ -93,7 +93,7 @@ bool decode_forward_requests(ByteView message, uint32_t* reply_route,
     const uint8_t consistency = reader.number<uint8_t>();
     request.remaining_ns = reader.number<uint64_t>();
     request.payload = reader.bytes();
-    if (kind > static_cast<uint8_t>(OperationKind::lease) || consistency > 1) return false;
+    if (kind >= kOperationKindCount || consistency > 1) return false;
     request.kind = static_cast<OperationKind>(kind);
     request.consistency = static_cast<KvConsistency>(consistency);
     if (reader.ok()) out->push_back(request);

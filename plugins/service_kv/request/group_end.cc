@@ -15,7 +15,7 @@ bool is_final(KvCode code) {
 void GroupRoute::proposal_resolved(Operation* operation, ProposalOutcome outcome,
                                    Status why) noexcept {
   replica_.lock_queue().leave(operation);
-  if (operation->abandoned) {
+  if (operation->write().abandoned) {
     unlink(operation);
     delete operation;
     if (waiting() != 0) host_->attend(this);
@@ -71,7 +71,7 @@ void GroupRoute::end_in_doubt(Operation* operation) {
     complete(operation, KvCode::unknown_outcome);
     return;
   }
-  operation->doubtful = true;
+  operation->write().doubtful = true;
   order_.in_doubt(*operation);
   operation->message = "";
   retry(operation);
@@ -103,21 +103,13 @@ void GroupRoute::expire(Operation* operation) {
 
 // The proposal stays with the group; whoever waits for it is answered now.
 void GroupRoute::abandon(Operation* operation) {
-  operation->abandoned = true;
+  operation->write().abandoned = true;
   order_.attempt_ended(*operation);
   order_.remove(*operation, KvCode::unknown_outcome);
-  auto* answer = new Operation;
-  answer->kind = operation->kind;
+  auto* answer = new Operation(operation->kind);
   answer->group = operation->group;
   answer->payload = operation->payload;
-  answer->origin_loop = operation->origin_loop;
-  answer->client = operation->client;
-  answer->sink = operation->sink;
-  answer->key_hash = operation->key_hash;
-  answer->gated = operation->gated;
-  answer->from_node = operation->from_node;
-  answer->reply_route = operation->reply_route;
-  answer->remote_id = operation->remote_id;
+  static_cast<OperationOrigin&>(*answer) = *operation;
   answer->timeline = operation->timeline;
   answer->code = KvCode::unknown_outcome;
   host_->finish(answer);
@@ -143,7 +135,7 @@ void GroupRoute::complete(Operation* operation, KvCode code) {
 
 // What is told of an operation. A refusal of the latest try says nothing about those before it.
 void GroupRoute::conclude(Operation* operation, KvCode code) {
-  const bool unknown = operation->doubtful && !is_final(code);
+  const bool unknown = operation->is_write() && operation->write().doubtful && !is_final(code);
   operation->code = unknown ? KvCode::unknown_outcome : code;
   if (unknown) operation->message = "";
   if (operation->is_write() && operation->code == KvCode::bad_request) {

@@ -68,7 +68,7 @@ bool GroupRoute::dispatch(Operation* operation) {
   }
   const bool asks_here =
       replica_.leads() || (!operation->is_write() && !operation->is_watch_read() &&
-                           !operation->not_here && replica_.is_current());
+                           !operation->read().not_here && replica_.is_current());
   if (asks_here) {
     if (host_->loop()->now_ns() < local_not_before_ns_) return false;
     if (operation->is_write()) return write_here(operation);
@@ -206,7 +206,7 @@ void GroupRoute::read_confirmed(Operation* operation, Status status) noexcept {
   } else {
     GREY_MARK("read: read index asked again after the leader was lost");
     local_not_before_ns_ = host_->loop()->now_ns() + kTurnedDownNs;
-    operation->not_here = true;  // the leader, if there is one, knows why
+    operation->read().not_here = true;  // the leader, if there is one, knows why
     ended(operation, Ending::not_taken);
   }
 }
@@ -216,13 +216,14 @@ void GroupRoute::ask_leader(Operation* operation) {
   const bool in_time = host_->loop()->now_ns() < operation->deadline_ns;
   if (!in_time || replica_.leads()) return ended(operation, Ending::nobody_to_ask);
   GREY_MARK("route: a read that is not confirmed here goes to the leader");
-  operation->not_here = true;
+  operation->read().not_here = true;
   ended(operation, Ending::not_taken);
 }
 
 void GroupRoute::wait(Operation* operation) {
   operation->state = OperationState::waiting;
-  const bool locked = operation->claims && operation->claims->place == WriteClaims::Place::waiting;
+  const bool locked =
+      operation->claims() && operation->claims()->place == WriteClaims::Place::waiting;
   operation->timeline.enter(locked ? Phase::locks : Phase::leader, host_->loop()->now_ns());
   if (!operation->is_write()) {
     waiting_reads_.push_back(operation);
@@ -276,7 +277,8 @@ void GroupRoute::tick() {
   refresh();
   for (Operation* operation = first_; operation;) {
     Operation* next = operation->next;
-    if (operation->deadline_ns <= now_ns && !operation->abandoned) {
+    const bool abandoned = operation->is_write() && operation->write().abandoned;
+    if (operation->deadline_ns <= now_ns && !abandoned) {
       expire(operation);
     } else if (overtaken(*operation)) {
       give_up(operation,

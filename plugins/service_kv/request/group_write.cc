@@ -16,8 +16,8 @@ void GroupRoute::pump_writes() {
       operation->message =
           "a later write to the key overtook this one after a leader change; nothing was written";
       complete(operation, KvCode::read_only);
-    } else if (is_held() || blocked.contains(operation->order_key) || !dispatch(operation)) {
-      if (operation->order_key != 0) blocked.insert(operation->order_key);
+    } else if (is_held() || blocked.contains(operation->order_key()) || !dispatch(operation)) {
+      if (operation->order_key() != 0) blocked.insert(operation->order_key());
       waiting_writes_.push_back(operation);
     }
   }
@@ -115,14 +115,15 @@ bool GroupRoute::end_hold(Operation* operation) {
   const auto hold = replica_.gate().release(operation->payload.text());
   host_->attend(this);
   if (!hold) return false;
-  operation->held_term = hold->term;
+  operation->read_as<ReleaseProgress>().held_term = hold->term;
   operation->revision = (now_ns - hold->since_ns) / 1000;
   return true;
 }
 
 void GroupRoute::released(Operation* operation) {
   refresh();
-  const bool same = replica_.leads() && status().term == operation->held_term;
+  const bool same =
+      replica_.leads() && status().term == operation->read_as<ReleaseProgress>().held_term;
   complete(operation, same ? KvCode::ok : KvCode::condition_failed);
 }
 

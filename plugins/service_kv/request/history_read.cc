@@ -179,7 +179,9 @@ Status reply_with_page(RouteHost* host, const ShardReplica& replica, Operation* 
                        WatchPage page) {
   const uint64_t now_ns = host->loop()->now_ns();
   page.age_ms = age_ms(operation->current_at_ns, now_ns);
-  if (operation->polled_ns != 0) page.waited_ms = (now_ns - operation->polled_ns) / kNsPerMs;
+  if (const auto* poll = std::get_if<PollProgress>(&operation->read().of_kind)) {
+    page.waited_ms = (now_ns - poll->since_ns) / kNsPerMs;
+  }
   // A quiescent leader has no recent proof, but it steps down once its quorum has been silent for
   // an election timeout. A long wait may have been a pause, in which it could not notice that.
   if (replica.leads() && replica.status().asleep != 0) {
@@ -214,9 +216,10 @@ bool serve_watch_changes(RouteHost* host, ShardReplica* replica, Operation* oper
   if (!knows_history(replica)) return false;
   WatchRead read;
   decode_watch_read(operation->payload.view(), &read);
-  read.after = std::max(read.after, operation->polled_through);
+  auto& poll = operation->read_as<PollProgress>();
+  read.after = std::max(read.after, poll.through);
   const uint64_t now_ns = host->loop()->now_ns();
-  if (operation->polled_ns == 0) operation->polled_ns = now_ns;
+  if (poll.since_ns == 0) poll.since_ns = now_ns;
   if (read.wait_ms != 0) history.follow();
 
   const HistoryPosition applied = history_position(replica->machine()->position());
@@ -235,8 +238,8 @@ bool serve_watch_changes(RouteHost* host, ShardReplica* replica, Operation* oper
     (new StoredChanges(host, replica, operation, std::move(page), done))->start(*area);
     return true;
   }
-  if (page.is_empty() && now_ns < operation->polled_ns + read.wait_ms * kNsPerMs) {
-    operation->polled_through = page.through();
+  if (page.is_empty() && now_ns < poll.since_ns + read.wait_ms * kNsPerMs) {
+    poll.through = page.through();
     return false;
   }
   done(reply_with_page(host, *replica, operation, page.result()));

@@ -35,8 +35,7 @@ struct InternalCalls::Delay final : Task {
 };
 
 void InternalCalls::call(InternalCall call, Done done) {
-  auto* operation = new Operation;
-  operation->kind = call.kind;
+  auto* operation = new Operation(call.kind);
   operation->group = call.group;
   operation->payload = std::move(call.payload);
   operation->deadline_ns = call.deadline_ns;

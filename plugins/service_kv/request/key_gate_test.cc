@@ -7,8 +7,7 @@ namespace {
 
 struct Fixture : ::testing::Test {
   Operation* make(OperationKind kind, uint64_t hash = 1) {
-    all.push_back(std::make_unique<Operation>());
-    all.back()->kind = kind;
+    all.push_back(std::make_unique<Operation>(kind));
     all.back()->key_hash = hash;
     return all.back().get();
   }

@@ -24,7 +24,7 @@ class OperationValue final : public ValueSink {
     const Status status = decode_value_record(value, &record);
     operation->revision = record.revision;
     operation->expires_ms = record.expires_ms;
-    operation->lease_ttl_ms = lease_ttl_ms(record.lease);
+    operation->read_as<GetProgress>().lease_ttl_ms = lease_ttl_ms(record.lease);
     if (!status.ok()) return status;
     if (!operation->value_bytes.take(host->answer_bytes(), record.value.size)) {
       return make_status(StatusCode::busy);
@@ -70,22 +70,22 @@ void for_each_lock(const Operation& operation, const TxnTable& table, Visit visi
 
 // The data may have been deleted with the replica that started the read.
 bool LocalReader::replica_is_gone(const Operation& operation) const {
-  return !replica_->has_data_of(operation.reader);
+  return !replica_->has_data_of(operation.read().reader);
 }
 
 // A full engine queue and a shutdown are not data faults.
 void LocalReader::respond(Operation* operation, Status status) {
   if (replica_is_gone(*operation)) return read_later(operation);
   if (status.ok() && operation->expires_ms != 0) {
-    if (!operation->read_at) return read_later(operation);
+    if (!operation->read().read_at) return read_later(operation);
     operation->expires_ms = time_left_ms(*operation, operation->key, operation->expires_ms);
     if (operation->expires_ms == 0) {
       operation->revision = 0;
       forget_value(operation);
       status = make_status(StatusCode::not_found);
     }
-  } else if (status.ok()) {
-    operation->expires_ms = operation->lease_ttl_ms;
+  } else if (status.ok() && operation->kind == OperationKind::get) {
+    operation->expires_ms = operation->read_as<GetProgress>().lease_ttl_ms;
   }
   const bool stale = operation->consistency == KvConsistency::stale;
   if (status.code == StatusCode::not_found && stale && !replica_->caught_up()) {
@@ -107,7 +107,7 @@ void LocalReader::read_failed(Operation* operation, Status status) {
       !replica_->leads() && operation->consistency != KvConsistency::stale;
   if (replica_->closing() || leader_may_serve ||
       replica_->health().state() == RebuildState::rebuilding) {
-    operation->not_here = true;
+    operation->read().not_here = true;
     operation->revision = operation->expires_ms = 0;
     return routing_->retry(operation);
   }
@@ -133,7 +133,7 @@ void LocalReader::read_behind(Operation* operation, ScanArguments arguments, Byt
   const std::string next = string_of(last) + '\0';
   (arguments.reverse ? arguments.end : arguments.start) = arguments.reverse ? last : view_of(next);
   operation->payload = encode_scan_arguments(arguments);
-  operation->goes_on = true;
+  operation->read_as<ScanProgress>().after_expired_page = true;
   read(operation);
 }
 
@@ -143,7 +143,9 @@ uint64_t LocalReader::time_left_ms(const Operation& operation, ByteView key,
   const auto suspends = [&](const auto& lock) {
     return lock.first == text_of(key) && lock.second < expires;
   };
-  if (expires <= operation.read_at && std::ranges::none_of(operation.suspended, suspends)) return 0;
+  if (expires <= operation.read().read_at &&
+      std::ranges::none_of(operation.read().suspended, suspends))
+    return 0;
   return replica_->machine()->time_left_ms(expires);
 }
 
@@ -151,12 +153,13 @@ uint64_t LocalReader::time_left_ms(const Operation& operation, ByteView key,
 bool LocalReader::waits_for_locks(Operation* operation, const TxnTable& table) {
   LocksByHome blocking;
   for_each_lock(*operation, table, [&](const KeyClaim& claim, const Lock& lock) {
-    if (lock.time < operation->read_at) operation->suspended.emplace_back(claim.key, lock.time);
+    if (lock.time < operation->read().read_at)
+      operation->read().suspended.emplace_back(claim.key, lock.time);
     if (!claim.exclusive) return;
     operation->current_at_ns = std::min(operation->current_at_ns, lock.current_at_ns);
     blocking[lock.home].insert(lock.id);
   });
-  if (blocking.empty() || operation->locks_settled ||
+  if (blocking.empty() || operation->read().locks_settled ||
       operation->consistency == KvConsistency::stale) {
     return false;
   }
@@ -172,7 +175,7 @@ bool LocalReader::waits_for_locks(Operation* operation, const TxnTable& table) {
       operation->revision = failed_group;
       return routing_->complete(operation, code);
     }
-    operation->locks_settled = code == KvCode::ok;
+    operation->read().locks_settled = code == KvCode::ok;
     routing_->confirm_again(operation);
   };
   settle_locks(host_, replica_->group_number(), blocking, deadline_ns, settled);
@@ -185,7 +188,7 @@ void LocalReader::read_for_txn(Operation* operation) {
         look_up_decisions(replica_->machine()->txns().table(), operation->payload.view());
     return routing_->complete(operation, KvCode::ok);
   }
-  if (!operation->read_at) return read_later(operation);
+  if (!operation->read().read_at) return read_later(operation);
   serve_txn_read(host_, replica_, operation,
                  [this, operation](Status status) { respond_or_repeat(operation, status); });
 }
@@ -199,7 +202,7 @@ void LocalReader::read_for_watch(Operation* operation) {
   if (operation->kind == OperationKind::watch_start) {
     return respond_or_repeat(operation, serve_watch_start(host_, replica_, operation));
   }
-  if (!operation->read_at) return read_later(operation);
+  if (!operation->read().read_at) return read_later(operation);
   serve_watch_list(
       host_, replica_, operation,
       [this, operation](ByteView key, ShardTime at) { return time_left_ms(*operation, key, at); },
@@ -208,23 +211,23 @@ void LocalReader::read_for_watch(Operation* operation) {
 
 bool LocalReader::poll(Operation* operation) {
   operation->current_at_ns = replica_->status().current_at_ns;
-  operation->reader = replica_->data_id();
+  operation->read().reader = replica_->data_id();
   return serve_watch_changes(host_, replica_, operation, [this, operation](Status status) {
     respond_or_repeat(operation, status);
   });
 }
 
 void LocalReader::read(Operation* operation) {
-  operation->engine_handler = this;
+  operation->read().engine_handler = this;
   if (operation->consistency == KvConsistency::stale)
     operation->current_at_ns = replica_->status().current_at_ns;
   operation->state = OperationState::fetching;
   operation->timeline.enter(Phase::storage, host_->loop()->now_ns());
-  operation->reader = replica_->data_id();
-  operation->read_at.reset();
+  operation->read().reader = replica_->data_id();
+  operation->read().read_at.reset();
   if (replica_->machine() && replica_->machine()->knows_time())
-    operation->read_at = replica_->machine()->time();
-  operation->suspended.clear();
+    operation->read().read_at = replica_->machine()->time();
+  operation->read().suspended.clear();
   const KvMachine* machine = replica_->machine();
   if (!machine || !machine->txns().known()) {
     if (operation->consistency != KvConsistency::stale) return read_later(operation);
@@ -270,10 +273,11 @@ void LocalReader::read_page(Operation* operation) {
   if (operation->consistency == KvConsistency::stale && !replica_->caught_up()) {
     return routing_->complete(operation, KvCode::no_quorum);
   }
-  if (!operation->read_at) return read_later(operation);
+  if (!operation->read().read_at) return read_later(operation);
   if (!host_->may_fetch()) return routing_->complete(operation, KvCode::busy);
   ScanRequest request = scan_request(replica_->group_number(), arguments);
-  if (operation->goes_on) request.max_items = std::max(request.max_items, kItemsWhereNoneWas);
+  if (operation->read_as<ScanProgress>().after_expired_page)
+    request.max_items = std::max(request.max_items, kItemsWhereNoneWas);
   host_->storage()->submit_scan(host_->loop(), &request, operation);
 }
 

@@ -35,8 +35,8 @@ std::unique_ptr<WriteClaims> write_claims_of(const Operation& operation) {
 LockAdmission LockQueue::admit(Operation* operation, const TxnTable& table, uint64_t now_ns) {
   const bool no_locks = table.keys.empty() && proposed_.empty();
   if (no_locks && operation->kind != OperationKind::txn_step) return LockAdmission::proceed;
-  if (!operation->claims) operation->claims = write_claims_of(*operation);
-  WriteClaims& claims = *operation->claims;
+  if (!operation->claims()) operation->write().claims = write_claims_of(*operation);
+  WriteClaims& claims = *operation->claims();
   const LockAdmission admission = check(claims, table);
   if (admission != LockAdmission::wait) return admission;
   if (claims.give_up_ns == 0) {
@@ -73,7 +73,7 @@ LockAdmission LockQueue::check(const WriteClaims& claims, const TxnTable& table)
 }
 
 void LockQueue::proposed(Operation* operation) {
-  WriteClaims* claims = operation->claims.get();
+  WriteClaims* claims = operation->claims();
   if (!claims) return;
   claims->place = WriteClaims::Place::proposed;
   if (claims->takes_locks) proposed_.add(claims);

@@ -32,7 +32,7 @@ class LockQueue {
   void proposed(Operation* operation);
   // The write is tried again, its proposal is resolved, or it has ended.
   void leave(Operation* operation) {
-    if (operation->claims) unregister(operation->claims.get());
+    if (operation->claims()) unregister(operation->claims());
   }
 
   // Whether a write has met this lock.

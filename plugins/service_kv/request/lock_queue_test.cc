@@ -10,9 +10,8 @@ namespace grey::kv {
 namespace {
 
 struct LockQueueTest : ::testing::Test {
-  Operation* operation(Buffer command) {
-    Operation& made = operations.emplace_back();
-    made.kind = OperationKind::txn_step;
+  Operation* operation(Buffer command, OperationKind kind = OperationKind::txn_step) {
+    Operation& made = operations.emplace_back(kind);
     made.deadline_ns = 5'000'000'000;
     made.payload = std::move(command);
     return &made;
@@ -27,8 +26,7 @@ struct LockQueueTest : ::testing::Test {
     return operation(encode_txn_part(part));
   }
   Operation* put() {
-    Operation* made = operation({});
-    made->kind = OperationKind::put;
+    Operation* made = operation({}, OperationKind::put);
     made->key = view_of("key");
     return made;
   }

@@ -6,6 +6,15 @@
 
 namespace grey::kv {
 
+Operation::Operation(OperationKind of_kind) : kind(of_kind) {
+  if (is_write_kind(kind)) return;
+  auto& detail = progress.emplace<ReadProgress>().of_kind;
+  if (kind == OperationKind::get) detail = GetProgress{};
+  if (kind == OperationKind::scan) detail = ScanProgress{};
+  if (kind == OperationKind::release) detail = ReleaseProgress{};
+  if (kind == OperationKind::watch_changes) detail = PollProgress{};
+}
+
 bool Operation::may_put() const {
   if (kind == OperationKind::put) return true;
   TxnPart part;

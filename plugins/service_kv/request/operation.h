@@ -7,40 +7,17 @@
 
 #include <atomic>
 #include <cstdint>
-#include <memory>
-#include <optional>
-#include <string>
-#include <utility>
-#include <vector>
+#include <variant>
 
 #include "grey/consensus.h"
 #include "grey/glue/bytes.h"
 #include "grey/kv.h"
+#include "request/operation_kind.h"
+#include "request/operation_progress.h"
 #include "request/timeline.h"
 #include "shard/state_machine.h"
 
 namespace grey::kv {
-
-// Numbers of the wire.
-enum class OperationKind : uint8_t {
-  get = 0,
-  put = 1,
-  erase = 2,
-  scan = 3,
-  fence = 4,    // sets one, see shard/fence.h
-  release = 5,  // ends the hold that came with it
-  txn = 6,      // see shard/txn.h; the outcome's value is its result
-  // See shard/txn_steps.h. The outcome's value is a TxnReply, if the step has one.
-  txn_step = 7,
-  txn_read = 8,   // see txn_read.h; the outcome's value is a TxnReply
-  decisions = 9,  // a list of resolutions; the outcome's value is the list with the branches
-  // See watch_message.h. Only the leader serves them, and the outcome's value is a WatchPage.
-  watch_start = 10,
-  watch_list = 11,
-  watch_changes = 12,
-  area = 13,   // see shard/history_table.h
-  lease = 14,  // see shard/lease_command.h; the outcome's value has the results
-};
 
 enum class OperationState : uint8_t {
   fresh,       // not looked at by its group yet
@@ -53,19 +30,6 @@ enum class OperationState : uint8_t {
 
 // Why a node did not do what it was asked for, on the wire. Anything but `done` is surely not done.
 enum class ForwardOutcome : uint8_t { done = 0, not_leader = 1, rejected = 2 };
-
-struct Operation;
-
-// The keys that a write needs, once its leader has compared them with locks (lock_queue.h).
-struct WriteClaims : Claimant {
-  enum class Place { none, waiting, proposed };
-
-  bool takes_locks = false;
-  bool holds_locks = false;  // in other shards
-  std::vector<TxnId> resolves;
-  Place place = Place::none;
-  uint64_t give_up_ns = 0;  // when it stops waiting for locks; 0: it has not waited
-};
 
 // Told on the operation's home loop.
 class OperationHandler {
@@ -129,26 +93,29 @@ class AnswerBytes {
   uint64_t bytes_ = 0;
 };
 
-struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
+// Who gets the result: a client here (`client`), a part of this service (`sink`), or another node.
+struct OperationOrigin {
+  uint32_t origin_loop = 0;
+  KvDone* client = nullptr;
+  OperationSink* sink = nullptr;
+  uint64_t key_hash = 0;   // of its key, for the key gate
+  bool gated = false;      // it is known to the key gate
+  uint32_t from_node = 0;  // 0: this one
+  uint32_t reply_route = 0;
+  uint64_t remote_id = 0;  // what the other node calls it
+};
+
+struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone, OperationOrigin {
+  explicit Operation(OperationKind of_kind);
+
   // What.
-  OperationKind kind = OperationKind::get;
+  const OperationKind kind;
   KvConsistency consistency = KvConsistency::linearizable;
   uint32_t group = 0;
   uint64_t deadline_ns = 0;
   Buffer payload;  // command; engine key of a get; encoded ScanArguments; FenceId of a release
   ByteView key{nullptr, 0};  // the user's key, in payload; empty where it is about none
   bool session = false;      // the command has one: sent twice it is done once
-
-  // Whence: a client here (`client`), a part of this service (`sink`), or another node.
-  uint32_t origin_loop = 0;
-  KvDone* client = nullptr;
-  OperationSink* sink = nullptr;
-  uint64_t key_hash = 0;   // of its key, for the key gate
-  bool gated = false;      // it is known to the key gate
-  bool returning = false;  // it is on its way back to the origin loop
-  uint32_t from_node = 0;  // 0: this one
-  uint32_t reply_route = 0;
-  uint64_t remote_id = 0;  // what the other node calls it
 
   // Outcome. `code`, `revision` and `value` are those of WriteProposal; the revision of a release
   // is for how many microseconds writes were held back.
@@ -160,44 +127,36 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
   const char* message = "";    // lives as long as the service; "": the code's usual one
 
   Timeline timeline;
+  bool returning = false;  // it is on its way back to the origin loop
 
   // At home.
   OperationState state = OperationState::fresh;
-  bool not_here = false;   // a read that this node's replica kept waiting: the leader is asked
-  bool doubtful = false;   // an earlier try of it may have been done, or may be yet
-  bool abandoned = false;  // the client was answered: it ends when the group lets go of it
-  uint32_t target = 0;     // the node it was forwarded to
+  uint32_t target = 0;  // the node it was forwarded to
   uint64_t forwarded_ns = 0;
-  uint64_t id = 0;         // under which it was forwarded
-  uint64_t sequence = 0;   // order of arrival in its group
-  uint64_t order_key = 0;  // see WriteOrder; 0: it is unordered
-  uint64_t held_term = 0;  // of a release: in which its hold began
-  // Of a read that the engine has, or had: the replica that asked, and the shard's time then.
-  uint64_t reader = 0;
-  std::optional<ShardTime> read_at;
-  bool goes_on = false;  // a scan, behind keys that have all expired
-  // The locks that this read met are resolved or were undecided, so it may ignore all locks.
-  bool locks_settled = false;
-  // Of a read: keys that a lock keeps from expiring, and the shard time that applies to them.
-  std::vector<std::pair<std::string, ShardTime>> suspended;
-  uint64_t lease_ttl_ms = 0;  // of the key that a get has read
-  // Of watch_changes while it waits: since when, and up to where it has found nothing.
-  uint64_t polled_ns = 0;
-  HistoryPosition polled_through = 0;
-  std::unique_ptr<WriteClaims> claims;
+  uint64_t id = 0;        // under which it was forwarded
+  uint64_t sequence = 0;  // order of arrival in its group
   OperationHandler* handler = nullptr;
-  EngineReadHandler* engine_handler = nullptr;
   Operation* previous = nullptr;  // among all of its group
   Operation* next = nullptr;
+  // The constructor chooses the alternative by kind. Asking for another one is a bug, and aborts.
+  std::variant<WriteProgress, ReadProgress> progress;
 
-  bool is_write() const {
-    return kind == OperationKind::put || kind == OperationKind::erase ||
-           kind == OperationKind::fence || kind == OperationKind::txn ||
-           kind == OperationKind::txn_step || kind >= OperationKind::area;
+  WriteProgress& write() noexcept { return expect_alternative<WriteProgress>(progress); }
+  const WriteProgress& write() const noexcept {
+    return expect_alternative<WriteProgress>(progress);
   }
-  bool is_watch_read() const {
-    return kind >= OperationKind::watch_start && kind <= OperationKind::watch_changes;
+  ReadProgress& read() noexcept { return expect_alternative<ReadProgress>(progress); }
+  const ReadProgress& read() const noexcept { return expect_alternative<ReadProgress>(progress); }
+  template <typename Progress>
+  Progress& read_as() noexcept {
+    return expect_alternative<Progress>(read().of_kind);
   }
+
+  bool is_write() const { return std::holds_alternative<WriteProgress>(progress); }
+  bool is_watch_read() const { return traits_of(kind).category == OperationClass::watch_read; }
+  // These two are 0 and null for a read.
+  uint64_t order_key() const { return is_write() ? write().order_key : 0; }
+  WriteClaims* claims() const { return is_write() ? write().claims.get() : nullptr; }
   // Whether it may add to what is stored: deletes make room.
   bool may_put() const;
 
@@ -206,10 +165,10 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone {
   }
   void readable(Status status) noexcept override { handler->read_confirmed(this, status); }
   void got(Status status, ByteView bytes) noexcept override {
-    engine_handler->value_read(this, status, bytes);
+    read().engine_handler->value_read(this, status, bytes);
   }
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
-    engine_handler->page_read(this, status, items, count, more);
+    read().engine_handler->page_read(this, status, items, count, more);
   }
 };
 

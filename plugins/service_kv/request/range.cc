@@ -91,8 +91,7 @@ void RangeJob::ask_more() {
 }
 
 void RangeJob::ask(uint32_t part, Buffer arguments) {
-  auto* operation = new Operation;
-  operation->kind = OperationKind::scan;
+  auto* operation = new Operation(OperationKind::scan);
   operation->consistency = consistency_;
   operation->group = group_of_shard(first_shard_ + part);
   operation->deadline_ns = deadline_ns_;
@@ -152,8 +151,8 @@ void RangeJob::answer() {
         "leader has confirmed the end of its log. Ask another node, or save the keys with greyctl "
         "snapshot create --consistency stale";
   }
-  done_->done(code_, message, items_.data(), static_cast<uint32_t>(items_.size()),
-              more_, age_ms(current_at_ns_, router_->exact_now_ns()));
+  done_->done(code_, message, items_.data(), static_cast<uint32_t>(items_.size()), more_,
+              age_ms(current_at_ns_, router_->exact_now_ns()));
 }
 
 // The part whose next item comes first in the order asked for; null when all are used up.

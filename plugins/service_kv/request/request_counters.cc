@@ -10,8 +10,8 @@ void RequestCounters::count(OperationKind kind, KvCode code) {
   const auto column = static_cast<size_t>(code);
   Ref<Instrument>& counter = counters_.at(row).at(column);
   if (!counter) {
-    const std::string labels =
-        std::string("operation=\"") + kKinds.at(row) + "\",code=\"" + kCodes.at(column) + "\"";
+    const std::string labels = std::string("operation=\"") + traits_of(kind).name + "\",code=\"" +
+                               kCodes.at(column) + "\"";
     counter = Ref<Instrument>::adopt(meter_->instrument(
         MetricKind::counter, "grey_kv_requests_total", "Requests completed, by operation and code.",
         labels.c_str(), nullptr, 0));

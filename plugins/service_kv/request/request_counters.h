@@ -15,6 +15,7 @@ class RequestCounters {
  public:
   explicit RequestCounters(Meter* meter) : meter_(meter) {}
 
+  // The kind must have a name.
   // A code without a label, such as one from a newer node, counts as `internal`.
   void count(OperationKind kind, KvCode code);
   static const char* label_of(KvCode code) {
@@ -23,7 +24,6 @@ class RequestCounters {
   }
 
  private:
-  static constexpr std::array kKinds = {"get", "put", "delete", "range", "fence", "release", "txn"};
   static constexpr std::array kCodes = {"ok",
                                         "bad_request",
                                         "not_found",
@@ -42,7 +42,7 @@ class RequestCounters {
                                         "forbidden"};
 
   Meter* const meter_;
-  std::array<std::array<Ref<Instrument>, kCodes.size()>, kKinds.size()> counters_;
+  std::array<std::array<Ref<Instrument>, kCodes.size()>, kOperationKindCount> counters_;
 };
 
 }  // namespace grey::kv

@@ -84,7 +84,7 @@ void Router::set_topology(std::shared_ptr<const Topology> topology) {
 
 std::optional<uint32_t> Router::submit(const KvRequest* request, uint64_t connection,
                                        KvDone* done) {
-  auto* operation = new Operation;
+  auto* operation = new Operation(static_cast<OperationKind>(request->operation));
   operation->client = done;
   operation->timeline.start(loop_->now_ns());
   operation->origin_loop = index_;
@@ -131,7 +131,6 @@ void Router::ended(uint64_t bytes) {
 }
 
 KvCode Router::fill(const KvRequest& request, Operation* operation) {
-  operation->kind = static_cast<OperationKind>(request.operation);
   const bool write = operation->is_write();
   if (!write) operation->consistency = request.consistency;
   operation->deadline_ns =

@@ -2,13 +2,7 @@
 #include <algorithm>
 #include <cassert>
 
-#include "layout/placement.h"
-#include "layout/slots.h"
 #include "request/router.h"
-#include "request/scan_page.h"
-#include "request/txn_read.h"
-#include "request/watch_message.h"
-#include "shard/value_record.h"
 
 namespace grey::kv {
 namespace {
@@ -145,91 +139,6 @@ bool Router::on_message(uint32_t from, const BufferRef* payload) {
 
 namespace {
 
-// Whether all its keys are of the group.
-bool is_of_shard(const Txn& txn, uint32_t group, uint32_t shards) {
-  const auto ours = [group, shards](const auto& part) {
-    return group_of_shard(shard_of(part.key, shards)) == group;
-  };
-  return std::all_of(txn.compares.begin(), txn.compares.end(), ours) &&
-         std::all_of(txn.then.begin(), txn.then.end(), ours) &&
-         std::all_of(txn.otherwise.begin(), txn.otherwise.end(), ours);
-}
-
-bool is_valid_step(const Operation& operation, uint32_t shards) {
-  const ByteView payload = operation.payload.view();
-  TxnList list;
-  if (is_txn_list(payload)) return decode_txn_list(payload, &list).ok();
-  TxnPart part;
-  const auto is_shard = [shards](uint32_t group) {
-    return group != kControlGroup && group <= shards;
-  };
-  return operation.kind == OperationKind::txn_step && decode_txn_part(payload, &part).ok() &&
-         is_of_shard(part.program, operation.group, shards) && is_shard(part.home) &&
-         std::ranges::all_of(part.participants, is_shard, &Participant::group);
-}
-
-bool is_valid_watch_or_lease(const Operation& operation) {
-  const ByteView payload = operation.payload.view();
-  if (operation.group == kControlGroup || operation.consistency == KvConsistency::stale)
-    return false;
-  if (WatchRead read; operation.is_watch_read()) return decode_watch_read(payload, &read);
-  if (AreaCommand area; operation.kind == OperationKind::area) {
-    return decode_area_command(payload, &area).ok();
-  }
-  ShardTime stamp = 0;
-  std::vector<LeaseStep> steps;
-  return decode_lease_steps(payload, &stamp, &steps).ok();
-}
-
-// Whether the payload is what its kind says, of the group's own keys. Finds the key.
-bool understand(Operation* operation, uint32_t shards) {
-  const ByteView payload = operation->payload.view();
-  switch (operation->kind) {
-    case OperationKind::put:
-    case OperationKind::erase: {
-      Command command;
-      if (!decode_command(payload, &command).ok()) return false;
-      operation->key = command.key;
-      break;
-    }
-    case OperationKind::get:
-      if (payload.size < 2 || payload.data[0] != kDataPrefix) return false;
-      operation->key = {payload.data + 1, payload.size - 1};
-      break;
-    case OperationKind::scan: {
-      ScanArguments arguments;
-      return decode_scan_arguments(payload, &arguments);
-    }
-    case OperationKind::fence: {
-      Fence fence;
-      return is_fence(payload) && decode_fence(payload, &fence).ok();
-    }
-    case OperationKind::release:
-      return payload.size == FenceId().size();
-    case OperationKind::txn: {
-      Txn txn;
-      if (!is_txn(payload) || !decode_txn(payload, &txn).ok()) return false;
-      return operation->group == kControlGroup || is_of_shard(txn, operation->group, shards);
-    }
-    case OperationKind::txn_step:
-    case OperationKind::decisions:
-      return is_valid_step(*operation, shards);
-    case OperationKind::txn_read: {
-      TxnReadRequest request;
-      return decode_txn_read(payload, &request) &&
-             is_of_shard(request.program, operation->group, shards);
-    }
-    case OperationKind::watch_start:
-    case OperationKind::watch_list:
-    case OperationKind::watch_changes:
-    case OperationKind::area:
-    case OperationKind::lease:
-      return is_valid_watch_or_lease(*operation);
-  }
-  return operation->group == kControlGroup ||
-         group_of_shard(shard_of(operation->key, shards)) == operation->group;
-}
-
 // A part of the message, unless that would keep much more in memory: a command stays as long as the
 // log's entry that it becomes.
 Buffer payload_of(const ForwardedRequest& request, const Buffer& message) {
@@ -245,9 +154,8 @@ Buffer payload_of(const ForwardedRequest& request, const Buffer& message) {
 
 bool Router::accept_request(uint32_t from, uint32_t reply_route, const ForwardedRequest& request,
                             const Buffer& message) {
-  auto operation = std::make_unique<Operation>();
+  auto operation = std::make_unique<Operation>(request.kind);
   operation->timeline.start(loop_->now_ns());
-  operation->kind = request.kind;
   operation->consistency = request.consistency;
   operation->group = request.group;
   operation->from_node = from;
@@ -257,7 +165,7 @@ bool Router::accept_request(uint32_t from, uint32_t reply_route, const Forwarded
   operation->payload = payload_of(request, message);
   if (topology_) {
     if (request.group >= topology_->groups()) return false;
-    if (!understand(operation.get(), topology_->shards())) return false;
+    if (!traits_of(request.kind).validate(operation.get(), topology_->shards())) return false;
     send_home(operation.release());
     return true;
   }

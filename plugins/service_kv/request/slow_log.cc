@@ -12,28 +12,6 @@ namespace {
 constexpr uint64_t kSlowLogWindowNs = 10'000'000'000;
 constexpr uint32_t kSlowLogLines = 10;  // per window
 
-// Null for watch polls, which wait on purpose, and for the service's own protocols.
-const char* slow_log_name(OperationKind kind) {
-  switch (kind) {
-    case OperationKind::get:
-      return "get";
-    case OperationKind::put:
-      return "put";
-    case OperationKind::erase:
-      return "delete";
-    case OperationKind::scan:
-      return "range";
-    case OperationKind::txn:
-    case OperationKind::txn_step:
-    case OperationKind::txn_read:
-      return "txn";
-    case OperationKind::lease:
-      return "lease update";
-    default:
-      return nullptr;
-  }
-}
-
 std::string took(uint64_t duration_ns, const char* result) {
   return " took " + std::to_string(duration_ns / 1'000'000) + " ms (" + result + "): ";
 }
@@ -49,7 +27,7 @@ SlowLog::SlowLog(Host* host, const std::shared_ptr<const Topology>* topology)
           "Requests of this node's clients that took at least slow_request.", "", nullptr, 0))) {}
 
 void SlowLog::log_operation(const Operation& operation, uint64_t now_ns) {
-  const char* name = slow_log_name(operation.kind);
+  const char* name = traits_of(operation.kind).name;
   const bool is_step = operation.sink != nullptr && operation.kind != OperationKind::lease;
   if (!name || is_step || operation.group == kControlGroup) return;
   if (operation.client) slow_requests_->add(1);

@@ -36,7 +36,7 @@ class FirstRead final : private BatchOwner {
 
   void read() {
     KvMachine* machine = replica_->machine();
-    if (!replica_->has_data_of(operation_->reader) || !machine->knows_time() ||
+    if (!replica_->has_data_of(operation_->read().reader) || !machine->knows_time() ||
         !machine->txns().known()) {
       return end(make_status(StatusCode::cancelled));
     }

@@ -40,7 +40,7 @@ class ListingRead final : private ScanDone {
  private:
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
     host_->fetched();
-    if (!replica_->has_data_of(operation_->reader) || status.code == StatusCode::expired) {
+    if (!replica_->has_data_of(operation_->read().reader) || status.code == StatusCode::expired) {
       status = make_status(StatusCode::cancelled);
     }
     if (status.ok()) status = reply(items, count, more);

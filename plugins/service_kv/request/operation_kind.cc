@@ -1,0 +1,136 @@
+#include "request/operation_kind.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "layout/placement.h"
+#include "layout/slots.h"
+#include "request/operation.h"
+#include "request/scan_page.h"
+#include "request/txn_read.h"
+#include "request/watch_message.h"
+#include "shard/lease_command.h"
+#include "shard/txn_steps.h"
+#include "shard/value_record.h"
+
+namespace grey::kv {
+namespace {
+
+bool group_owns_keys(const Txn& txn, uint32_t group, uint32_t shards) {
+  const auto owned = [group, shards](const auto& part) {
+    return group_of_shard(shard_of(part.key, shards)) == group;
+  };
+  return std::ranges::all_of(txn.compares, owned) && std::ranges::all_of(txn.then, owned) &&
+         std::ranges::all_of(txn.otherwise, owned);
+}
+
+bool adopt_key(Operation* operation, ByteView key, uint32_t shards) {
+  operation->key = key;
+  return operation->group == kControlGroup ||
+         group_of_shard(shard_of(key, shards)) == operation->group;
+}
+
+bool is_for_shard_leader(const Operation& operation) {
+  return operation.group != kControlGroup && operation.consistency != KvConsistency::stale;
+}
+
+bool validate_get(Operation* operation, uint32_t shards) {
+  const ByteView payload = operation->payload.view();
+  return payload.size >= 2 && payload.data[0] == kDataPrefix &&
+         adopt_key(operation, {payload.data + 1, payload.size - 1}, shards);
+}
+
+bool validate_key_write(Operation* operation, uint32_t shards) {
+  Command command;
+  return decode_command(operation->payload.view(), &command).ok() &&
+         adopt_key(operation, command.key, shards);
+}
+
+bool validate_scan(Operation* operation, uint32_t) {
+  ScanArguments arguments;
+  return decode_scan_arguments(operation->payload.view(), &arguments);
+}
+
+bool validate_fence(Operation* operation, uint32_t) {
+  const ByteView payload = operation->payload.view();
+  Fence fence;
+  return is_fence(payload) && decode_fence(payload, &fence).ok();
+}
+
+bool validate_release(Operation* operation, uint32_t) {
+  return operation->payload.size() == FenceId().size();
+}
+
+bool validate_txn(Operation* operation, uint32_t shards) {
+  const ByteView payload = operation->payload.view();
+  Txn txn;
+  return is_txn(payload) && decode_txn(payload, &txn).ok() &&
+         (operation->group == kControlGroup || group_owns_keys(txn, operation->group, shards));
+}
+
+bool validate_txn_list(Operation* operation, uint32_t) {
+  TxnList list;
+  return decode_txn_list(operation->payload.view(), &list).ok();
+}
+
+bool validate_txn_step(Operation* operation, uint32_t shards) {
+  const ByteView payload = operation->payload.view();
+  if (is_txn_list(payload)) return validate_txn_list(operation, shards);
+  const auto is_shard = [shards](uint32_t group) {
+    return group != kControlGroup && group <= shards;
+  };
+  TxnPart part;
+  return decode_txn_part(payload, &part).ok() &&
+         group_owns_keys(part.program, operation->group, shards) && is_shard(part.home) &&
+         std::ranges::all_of(part.participants, is_shard, &Participant::group);
+}
+
+bool validate_txn_read(Operation* operation, uint32_t shards) {
+  TxnReadRequest request;
+  return decode_txn_read(operation->payload.view(), &request) &&
+         group_owns_keys(request.program, operation->group, shards);
+}
+
+bool validate_watch_read(Operation* operation, uint32_t) {
+  WatchRead read;
+  return is_for_shard_leader(*operation) && decode_watch_read(operation->payload.view(), &read);
+}
+
+bool validate_area(Operation* operation, uint32_t) {
+  AreaCommand area;
+  return is_for_shard_leader(*operation) &&
+         decode_area_command(operation->payload.view(), &area).ok();
+}
+
+bool validate_lease(Operation* operation, uint32_t) {
+  ShardTime stamp = 0;
+  std::vector<LeaseStep> steps;
+  return is_for_shard_leader(*operation) &&
+         decode_lease_steps(operation->payload.view(), &stamp, &steps).ok();
+}
+
+}  // namespace
+
+constexpr std::array<OperationTraits, kOperationKindCount> kOperationKinds = {{
+    {OperationKind::get, OperationClass::read, "get", validate_get},
+    {OperationKind::put, OperationClass::key_write, "put", validate_key_write},
+    {OperationKind::erase, OperationClass::key_write, "delete", validate_key_write},
+    {OperationKind::scan, OperationClass::read, "range", validate_scan},
+    {OperationKind::fence, OperationClass::write, nullptr, validate_fence},
+    {OperationKind::release, OperationClass::read, nullptr, validate_release},
+    {OperationKind::txn, OperationClass::write, "txn", validate_txn},
+    {OperationKind::txn_step, OperationClass::write, "txn", validate_txn_step},
+    {OperationKind::txn_read, OperationClass::read, "txn", validate_txn_read},
+    {OperationKind::decisions, OperationClass::read, nullptr, validate_txn_list},
+    {OperationKind::watch_start, OperationClass::watch_read, nullptr, validate_watch_read},
+    {OperationKind::watch_list, OperationClass::watch_read, nullptr, validate_watch_read},
+    {OperationKind::watch_changes, OperationClass::watch_read, nullptr, validate_watch_read},
+    {OperationKind::area, OperationClass::write, nullptr, validate_area},
+    {OperationKind::lease, OperationClass::write, "lease update", validate_lease},
+}};
+
+static_assert(std::ranges::all_of(kOperationKinds, [](const OperationTraits& row) {
+  return &kOperationKinds.at(static_cast<size_t>(row.kind)) == &row;
+}));
+
+}  // namespace grey::kv

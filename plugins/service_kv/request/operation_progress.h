@@ -1,0 +1,81 @@
+// The state that only some kinds of operations have, while their group's loop serves them.
+#ifndef GREY_SERVICE_KV_OPERATION_PROGRESS_H_
+#define GREY_SERVICE_KV_OPERATION_PROGRESS_H_
+
+#include <cassert>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "shard/change_set.h"
+#include "shard/key_claims.h"
+#include "shard/shard_clock.h"
+
+namespace grey::kv {
+
+class EngineReadHandler;
+
+// The keys that a write needs, once its leader has compared them with locks (lock_queue.h).
+struct WriteClaims : Claimant {
+  enum class Place { none, waiting, proposed };
+
+  bool takes_locks = false;
+  bool holds_locks = false;  // in other shards
+  std::vector<TxnId> resolves;
+  Place place = Place::none;
+  uint64_t give_up_ns = 0;  // when it stops waiting for locks; 0: it has not waited
+};
+
+struct WriteProgress {
+  bool doubtful = false;   // an earlier attempt may have been applied, or may still be
+  bool abandoned = false;  // the client has its response, but the group still holds the proposal
+  uint64_t order_key = 0;  // see WriteOrder; 0: it is unordered
+  std::unique_ptr<WriteClaims> claims;
+};
+
+struct GetProgress {
+  uint64_t lease_ttl_ms = 0;  // of the key that was read
+};
+
+struct ScanProgress {
+  bool after_expired_page = false;  // every key of the previous page had expired
+};
+
+struct ReleaseProgress {
+  uint64_t held_term = 0;  // in which the hold began
+};
+
+// Of watch_changes while it waits for an event.
+struct PollProgress {
+  uint64_t since_ns = 0;
+  HistoryPosition through = 0;  // there is no event up to here
+};
+
+struct ReadProgress {
+  bool not_here = false;  // this node's follower must not serve it
+  // The locks that it met are resolved or were undecided, so it may ignore all locks.
+  bool locks_settled = false;
+  // The replica that started the engine read, and the shard's time then.
+  uint64_t reader = 0;
+  std::optional<ShardTime> read_at;
+  // Keys that a lock keeps from expiring, and the shard time that applies to them.
+  std::vector<std::pair<std::string, ShardTime>> suspended;
+  EngineReadHandler* engine_handler = nullptr;
+  std::variant<std::monostate, GetProgress, ScanProgress, ReleaseProgress, PollProgress> of_kind;
+};
+
+// Like std::get, but asserts instead of throwing.
+template <typename Alternative, typename Variant>
+auto& expect_alternative(Variant& variant) noexcept {
+  auto* alternative = std::get_if<Alternative>(&variant);
+  assert(alternative != nullptr);
+  return *alternative;
+}
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_OPERATION_PROGRESS_H_
