@@ -50,6 +50,9 @@ void AppliedTxns::read() {
 }
 
 void AppliedTxns::invalidate() {
+  for (const auto& [id, lock] : table_.locks) {
+    if (lock->skipped_timer != 0) observer_->machine_timed(lock->skipped_timer);
+  }
   known_ = reading_ = marked_ = changed_ = false;
   table_ = {};
   added_.clear();
@@ -112,12 +115,18 @@ bool AppliedTxns::suspends_expiry(std::string_view key, ShardTime expires) const
 }
 
 bool AppliedTxns::postpone_sweep(std::string_view key, ShardTime expires) {
-  if (!suspends_expiry(key, expires) && !conflicts({key, false})) return false;
+  return (suspends_expiry(key, expires) || conflicts({key, false})) &&
+         recheck_on_release(key, expires);
+}
+
+bool AppliedTxns::recheck_on_release(std::string_view key, ShardTime timer) {
+  bool locked = false;
   table_.keys.for_each_conflict({key, true}, [&](const Lock& lock) {
     ShardTime& skipped = table_.locks.at(lock.id)->skipped_timer;
-    skipped = skipped == 0 ? expires : std::min(skipped, expires);
+    skipped = skipped == 0 ? timer : std::min(skipped, timer);
+    locked = locked || !lock.released;
   });
-  return true;
+  return locked;
 }
 
 bool AppliedTxns::is_full() const {

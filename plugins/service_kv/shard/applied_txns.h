@@ -44,6 +44,8 @@ class AppliedTxns final : private Task {
   // The same, and notes the timer in those locks. An exclusive lock also postpones the sweep of a
   // key that had already expired, whose event would have a higher revision than the prepared write.
   bool postpone_sweep(std::string_view key, ShardTime expires);
+  // Whether the key is locked. If so, the leader looks at `timer` again when a lock is released.
+  bool recheck_on_release(std::string_view key, ShardTime timer);
   bool is_full() const;
   // Of the locks that this batch has added, which stay in memory until it is written.
   uint64_t added_bytes() const { return added_bytes_; }

@@ -3,19 +3,26 @@
 #include <string>
 #include <utility>
 
+#include "grey/glue/mark.h"
 #include "grey/glue/prefix.h"
 #include "shard/lease_records.h"
 
 namespace grey::kv {
 namespace {
 
+// Of the keys of timers in one sweep. Attachments may add as much again.
+constexpr uint64_t kMaxDueKeyBytes = 4 << 20;
+
 // Deletes itself when the engine has responded for the last time.
 class DueScan final : private ScanDone {
  public:
-  DueScan(EngineCalls* engine, ShardTime now, DueDone done)
-      : engine_(engine), now_(now), done_(std::move(done)) {}
+  DueScan(EngineCalls* engine, AppliedTxns* txns, ShardTime applied, ShardTime now, DueDone done)
+      : engine_(engine), txns_(txns), applied_(applied), now_(now), done_(std::move(done)) {}
 
-  void scan(std::string start, std::string end, uint32_t max_items) {
+  void scan_timers(std::string start) { scan(std::move(start), timer_bound(~ShardTime{0})); }
+
+ private:
+  void scan(std::string start, std::string end) {
     start_ = std::move(start);
     end_ = std::move(end);
     ScanRequest request{};
@@ -23,58 +30,92 @@ class DueScan final : private ScanDone {
     request.partition = engine_->partition();
     request.start = view_of(start_);
     request.end = view_of(end_);
-    request.max_items = max_items;
-    request.max_bytes = 4 << 20;
+    request.max_items = kMostSwept + 1;
+    request.max_bytes = kMaxDueKeyBytes;
     request.keys_only = 1;
     engine_->begin();
     engine_->storage()->submit_scan(engine_->loop(), &request, this);
   }
 
- private:
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
-    timers_.empty() ? take_timers(items, count, more) : take_attachments(items, count, more);
     if (!engine_->end()) return delete this;
+    const bool stopped = in_lease_ ? take_attachments(items, count) : take_timers(items, count);
+    if (status.ok() && !stopped && more && count != 0) {
+      return scan(string_of(items[count - 1].key) + '\0', end_);
+    }
+    if (in_lease_) {
+      finish_lease(stopped || more);
+    } else if (!stopped && more) {
+      next_ = now_;
+    }
     for (; status.ok() && taken_ < timers_.size(); ++taken_) {
       const DueKey& timer = timers_[taken_];
       if (timer.kind != DueKind::ended_lease) {
         due_.push_back(timer);
       } else if (attachments_ < kMostSwept) {
         const std::string prefix = attachment_key(timer.lease, {nullptr, 0});
-        return scan(prefix, behind_prefix(prefix), kMostSwept - attachments_);
+        in_lease_ = true;
+        return scan(prefix, behind_prefix(prefix));
       } else {
         next_ = timer.expires;
         break;
       }
     }
+    if (status.ok() && due_.empty() && !timers_.empty() && !next_timer_key_.empty()) {
+      // All were leases with only locked keys.
+      (new DueScan(engine_, txns_, applied_, now_, done_))->scan_timers(next_timer_key_);
+      return delete this;
+    }
     done_(status, std::move(due_), next_);
     delete this;
   }
 
-  void take_timers(const ScanItem* items, uint32_t count, bool more) {
-    for (uint32_t i = 0; i < count && next_ == 0; ++i) {
+  // These two return true if they stopped before the end of the page.
+  bool take_timers(const ScanItem* items, uint32_t count) {
+    for (uint32_t i = 0; i < count; ++i) {
       DueKey timer;
       if (!decode_timer_key(items[i].key, &timer)) continue;  // from a newer version
-      if (timer.expires > now_ || timers_.size() == kMostSwept) {
+      if (timer.expires > now_ || timers_.size() == kMostSwept || key_bytes_ >= kMaxDueKeyBytes) {
         next_ = timer.expires;
-      } else {
-        timers_.push_back(std::move(timer));
+        next_timer_key_ = string_of(items[i].key);
+        return true;
       }
+      const bool overdue_key = timer.kind == DueKind::key && timer.expires <= applied_;
+      if (overdue_key && txns_->postpone_sweep(timer.key, timer.expires)) continue;
+      key_bytes_ += timer.key.size();
+      timers_.push_back(std::move(timer));
     }
-    if (next_ == 0 && more) next_ = now_;
+    return false;
   }
 
-  void take_attachments(const ScanItem* items, uint32_t count, bool more) {
-    DueKey timer = timers_[taken_++];
+  bool take_attachments(const ScanItem* items, uint32_t count) {
+    const DueKey& timer = timers_[taken_];
     for (uint32_t i = 0; i < count; ++i) {
+      if (attachments_ == kMostSwept || key_bytes_ >= 2 * kMaxDueKeyBytes) return true;
       const std::string_view key = text_of(items[i].key).substr(kAttachmentPrefixBytes);
+      if (timer.expires <= applied_ && txns_->recheck_on_release(key, timer.expires)) {
+        GREY_MARK("lease: the leader skips a locked key of an ended lease");
+        lease_has_locked_keys_ = true;
+        continue;
+      }
       due_.push_back({timer.expires, std::string(key), DueKind::attachment, timer.lease});
+      key_bytes_ += key.size();
+      ++attachments_;
     }
-    attachments_ += count;
-    if (!more) timer.kind = DueKind::emptied_lease;
-    due_.push_back(timer);
+    return false;
+  }
+
+  void finish_lease(bool more) {
+    DueKey timer = timers_[taken_++];
+    const bool locked = std::exchange(lease_has_locked_keys_, false);
+    const bool has_keys = !due_.empty() && due_.back().kind == DueKind::attachment;
+    if (!more && !locked) timer.kind = DueKind::emptied_lease;
+    if (more || has_keys || !locked) due_.push_back(timer);
   }
 
   EngineCalls* const engine_;
+  AppliedTxns* const txns_;
+  const ShardTime applied_;
   const ShardTime now_;
   const DueDone done_;
   std::string start_;
@@ -82,15 +123,19 @@ class DueScan final : private ScanDone {
   std::vector<DueKey> timers_;
   size_t taken_ = 0;  // of timers_, into due_
   std::vector<DueKey> due_;
+  bool in_lease_ = false;  // pages have the attachments of timers_[taken_]
+  bool lease_has_locked_keys_ = false;
   uint32_t attachments_ = 0;
+  uint64_t key_bytes_ = 0;
   ShardTime next_ = 0;
+  std::string next_timer_key_;  // the first after timers_; empty: there is none
 };
 
 }  // namespace
 
-void scan_due_keys(EngineCalls* engine, ShardTime from, ShardTime now, DueDone done) {
-  (new DueScan(engine, now, std::move(done)))
-      ->scan(timer_bound(from), timer_bound(~ShardTime{0}), kMostSwept + 1);
+void scan_due_keys(EngineCalls* engine, AppliedTxns* txns, ShardTime from, ShardTime applied,
+                   ShardTime now, DueDone done) {
+  (new DueScan(engine, txns, applied, now, std::move(done)))->scan_timers(timer_bound(from));
 }
 
 }  // namespace grey::kv

@@ -5,6 +5,7 @@
 #include <functional>
 #include <vector>
 
+#include "shard/applied_txns.h"
 #include "shard/engine_calls.h"
 #include "shard/shard_clock.h"
 
@@ -14,7 +15,11 @@ namespace grey::kv {
 using DueDone = std::function<void(Status, std::vector<DueKey> due, ShardTime next)>;
 
 // Reports the first timers from `from` to `now`, both inclusive, unless `engine` is closed first.
-void scan_due_keys(EngineCalls* engine, ShardTime from, ShardTime now, DueDone done);
+// It omits what locks keep from being swept; releasing them reports the timer again. Timers after
+// `applied`, the time in the log, are never omitted, because the sweep must move the clock past
+// them.
+void scan_due_keys(EngineCalls* engine, AppliedTxns* txns, ShardTime from, ShardTime applied,
+                   ShardTime now, DueDone done);
 
 }  // namespace grey::kv
 

@@ -241,7 +241,7 @@ void KvMachine::retry_reads() {
 }
 
 void KvMachine::find_due(ShardTime from, ShardTime now, DueDone done) {
-  scan_due_keys(&engine_, from, now,
+  scan_due_keys(&engine_, &txns_, from, time(), now,
                 [this, done = std::move(done)](Status status, auto due, ShardTime next) {
                   if (is_data_fault(status)) observer_->machine_failed(status);
                   done(status, std::move(due), next);
