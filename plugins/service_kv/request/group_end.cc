@@ -125,6 +125,7 @@ void GroupRoute::turn_away(Operation* operation, bool no_quorum) {
 
 void GroupRoute::complete(Operation* operation, KvCode code) {
   replica_.lock_queue().leave(operation);
+  if (code != KvCode::ok) protect_leases(*operation);
   conclude(operation, code);
   order_.remove(*operation, operation->code);
   unlink(operation);

@@ -38,6 +38,7 @@ void GroupRoute::start(Operation* operation) {
   if (stopping_) {
     ended(operation, Ending::service_stops);
   } else if (operation->is_write() && is_held()) {
+    protect_leases(*operation);
     wait(operation);
     host_->attend(this);  // the hold may be over
   } else if (!in_turn || !dispatch(operation)) {

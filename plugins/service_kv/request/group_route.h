@@ -79,6 +79,7 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   void give_up(Operation* operation, const char* message);
   bool propose(Operation* operation);
   bool wait_for_clock(Operation* operation);
+  void protect_leases(const Operation& operation);
   void set_fence(Operation* operation);
   bool is_held() { return !replica_.gate().empty(); }
   bool end_hold(Operation* operation);

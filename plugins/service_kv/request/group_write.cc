@@ -90,6 +90,11 @@ bool GroupRoute::wait_for_clock(Operation* operation) {
   return true;
 }
 
+// For an operation that is refused or held: a lease must not age while it cannot be renewed.
+void GroupRoute::protect_leases(const Operation& operation) {
+  if (operation.kind == OperationKind::lease && replica_.machine()) replica_.time_keeper()->pause();
+}
+
 // From the fence's proposal on nothing else is proposed, until whoever sets the fences releases the
 // hold, or its time is over. If all fences were committed before the first release was asked for,
 // and each release finds its hold unbroken and the same leader in office, then there was a moment

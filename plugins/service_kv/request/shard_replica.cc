@@ -142,7 +142,10 @@ void ShardReplica::machine_fenced(const FenceId& id, FencedView view) noexcept {
 }
 
 bool ShardReplica::propose_upkeep(const Buffer& command, Proposal* proposal) {
-  if (!group_ || closing_ || !gate_.empty() || machine_->engine_is_full()) return false;
+  if (!group_ || closing_) return false;
+  refresh();
+  gate_.expire(status_, host_->loop()->now_ns());  // an idle route does not
+  if (status_.writable == 0 || !gate_.empty() || machine_->engine_is_full()) return false;
   if (!health_.can_apply(command.view())) return false;
   const BufferRef payload = command.ref();
   group_->propose(&payload, proposal);

@@ -14,6 +14,8 @@ constexpr uint64_t kMostPartMs = 600'000;
 // Where more is due than one sweep takes, clients have the log for three times as long as it took,
 // or for kPaceMs, before the next one.
 constexpr uint64_t kSweepPauses = 3;
+// If an entry takes this long to commit, so do keep-alives.
+constexpr uint64_t kStalledCommitMs = 1'000;
 
 struct UnawaitedProposal final : WriteProposal {
   void resolved(ProposalOutcome, Status, uint64_t) noexcept override { delete this; }
@@ -31,6 +33,7 @@ TimeKeeper::~TimeKeeper() {
 void TimeKeeper::rest() {
   timer_->cancel();
   if (std::exchange(runs_, false)) host_->served_clock()->let_go();
+  paused_at_ns_.reset();
   next_ = 0;
 }
 
@@ -53,7 +56,7 @@ uint64_t TimeKeeper::led_ns() {
     base_ = applied;
     base_at_ns_ = clock->now_ns();
   }
-  const uint64_t since_ns = clock->now_ns() - base_at_ns_;
+  const uint64_t since_ns = paused_at_ns_.value_or(clock->now_ns()) - base_at_ns_;
   if (applied <= base_ + since_ns / kNsPerMs + 1)
     return since_ns;  // perhaps of its own, rounded up
   base_ = applied;
@@ -94,8 +97,18 @@ void TimeKeeper::timed(ShardTime expires) {
   if (step_ == Step::idle) wait();
 }
 
+void TimeKeeper::pause() {
+  if (term_ == 0 || !runs_ || paused_at_ns_) return;
+  paused_at_ns_ = host_->served_clock()->now_ns();
+  again_in(kPaceMs);
+}
+
 void TimeKeeper::propose(Step step, const Buffer& command) {
-  if (!host_->propose_upkeep(command, this)) return again_in(kPaceMs);
+  if (!host_->propose_upkeep(command, this)) {
+    pause();
+    return again_in(kPaceMs);
+  }
+  again_in(kStalledCommitMs);
   step_ = step;
   began_ns_ = loop_->now_ns();
 }
@@ -107,7 +120,12 @@ void TimeKeeper::resolved(ProposalOutcome outcome, Status, uint64_t) noexcept {
   if (term_ == 0) return;
   if (!committed) {
     looks_ = true;
-    return again_in(kLeastPartMs);
+    return again_in(paused_at_ns_ ? kPaceMs : kLeastPartMs);
+  }
+  if (step == Step::probe && paused_at_ns_) {
+    base_at_ns_ += host_->served_clock()->now_ns() - *paused_at_ns_;
+    paused_at_ns_.reset();
+    return look();
   }
   if (step == Step::begin) host_->time_has_begun();
   if (step == Step::sweep) {
@@ -156,6 +174,7 @@ void TimeKeeper::found(Status status, ShardTime now, const std::vector<DueKey>& 
 
 // Until the next key is due, or a part of that time.
 void TimeKeeper::wait() {
+  if (paused_at_ns_) return again_in(kPaceMs);
   if (looks_) return again_in(kLeastPartMs);
   if (next_ == 0) return rest();
   const ShardTime now = this->now();
@@ -168,9 +187,11 @@ void TimeKeeper::again_in(uint64_t ms) {
 }
 
 void TimeKeeper::run() noexcept {
-  if (term_ == 0 || step_ != Step::idle) return;
+  if (term_ == 0 || step_ == Step::scan) return;
+  if (step_ != Step::idle) return pause();
   if (host_->timed_machine()->time() == 0) return begin();
   const ShardTime now = this->now();
+  if (paused_at_ns_) return propose(Step::probe, encode_sweep(now, {}));
   if (looks_ || next_ <= now) return look();
   propose(Step::time, encode_time(now));
 }

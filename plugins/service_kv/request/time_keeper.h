@@ -3,6 +3,7 @@
 #define GREY_SERVICE_KV_TIME_KEEPER_H_
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "grey/glue/plugin.h"
@@ -47,9 +48,11 @@ class TimeKeeper final : private WriteProposal, private Task {
   void record_time();
   // A key was applied that expires then.
   void timed(ShardTime expires);
+  // The shard cannot take keep-alives. Stops its time until it has committed a sweep again.
+  void pause();
 
  private:
-  enum class Step { idle, begin, time, scan, sweep };
+  enum class Step { idle, begin, time, scan, sweep, probe };
 
   uint64_t led_ns();
   ShardTime now();
@@ -77,6 +80,7 @@ class TimeKeeper final : private WriteProposal, private Task {
   bool runs_ = false;       // the served clock is in use, and `base_` was the time at `base_at_`
   ShardTime base_ = 0;
   uint64_t base_at_ns_ = 0;
+  std::optional<uint64_t> paused_at_ns_;  // on the served clock; only while `runs_`
 };
 
 }  // namespace grey::kv
