@@ -14,6 +14,8 @@ constexpr char kLeasesNeedLevel[] =
     "leases require feature level 3; upgrade all nodes, then run greyctl cluster finalize";
 constexpr uint32_t kGrantAttempts = 4;
 constexpr uint64_t kGrantMarginNs = 50'000'000;
+// After this time, the home's leader assumes that this node will not finish its revoke.
+constexpr uint64_t kRevokeTakeoverMs = 250;
 constexpr uint64_t kRevokePollNs = 30'000'000;
 
 }  // namespace
@@ -60,7 +62,8 @@ LeaseJob::~LeaseJob() {
 }
 
 void LeaseJob::run() {
-  if (router_->current_topology()->control->cluster.level < kTxnLevel) {
+  const uint32_t level = router_->current_topology()->control->cluster.level;
+  if (level < kTxnLevel) {
     const Refusal refusal =
         wait_for_txn_level(router_, request_.deadline_ns, kLeasesNeedLevel, [this] { run(); });
     if (refusal.code == KvCode::ok) return;
@@ -69,7 +72,10 @@ void LeaseJob::run() {
   if (request_.verb == KvLeaseVerb::grant) return grant();
   LeaseStep step{LeaseVerb::look, request_.id, 0, client_.only_own ? client_.identity : ""};
   if (request_.verb == KvLeaseVerb::keep_alive) step.verb = LeaseVerb::refresh;
-  if (request_.verb == KvLeaseVerb::revoke) step.verb = LeaseVerb::close;
+  if (request_.verb == KvLeaseVerb::revoke) {
+    step.verb = LeaseVerb::close;
+    if (level >= kSweptRevokeLevel) step.amount = kRevokeTakeoverMs;
+  }
   router_->lease_calls()->call(home_of(request_.id, router_->shards()), std::move(step),
                                request_.deadline_ns,
                                [this](const LeaseReply& reply) { found(reply); });

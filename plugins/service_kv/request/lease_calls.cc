@@ -64,4 +64,10 @@ void LeaseCalls::check_reference(uint32_t group, const LeaseId& id, uint32_t sha
        });
 }
 
+void LeaseCalls::end(uint32_t group, const LeaseId& id, uint32_t shards) {
+  if (group == kControlGroup || group > shards || calls_->stopping()) return;
+  call(group, {LeaseVerb::end, id}, calls_->loop()->now_ns() + kReferenceCheckNs,
+       [](const LeaseReply&) {});
+}
+
 }  // namespace grey::kv

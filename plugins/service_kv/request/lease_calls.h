@@ -36,6 +36,8 @@ class LeaseCalls {
   // For the leader of `group`, whose reference to the lease is due: asks the home, and then extends
   // or ends the reference. If either step fails, the reference becomes due again.
   void check_reference(uint32_t group, const LeaseId& id, uint32_t shards);
+  // Ends the lease in `group`, without waiting. If that fails, the group's own timer ends it later.
+  void end(uint32_t group, const LeaseId& id, uint32_t shards);
 
  private:
   struct Batch {

@@ -49,6 +49,8 @@ class RouteHost {
   virtual void expired(uint64_t keys) = 0;  // and were erased
   // See LeaseCalls::check_reference().
   virtual void check_lease(uint32_t group, const LeaseId& id) = 0;
+  // See LeaseCalls::end().
+  virtual void end_lease(uint32_t group, const LeaseId& id) = 0;
   virtual InternalCalls* calls() = 0;
   virtual TxnResolver* resolver() = 0;
   virtual TxnShared* txn_shared() = 0;

@@ -153,6 +153,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void check_lease(uint32_t group, const LeaseId& id) override {
     lease_calls_.check_reference(group, id, shards());
   }
+  void end_lease(uint32_t group, const LeaseId& id) override {
+    lease_calls_.end(group, id, shards());
+  }
   void fenced(uint32_t group, const FenceId& id, FencedView view) override {
     if (shared_->fences) shared_->fences->fenced(group, id, std::move(view));
   }
@@ -210,8 +213,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   FunctionTask local_flush_;
   bool local_flush_due_ = false;
 
-  std::unordered_map<uint64_t, Operation*> forwarded_;  // looked up, never walked
-  std::map<uint32_t, std::vector<Outgoing>> requests_;  // by node
+  std::unordered_map<uint64_t, Operation*> forwarded_;        // looked up, never walked
+  std::map<uint32_t, std::vector<Outgoing>> requests_;        // by node
   std::map<std::pair<uint32_t, uint32_t>, Replies> replies_;  // node and route
   std::vector<ForwardedRequest> decoded_requests_;
   std::vector<ForwardedReply> decoded_replies_;

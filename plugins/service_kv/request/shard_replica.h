@@ -111,6 +111,9 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   bool propose_upkeep(const Buffer& command, Proposal* proposal) override;
   void time_has_begun() override { observer_->replica_unblocked(); }
   void reference_is_due(const LeaseId& id) override { host_->check_lease(group_number_, id); }
+  void reference_is_revoked(uint32_t group, const LeaseId& id) override {
+    host_->end_lease(group, id);
+  }
   void expired(uint64_t keys) override { host_->expired(keys); }
 
   RouteHost* const host_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <memory>
 
+#include "shard/sweep_handler.h"
+
 namespace grey::kv {
 namespace {
 
@@ -129,6 +131,9 @@ void TimeKeeper::resolved(ProposalOutcome outcome, Status, uint64_t) noexcept {
   }
   if (step == Step::begin) host_->time_has_begun();
   if (step == Step::sweep) {
+    for (const auto& [group, id] : revoked_references(value.view())) {
+      host_->reference_is_revoked(group, id);
+    }
     swept_ = reach_;
     const uint64_t pause_ms = kSweepPauses * (loop_->now_ns() - began_ns_) / kNsPerMs;
     if (next_ != 0 && next_ <= now()) return again_in(std::min(pause_ms, kPaceMs));

@@ -23,6 +23,8 @@ class TimeKeeperHost {
   virtual void time_has_begun() = 0;
   // The home of the lease should be asked whether it still exists.
   virtual void reference_is_due(const LeaseId& id) = 0;
+  // The lease was revoked, and `group` may not know that.
+  virtual void reference_is_revoked(uint32_t group, const LeaseId& id) = 0;
   virtual void expired(uint64_t keys) = 0;
 
  protected:

@@ -12,6 +12,8 @@ namespace grey::kv {
 
 inline constexpr uint64_t kLeaseStampOffset = 4;
 inline constexpr uint32_t kMaxLeaseSteps = 256;  // in one command
+// The feature level from which a close may have an amount.
+inline constexpr uint32_t kSweptRevokeLevel = 4;
 
 // All but a grant can be repeated.
 enum class LeaseVerb : uint8_t {
@@ -20,7 +22,7 @@ enum class LeaseVerb : uint8_t {
   refresh = 1,  // a keep-alive
   look = 2,
   note = 3,   // `amount`: a group that now has a reference
-  close = 4,  // the first step of a revoke
+  close = 4,  // starts a revoke. `amount`, unless 0: in how many ms the sweep finishes it
   // In the other shards. `amount`: in how many milliseconds to ask the home again.
   join = 5,  // creates a pending reference
   extend = 6,

@@ -9,8 +9,8 @@
 namespace grey::kv {
 namespace {
 
-// A reference asks its home at least this often, in case it has missed a revoke. A revoke that is
-// not finished within this time is finished by the sweep.
+// A reference asks its home at least this often, in case it has missed a revoke. A closed lease
+// is kept for as long, so that its revoke can be repeated.
 constexpr uint64_t kLeaseRecheckMs = 60'000;
 
 // Applies the steps of one entry, in order.
@@ -70,6 +70,10 @@ class LeaseRun {
       lease->state = LeaseState::closed;
       lease->expires = std::min(lease->expires, due_in(kLeaseRecheckMs));
       lease->timer = std::min(lease->timer, lease->expires);
+      if (step.amount != 0) {
+        lease->state = LeaseState::revoking;
+        lease->timer = due_in(step.amount);
+      }
     }
     const uint64_t remaining_ms =
         lease->is_alive(now_) ? std::min(lease->expires - now_, lease_ttl_ms(step.id)) : 0;

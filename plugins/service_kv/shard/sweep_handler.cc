@@ -47,6 +47,7 @@ class Sweep {
       }
     }
     leases_.save();
+    if (!revoked_.empty()) context_.outcome->value = Buffer::copy_of(revoked_);
     if (erased_ != 0) GREY_MARK("time: keys that have expired are erased");
     return erased_;
   }
@@ -63,7 +64,7 @@ class Sweep {
   }
 
   void sweep_attachment(const DueKey& item, const StoredKey& stored, const LeaseRecord& lease) {
-    if (lease.state != LeaseState::ended) return;
+    if (!lease.loses_keys()) return;
     if (stored.lease == item.lease) {
       // A prepared transaction relies on the key. No new one can lock it.
       if (context_.txns->conflicts({item.key, true})) {
@@ -88,9 +89,10 @@ class Sweep {
   void sweep_lease(const DueKey& item, std::optional<LeaseRecord>* record) {
     LeaseRecord& lease = **record;
     const ShardTime now = context_.clock->now();
-    if (lease.state == LeaseState::ended) {
+    if (lease.state == LeaseState::revoking) report_revoked(item.lease, lease);
+    if (lease.loses_keys()) {
       const bool blocked = blocked_.contains(item.lease);
-      if (item.kind == DueKind::emptied_lease && !blocked) return record->reset();
+      if (item.kind == DueKind::emptied_lease && !blocked) return finish_emptied(record);
       lease.timer = blocked ? now + kLockedKeyRetryMs : now;
       context_.keys->recheck_timer(lease.timer);
     } else if (!lease.home) {
@@ -104,11 +106,27 @@ class Sweep {
     }
   }
 
+  // A repeated revoke still needs the list of shards.
+  void finish_emptied(std::optional<LeaseRecord>* record) const {
+    LeaseRecord& lease = **record;
+    if (lease.state == LeaseState::ended) return record->reset();
+    lease.state = LeaseState::closed;
+    lease.timer = std::max(lease.expires, context_.clock->now());
+  }
+
+  void report_revoked(const LeaseId& id, const LeaseRecord& lease) {
+    GREY_MARK("lease: the sweep takes a revoke over");
+    WireWriter writer(&revoked_);
+    writer.raw({id.data(), id.size()});
+    write_groups(lease.groups, &writer);
+  }
+
   const ApplyContext& context_;
   const std::vector<DueKey>& due_;
   std::vector<StoredKey> stored_;  // by item
   LeaseEdits leases_;
   std::set<LeaseId> blocked_;
+  std::string revoked_;
   uint64_t erased_ = 0;
 };
 
@@ -124,6 +142,15 @@ Status apply_sweep(const ApplyContext& context) {
   status = sweep.read();
   if (status.ok()) context.outcome->revision = sweep.run();
   return status;
+}
+
+std::vector<std::pair<uint32_t, LeaseId>> revoked_references(ByteView sweep_result) {
+  std::vector<std::pair<uint32_t, LeaseId>> references;
+  for (WireReader reader(sweep_result); reader.remaining() != 0;) {
+    const LeaseId id = read_lease_id(&reader);
+    for (const uint32_t group : read_groups(&reader)) references.emplace_back(group, id);
+  }
+  return references;
 }
 
 }  // namespace grey::kv
