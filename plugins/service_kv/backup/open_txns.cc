@@ -77,7 +77,7 @@ void resolve_view(Loop* loop, const FencedView& view, std::vector<Resolution> co
     for (const auto& [id, branch] : committed) {
       const Lock* lock = table.open_lock(id);
       if (!lock || branch == Branch::none) return done(make_status(StatusCode::not_found), {});
-      for (const KeyWrite& write : lock->writes.at(index_of(branch))) {
+      for (const KeyWrite& write : lock->writes_at(branch, view.time)) {
         overlay_write(overlay.get(), write);
       }
     }

@@ -4,6 +4,7 @@
 
 #include "grey/glue/mark.h"
 #include "request/group_route.h"
+#include "shard/txn_steps.h"
 
 namespace grey::kv {
 
@@ -66,6 +67,9 @@ bool GroupRoute::propose(Operation* operation) {
     operation->message = agreed ? "" : "the cluster is changing its feature level; retry";
     if (now == 0) return wait_for_clock(operation);
     command = stamped(command, now);
+  } else if (has_type(command.view(), CommandType::resolve) &&
+             host_->topology().control->cluster.level >= kDeferredTtlLevel) {
+    command = stamped_resolve(command, replica_.time_keeper()->running_stamp());
   }
   operation->state = OperationState::proposed;
   operation->timeline.enter(Phase::replication, host_->loop()->now_ns());

@@ -45,6 +45,8 @@ class TimeKeeper final : private WriteProposal, private Task {
   // Of a put that is proposed now, rounded up: no key goes too early. 0: the shard has no time so
   // far. It begins with an entry of its own, and time_has_begun() tells.
   ShardTime stamp();
+  // Likewise, but 0 while the clock is idle. The log's time is then current.
+  ShardTime running_stamp() { return runs_ ? stamp() : 0; }
   // Proposes the current time if any key has a TTL. The log's time can be minutes behind, and a
   // backup computes the remaining TTLs from it.
   void record_time();

@@ -33,6 +33,11 @@ struct Slot {
     lease = kNoLease;
     value = {nullptr, 0};
   }
+  void set_expiry(const TxnOperation& operation, ShardTime at) {
+    const bool extends = (operation.flags & kAddTtl) != 0 && expires != 0;
+    new_ttl = new_ttl || !extends;
+    expires = at;
+  }
   // A missing key counts as 0.
   bool to_integer(int64_t* number) const {
     *number = 0;
@@ -46,6 +51,7 @@ struct Slot {
   ByteView value;       // in the stored key, or in the operation that wrote it
   uint64_t whole_size;  // of the value, of which only the first bytes may have been read
   bool written = false;
+  bool new_ttl = false;  // `expires`, if set, is relative to this transaction
 };
 
 bool holds(const TxnCompare& compare, const Slot& slot) {
@@ -136,7 +142,7 @@ TxnOutcome TxnRun::perform(const TxnOperation& operation, ShardTime expires, Slo
       return append(operation, expires, slot);
     case TxnVerb::touch:
       if (slot->whole_size > operation.most) return {KvCode::too_large, slot->revision};
-      slot->expires = expires;
+      slot->set_expiry(operation, expires);
       slot->lease = kNoLease;
       slot->written = true;
       return before;
@@ -176,7 +182,7 @@ TxnOutcome TxnRun::append(const TxnOperation& operation, ShardTime expires, Slot
 void TxnRun::write(const TxnOperation& operation, ByteView value, ShardTime expires, Slot* slot) {
   const bool keeps = slot->exists && (operation.flags & kKeepTtl) != 0;
   if (!keeps) {
-    slot->expires = expires;
+    slot->set_expiry(operation, expires);
     slot->lease = operation.lease;
   }
   slot->exists = slot->written = true;
@@ -316,7 +322,8 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
     std::optional<ValueRecord> record;
     if (slot.exists) record = {slot.revision, slot.expires, slot.value, slot.lease};
     const StoredKey& stored = keys_.at(key).stored;
-    effect.writes.push_back({key, stored.timer, record, stored.lease});
+    effect.writes.push_back(
+        {key, stored.timer, record, stored.lease, slot.new_ttl && slot.expires != 0});
   }
   return effect;
 }

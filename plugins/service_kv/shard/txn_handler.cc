@@ -132,7 +132,7 @@ Status read_for_resolve(const ApplyContext& context, const TxnList& list,
 // The sweep of an ended lease may be over, so a key that joins it late expires through a timer.
 void write_prepared(const ApplyContext& context, const Lock& lock, Branch branch,
                     const std::set<LeaseId>& ended_leases) {
-  std::vector<KeyWrite> writes = lock.writes.at(index_of(branch));
+  std::vector<KeyWrite> writes = lock.writes_at(branch, context.clock->now());
   for (KeyWrite& write : writes) {
     if (!write.record || !ended_leases.contains(write.record->lease)) continue;
     GREY_MARK("lease: a lease ends between prepare and resolve");
@@ -192,6 +192,7 @@ Status apply_prepare(const ApplyContext& context) {
   for (const Branch branch : {Branch::then, Branch::otherwise}) {
     if (branch == Branch::then && !reply.holds) continue;
     BranchEffect effect = evaluation.run(branch);
+    for (KeyWrite& write : effect.writes) write.starts_ttl = write.starts_ttl && part.defers_ttls;
     lock.writes.at(index_of(branch)) = std::move(effect.writes);
     reply.outcomes.at(index_of(branch)) = std::move(effect.outcomes);
   }
@@ -242,7 +243,9 @@ Status apply_resolve(const ApplyContext& context) {
   TxnList list;
   std::set<LeaseId> ended_leases;
   Status status = decode_txn_list(context.command(), &list);
-  if (status.ok()) status = read_for_resolve(context, list, &ended_leases);
+  if (!status.ok()) return status;
+  if (list.stamp != 0) context.advance_clock(list.stamp);
+  status = read_for_resolve(context, list, &ended_leases);
   if (!status.ok()) return status;
   for (const auto& [id, branch] : list.items) {
     const Lock* lock = context.txns->table().open_lock(id);

@@ -1,5 +1,7 @@
 #include "shard/txn_records.h"
 
+#include <algorithm>
+
 #include "grey/glue/crc32c.h"
 #include "shard/txn_steps.h"
 
@@ -8,6 +10,7 @@ namespace {
 
 constexpr uint8_t kTxnRecordVersion = 1;
 constexpr uint32_t kEraseBuckets = 16384;  // part of the format
+constexpr uint8_t kWriteErases = 0, kWritePuts = 1, kWriteStartsTtl = 2;
 
 Status txn_record_status(uint8_t version, const WireReader& reader) {
   if (version > kTxnRecordVersion) {
@@ -22,8 +25,8 @@ void encode_key_write(const KeyWrite& write, WireWriter<>* writer) {
   writer->text(write.key);
   writer->number(write.old_timer);
   write_optional_lease(write.old_lease, writer);
-  writer->number(static_cast<uint8_t>(write.record.has_value()));
-  if (!write.record) return;
+  if (!write.record) return writer->number(kWriteErases);
+  writer->number(write.starts_ttl ? kWriteStartsTtl : kWritePuts);
   writer->number(write.record->revision);
   writer->number(write.record->expires_ms);
   writer->bytes(write.record->value);
@@ -33,7 +36,9 @@ void encode_key_write(const KeyWrite& write, WireWriter<>* writer) {
 KeyWrite decode_key_write(WireReader* reader) {
   KeyWrite write{reader->text(), reader->number<uint64_t>(), std::nullopt,
                  read_optional_lease(reader)};
-  if (reader->number<uint8_t>() != 0) {
+  const auto form = reader->number<uint8_t>();
+  write.starts_ttl = form == kWriteStartsTtl;
+  if (form != kWriteErases) {
     write.record = {reader->number<uint64_t>(), reader->number<uint64_t>(), reader->bytes(),
                     read_optional_lease(reader)};
   }
@@ -41,6 +46,16 @@ KeyWrite decode_key_write(WireReader* reader) {
 }
 
 }  // namespace
+
+std::vector<KeyWrite> Lock::writes_at(Branch branch, ShardTime now) const {
+  const uint64_t locked_ms = now - std::min(now, time);
+  std::vector<KeyWrite> resolved = writes.at(index_of(branch));
+  for (KeyWrite& write : resolved) {
+    if (!write.starts_ttl) continue;
+    write.record->expires_ms += std::min(locked_ms, ~write.record->expires_ms);
+  }
+  return resolved;
+}
 
 std::string txn_record_prefix(TxnRecord kind) {
   return {static_cast<char>(kMetadataPrefix), static_cast<char>(kind)};

@@ -34,6 +34,7 @@ struct KeyWrite {
   ShardTime old_timer = 0;            // see Keyspace::write()
   std::optional<ValueRecord> record;  // none: the key is erased
   LeaseId old_lease{};                // see Keyspace::detach()
+  bool starts_ttl = false;            // its TTL is new, and runs from the write on
 };
 
 // A prepared transaction, in a participant. It holds the finished writes of both branches.
@@ -51,6 +52,9 @@ struct Lock : Claimant {
   bool released = false;        // by the batch that is being applied
   uint64_t since_ns = 0;        // when this replica applied or loaded it
   uint64_t current_at_ns = 0;   // a time at which it was not committed yet; 0: unknown
+
+  // The writes of a resolve at the shard time `now`.
+  std::vector<KeyWrite> writes_at(Branch branch, ShardTime now) const;
 };
 
 // A committed transaction, in its home shard, until every participant has resolved it.

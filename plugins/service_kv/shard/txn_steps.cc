@@ -7,9 +7,9 @@ constexpr uint8_t kTxnStepVersion = 1;
 constexpr uint64_t kProgramOffset = 4 + 4;
 
 constexpr unsigned kHoldsLocks = 4, kAbortOnError = 8, kOthersHold = 16, kThenFails = 32,
-                   kElseFails = 64;
-constexpr unsigned kPartFlags =
-    kWithSession | kHoldsLocks | kAbortOnError | kOthersHold | kThenFails | kElseFails;
+                   kElseFails = 64, kDefersTtls = 128;
+constexpr unsigned kPartFlags = kWithSession | kHoldsLocks | kAbortOnError | kOthersHold |
+                                kThenFails | kElseFails | kDefersTtls;
 constexpr unsigned kAbandoned = 1;
 
 Status malformed_step() {
@@ -77,7 +77,8 @@ Buffer encode_txn_part(const TxnPart& part) {
   const unsigned flags =
       (part.session ? kWithSession : 0U) | (part.holds_locks ? kHoldsLocks : 0U) |
       (part.abort_on_error ? kAbortOnError : 0U) | (part.others_hold ? kOthersHold : 0U) |
-      (part.others_fail[0] ? kThenFails : 0U) | (part.others_fail[1] ? kElseFails : 0U);
+      (part.others_fail[0] ? kThenFails : 0U) | (part.others_fail[1] ? kElseFails : 0U) |
+      (part.defers_ttls ? kDefersTtls : 0U);
   write_step_header(part.type, flags, &writer);
   writer.bytes(program.view());
   write_txn_id(part.id, &writer);
@@ -109,6 +110,7 @@ Status decode_txn_part(ByteView bytes, TxnPart* out) {
   out->result_bytes = reader.number<uint32_t>();
   out->participants = read_participants(&reader);
   out->holds_locks = (flags & kHoldsLocks) != 0;
+  out->defers_ttls = (flags & kDefersTtls) != 0;
   out->abort_on_error = (flags & kAbortOnError) != 0;
   out->others_hold = (flags & kOthersHold) != 0;
   out->others_fail = {(flags & kThenFails) != 0, (flags & kElseFails) != 0};
@@ -139,7 +141,9 @@ Buffer encode_txn_list(const TxnList& list) {
   std::vector<uint8_t> bytes;
   bytes.reserve(kUsualEncodedBytes);
   WireWriter writer(&bytes);
-  write_step_header(list.type, list.abandoned ? kAbandoned : 0U, &writer);
+  const unsigned flags = (list.abandoned ? kAbandoned : 0U) | (list.stamp != 0 ? kStamped : 0U);
+  write_step_header(list.type, flags, &writer);
+  if (list.stamp != 0) writer.number(list.stamp);
   write_resolutions(list.items, &writer);
   return buffer_from(bytes);
 }
@@ -147,12 +151,21 @@ Buffer encode_txn_list(const TxnList& list) {
 Status decode_txn_list(ByteView bytes, TxnList* out) {
   WireReader reader(bytes);
   unsigned flags = 0;
-  const Status header = read_step_header(&reader, kAbandoned, &out->type, &flags);
+  const Status header = read_step_header(&reader, kAbandoned | kStamped, &out->type, &flags);
   if (!header.ok()) return header;
-  out->abandoned = flags != 0;
+  out->abandoned = (flags & kAbandoned) != 0;
+  out->stamp = (flags & kStamped) != 0 ? reader.number<uint64_t>() : 0;
+  if ((flags & kStamped) != 0 && out->stamp == 0) reader.spoil();
   out->items = read_resolutions(&reader);
   const bool fits_type = out->type != CommandType::verdict || out->items.size() == 1;
   return reader.done() && is_txn_list(bytes) && fits_type ? ok_status() : malformed_step();
+}
+
+Buffer stamped_resolve(const Buffer& command, ShardTime stamp) {
+  TxnList list;
+  if (stamp == 0 || !decode_txn_list(command.view(), &list).ok()) return command;
+  list.stamp = stamp;
+  return encode_txn_list(list);
 }
 
 Buffer encode_txn_reply(const TxnReply& reply) {

@@ -15,6 +15,8 @@ namespace grey::kv {
 
 // Limits the values in one shard's reply, and so what is read for it.
 inline constexpr uint32_t kMaxResultBytes = 16 << 20;
+// The feature level of TxnPart::defers_ttls and TxnList::stamp.
+inline constexpr uint32_t kDeferredTtlLevel = 4;
 
 // One shard's share of a transaction, as a prepare or a commit. A commit without participants is a
 // whole transaction and needs no id.
@@ -28,6 +30,7 @@ struct TxnPart {
   uint32_t shards = 0;  // that take part
   uint32_t result_bytes = kMaxResultBytes;
   bool holds_locks = false;  // in other shards, or may get them while this part waits
+  bool defers_ttls = false;  // of a prepare: the TTLs that it sets start at its resolve
 
   // Of a commit.
   bool abort_on_error = false;
@@ -43,6 +46,7 @@ struct TxnList {
   // Of a finish: the coordinator may not know the outcome yet.
   bool abandoned = false;
   std::vector<Resolution> items;
+  ShardTime stamp = 0;  // of a resolve: the leader's time; 0: none
 };
 
 // These two go by the type alone.
@@ -56,6 +60,8 @@ Status decode_txn_part(ByteView bytes, TxnPart* out);
 Status decode_txn_list(ByteView bytes, TxnList* out);
 // Decodes a part, or a plain transaction as the program of one. False for other commands.
 bool decode_program(ByteView command, TxnPart* out);
+// Returns the command unchanged if `stamp` is 0.
+Buffer stamped_resolve(const Buffer& command, ShardTime stamp);
 // 0: the part has no stamp.
 uint64_t part_stamp_offset(ByteView command);
 

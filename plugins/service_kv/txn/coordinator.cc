@@ -59,6 +59,8 @@ TxnPart Coordinator::part_for(size_t index, CommandType type) const {
   part.shards = static_cast<uint32_t>(plan_->parts().size());
   part.result_bytes = plan_->result_bytes();
   part.holds_locks = home() > (type == CommandType::prepare ? 1U : 0U);
+  part.defers_ttls = type == CommandType::prepare &&
+                     router_->current_topology()->control->cluster.level >= kDeferredTtlLevel;
   return part;
 }
 
