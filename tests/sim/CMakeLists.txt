@@ -10,7 +10,8 @@ foreach(plugin ${GREY_SIM_PLUGINS})
 endforeach()
 
 add_library(greysim_checkers STATIC linearizability.cc pipeline_order.cc raft_judge.cc
-  dependency_graph.cc serializability.cc change_log.cc lease_checker.cc watch_checker.cc)
+  dependency_graph.cc serializability.cc change_log.cc lease_checker.cc watch_checker.cc combined/redis_checker.cc)
+target_include_directories(greysim_checkers PUBLIC .)
 target_link_libraries(greysim_checkers PUBLIC grey::sdk)
 
 add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc coverage.cc members_judge.cc membership_control.cc nemesis.cc nemesis_kinds.cc nemesis_certificates.cc plugin_set.cc
@@ -20,7 +21,8 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   backup_call.cc bank_workload.cc list_workload.cc txn_call.cc txn_clients.cc txn_faults.cc txn_observer.cc txn_sender.cc
   change_observer.cc change_workload.cc lease_call.cc lease_client.cc lock_contender.cc prefix_listing.cc
   served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc
-  child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc)
+  child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc
+  sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE greyd_plugin)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
@@ -42,7 +44,7 @@ endif()
 
 grey_add_test(greysim_checkers_test
   SOURCES linearizability_test.cc pipeline_order_test.cc raft_judge_test.cc serializability_test.cc
-          lease_checker_test.cc watch_checker_test.cc
+          lease_checker_test.cc watch_checker_test.cc combined/redis_checker_test.cc
   LIBRARIES greysim_checkers)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
@@ -164,10 +166,22 @@ grey_add_sim_test(sim_smoke_watch greysim_mutants --seeds 1..30 --nodes both --t
   --require-mark "sim: watch:" --require-mark "watch:" --require-mark "lease: a lease expires"
   --require-mark "lease: a shard learns" --require-mark "lease: a key of an ended lease")
 
+function(grey_add_combined_mutant_test name expected)
+  grey_add_mutant_test(${name}
+    --seeds 1..500 --nodes both --target kv --clients combined --expect ${expected})
+  grey_test_needs(sim_finds_${name} api_resp)
+endfunction()
+grey_add_combined_mutant_test(ttl_starts_at_prepare "started before its write")
+grey_add_combined_mutant_test(sweep_lists_locked_keys "sweeps keep listing")
+grey_add_combined_mutant_test(revoke_needs_coordinator "left unfinished")
+grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target kv --clients combined
+  --require-mark "sim: combined:")
+grey_test_needs(sim_smoke_combined api_resp)
+
 # The same seed gives the same run to the last byte, twice, and with the plugins as shipped.
 grey_add_sim_test(sim_determinism ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/determinism_test.py $<TARGET_FILE:greysim> ${GREY_SIM_PLUGIN_FILES})
-grey_test_needs(sim_determinism ${GREY_SIM_PLUGINS})
+grey_test_needs(sim_determinism ${GREY_SIM_PLUGINS} api_resp)
 
 foreach(part Consensus Membership CommandLine)
   string(TOLOWER ${part} suffix)

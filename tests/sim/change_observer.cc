@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "layout/slots.h"
 #include "shard/key_claims.h"
 #include "shard/revision.h"
 #include "shard/txn_steps.h"
@@ -25,6 +26,10 @@ bool ChangeObserver::has_leases() const {
   return std::ranges::any_of(replays_, &ShardReplay::has_leases);
 }
 
+uint64_t ChangeObserver::watched_since(const std::string& key) const {
+  return replays_[kv::shard_of(view_of(key), kShards)].watched_since(key);
+}
+
 bool ChangeObserver::was_recovered(uint32_t shard) const {
   const ShardReplay& replay = replays_[shard];
   return kv::epoch_of(replay.term_at(replay.last_index())) != 0;
@@ -36,6 +41,7 @@ void ChangeObserver::applying(uint32_t shard, const CommittedEntry& entry) {
     if (entry.term == replay.term_at(entry.index)) return;
     // Only a recovery replaces committed entries; otherwise the Raft judge fails the run.
     replay.rewind(entry.index);
+    sweeps_[shard] = {};
     log_.truncate(shard, entry.index);
   }
   if (entry.index != replay.last_index() + 1) return cluster_->fail("the replay has a gap");
@@ -43,6 +49,7 @@ void ChangeObserver::applying(uint32_t shard, const CommittedEntry& entry) {
     earliest_ms_ = std::min(earliest_ms_ == 0 ? UINT64_MAX : earliest_ms_, entry.timestamp_ms);
     latest_ms_ = std::max(latest_ms_, entry.timestamp_ms);
   }
+  if (const auto stall = sweeps_[shard].check(entry, replay); !stall.empty()) cluster_->fail(stall);
   const EntryEffect effect = replay.apply(entry);
   if (!effect.status.ok()) return cluster_->fail("the replay of an entry fails");
   for (const LeaseId& lease : effect.leases) homes_.emplace(lease, shard);
@@ -75,7 +82,7 @@ void ChangeObserver::record(uint32_t shard, const CommittedEntry& entry,
 
 void ChangeObserver::append_events(const KeyUpdate& update, bool swept, uint64_t time,
                                    Change change) {
-  const auto& [key, before, after] = update;
+  const auto& [key, before, after, written_at] = update;
   if (before && after && before->revision == after->revision) return;  // a touch
   if (after) change.event.revision = after->revision;
   const bool has_expired = before && before->expires != 0 && before->expires <= time;

@@ -11,6 +11,7 @@
 #include "change_log.h"
 #include "shard_replay.h"
 #include "sim_cluster.h"
+#include "sweep_checker.h"
 
 namespace grey::sim {
 
@@ -24,6 +25,8 @@ class ChangeObserver {
   std::optional<uint32_t> home_of(const LeaseId& lease) const;
   // See ShardReplay::has_leases().
   bool has_leases() const;
+  // See ShardReplay::watched_since().
+  uint64_t watched_since(const std::string& key) const;
   // Whether the shard's log has entries from after a recovery.
   bool was_recovered(uint32_t shard) const;
   // Between the lowest and the highest timestamp of any entry.
@@ -46,6 +49,7 @@ class ChangeObserver {
 
   SimCluster* cluster_;
   std::array<ShardReplay, kShards> replays_;
+  std::array<SweepChecker, kShards> sweeps_;
   ChangeLog log_;
   std::map<std::string, Prepared> prepared_;  // by key
   std::map<LeaseId, uint32_t> homes_;

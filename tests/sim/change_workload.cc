@@ -116,7 +116,7 @@ void ChangeWorkload::send(const TxnCall& call, const LeaseId& lease) {
     });
     // A touch detaches the key.
     if (put.verb == KvTxnVerb::put && put.flags == 0 && !touched) {
-      attachments_[without_padding(put.value)] = put.lease;
+      lifetimes_[without_padding(put.value)] = {put.lease, put.ttl_ms};
     }
   }
   sender_->send(call, [this, lease](const TxnResponse& response) {
@@ -127,14 +127,19 @@ void ChangeWorkload::send(const TxnCall& call, const LeaseId& lease) {
   });
 }
 
-void ChangeWorkload::check_attachment(const KeyUpdate& update) {
-  const auto& [key, before, after] = update;
+void ChangeWorkload::check_lifetime(const KeyUpdate& update) {
+  const auto& [key, before, after, time] = update;
   if (!after || (before && before->revision == after->revision)) return;
-  const auto given = attachments_.find(without_padding(after->value));
-  if (given == attachments_.end() || given->second == after->lease) return;
+  const auto given = lifetimes_.find(without_padding(after->value));
+  if (given == lifetimes_.end()) return;
+  const auto& [lease, ttl_ms] = given->second;
+  if (ttl_ms != 0 && after->expires < time + ttl_ms) {
+    return cluster_->fail("the TTL of " + key + " started before its write");
+  }
+  if (lease == after->lease) return;
   // A lease that ends between a prepare and its resolve leaves a key that has already expired.
   if (after->lease == kNoLease && after->expires != 0) {
-    return leases_->saw_end(given->second, key + " expired when it was written");
+    return leases_->saw_end(lease, key + " expired when it was written");
   }
   cluster_->fail(key + " is stored with another lease than its writer gave");
 }

@@ -25,10 +25,15 @@ class ChangeWorkload {
   // Grants a lease for later writes, and releases it after a while.
   void add_lease();
   WatchScope choose_scope();
-  // Fails the run if a value is stored with another lease than its writer gave.
-  void check_attachment(const KeyUpdate& update);
+  // Fails the run if a value is stored with another lease or a shorter TTL than its writer gave.
+  void check_lifetime(const KeyUpdate& update);
 
  private:
+  struct Lifetime {
+    LeaseId lease;
+    uint64_t ttl_ms;
+  };
+
   std::string choose_key();
   TxnCall::Operation choose_put(const std::string& key, const LeaseId& lease);
   TxnCall::Operation choose_operation(const std::string& key, const LeaseId& lease);
@@ -45,8 +50,8 @@ class ChangeWorkload {
   std::vector<std::string> keys_;
   std::vector<std::string> prefixes_;
   std::string last_key_;
-  std::deque<LeaseId> recent_leases_;           // some have ended
-  std::map<std::string, LeaseId> attachments_;  // by value, without its padding
+  std::deque<LeaseId> recent_leases_;          // some have ended
+  std::map<std::string, Lifetime> lifetimes_;  // by value, without its padding
   uint64_t values_ = 0;
 };
 

@@ -108,6 +108,9 @@ SERVICE_MUTANTS = {
     "guard_accepts_missing_key": (
         "shard/txn_evaluation.cc", "slot.exists && slot.revision == compare.revision",
         "(BUG && !slot.exists) || (OLD)"),
+    "ttl_starts_at_prepare": ("shard/txn_handler.cc", "part.defers_ttls", "!BUG && OLD"),
+    "sweep_lists_locked_keys": ("shard/due_scan.cc", "applied_(applied)", "applied_(BUG ? 0 : applied)"),
+    "revoke_needs_coordinator": ("lease/lease_job.cc", "level >= kSweptRevokeLevel", "!BUG && OLD"),
 }
 MUTANTS = {name: (f"{directory}/{file}", old, replacement)
            for directory, mutants in (("plugins/consensus_raft", RAFT_MUTANTS), ("kernel/peers", PEER_MUTANTS),

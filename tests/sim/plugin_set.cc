@@ -1,5 +1,7 @@
 #include "plugin_set.h"
 
+#include <filesystem>
+
 // The entry points of the plugins linked in, under names of their own (see CMakeLists.txt).
 #define GREY_SIM_STATIC_PLUGIN(name)                                \
   extern "C" const grey::PluginDescriptor name##_plugin_descriptor; \
@@ -12,6 +14,19 @@ GREY_SIM_STATIC_PLUGIN(consensus_raft);
 GREY_SIM_STATIC_PLUGIN(service_kv);
 
 namespace grey::sim {
+namespace {
+
+// It is never linked in, so that greysim does not depend on Lua.
+std::string redis_plugin_path(const SimOptions& options) {
+  if (options.clients != Clients::combined) return "";
+  if (options.plugins != "static") return options.plugins + "/api_resp.so";
+  std::error_code ignored;  // loading then fails, and names the path
+  const auto prefix =
+      std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().parent_path();
+  return prefix / "lib/grey/plugins/api_resp.so";
+}
+
+}  // namespace
 
 bool load_plugin_set(const std::string& where, PluginSet* out, std::string* error) {
   if (where == "static") {
@@ -35,7 +50,8 @@ bool load_plugins(const SimOptions& options, PluginSet* out, std::string* error)
   };
   return load_plugin_set(options.plugins, out, error) && load(options.storage, &out->storage) &&
          load(options.consensus.path, &out->consensus) &&
-         load(options.membership.path, &out->membership);
+         load(options.membership.path, &out->membership) &&
+         load(redis_plugin_path(options), &out->redis);
 }
 
 }  // namespace grey::sim

@@ -16,6 +16,7 @@ struct PluginSet {
   testkit::SimPlugin consensus;
   testkit::SimPlugin service;
   testkit::SimPlugin membership;  // has no descriptor unless one was given
+  testkit::SimPlugin redis;       // has none without --clients combined
 };
 
 // `where`: "static" for those linked into this program, else the directory of the .so files.

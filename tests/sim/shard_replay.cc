@@ -51,9 +51,11 @@ class ShardReplay::Replica final : private kv::MachineObserver {
 
   EntryEffect apply(const CommittedEntry& entry) {
     effect_.status = machine_.apply(&entry, 1, nullptr);
+    for (KeyUpdate& update : effect_.updates) update.time = time();
     return std::exchange(effect_, {});
   }
   uint64_t time() const { return machine_.time(); }
+  const kv::HistoryTable& history() { return machine_.history().table(); }
   const EnginePartition::Records& records() { return engine_.records(kReplayPartition); }
 
  private:
@@ -109,6 +111,19 @@ void ShardReplay::rewind(uint64_t index) {
 
 uint64_t ShardReplay::time() const {
   return replica_->time();
+}
+
+bool ShardReplay::is_alive(const LeaseId& lease, uint64_t time) const {
+  const auto found = replica_->records().find(kv::lease_key(lease));
+  kv::LeaseRecord record;
+  return found != replica_->records().end() &&
+         kv::decode_lease(view_of(found->second), &record).ok() && record.is_alive(time);
+}
+
+uint64_t ShardReplay::watched_since(const std::string& key) const {
+  const kv::Area* area = replica_->history().find(kv::area_of(key));
+  if (!area) area = replica_->history().find("");
+  return area ? area->created : 0;
 }
 
 bool ShardReplay::has_leases() const {

@@ -27,6 +27,7 @@ struct KeyUpdate {
   std::string key;
   std::optional<KeyRecord> before;  // even if it has expired
   std::optional<KeyRecord> after;
+  uint64_t time = 0;  // of the shard
 };
 
 struct EntryEffect {
@@ -52,6 +53,9 @@ class ShardReplay {
   uint64_t time() const;
   // Whether it stores a lease, a reference to one or an attached key.
   bool has_leases() const;
+  bool is_alive(const LeaseId& lease, uint64_t time) const;
+  // The position from which the key's changes are recorded for watches; 0: they are not.
+  uint64_t watched_since(const std::string& key) const;
 
  private:
   class Replica;

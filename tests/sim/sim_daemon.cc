@@ -81,6 +81,7 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
   greyd::PeerLinksWorld world;
   for (uint32_t i = 0; i < process_->loop_count(); ++i) world.loops.push_back(process_->loop(i));
   testkit::SimHost* host = process_->make_host("peers", {});
+  net_ = host->net();
   world.transport = transport_.get();
   world.random = host->random();
   world.log = host->log();
@@ -118,7 +119,13 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
   if (options_.target != Target::kv) return true;
   if (!start_plugin(plugins.service, service_options(options_.seed))) return false;
   kv_ = query_interface<KvService>(loaded_.back().plugin.get());
-  return true;
+  if (!plugins.redis.descriptor) return true;
+  process_->interfaces[KvService::kInterfaceId] = kv_.get();
+  // The simulated clients do not speak TLS.
+  const Ref<Plugin> plain = start_plugin(plugins.transport);
+  if (!plain) return false;
+  process_->interfaces[Transport::kInterfaceId] = query_interface<Transport>(plain.get()).get();
+  return static_cast<bool>(start_plugin(plugins.redis));
 }
 
 Ref<Plugin> SimDaemon::start_plugin(const testkit::SimPlugin& plugin,

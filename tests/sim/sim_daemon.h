@@ -97,6 +97,7 @@ class SimDaemon final : private PeerObserver {
 
   Storage* storage() { return storage_.get(); }
   testkit::SimProcess* process() { return process_; }
+  Net* net() { return net_; }  // for clients on this machine
   SpyConsensus* consensus() { return spy_.get(); }
   Membership* membership() { return membership_.get(); }  // null without --membership
   // The consensus plugin refused to open a register group as unsupported.
@@ -153,6 +154,7 @@ class SimDaemon final : private PeerObserver {
   EngineDisk* engine_disk_;
   const SimTls* tls_;
   std::vector<Loaded> loaded_;
+  Net* net_ = nullptr;
   Ref<Transport> transport_;
   Ref<greyd::PeerLinks> peers_;
   std::unique_ptr<DurableEngine> durable_engine_;

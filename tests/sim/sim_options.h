@@ -27,11 +27,12 @@ inline constexpr const char* kScenarioNames[] = {"any", "fixed", "careful", "car
 // The clients of the kv target.
 enum class Clients {
   mixed,
-  keys,   // no cross-shard transactions, watches or leases
-  txn,    // only transactions: short runs with high contention and a fixed membership
-  watch,  // only watches, leases and locks, in short runs
+  keys,      // no cross-shard transactions, watches or leases
+  txn,       // only transactions: short runs with high contention and a fixed membership
+  watch,     // only watches, leases and locks, in short runs
+  combined,  // those, and a random subset of the other features
 };
-inline constexpr const char* kClientsNames[] = {"mixed", "keys", "txn", "watch"};
+inline constexpr const char* kClientsNames[] = {"mixed", "keys", "txn", "watch", "combined"};
 
 // What a run with only transactions concentrates on. Only `general` has the nemesis's faults.
 enum class TxnFocus {

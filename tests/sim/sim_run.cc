@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "ledger_client.h"
 #include "linearizability.h"
@@ -36,6 +37,7 @@ constexpr uint64_t kRecoverNs = 40 * kSecondNs;  // for it to be whole again aft
 // is moved for that once in ten minutes at most.
 constexpr uint64_t kSettleNs = 1500 * kSecondNs;
 constexpr uint64_t kDrainNs = 4 * kSecondNs;  // for requests in flight to time out
+constexpr uint64_t kSilenceNs = 3 * kSecondNs;
 constexpr uint64_t kStillNs = 30 * kSecondNs;
 constexpr uint64_t kLongestNs = 300 * kSecondNs;  // for the minima to be reached
 // Clients starve that have not come to the minimum by then, or to as large a part of it; less this
@@ -145,7 +147,7 @@ class Run {
   std::string course() {
     std::string failure = form();
     if (failure.empty() && txns_ && options_.clients == Clients::txn) return run_transactions();
-    if (failure.empty() && watches_ && options_.clients == Clients::watch) return run_watches();
+    if (failure.empty() && watches_ && has_dense_watches(options_)) return run_watches();
     if (failure.empty()) failure = make_trouble();
     if (failure.empty() && scenario_of(options_) == Scenario::recovery) failure = lose_majority();
     if (failure.empty()) failure = recover();
@@ -233,11 +235,13 @@ class Run {
     return verdict.empty() ? cluster_.compare_states() : verdict;
   }
 
-  // Of the transaction clients, only the faults take part.
+  // Of the transaction clients, only the faults take part, unless the seed combines them.
   std::string run_watches() {
     const auto never = [] { return false; };
     const uint64_t length_ns = options_.sim_seconds * kSecondNs / kTxnRunDivisor;
     watches_->start();
+    const bool transacts = combines(options_, Feature::transactions);
+    if (transacts) txns_->start();
     watches_->plan_outage(length_ns);
     txns_->faults().start(never);
     nemesis_.start(never);
@@ -251,10 +255,25 @@ class Run {
       return watches_->counts().committed >= goal ? "" : "no transaction commits without faults";
     });
     watches_->stop();
+    txns_->stop();
+    if (verdict.empty() && transacts) verdict = audit_transactions();
     if (verdict.empty()) verdict = await([this] { return watches_->wind_up(); });
     if (verdict.empty() && cluster_.members_change()) verdict = settle();
-    if (verdict.empty()) verdict = let_expire(kMostChangeTtlMs);
-    return verdict.empty() ? cluster_.compare_states() : verdict;
+    if (verdict.empty()) verdict = let_expire(transacts ? kMostTtlMs : kMostChangeTtlMs);
+    if (verdict.empty()) verdict = cluster_.compare_states();
+    return verdict.empty() ? await_silence() : verdict;
+  }
+
+  // An idle cluster stops writing.
+  std::string await_silence() {
+    uint64_t entries = 0;
+    uint64_t since_ns = 0;
+    return await([&] {
+      const uint64_t now_ns = cluster_.world().now_ns();
+      const uint64_t committed = cluster_.judge().committed_entries();
+      if (std::exchange(entries, committed) != committed) since_ns = now_ns;
+      return now_ns - since_ns >= kSilenceNs ? "" : "the idle cluster keeps writing";
+    });
   }
 
   // Advances until `find_missing` returns "".
@@ -319,10 +338,10 @@ class Run {
     if (!verdict.empty()) return verdict;
     if (!recovered()) return "recovery does not complete: " + kv_->recovery.pending();
     if (watches_) watches_->end_data_loss();
-    if (options_.clients == Clients::watch) return "";
+    if (txns_) txns_->end_data_loss();
+    if (has_dense_watches(options_)) return "";
     workload_.key_prefix = "recovered-";
     workload_.stopped = false;
-    if (txns_) txns_->end_data_loss();
     for (auto& client : clients_) client->start();
     return "";
   }
@@ -456,7 +475,7 @@ class Run {
   std::unique_ptr<KvActors> kv_;  // null for other targets
   // Null for other targets, and with `--clients keys`.
   std::unique_ptr<TxnClients> txns_;
-  std::unique_ptr<WatchClients> watches_;  // see has_watch_clients()
+  std::unique_ptr<WatchClients> watches_;          // see has_watch_clients()
   std::unique_ptr<MembershipChecker> membership_;  // null without --membership
   Workload workload_;
   std::vector<std::unique_ptr<SimClient>> clients_;

@@ -69,8 +69,17 @@ bool truncates_logs(const SimOptions& options) {
 
 bool has_watch_clients(const SimOptions& options) {
   return options.target == Target::kv &&
-         (options.clients == Clients::watch ||
+         (has_dense_watches(options) ||
           (options.clients == Clients::mixed && has(options.seed, 35, 25)));
+}
+
+bool has_dense_watches(const SimOptions& options) {
+  return options.clients == Clients::watch || options.clients == Clients::combined;
+}
+
+bool combines(const SimOptions& options, Feature feature) {
+  return options.clients == Clients::combined &&
+         has(options.seed, 43 + static_cast<uint64_t>(feature), 70);
 }
 
 bool has_small_history(uint64_t seed) {
@@ -86,12 +95,12 @@ uint64_t watch_retention_ms(uint64_t seed) {
 }
 
 bool has_short_pages(const SimOptions& options) {
-  return options.clients == Clients::watch && has(options.seed, 42, 70);
+  return has_dense_watches(options) && has(options.seed, 42, 70);
 }
 
 bool has_frequent_txn_faults(const SimOptions& options) {
   return options.clients == Clients::txn ||
-         (options.clients == Clients::watch && has(options.seed, 39, 30));
+         (has_dense_watches(options) && has(options.seed, 39, 30));
 }
 
 bool can_reconfigure(const SimOptions& options) {
@@ -109,7 +118,7 @@ Scenario scenario_of(const SimOptions& options) {
   const Scenario recovery =
       options.consensus_traits.recovers ? Scenario::recovery : Scenario::careful;
   // Runs that change the membership cost several times as much.
-  if (options.clients == Clients::watch) {
+  if (has_dense_watches(options)) {
     if (has(options.seed, 40, 70)) return Scenario::fixed;
     return has(options.seed, 41, 25) ? recovery : Scenario::careful;
   }

@@ -36,6 +36,11 @@ uint64_t first_slowness(uint64_t seed, uint32_t number);
 bool truncates_logs(const SimOptions& options);
 
 bool has_watch_clients(const SimOptions& options);
+// Whether they set the pace, in a short run.
+bool has_dense_watches(const SimOptions& options);
+// What a seed of `--clients combined` may add to them.
+enum class Feature { redis, transactions, tokens };
+bool combines(const SimOptions& options, Feature feature);
 // Whether watchers can fall behind the history within seconds.
 bool has_small_history(uint64_t seed);
 // Whether more areas are watched than a shard keeps apart.

@@ -7,6 +7,7 @@ namespace grey::sim {
 namespace {
 
 uint64_t choose_pause_us(const SimOptions& options, testkit::SimRandom* random) {
+  if (options.clients == Clients::combined) return 30'000;
   if (options.clients != Clients::txn) return 200'000;
   return focus_of(options) == TxnFocus::leases ? 3'000 : random->between(3'000, 12'000);
 }

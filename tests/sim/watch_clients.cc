@@ -27,7 +27,7 @@ WatchClients::WatchClients(SimCluster* cluster)
   sender_.on_submit = [](uint32_t) {};
   truth_.on_update = [this](const KeyUpdate& update, bool swept) {
     leases_.on_update(update, swept);
-    workload_.check_attachment(update);
+    workload_.check_lifetime(update);
     check_fence(update);
   };
   const uint32_t watchers = has_many_areas(cluster->options().seed) ? 24 : 6;
@@ -35,12 +35,16 @@ WatchClients::WatchClients(SimCluster* cluster)
     watchers_.emplace_back(cluster, &truth_, number, [this] { return workload_.choose_scope(); });
   }
   for (uint32_t i = 0; i < kContenders; ++i) contenders_.emplace_back(cluster, &sender_, &leases_);
+  if (combines(cluster->options(), Feature::redis)) redis_.emplace(cluster, &truth_);
+  if (combines(cluster->options(), Feature::tokens)) tokens_.emplace(cluster);
 }
 
 void WatchClients::start() {
-  const uint64_t slowdown = cluster_->options().clients == Clients::watch ? 1 : kMixedSlowdown;
+  const uint64_t slowdown = has_dense_watches(cluster_->options()) ? 1 : kMixedSlowdown;
   repeat(slowdown * random_.between(12'000, 50'000), [this] { workload_.write(); });
   repeat(slowdown * 500'000, [this] { workload_.add_lease(); });
+  if (redis_) repeat(random_.between(30'000, 120'000), [this] { redis_->step(); });
+  if (tokens_) tokens_->start();
   for (WatchClient& watcher : watchers_) watcher.start();
   for (LockContender& contender : contenders_) contender.start();
 }
@@ -56,6 +60,7 @@ void WatchClients::repeat(uint64_t mean_pause_us, const std::function<void()>& a
 
 void WatchClients::stop() {
   stopped_ = true;
+  if (tokens_) tokens_->stop();
   for (WatchClient& watcher : watchers_) watcher.settle_down();
   for (LockContender& contender : contenders_) contender.stop();
 }
@@ -99,6 +104,7 @@ void WatchClients::check_fence(const KeyUpdate& update) {
 void WatchClients::expect_data_loss() {
   may_lose_writes_ = true;
   leases_.set_checking(false);
+  if (redis_) redis_->set_checking(false);
   for (WatchClient& watcher : watchers_) watcher.expect_data_loss();
 }
 
@@ -106,12 +112,14 @@ void WatchClients::end_data_loss() {
   may_lose_writes_ = false;
   fences_.clear();
   leases_.set_checking(true);
+  if (redis_) redis_->set_checking(true);
   for (WatchClient& watcher : watchers_) watcher.end_data_loss();
 }
 
 // Keys may still expire, so a listing that differs is repeated.
 std::string WatchClients::wind_up() {
-  if (!sender_.idle() || !std::ranges::all_of(contenders_, &LockContender::idle)) {
+  if (!sender_.idle() || (redis_ && !redis_->idle()) ||
+      !std::ranges::all_of(contenders_, &LockContender::idle)) {
     return "writes do not end";
   }
   if (truth_.has_leases()) return "the records or keys of an abandoned lease remain";
@@ -128,6 +136,8 @@ std::string WatchClients::wind_up() {
   for (const WatchClient& watcher : watchers_) {
     if (std::string wrong = watcher.compare_mirror(*store_); !wrong.empty()) return wrong;
   }
+  // A late resolve may still complete the history.
+  if (std::string wrong = redis_ ? redis_->check() : ""; !wrong.empty()) return wrong;
   for (WatchClient& watcher : watchers_) watcher.finish();
   return "";
 }

@@ -9,6 +9,8 @@
 #include <string>
 
 #include "change_workload.h"
+#include "combined/redis_workload.h"
+#include "combined/token_operator.h"
 #include "lock_contender.h"
 #include "watch_client.h"
 
@@ -45,6 +47,8 @@ class WatchClients {
   TxnSender sender_;
   LeaseClient leases_;
   ChangeWorkload workload_;
+  std::optional<RedisWorkload> redis_;
+  std::optional<TokenOperator> tokens_;
   std::deque<WatchClient> watchers_;
   std::deque<LockContender> contenders_;
   std::map<std::string, uint64_t> fences_;  // the highest token written, by key

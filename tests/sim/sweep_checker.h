@@ -1,0 +1,31 @@
+// Checks in a shard's log that its sweeps make progress.
+#ifndef GREY_TESTS_SIM_SWEEP_CHECKER_H_
+#define GREY_TESTS_SIM_SWEEP_CHECKER_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <tuple>
+
+#include "shard_replay.h"
+
+namespace grey::sim {
+
+class SweepChecker {
+ public:
+  // Call it before `replay` applies the entry. Returns a violation, or "".
+  std::string check(const CommittedEntry& entry, const ShardReplay& replay);
+
+ private:
+  void note_revokes(ByteView command, const ShardReplay& replay);
+  std::string check_sweep(ByteView command);
+
+  uint64_t term_ = 0;
+  // How often this term's sweeps have listed a key, with its expiry or its lease.
+  std::map<std::tuple<std::string, uint64_t, LeaseId>, uint32_t> listed_;
+  std::map<LeaseId, uint64_t> revoked_at_;  // in shard time, until the deletion of its keys starts
+};
+
+}  // namespace grey::sim
+
+#endif  // GREY_TESTS_SIM_SWEEP_CHECKER_H_
