@@ -302,6 +302,26 @@ class Recover(ClusterTest):
         self.cluster.wait_healthy(PATIENCE_S, [first, second])
         self.greyctl(first, "cluster verify")
 
+    def test_a_discarded_replica_stays_closed_when_its_log_returns(self):
+        intact, failing, lost = self.start(3, "\nplugins: {options: {raft: {lanes: 2}}}\n", ONE_COPY)
+        lane = pathlib.Path(failing.data_dir, "raft/lane-1")  # with the only replica of shard 4
+        unmounted = lane.rename(pathlib.Path(self.cluster.directory, "lane"))
+        wait_until(lambda: "log files were deleted" in problems(failing), PATIENCE_S, "a failed log")
+        lost.kill()
+        self.follow("Shards without a replica", intact, self.plan(intact, [lost])["digest"])
+        self.assert_new_revisions(intact)
+        failing.kill()
+        unmounted.rename(lane)
+        restart(failing)
+
+        def healthy_without_old_values():
+            self.assertEqual(read_all(failing), ["new"] * SHARDS)
+            return failing.state() == "healthy"
+
+        wait_until(healthy_without_old_values, PATIENCE_S, lambda: problems(failing))
+        write_all(failing, "newer")
+        self.assertEqual(read_all(intact), ["newer"] * SHARDS)
+
     def test_a_survivor_with_unusable_replicas_is_rebuilt(self):
         emptied, intact, lost = self.start(3, SMALL_LOGS)
         self.truncate_logs()

@@ -1,9 +1,12 @@
 #include "control/resident.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "grey/group_recovery.h"
 #include "layout/placement.h"
 #include "layout/recovery_reports.h"
+#include "layout/superseded_replicas.h"
 #include "shard/revision.h"
 
 namespace grey::kv {
@@ -48,6 +51,9 @@ ReplicaAtStart replica_at_start(RouterShared* shared, const Topology& topology, 
   out.replica.id = shared->consensus->replica_of(group, &left);
   if (out.replica.id != 0 && left != ReplicaLog::kept)
     out.replica.id = 0;  // the resident sees to it
+  if (out.replica.id < lowest_valid_replica(*topology.control, topology.own_number, group)) {
+    out.replica.id = 0;
+  }
   // Where no target was ever changed, the first replicas are those of the genesis. One that its
   // node's log does not know has never voted, so it may begin as the others did.
   const GroupTarget& target = topology.control->groups[group];
@@ -79,6 +85,7 @@ void Resident::look_at(ShardReplica* replica) {
   const Topology& topology = *router_->current_topology();
   const ReplicaPlacement* wanted = topology.control->groups[group].on(topology.own_number);
   unwanted_.erase(group);
+  if (replace_if_superseded(replica, wanted)) return;
   if (replica->group()) {
     const GroupStatus status = group_status_of(*replica);
     if (status.role == GroupRole::removed) return drop(replica, replica->replica_id());
@@ -102,6 +109,36 @@ void Resident::look_at(ShardReplica* replica) {
   const bool failed = left == ReplicaLog::kept && !emptied_.contains(group);
   if (failed || !replica->problem().empty()) return;
   if (wanted && wanted->replica_id > known) open(replica, wanted->replica_id);
+}
+
+// Returns true if it has started a step. An empty replica takes the place of the superseded one,
+// and is dropped like any other if the target does not name it.
+bool Resident::replace_if_superseded(ShardReplica* replica, const ReplicaPlacement* wanted) {
+  const uint32_t group = replica->group_number();
+  const Topology& topology = *router_->current_topology();
+  const uint64_t lowest = lowest_valid_replica(*topology.control, topology.own_number, group);
+  ReplicaLog left = ReplicaLog::none;
+  if (lowest == 0 || shared_->consensus->replica_of(group, &left) >= lowest) return false;
+  if (std::exchange(flushed_[group], lowest) != lowest) {
+    // The next start opens replicas by the engine's control state, before it replays any log.
+    busy_.insert(group);
+    const auto flushed = [this, group](Status status) { ended(group, nullptr, 0, status); };
+    shared_->storage->submit_flush(loop_, completion(flushed));
+    return true;
+  }
+  if (left != ReplicaLog::kept) return false;
+  if (replica->group()) {
+    const auto recovery = query_interface<GroupRecovery>(replica->group());
+    RecoveryStatus log{};
+    log.struct_size = sizeof(log);
+    if (recovery) recovery->inspect(&log);
+    if (log.intact == 0) return false;  // it cannot vote
+    make_room(replica);
+  } else {
+    if (!replica->problem().empty()) return false;
+    open(replica, std::max(lowest, wanted ? wanted->replica_id : 0));
+  }
+  return true;
 }
 
 void Resident::replace_control_replica(uint64_t replica_id) {

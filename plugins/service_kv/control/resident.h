@@ -3,7 +3,8 @@
 //
 // Only the group's own word ever deletes data: its removal, or a later replica for the same node,
 // which is given out only when the group has none there any more. An old control state can at most
-// open an empty replica that nobody adds.
+// open an empty replica that nobody adds. The exception is a replica that an operator's recovery
+// has discarded.
 #ifndef GREY_SERVICE_KV_RESIDENT_H_
 #define GREY_SERVICE_KV_RESIDENT_H_
 
@@ -35,6 +36,7 @@ class Resident final : private Task {
  private:
   void run() noexcept override { look(); }
   void look_at(ShardReplica* replica);
+  bool replace_if_superseded(ShardReplica* replica, const ReplicaPlacement* wanted);
   void open(ShardReplica* replica, uint64_t replica_id);
   void drop(ShardReplica* replica, uint64_t replica_id);
   void create(ShardReplica* replica, const ReplicaAtStart& opened);
@@ -58,6 +60,7 @@ class Resident final : private Task {
     bool operator==(const Unwanted&) const = default;
   };
   std::map<uint32_t, Unwanted> unwanted_;
+  std::map<uint32_t, uint64_t> flushed_;  // by group: the lowest_valid_replica() that is durable
   ControlQuery query_;
   std::function<void()> stopped_;
 };

@@ -115,10 +115,12 @@ class StepFinder {
         recover(planned);
       }
     }
-    if (empty_homes_.empty()) return;
-    step_.edit = [homes = empty_homes_, revision = state_.revision](ControlState* state) {
+    if (empty_homes_.empty() && discarded_.empty()) return;
+    step_.edit = [homes = empty_homes_, discarded = discarded_,
+                  revision = state_.revision](ControlState* state) {
       if (state->revision != revision) return false;
       for (const auto& [group, node] : homes) place_empty_replica(&state->groups[group], node);
+      for (const DiscardedReplica& replica : discarded) supersede(state, replica);
       return true;
     };
   }
@@ -135,7 +137,21 @@ class StepFinder {
     const std::string problem = source && !source->problem.empty() ? ": " + source->problem : "";
     step_.blockers.push_back(name + " is waiting for its replica on " + planned.source + problem);
     if (planned.recreate && !prepare_empty_replica(planned.group, node)) return;
-    if (survivors.settled()) order_takeover(*source);
+    if (survivors.settled() && supersede_failed_replicas(*source)) order_takeover(*source);
+  }
+
+  // If their disks work again, they could elect a leader among themselves and continue the old
+  // history. Returns true once the control state forbids that.
+  bool supersede_failed_replicas(const SurveyedReplica& source) {
+    if (source.group == kControlGroup) return true;  // nothing can be recorded yet
+    const Survivors& survivors = survivors_[source.group];
+    const size_t before = discarded_.size();
+    for (const SurveyedReplica* each : survivors.replicas) {
+      if (each == &source || each->intact || each->problem.empty()) continue;
+      const DiscardedReplica replica{each->node, source.group, survivors.highest_id()};
+      if (!is_superseded(state_, replica)) discarded_.push_back(replica);
+    }
+    return discarded_.size() == before;
   }
 
   // Returns true once the node has opened the replica.
@@ -178,6 +194,7 @@ class StepFinder {
   const uint64_t term_;  // the first of the plan's epoch
   const std::vector<Survivors> survivors_;
   std::map<uint32_t, uint32_t> empty_homes_;  // nodes by group
+  std::vector<DiscardedReplica> discarded_;   // not yet in the control state
   ApplyStep step_;
 };
 

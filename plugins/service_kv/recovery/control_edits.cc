@@ -4,6 +4,7 @@
 
 #include "control/membership.h"
 #include "layout/recovery_reports.h"
+#include "layout/superseded_replicas.h"
 
 namespace grey::kv {
 namespace {
@@ -61,6 +62,22 @@ void place_empty_replica(GroupTarget* target, uint32_t node) {
   ++target->generation;
   target->replicas = {{target->next_replica_id++, node, ReplicaRole::voter}};
   target->former.clear();
+}
+
+// The node replaces the replica's log by opening the recorded id, so that must be unused.
+void supersede(ControlState* state, const DiscardedReplica& replica) {
+  GroupTarget& target = state->groups[replica.group];
+  const ReplicaPlacement* wanted = target.on(replica.node);
+  const bool has_successor = wanted && wanted->replica_id > replica.highest_id;
+  const uint64_t id = has_successor ? wanted->replica_id : target.next_replica_id++;
+  state->others[superseded_key(replica.node, replica.group)] =
+      std::to_string(id) + " " + std::to_string(state->cluster.epoch);
+}
+
+bool is_superseded(const ControlState& state, const DiscardedReplica& replica) {
+  const auto record = state.others.find(superseded_key(replica.node, replica.group));
+  return record != state.others.end() &&
+         record->second.ends_with(" " + std::to_string(state.cluster.epoch));
 }
 
 bool acknowledge_recoveries(ControlState* state) {

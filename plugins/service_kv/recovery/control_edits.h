@@ -20,6 +20,18 @@ bool is_latest_recovery(const ControlState& state, const RecoveryPlan& plan);
 // Replaces the target by one new replica, which the node then opens empty.
 void place_empty_replica(GroupTarget* target, uint32_t node);
 
+// A survivor's replica that recovery cannot use, but whose log may be readable after a restart.
+struct DiscardedReplica {
+  uint32_t node = 0;
+  uint32_t group = 0;
+  uint64_t highest_id = 0;  // that any survivor of the group knows
+};
+
+// Records that the node must never open the replica again.
+void supersede(ControlState* state, const DiscardedReplica& replica);
+// Whether the latest recovery has done that.
+bool is_superseded(const ControlState& state, const DiscardedReplica& replica);
+
 // Removes the reports from the cluster's problems. Returns false if there were none.
 bool acknowledge_recoveries(ControlState* state);
 
