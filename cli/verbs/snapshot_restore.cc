@@ -13,6 +13,8 @@
 namespace greyctl {
 namespace {
 
+constexpr uint64_t kHighestMinRevision = uint64_t{1} << 50;
+
 int snapshot_restore(Context& context) {
   if (context.has("data-dir")) {
     throw Failure(kUsage,
@@ -23,13 +25,18 @@ int snapshot_restore(Context& context) {
   if (!input || input->empty()) {
     throw Failure(kUsage, "specify --input FILE, or --input - for standard input");
   }
+  std::vector<std::string> arguments;
+  if (const uint64_t minimum = context.number("min-revision", 0, 0, kHighestMinRevision)) {
+    arguments.push_back("min-revision=" + std::to_string(minimum));
+  }
   const int descriptor =
       *input == "-" ? ::dup(STDIN_FILENO) : ::open(input->c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) {
     throw Failure(kFailed,
                   "'" + escape_for_display(*input) + "' cannot be read: " + std::strerror(errno));
   }
-  const OfflineEnd end = run_offline(context, {"restore", {}, descriptor}, [](const auto&) {});
+  const OfflineEnd end =
+      run_offline(context, {"restore", arguments, descriptor}, [](const auto&) {});
   ::close(descriptor);
   if (end.exit != 0) throw Failure(kFailed, end.message);
   if (context.json()) {
@@ -58,6 +65,9 @@ Command snapshot_restore_command() {
                     {.name = "config",
                      .value = "FILE",
                      .help = "node configuration file (default: /etc/grey/grey.yaml)"},
+                    {.name = "min-revision",
+                     .value = "N",
+                     .help = "make all revisions higher than N (at most 2^50)"},
                     {.name = "data-dir", .value = "DIR", .help = "not supported; use --config"}},
           .examples = {{"greyctl snapshot restore --input /backup/grey-20240101.snap",
                         "restore a backup"},

@@ -225,7 +225,10 @@ std::unique_ptr<DataDir> DataDir::hold(const std::string& path, std::string* err
   const int lock = take_lock(absolute, true, error);
   if (lock < 0) return nullptr;
   std::unique_ptr<DataDir> result(new DataDir(absolute, lock));
-  result->level_ = kLevels.lowest;
+  const SmallFile format = read_small_file(absolute + "/" + kFormatName, kMaxFormatBytes);
+  if (std::string problem; !read_level(format.content, &result->level_, &problem)) {
+    result->level_ = kLevels.highest;  // as a restore or a repair writes it
+  }
   return result;
 }
 

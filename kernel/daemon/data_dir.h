@@ -27,8 +27,8 @@ class DataDir {
                                        const DataEngines& engines, std::string* error,
                                        bool* in_vain = nullptr);
   // Takes the lock of a directory as it stands, whatever is in it, and changes nothing but the
-  // content of LOCK, and not even that where nothing can be written. level() is the lowest. For
-  // whoever checks or mends it. Null with `error`. Blocking.
+  // content of LOCK, and not even that where nothing can be written. Without a readable FORMAT,
+  // level() is the highest. For whoever checks or mends it. Null with `error`. Blocking.
   static std::unique_ptr<DataDir> hold(const std::string& path, std::string* error);
   ~DataDir();
   DataDir(const DataDir&) = delete;

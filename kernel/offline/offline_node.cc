@@ -19,6 +19,12 @@ bool is_storage(const PluginFile& plugin) {
   return std::strcmp(plugin.descriptor.kind, "storage") == 0;
 }
 
+ConfigValues values_with_arguments(const OfflineParts& parts) {
+  ConfigValues values = values_of(parts.config);
+  values.insert(parts.arguments.begin(), parts.arguments.end());
+  return values;
+}
+
 }  // namespace
 
 // The usual host of a plugin, which also says that this is offline.
@@ -52,7 +58,7 @@ grey::Status OfflineNode::Terms::read_input(uint8_t* into, uint64_t size, uint64
 
 OfflineNode::OfflineNode(const OfflineParts& parts)
     : parts_(parts),
-      config_values_(values_of(parts.config)),
+      config_values_(values_with_arguments(parts)),
       log_(parts.log_sink, "greyd"),
       terms_(parts.read_only),
       secrets_(config_values_, loops_.loop(0), &workers_),

@@ -38,7 +38,8 @@ struct OfflineParts {
   LogSink& log_sink;
   DataDir& data_dir;
   NodeIdentity& identity;
-  bool read_only;  // see grey/offline.h
+  bool read_only;               // see grey/offline.h
+  ConfigValues arguments = {};  // of the operation, which plugins read like configuration keys
 };
 
 class OfflineNode {

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <charconv>
 #include <chrono>
 #include <filesystem>
 
@@ -113,12 +114,27 @@ std::string clear(const OfflineJob& job, const DataDir& data_dir) {
   return error ? data_dir.path() + " cannot be read: " + error.message() : "";
 }
 
+// The only argument is "min-revision=N".
+bool read_restore_arguments(const std::vector<std::string>& arguments, ConfigValues* out) {
+  constexpr std::string_view kPrefix = "min-revision=";
+  for (const std::string& argument : arguments) {
+    if (!argument.starts_with(kPrefix)) return false;
+    const char* end = argument.data() + argument.size();
+    int64_t revision = 0;
+    const auto [rest, error] = std::from_chars(argument.data() + kPrefix.size(), end, revision);
+    if (error != std::errc() || rest != end) return false;
+    (*out)["restore.min_revision"].integer = revision;
+  }
+  return true;
+}
+
 // False with what is wrong in `outcome`, else what was done.
-bool fill(const OfflineJob& job, DataDir& data_dir, NodeIdentity& identity, std::string* outcome) {
+bool fill(const OfflineJob& job, const ConfigValues& arguments, DataDir& data_dir,
+          NodeIdentity& identity, std::string* outcome) {
   LogOptions quiet;
   quiet.level = grey::LogLevel::error;
   LogSink log(quiet);
-  OfflineNode node({job.config, job.plugins, log, data_dir, identity, false});
+  OfflineNode node({job.config, job.plugins, log, data_dir, identity, false, arguments});
   const uint32_t number = own_number(job.config);
   Progress progress(job.report);
   std::string problem;
@@ -153,6 +169,10 @@ std::string complete(const DataDir& data_dir, const StoredIdentity& identity) {
 }  // namespace
 
 int restore_backup(const OfflineJob& job) {
+  ConfigValues arguments;
+  if (!read_restore_arguments(job.request.arguments, &arguments)) {
+    return job.report.end(kOfflineUsage, "restore takes only the argument min-revision=N");
+  }
   const std::string& path = job.config.node.data_dir;
   std::error_code fault;
   fs::create_directories(path, fault);
@@ -168,7 +188,7 @@ int restore_backup(const OfflineJob& job) {
   const StoredIdentity owner{job.config.node.id, make_uuid(), {}, 0};
   const auto identity = NodeIdentity::known(*data_dir, owner, job.config, job.version);
   std::string outcome;
-  bool good = fill(job, *data_dir, *identity, &outcome);
+  bool good = fill(job, arguments, *data_dir, *identity, &outcome);
   if (good) {
     error = complete(*data_dir, owner);
     good = error.empty();

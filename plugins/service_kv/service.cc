@@ -110,7 +110,9 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   make_access_components();
   host()->peers()->set_handler(kChannelService, this);
   host()->metrics_hub()->add_refresher(this);
-  return expulsion_->start() ? ok_status() : genesis_->start(error);
+  if (expulsion_->start()) return ok_status();
+  const Status checked = initial_data_->check(error);
+  return checked.ok() ? genesis_->start(error) : checked;
 }
 
 void KvPlugin::make_components() {
@@ -126,8 +128,10 @@ void KvPlugin::make_components() {
       &shared_, [this](auto topology, auto replicas) { begin(topology, std::move(replicas)); },
       [this](const auto& topology) { set_topology(topology); });
   auto* split_guard = parts.add<SplitGuard>(host(), yaml_.peers);
+  initial_data_ = parts.add<InitialData>(host(), shared_.storage);
   genesis_ = parts.add<Genesis>(
-      host(), yaml_, [this](const GenesisRecord& record) { joined(record); }, split_guard);
+      host(), yaml_, [this](const GenesisRecord& record) { joined(record); }, split_guard,
+      initial_data_);
   auto* estimator = parts.add<UsageEstimator>(host(), shared_.storage);
   auto* usage = parts.add<UsageSurvey>(host()->loop(0), rpc_.get(), estimator);
   gatherer_ = parts.add<Gatherer>(&shared_, yaml_, genesis_, needed<Membership>(host()), usage);

@@ -81,6 +81,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   std::unique_ptr<Components> components_;
   // Those of the components that the plugin calls itself; null until start().
   Control* control_ = nullptr;
+  InitialData* initial_data_ = nullptr;
   Genesis* genesis_ = nullptr;
   Gatherer* gatherer_ = nullptr;
   Expulsion* expulsion_ = nullptr;

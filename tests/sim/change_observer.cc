@@ -73,7 +73,7 @@ void ChangeObserver::record(uint32_t shard, const CommittedEntry& entry,
   const bool swept = kv::has_type(command, kv::CommandType::sweep);
   for (const KeyUpdate& update : effect.updates) {
     const Prepared& source = resolves ? prepared_[update.key] : current;
-    const WatchEvent event{.key = update.key, .revision = kv::revision_at(entry.term, entry.index)};
+    const WatchEvent event{.key = update.key, .revision = effect.revision};
     append_events(update, swept, source.time,
                   {event, shard, entry.index, source.txn, cluster_->world().now_ns()});
     on_update(update, swept);

@@ -52,6 +52,7 @@ class ShardReplay::Replica final : private kv::MachineObserver {
   EntryEffect apply(const CommittedEntry& entry) {
     effect_.status = machine_.apply(&entry, 1, nullptr);
     for (KeyUpdate& update : effect_.updates) update.time = time();
+    effect_.revision = machine_.position();
     return std::exchange(effect_, {});
   }
   uint64_t time() const { return machine_.time(); }

@@ -35,6 +35,7 @@ struct EntryEffect {
   std::vector<KeyUpdate> updates;  // of users' keys, in order
   std::vector<LeaseId> leases;     // whose records were written
   bool took_lock = false;
+  uint64_t revision = 0;
 };
 
 // It keeps a watch history like any replica, but never reads it.

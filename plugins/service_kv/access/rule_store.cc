@@ -50,6 +50,12 @@ void RuleStore::save(const AccessRules& rules) {
   run();
 }
 
+void RuleStore::forget() {
+  load_status_ = make_status(StatusCode::not_found);
+  loaded_rules_ = {};
+  rules_.clear();
+}
+
 void RuleStore::when_saved(std::function<void(bool)> done) {
   if (!writing_) return done(!dirty_);
   waiting_.push_back(std::move(done));

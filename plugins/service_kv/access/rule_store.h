@@ -30,6 +30,8 @@ class RuleStore final : public Component, private Task {
 
   // Writes the rules in the background, and retries after a failure. Creates the local token first.
   void save(const AccessRules& rules);
+  // Resets the state to that of a node that has never had rules. Does not change the files.
+  void forget();
   // Calls back after the next write has ended, or at once if none is due. False: the write failed.
   void when_saved(std::function<void(bool)> done);
   void stop(Stopped stopped) override;

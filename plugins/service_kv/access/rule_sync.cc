@@ -39,7 +39,12 @@ RuleSync::RuleSync(RouterShared* shared, Control* control, ActivePolicy* active,
 }
 
 void RuleSync::joined(const GenesisRecord& record) {
-  if (record.admission.number != 0) active_->blind = true;
+  if (record.admission.number != 0) {
+    active_->blind = true;
+    // Rules from a restored backup must not be enforced in this cluster, or written back to it.
+    store_->forget();
+    publish({});
+  }
   if (active_->blind) return;
   // A new cluster has no rules, or those of the backup that it was restored from.
   confirmed_ns_ = std::max<uint64_t>(loop_->now_ns(), 1);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "backup/frozen_views.h"
+#include "backup/revision_bound.h"
 #include "grey/backup/part.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/string_buffer.h"
@@ -159,6 +160,7 @@ void BackupJob::begin_file(backup::Heading heading) {
   heading.id = fence_;
   heading.cluster_id = topology_->record.cluster_id;
   heading.taken_ms = host_->clock()->wall_ms();
+  heading.highest_index = revision_bound(*topology_, heading, !heading.stale);
   heading.version = identity.version;
   heading.shards = settings.shards;
   heading.replication_factor = settings.replication_factor;

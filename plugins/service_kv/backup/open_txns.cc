@@ -28,7 +28,7 @@ std::string encode_listing(StorageView* view, const TxnTable& table) {
   view->position(&index, &term);
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);
-  writer.number(revision_at(term, index));
+  writer.number(revision_at(term, index) + table.revision_offset);
   writer.number(static_cast<uint32_t>(table.locks.size()));
   for (const auto& [id, lock] : table.locks) {
     write_txn_id(id, &writer);

@@ -5,7 +5,6 @@
 #include "backup/salvage_view.h"
 #include "backup/view_export.h"
 #include "layout/placement.h"
-#include "shard/revision.h"
 
 namespace grey::kv {
 namespace {
@@ -16,7 +15,8 @@ void add_membership(const ShardReplica& local, Inspection* out) {
   status.struct_size = sizeof(status);
   group->status(&status);
   if (status.role == GroupRole::removed) return;
-  out->applied_revision = revision_at(local.machine()->applied().term, status.applied_index);
+  KvMachine* machine = local.machine();
+  out->applied_revision = machine->position() - machine->applied().index + status.applied_index;
   out->configuration_index = status.configuration_index;
   std::vector<ReplicaStatus> replicas(status.replica_count);
   group->replicas(replicas.data(), status.replica_count);

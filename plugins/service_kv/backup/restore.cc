@@ -12,6 +12,7 @@
 #include "grey/glue/status.h"
 #include "grey/offline.h"
 #include "layout/access_file.h"
+#include "layout/engine_owner.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
 
@@ -20,6 +21,7 @@ namespace {
 
 constexpr size_t kNamedTransactions = 3;
 constexpr uint64_t kPieceBytes = 1 << 20;
+constexpr uint64_t kProvisionalRevision = kRevisionJump;
 
 class Restoration final : private backup::ReaderHandler {
  public:
@@ -30,6 +32,11 @@ class Restoration final : private backup::ReaderHandler {
 
   // Empty, or what is wrong.
   std::string run(RestoreObserver* observer) {
+    revisions_.minimum = static_cast<uint64_t>(host_->config()->integer("restore.min_revision", 0));
+    if (revisions_.minimum > kHighestMinRevision) {
+      return "--min-revision must be at most " + std::to_string(kHighestMinRevision);
+    }
+    mark_engine_as_own(host_);
     const Ref<OfflineHost> offline = query_interface<OfflineHost>(host_);
     std::string piece(kPieceBytes, '\0');
     uint64_t done = 0;
@@ -44,6 +51,10 @@ class Restoration final : private backup::ReaderHandler {
     if (!reader_.finish()) {
       return reader_.error().empty() ? problem_ : "the snapshot " + reader_.error();
     }
+    if (revisions_.highest >= kFloorLimit) {
+      return "the snapshot's revisions are too high to continue from";
+    }
+    file_.revisions = revisions_;
     Status status = filler_->finish();
     if (status.ok() && !filler_->is_durable()) {
       return "the storage engine is not persistent; choose another storage.engine";
@@ -90,7 +101,9 @@ class Restoration final : private backup::ReaderHandler {
     }
     RestoredFrom& from = file_.settings.restored;
     from.backup = heading.id;
-    from.begin_index = heading.highest_index + kRevisionJump;
+    from.begin_index = kProvisionalRevision;
+    revisions_.highest = heading.highest_index;
+    revisions_.taken_ms = heading.taken_ms;
     filler_.emplace(host_, static_cast<Storage*>(host_->interface_of(Storage::kInterfaceId)),
                     from.begin_index, kBeginTerm);
     const ClusterSettings& settings = file_.settings;
@@ -115,6 +128,8 @@ class Restoration final : private backup::ReaderHandler {
       return false;
     }
     for (const backup::Item& item : part.items) {
+      // The bound in a stale backup's heading depends on a clock.
+      revisions_.highest = std::max(revisions_.highest, item.revision);
       const uint32_t shard = shard_of(item.key, file_.settings.shards);
       if (!is_here_[shard]) continue;
       ++items_;
@@ -136,6 +151,7 @@ class Restoration final : private backup::ReaderHandler {
 
   Host* host_;
   RestoredFile file_;
+  RestoredRevisions revisions_;
   backup::Reader reader_{this};
   std::optional<PartitionFiller> filler_;
   std::vector<bool> is_here_;  // by shard

@@ -1,9 +1,7 @@
 // Fills the storage engine of a node that has no data from a backup, offline.
 //
-// The shards are cut anew, for whatever the configuration says. All keys get one revision that is
-// above all that the old cluster can have given out, and each shard's log begins behind it: so no
-// client of that cluster sees time run backwards, also where it has seen what was written after the
-// backup.
+// The shards are cut anew, for whatever the configuration says. All keys get a provisional
+// revision, which InitialData replaces once the nodes have agreed on the cluster's first one.
 #ifndef GREY_SERVICE_KV_RESTORE_H_
 #define GREY_SERVICE_KV_RESTORE_H_
 

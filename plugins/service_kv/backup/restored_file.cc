@@ -9,7 +9,7 @@ namespace {
 
 constexpr char kFolder[] = "service_kv";
 constexpr char kPath[] = "service_kv/restored";
-constexpr uint8_t kRestoredVersion = 1;
+constexpr uint8_t kRestoredVersion = 2;
 constexpr uint64_t kMostBytes = 1 << 20;
 
 }  // namespace
@@ -26,10 +26,15 @@ Status load_restored_file(Files* files, RestoredFile* out) {
   if (size < 5) return make_status(StatusCode::corruption, "truncated");
   const ByteView body{bytes.data(), size - 4};
   WireReader reader(body);
-  if (reader.number<uint8_t>() != kRestoredVersion) {
+  const auto version = reader.number<uint8_t>();
+  if (version == 0 || version > kRestoredVersion) {
     return make_status(StatusCode::incompatible, "written by a newer version");
   }
   out->number = reader.number<uint32_t>();
+  if (version == kRestoredVersion) {
+    out->revisions = RestoredRevisions{reader.number<uint64_t>(), reader.number<uint64_t>(),
+                                       reader.number<uint64_t>()};
+  }
   const bool whole = WireReader({body.data + body.size, 4}).number<uint32_t>() == crc32c(body) &&
                      decode_settings(&reader, &out->settings) &&
                      decode_restored(&reader, &out->settings.restored) && reader.done();
@@ -39,8 +44,13 @@ Status load_restored_file(Files* files, RestoredFile* out) {
 Status save_restored_file(Files* files, const RestoredFile& restored) {
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);
-  writer.number(kRestoredVersion);
+  writer.number<uint8_t>(restored.revisions ? kRestoredVersion : 1);
   writer.number(restored.number);
+  if (restored.revisions) {
+    writer.number(restored.revisions->highest);
+    writer.number(restored.revisions->taken_ms);
+    writer.number(restored.revisions->minimum);
+  }
   encode_settings(restored.settings, &writer);
   encode_restored(restored.settings.restored, &writer);
   writer.number(crc32c({bytes.data(), bytes.size()}));

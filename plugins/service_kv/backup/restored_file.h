@@ -2,8 +2,11 @@
 #ifndef GREY_SERVICE_KV_RESTORED_FILE_H_
 #define GREY_SERVICE_KV_RESTORED_FILE_H_
 
+#include <optional>
+
 #include "grey/files.h"
 #include "grey/status.h"
+#include "layout/revision_floor.h"
 #include "layout/settings.h"
 
 namespace grey::kv {
@@ -11,6 +14,7 @@ namespace grey::kv {
 struct RestoredFile {
   ClusterSettings settings;  // that the data was laid out for, and the backup
   uint32_t number = 0;       // of the node in them; 0: it has the data of all shards
+  std::optional<RestoredRevisions> revisions;  // none: restored before feature level 4
 };
 
 // Blocking. `not_found` when there is none.

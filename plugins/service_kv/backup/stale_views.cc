@@ -57,6 +57,7 @@ void StaleViews::replay(Preparation* work, const FenceId& backup, Router* home) 
   const uint64_t generation = replica->health().generation();
   TailReplay::start(
       home->own_loop(), shared_->storage, replica->group(), group,
+      home->current_topology()->record.revisions.lead,
       [this, backup, report, generation](Status status, StaleCopy copy, FencedView view) {
         copy.outvoted = shared_->corrupt->contains(copy.group, ReplicaMark::outvoted);
         view.generation = generation;

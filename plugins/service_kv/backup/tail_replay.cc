@@ -7,12 +7,15 @@
 
 namespace grey::kv {
 
-void TailReplay::start(Loop* loop, Storage* engine, Group* group, uint32_t number, Done done) {
+void TailReplay::start(Loop* loop, Storage* engine, Group* group, uint32_t number,
+                       uint64_t floor_lead, Done done) {
   StorageView* base = nullptr;
   const Status status = engine->open_view(number, &base);
   if (!status.ok()) return done(status, {.group = number}, {});
-  (new TailReplay(loop, Ref<StorageView>::adopt(base), group, number, std::move(done)))
-      ->advance(status);
+  auto* replay =
+      new TailReplay(loop, Ref<StorageView>::adopt(base), group, number, std::move(done));
+  replay->machine_->set_floor_lead(floor_lead);
+  replay->advance(status);
 }
 
 TailReplay::TailReplay(Loop* loop, Ref<StorageView> base, Group* group, uint32_t number, Done done)

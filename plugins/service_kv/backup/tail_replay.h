@@ -24,7 +24,8 @@ class TailReplay final : private LogEntriesDone, private ValueDone, private Mach
   using Done = std::function<void(Status, const StaleCopy&, FencedView)>;
 
   // Calls `done` once, possibly inside the call.
-  static void start(Loop* loop, Storage* engine, Group* group, uint32_t number, Done done);
+  static void start(Loop* loop, Storage* engine, Group* group, uint32_t number, uint64_t floor_lead,
+                    Done done);
 
  private:
   TailReplay(Loop* loop, Ref<StorageView> base, Group* group, uint32_t number, Done done);

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/revision_bound.h"
 #include "backup/view_page.h"
 #include "grey/backup/writer.h"
 #include "shard/revision.h"
@@ -56,6 +57,7 @@ backup::Heading export_heading(Router* router, StorageView* view) {
   uint64_t index = 0;
   view->position(&index, &term);
   heading.highest_index = revision_at(term, index);
+  heading.highest_index = revision_bound(topology, heading, false);
   return heading;
 }
 

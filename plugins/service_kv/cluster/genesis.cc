@@ -2,7 +2,6 @@
 
 #include <cstring>
 
-#include "backup/restored_file.h"
 #include "cluster/genesis_store.h"
 #include "grey/glue/plugin.h"
 #include "runtime/peer_rpc.h"
@@ -29,8 +28,13 @@ const char* why_missing(PeerDown reason) {
 
 }  // namespace
 
-Genesis::Genesis(Host* host, ClusterSettings settings, Joined joined, const SplitGuard* guard)
-    : host_(host), settings_(std::move(settings)), on_joined_(std::move(joined)), guard_(guard) {}
+Genesis::Genesis(Host* host, ClusterSettings settings, Joined joined, const SplitGuard* guard,
+                 InitialData* data)
+    : host_(host),
+      settings_(std::move(settings)),
+      on_joined_(std::move(joined)),
+      guard_(guard),
+      data_(data) {}
 
 Genesis::~Genesis() {
   *alive_ = false;
@@ -77,25 +81,6 @@ Status Genesis::start(ErrorText* error) {
   timer_->arm(host_->loop(0)->now_ns() + kRepeatNs);
   evaluate();
   return ok_status();
-}
-
-// A backup was laid out for the settings that were in the YAML then.
-Status Genesis::load_restored(ErrorText* error) {
-  RestoredFile file;
-  const Status status = load_restored_file(host_->files(), &file);
-  if (status.code == StatusCode::not_found) return ok_status();
-  if (!status.ok()) {
-    set_error(error, "cannot read the restore record in the data directory: " + describe(status) +
-                         "; restore again");
-    return status;
-  }
-  restored_number_ = file.number;
-  settings_.restored = file.settings.restored;
-  if (settings_ == file.settings) return ok_status();
-  set_error(error, "the restored snapshot has different settings; " +
-                       describe_difference(file.settings, settings_) +
-                       "; revert the settings, or restore again on all bootstrap peers");
-  return make_status(StatusCode::failed_precondition);
 }
 
 void Genesis::listen(PeerRpc* rpc) {
@@ -157,6 +142,9 @@ void Genesis::run() noexcept {
 void Genesis::tell_state(uint32_t number) {
   GenesisMessage message;
   message.settings = settings_;
+  if (restored_revisions_) {
+    message.revisions = {host_->clock()->wall_ms(), restored_revisions_->minimum};
+  }
   if (record_) message.cluster_id = record_->cluster_id;
   send(number, message);
 }
@@ -178,7 +166,9 @@ void Genesis::evaluate() {
   if (found.empty()) found = write_error_;
   if (found.empty()) {
     level = LogLevel::info;
-    found = "bootstrapping: waiting for all peers to write the bootstrap record";
+    found = data_state_ == DataState::preparing
+                ? "bootstrapping: preparing the restored data"
+                : "bootstrapping: waiting for all peers to write the bootstrap record";
   }
   say(level, std::move(found));
 }
@@ -295,7 +285,7 @@ void Genesis::drive() {
     offer.record = *record_;
     send(number, offer);
   }
-  if (all) join();
+  if (prepare_data() && all) join();
 }
 
 GenesisRecord Genesis::mint() const {
@@ -308,6 +298,7 @@ GenesisRecord Genesis::mint() const {
   record.cluster_id[6] = static_cast<uint8_t>((record.cluster_id[6] & 0x0F) | 0x40);
   record.cluster_id[8] = static_cast<uint8_t>((record.cluster_id[8] & 0x3F) | 0x80);
   record.settings = settings_;
+  record.revisions = agreed_revisions();
   for (uint32_t number = 1; number <= settings_.nodes(); ++number) {
     ClusterMember member;
     member.number = number;
@@ -369,6 +360,7 @@ void Genesis::on_state(uint32_t from, const PeerInfo* info, const GenesisMessage
   if (info) found->second.info = *info;
   found->second.settings = message.settings;
   found->second.record_id = message.cluster_id;
+  found->second.revisions = message.revisions;
   evaluate();
 }
 
@@ -385,6 +377,7 @@ void Genesis::on_offer(uint32_t from, const GenesisRecord& record) {
     return;
   }
   if (record_->cluster_id != record.cluster_id) return;  // obstacle() tells
+  if (!prepare_data()) return;
   GenesisMessage accept;
   accept.type = MessageType::genesis_accept;
   accept.cluster_id = record.cluster_id;
@@ -436,7 +429,7 @@ void Genesis::not_written(std::string why) {
 }
 
 void Genesis::join() {
-  if (!may_write_) return;
+  if (!may_write_ || !prepare_data()) return;
   for (const ClusterMember& member : record_->members) {
     if (member.instance == uuid_of(identity_.instance_uuid)) own_number_ = member.number;
   }

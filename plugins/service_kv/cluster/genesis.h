@@ -14,6 +14,7 @@
 #include <set>
 #include <string>
 
+#include "backup/initial_data.h"
 #include "cluster/genesis_message.h"
 #include "cluster/split_guard.h"
 #include "grey/glue/ref.h"
@@ -29,8 +30,9 @@ class Genesis final : public Component, private PeerObserver, private Task {
   using Joined = std::function<void(const GenesisRecord&)>;
 
   // `joined` comes once, from start() or later, when identity and record are durable.
-  // `guard`, if given, may veto a new cluster.
-  Genesis(Host* host, ClusterSettings settings, Joined joined, const SplitGuard* guard = nullptr);
+  // `guard`, if given, may veto a new cluster. `data` is required if a backup was restored.
+  Genesis(Host* host, ClusterSettings settings, Joined joined, const SplitGuard* guard = nullptr,
+          InitialData* data = nullptr);
   ~Genesis();
 
   // Goes on from what the disk holds. May block. An error is a sentence about damage or about a
@@ -54,6 +56,7 @@ class Genesis final : public Component, private PeerObserver, private Task {
     std::optional<ClusterSettings> settings;  // since the link came up
     Uuid record_id{};
     bool accepted = false;
+    RevisionProposal revisions;
   };
 
   void on_peer_up(const PeerInfo* info) noexcept override;
@@ -61,7 +64,11 @@ class Genesis final : public Component, private PeerObserver, private Task {
   void on_self(uint32_t number) noexcept override;
   void run() noexcept override;  // the timer
 
+  // In genesis_restore.cc.
   Status load_restored(ErrorText* error);
+  RevisionStart agreed_revisions() const;
+  bool prepare_data();
+
   void tell_state(uint32_t number);
   void send(uint32_t number, const GenesisMessage& message);
   void evaluate();
@@ -85,6 +92,9 @@ class Genesis final : public Component, private PeerObserver, private Task {
   uint32_t restored_number_ = 0;  // for which the data here was restored; 0: for any
   Joined on_joined_;
   const SplitGuard* guard_;
+  InitialData* data_;
+  enum class DataState { ready, unprepared, preparing } data_state_ = DataState::ready;
+  std::optional<RestoredRevisions> restored_revisions_;
   Identity identity_{};
   uint32_t own_number_ = 0;
   std::map<uint32_t, PeerView> peers_;   // without this node

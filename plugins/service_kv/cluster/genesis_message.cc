@@ -27,6 +27,10 @@ std::vector<uint8_t> encode_genesis_message(const GenesisMessage& message) {
   encode_settings(message.settings, &writer);
   const RestoredFrom& restored = message.settings.restored;
   if (restored.begin_index != 0) encode_restored(restored, &writer);
+  if (message.revisions.wall_ms != 0) {
+    writer.number(message.revisions.wall_ms);
+    writer.number(message.revisions.minimum);
+  }
   return out;
 }
 
@@ -47,6 +51,10 @@ bool decode_genesis_message(ByteView bytes, GenesisMessage* out) {
   if (out->type == MessageType::genesis_state) {
     if (!decode_settings(&reader, &out->settings)) return false;
     if (reader.remaining() != 0 && !decode_restored(&reader, &out->settings.restored)) return false;
+    if (reader.remaining() != 0) {
+      out->revisions = {reader.number<uint64_t>(), reader.number<uint64_t>()};
+      if (out->revisions.minimum > kHighestMinRevision) return false;
+    }
   }
   return reader.done();
 }

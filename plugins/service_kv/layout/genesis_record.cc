@@ -11,8 +11,16 @@ constexpr uint32_t kMagic = 0x4E454747;  // "GGEN"
 // Each is written only where it is needed.
 constexpr uint8_t kPlain = 1;
 constexpr uint8_t kWithBackup = 2;
-constexpr uint8_t kGenesisVersion = 3;  // of a node that was added
+constexpr uint8_t kAdded = 3;
+constexpr uint8_t kWithRevisions = 4;   // kWithBackup, and a RevisionStart
+constexpr uint8_t kGenesisVersion = 5;  // kAdded, and a lead
 constexpr uint32_t kMostMembers = 1024;
+
+uint8_t version_for(const GenesisRecord& record) {
+  if (record.admission.number != 0) return record.revisions.lead != 0 ? kGenesisVersion : kAdded;
+  if (record.settings.restored.begin_index == 0) return kPlain;
+  return record.revisions.first != 0 ? kWithRevisions : kWithBackup;
+}
 
 bool decode_members(WireReader* reader, bool founders, GenesisRecord* out) {
   const uint32_t count = reader->number<uint32_t>();
@@ -62,7 +70,8 @@ std::vector<uint8_t> encode_genesis_record(const GenesisRecord& record) {
   writer.number<uint32_t>(kMagic);
   const bool restored = record.settings.restored.begin_index != 0;
   const bool added = record.admission.number != 0;
-  writer.number<uint8_t>(added ? kGenesisVersion : restored ? kWithBackup : kPlain);
+  const uint8_t version = version_for(record);
+  writer.number(version);
   writer.raw({record.cluster_id.data(), record.cluster_id.size()});
   encode_settings(record.settings, &writer);
   writer.number<uint32_t>(static_cast<uint32_t>(record.members.size()));
@@ -79,6 +88,8 @@ std::vector<uint8_t> encode_genesis_record(const GenesisRecord& record) {
   } else if (restored) {
     encode_restored(record.settings.restored, &writer);
   }
+  if (version == kWithRevisions) writer.number(record.revisions.first);
+  if (version >= kWithRevisions) writer.number(record.revisions.lead);
   writer.number<uint32_t>(crc32c({out.data(), out.size()}));
   return out;
 }
@@ -99,14 +110,18 @@ Status decode_genesis_record(ByteView bytes, GenesisRecord* out) {
   }
   const ByteView id = reader.raw(16);
   if (reader.ok()) std::copy_n(id.data, 16, out->cluster_id.begin());
-  bool sound = decode_settings(&reader, &out->settings) &&
-               decode_members(&reader, version != kGenesisVersion, out);
-  if (version == kWithBackup) sound = sound && decode_restored(&reader, &out->settings.restored);
-  if (version == kGenesisVersion) {
+  const bool added = version == kAdded || version == kGenesisVersion;
+  bool sound = decode_settings(&reader, &out->settings) && decode_members(&reader, !added, out);
+  if (version == kWithBackup || version == kWithRevisions) {
+    sound = sound && decode_restored(&reader, &out->settings.restored);
+  }
+  if (added) {
     out->admission.number = reader.number<uint32_t>();
     out->admission.control_replica = reader.number<uint64_t>();
     sound = sound && out->admission.number != 0 && out->admission.control_replica != 0;
   }
+  if (version == kWithRevisions) out->revisions.first = reader.number<uint64_t>();
+  if (version >= kWithRevisions) out->revisions.lead = reader.number<uint64_t>();
   if (!sound || !reader.done() || out->cluster_id == kNoUuid) {
     return make_status(StatusCode::corruption, "malformed bootstrap record");
   }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "grey/status.h"
+#include "layout/revision_floor.h"
 #include "layout/settings.h"
 
 namespace grey::kv {
@@ -42,7 +43,12 @@ struct GenesisRecord {
   // The founders, members[i].number == i + 1; for a node that was added, the members of that time.
   std::vector<ClusterMember> members;
   Admission admission;
+  RevisionStart revisions = {};  // a node that was added knows only the lead
 
+  // Each shard's log starts after this index; 0: the cluster was not restored.
+  uint64_t begin_index() const {
+    return revisions.first != 0 ? revisions.first : settings.restored.begin_index;
+  }
   const ClusterMember* member(uint32_t number) const;
 };
 

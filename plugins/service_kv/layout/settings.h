@@ -15,7 +15,7 @@ namespace grey::kv {
 // The backup whose content a cluster begins with.
 struct RestoredFrom {
   std::array<uint8_t, 16> backup{};
-  uint64_t begin_index = 0;  // each shard's log begins behind it, in term kBeginTerm; 0: no backup
+  uint64_t begin_index = 0;  // of the restored partitions, in term kBeginTerm; 0: no backup
 
   bool operator==(const RestoredFrom&) const = default;
 };

@@ -21,7 +21,7 @@ GroupOptions Topology::options_of(uint32_t group, uint64_t replica_id, bool foun
   if (!founds) return options;
   options.replicas = placement(group).data();
   options.replica_count = static_cast<uint32_t>(placement(group).size());
-  const uint64_t begin_index = record.settings.restored.begin_index;
+  const uint64_t begin_index = record.begin_index();
   if (group != kControlGroup && begin_index != 0) {
     options.begin_index = begin_index;
     options.begin_term = kBeginTerm;

@@ -167,8 +167,9 @@ class StepFinder {
 
   void order_takeover(const SurveyedReplica& source) {
     const Survivors& survivors = survivors_[source.group];
+    const bool to_floor = uses_revision_floor(topology_, survey_);
     ForceOrder order{.group = source.group,
-                     .term = term_,
+                     .term = to_floor ? floor_term_of(plan_.epoch) : term_,
                      .last = source.last,
                      .retired = survivors.highest_id(),
                      .replicas = {{source.id, source.node, ReplicaRole::voter}}};

@@ -99,7 +99,9 @@ uint64_t next_epoch(const Topology& topology, const Survey& survey, const Recove
   // A recreated shard starts at index 0, but a restored one started above its backup's revisions.
   const bool recreates = std::any_of(plan.groups.begin(), plan.groups.end(),
                                      [](const PlannedGroup& each) { return each.recreate; });
-  if (recreates) epoch += topology.record.settings.restored.begin_index / kRevisionsPerEpoch;
+  if (recreates && !uses_revision_floor(topology, survey)) {
+    epoch += topology.record.settings.restored.begin_index / kRevisionsPerEpoch;
+  }
   return epoch + 1;
 }
 
@@ -110,6 +112,14 @@ Objection check_recovery_level(const std::string& node_id, uint32_t level) {
   return {"recovery needs feature level " + std::to_string(kRecoveryLevel) + ", but " + node_id +
           " is at level " + std::to_string(level) +
           " and an upgrade cannot be finalized without a quorum; " + kRestoreInstead};
+}
+
+bool uses_revision_floor(const Topology& topology, const Survey& survey) {
+  // After a crash, the control state can be older than the data directories.
+  return topology.control->cluster.level >= kRevisionFloorLevel ||
+         std::ranges::all_of(survey.nodes, [](const auto& node) {
+           return node.second.level >= kRevisionFloorLevel;
+         });
 }
 
 Objection check_attendance(const Topology& topology, const Survey& survey,

@@ -23,6 +23,9 @@ struct Objection {
 
 Objection check_recovery_level(const std::string& node_id, uint32_t level);
 
+// Whether every survivor can apply a recovery that continues at the revision floor.
+bool uses_revision_floor(const Topology& topology, const Survey& survey);
+
 // Every member must either be lost and unreachable, or have responded.
 Objection check_attendance(const Topology& topology, const Survey& survey, const LostMembers& lost);
 

@@ -9,6 +9,7 @@ Status ShardReplica::open(Consensus* consensus, const LocalReplica& replica, Err
   const GroupOptions options = topology.options_of(group_number_, replica.id, replica.founds);
   machine_ = std::make_unique<KvMachine>(host_->loop(), host_->storage(), group_number_,
                                          replica.applied, static_cast<MachineObserver*>(this));
+  machine_->set_floor_lead(topology.record.revisions.lead);
   keeper_ = std::make_unique<TimeKeeper>(static_cast<TimeKeeperHost*>(this), host_->loop());
   Group* group = nullptr;
   const Status status = consensus->open_group(&options, machine_.get(), &group, error);

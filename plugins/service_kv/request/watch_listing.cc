@@ -21,7 +21,8 @@ class ListingRead final : private ScanDone {
         left_(std::move(left)),
         done_(std::move(done)) {}
 
-  void start(Ref<StorageView> view) {
+  void start(Ref<StorageView> view, uint64_t revision) {
+    revision_ = revision;
     view_ = std::move(view);
     WatchRead read;
     decode_watch_read(operation_->payload.view(), &read);
@@ -50,10 +51,7 @@ class ListingRead final : private ScanDone {
   }
 
   Status reply(const ScanItem* items, uint32_t count, bool more) {
-    uint64_t index = 0;
-    uint64_t term = 0;
-    view_->position(&index, &term);
-    WatchPage page{history_position(revision_at(term, index))};
+    WatchPage page{history_position(revision_)};
     page.more = more && count != 0;
     ChangeSet keys;
     for (uint32_t i = 0; i < count; ++i) {
@@ -79,6 +77,7 @@ class ListingRead final : private ScanDone {
   const TimeLeft left_;
   WatchReadDone done_;
   Ref<StorageView> view_;
+  uint64_t revision_ = 0;  // of the view
   std::string start_;
   std::string end_;
 };
@@ -91,9 +90,12 @@ void serve_watch_list(RouteHost* host, ShardReplica* replica, Operation* operati
   const Status status = host->storage()->open_view(replica->group_number(), &opened);
   if (!status.ok()) return done(status);
   Ref<StorageView> view = Ref<StorageView>::adopt(opened);
-  if (!host->may_fetch()) return done(make_status(StatusCode::busy));
+  AppliedState position{};
+  view->position(&position.index, &position.term);
+  const std::optional<uint64_t> revision = replica->machine()->revision_of(position);
+  if (!revision || !host->may_fetch()) return done(make_status(StatusCode::busy));
   (new ListingRead(host, replica, operation, std::move(left), std::move(done)))
-      ->start(std::move(view));
+      ->start(std::move(view), *revision);
 }
 
 }  // namespace grey::kv

@@ -22,7 +22,7 @@ void AppliedHistory::invalidate() {
   tail_.clear();
 }
 
-Status AppliedHistory::entry_begins(const CommittedEntry& entry) {
+Status AppliedHistory::entry_begins(const CommittedEntry& entry, uint64_t revision) {
   if (!known_) {
     Lookup found;
     Status status = batch_->lookup(history_table_key(), UINT64_MAX, &found);
@@ -30,7 +30,7 @@ Status AppliedHistory::entry_begins(const CommittedEntry& entry) {
     if (!status.ok()) return status;
     known_ = true;
   }
-  revision_ = revision_at(entry.term, entry.index);
+  revision_ = revision;
   timestamp_ms_ = entry.timestamp_ms;
   epoch_ = epoch_of(entry.term);
   next_set_ = 0;

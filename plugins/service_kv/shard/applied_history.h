@@ -43,7 +43,7 @@ class AppliedHistory {
   void close() { tail_.clear(); }
 
   // The rest is for applying entries. This comes first and may return would_block.
-  Status entry_begins(const CommittedEntry& entry);
+  Status entry_begins(const CommittedEntry& entry, uint64_t revision);
   void open_area(const AreaCommand& command);
   // Key and value must stay valid until end_change_set().
   void add(const KvEvent& event) { events_.events.push_back(event); }

@@ -203,6 +203,12 @@ void AppliedTxns::track_erases(uint64_t revision) {
   put(txn_record_prefix(TxnRecord::tracking), encode_revision_record(revision));
 }
 
+void AppliedTxns::set_revision_offset(uint64_t offset) {
+  table_.revision_offset = offset;
+  mark_changed();
+  put(txn_record_prefix(TxnRecord::revision_offset), encode_revision_record(offset));
+}
+
 void AppliedTxns::mark_changed() {
   changed_ = true;
   if (!std::exchange(marked_, true)) put(txn_record_prefix(TxnRecord::marker), "\1");

@@ -58,6 +58,7 @@ class AppliedTxns final : private Task {
   void raise_floor(uint32_t node, Floor floor);
   // Sets TxnTable::tracked_since, which must be 0.
   void track_erases(uint64_t revision);
+  void set_revision_offset(uint64_t offset);
   // Adds the new locks and decisions to the batch. On a follower, most have already ended by then.
   void save();
   void batch_written();

@@ -24,7 +24,9 @@ struct ApplyContext {
   uint64_t* result_budget_bytes;  // what is left for the values in transaction results
 
   ByteView command() const { return view_of(entry->payload); }
-  uint64_t revision() const { return revision_at(entry->term, entry->index); }
+  uint64_t revision() const {
+    return revision_at(entry->term, entry->index) + txns->table().revision_offset;
+  }
   void advance_clock(ShardTime stamp) const { clock->advance(stamp, entry->timestamp_ms); }
 };
 

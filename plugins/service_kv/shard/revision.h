@@ -1,4 +1,4 @@
-// The revision that a log entry assigns (docs/formats/commands.md, "Revisions").
+// The revision that a log entry assigns (docs/formats/revisions.md).
 //
 // Recovery reuses the log indexes of lost entries, and must not reuse their revisions. It moves the
 // group to a new epoch, which is a range of terms, and each epoch has its own range of revisions.
@@ -26,6 +26,13 @@ constexpr uint64_t first_term_of(uint64_t epoch) {
   return kFirstRecoveryTerm + (epoch - 1) * kTermsPerEpoch;
 }
 
+// A shard that enters the epoch at this term or a later one continues at the revision floor.
+// Recoveries below feature level 4 use first_term_of(), so the log itself shows which rule applies.
+constexpr uint64_t floor_term_of(uint64_t epoch) {
+  return first_term_of(epoch) + kTermsPerEpoch / 2;
+}
+
+// Without the shard's offset (TxnTable::revision_offset).
 constexpr uint64_t revision_at(uint64_t term, uint64_t index) {
   return epoch_of(term) * kRevisionsPerEpoch + index;
 }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "layout/revision_floor.h"
 #include "shard/command_handlers.h"
 #include "shard/data_fault.h"
 #include "shard/revision.h"
@@ -41,6 +42,7 @@ Status KvMachine::apply(const CommittedEntry* entries, uint32_t count, Completio
   entries_ = entries;
   count_ = count;
   next_ = 0;
+  term_ = applied_.term;
   later_ = later;
   outcomes_.assign(count, EntryOutcome{});
   result_budget_bytes_ = kMaxAnswersBytes;
@@ -66,7 +68,7 @@ bool KvMachine::foretell(const CommittedEntry* entry) noexcept {
   if (history_.tail().active() && history_.covers(*key)) return false;
   auto* proposal = static_cast<WriteProposal*>(entry->proposal);
   proposal->code = KvCode::ok;
-  proposal->revision = revision_at(entry->term, entry->index);
+  proposal->revision = revision(entry->term, entry->index);
   return true;
 }
 
@@ -110,13 +112,36 @@ Status KvMachine::proceed() {
   return status.ok() ? finish_batch() : status;
 }
 
+uint64_t KvMachine::revision(uint64_t term, uint64_t index) const {
+  return revision_at(term, index) + txns_.table().revision_offset;
+}
+
+std::optional<uint64_t> KvMachine::revision_of(AppliedState view) const {
+  if (!txns_.known() || epoch_of(view.term) != epoch_of(applied_.term)) return std::nullopt;
+  return position_ - applied_.index + view.index;
+}
+
+// Moves to the revision floor at the first entry after a recovery. Clients never see the control
+// group's revisions.
+void KvMachine::enter_term(const CommittedEntry& entry) {
+  const uint64_t previous_term = std::exchange(term_, entry.term);
+  const uint64_t epoch = epoch_of(entry.term);
+  if (epoch <= epoch_of(previous_term) || engine_.partition() == kControlGroup) return;
+  if (entry.term < floor_term_of(epoch) && txns_.table().revision_offset == 0) return;
+  const uint64_t next = revision_after_loss(revision(previous_term, entry.index - 1),
+                                            revision_floor(entry.timestamp_ms, floor_lead_));
+  txns_.set_revision_offset(next - revision_at(entry.term, entry.index));
+}
+
 Status KvMachine::apply_next() {
   const CommittedEntry& entry = entries_[next_];
+  if (entry.term != term_) enter_term(entry);
+  const uint64_t entry_revision = revision(entry.term, entry.index);
   Status status = clock_.load();
-  if (status.ok()) status = history_.entry_begins(entry);
+  if (status.ok()) status = history_.entry_begins(entry, entry_revision);
   if (status.ok()) status = sessions_.advance(entry.timestamp_ms);
   if (!status.ok() || entry.payload.size == 0) return status;  // empty: the consensus's own entry
-  keys_.entry_begins(revision_at(entry.term, entry.index));
+  keys_.entry_begins(entry_revision);
   return apply_command({&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &txns_, &history_,
                         &batch_, &result_budget_bytes_});
 }
@@ -124,6 +149,7 @@ Status KvMachine::apply_next() {
 Status KvMachine::finish_batch() {
   const CommittedEntry& last = entries_[batch_end_ - 1];
   applied_ = {last.index, last.term};
+  position_ = revision(last.term, last.index);
   for (uint32_t i = batch_begin_; i < batch_end_; ++i) {
     if (!entries_[i].proposal) continue;
     auto* proposal = static_cast<WriteProposal*>(entries_[i].proposal);
@@ -203,7 +229,7 @@ void KvMachine::load_history() {
     const uint64_t revision;
     const std::string key = history_table_key();
   };
-  if (entries_ || std::exchange(loading_history_, true)) return;
+  if (entries_ || !txns_.known() || std::exchange(loading_history_, true)) return;
   engine_.begin();
   auto* read = new HistoryRead(this);
   engine_.storage()->submit_get(engine_.loop(), engine_.partition(), view_of(read->key), read);
@@ -225,6 +251,8 @@ void KvMachine::history_loaded(uint64_t revision, Status status, ByteView value)
 void KvMachine::txns_loaded(Status status) {
   const bool cancelled = status.code == StatusCode::cancelled;
   if (status.ok()) {
+    const uint64_t loaded = revision(applied_.term, applied_.index);
+    if (std::exchange(position_, loaded) != loaded) changes_ = RecentChanges(loaded);
     observer_->machine_txns_changed();
     observer_->machine_changed();
   }
@@ -276,6 +304,7 @@ ByteView KvMachine::installed_label() noexcept {
 
 void KvMachine::installed(AppliedState state) noexcept {
   applied_ = state;
+  position_ = revision_at(state.term, state.index);
   observer_->machine_installed();
   batch_.forget_full_engine();
   sessions_.invalidate();

@@ -5,6 +5,7 @@
 #ifndef GREY_SERVICE_KV_STATE_MACHINE_H_
 #define GREY_SERVICE_KV_STATE_MACHINE_H_
 
+#include <optional>
 #include <vector>
 
 #include "grey/consensus.h"
@@ -83,8 +84,12 @@ class KvMachine final : public StateMachine, private BatchOwner {
   const AppliedTxns& txns() const { return txns_; }
   AppliedHistory& history() { return history_; }
   RecentChanges& changes() { return changes_; }
-  // The revision of the last entry that the engine has.
-  uint64_t position() const { return revision_at(applied_.term, applied_.index); }
+  // The revision of the last entry that the engine has. Valid once txns() is known.
+  uint64_t position() const { return position_; }
+  // Of a view that has just been opened. Nothing while the offset is loading or changing.
+  std::optional<uint64_t> revision_of(AppliedState view) const;
+  // The cluster's RevisionStart::lead. Call it before the first apply().
+  void set_floor_lead(uint64_t lead) { floor_lead_ = lead; }
 
   // The engine has no room for what is being applied: nothing is applied until it has.
   bool engine_is_full() const { return batch_.engine_is_full(); }
@@ -98,6 +103,8 @@ class KvMachine final : public StateMachine, private BatchOwner {
   void begin_batch();
   Status proceed();
   Status apply_next();
+  void enter_term(const CommittedEntry& entry);
+  uint64_t revision(uint64_t term, uint64_t index) const;
   Status finish_batch();
   Status open_view();
   Status next_batch();
@@ -112,6 +119,8 @@ class KvMachine final : public StateMachine, private BatchOwner {
   void batch_cancelled() override;
 
   AppliedState applied_;
+  uint64_t position_ = revision_at(applied_.term, applied_.index);
+  uint64_t floor_lead_ = 0;
   MachineObserver* observer_;
   EngineCalls engine_;
   ApplyBatch batch_{&engine_, this};
@@ -133,6 +142,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   uint32_t batch_begin_ = 0;
   uint32_t batch_end_ = 0;
   uint32_t next_ = 0;
+  uint64_t term_ = 0;  // of the last entry that was begun
   Completion* later_ = nullptr;
   bool awaits_txns_ = false;
   std::vector<EntryOutcome> outcomes_;

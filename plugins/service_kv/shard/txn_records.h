@@ -21,6 +21,7 @@ enum class TxnRecord : uint8_t {
   decision = 0x22,
   floor = 0x23,
   tracking = 0x24,
+  revision_offset = 0x25,
   end,                // of those that a replica keeps in memory
   last_erase = 0x30,  // one per bucket of keys
 };

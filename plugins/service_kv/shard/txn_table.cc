@@ -45,6 +45,9 @@ class TableLoader final : private ScanDone {
     if (kind == TxnRecord::tracking) {
       return decode_revision_record(item.value, &table_.tracked_since);
     }
+    if (kind == TxnRecord::revision_offset) {
+      return decode_revision_record(item.value, &table_.revision_offset);
+    }
     const TxnId id = read_txn_id(&key);
     if (kind == TxnRecord::decision) return decode_decision(item.value, &table_.decisions[id]);
     lock_records_[id].append(text_of(item.value));

@@ -18,6 +18,9 @@ struct TxnTable {
   std::map<uint32_t, Floor> floors;  // by coordinator
   // The revision of the entry from which erases are recorded for key versions; 0: they are not.
   uint64_t tracked_since = 0;
+  // Added to revision_at(), modulo 2^64. It is in this table because, like the locks, it is needed
+  // before anything is applied or read, and in backup views.
+  uint64_t revision_offset = 0;
 
   // Decodes and indexes it. There must be no lock with this id.
   Status add_lock(const TxnId& id, std::string record);

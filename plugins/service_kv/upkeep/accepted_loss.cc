@@ -39,11 +39,21 @@ void tell_of(const LogReplay& replay, const char* consensus, Examiner* examiner)
   }
 }
 
+// A cluster that never had a second node was never recovered, so its revisions are log indexes.
+uint64_t index_after_loss(Host* host, const GenesisRecord& record, const LogReplay& replay) {
+  Identity identity{};
+  identity.struct_size = sizeof(identity);
+  host->identity(&identity);
+  if (identity.level < kRevisionFloorLevel) {
+    return std::max(replay.highest_index(), record.begin_index()) + kRevisionJump;
+  }
+  return revision_after_loss(std::max(replay.highest_seen_index(), record.begin_index()),
+                             revision_floor(host->clock()->wall_ms(), record.revisions.lead));
+}
+
 Status begin_all_anew(Host* host, Storage* storage, LogRemains* log, const Topology& topology,
                       const LogReplay& replay) {
-  const uint64_t begin =
-      std::max(replay.highest_index(), topology.record.settings.restored.begin_index) +
-      kRevisionJump;
+  const uint64_t begin = index_after_loss(host, topology.record, replay);
   const uint64_t term = std::max(replay.highest_term(), kBeginTerm);
   PartitionFiller positions(host, storage, begin, term);
   std::vector<GroupOptions> groups;

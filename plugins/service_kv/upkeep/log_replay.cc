@@ -23,6 +23,7 @@ Status LogReplay::open(uint32_t group, PartitionState* state) {
   state->struct_size = sizeof(*state);
   const Status status = storage_ ? storage_->open_partition(group, state) : ok_status();
   highest_index_ = std::max(highest_index_, state->applied_index);
+  highest_seen_index_ = std::max(highest_seen_index_, state->applied_index);
   highest_term_ = std::max(highest_term_, state->applied_term);
   return status;
 }
@@ -46,6 +47,7 @@ Status LogReplay::group(const GroupRemains* remains) noexcept {
   PartitionState state{};
   if (const Status status = open_whole(*remains, &state); !status.ok()) return status;
   highest_index_ = std::max(highest_index_, remains->reached_index);
+  highest_seen_index_ = std::max(highest_seen_index_, remains->last_index);
   highest_term_ = std::max(highest_term_, remains->term);
   if (storage_ && state.applied_index + 1 < remains->first_index) {
     note_lost(remains->group, &older_);

@@ -34,6 +34,8 @@ class LogReplay final : public RemainsReader, private MachineObserver {
   const LostWrites& older() const { return older_; }    // all before that time, or most
   const LostWrites& newest() const { return newest_; }  // perhaps some, after that time
   uint64_t highest_index() const { return highest_index_; }
+  // Like highest_index(), but without the log's estimates of what it has lost.
+  uint64_t highest_seen_index() const { return highest_seen_index_; }
   uint64_t highest_term() const { return highest_term_; }
 
   // --- grey::RemainsReader
@@ -62,6 +64,7 @@ class LogReplay final : public RemainsReader, private MachineObserver {
   LostWrites older_;
   LostWrites newest_;
   uint64_t highest_index_ = 0;
+  uint64_t highest_seen_index_ = 0;
   uint64_t highest_term_ = 0;
 };
 

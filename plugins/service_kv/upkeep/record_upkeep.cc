@@ -10,6 +10,7 @@
 #include "grey/glue/finding.h"
 #include "grey/glue/sized.h"
 #include "grey/storage.h"
+#include "layout/engine_owner.h"
 #include "layout/growth_marker.h"
 #include "layout/placement.h"
 #include "layout/topology.h"
@@ -76,6 +77,11 @@ Status RecordUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
          "one of the two copies of the bootstrap record is missing or corrupt",
          "greyctl repair or the next start rewrites it from the other copy");
   }
+  if (has_foreign_engine(host_)) {
+    tell(examiner, Damage::beyond_repair, host_->config()->text("storage.engine"),
+         kForeignEngineProblem, kForeignEngineRemedy);
+    return ok_status();
+  }
   return compare_shards(found.good, identity.number, examiner, error);
 }
 
@@ -97,7 +103,7 @@ Status RecordUpkeep::check_restored(Examiner* examiner) {
     PartitionState state{};
     state.struct_size = sizeof(state);
     whole = storage && storage->open_partition(group, &state).ok() &&
-            state.applied_index == file.settings.restored.begin_index;
+            state.applied_index >= file.settings.restored.begin_index;
   }
   if (!whole) {
     tell(examiner, Damage::beyond_repair, "service_kv/restored",
