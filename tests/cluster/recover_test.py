@@ -312,6 +312,7 @@ class Recover(ClusterTest):
         self.assert_new_revisions(intact)
         failing.kill()
         unmounted.rename(lane)
+        earlier = len(failing.log())
         restart(failing)
 
         def healthy_without_old_values():
@@ -319,6 +320,7 @@ class Recover(ClusterTest):
             return failing.state() == "healthy"
 
         wait_until(healthy_without_old_values, PATIENCE_S, lambda: problems(failing))
+        self.assertNotRegex(failing.log()[earlier:], r"shard 4: became leader in term \d{1,3}\b")
         write_all(failing, "newer")
         self.assertEqual(read_all(intact), ["newer"] * SHARDS)
 
