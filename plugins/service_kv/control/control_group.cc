@@ -15,6 +15,18 @@ bool is_reachable(const Observations& seen, uint32_t number) {
   return found != seen.nodes.end() && found->second.reachable;
 }
 
+// Whether `count` of the members can vote such that a majority survives the loss of any zone. A
+// member without a zone is a zone of its own.
+bool can_survive_zone_loss(const std::vector<const Member*>& members, size_t count) {
+  if (count < 3) return false;
+  std::map<std::string, size_t> by_zone;
+  size_t usable = 0;
+  for (const Member* member : members) {
+    if (member->zone.empty() || ++by_zone[member->zone] <= (count - 1) / 2) ++usable;
+  }
+  return usable >= count;
+}
+
 class ControlVoters {
  public:
   ControlVoters(const ControlState& state, const Observations& seen) : state_(state), seen_(seen) {
@@ -31,9 +43,8 @@ class ControlVoters {
   }
 
   std::vector<Seat> seats() {
-    const auto able = std::count_if(others_.begin(), others_.end(),
-                                    [this](const Member* member) { return can_vote(member); });
-    const uint32_t wanted = control_voters(static_cast<uint32_t>(voters_.size() + able));
+    keep_third_zone();
+    const uint32_t wanted = wanted_voters();
     while (voters_.size() > wanted) exchange(worst_voter(), others_.end());
     while (voters_.size() < wanted) exchange(voters_.end(), best_other());
     spread();
@@ -59,6 +70,44 @@ class ControlVoters {
       return voter != member && voter != without && !member->zone.empty() &&
              voter->zone == member->zone;
     });
+  }
+
+  Members candidates() const {
+    Members all = voters_;
+    for (const Member* member : others_) {
+      if (can_vote(member)) all.push_back(member);
+    }
+    return all;
+  }
+
+  uint32_t wanted_voters() const {
+    const Members all = candidates();
+    const uint32_t most = control_voters(static_cast<uint32_t>(all.size()));
+    for (uint32_t count = most; count >= 3; count -= 2) {
+      if (can_survive_zone_loss(all, count)) return count;
+    }
+    return most;
+  }
+
+  // A draining voter that alone provides the third zone keeps its vote while it holds shards.
+  void keep_third_zone() {
+    Members all = candidates();
+    if (can_survive_zone_loss(all, 3)) return;
+    for (auto other = others_.begin(); other != others_.end(); ++other) {
+      const Member* member = *other;
+      const ReplicaPlacement* seat = state_.groups[kControlGroup].on(member->number);
+      if (!seat || seat->role != ReplicaRole::voter || member->zone.empty()) continue;
+      if (!reachable(member) || groups_on(state_, seen_, member->number) == 0) continue;
+      all.push_back(member);
+      if (can_survive_zone_loss(all, 3)) return exchange(voters_.end(), other);
+      all.pop_back();
+    }
+  }
+
+  // Whether a vote for `member` would make the quorum depend on its zone.
+  bool overloads_zone(const Member* member) const {
+    return can_survive_zone_loss(voters_, voters_.size()) &&
+           neighbours(member, nullptr) + 1 > voters_.size() / 2;
   }
 
   Place worst_voter() {  // of equals the last, as the first ones lead
@@ -101,7 +150,7 @@ class ControlVoters {
       if (replica.role != ReplicaRole::voter || leaving == others_.end()) continue;
       const bool needed =
           no_successor || misses_third || groups_on(state_, seen_, replica.node_number) != 0;
-      if (voters_.size() >= voted_ || !needed) continue;
+      if (voters_.size() >= voted_ || !needed || overloads_zone(*leaving)) continue;
       exchange(voters_.end(), leaving);
     }
   }

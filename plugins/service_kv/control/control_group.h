@@ -19,6 +19,8 @@ uint32_t control_voters(uint32_t members);
 // A seat for each member: voters among the active ones, spread over zones, those that vote already
 // first; everybody else learns. Changes as little as possible; a node that is merely away keeps its
 // vote. Empty: nobody may vote, so nothing should change.
+// With three or more zones, fewer than control_voters() vote if a zone would otherwise hold half of
+// the votes.
 std::vector<Seat> control_group_seats(const ControlState& state, const Observations& seen);
 
 // Members that are away, whose return `leaving` waits for: it has nothing but its vote any more.

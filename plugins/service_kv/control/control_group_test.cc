@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
+#include "control/what_if.h"
 #include "testing/placed_cluster.h"
 
 namespace grey::kv {
@@ -96,6 +99,67 @@ TEST(ControlGroupTest, VotersStandInDifferentZones) {
   cluster.member(6).state = MemberPhase::active;
   cluster.member(2).state = MemberPhase::draining;
   EXPECT_EQ(seats(cluster), "1 6 5 +2 +4 +3");
+}
+
+// One node for each letter, which names its zone.
+PlacedCluster settled_in_zones(const std::string& zones, uint32_t factor = 3) {
+  PlacedCluster cluster(static_cast<uint32_t>(zones.size()), 6, factor);
+  for (auto& [number, member] : cluster.state.members) member.zone = zones.substr(number - 1, 1);
+  cluster.settle();
+  return cluster;
+}
+
+// The zones whose loss would stop a group.
+std::string critical_zones(const PlacedCluster& cluster) {
+  std::string zones;
+  for (const ZoneOutlook& zone : zone_outlooks(cluster.state, cluster.seen)) {
+    if (zone.loss.stopped != 0) zones += zone.zone;
+  }
+  return zones;
+}
+
+TEST(ControlGroupTest, SurvivesAnyOfThreeOrMoreZonesOfAnySize) {
+  for (size_t sizes = 0; sizes < 8 * 4 * 3 * 2; ++sizes) {
+    const std::string zones = std::string(1 + sizes % 8, 'a') +
+                              std::string(1 + sizes / 8 % 4, 'b') +
+                              std::string(1 + sizes / 32 % 3, 'c') + std::string(sizes / 96, 'd');
+    EXPECT_EQ(critical_zones(settled_in_zones(zones)), "") << zones;
+  }
+}
+
+TEST(ControlGroupTest, HasAsManyVotersAsTheZonesAllow) {
+  for (const auto& [zones, learners] : std::map<std::string, int>{
+           {"aaabc", 2}, {"aabbc", 0}, {"aaaabbc", 2}, {"aaabbbc", 0}, {"aaaab", 0}}) {
+    EXPECT_EQ(std::ranges::count(seats(settled_in_zones(zones)), '+'), learners) << zones;
+  }
+}
+
+TEST(ControlGroupTest, AZoneOutageChangesNoVote) {
+  PlacedCluster cluster = settled_in_zones("aaaaabc");
+  const std::string before = seats(cluster);
+  cluster.seen.nodes[6].reachable = false;
+  EXPECT_EQ(seats(cluster), before);
+}
+
+TEST(ControlGroupTest, SurvivesAZoneWhileAMemberDrains) {
+  for (const char* zones : {"aabbc", "aaabc"}) {
+    for (uint32_t leaving = 1; leaving <= 5; ++leaving) {
+      PlacedCluster cluster = settled_in_zones(zones);
+      cluster.member(leaving).state = MemberPhase::draining;
+      cluster.look();
+      cluster.arrive(0);
+      EXPECT_EQ(critical_zones(cluster), "") << zones << leaving;
+      cluster.arrive();
+      cluster.settle();
+      EXPECT_TRUE(holds_nothing(cluster.state, cluster.seen, leaving)) << zones << leaving;
+    }
+  }
+}
+
+TEST(ControlGroupTest, FiveReplicasSurviveAZoneToo) {
+  for (const char* zones : {"aaabbc", "aaaaabbcc", "aaabbbccc"}) {
+    EXPECT_EQ(critical_zones(settled_in_zones(zones, 5)), "") << zones;
+  }
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 #include "control/placement_draft.h"
 
 #include <algorithm>
-#include <bit>
+#include <array>
 #include <map>
 #include <tuple>
 
@@ -109,16 +109,14 @@ void PlacementDraft::keep_voters(DraftShard* shard) const {
 }
 
 uint32_t PlacementDraft::crowding(const DraftShard& shard, uint32_t from, uint32_t to) const {
-  uint64_t zones = 0;
-  uint32_t replicas = 0;
+  std::array<uint8_t, kMaxMembers> by_zone{};
+  uint32_t pairs = 0;
   const auto count = [&](uint32_t node) {
-    if (node == kNoNode) return;
-    zones |= uint64_t{1} << nodes[node].zone;
-    ++replicas;
+    if (node != kNoNode) pairs += by_zone[nodes[node].zone]++;
   };
   for (const uint32_t node : shard.nodes) count(node == from ? kNoNode : node);
   count(to);
-  return replicas - static_cast<uint32_t>(std::popcount(zones));
+  return pairs;
 }
 
 bool PlacementDraft::has_room(const DraftShard& shard, uint32_t node) const {

@@ -83,7 +83,7 @@ class PlacementDraft {
   const PlacerMemory& memory() const { return memory_; }
   uint32_t factor() const { return factor_; }
 
-  // How many replicas of the shard share a zone with another if it moves so; either may be kNoNode.
+  // How many pairs of the shard's replicas share a zone after this move; either may be kNoNode.
   uint32_t crowding(const DraftShard& shard, uint32_t from = kNoNode, uint32_t to = kNoNode) const;
   bool can_take(const DraftShard& shard, uint32_t node) const;
   // The best node for the replica that `from` gives, or for one more; kNoNode: nobody can take it.
