@@ -244,6 +244,17 @@ class ClusterTest(NodeTest):
             request = self.node.requests[-1]
             self.assertEqual((request[0], request[1], request[3]), (method, target, body))
 
+    def test_wait_balanced_does_not_trust_an_unconfirmed_plan(self):
+        self.node.document("/v1/cluster/status", {**STATUS, "state": "healthy"})
+        self.node.document("/v1/cluster/members", {"members": MEMBERS["members"][:1]})
+        lists = []
+        self.node.answers["GET", "/v1/cluster/jobs"] = lambda _: (200, {}, json.dumps(lists.pop(0)).encode())
+        for responses, status in (([{"moving": 0, "balanced": True}], 0), ([{"moving": 0, "balanced": False}], 1),
+                                  ([{"moving": 0}, {"moving": 3}], 1)):
+            lists[:] = responses + responses[-1:]
+            result = run("cluster", "wait", "--balanced", "--limit", "1ms", "--endpoint", self.node.url)
+            self.assertEqual(result.returncode, status, responses)
+
     def test_a_job_is_followed_to_its_end(self):
         steps = [{"job": 7, "subject": "n4", "member": "n4", "phase": "moving", "percent": 40, "done": False,
                   "blockers": ["shard 3: has no leader"], "eta_s": 2},

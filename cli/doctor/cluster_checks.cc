@@ -1,7 +1,6 @@
 // Checks of the cluster as a whole: members, quorum, load, backups and jobs.
 #include <algorithm>
 #include <set>
-#include <string_view>
 
 #include "doctor/checks.h"
 #include "doctor/node_reports.h"
@@ -22,55 +21,33 @@ constexpr double kJobLimitMs = 24 * 60 * 60'000;
 // A running job always names a blocker, even if that only describes its current step.
 enum class BlockerKind { progress, unclear, obstacle };
 
-struct BlockerPhrase {
-  std::string_view text;
-  BlockerKind kind;
+struct JobBlocker {
+  std::string text;
+  BlockerKind kind = BlockerKind::progress;
 };
 
-// The first phrase that a blocker contains decides. Any other blocker is unclear.
-constexpr BlockerPhrase kBlockerPhrases[] = {
-    {"has made no progress", BlockerKind::obstacle},
-    {"no other node can take", BlockerKind::obstacle},
-    {"no quorum", BlockerKind::obstacle},
-    {"cannot commit", BlockerKind::obstacle},
-    {"start it, or", BlockerKind::obstacle},
-    {"too few of its target nodes", BlockerKind::obstacle},
-    {"are lost", BlockerKind::obstacle},
-    {"is corrupt", BlockerKind::obstacle},
-    {"must be unreachable", BlockerKind::obstacle},
-    {"does not respond", BlockerKind::unclear},  // Also said of a replica that was just added.
-    {"is catching up", BlockerKind::progress},
-    {"is behind by", BlockerKind::progress},
-    {"are queued for moving", BlockerKind::progress},
-    {"a configuration change is", BlockerKind::progress},
-    {"waiting for the next reports", BlockerKind::progress},
-};
-
-BlockerKind blocker_kind(const std::string& blocker) {
-  for (const BlockerPhrase& phrase : kBlockerPhrases) {
-    if (blocker.find(phrase.text) != std::string::npos) return phrase.kind;
-  }
-  return BlockerKind::unclear;
-}
-
-// The first of the job's most serious blockers, or "".
-std::string worst_blocker(const boost::json::value& job) {
-  std::string worst;
-  for (const boost::json::value& each : list_at(job, "blockers")) {
-    const std::string blocker = display(each);
-    if (worst.empty() || blocker_kind(blocker) > blocker_kind(worst)) worst = blocker;
+// The first of the job's most serious blockers. Its text is empty if there is none.
+JobBlocker worst_blocker(const boost::json::value& job) {
+  const boost::json::array& texts = list_at(job, "blockers");
+  const boost::json::array& kinds = list_at(job, "blocker_kinds");
+  JobBlocker worst;
+  for (size_t i = 0; i < texts.size(); ++i) {
+    const std::string name = i < kinds.size() ? display(kinds[i]) : "";
+    BlockerKind kind = BlockerKind::unclear;
+    if (name == "progress") kind = BlockerKind::progress;
+    if (name == "obstacle") kind = BlockerKind::obstacle;
+    if (i == 0 || kind > worst.kind) worst = {display(texts[i]), kind};
   }
   return worst;
 }
 
 // Null if the job appears to make progress. Only the age of the whole job is known, not that of
 // its phase, and a drain takes as long as its data requires.
-std::optional<Severity> stall_severity(const boost::json::value& job, const std::string& blocker,
+std::optional<Severity> stall_severity(const boost::json::value& job, BlockerKind kind,
                                        double age_ms) {
   if (age_ms < kJobStepLimitMs) return std::nullopt;
   const std::string phase = field(job, "phase");
   if (phase != "moving" && phase != "leaving") return Severity::warning;
-  const BlockerKind kind = blocker.empty() ? BlockerKind::progress : blocker_kind(blocker);
   if (kind == BlockerKind::obstacle) return Severity::warning;
   const bool has_moved = number_at(job, "percent").value_or(0) > 0;
   if (kind == BlockerKind::unclear || age_ms >= (has_moved ? kJobLimitMs : kJobFirstMoveLimitMs)) {
@@ -280,9 +257,13 @@ CheckResult check_jobs(const Documents& documents) {
       continue;
     }
     const double age_ms = *now_ms - *begun_ms;
-    const std::string blocker = worst_blocker(job);
-    const auto severity = stall_severity(job, blocker, age_ms);
+    const auto [blocker, kind] = worst_blocker(job);
+    const auto severity = stall_severity(job, kind, age_ms);
     if (!severity) continue;
+    if (*severity == Severity::advice && member(job, "blocker_kinds") == nullptr) {
+      result.unknown.push_back("the control leader's release does not report whether job " +
+                               field(job, "job") + " is blocked");
+    }
     result.findings.push_back(
         {.id = "jobs.stalled",
          .severity = *severity,

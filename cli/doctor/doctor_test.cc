@@ -78,13 +78,15 @@ class Doctor : public testing::Test {
         json::array{
             json::object{{"file", file}, {"expires_ms", kNowMs + days_left * 24 * kHourMs}}});
   }
-  void set_job(const char* phase, int percent, int64_t minutes, json::array blockers) {
+  void set_job(const char* phase, int percent, int64_t minutes, json::array blockers,
+               json::array kinds = {"progress", "progress"}) {
     documents_.jobs.body.at("jobs") =
         json::array{json::object{{"job", 7},
                                  {"member", "c"},
                                  {"phase", phase},
                                  {"percent", percent},
                                  {"blockers", std::move(blockers)},
+                                 {"blocker_kinds", std::move(kinds)},
                                  {"begun_ms", kNowMs - minutes * 60'000}}};
   }
   void add_problem(const std::string& text) {
@@ -399,10 +401,11 @@ TEST_F(Doctor, AJobMustStartWithinMinutes) {
 
 TEST_F(Doctor, ReportsABlockedDrainAtAnyPercentage) {
   set_job("moving", 40, 60,
-          {"shard 1: b is catching up", "shard 2: no other node can take the replica of c"});
+          {"shard 1: b is catching up", "shard 2: no other node can take the replica of c"},
+          {"progress", "obstacle"});
   EXPECT_THAT(findings(), ElementsAre("warning jobs.stalled c"));
   EXPECT_THAT(text(), HasSubstr("after 1h: shard 2: no other node"));
-  set_job("leaving", 100, 60, {"c is down: start it, or use --force"});
+  set_job("leaving", 100, 60, {"c is down: start it, or use --force"}, {"obstacle"});
   EXPECT_THAT(findings(), ElementsAre("warning jobs.stalled c"));
 }
 
@@ -416,14 +419,20 @@ TEST_F(Doctor, PassesADrainThatMakesProgress) {
 }
 
 TEST_F(Doctor, ADrainThatMayBeStuckIsAdvice) {
-  for (const char* blocker : {"shard 1: a is catching up; b does not respond", "something new"}) {
-    set_job("moving", 40, 60, {blocker});
-    EXPECT_THAT(findings(), ElementsAre("advice jobs.stalled c")) << blocker;
+  for (const char* kind : {"unclear", "something_new"}) {
+    set_job("moving", 40, 60, {"shard 1: b does not respond"}, {kind});
+    EXPECT_THAT(findings(), ElementsAre("advice jobs.stalled c")) << kind;
   }
   set_job("moving", 0, 31, {"shard 1: b is catching up"});
   EXPECT_THAT(findings(), ElementsAre("advice jobs.stalled c"));
   set_job("moving", 40, 1500, {"the remaining replicas of c are queued for moving"});
   EXPECT_THAT(findings(), ElementsAre("advice jobs.stalled c"));
+}
+
+TEST_F(Doctor, DoesNotPassADrainThatAnOlderReleaseCannotClassify) {
+  set_job("moving", 40, 60, {"c is down"});
+  documents_.jobs.body.at_pointer("/jobs/0").as_object().erase("blocker_kinds");
+  EXPECT_EQ(report().json().at("result"), "incomplete");
 }
 
 TEST_F(Doctor, KeepsAProblemThatNoFindingExplainsForThatNode) {

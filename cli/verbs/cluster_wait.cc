@@ -17,9 +17,11 @@ namespace json = boost::json;
 using std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kWaitPause{200};
+// Longer than the planner takes to react to a change.
+constexpr std::chrono::seconds kReplanPause{2};
 
 // "" or what is not so yet. One answer counts, so what it names is true at one moment.
-std::string missing(Context& context) {
+std::string missing_health(Context& context) {
   const json::value status = parse_document(context.api().get("/v1/cluster/status"));
   const json::value members = parse_document(context.api().get("/v1/cluster/members"));
   if (field(status, "state") != "healthy") return "the cluster is " + field(status, "state");
@@ -32,10 +34,30 @@ std::string missing(Context& context) {
       return id + " runs version " + field(node, "version");
     }
   }
-  if (!context.has("balanced")) return "";
-  const json::value jobs = parse_document(context.api().get("/v1/cluster/jobs"));
+  return "";
+}
+
+std::string missing_moves(const json::value& jobs) {
   const std::string moving = field(jobs, "moving");
   return moving == "0" ? "" : (moving.empty() ? "some" : moving) + " shards are being moved";
+}
+
+std::string missing_balance(Context& context) {
+  const json::value jobs = parse_document(context.api().get("/v1/cluster/jobs"));
+  if (std::string why = missing_moves(jobs); !why.empty()) return why;
+  if (member(jobs, "balanced") != nullptr) {
+    return is_true(jobs, "balanced") ? "" : "the placement is not confirmed yet";
+  }
+  // Before release 0.3, "moving" can come from a plan that predates the latest change.
+  std::this_thread::sleep_for(kReplanPause);
+  return missing_moves(parse_document(context.api().get("/v1/cluster/jobs")));
+}
+
+std::string missing(Context& context) {
+  std::string why = missing_health(context);
+  if (!why.empty() || !context.has("balanced")) return why;
+  why = missing_balance(context);
+  return why.empty() ? missing_health(context) : why;
 }
 
 int cluster_wait(Context& context) {

@@ -170,6 +170,9 @@ void ClusterVerbs::stop(Stopped stopped) {
   for (const auto& [early, done] : std::exchange(early_, {})) {
     done(nobody_leads("this node is shutting down"));
   }
+  for (const Done& done : std::exchange(listings_, {})) {
+    done(nobody_leads("this node is shutting down"));
+  }
   stopped();
 }
 

@@ -58,6 +58,9 @@ class ClusterVerbs final : public Component, private Task {
   using JobEdit = std::function<uint64_t(ControlState* state, std::string* refusal)>;
   void begin(const std::string& subject, JobEdit edit, uint64_t deadline_ns, Done done);
   void list_jobs(Done done);
+  void confirm_balance();
+  // `current`: the latest plan is newer than the request, and includes every earlier change.
+  Document job_list(bool current) const;
   void get_job(const VerbRequest& request, Done done);
   void cancel(const VerbRequest& request, Done done);
   void set(const VerbRequest& request, Done done);
@@ -82,6 +85,7 @@ class ClusterVerbs final : public Component, private Task {
   Relay relay_;
   std::string expelled_;  // why this node is no longer a member; empty while it is one
   std::vector<Waiter> waiters_;
+  std::vector<Done> listings_;  // wait for confirm_balance(), which runs while there are any
   std::vector<std::pair<VerbRequest, Done>> early_;  // of before the control state was known
   Ref<Timer> timer_;
 };

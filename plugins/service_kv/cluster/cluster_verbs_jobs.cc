@@ -13,6 +13,8 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr uint64_t kConfirmBalanceNs = 1'000'000'000;
+
 // Takes back what the job has begun; "" or why it cannot be taken back any more.
 std::string take_back(ControlState* state, Job* job, uint64_t now_ms) {
   if (job->state != JobState::running) return "the job has already ended";
@@ -95,26 +97,63 @@ std::string change_settings(const json::object& fields, uint32_t members, Cluste
   return "";
 }
 
-// How many groups are not where they should be, or are to get another target.
-uint64_t moving_groups(const ControlState& state, const ScheduleView& latest) {
-  uint64_t count = latest.plan.targets.size() + latest.plan.moves_waiting;
-  for (uint32_t group = 0; group < state.groups.size(); ++group) {
-    const ObservedGroup& seen = latest.seen.groups[group];
-    const auto& wanted = state.groups[group].replicas;
-    const bool there =
-        seen.known && !seen.joint && seen.replicas.size() == wanted.size() &&
-        std::all_of(wanted.begin(), wanted.end(), [&seen](const ReplicaPlacement& replica) {
-          const ObservedReplica* found = seen.on(replica.node_number);
-          return found && found->placement.replica_id == replica.replica_id;
-        });
-    if (!there) ++count;
+// The planner postpones moves while a member is unreachable, so an empty plan is not enough.
+bool is_balanced(const ControlState& state, const ScheduleView& latest) {
+  for (const auto& [number, member] : state.members) {
+    if (!member.belongs()) continue;
+    const auto seen = latest.seen.nodes.find(number);
+    if (member.state != MemberPhase::active || seen == latest.seen.nodes.end() ||
+        !seen->second.reachable) {
+      return false;
+    }
   }
-  return std::min<uint64_t>(count, state.groups.size());  // one may be on its way and get another
+  return latest.plan.blockers.empty() && moving_groups(state, latest.seen, latest.plan) == 0;
 }
 
 }  // namespace
 
 void ClusterVerbs::list_jobs(Done done) {
+  const ScheduleView* before = scheduler_->latest();
+  const bool all_linked = std::ranges::all_of(topology_->members, [this](const Member* member) {
+    return member->number == topology_->own_number ||
+           shared_->routers[0]->linked_to(member->number);
+  });
+  if (!timer_ || !before || !all_linked || before->write_failed ||
+      moving_groups(*state(), before->seen, before->plan) != 0) {
+    return done(job_list(false));
+  }
+  listings_.push_back(std::move(done));
+  if (listings_.size() == 1) confirm_balance();
+}
+
+// The latest plan can be seconds old. Before reporting that nothing moves, this reads the control
+// state linearizably and plans again. Requests that arrive meanwhile share the next round.
+void ClusterVerbs::confirm_balance() {
+  const auto respond = [this, count = std::ssize(listings_)](bool current) {
+    const Document list = job_list(current);
+    const std::vector<Done> served(listings_.begin(), listings_.begin() + count);
+    listings_.erase(listings_.begin(), listings_.begin() + count);
+    if (!listings_.empty()) confirm_balance();
+    for (const Done& done : served) done(list);
+  };
+  auto revision = std::make_shared<uint64_t>(0);
+  const auto read = [revision](ControlState* state) {
+    *revision = state->revision;
+    return false;
+  };
+  const auto plan_again = [this, revision, respond](KvCode code) {
+    if (!timer_) return;
+    if (code != KvCode::ok) return respond(false);
+    scheduler_->look_anew([this, revision, respond, asked_ns = loop_->now_ns()] {
+      if (!timer_) return;
+      const ScheduleView* latest = scheduler_->latest();
+      respond(latest && latest->seen.at_ns >= asked_ns && latest->state->revision >= *revision);
+    });
+  };
+  control_->writer()->change(read, loop_->now_ns() + kConfirmBalanceNs, plan_again);
+}
+
+Document ClusterVerbs::job_list(bool current) const {
   json::array jobs;
   const ScheduleView* latest = scheduler_->latest();
   const uint64_t now_ms = shared_->host->clock()->wall_ms();
@@ -123,8 +162,10 @@ void ClusterVerbs::list_jobs(Done done) {
   }
   json::object out;
   out["jobs"] = std::move(jobs);
-  out["moving"] = latest ? json::value(moving_groups(*state(), *latest)) : json::value(nullptr);
-  done({200, json::serialize(out)});
+  out["moving"] = nullptr;
+  if (latest) out["moving"] = moving_groups(*state(), latest->seen, latest->plan);
+  out["balanced"] = current && is_balanced(*state(), *latest);
+  return {200, json::serialize(out)};
 }
 
 void ClusterVerbs::get_job(const VerbRequest& request, Done done) {

@@ -12,7 +12,7 @@
 namespace grey::kv {
 namespace {
 
-using BlockerList = std::vector<std::string>;
+using BlockerList = std::vector<JobBlocker>;
 
 constexpr size_t kShownBlockers = 10;
 
@@ -28,28 +28,48 @@ bool delays_removal(const GroupTarget& target, const ObservedGroup& seen, uint32
          (held && held->placement.role != ReplicaRole::learner);
 }
 
-// Empty if the group only waits for its turn.
-std::string group_obstacle(const ScheduleView& latest, uint32_t group) {
+// Classifies what the group's leader waits for.
+BlockerKind kind_of_wait(const GroupTarget& target, const ObservedGroup& seen) {
+  if (seen.joint) return BlockerKind::progress;
+  size_t voters = 0;
+  size_t live = 0;
+  bool catching_up = false;
+  for (const ReplicaPlacement& wanted : target.replicas) {
+    if (wanted.role != ReplicaRole::voter) continue;
+    ++voters;
+    const ObservedReplica* replica = seen.on(wanted.node_number);
+    if (!replica || !replica->live) continue;
+    ++live;
+    catching_up = catching_up || !replica->up_to_date;
+  }
+  if (seen.leader_is_corrupt || live <= voters / 2) return BlockerKind::obstacle;
+  return live == voters && catching_up ? BlockerKind::progress : BlockerKind::unclear;
+}
+
+// The text is empty if the group only waits for its turn.
+JobBlocker group_obstacle(const ScheduleView& latest, uint32_t group) {
   for (const Blocker& blocker : latest.plan.blockers) {
-    if (blocker.group == group) return blocker.reason;
+    if (blocker.group == group) return {blocker.reason, blocker.kind};
   }
   const ObservedGroup& seen = latest.seen.groups[group];
-  if (!seen.known) return "has no leader";
-  if (!seen.waits_for.empty()) return seen.waits_for;
-  return seen.joint ? "a configuration change is not committed yet" : "";
+  if (!seen.known) return {"has no leader"};
+  if (!seen.waits_for.empty()) {
+    return {seen.waits_for, kind_of_wait(latest.state->groups[group], seen)};
+  }
+  return {seen.joint ? "a configuration change is not committed yet" : "", BlockerKind::progress};
 }
 
 void add_drain_blockers(const Member& leaving, const ControlState& state,
                         const ScheduleView& latest, BlockerList* out) {
   const std::string outage = check_quorums(state, latest.seen).refusal();
-  if (!outage.empty()) return out->push_back(outage);
+  if (!outage.empty()) return out->push_back({outage, BlockerKind::obstacle});
   for (const std::string& name : awaited_voters(state, latest.seen, leaving.number)) {
-    out->push_back(name +
-                   " does not respond, and the two remaining voters could not tolerate a failure: "
-                   "start it, or remove it with --force");
+    out->push_back({name + " does not respond, and the two remaining voters could not tolerate a "
+                           "failure: start it, or remove it with --force",
+                    BlockerKind::obstacle});
   }
   for (const Blocker& blocker : latest.plan.blockers) {
-    if (!blocker.group) out->push_back(blocker.reason);
+    if (!blocker.group) out->push_back({blocker.reason, blocker.kind});
   }
   bool queued = false;
   const size_t groups = std::min(state.groups.size(), latest.seen.groups.size());
@@ -57,14 +77,16 @@ void add_drain_blockers(const Member& leaving, const ControlState& state,
     if (!delays_removal(state.groups[group], latest.seen.groups[group], group, leaving.number)) {
       continue;
     }
-    const std::string obstacle = group_obstacle(latest, group);
-    if (!obstacle.empty()) out->push_back(group_name(group) + ": " + obstacle);
+    const auto [text, kind] = group_obstacle(latest, group);
+    if (!text.empty()) out->push_back({group_name(group) + ": " + text, kind});
     queued = true;
   }
   if (!queued || !out->empty()) return;
-  out->push_back("the remaining replicas of " + leaving.node_id + " are queued for moving");
+  out->push_back({"the remaining replicas of " + leaving.node_id + " are queued for moving",
+                  BlockerKind::progress});
   for (const Blocker& blocker : latest.plan.blockers) {  // the moves ahead of them
-    if (blocker.group) out->push_back(group_name(*blocker.group) + ": " + blocker.reason);
+    if (!blocker.group) continue;
+    out->push_back({group_name(*blocker.group) + ": " + blocker.reason, blocker.kind});
   }
 }
 
@@ -73,34 +95,36 @@ void add_member_blockers(const Job& job, const ControlState& state, const Schedu
   const Member* member = state.member(job.member);
   const Member* leaving = state.member(drained_by(job));
   if (!member) {
-    if (job.note.empty()) out->push_back("waiting for a response from " + job.subject);
+    if (job.note.empty()) out->push_back({"waiting for a response from " + job.subject});
   } else if (job.kind == JobKind::give_up) {
     const QuorumCheck quorums = check_quorums(state, latest.seen);
-    out->push_back(quorums.safe() ? "the node must be unreachable from all members for 30 s"
-                                  : quorums.reason);
+    out->push_back(
+        {quorums.safe() ? "the node must be unreachable from all members for 30 s" : quorums.reason,
+         BlockerKind::obstacle});
   } else if (member->state == MemberPhase::joining) {
-    out->push_back(joining_blocker(*member, state, latest.seen));
+    out->push_back({joining_blocker(*member, state, latest.seen)});
   } else if (leaving) {
     add_drain_blockers(*leaving, state, latest, out);
   } else if (member->state == MemberPhase::draining) {
-    out->push_back(member->node_id + " is being removed by another job");
+    out->push_back({member->node_id + " is being removed by another job"});
   }
 }
 
 void add_observed_blockers(const Job& job, const ControlState& state, const ScheduleView& latest,
                            BlockerList* out) {
   if (latest.write_failed) {
-    out->emplace_back("the control group cannot commit changes: check greyctl cluster status");
+    out->push_back({"the control group cannot commit changes: check greyctl cluster status",
+                    BlockerKind::obstacle});
   }
   if (job.kind == JobKind::finalize) {
     for (const std::string& name : without_next_level(state, latest.seen)) {
-      out->push_back(name + " has not prepared for the new level yet");
+      out->push_back({name + " has not prepared for the new level yet"});
     }
   } else if (job.kind == JobKind::rotate_key) {
     // Reports from before the latest step say nothing about it.
     if (latest.state->gossip.generation != state.gossip.generation) return;
     for (const std::string& name : without_gossip_keys(state, latest.seen)) {
-      out->push_back(name + " does not have the new key yet");
+      out->push_back({name + " does not have the new key yet"});
     }
   } else {
     add_member_blockers(job, state, latest, out);
@@ -109,12 +133,14 @@ void add_observed_blockers(const Job& job, const ControlState& state, const Sche
 
 }  // namespace
 
-std::vector<std::string> job_blockers(const Job& job, const ControlState& state,
-                                      const ScheduleView* latest) {
+std::vector<JobBlocker> job_blockers(const Job& job, const ControlState& state,
+                                     const ScheduleView* latest) {
   BlockerList blockers;
-  if (!job.note.empty()) blockers.push_back(job.note);
+  if (!job.note.empty()) blockers.push_back({job.note});
   if (latest) add_observed_blockers(job, state, *latest, &blockers);
-  if (blockers.empty()) blockers.emplace_back("waiting for the next reports from the members");
+  if (blockers.empty()) {
+    blockers.push_back({"waiting for the next reports from the members", BlockerKind::progress});
+  }
   blockers.resize(std::min(blockers.size(), kShownBlockers));
   return blockers;
 }

@@ -9,9 +9,14 @@
 
 namespace grey::kv {
 
+struct JobBlocker {
+  std::string text;
+  BlockerKind kind = BlockerKind::unclear;
+};
+
 // Never empty. `latest` is null before the leader has collected reports.
-std::vector<std::string> job_blockers(const Job& job, const ControlState& state,
-                                      const ScheduleView* latest);
+std::vector<JobBlocker> job_blockers(const Job& job, const ControlState& state,
+                                     const ScheduleView* latest);
 
 // Why a member in the joining state is not active yet.
 std::string joining_blocker(const Member& member, const ControlState& state,

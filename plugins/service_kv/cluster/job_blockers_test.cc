@@ -20,10 +20,17 @@ struct JobBlockersTest : ::testing::Test {
     job.kind = kind;
     job.member = 4;
     const ScheduleView view{std::make_shared<ControlState>(cluster.state), cluster.seen, {}};
-    return job_blockers(job, cluster.state, &view);
+    std::vector<std::string> texts;
+    worst = BlockerKind::progress;
+    for (const JobBlocker& blocker : job_blockers(job, cluster.state, &view)) {
+      texts.push_back(blocker.text);
+      worst = std::max(worst, blocker.kind);
+    }
+    return texts;
   }
 
   PlacedCluster cluster{4, 4, 3};
+  BlockerKind worst = BlockerKind::progress;  // of the last call
 };
 
 TEST_F(JobBlockersTest, AJoiningNodeIsNamedWithTheStepItLacks) {
@@ -48,6 +55,27 @@ TEST_F(JobBlockersTest, ARemovalRepeatsWhatTheShardLeaderWaitsFor) {
   EXPECT_THAT(blockers(JobKind::remove), Contains(HasSubstr("queued")));
   cluster.group(2).waits_for = "node-1 lacks 2000 entries";
   EXPECT_THAT(blockers(JobKind::remove), Contains("shard 1: node-1 lacks 2000 entries"));
+}
+
+TEST_F(JobBlockersTest, TheKindOfAWaitFollowsFromTheReplicas) {
+  cluster.member(4).state = MemberPhase::draining;
+  ObservedGroup& group = cluster.group(2);
+  group.waits_for = "any text";
+  group.replicas[1].up_to_date = false;
+  blockers(JobKind::remove);
+  EXPECT_EQ(worst, BlockerKind::progress);
+  group.replicas[1].live = false;
+  blockers(JobKind::remove);
+  EXPECT_EQ(worst, BlockerKind::unclear);
+  group.leader_is_corrupt = true;
+  blockers(JobKind::remove);
+  EXPECT_EQ(worst, BlockerKind::obstacle);
+}
+
+TEST_F(JobBlockersTest, AGroupMovesUntilItsLearnersVote) {
+  EXPECT_EQ(moving_groups(cluster.state, cluster.seen, {}), 0U);
+  cluster.group(2).replicas[1].placement.role = ReplicaRole::learner;
+  EXPECT_EQ(moving_groups(cluster.state, cluster.seen, {}), 1U);
 }
 
 TEST_F(JobBlockersTest, ALostQuorumNamesRecover) {

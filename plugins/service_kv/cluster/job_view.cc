@@ -41,6 +41,19 @@ const char* phase_of(const Job& job, const Member* member, uint64_t left) {
   return left == 0 ? "leaving" : "moving";
 }
 
+void set_blockers(const std::vector<JobBlocker>& blockers, json::object* out) {
+  json::array texts;
+  json::array kinds;
+  for (const auto& [text, kind] : blockers) {
+    texts.emplace_back(text);
+    kinds.emplace_back(kind == BlockerKind::progress   ? "progress"
+                       : kind == BlockerKind::obstacle ? "obstacle"
+                                                       : "unclear");
+  }
+  (*out)["blockers"] = std::move(texts);
+  (*out)["blocker_kinds"] = std::move(kinds);
+}
+
 }  // namespace
 
 const char* job_name(JobKind kind) {
@@ -78,7 +91,7 @@ json::object describe_job(const Job& job, const ControlState& state, const Sched
   out["phase"] = phase_of(job, member, left);
   out["percent"] = static_cast<uint64_t>(part * 100);
   out["done"] = over;
-  out["blockers"] = over ? json::array() : json::value_from(job_blockers(job, state, latest));
+  set_blockers(over ? std::vector<JobBlocker>() : job_blockers(job, state, latest), &out);
   out["warnings"] = warnings_of(job, state, latest);
   out["eta_s"] = nullptr;
   const uint64_t spent_ms = now_ms > job.begun_ms ? now_ms - job.begun_ms : 0;
@@ -100,8 +113,8 @@ json::object describe_unseen_job(uint64_t id, const std::string& subject) {
   out["phase"] = id == 0 ? "done" : "waiting";
   out["percent"] = id == 0 ? 100 : 0;
   out["done"] = id == 0;
-  json::array& blockers = out["blockers"].emplace_array();
-  if (id != 0) blockers.emplace_back("this node has not applied the job's first entry yet");
+  const JobBlocker unseen{"this node has not applied the job's first entry yet"};
+  set_blockers(id == 0 ? std::vector<JobBlocker>() : std::vector{unseen}, &out);
   out["warnings"] = json::array();
   out["eta_s"] = nullptr;
   out["begun_ms"] = nullptr;

@@ -64,6 +64,9 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
     seen.retired = summary.leader->retired;
     for (const ReplicaReport& replica : summary.leader->replicas) {
       seen.replicas.push_back(observe_replica(view, summary, replica));
+      if (replica.node == seen.leader) {
+        seen.leader_is_corrupt = replica.progress == ReplicaProgress::snapshot;
+      }
       if (const GroupReport* own = report_of(view, replica.node, group)) {
         seen.bytes = std::max(seen.bytes, own->bytes);
       }

@@ -155,7 +155,8 @@ void Scheduler::planned(const std::shared_ptr<Look>& look) {
   const PlacerPlan& plan = look->plan;
   const auto& members = look->state->members;
   const bool moving = !plan.targets.empty() || !plan.blockers.empty() || plan.moves_waiting != 0 ||
-                      look->changes() || std::any_of(members.begin(), members.end(), comes_or_goes);
+                      look->changes() || moving_groups(*look->state, look->seen, plan) != 0 ||
+                      std::any_of(members.begin(), members.end(), comes_or_goes);
   latest_ = std::make_unique<ScheduleView>(
       ScheduleView{look->state, look->seen, plan, std::exchange(write_failed_, false)});
   idle_looks_ = look->changes() ? 0 : idle_looks_ + 1;

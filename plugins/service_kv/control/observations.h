@@ -33,6 +33,7 @@ struct ObservedGroup {
   uint64_t bytes = 0;    // of one replica, an estimate
   std::vector<ObservedReplica> replicas;  // of the configuration in force
   std::string waits_for = {};             // why its leader cannot reach the target yet
+  bool leader_is_corrupt = false;
 
   const ObservedReplica* on(uint32_t node) const {  // null: none
     for (const ObservedReplica& replica : replicas) {

@@ -71,7 +71,8 @@ class Placer {
       if (away_.empty()) away_ = node.member->node_id;
       if (!node.leaves()) continue;
       plan_.blockers.push_back({std::nullopt, node.member->number,
-                                node.member->node_id + " is down: start it, or use --force"});
+                                node.member->node_id + " is down: start it, or use --force",
+                                BlockerKind::obstacle});
     }
   }
 
@@ -94,10 +95,12 @@ class Placer {
       return seen != seen_.nodes.end() && seen->second.reachable;
     });
     const size_t quorum = shard.target->replicas.size() / 2 + 1;
+    if (static_cast<size_t>(heard) >= quorum) {
+      return plan_.blockers.push_back({shard.group, 0, "has no leader now", BlockerKind::unclear});
+    }
     plan_.blockers.push_back({shard.group, 0,
-                              static_cast<size_t>(heard) >= quorum
-                                  ? "has no leader now"
-                                  : "has no quorum: start its nodes, or see greyctl recover plan"});
+                              "has no quorum: start its nodes, or see greyctl recover plan",
+                              BlockerKind::obstacle});
   }
 
   void report_fill(const DraftShard& shard, uint32_t node) {
@@ -112,7 +115,10 @@ class Placer {
     plan_.blockers.push_back({shard.group, number,
                               name + (stuck  ? " has made no progress for at least a minute"
                                       : away ? " does not respond"
-                                             : " is catching up")});
+                                             : " is catching up"),
+                              stuck  ? BlockerKind::obstacle
+                              : away ? BlockerKind::unclear
+                                     : BlockerKind::progress});
   }
 
   // Its leader sends whatever fills a replica. Null: that one is no member any more.
@@ -214,6 +220,24 @@ PlacerPlan plan_targets(const ControlState& state, const Observations& seen, Pla
   }
   plan.replication_factor = factor;
   return plan;
+}
+
+uint64_t moving_groups(const ControlState& state, const Observations& observed,
+                       const PlacerPlan& plan) {
+  uint64_t count = plan.targets.size() + plan.moves_waiting;
+  for (uint32_t group = 0; group < state.groups.size(); ++group) {
+    const ObservedGroup& seen = observed.groups[group];
+    const auto& wanted = state.groups[group].replicas;
+    const bool there =
+        seen.known && !seen.joint && seen.replicas.size() == wanted.size() &&
+        std::all_of(wanted.begin(), wanted.end(), [&seen](const ReplicaPlacement& replica) {
+          const ObservedReplica* found = seen.on(replica.node_number);
+          return found && found->placement.replica_id == replica.replica_id &&
+                 found->placement.role == replica.role;
+        });
+    if (!there) ++count;
+  }
+  return std::min<uint64_t>(count, state.groups.size());  // one may be on its way and get another
 }
 
 }  // namespace grey::kv

@@ -33,11 +33,15 @@ struct NewTarget {
   std::string reason;  // for a person
 };
 
+// Whether a blocker is a normal step, may be temporary, or needs an operator.
+enum class BlockerKind { progress, unclear, obstacle };
+
 // Why something that the placer wants is not so yet, for a person.
 struct Blocker {
   std::optional<uint32_t> group;  // none: it concerns a node as a whole
   uint32_t node = 0;              // 0: none in particular
   std::string reason;             // "node-5 is being filled"; does not name the group
+  BlockerKind kind = BlockerKind::unclear;
 };
 
 struct PlacerPlan {
@@ -52,6 +56,10 @@ struct PlacerPlan {
 // `seen` is one full round of reports of this leader's term. With too few groups in it nothing is
 // planned.
 PlacerPlan plan_targets(const ControlState& state, const Observations& seen, PlacerMemory* memory);
+
+// How many groups have not reached their target, or are about to get another.
+uint64_t moving_groups(const ControlState& state, const Observations& observed,
+                       const PlacerPlan& plan);
 
 }  // namespace grey::kv
 

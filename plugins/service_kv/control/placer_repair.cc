@@ -61,7 +61,8 @@ void move_away(PlacementDraft* draft, DraftShard* shard, uint32_t node,
   blockers->push_back({shard->group, draft->number(node),
                        successor
                            ? "waiting for " + successor->node_id + " to join"
-                           : "no other node can take the replica of " + giver.member->node_id});
+                           : "no other node can take the replica of " + giver.member->node_id,
+                       successor ? BlockerKind::unclear : BlockerKind::obstacle});
 }
 
 // Too many: the factor was lowered.
@@ -100,7 +101,8 @@ void reach_factor(PlacementDraft* draft, std::vector<Blocker>* blockers) {
         blockers->push_back({shard->group, 0,
                              "has " + std::to_string(shard->nodes.size()) + " of " +
                                  std::to_string(draft->factor()) +
-                                 " replicas, and no other node can take one"});
+                                 " replicas, and no other node can take one",
+                             BlockerKind::obstacle});
         break;
       }
       draft->move(shard, kNoNode, to, MoveReason::too_few);
