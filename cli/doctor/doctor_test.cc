@@ -46,7 +46,8 @@ class Doctor : public testing::Test {
  protected:
   Doctor() {
     documents_.status.body = json::parse(R"({"cluster_id":"id", "state":"healthy", "leader":"a",
-        "fault_tolerance":1, "shards":{"total":3, "with_leader":3}, "problems":[]})");
+        "fault_tolerance":1, "shards":{"total":3, "with_leader":3}, "problems":[],
+        "findings":[]})");
     documents_.status.body.as_object()["as_of_ms"] = kNowMs;
     documents_.members.body = json::parse(R"({"members":[{"id":"a"}, {"id":"b"}, {"id":"c"}]})");
     documents_.jobs.body = json::parse(R"({"jobs":[]})");
@@ -91,6 +92,14 @@ class Doctor : public testing::Test {
   }
   void add_problem(const std::string& text) {
     documents_.status.body.at("problems").as_array().emplace_back(text);
+  }
+  void add_finding(const char* id, const char* node, const char* severity = "warning") {
+    json::array& list = documents_.status.body.at("findings").as_array();
+    list.push_back(json::object{{"id", id},
+                                {"severity", severity},
+                                {"nodes", json::array{node}},
+                                {"cause", "any text"},
+                                {"command", "greyctl next"}});
   }
   void stop_c() {
     documents_.diagnostics.body.at_pointer("/nodes/2") =
@@ -138,8 +147,8 @@ TEST_F(Doctor, PassesAHealthyCluster) {
 
 TEST_F(Doctor, ReportsADeadNodeOnceAndPassesNothingThatNeedsIt) {
   stop_c();
-  add_problem("node c: not responding to this node");
-  add_problem("shard 0, shard 1: not every replica is connected and up to date");
+  add_finding("nodes.no_response", "c");
+  add_finding("replicas.lagging", "c");
   EXPECT_THAT(findings(), ElementsAre("critical nodes.no_response c"));
   EXPECT_THAT(checks_with("passed"), ElementsAre("quorum", "backup", "jobs", "status"));
   EXPECT_FALSE(report().is_healthy());
@@ -427,27 +436,29 @@ TEST_F(Doctor, ADrainThatMayBeStuckIsAdvice) {
   EXPECT_THAT(findings(), ElementsAre("advice jobs.stalled c"));
   set_job("moving", 40, 1500, {"the remaining replicas of c are queued for moving"});
   EXPECT_THAT(findings(), ElementsAre("advice jobs.stalled c"));
-}
-
-TEST_F(Doctor, DoesNotPassADrainThatAnOlderReleaseCannotClassify) {
-  set_job("moving", 40, 60, {"c is down"});
   documents_.jobs.body.at_pointer("/jobs/0").as_object().erase("blocker_kinds");
-  EXPECT_EQ(report().json().at("result"), "incomplete");
+  EXPECT_EQ(report().json().at("result"), "incomplete") << "an older release";
 }
 
 TEST_F(Doctor, KeepsAProblemThatNoFindingExplainsForThatNode) {
   set("/nodes/1/disk/slow", true);
-  add_problem("node b: slow disk: log syncs took 300 ms");
-  add_problem("node c: slow disk: log syncs took 200 ms");
+  add_finding("disk_latency.slow", "b");
+  add_finding("disk_latency.slow", "c");
   EXPECT_THAT(findings(), ElementsAre("warning disk_latency.slow b", "warning status.problem c"));
 }
 
-TEST_F(Doctor, PassesOnTheReportOfARecovery) {
-  add_problem(
-      "transaction 7 may be partial. The log of b names one of its keys. Check the data, "
-      "then run greyctl recover acknowledge");
-  EXPECT_THAT(findings(), ElementsAre("warning status.problem b"));
-  EXPECT_THAT(text(), HasSubstr("    greyctl recover acknowledge --endpoint E\n"));
+TEST_F(Doctor, PassesOnAFindingThatItDoesNotKnow) {
+  add_finding("something.new", "b", "critical");
+  EXPECT_THAT(findings(), ElementsAre("critical status.problem b"));
+  EXPECT_THAT(text(), HasSubstr("status.problem something.new (b)"));
+  EXPECT_THAT(text(), HasSubstr("    greyctl next --endpoint E\n"));
+}
+
+TEST_F(Doctor, ReportsEveryProblemOfAnOlderRelease) {
+  add_problem("any text");
+  EXPECT_THAT(findings(), ElementsAre("warning status.problem"));
+  documents_.status.body.at("state") = "read_only";
+  EXPECT_THAT(findings(), ElementsAre("critical status.problem"));
 }
 
 TEST_F(Doctor, NeverPassesAClusterThatCallsItselfUnhealthy) {

@@ -20,6 +20,7 @@ struct Finding {
   // The node on whose machine to run the command. If empty, it is a greyctl command, to which the
   // report appends the caller's connection flags.
   std::string run_on = {};
+  std::string status_id = {};  // Of "status.problem": its id in the cluster's status, if any.
 };
 
 // A check has passed if it has no findings and nothing is unknown or inconclusive.

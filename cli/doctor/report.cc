@@ -35,7 +35,8 @@ boost::json::value text_or_null(const std::string& text) {
 
 void print_diagnosis(std::ostream& out, const Finding& finding, bool colour) {
   out << styled(severity_name(finding.severity), severity_style(finding.severity), colour) << ": "
-      << finding.id << (finding.nodes.empty() ? "" : " (" + joined(finding.nodes) + ")") << "\n  "
+      << finding.id << (finding.status_id.empty() ? "" : " " + finding.status_id)
+      << (finding.nodes.empty() ? "" : " (" + joined(finding.nodes) + ")") << "\n  "
       << finding.cause << "\n  " << finding.remedy << "\n  "
       << (finding.run_on.empty() ? "Next:" : "Next, on " + finding.run_on + ":") << "\n    "
       << finding.command << "\n\n";
@@ -117,7 +118,8 @@ boost::json::object Report::json() const {
                                            {"cause", finding.cause},
                                            {"remedy", finding.remedy},
                                            {"command", finding.command},
-                                           {"run_on", text_or_null(finding.run_on)}});
+                                           {"run_on", text_or_null(finding.run_on)},
+                                           {"status_id", text_or_null(finding.status_id)}});
   }
   boost::json::array checks;
   for (const CheckResult& check : checks_) {

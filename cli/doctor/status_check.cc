@@ -3,101 +3,76 @@
 #include <string_view>
 
 #include "doctor/checks.h"
-#include "doctor/phrases.h"
 #include "json_view.h"
 
 namespace greyctl::doctor {
 namespace {
 
-constexpr char kLaggingReplicas[] = "not every replica is connected";
-constexpr char kTooFewReplicas[] = "fewer replicas respond than";
-
-// A problem that contains `text` repeats, or follows from, a finding whose id starts with
-// `finding`. If a node words a problem differently, it is reported twice rather than lost.
+// The status finding `effect` repeats, or follows from, doctor's own finding `cause`.
 struct Explanation {
-  std::string_view finding;
-  std::string_view text;
+  enum Scope { same_nodes, any_node };
+
+  std::string_view cause;
+  std::string_view effect;
+  Scope scope;
 };
 
 constexpr Explanation kExplanations[] = {
-    {"nodes.no_response", "not responding to this node"},
-    {"nodes.no_response", kLaggingReplicas},
-    {"quorum.lost", "no leader with a quorum"},
-    {"links.down", kLaggingReplicas},
-    {"links.relayed", "no direct link to"},
-    {"disk_latency.slow", "slow disk:"},
-    {"disk_latency.hung", "log writes are stalled"},
-    {"disk_space.full", "the disk is nearly full"},
-    {"disk_space.full", "the disk is full"},
-    {"disk_space.full", "too few replicas have disk space"},
-    {"disk_space.full", kLaggingReplicas},
-    {"certificates.", "; replace security.tls."},
-    {"certificates.expired", "security.tls.crl_file expired"},
-    {"versions.restart_pending", "a different greyd build is installed"},
+    {"nodes.no_response", "nodes.no_response", Explanation::same_nodes},
+    {"nodes.no_response", "replicas.lagging", Explanation::any_node},
+    {"quorum.lost", "quorum.lost", Explanation::any_node},
+    {"links.down", "replicas.lagging", Explanation::any_node},
+    {"links.relayed", "links.relayed", Explanation::any_node},
+    {"disk_latency.slow", "disk_latency.slow", Explanation::same_nodes},
+    {"disk_latency.hung", "replicas.impaired", Explanation::same_nodes},
+    {"disk_space.full", "replicas.no_space", Explanation::any_node},
+    {"disk_space.full", "replicas.lagging", Explanation::any_node},
+    {"certificates.expiring", "certificates.renewal_due", Explanation::same_nodes},
+    {"certificates.expired", "certificates.renewal_due", Explanation::same_nodes},
+    {"certificates.expired", "certificates.crl_expired", Explanation::same_nodes},
+    {"versions.restart_pending", "versions.restart_pending", Explanation::same_nodes},
 };
 
-bool mentions(const std::string& problem, std::string_view text) {
-  return problem.find(text) != std::string::npos;
-}
-
-// The members whose id is a word of the problem.
-std::vector<std::string> members_named_in(std::string problem, const Documents& documents) {
-  std::replace_if(
-      problem.begin(), problem.end(), [](char c) { return c == ',' || c == ':' || c == ';'; }, ' ');
-  problem = " " + problem + " ";
-  std::vector<std::string> ids;
-  for (const boost::json::value& node : list_at(documents.members.body, "members")) {
-    const std::string id = field(node, "id");
-    if (mentions(problem, " " + id + " ") || mentions(problem, " " + id + ". ")) ids.push_back(id);
-  }
-  return ids;
-}
-
-// A problem of the form "node A, node B: ..." is explained only if findings name all those nodes.
-bool is_explained(const std::string& problem, const Documents& documents,
-                  const std::vector<CheckResult>& others) {
-  std::vector<std::string> subjects =
-      members_named_in(problem.substr(0, problem.find(": ")), documents);
-  bool has_explanation = false;
+bool is_explained(const Finding& problem, const std::vector<CheckResult>& others) {
+  std::vector<std::string> unexplained = problem.nodes;
   for (const CheckResult& check : others) {
     for (const Finding& finding : check.findings) {
-      const auto applies = [&](const Explanation& each) {
-        return finding.id.starts_with(each.finding) && mentions(problem, each.text);
-      };
-      if (finding.severity == Severity::advice ||
-          std::none_of(std::begin(kExplanations), std::end(kExplanations), applies)) {
-        continue;
-      }
-      has_explanation = true;
-      std::erase_if(subjects, [&](const std::string& id) {
-        const std::vector<std::string> in_cause = members_named_in(finding.cause, documents);
-        return std::count(in_cause.begin(), in_cause.end(), id) != 0;
+      const auto* rule = std::ranges::find_if(kExplanations, [&](const Explanation& each) {
+        return each.cause == finding.id && each.effect == problem.status_id;
       });
+      if (rule == std::end(kExplanations) || finding.severity == Severity::advice) continue;
+      for (const std::string& node : finding.nodes) std::erase(unexplained, node);
+      if (rule->scope == Explanation::any_node || unexplained.empty()) return true;
     }
   }
-  // Healthy leaders report this one about their followers.
-  return has_explanation && (subjects.empty() || mentions(problem, "too few replicas have disk"));
+  return false;
 }
 
-Finding problem_finding(const std::string& problem, const Documents& documents) {
-  Finding finding{.id = "status.problem",
-                  .nodes = members_named_in(problem, documents),
-                  .cause = problem,
-                  .remedy = "Do what the message says, then check the status again.",
-                  .command = "greyctl cluster status"};
-  if (mentions(problem, "greyctl recover acknowledge")) {
-    finding.remedy = "Check the affected data, then clear the report.";
-    finding.command = "greyctl recover acknowledge";
-  } else if (mentions(problem, kLaggingReplicas) || mentions(problem, kTooFewReplicas)) {
-    if (mentions(problem, kTooFewReplicas)) finding.severity = Severity::critical;
-    finding.remedy = "See which replicas are missing or behind. They catch up once connected.";
-    finding.command = "greyctl cluster replication";
-  } else if (problem.starts_with("node ") && !finding.nodes.empty()) {
-    finding.remedy = "The node's log has the details.";
-    finding.command = kLogCommand;
-    finding.run_on = finding.nodes.front();
+std::vector<Finding> status_problems(const boost::json::value& status) {
+  std::vector<Finding> problems;
+  for (const boost::json::value& each : list_at(status, "findings")) {
+    const bool critical = field(each, "severity") == "critical";
+    problems.push_back({.id = "status.problem",
+                        .severity = critical ? Severity::critical : Severity::warning,
+                        .cause = field(each, "cause"),
+                        .remedy = field(each, "remedy"),
+                        .command = field(each, "command"),
+                        .run_on = field(each, "run_on"),
+                        .status_id = field(each, "id")});
+    for (const auto& node : list_at(each, "nodes")) problems.back().nodes.push_back(display(node));
   }
-  return finding;
+  if (!problems.empty()) return problems;
+  // Releases before 0.3 send only messages, which are reported twice rather than lost.
+  const std::string state = field(status, "state");
+  const bool writable = state == "healthy" || state == "degraded";
+  for (const boost::json::value& message : list_at(status, "problems")) {
+    problems.push_back({.id = "status.problem",
+                        .severity = writable ? Severity::warning : Severity::critical,
+                        .cause = display(message),
+                        .remedy = "Resolve any other findings, then check the status again.",
+                        .command = "greyctl cluster status"});
+  }
+  return problems;
 }
 
 bool has_fault(const CheckResult& check) {
@@ -113,12 +88,8 @@ CheckResult check_status(const Documents& documents, const std::vector<CheckResu
     result.unknown = {documents.status.error};
     return result;
   }
-  for (const boost::json::value& each : list_at(documents.status.body, "problems")) {
-    const std::string problem = display(each);
-    if (!is_explained(problem, documents, others)) {
-      result.findings.push_back(problem_finding(problem, documents));
-    }
-  }
+  result.findings = status_problems(documents.status.body);
+  std::erase_if(result.findings, [&](const Finding& each) { return is_explained(each, others); });
   const std::string state = field(documents.status.body, "state");
   if (state != "healthy" && !has_fault(result) &&
       std::none_of(others.begin(), others.end(), has_fault)) {

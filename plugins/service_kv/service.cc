@@ -173,6 +173,11 @@ void KvPlugin::make_access_components() {
   auto* store = parts.add<RuleStore>(host());
   rule_sync_ = parts.add<RuleSync>(&shared_, control_, &access->active, store,
                                    [this] { gateway_.attempt_ended(); });
+  // A node that has yet to load its rules holds requests instead of refusing them.
+  gatherer_->watch_rules([&active = access->active, loop = host()->loop(0)] {
+    if (active.is_confirmed(loop->now_ns())) return false;
+    return active.blind || (active.loaded && active.get()->rules().mode == KvAccessMode::enforced);
+  });
   shared_.access_rules = [access] {
     const std::shared_ptr<const Policy> policy = access->active.get();
     return policy->rules().generation != 0 ? encode_access_rules(policy->rules()) : "";

@@ -1,7 +1,5 @@
 """The console's cluster pages on a healthy cluster: content, keyboard use, themes and sign-in."""
-import pathlib
 import re
-import subprocess
 
 import browser
 import harness
@@ -229,23 +227,17 @@ class HealthyClusterTest(ConsoleTest):
             return counts;""")
         self.assertEqual(counts, [1, 1, 1, 1])
 
-    def test_remedies_match_the_servers_messages_and_name_real_commands(self):
-        self.browser.open(self.node)
-        remedies, fallback = self.browser.run("""
-            const { REMEDIES, remedyFor } = await import("/ui/overview/remedies.js");
-            return [REMEDIES, remedyFor("something new")];""")
-        root = pathlib.Path(harness.SOURCE_DIR)
-        sources = "".join(path.read_text() for part in ("plugins", "kernel") for path in (root / part).rglob("*.cc")
-                          if not path.name.endswith("_test.cc"))
-        sources = re.sub(r'"\s+"', "", sources)
-        self.assertEqual([text for remedy in remedies for text in remedy["phrases"] if text not in sources], [])
-        self.assertEqual(fallback["command"], "greyctl doctor")
-        for command in {remedy["command"] for remedy in remedies if remedy["command"].startswith("greyctl ")}:
-            words = re.match(r"greyctl((?: [a-z][a-z-]*)+)", command)[1].split()
-            usage = subprocess.run([Settings.greyctl(), *words, "--help"], capture_output=True, text=True,
-                                   timeout=PATIENCE_S, check=False).stdout
-            for part in (f"greyctl {' '.join(words)}", *re.findall(r"--[a-z-]+", command)):
-                self.assertIn(part, usage)
+    def test_problems_of_newer_and_older_releases(self):
+        page = self.browser
+        page.open(self.node)
+        status = self.node.document("/v1/cluster/status")
+        status.update(problems=["a fault"], findings=[
+            {"id": "something.new", "cause": "a fault", "remedy": "Repair it.", "command": "true", "run_on": "node-2"}])
+        page.run(REPLACE_DOCUMENT, "/v1/cluster/status", status)
+        page.find(".problem", "Repair it. Run the command on node-2.")
+        del status["findings"]
+        page.run(REPLACE_DOCUMENT, "/v1/cluster/status", status)
+        page.find(".problem", "greyctl doctor --endpoint")
 
 
 class SingleNodeTest(ConsoleTest):

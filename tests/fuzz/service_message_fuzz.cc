@@ -205,6 +205,17 @@ void decode_leases(ByteView input) {
   (void)decode_timer_key(input, &timer);
 }
 
+// Inside a valid report, so that the fuzzer need not guess the topic.
+void decode_problem_ids(ByteView input) {
+  NodeReport report;
+  report.groups.resize(2);
+  report.notices.push_back({grey::NoticeKind::fact, "kv.problem_ids", string_of(input)});
+  std::vector<uint8_t> bytes;
+  encode_report(report, &bytes);
+  NodeReport again;
+  require(decode_report({bytes.data(), bytes.size()}, &again));
+}
+
 void decode_diagnostics(ByteView input) {
   (void)decode_backup_time(input);
   for (const FactsKind kind : {FactsKind::traffic, FactsKind::health}) {
@@ -224,5 +235,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   decode_watches({data, size});
   decode_leases({data, size});
   decode_diagnostics({data, size});
+  decode_problem_ids({data, size});
   return 0;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/replica_problems.h"
 #include "cluster/split_guard.h"
 
 namespace grey::kv {
@@ -66,15 +67,25 @@ void look_at_leader(const ClusterView& view, GroupSummary* out) {
   out->fault_tolerance = std::min(before.tolerance(wanted), after.tolerance(wanted));
 }
 
-// The caller is unverified, so it counts only against a cluster that one node bootstrapped alone.
-bool may_be_split_off(const ClusterView& view) {
-  if (view.topology->record.settings.nodes() != 1) return false;
+bool any_node_reports(const ClusterView& view, std::string_view topic) {
   for (const auto& [number, node] : view.reports) {
     for (const NodeNotice& notice : node.notices) {
-      if (notice.topic == kForeignCallerTopic) return true;
+      if (notice.topic == topic) return true;
     }
   }
   return false;
+}
+
+// The caller is unverified, so it counts only against a cluster that one node bootstrapped alone.
+bool may_be_split_off(const ClusterView& view) {
+  return view.topology->record.settings.nodes() == 1 && any_node_reports(view, kForeignCallerTopic);
+}
+
+// Release 0.2 reports stuck locks without an id.
+bool may_have_stuck_locks(const GroupReport& leader) {
+  return std::ranges::any_of(problem_codes(leader), [](ProblemCode code) {
+    return code == ProblemCode::stuck_locks || code == ProblemCode::unclassified;
+  });
 }
 
 }  // namespace
@@ -124,6 +135,8 @@ GroupSummary summarize(const ClusterView& view, uint32_t group) {
 ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& groups) {
   if (!view.topology || groups.empty()) return ClusterState::unavailable;
   ClusterState state = may_be_split_off(view) ? ClusterState::degraded : ClusterState::healthy;
+  if (any_node_reports(view, kRulesUnconfirmedTopic)) state = ClusterState::degraded;
+  if (view.rules_unconfirmed) state = ClusterState::read_only;
   for (const GroupSummary& group : groups) {
     ClusterState own = ClusterState::healthy;
     if (!group.writable || group.leader->no_space || group.good_voters == 0) {
@@ -133,7 +146,7 @@ ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& 
             : group.readable != 0        ? ClusterState::read_only
                                          : ClusterState::unavailable;
     } else if (group.good_voters < group.voters || group.low_on_space || group.rebuilding ||
-               group.leader->problem.find(kStuckLocksProblem) != std::string::npos) {
+               may_have_stuck_locks(*group.leader)) {
       own = ClusterState::degraded;
     }
     state = std::max(state, own);

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/problem.h"
 #include "cluster/replica_usage.h"
 #include "grey/membership.h"
 #include "layout/topology.h"
@@ -33,6 +34,12 @@ struct ClusterView {
   std::map<uint32_t, MemberView> members;
   std::map<uint32_t, NodeReport> reports;  // of those that answered
   std::map<uint32_t, NodeUsage> usage;     // by node; only after UsageSurvey::add_usage()
+
+  std::string node_id;                               // of this node
+  ProblemCode waiting_code = ProblemCode::starting;  // classifies `waiting_for`
+  // This node refuses writes and linearizable reads until the control group confirms its rules.
+  bool rules_unconfirmed = false;
+  std::vector<Problem> problems;  // empty after Gatherer::gather_locally()
 };
 
 // What the reports say together about one group.

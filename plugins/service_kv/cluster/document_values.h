@@ -39,17 +39,25 @@ inline void add_estimates(const Usage& usage, boost::json::object* out) {
       usage.bytes ? boost::json::value(*usage.bytes) : boost::json::value(nullptr);
 }
 
-// Appends one line that names the first few of `names`, unless there are none.
-inline void add_count(const char* what, const std::vector<std::string>& names,
-                      boost::json::array* out) {
-  if (names.empty()) return;
+inline std::string node_label(const ClusterView& view, uint32_t number) {
+  return view.topology ? std::string("node ") + view.topology->node_id(number) : "this node";
+}
+
+// "a, b, c, d, e and 2 more"
+inline std::string first_names(const std::vector<std::string>& names) {
   constexpr size_t kNamed = 5;
   std::string text;
   for (size_t i = 0; i < std::min(names.size(), kNamed); ++i) {
     text += (i ? ", " : "") + names[i];
   }
   if (names.size() > kNamed) text += " and " + std::to_string(names.size() - kNamed) + " more";
-  out->emplace_back(text + ": " + what);
+  return text;
+}
+
+// Appends one line that names the first few of `names`, unless there are none.
+inline void add_count(const char* what, const std::vector<std::string>& names,
+                      boost::json::array* out) {
+  if (!names.empty()) out->emplace_back(first_names(names) + ": " + what);
 }
 
 inline boost::json::value progress_name(ReplicaProgress progress) {

@@ -6,12 +6,11 @@
 #include <map>
 
 #include "cluster/document_values.h"
-#include "cluster/job_blockers.h"
+#include "cluster/findings.h"
 #include "cluster/observe.h"
 #include "cluster/usage_totals.h"
 #include "control/what_if.h"
 #include "layout/placement.h"
-#include "layout/recovery_reports.h"
 
 namespace grey::kv {
 namespace {
@@ -28,96 +27,15 @@ std::vector<GroupSummary> summaries_of(const ClusterView& view) {
 }
 
 // What nodes say of themselves; those that say the same are named together.
-void add_notices(const ClusterView& view, NoticeKind kind, json::array* out) {
+void add_notices(const ClusterView& view, json::array* out) {
   std::map<std::string, std::vector<std::string>> nodes_by_text;
   for (const auto& [number, node] : view.reports) {
     for (const NodeNotice& notice : node.notices) {
-      if (notice.kind != kind) continue;
-      nodes_by_text[notice.text].push_back(
-          view.topology ? std::string("node ") + view.topology->node_id(number) : "this node");
+      if (notice.kind != NoticeKind::notice) continue;
+      nodes_by_text[notice.text].push_back(node_label(view, number));
     }
   }
   for (const auto& [text, nodes] : nodes_by_text) add_count(text.c_str(), nodes, out);
-}
-
-// A fault of a disk, or an engine that is filled, meets many replicas of a node alike.
-void add_group_problems(const ClusterView& view, json::array* out) {
-  if (!view.topology) return;
-  for (const auto& [number, node] : view.reports) {
-    std::map<std::string, std::vector<std::string>> groups_by_text;
-    for (const GroupReport& group : node.groups) {
-      if (!group.problem.empty()) groups_by_text[group.problem].push_back(group_name(group.group));
-    }
-    for (const auto& [text, groups] : groups_by_text) {
-      std::vector<std::string> names = groups;
-      names[0] = std::string("node ") + view.topology->node_id(number) + ", " + names[0];
-      add_count(text.c_str(), names, out);
-    }
-  }
-}
-
-// As after the loss of one of three nodes.
-void add_missing_members(const ControlState& state, json::array* out) {
-  const uint32_t factor = state.cluster.replication_factor;
-  const uint32_t members = state.active_members();
-  if (members == 0 || members >= factor) return;
-  const std::string count = std::to_string(members);
-  out->emplace_back("shards should have " + std::to_string(factor) +
-                    " replicas, but the member count is " + count +
-                    ": add a member, or run greyctl cluster set " + "replication_factor=" + count);
-}
-
-void add_stalled_joins(const ClusterView& view, json::array* out) {
-  constexpr uint64_t kUsualJoinMs = 3000;
-  if (!view.topology) return;
-  for (const Member* member : view.topology->members) {
-    if (member->state != MemberPhase::joining) continue;
-    if (view.as_of_ms < member->since_ms + kUsualJoinMs) continue;
-    out->emplace_back(joining_blocker(*member, *view.topology->control, observe(view, 0)));
-  }
-}
-
-json::array problems_of(const ClusterView& view, const std::vector<GroupSummary>& groups) {
-  json::array problems;
-  if (!view.waiting_for.empty()) problems.emplace_back(view.waiting_for);
-  std::vector<std::string> leaderless, unwritable, short_of_replicas, silent;
-  for (const GroupSummary& group : groups) {
-    if (!group.has_quorum) {
-      leaderless.push_back(group_name(group.group));
-    } else if (!group.writable) {
-      unwritable.push_back(group_name(group.group));
-    } else if (group.good_voters < group.voters || group.rebuilding) {
-      short_of_replicas.push_back(group_name(group.group));
-    }
-  }
-  for (const auto& [number, member] : view.members) {
-    if (!view.reports.contains(number) && view.topology) {
-      silent.push_back(std::string("node ") + view.topology->node_id(number));
-    }
-  }
-  std::vector<std::string> set_back;
-  for (const auto& [number, node] : view.reports) {
-    const bool older = std::any_of(node.groups.begin(), node.groups.end(),
-                                   [](const GroupReport& group) { return group.older_copy; });
-    if (older && view.topology) {
-      set_back.push_back(std::string("node ") + view.topology->node_id(number));
-    }
-  }
-  add_count("started with a rolled-back data directory and is catching up", set_back, &problems);
-  add_notices(view, NoticeKind::problem, &problems);
-  if (view.topology) add_missing_members(*view.topology->control, &problems);
-  add_stalled_joins(view, &problems);
-  if (view.topology) {
-    for (const std::string& report : unacknowledged_recoveries(*view.topology->control)) {
-      problems.emplace_back(report);
-    }
-  }
-  add_count("not responding to this node", silent, &problems);
-  add_count("no leader with a quorum is visible to this node", leaderless, &problems);
-  add_count("fewer replicas respond than write_quorum requires", unwritable, &problems);
-  add_count("not every replica is connected and up to date", short_of_replicas, &problems);
-  add_group_problems(view, &problems);
-  return problems;
 }
 
 std::string serialized(json::object object, const ClusterView& view) {
@@ -191,9 +109,10 @@ Document status_document(const ClusterView& view) {
       view.topology ? json::value(view.topology->members.size()) : json::value(nullptr);
   out["fault_tolerance"] = groups.empty() ? json::value(nullptr) : json::value(tolerance);
   out["shards"] = std::move(shards);
-  out["problems"] = problems_of(view, groups);
+  out["problems"] = problem_messages(view);
+  out["findings"] = problem_findings(view);
   json::array notices;
-  add_notices(view, NoticeKind::notice, &notices);
+  add_notices(view, &notices);
   if (std::string text = unused_level(view); !text.empty()) notices.emplace_back(std::move(text));
   for (const std::string& notice : view.notices) notices.emplace_back(notice);
   out["zones"] = zones_of(view, &notices);
@@ -349,11 +268,11 @@ Document ready_document(const ClusterView& view) {
   const std::vector<GroupSummary> groups = summaries_of(view);
   const ClusterState state = state_of(view, groups);
   const bool ready = view.waiting_for.empty() && state != ClusterState::unavailable &&
-                     all_shards_have_quorum(groups);
+                     all_shards_have_quorum(groups) && !view.rules_unconfirmed;
   json::object out;
   out["ready"] = ready;
   out["state"] = state_name(state);
-  if (!ready) out["reasons"] = problems_of(view, groups);
+  if (!ready) out["reasons"] = problem_messages(view);
   return {ready ? 200u : 503u, serialized(std::move(out), view)};
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cluster/findings.h"
+#include "cluster/replica_problems.h"
 #include "cluster/settings_notices.h"
 #include "cluster/usage_survey.h"
 #include "grey/peer_directory.h"
@@ -31,7 +33,22 @@ Gatherer::Gatherer(RouterShared* shared, ClusterSettings yaml, const Genesis* ge
       membership_(membership),
       usage_(usage),
       sizes_(shared->storage),
-      timer_(Ref<Timer>::adopt(host_->loop(0)->make_timer(this))) {}
+      timer_(Ref<Timer>::adopt(host_->loop(0)->make_timer(this))) {
+  host_->peers()->add_observer(host_->loop(0), this);
+}
+
+void Gatherer::on_peer_down(uint32_t number, PeerDown /*reason*/) noexcept {
+  if (topology_ && topology_->control->member(number)) {
+    history_.link_lost(number, host_->clock()->wall_ms());
+  }
+}
+
+// A joining node is not expected to have the rules yet.
+bool Gatherer::rules_unconfirmed() const {
+  if (!topology_ || !topology_->knows_placement() || !expelled_.empty()) return false;
+  const Member* own = topology_->control->member(topology_->own_number);
+  return own && own->state != MemberPhase::joining && unconfirmed_ && unconfirmed_();
+}
 
 void Gatherer::gather(Gathered done) {
   waiting_.push_back(std::move(done));
@@ -77,12 +94,21 @@ ClusterView Gatherer::empty_view() const {
   identity.struct_size = sizeof(identity);
   host_->identity(&identity);
   view.version = identity.version;
-  view.waiting_for = genesis_->problem();
-  if (view.waiting_for.empty() && !topology_) {
+  view.node_id = identity.node_id;
+  view.rules_unconfirmed = rules_unconfirmed();
+  if (draining_) {
+    view.waiting_code = ProblemCode::stopping;
+    view.waiting_for = "this node is shutting down";
+  } else if (!expelled_.empty()) {
+    view.waiting_code = ProblemCode::removed;
+    view.waiting_for = expelled_;
+  } else if (!genesis_->problem().empty()) {
+    view.waiting_code = genesis_->needs_operator() ? ProblemCode::bootstrap_blocked
+                                                   : ProblemCode::bootstrap_waiting;
+    view.waiting_for = genesis_->problem();
+  } else if (!topology_) {
     view.waiting_for = "this node is opening its replicas";
   }
-  if (!expelled_.empty()) view.waiting_for = expelled_;
-  if (draining_) view.waiting_for = "this node is shutting down";
   return view;
 }
 
@@ -144,6 +170,7 @@ void Gatherer::collect(Collected done) {
     post(host_->loop(i), [this, router, gathering] {
       std::vector<GroupReport> groups;
       router->collect(&groups);
+      for (GroupReport& group : groups) add_problem_ids(router->replica(group.group), &group);
       post(host_->loop(0), [this, gathering, groups = std::move(groups)]() mutable {
         std::vector<GroupReport>& all = gathering->report.groups;
         std::move(groups.begin(), groups.end(), std::back_inserter(all));
@@ -159,6 +186,12 @@ void Gatherer::collect(Collected done) {
 
 void Gatherer::fill_facts(NodeReport* report) {
   if (!topology_) return;
+  if (rules_unconfirmed()) {
+    report->notices.insert(report->notices.begin(),
+                           NodeNotice{NoticeKind::problem, kRulesUnconfirmedTopic,
+                                      "cannot confirm the access rules with the control group, so "
+                                      "writes and linearizable reads are refused"});
+  }
   Identity own{};
   own.struct_size = sizeof(own);
   host_->identity(&own);
@@ -237,6 +270,8 @@ void Gatherer::finish() {
   running_ = false;
   view_.as_of_ms = host_->clock()->wall_ms();
   fill_members();
+  view_.problems = find_problems(view_);
+  history_.stamp(&view_.problems, view_.as_of_ms);
   std::vector<Gathered> waiting;
   waiting.swap(waiting_);
   for (const Gathered& done : waiting) done(view_);
@@ -274,6 +309,7 @@ void Gatherer::fill_members() {
 
 void Gatherer::stop(Stopped stopped) {
   stopped_ = true;
+  host_->peers()->remove_observer(host_->loop(0), this);
   finish();
   timer_ = {};
   stopped();

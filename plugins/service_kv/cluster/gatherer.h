@@ -9,6 +9,7 @@
 #include "cluster/cluster_view.h"
 #include "cluster/genesis.h"
 #include "cluster/group_sizes.h"
+#include "cluster/problem_history.h"
 #include "request/router.h"
 #include "runtime/component.h"
 #include "runtime/peer_rpc.h"
@@ -18,7 +19,7 @@ namespace grey::kv {
 class UsageSurvey;
 
 // Everything on loop 0.
-class Gatherer final : public Component, private Task {
+class Gatherer final : public Component, private PeerObserver, private Task {
  public:
   using Gathered = std::function<void(const ClusterView&)>;
 
@@ -28,6 +29,8 @@ class Gatherer final : public Component, private Task {
   void set_topology(const std::shared_ptr<const Topology>& topology) override {
     topology_ = topology;
   }
+  // `unconfirmed` returns whether the node refuses requests for lack of confirmed access rules.
+  void watch_rules(std::function<bool()> unconfirmed) { unconfirmed_ = std::move(unconfirmed); }
   void set_drain() { draining_ = true; }
   // This node serves nothing any more, for this reason.
   void set_expelled(const std::string& why) override { expelled_ = why; }
@@ -49,6 +52,10 @@ class Gatherer final : public Component, private Task {
  private:
   using Collected = std::function<void(NodeReport)>;
   void run() noexcept override { finish(); }
+  void on_peer_up(const PeerInfo* info) noexcept override { history_.link_restored(info->number); }
+  void on_peer_down(uint32_t number, PeerDown reason) noexcept override;
+  void on_self(uint32_t /*number*/) noexcept override {}
+  bool rules_unconfirmed() const;
   ClusterView empty_view() const;
   void begin();
   void collect(Collected done);
@@ -80,6 +87,8 @@ class Gatherer final : public Component, private Task {
   GroupSizes sizes_;
   uint32_t missing_ = 0;
   ClusterView view_;
+  ProblemHistory history_;
+  std::function<bool()> unconfirmed_;
   Ref<Timer> timer_;
 };
 

@@ -463,6 +463,7 @@ void Genesis::join() {
 void Genesis::say(LogLevel level, std::string problem) {
   if (problem == problem_) return;
   problem_ = std::move(problem);
+  needs_operator_ = level != LogLevel::info;
   log_line(host_, level, problem_);
 }
 

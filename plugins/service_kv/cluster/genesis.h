@@ -46,6 +46,7 @@ class Genesis final : public Component, private PeerObserver, private Task {
 
   // What it waits for, for a person; "" once joined.
   const std::string& problem() const { return problem_; }
+  bool needs_operator() const { return needs_operator_; }  // to resolve problem()
   bool joined() const { return joined_; }
 
  private:
@@ -108,6 +109,7 @@ class Genesis final : public Component, private PeerObserver, private Task {
   bool observing_ = false;
   std::string refusal_;  // why an offer was refused
   std::string problem_;
+  bool needs_operator_ = false;
   Ref<Timer> timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -33,7 +33,8 @@ std::string why_node_is_not_ready(const ClusterView& view) {
   }
   const NodeReport& own = view.reports.at(topology.own_number);
   for (uint32_t shard = 0; shard < topology.shards(); ++shard) {
-    if (reaches_quorum(topology, own, group_of_shard(shard))) return "";
+    if (!reaches_quorum(topology, own, group_of_shard(shard))) continue;
+    return view.rules_unconfirmed ? "this node cannot confirm its access rules" : "";
   }
   return "this node reaches the quorum of no shard";
 }

@@ -7,8 +7,8 @@
 
 namespace grey::kv {
 
-// 200 if the node has joined, is not stopping and reaches the quorum of at least one shard. Uses
-// only the node's own report in `view`.
+// 200 if the node has joined, is not stopping, has usable access rules and reaches the quorum of at
+// least one shard. Uses only the node's own report in `view`.
 Document node_ready_document(const ClusterView& view);
 
 }  // namespace grey::kv

@@ -14,13 +14,17 @@ inline constexpr char kRecoveryReportPrefix[] = "recovery/";
 inline constexpr char kRecoveryAuditPrefix[] = "audit/recovery/";
 inline constexpr char kRecoveredGroupsPrefix[] = "recovered-groups/";
 
+// Whether the recovery that began `epoch`, in decimal, has replaced the group's history.
+inline bool recovered_in(const ControlState& state, uint32_t group, const std::string& epoch) {
+  const std::string entry = " " + std::to_string(group) + " ";
+  const auto groups = state.others.find(kRecoveredGroupsPrefix + epoch);
+  return groups != state.others.end() && groups->second.find(entry) != std::string::npos;
+}
+
 // Whether a recovery after `epoch` has replaced the group's history.
 inline bool recovered_since(const ControlState& state, uint32_t group, uint64_t epoch) {
-  const std::string entry = " " + std::to_string(group) + " ";
   for (uint64_t later = epoch + 1; later <= state.cluster.epoch; ++later) {
-    const auto groups = state.others.find(kRecoveredGroupsPrefix + std::to_string(later));
-    if (groups != state.others.end() && groups->second.find(entry) != std::string::npos)
-      return true;
+    if (recovered_in(state, group, std::to_string(later))) return true;
   }
   return false;
 }

@@ -1,5 +1,7 @@
 #include "request/report.h"
 
+#include <algorithm>
+
 #include "grey/glue/ref.h"
 #include "grey/glue/wire.h"
 #include "grey/host.h"
@@ -12,6 +14,11 @@ constexpr uint32_t kMaxNotices = 64;
 // Shares a byte with quorum_reachable. Earlier releases test that byte against zero, so the bit is
 // sent only along with quorum_reachable.
 constexpr uint8_t kNoSpaceBit = 2;
+// Earlier releases reject a longer report, but ignore a fact that is not JSON. The groups' problem
+// ids therefore travel as such a fact.
+constexpr char kProblemIdsTopic[] = "kv.problem_ids";
+constexpr uint8_t kProblemIdsMarker = 1;  // cannot begin a JSON text
+constexpr size_t kMaxProblemIds = 8;      // per group
 
 void encode_replica(const ReplicaReport& replica, VectorWriter* writer) {
   writer->number<uint64_t>(replica.replica_id);
@@ -67,6 +74,47 @@ bool decode_group(WireReader* reader, GroupReport* out) {
   return true;
 }
 
+// Empty if there are none.
+std::string encode_problem_ids(const std::vector<GroupReport>& groups) {
+  std::string out;
+  WireWriter writer(&out);
+  for (uint32_t position = 0; position < groups.size(); ++position) {
+    for (const std::string& id : groups[position].problem_ids) {
+      if (out.empty()) writer.number<uint8_t>(kProblemIdsMarker);
+      writer.number<uint32_t>(position);
+      writer.text(id);
+    }
+  }
+  return out;
+}
+
+// Stops at anything malformed, which leaves the remaining problems unclassified.
+void decode_problem_ids(ByteView bytes, std::vector<GroupReport>* groups) {
+  WireReader reader(bytes);
+  if (reader.number<uint8_t>() != kProblemIdsMarker) return;
+  while (reader.remaining() != 0) {
+    const uint32_t position = reader.number<uint32_t>();
+    const std::string_view id = reader.text();
+    if (!reader.ok() || position >= groups->size()) return;
+    std::vector<std::string>& ids = (*groups)[position].problem_ids;
+    if (ids.size() < kMaxProblemIds) ids.emplace_back(id);
+  }
+}
+
+void encode_notices(const NodeReport& report, VectorWriter* writer) {
+  const auto write = [writer](const NodeNotice& notice) {
+    writer->number<uint8_t>(static_cast<uint8_t>(notice.kind));
+    writer->text(notice.topic);
+    writer->text(notice.text);
+  };
+  const NodeNotice ids{NoticeKind::fact, kProblemIdsTopic, encode_problem_ids(report.groups)};
+  const size_t extra = ids.text.empty() ? 0 : 1;
+  const size_t count = std::min(report.notices.size(), kMaxNotices - extra);
+  writer->number<uint32_t>(static_cast<uint32_t>(count + extra));
+  std::for_each_n(report.notices.begin(), count, write);
+  if (extra != 0) write(ids);
+}
+
 }  // namespace
 
 void encode_report(const NodeReport& report, std::vector<uint8_t>* out) {
@@ -112,12 +160,7 @@ void encode_report(const NodeReport& report, std::vector<uint8_t>* out) {
     writer.number<uint32_t>(static_cast<uint32_t>(group.replicas.size()));
     for (const ReplicaReport& replica : group.replicas) encode_replica(replica, &writer);
   }
-  writer.number<uint32_t>(static_cast<uint32_t>(report.notices.size()));
-  for (const NodeNotice& notice : report.notices) {
-    writer.number<uint8_t>(static_cast<uint8_t>(notice.kind));
-    writer.text(notice.topic);
-    writer.text(notice.text);
-  }
+  encode_notices(report, &writer);
 }
 
 bool decode_report(ByteView bytes, NodeReport* out) {
@@ -154,6 +197,10 @@ bool decode_report(ByteView bytes, NodeReport* out) {
     const uint8_t kind = reader.number<uint8_t>();
     const std::string topic(reader.text());
     if (kind > static_cast<uint8_t>(NoticeKind::fact)) return false;
+    if (topic == kProblemIdsTopic) {
+      decode_problem_ids(reader.bytes(), &out->groups);
+      continue;
+    }
     out->notices.push_back({static_cast<NoticeKind>(kind), topic, std::string(reader.text())});
   }
   return reader.done();

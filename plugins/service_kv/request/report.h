@@ -44,6 +44,7 @@ struct GroupReport {
   uint64_t retired = 0;         // the greatest replica id that ever left the group
   bool joint = false;           // a change of its configuration is under way
   std::string problem;
+  std::vector<std::string> problem_ids;  // classify `problem`; see cluster/replica_problems.h
   std::string waits_for;  // of a leader: why the group is not yet where it should be; ""
   std::vector<ReplicaReport> replicas;  // of a leader only
 };

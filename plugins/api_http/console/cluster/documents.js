@@ -2,6 +2,15 @@
 // that the node does not know.
 
 /**
+ * @typedef {object} Finding
+ * @property {string} id
+ * @property {string} cause
+ * @property {string} remedy
+ * @property {string} command
+ * @property {string | null} run_on
+ */
+
+/**
  * @typedef {object} Status
  * @property {string | null} cluster_id
  * @property {string} state
@@ -11,6 +20,7 @@
  * @property {number | null} fault_tolerance
  * @property {{total: number, with_leader: number, under_replicated: number | null}} shards
  * @property {string[]} problems
+ * @property {Finding[]} [findings]
  * @property {string[]} notices
  * @property {number | null} estimated_keys
  * @property {number | null} estimated_bytes

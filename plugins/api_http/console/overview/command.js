@@ -14,6 +14,16 @@ export function command(text) {
   );
 }
 
+/**
+ * Points a greyctl command at this page's node.
+ * @param {string} text
+ */
+export function withEndpoint(text) {
+  // Brackets, as in an IPv6 address, are special in a shell.
+  const { origin } = location;
+  return `${text} --endpoint ${/^[\w.:/-]+$/.test(origin) ? origin : `'${origin}'`}`;
+}
+
 /** @param {{currentTarget: HTMLElement}} event */
 function copy({ currentTarget: button }) {
   // navigator.clipboard exists only in secure contexts. If this fails too, the text stays selected.

@@ -4,8 +4,7 @@ import { describeState } from "../cluster/states.js";
 import { el } from "../dom.js";
 import { formatBytes, formatCompact, formatCount, plural, sentence, UNKNOWN } from "../format.js";
 import { card } from "../widgets.js";
-import { command } from "./command.js";
-import { remedyFor, withEndpoint } from "./remedies.js";
+import { command, withEndpoint } from "./command.js";
 
 /** @typedef {import("../cluster/documents.js").Status} Status */
 
@@ -66,27 +65,36 @@ function figure(label, value, note) {
 }
 
 /**
- * @param {string[]} problems
+ * Behind a load balancer, the status can come from an older release, which sends only messages.
+ * @param {string} cause
+ * @returns {import("../cluster/documents.js").Finding}
+ */
+function unclassified(cause) {
+  const remedy = "Run greyctl doctor, which names causes and the next command.";
+  return { id: "", cause, remedy, command: "greyctl doctor", run_on: null };
+}
+
+/**
+ * @param {Status} status
  * @param {boolean} stale
  */
-export function problemList(problems, stale) {
-  if (problems.length === 0) return null;
-  const items = problems.map((problem) => {
-    const remedy = remedyFor(problem);
-    // The text of a problem changes with its counts; its remedy identifies it across updates.
-    return el(
+export function problemList(status, stale) {
+  const findings = status.findings ?? status.problems.map(unclassified);
+  if (findings.length === 0) return null;
+  const items = findings.map(({ id, cause, remedy, command: next, run_on: node }) =>
+    el(
       "li",
-      { class: "problem", "data-key": remedy.advice },
+      { class: "problem", "data-key": id },
       el(
         "div",
         {},
-        el("strong", {}, sentence(problem)),
-        el("p", { class: "muted" }, remedy.advice),
+        el("strong", {}, sentence(cause)),
+        el("p", { class: "muted" }, node ? `${remedy} Run the command on ${node}.` : remedy),
       ),
-      command(withEndpoint(remedy.command)),
-    );
-  });
-  const count = plural(problems.length, "problem");
+      command(node ? next : withEndpoint(next)),
+    ),
+  );
+  const count = plural(findings.length, "problem");
   return card(
     "Problems",
     stale ? `${count} at the last update` : count,

@@ -27,7 +27,7 @@ export function mount(container, context) {
       patch(
         above,
         summary(status, statsFeed.stale ? null : statsFeed.data, stale),
-        problemList(status.problems, stale),
+        problemList(status, stale),
         error && !stale && banner("warn", `Cannot update the charts. ${sentence(error.message)}`),
       );
       charts.update(metricHistory.samples, statsFeed.data?.nodes ?? [], statsFeed.stale);

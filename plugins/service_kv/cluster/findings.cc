@@ -1,0 +1,225 @@
+#include "cluster/findings.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "cluster/document_values.h"
+#include "cluster/job_blockers.h"
+#include "cluster/observe.h"
+#include "cluster/replica_problems.h"
+#include "layout/placement.h"
+#include "layout/recovery_reports.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kUsualJoinMs = 3000;
+
+class ProblemFinder {
+ public:
+  explicit ProblemFinder(const ClusterView& view) : view_(view) {}
+
+  std::vector<Problem> find() {
+    if (!view_.waiting_for.empty()) {
+      const uint32_t own = view_.topology ? view_.topology->own_number : 0;
+      found_.push_back({view_.waiting_code, view_.waiting_for, {own}});
+    }
+    if (view_.topology) add_rollbacks();
+    add_node_notices();
+    if (view_.topology) {
+      add_membership(*view_.topology->control);
+      add_recoveries(*view_.topology->control);
+      add_silent_nodes();
+      add_quorums();
+      add_replicas();
+    }
+    return std::move(found_);
+  }
+
+ private:
+  // Both prefix the message with its subjects, and add nothing if there are none.
+  void add_for_nodes(Problem problem) {
+    if (problem.nodes.empty()) return;
+    std::vector<std::string> names;
+    names.reserve(problem.nodes.size());
+    for (const uint32_t node : problem.nodes) names.push_back(node_label(view_, node));
+    problem.message = first_names(names) + ": " + problem.message;
+    found_.push_back(std::move(problem));
+  }
+  void add_for_groups(Problem problem, const std::string& prefix = "") {
+    if (problem.groups.empty()) return;
+    std::vector<std::string> names;
+    names.reserve(problem.groups.size());
+    for (const uint32_t group : problem.groups) names.push_back(group_name(group));
+    problem.message = prefix + first_names(names) + ": " + problem.message;
+    found_.push_back(std::move(problem));
+  }
+
+  void add_rollbacks() {
+    Problem problem{ProblemCode::rolled_back,
+                    "started with a rolled-back data directory and is catching up"};
+    for (const auto& [number, node] : view_.reports) {
+      for (const GroupReport& group : node.groups) {
+        if (!group.older_copy) continue;
+        problem.nodes.insert(number);
+        problem.groups.insert(group.group);
+      }
+    }
+    add_for_nodes(std::move(problem));
+  }
+
+  void add_node_notices() {
+    std::map<std::pair<std::string, ProblemCode>, std::set<uint32_t>> alike;
+    for (const auto& [number, node] : view_.reports) {
+      for (const NodeNotice& notice : node.notices) {
+        if (notice.kind != NoticeKind::problem) continue;
+        alike[{notice.text, problem_with_topic(notice.topic)}].insert(number);
+      }
+    }
+    for (const auto& [what, nodes] : alike) add_for_nodes({what.second, what.first, nodes});
+  }
+
+  void add_membership(const ControlState& state) {
+    const uint32_t factor = state.cluster.replication_factor;
+    if (const uint32_t members = state.active_members(); members != 0 && members < factor) {
+      const std::string count = std::to_string(members);
+      found_.push_back(
+          {ProblemCode::too_few_members,
+           "shards should have " + std::to_string(factor) + " replicas, but the member count is " +
+               count + ": add a member, or run greyctl cluster set replication_factor=" + count});
+    }
+    for (const Member* member : view_.topology->members) {
+      if (member->state != MemberPhase::joining) continue;
+      if (view_.as_of_ms < member->since_ms + kUsualJoinMs) continue;
+      found_.push_back({ProblemCode::join_stalled,
+                        joining_blocker(*member, state, observe(view_, 0)),
+                        {member->number}});
+    }
+  }
+
+  void add_recoveries(const ControlState& state) {
+    for (const auto& [key, text] : state.others) {
+      if (!key.starts_with(kRecoveryReportPrefix)) continue;
+      Problem problem{ProblemCode::recovery, text};
+      const std::string epoch = key.substr(std::string_view(kRecoveryReportPrefix).size());
+      for (uint32_t group = 0; group < state.groups.size(); ++group) {
+        if (recovered_in(state, group, epoch)) problem.groups.insert(group);
+      }
+      found_.push_back(std::move(problem));
+    }
+  }
+
+  void add_silent_nodes() {
+    Problem problem{ProblemCode::no_response, "not responding to this node"};
+    for (const auto& [number, member] : view_.members) {
+      if (!view_.reports.contains(number)) problem.nodes.insert(number);
+    }
+    add_for_nodes(std::move(problem));
+  }
+
+  // Adds the group, and the nodes whose replicas it lacks.
+  void include(const GroupSummary& group, Problem* problem) const {
+    problem->groups.insert(group.group);
+    for (const ReplicaPlacement& replica : view_.topology->placement(group.group)) {
+      if (replica.role == ReplicaRole::learner) continue;
+      const GroupReport* report = report_of(view_, replica.node_number, group.group);
+      if (!report || !report->installed || report->role == GroupRole::failed) {
+        problem->nodes.insert(replica.node_number);
+      }
+    }
+    if (!group.leader) return;
+    for (const ReplicaReport& replica : group.leader->replicas) {
+      if (replica.node != group.leader_number && !is_whole(*group.leader, replica)) {
+        problem->nodes.insert(replica.node);
+      }
+    }
+  }
+
+  void add_quorums() {
+    Problem leaderless{ProblemCode::quorum_lost, "no leader with a quorum is visible to this node"};
+    Problem unwritable{ProblemCode::write_quorum,
+                       "fewer replicas respond than write_quorum requires"};
+    Problem lagging{ProblemCode::lagging, "not every replica is connected and up to date"};
+    for (uint32_t number = 0; number < view_.topology->groups(); ++number) {
+      const GroupSummary group = summarize(view_, number);
+      if (!group.has_quorum) {
+        include(group, &leaderless);
+      } else if (!group.writable) {
+        include(group, &unwritable);
+      } else if (group.good_voters < group.voters || group.rebuilding) {
+        include(group, &lagging);
+      }
+    }
+    add_for_groups(std::move(leaderless));
+    add_for_groups(std::move(unwritable));
+    add_for_groups(std::move(lagging));
+  }
+
+  // A disk fault affects many replicas of a node, and is reported once.
+  void add_replicas() {
+    for (const auto& [number, node] : view_.reports) {
+      std::map<std::pair<std::string, ProblemCode>, std::set<uint32_t>> alike;
+      for (const GroupReport& group : node.groups) {
+        for (const ProblemCode code : problem_codes(group)) {
+          alike[{group.problem, code}].insert(group.group);
+        }
+      }
+      for (const auto& [what, groups] : alike) {
+        add_for_groups({what.second, what.first, {number}, groups},
+                       node_label(view_, number) + ", ");
+      }
+    }
+  }
+
+  const ClusterView& view_;
+  std::vector<Problem> found_;
+};
+
+boost::json::object problem_finding(const ClusterView& view, const Problem& problem) {
+  const ProblemKind& kind = problem_kind(problem.code);
+  boost::json::array nodes;
+  for (const uint32_t node : problem.nodes) {
+    nodes.emplace_back(view.topology ? view.topology->node_id(node) : view.node_id.c_str());
+  }
+  boost::json::array shards;
+  for (const uint32_t group : problem.groups) {
+    if (group != kControlGroup) shards.emplace_back(group - group_of_shard(0));
+  }
+  boost::json::object out;
+  out["id"] = kind.id;
+  out["severity"] = kind.severity == ProblemKind::Severity::critical ? "critical" : "warning";
+  out["nodes"] = nodes;
+  out["shards"] = std::move(shards);
+  out["control_group"] = problem.groups.contains(kControlGroup);
+  out["since"] = problem.since_ms;
+  out["cause"] = problem.message;
+  out["remedy"] = kind.remedy;
+  out["command"] = kind.command;
+  out["run_on"] = nullptr;
+  if (kind.run_on == ProblemKind::RunOn::node && !nodes.empty()) out["run_on"] = nodes.front();
+  return out;
+}
+
+}  // namespace
+
+std::vector<Problem> find_problems(const ClusterView& view) {
+  return ProblemFinder(view).find();
+}
+
+boost::json::array problem_messages(const ClusterView& view) {
+  boost::json::array out;
+  for (const Problem& problem : view.problems) {
+    // A replica with two problems describes both in one message.
+    if (out.empty() || out.back() != problem.message.c_str()) out.emplace_back(problem.message);
+  }
+  return out;
+}
+
+boost::json::array problem_findings(const ClusterView& view) {
+  boost::json::array out;
+  for (const Problem& problem : view.problems) out.emplace_back(problem_finding(view, problem));
+  return out;
+}
+
+}  // namespace grey::kv

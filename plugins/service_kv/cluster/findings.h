@@ -1,0 +1,21 @@
+// Derives the cluster's problems from the nodes' reports, and presents them.
+#ifndef GREY_SERVICE_KV_CLUSTER_FINDINGS_H_
+#define GREY_SERVICE_KV_CLUSTER_FINDINGS_H_
+
+#include <boost/json/array.hpp>
+#include <vector>
+
+#include "cluster/cluster_view.h"
+
+namespace grey::kv {
+
+// Leaves `since_ms` at 0.
+std::vector<Problem> find_problems(const ClusterView& view);
+
+// `view.problems` as the fields `problems` and `findings` of the status.
+boost::json::array problem_messages(const ClusterView& view);
+boost::json::array problem_findings(const ClusterView& view);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_CLUSTER_FINDINGS_H_

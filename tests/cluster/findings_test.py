@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+"""The findings of /v1/cluster/status, and their table of remedies."""
+import pathlib
+import re
+import subprocess
+
+from access_fixture import PATIENCE_S, AccessTest
+from harness import SOURCE_DIR, Settings, main, wait_until
+
+TABLE = pathlib.Path(SOURCE_DIR, "plugins/service_kv/cluster/problem.cc").read_text()
+
+
+class Findings(AccessTest):
+    def test_a_dead_node(self):
+        first, _, third = self.start_cluster(3, 7).nodes
+
+        def settled():
+            status = first.document("/v1/cluster/status")
+            self.assertEqual([each["cause"] for each in status["findings"]], status["problems"])
+            found = {each["id"]: each for each in status["findings"] if each["nodes"] == [third.id]}
+            return found.get("replicas.lagging", {}).get("shards") == list(range(7)) and found.get("nodes.no_response")
+
+        third.kill()
+        finding = wait_until(settled, PATIENCE_S, "findings about the dead node")
+        self.assertEqual((finding["severity"], finding["run_on"]), ("critical", third.id))
+        self.assertEqual(wait_until(settled, PATIENCE_S, "the same findings"), finding)
+        third.start()
+        wait_until(lambda: not first.document("/v1/cluster/status")["findings"], PATIENCE_S, "no findings")
+
+    def test_every_id_is_documented_with_its_severity(self):
+        page = pathlib.Path(SOURCE_DIR, "docs/troubleshooting.md").read_text()
+        section = page.split("## Status findings")[1].split("\n## ")[0]
+        self.assertEqual(re.findall(r"(?m)^\| `(\S+)` .* (\w+) \|$", section),
+                         re.findall(r'\{problemcode::\w+,\s+"(\S+)",\s+k(\w+)', TABLE.lower()))
+
+    def test_remedies_name_real_commands(self):
+        commands = set(re.findall(r'"(greyctl [^"]+)"[};]', TABLE))
+        self.assertTrue(commands)
+        for command in commands:
+            words = re.match(r"greyctl((?: [a-z][a-z-]*)+)", command)[1].split()
+            usage = subprocess.run([Settings.greyctl(), *words, "--help"], capture_output=True, text=True,
+                                   timeout=PATIENCE_S, check=False).stdout
+            for part in (f"greyctl {' '.join(words)}", *re.findall(r"--[a-z-]+", command)):
+                self.assertIn(part, usage)
+
+
+if __name__ == "__main__":
+    main()
