@@ -3,6 +3,7 @@
 or a function may be, and calls that have a better replacement here. Run by ctest; --self-test plants
 each fault in a copy and expects it to be found."""
 
+import fnmatch
 import os
 import re
 import sys
@@ -19,6 +20,24 @@ LAYERS = {
     "plugins/consensus_raft": ["core", "log", "driver", "upkeep"],
     "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "backup",
                            "cluster", "diagnostics", "upkeep", "recovery", "access"],
+}
+
+# The directories of api_resp group files by feature, so its layers are assigned per file, lowest first.
+# A file belongs to the layer with the longest pattern that matches it.
+RESP = "plugins/api_resp/"
+RESP_LAYERS = {
+    "base": "reply.* request_parser.* words.* call_later.h request_metrics.h scripting/script.* "
+            "notifications/notification_flags.*",
+    "lua": "lua/*",
+    "plans": "plan.* work.h command.h lifetime.* subcommands.* optimistic/overlay.* values/* key_commands.cc "
+             "server_commands.cc string_commands.cc",
+    "store": "context.h transaction.* databases.* command_keys.* key_walk.*",
+    "node": "bus/* pubsub/* keyspace/* scripting/* scan_places.* optimistic/key_turns.* optimistic/turn_table.*",
+    "execution": "plan_work.* step_batch.* pipeline.* optimistic/* scripting/script_runner.*",
+    "connection": "connection.* authentication.* pubsub/subscriber.* notifications/* introspection/*",
+    "handlers": "multi.* connection_commands.cc introspection/*_command.cc keyspace/*_command* "
+                "keyspace/keyspace_work.h pubsub/pubsub_commands.cc scripting/script_commands.*",
+    "session": "dialog.* session.* command.cc context.cc resp_api.* plugin.cc",
 }
 
 MAX_HEADER, MAX_SOURCE, MAX_FUNCTION, MAX_COLUMNS = 250, 500, 70, 100
@@ -131,6 +150,24 @@ def check_layers(path, text):
             yield f'{path}: "{found}" stands above {layer}/'
 
 
+def resp_layer_of(name):
+    matches = [(len(pattern), layer) for layer, patterns in RESP_LAYERS.items() for pattern in patterns.split()
+               if fnmatch.fnmatchcase(name, pattern)]
+    return max(matches)[1] if matches else None
+
+
+def check_resp_layers(path, text):
+    if not path.startswith(RESP) or path.endswith("_test.cc") or "/testing_" in path:
+        return
+    layers, own = list(RESP_LAYERS), resp_layer_of(path.removeprefix(RESP))
+    if own is None:
+        yield f"{path}: the file has no layer; add it to RESP_LAYERS"
+        return
+    for include in re.findall(r'^\s*#\s*include\s+"(?!grey/)([^"]+)"', text, re.M):
+        if resp_layer_of(include) not in layers[:layers.index(own) + 1]:
+            yield f'{path}: "{include}" is not in the layer {own} or a lower one'
+
+
 def count_lines(lines):
     return sum(not line.lstrip().startswith("//") for line in lines)
 
@@ -188,6 +225,7 @@ def check(root):
             text = file.read()
         for rule in (lambda: check_includes(root, path, text), lambda: check_sizes(path, text),
                      lambda: check_order(root, path, text), lambda: check_layers(path, text),
+                     lambda: check_resp_layers(path, text),
                      lambda: check_calls(path, text), lambda: check_guard(path, text)):
             problems.extend(rule())
     for path in source_files(root, (*SCRIPTS, ".css", ".html", ".svg")):
@@ -213,6 +251,9 @@ PLANTED = {
     "kernel/peers/angled.cc": ("#include <grey/host.h>\n", "with quotes"),
     "plugins/a/own.cc": ('#include <vector>\n\n#include "own.h"\n', "not its own header"),
     "plugins/consensus_raft/log/up.cc": ('#include "driver/wire.h"\n', "stands above"),
+    RESP + "pubsub/up.cc": ('#include "pubsub/subscriber.h"\n', "not in the layer node"),
+    RESP + "pubsub/relative.cc": ('#include "subscriber.h"\n', "not in the layer node"),
+    RESP + "unassigned.cc": ("int x;\n", "has no layer"),
     "plugins/a/guard.h": ("int x;\n", "no include guard"),
     "plugins/a/function.cc": ("int f(\n    int x) {\n" + "  x;\n" * 80 + "}\n", "a function of"),
     "tests/long.mjs": ("/** Why. */\nf();\n" * 501, "501 lines"),
