@@ -46,7 +46,7 @@ struct Databases::Request final : KvNamespaceDone {
   void done(KvCode code, const char* message, KvNamespaceState state) noexcept override {
     const std::unique_ptr<Request> self(this);
     if (code == KvCode::ok && state == KvNamespaceState::reserved) *reserved = true;
-    callback(code == KvCode::ok ? "" : error_text(code, message), state);
+    callback(code == KvCode::ok ? std::nullopt : std::optional(StoreError(code, message)), state);
   }
 
   const std::shared_ptr<void> hold;
@@ -55,7 +55,7 @@ struct Databases::Request final : KvNamespaceDone {
 };
 
 void Databases::inspect(Loop* loop, uint32_t database, bool stale, Done done) {
-  if (is_reserved(database)) return done("", KvNamespaceState::reserved);
+  if (is_reserved(database)) return done(std::nullopt, KvNamespaceState::reserved);
   context_->services.namespaces->inspect(loop, namespace_of(database).c_str(),
                                          stale ? KvConsistency::stale : KvConsistency::linearizable,
                                          new Request(this, database, std::move(done)));
@@ -66,14 +66,14 @@ void Databases::note_use(Loop* loop, uint32_t database) {
   if (database == 0 || due || due.exchange(true)) return;
   call_later(loop, kRenewalDelayNs, [this, loop, database, hold = context_->calls->hold()] {
     renewal_due_.at(database) = false;
-    const auto ignore = [](const std::string& /*error*/, KvNamespaceState /*state*/) {};
+    const auto ignore = [](const auto& /*error*/, KvNamespaceState /*state*/) {};
     context_->services.namespaces->renew(loop, namespace_of(database).c_str(),
                                          new Request(this, database, ignore));
   });
 }
 
 void Databases::reserve(Loop* loop, uint32_t database, Done done) {
-  if (is_reserved(database)) return done("", KvNamespaceState::reserved);
+  if (is_reserved(database)) return done(std::nullopt, KvNamespaceState::reserved);
   context_->services.namespaces->reserve(loop, namespace_of(database).c_str(),
                                          new Request(this, database, std::move(done)));
 }

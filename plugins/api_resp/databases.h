@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "context.h"
+#include "plan.h"
 
 namespace grey::resp {
 
@@ -27,8 +28,8 @@ Buffer stored_key(uint32_t database, const Buffer& key);
 // Any loop.
 class Databases {
  public:
-  // With an error, for the client, `state` is not known. Called on the loop, possibly at once.
-  using Done = std::function<void(const std::string& error, KvNamespaceState state)>;
+  // With an error, `state` is not known. Called on the loop, possibly at once.
+  using Done = std::function<void(const std::optional<StoreError>& error, KvNamespaceState state)>;
 
   explicit Databases(Context* context) : context_(context) {}
 

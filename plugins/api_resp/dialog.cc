@@ -62,6 +62,11 @@ std::string subscriber_mode_error(std::string_view name) {
          "context";
 }
 
+bool is_temporary(KvCode code) {
+  return code == KvCode::busy || code == KvCode::read_only || code == KvCode::no_quorum ||
+         code == KvCode::starting || code == KvCode::no_space || code == KvCode::unknown_outcome;
+}
+
 std::string occupied_error(uint32_t database) {
   const std::string prefix = database_prefix(database);
   return "ERR database " + std::to_string(database) + " is disabled because keys with the prefix " +
@@ -165,17 +170,15 @@ std::optional<Call> Dialog::open_database(uint32_t database, const Arguments& wo
   Databases* databases = connection_.context->databases.get();
   if (databases->is_reserved(database)) return std::nullopt;
   if (preparation_ && preparation_->has_ended) {
-    const std::string& error = preparation_->error;
-    if (!error.starts_with("ERR")) return end(error);
-    const bool is_finalized = connection_.context->is_finalized(connection_.loop);
-    return refuse(is_finalized ? std::string_view(error) : kDatabasesNeedLevel);
+    const std::optional<StoreError>& error = preparation_->error;
+    if (error && is_temporary(error->code)) return end(error->text);
+    if (!connection_.context->is_finalized(connection_.loop)) return refuse(kDatabasesNeedLevel);
+    return refuse(error ? error->text : occupied_error(database));
   }
   return prepare(words, [this, databases, database](const std::function<void()>& done) {
     databases->reserve(connection_.loop, database,
-                       [this, database, done](const std::string& error, KvNamespaceState) {
-                         if (preparation_) {
-                           preparation_->error = error.empty() ? occupied_error(database) : error;
-                         }
+                       [this, done](const auto& error, KvNamespaceState) {
+                         if (preparation_) preparation_->error = error;
                          done();
                        });
   });

@@ -53,7 +53,7 @@ class Dialog {
   struct Preparation {
     Arguments words;
     bool has_ended = false;
-    std::string error = {};
+    std::optional<StoreError> error = {};
   };
 
   Call interpret(const Command* command, const Arguments& words);

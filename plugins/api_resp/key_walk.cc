@@ -43,7 +43,7 @@ class PageRead final : public std::enable_shared_from_this<PageRead> {
         source_.loop, source_.login.kv, request,
         [self = shared_from_this()](KvCode code, const char* message, std::span<const KvItem> items,
                                     bool more) {
-          code == KvCode::ok ? self->receive(items, more) : self->fail(error_text(code, message));
+          code == KvCode::ok ? self->receive(items, more) : self->fail({code, message});
         });
   }
 
@@ -74,8 +74,8 @@ class PageRead final : public std::enable_shared_from_this<PageRead> {
     unclassified_.reset(database);
     source_.context->databases->inspect(
         source_.loop, database, source_.stale,
-        [self = shared_from_this(), database](const std::string& error, KvNamespaceState state) {
-          if (!error.empty()) return self->fail(error);
+        [self = shared_from_this(), database](const auto& error, KvNamespaceState state) {
+          if (error) return self->fail(*error);
           self->reserved_.set(database, state == KvNamespaceState::reserved);
           self->classify(database + 1);
         });
@@ -113,7 +113,7 @@ class PageRead final : public std::enable_shared_from_this<PageRead> {
     }
   }
 
-  void fail(std::string error) { done_({std::move(error), {}, {}}); }
+  void fail(StoreError error) { done_({std::move(error), {}, {}}); }
 
   const KeySource source_;
   const std::string prefix_;

@@ -48,7 +48,7 @@ struct KeyPage {
     uint64_t ttl_ms = 0;  // 0: none
   };
 
-  std::string error;  // for the client; with it, the other fields are empty
+  std::optional<StoreError> error;  // with it, the other fields are empty
   std::vector<Entry> entries;
   std::optional<KeyRange> rest;  // the part still to read; only after at least one entry
 };

@@ -93,6 +93,14 @@ Plan computing(std::vector<Buffer> inputs, Plan::Compute compute);
 // those for which they do not.
 std::string error_text(KvCode code, const char* message);
 
+// A request that the service refused.
+struct StoreError {
+  StoreError(KvCode cause, const char* message) : code(cause), text(error_text(cause, message)) {}
+
+  KvCode code;
+  std::string text;  // for the client
+};
+
 // Whether a step ended as its flags and the key's absence let it.
 bool is_expected(KvCode code);
 

@@ -60,8 +60,8 @@ class FlushWork final : public KeyspaceWork, private Task {
     step();
   }
 
-  void page_failed(std::string_view error) override {
-    error.starts_with("TRYAGAIN") ? pause_or_fail(error) : fail(error);
+  void page_failed(const StoreError& error) override {
+    error.code == KvCode::busy ? pause_or_fail(error.text) : fail(error.text);
   }
 
   void erase_listed() {

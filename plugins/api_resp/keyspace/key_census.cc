@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "grey/common/client_identity.h"
 #include "key_walk.h"
 
 namespace grey::resp {
@@ -43,8 +44,8 @@ class Census final : public std::enable_shared_from_this<Census>, private KvDocu
     for (uint32_t database = 0; database < count; ++database) {
       source_.context->databases->inspect(
           source_.loop, database, false,
-          [self = shared_from_this(), database](const std::string& error, KvNamespaceState state) {
-            self->inspected(database, error, state);
+          [self = shared_from_this(), database](const auto& error, KvNamespaceState state) {
+            self->inspected(database, error.has_value(), state);
           });
     }
   }
@@ -60,8 +61,8 @@ class Census final : public std::enable_shared_from_this<Census>, private KvDocu
     KeyRange range;
   };
 
-  void inspected(uint32_t database, const std::string& error, KvNamespaceState state) {
-    if (!error.empty()) {
+  void inspected(uint32_t database, bool failed, KvNamespaceState state) {
+    if (failed) {
       has_failed_ = true;
     } else if (state == KvNamespaceState::reserved) {
       unfinished_.push_back({database, {}});
@@ -88,8 +89,8 @@ class Census final : public std::enable_shared_from_this<Census>, private KvDocu
 
   void count(KeyPage page) {
     unfinished_.pop_front();
-    const bool is_denied = page.error.starts_with("NOPERM") || page.error.starts_with("NOAUTH");
-    has_failed_ = !page.error.empty() && !is_denied;
+    has_failed_ =
+        page.error && page.error->code != kForbidden && page.error->code != kUnauthenticated;
     Tally& tally = tallies_.at(source_.database);
     for (const KeyPage::Entry& entry : page.entries) {
       tally.expires += entry.ttl_ms != 0 ? 1 : 0;

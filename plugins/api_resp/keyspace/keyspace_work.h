@@ -35,7 +35,7 @@ class KeyspaceWork : public Work {
   void read(const KeyRange& range, const PageLimits& limits) {
     if (is_cancelled) return fail(kInterrupted);
     read_keys(source_, range, limits, [this, self = shared_from_this()](KeyPage page) {
-      page.error.empty() ? page_read(std::move(page)) : page_failed(page.error);
+      page.error ? page_failed(*page.error) : page_read(std::move(page));
     });
   }
   void finish() { std::exchange(done_, nullptr)(); }
@@ -47,7 +47,7 @@ class KeyspaceWork : public Work {
  private:
   virtual void start() = 0;
   virtual void page_read(KeyPage page) = 0;
-  virtual void page_failed(std::string_view error) { fail(error); }
+  virtual void page_failed(const StoreError& error) { fail(error.text); }
 
   const KeySource source_;
   std::function<void()> done_;

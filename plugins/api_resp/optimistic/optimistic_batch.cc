@@ -173,7 +173,7 @@ void OptimisticBatch::computed() {
 void OptimisticBatch::list(const KeyRange& range) {
   const KeySource source{context_, loop_, first().login(), snapshot_.patterns.back().database};
   const auto listed = [this, self = shared_from_this(), prefix = source.prefix()](KeyPage page) {
-    if (!page.error.empty()) return reply_to_first(error_reply(page.error));
+    if (page.error) return reply_to_first(error_reply(page.error->text));
     for (const KeyPage::Entry& entry : page.entries) {
       if (matches(snapshot_.patterns.back().glob, entry.key)) keys_.insert(prefix + entry.key);
     }
