@@ -1,9 +1,19 @@
 #include "authentication.h"
 
+#include <algorithm>
+
 namespace grey::resp {
 namespace {
 
 constexpr std::string_view kDefaultUser = "default";
+
+// The commands without keys that are not refused outright once access_grace has passed.
+constexpr std::string_view kAdmittedWhenCutOff[] = {
+    // Connection setup for stale reads, and status.
+    "client", "command", "discard", "echo", "info", "multi", "ping", "punsubscribe", "readonly",
+    "readwrite", "select", "time", "unsubscribe", "unwatch",
+    // Checked when they run.
+    "dbsize", "eval", "eval_ro", "evalsha", "evalsha_ro", "exec", "keys", "randomkey", "scan"};
 
 }  // namespace
 
@@ -12,7 +22,8 @@ Login Authentication::login_with(const std::optional<Token>& token) const {
   if (!services.access) return {{}, services.kv, services.txns};
   const Ref<KvCaller> caller = sign_in(services.access, stream_.get(), token);
   return {caller, query_interface<KvService>(caller.get()).get(),
-          query_interface<KvTransactions>(caller.get()).get()};
+          query_interface<KvTransactions>(caller.get()).get(),
+          query_interface<KvRights>(caller.get()).get()};
 }
 
 std::string Authentication::authenticate(std::optional<std::string_view> user,
@@ -39,8 +50,11 @@ std::string Authentication::authenticate(std::optional<std::string_view> user,
 
 std::string Authentication::check_command(const Command& command) const {
   const bool has_keys = command.first_key != 0;
-  const auto denial =
+  auto denial =
       check_permission(login_.caller.get(), KvPermission::connect, command.name.data(), !has_keys);
+  if (!denial && !has_keys && std::ranges::count(kAdmittedWhenCutOff, command.name) == 0) {
+    denial = login_.check_rules();
+  }
   if (!denial) return "";
   // Clients recognize Redis's own wording.
   if (denial->code == kUnauthenticated && login_.identity() != kUnknownIdentity)
@@ -50,7 +64,8 @@ std::string Authentication::check_command(const Command& command) const {
 
 std::string Authentication::check(KvPermission permission, const char* operation,
                                   std::string_view key) const {
-  const auto denial = check_permission(login_.caller.get(), permission, operation, true, key);
+  auto denial = login_.check_rules();
+  if (!denial) denial = check_permission(login_.caller.get(), permission, operation, true, key);
   return denial ? error_text(denial->code, denial->message.c_str()) : "";
 }
 

@@ -14,6 +14,7 @@
 #include "grey/kv_access.h"
 #include "grey/kv_namespaces.h"
 #include "grey/kv_transactions.h"
+#include "login.h"
 #include "notifications/notification_flags.h"
 
 namespace grey::resp {
@@ -29,15 +30,6 @@ class PubSub;
 class RequestMetrics;
 class ScanPlaces;
 class ScriptCache;
-
-// The service as one identity sees it.
-struct Login {
-  Ref<KvCaller> caller;  // owns the interfaces; null if the service has no access control
-  KvService* kv = nullptr;
-  KvTransactions* txns = nullptr;
-
-  std::string identity() const { return caller ? caller->identity() : ""; }
-};
 
 // The unbound interfaces of the service.
 struct Services {

@@ -31,7 +31,7 @@ RESP_LAYERS = {
     "lua": "lua/*",
     "plans": "plan.* work.h command.h lifetime.* subcommands.* optimistic/overlay.* values/* key_commands.cc "
              "server_commands.cc string_commands.cc",
-    "store": "context.h transaction.* databases.* command_keys.* key_walk.*",
+    "store": "context.h login.h transaction.* databases.* command_keys.* key_walk.*",
     "node": "bus/* pubsub/* keyspace/* scripting/* scan_places.* optimistic/key_turns.* optimistic/turn_table.*",
     "execution": "plan_work.* step_batch.* pipeline.* optimistic/* scripting/script_runner.*",
     "connection": "connection.* authentication.* pubsub/subscriber.* notifications/* introspection/*",

@@ -70,7 +70,10 @@ void OptimisticBatch::read() {
     return refuse(KvCode::too_large, "");
   }
   const std::vector<Condition>& watches = first().plan().conditions;
-  if (keys_.empty() && watches.empty()) return compute();
+  if (keys_.empty() && watches.empty()) {
+    const auto denial = first().login().recheck(KvPermission::connect, "eval");
+    return denial ? refuse(denial->code, denial->message.c_str()) : compute();
+  }
   const bool with_versions = context_->is_finalized(loop_);
   std::vector<Step> steps;
   for (const std::string& name : keys_) {

@@ -19,11 +19,16 @@ class PublishWork final : public Work {
   PublishWork(const Connection& connection, Buffer channel, Buffer message)
       : Work(connection.protocol),
         pubsub_(connection.context->pubsub.get()),
+        login_(connection.authentication.login()),
         loop_(connection.loop),
         channel_(std::move(channel)),
         message_(std::move(message)) {}
 
   void begin(std::function<void()> done) override {
+    if (const auto denial = login_.recheck(KvPermission::write_key, "publish", channel_.text())) {
+      reply.error(error_text(denial->code, denial->message.c_str()));
+      return done();
+    }
     is_submitted = true;  // the bus keeps the order of one loop's calls
     pubsub_->publish(loop_, channel_, message_, [this, done = std::move(done)](uint64_t receivers) {
       reply.number(static_cast<int64_t>(receivers));
@@ -33,6 +38,7 @@ class PublishWork final : public Work {
 
  private:
   PubSub* const pubsub_;
+  const Login login_;
   Loop* const loop_;
   const Buffer channel_;
   const Buffer message_;

@@ -93,15 +93,22 @@ void Subscriber::reset() {
 }
 
 bool Subscriber::is_still_allowed() {
+  const Login& login = connection_->authentication.login();
   // In audit-only mode every poll would repeat the record that SUBSCRIBE has written.
-  KvCaller* caller = connection_->authentication.login().caller.get();
+  KvCaller* caller = login.caller.get();
   if (!caller || caller->mode() != KvAccessMode::enforced) return true;
+  if (login.check_rules()) return false;
+  const uint64_t generation = login.rights ? login.rights->generation() : allowed_generation_ + 1;
+  if (caller == allowed_caller_.get() && generation == allowed_generation_) return true;
   const auto allows_all = [this](Topic topic) {
     const Names& names = names_of(topic);
     return std::all_of(names.begin(), names.end(),
                        [&](const std::string& name) { return check_role(topic, name).empty(); });
   };
-  return allows_all(Topic::channel) && allows_all(Topic::pattern);
+  if (!allows_all(Topic::channel) || !allows_all(Topic::pattern)) return false;
+  allowed_caller_ = login.caller;
+  allowed_generation_ = generation;
+  return true;
 }
 
 uint64_t Subscriber::held_bytes() const {
@@ -114,7 +121,8 @@ uint32_t Subscriber::protocol() const {
 }
 
 void Subscriber::receive(const Buffer& bytes) {
-  connection_->push(bytes);
+  if (is_still_allowed()) return connection_->push(bytes);
+  connection_->disconnect("access control no longer allows its subscriptions");
 }
 
 // Roles grant prefixes, so one that covers a pattern's literal prefix covers all its matches.

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "grey/glue/bytes.h"
+#include "login.h"
 #include "notifications/notification_watches.h"
 #include "pubsub/loop_subscribers.h"
 #include "reply.h"
@@ -34,7 +35,8 @@ class Subscriber final : private Recipient {
   void unsubscribe(Topic topic, std::span<const Buffer> names, Reply* reply);
   // Drops all subscriptions without a reply. It may be called from inside Connection::push.
   void reset();
-  // Whether the connection's role still covers all its subscriptions.
+  // Whether the connection's role still covers all its subscriptions, by rules that the node can
+  // trust. It takes constant time unless the rules or the identity have changed.
   bool is_still_allowed();
 
   size_t channel_count() const { return channels_.size(); }
@@ -61,6 +63,9 @@ class Subscriber final : private Recipient {
   Names channels_;
   Names patterns_;
   uint64_t name_bytes_ = 0;
+  // The identity, and the generation of its rights, that last allowed all subscriptions.
+  Ref<KvCaller> allowed_caller_;
+  uint64_t allowed_generation_ = 0;
 };
 
 }  // namespace grey::resp

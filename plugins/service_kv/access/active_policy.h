@@ -30,6 +30,9 @@ class ActivePolicy {
   bool is_confirmed(uint64_t now_ns) const { return now_ns < confirmed_until_ns.load(); }
 
   std::atomic<uint64_t> confirmed_until_ns{0};
+  // Enforcement has just begun. Rules that are not enforced are not polled, so the last
+  // confirmation may be old although the node is not cut off.
+  std::atomic<uint64_t> enabling_until_ns{0};
   // The node has tried to confirm its rules since it started, and has some to go by.
   std::atomic<bool> loaded{false};
   // It has none: its copy is corrupt, or it has just been added to the cluster.

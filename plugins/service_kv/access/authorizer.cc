@@ -143,7 +143,7 @@ bool Authorizer::rules_suffice(bool survives_cutoff, KvCode otherwise) {
   const bool confirmed = active.is_confirmed(loop_->now_ns());
   const bool loaded = active.loaded;
   update();
-  if (confirmed) return true;
+  if (confirmed || (loaded && loop_->now_ns() < active.enabling_until_ns)) return true;
   if (loaded && (survives_cutoff || mode_ != KvAccessMode::enforced)) return true;
   return refuse_for_rules(otherwise);
 }

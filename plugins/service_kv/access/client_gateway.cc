@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "access/secrets.h"
+#include "grey/common/kv_rights.h"
 #include "grey/glue/address.h"
 
 namespace grey::kv {
@@ -36,12 +37,42 @@ Presented read_credentials(const KvCredentials& credentials) {
   return presented;
 }
 
+// A cut-off node still signs clients in, for stale reads, and reports its status.
+bool needs_confirmed_rules(KvPermission permission) {
+  return permission != KvPermission::none && permission != KvPermission::connect &&
+         permission != KvPermission::cluster_read;
+}
+
+class CallerRights final : public InterfaceOf<KvRights> {
+ public:
+  CallerRights(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
+
+  KvCode check_rules(const char** message) noexcept override {
+    Authorizer& authorizer = client_->authorizer;
+    authorizer.update();
+    if (authorizer.mode() != KvAccessMode::enforced) return KvCode::ok;
+    const KvCode refusal = client_->access->active.loaded ? KvCode::read_only : KvCode::starting;
+    if (authorizer.rules_suffice(false, refusal)) return KvCode::ok;
+    *message = authorizer.denial().message.c_str();
+    return refusal;
+  }
+
+  uint64_t generation() noexcept override {
+    client_->authorizer.update();
+    return client_->authorizer.generation();
+  }
+
+ private:
+  ClientContext* const client_;
+};
+
 class BoundCaller final : public Implements<KvCaller>, private ClientSource {
  public:
   explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
 
   Object* query(const char* interface_id) noexcept override {
     Object* found = interfaces_.find(interface_id);
+    if (std::strcmp(interface_id, KvRights::kInterfaceId) == 0) found = &rights_;
     if (!found) return Implements::query(interface_id);
     retain();
     return found;
@@ -75,11 +106,15 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
     if (is_final && check.permission != KvPermission::none && active.blind)
       return authorizer.refuse_for_rules(KvCode::starting);
     authorizer.update();
+    const bool enforced = authorizer.mode() == KvAccessMode::enforced;
+    if (is_final && enforced && needs_confirmed_rules(check.permission) &&
+        !authorizer.rules_suffice(false, KvCode::starting)) {
+      return false;
+    }
     const std::string_view key = text_of(check.key);
     if (authorizer.mode() == KvAccessMode::off || authorizer.principal().may(check.permission, key))
       return true;
     // Rules that are not confirmed may lack the client's token.
-    const bool enforced = authorizer.mode() == KvAccessMode::enforced;
     const bool has_token = authorizer.presented()->token.has_value();
     const bool certain =
         has_token ? active.is_confirmed(client_.loop->now_ns()) : active.loaded.load();
@@ -91,6 +126,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
 
   ClientContext client_;
   ServiceInterfaces interfaces_{this, this};
+  CallerRights rights_{this, &client_};
 };
 
 }  // namespace

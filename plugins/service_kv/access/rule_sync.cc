@@ -10,6 +10,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint64_t kAccessGraceNs = 300'000'000'000;
+constexpr uint64_t kEnablingNs = 1'000'000'000;  // the shortest access_grace
 constexpr uint64_t kRulesPollNs = 500'000'000;
 
 }  // namespace
@@ -176,6 +177,9 @@ void RuleSync::write_back() {
 void RuleSync::adopt(AccessRules rules) {
   record_revision_ = 0;
   store_->save(rules);
+  if (rules.mode == KvAccessMode::enforced && active_->confirmed_until_ns == UINT64_MAX) {
+    active_->enabling_until_ns = loop_->now_ns() + kEnablingNs;
+  }
   publish(std::move(rules));
   update_trust();
 }

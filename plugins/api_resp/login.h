@@ -1,0 +1,41 @@
+// The service as one identity sees it.
+#ifndef GREY_PLUGINS_API_RESP_LOGIN_H_
+#define GREY_PLUGINS_API_RESP_LOGIN_H_
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "grey/common/client_identity.h"
+#include "grey/common/kv_rights.h"
+#include "grey/kv_transactions.h"
+
+namespace grey::resp {
+
+// On the loop that signed it in.
+struct Login {
+  Ref<KvCaller> caller;  // owns the interfaces; null if the service has no access control
+  KvService* kv = nullptr;
+  KvTransactions* txns = nullptr;
+  KvRights* rights = nullptr;  // optional
+
+  std::string identity() const { return caller ? caller->identity() : ""; }
+
+  // A denial if the node has been cut off for longer than access_grace.
+  std::optional<Denial> check_rules() const {
+    const char* message = "";
+    const KvCode code = rights ? rights->check_rules(&message) : KvCode::ok;
+    return code == KvCode::ok ? std::nullopt : std::optional(Denial{code, message});
+  }
+
+  // For a command that was admitted earlier, and now runs without a request to the service.
+  std::optional<Denial> recheck(KvPermission permission, const char* operation,
+                                std::string_view key = {}) const {
+    if (auto denial = check_rules()) return denial;
+    return check_permission(caller.get(), permission, operation, false, key);
+  }
+};
+
+}  // namespace grey::resp
+
+#endif  // GREY_PLUGINS_API_RESP_LOGIN_H_
