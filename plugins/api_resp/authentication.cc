@@ -19,10 +19,13 @@ constexpr std::string_view kAdmittedWhenCutOff[] = {
 
 Login Authentication::login_with(const std::optional<Token>& token) const {
   const Services& services = context_->services;
-  if (!services.access) return {{}, services.kv, services.txns};
+  if (!services.access) {
+    return {{}, services.kv, services.txns, query_interface<KvBatching>(services.txns).get()};
+  }
   const Ref<KvCaller> caller = sign_in(services.access, stream_.get(), token);
   return {caller, query_interface<KvService>(caller.get()).get(),
           query_interface<KvTransactions>(caller.get()).get(),
+          query_interface<KvBatching>(caller.get()).get(),
           query_interface<KvRights>(caller.get()).get()};
 }
 

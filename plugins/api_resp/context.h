@@ -51,10 +51,18 @@ struct Settings {
   uint64_t script_memory_bytes = 64 << 20;
   uint64_t slowlog_ns = 100'000'000;
   bool strict_order = true;
+  bool cross_shard_pipelines = true;
   bool allow_flush = false;
   bool scripting = true;
   NotificationFlags notifications;
   std::string address;
+
+  // Whether so many pipelined writes may share a cross-shard transaction. It locks keys of healthy
+  // shards when its home shard fails, which only a bulk load gains enough to risk.
+  bool is_bulk_load(size_t writes) const {
+    constexpr size_t kMaxShortPipeline = 16;
+    return cross_shard_pipelines && writes > kMaxShortPipeline;
+  }
 };
 
 struct Context {

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "grey/common/client_identity.h"
+#include "grey/common/kv_batching.h"
 #include "grey/common/kv_rights.h"
 #include "grey/kv_transactions.h"
 
@@ -17,9 +18,16 @@ struct Login {
   Ref<KvCaller> caller;  // owns the interfaces; null if the service has no access control
   KvService* kv = nullptr;
   KvTransactions* txns = nullptr;
-  KvRights* rights = nullptr;  // optional
+  KvBatching* batching = nullptr;  // null: commands never share a transaction
+  KvRights* rights = nullptr;      // optional
 
   std::string identity() const { return caller ? caller->identity() : ""; }
+
+  // As in KvBatching.
+  bool has_watch_flags() const { return batching && batching->has_watch_flags() != 0; }
+  void refund(uint64_t requests) const {
+    if (batching) batching->refund(requests);
+  }
 
   // A denial if the node has been cut off for longer than access_grace.
   std::optional<Denial> check_rules() const {

@@ -24,6 +24,10 @@ bool may_overlap(const Call& running, const Call& next) {
   return running.batching == Batching::stale && next.batching == Batching::stale;
 }
 
+const PlanWork& plan_work_of(const Call& call) {
+  return static_cast<const PlanWork&>(*call.work);
+}
+
 }  // namespace
 
 void Pipeline::add(Call call) {
@@ -52,29 +56,55 @@ void Pipeline::start_in_order() {
     if (!next->begun) {
       if (running && call.batching != Batching::any && !may_overlap(*running, call)) return;
       if (yields_to_scripts(*next) || !owner_->may_start(call)) return;
-      const bool is_batched = call.batching == Batching::computed ||
-                              (call.batching == Batching::steps && i + 1 < calls_.size());
-      is_batched ? start_batch(i) : start(next);
+      if (call.batching == Batching::computed) {
+        start_computed(i);
+      } else {
+        call.batching == Batching::steps&& i + 1 < calls_.size() ? start_steps(i) : start(next);
+      }
     }
     if (!next->done) running = &call;
   }
 }
 
-void Pipeline::start_batch(size_t first) {
-  const Batching kind = calls_[first]->call.batching;
-  const auto steps =
-      kind == Batching::steps ? std::make_shared<StepBatch>(context_, loop_) : nullptr;
-  std::vector<BatchMember> computed;
+void Pipeline::start_steps(size_t first) {
+  const auto batch = std::make_shared<StepBatch>(context_, loop_);
   for (size_t i = first; i < calls_.size(); ++i) {
     const std::shared_ptr<Pending> next = calls_[i];
     const Call& call = next->call;
     if (next->begun || call.batching == Batching::any) continue;
-    if (call.batching != kind) break;
-    if (steps && !steps->admits(static_cast<const PlanWork&>(*call.work))) break;
+    if (call.batching != Batching::steps || !batch->admits(plan_work_of(call))) break;
     if (i != first && !owner_->may_start(call)) break;
-    steps ? steps->add(admit(next)) : computed.push_back(admit(next));
+    batch->add(admit(next));
   }
-  steps ? steps->start() : context_->queues[loop_->index()]->submit(std::move(computed));
+  batch->start();
+}
+
+void Pipeline::start_computed(size_t first) {
+  const bool may_span_shards = context_->settings.is_bulk_load(count_computed_writes(first));
+  const std::optional<uint32_t> home = home_shard(plan_work_of(calls_[first]->call));
+  std::vector<BatchMember> members = {admit(calls_[first])};
+  bool spans_shards = false;
+  for (size_t i = first + 1; i < calls_.size(); ++i) {
+    const std::shared_ptr<Pending> next = calls_[i];
+    const Call& call = next->call;
+    if (next->begun || call.batching == Batching::any) continue;
+    if (call.batching != Batching::computed) break;
+    const bool shares_home = home && home_shard(plan_work_of(call)) == home;
+    if (!(shares_home || may_span_shards) || !owner_->may_start(call)) break;
+    spans_shards = spans_shards || !shares_home;
+    members.push_back(admit(next));
+  }
+  context_->queues[loop_->index()]->submit(std::move(members), spans_shards);
+}
+
+size_t Pipeline::count_computed_writes(size_t first) const {
+  size_t writes = 0;
+  for (size_t i = first; i < calls_.size(); ++i) {
+    const Call& call = calls_[i]->call;
+    if (call.batching != Batching::computed && call.batching != Batching::any) break;
+    if (call.changes) ++writes;
+  }
+  return writes;
 }
 
 void Pipeline::start_per_key() {

@@ -53,7 +53,9 @@ class Pipeline {
   void start_per_key();
   bool shares_key_with_earlier(size_t index) const;
   bool yields_to_scripts(const Pending& pending);
-  void start_batch(size_t first);
+  void start_steps(size_t first);
+  void start_computed(size_t first);
+  size_t count_computed_writes(size_t first) const;
   BatchMember admit(const std::shared_ptr<Pending>& pending);
   void start(const std::shared_ptr<Pending>& pending);
   std::function<void()> mark_started(const std::shared_ptr<Pending>& pending);

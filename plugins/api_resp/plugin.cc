@@ -35,6 +35,12 @@ GREY_PLUGIN_DESCRIPTOR(
           .documentation = "With strict, a connection's commands take effect in the order sent. "
                            "With per_key, only those on the same key do, which is faster for bulk "
                            "loads."},
+         {.name = "cross_shard_pipelines",
+          .type = "boolean",
+          .default_text = "true",
+          .documentation = "Let more than 16 pipelined writes share a cross-shard transaction. "
+                           "Bulk loads are faster, but a shard that loses its quorum can keep "
+                           "their keys in other shards locked."},
          {.name = "pipeline_limit",
           .type = "size",
           .default_text = "64MiB",

@@ -25,6 +25,8 @@ Settings read_settings(Host* host) {
   settings.slowlog_ns = config->duration_ns("slowlog_threshold", settings.slowlog_ns);
   const char* order = config->text("pipeline_order");
   settings.strict_order = !order || std::string_view(order) != "per_key";
+  settings.cross_shard_pipelines =
+      config->boolean("cross_shard_pipelines", settings.cross_shard_pipelines);
   settings.allow_flush = config->boolean("allow_flush", settings.allow_flush);
   settings.scripting = config->boolean("scripting", settings.scripting);
   settings.address = config->text("address") ? config->text("address") : "";

@@ -132,6 +132,52 @@ TEST_F(RespSessionTest, ConsecutiveCommandsShareOneTransaction) {
   EXPECT_EQ(stream_.sent, "+OK\r\n+PONG\r\n:5\r\n$1\r\n5\r\n:2\r\n+OK\r\n+OK\r\n");
 }
 
+TEST_F(RespSessionTest, OnlyABulkLoadSharesATransactionAcrossShards) {
+  const auto transactions_for = [this](size_t writes) {
+    txns_.asked.clear();
+    std::string lines;
+    for (size_t i = 1; i <= writes; ++i) lines += "INCR " + std::string(i, 'k') + "\n";
+    say(lines);
+    EXPECT_TRUE(host_.fake_loop().run_until([&] { return stream_.answers(":5") == writes; }));
+    return txns_.asked.size();
+  };
+  EXPECT_EQ(transactions_for(16), 16u);
+  EXPECT_EQ(transactions_for(17), 1u);
+  context_.settings.cross_shard_pipelines = false;
+  EXPECT_EQ(transactions_for(17), 17u);
+}
+
+TEST_F(RespSessionTest, PipelinedReadsRunSinglyInsteadOfLocking) {
+  txns_.declined_flags = kKvWithoutLocks;
+  EXPECT_EQ(say("GET a\nGET bb\n"), "$5|bytes|$5|bytes|");
+  EXPECT_THAT(txns_.asked, ElementsAre("get a;get bb;"));
+}
+
+TEST_F(RespSessionTest, AWatchedKeyIsWrittenOncePerTransaction) {
+  txns_.declined_flags = kKvIfUnwatched;
+  EXPECT_EQ(say("INCR a\nINCR b\nINCR a\n"), ":5|:5|:5|");
+  EXPECT_THAT(txns_.asked, ElementsAre("add a;add b;add a;", "add a;add b;", "add a;"));
+  EXPECT_EQ(txns_.batching.refunded, 3u);
+}
+
+TEST_F(RespSessionTest, BelowLevelFourNoKeyIsWrittenTwicePerTransaction) {
+  txns_.batching.watch_flags = false;
+  txns_.declined_flags = kKvWatchFlags;
+  say("INCR a\nINCR b\nINCR a\nINCRBYFLOAT a 1\nINCRBYFLOAT a 1\n");
+  turn();
+  EXPECT_THAT(txns_.asked, ElementsAre("add a;add b;", "add a;", "get a;version a;", "if7 a;put a;",
+                                       "get a;version a;", "if7 a;put a;"));
+}
+
+TEST_F(RespSessionTest, ASharedCommitIsDecidedByAShardThatEveryCommandUses) {
+  say("RENAME x aa\nRENAME y bbb\n");
+  EXPECT_THAT(txns_.asked.back(), testing::EndsWith("if7 y;erase x;erase y;put aa;put bbb;"));
+  txns_.asked.clear();
+  say("COPY x aa REPLACE\nCOPY x bbb REPLACE\n");
+  turn();
+  EXPECT_EQ(txns_.asked.back(), "if7 bbb;if7 x;put bbb;");
+}
+
 TEST_F(RespSessionTest, ARefusedBatchRunsOneCommandAtATime) {
   txns_.code = KvCode::no_space;
   kv_.hold = true;

@@ -1,6 +1,7 @@
 #include "step_batch.h"
 
 #include <algorithm>
+#include <unordered_set>
 #include <utility>
 
 #include "transaction.h"
@@ -16,6 +17,25 @@ bool rewrites_value(const Step& step) {
   return step.verb == KvTxnVerb::append || step.verb == KvTxnVerb::touch;
 }
 
+using WrittenKeys = std::unordered_set<std::string_view>;
+
+// Records a write, and returns whether its key has been written before.
+bool repeats_key(const Step& step, WrittenKeys* written) {
+  return step.verb != KvTxnVerb::get && !written->insert(step.key.text()).second;
+}
+
+std::optional<uint32_t> common_shard(const PlanWork& work) {
+  KvBatching* batching = work.login().batching;
+  if (!batching) return std::nullopt;
+  std::optional<uint32_t> common;
+  for (const Step& step : work.plan().steps) {
+    const uint32_t shard = batching->shard_of(step.key.view());
+    if (common.value_or(shard) != shard) return std::nullopt;
+    common = shard;
+  }
+  return common;
+}
+
 }  // namespace
 
 // A value that the transaction does not return is read afterwards, so it must still be there.
@@ -27,70 +47,143 @@ bool StepBatch::admits(const PlanWork& work) const {
     if (step.verb != KvTxnVerb::get && read_keys_.contains(step.key.text())) return false;
     bytes += step.key.size() + step.value.size();
   }
-  return work.login().kv == members_.front().work->login().kv && bytes <= kMaxBatchBytes &&
-         steps_.size() + steps.size() <= kMaxTxnParts;
+  return work.login().batching && work.login().kv == members_.front().work->login().kv &&
+         bytes <= kMaxBatchBytes && step_count_ + steps.size() <= kMaxTxnParts;
 }
 
 void StepBatch::add(BatchMember member) {
   for (const Step& step : member.work->plan().steps) {
-    steps_.push_back(step);
+    ++step_count_;
     bytes_ += step.key.size() + step.value.size();
     if (step.verb == KvTxnVerb::get) read_keys_.insert(step.key.text());
-    writes_ = writes_ || step.verb != KvTxnVerb::get;
-    rewrites_ += rewrites_value(step) ? 1 : 0;
   }
-  members_.push_back(std::move(member));
+  const std::optional<uint32_t> shard = common_shard(*member.work);
+  members_.push_back({std::move(member), shard});
 }
 
-// The more values a transaction rewrites, the smaller each must be. One that may be too large only
-// because of its neighbours must not fail alone.
 void StepBatch::start() {
-  members_.size() == 1 ? run_singly(0) : submit(rewrites_ > kFullSizeRewrites);
+  read_keys_.clear();
+  may_repeat_keys_ = members_.front().work->login().has_watch_flags();
+  run_next();
+}
+
+void StepBatch::run_next() {
+  if (members_.empty()) return;
+  PlanWork& first = *members_.front().work;
+  first.deadline_ns = deadline_from(first.deadline_ns, loop_->now_ns());
+  const bool is_too_late = context_->stopping || loop_->now_ns() > first.start_by_ns;
+  group_size_ = singles_ != 0 || is_too_late ? 1 : next_group_size();
+  if (group_size_ == 1) return run_first_alone();
+  collect_steps();
+  // The more values a transaction rewrites, the smaller each must be. One that may be too large
+  // only because of its neighbours must not fail alone.
+  submit(std::ranges::count_if(steps_, rewrites_value) > kFullSizeRewrites);
+}
+
+size_t StepBatch::next_group_size() const {
+  const Settings& settings = context_->settings;
+  WrittenKeys written;
+  const auto repeats = [&written](const Step& step) { return repeats_key(step, &written); };
+  size_t size = 0;
+  size_t size_without_locks = 1;
+  size_t writes = 0;
+  bool has_one_shard = true;
+  for (const Member& member : members_) {
+    const Plan& plan = member.work->plan();
+    if (!may_repeat_keys_ && std::ranges::any_of(plan.steps, repeats)) break;
+    ++size;
+    if (plan.writes()) ++writes;
+    has_one_shard = has_one_shard && member.shard && member.shard == members_.front().shard;
+    if (has_one_shard || writes == 0) {
+      size_without_locks = size;
+    } else if (!settings.is_bulk_load(members_.size())) {
+      break;
+    }
+  }
+  return settings.is_bulk_load(writes) ? size : size_without_locks;
+}
+
+void StepBatch::run_first_alone() {
+  if (singles_ != 0) --singles_;
+  Member member = take_first();
+  member.work->begin([self = shared_from_this(), done = std::move(member.done)] {
+    done();
+    self->run_next();
+  });
+}
+
+void StepBatch::collect_steps() {
+  const bool has_watch_flags = members_.front().work->login().has_watch_flags();
+  WrittenKeys written;
+  steps_.clear();
+  for (size_t i = 0; i < group_size_; ++i) {
+    for (const Step& step : members_[i].work->plan().steps) {
+      uint32_t& flags = steps_.emplace_back(step).flags;
+      if (has_watch_flags && step.verb != KvTxnVerb::get) flags |= kKvInOrder;
+      if (repeats_key(step, &written)) flags |= kKvIfUnwatched;
+    }
+  }
+  writes_ = !written.empty();
+  if (!writes_) steps_.front().flags |= kKvWithoutLocks;
 }
 
 void StepBatch::submit(bool abort_on_error) {
   const PlanWork& first = *members_.front().work;
   submit_transaction(context_, first.login(), loop_,
-                     {{}, steps_, first.deadline_ns, members_.size(), abort_on_error},
+                     {{}, steps_, first.deadline_ns, group_size_, abort_on_error},
                      [self = shared_from_this()](const KvTxnResponse& each) { self->ended(each); });
 }
 
 void StepBatch::ended(const KvTxnResponse& response) {
   if (response.code == KvCode::unknown_outcome && writes_) {
-    for (const BatchMember& member : members_) {
+    for (size_t i = 0; i < group_size_; ++i) {
+      const Member member = take_first();
       const KvCode code = member.work->plan().writes() ? response.code : KvCode::busy;
       member.work->reply.error(error_text(code, response.message));
       member.done();
     }
-    return;
+    return run_next();
   }
+  if (response.code != KvCode::ok) return run_group_singly();
   std::span<const KvTxnResult> results = results_of(response);
-  if (results.size() != steps_.size()) return run_singly(0);
-  if (response.aborted != 0) {
-    for (size_t i = 0; i < steps_.size(); ++i) {
-      if (rewrites_value(steps_[i]) && results[i].code == KvCode::too_large) return run_singly(0);
-    }
-    return submit(false);
-  }
   const auto is_withheld = [](const KvTxnResult& result) {
     return result.code == KvCode::too_large || result.code == KvCode::busy;
   };
-  if (!writes_ && std::ranges::any_of(results, is_withheld)) return run_singly(0);
-  for (BatchMember& member : members_) {
+  if (results.size() != steps_.size() || response.aborted != 0 ||
+      (!writes_ && std::ranges::any_of(results, is_withheld))) {
+    return run_again(response);
+  }
+  for (size_t i = 0; i < group_size_; ++i) {
+    Member member = take_first();
     const size_t count = member.work->plan().steps.size();
     member.work->conclude(results.first(count), std::move(member.done));
     results = results.subspan(count);
   }
+  run_next();
 }
 
-void StepBatch::run_singly(size_t index) {
-  if (index == members_.size()) return;
-  PlanWork* work = members_[index].work.get();
-  work->deadline_ns = deadline_from(work->deadline_ns, loop_->now_ns());
-  work->begin([self = shared_from_this(), index] {
-    self->members_[index].done();
-    self->run_singly(index + 1);
-  });
+// The service has evaluated the group and written nothing.
+void StepBatch::run_again(const KvTxnResponse& response) {
+  members_.front().work->login().refund(group_size_);
+  if (response.held == 0 && writes_ && std::exchange(may_repeat_keys_, false)) return run_next();
+  const std::span<const KvTxnResult> results = results_of(response);
+  if (response.aborted == 0 || results.size() != steps_.size()) return run_group_singly();
+  for (size_t i = 0; i < steps_.size(); ++i) {
+    const bool is_too_large = rewrites_value(steps_[i]) && results[i].code == KvCode::too_large;
+    if (is_too_large) return run_group_singly();
+  }
+  submit(false);
+}
+
+void StepBatch::run_group_singly() {
+  singles_ = group_size_;
+  run_next();
+}
+
+StepBatch::Member StepBatch::take_first() {
+  Member member = std::move(members_.front());
+  members_.pop_front();
+  return member;
 }
 
 }  // namespace grey::resp

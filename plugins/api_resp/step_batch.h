@@ -1,10 +1,12 @@
-// Runs consecutive commands of a pipeline as one transaction, which keeps their order at the cost
-// of one round of consensus. Clients get the replies that the commands would have got singly.
+// Runs consecutive commands of a pipeline in order, in as few transactions as clients cannot tell
+// from single commands. A *group* shares one: commands of one shard, reads, or a bulk load.
 #ifndef GREY_PLUGINS_API_RESP_STEP_BATCH_H_
 #define GREY_PLUGINS_API_RESP_STEP_BATCH_H_
 
 #include <cstdint>
+#include <deque>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <vector>
@@ -24,17 +26,35 @@ class StepBatch final : public std::enable_shared_from_this<StepBatch> {
   void start();
 
  private:
+  struct Member : BatchMember {
+    std::optional<uint32_t> shard;  // of all its keys
+  };
+
+  void run_next();
+  size_t next_group_size() const;
+  void run_first_alone();
+  void collect_steps();
   void submit(bool abort_on_error);
   void ended(const KvTxnResponse& response);
-  void run_singly(size_t index);
+  void run_again(const KvTxnResponse& response);
+  void run_group_singly();
+  Member take_first();
 
   Context* const context_;
   Loop* const loop_;
-  std::vector<BatchMember> members_;
-  std::vector<Step> steps_;
-  std::set<std::string_view> read_keys_;  // borrowed from steps_
+  std::deque<Member> members_;  // that have not ended
+  // A transaction has one event per key, so it may write a key twice only if that is not watched.
+  bool may_repeat_keys_ = false;
+  size_t singles_ = 0;  // so many of the next members run alone
+
+  // For admits().
+  std::set<std::string_view> read_keys_;  // borrowed from the plans
   uint64_t bytes_ = 0;
-  uint32_t rewrites_ = 0;
+  size_t step_count_ = 0;
+
+  // The group in flight, which consists of the first members.
+  size_t group_size_ = 0;
+  std::vector<Step> steps_;
   bool writes_ = false;
 };
 

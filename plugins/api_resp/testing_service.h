@@ -13,9 +13,23 @@
 
 namespace grey::resp {
 
+// Keys of the same length share a shard.
+class FakeBatching final : public testkit::Service<KvBatching> {
+ public:
+  uint32_t shard_of(ByteView key) noexcept override { return static_cast<uint32_t>(key.size); }
+  uint32_t has_watch_flags() noexcept override { return watch_flags ? 1 : 0; }
+  void refund(uint64_t requests) noexcept override { refunded += requests; }
+
+  bool watch_flags = true;
+  uint64_t refunded = 0;
+};
+
 // Responds with `results` if there are any, and otherwise as if each operation had succeeded.
 class FakeTransactions final : public testkit::Service<KvTransactions> {
  public:
+  Object* query(const char* id) noexcept override {
+    return std::string_view(id) == KvBatching::kInterfaceId ? &batching : nullptr;
+  }
   void submit(Loop* loop, const KvTxnRequest* request, const KvTxnOptions* options,
               KvTransactionDone* done) noexcept override {
     std::string& text = asked.emplace_back(options->abort_on_error != 0 ? "abort;" : "");
@@ -23,24 +37,26 @@ class FakeTransactions final : public testkit::Service<KvTransactions> {
       text += "if" + std::to_string(static_cast<uint32_t>(compare.kind)) + " " +
               string_of(view_of(compare.key)) + ";";
     }
+    bool declines = false;
     for (const KvTxnOperation& each : std::span(request->then_operations, request->then_count)) {
+      declines = declines || (each.flags & declined_flags) != 0;
       constexpr const char* kVerbs[] = {"get ", "put ", "erase ", "add ", "append ", "touch "};
       text += (each.flags == kKvGetVersion ? "version " : kVerbs[static_cast<size_t>(each.verb)]) +
               string_of(view_of(each.key)) + ";";
     }
-    const auto respond = [this, done, count = request->then_count,
+    const auto respond = [this, done, declines, count = request->then_count,
                           may_abort = options->abort_on_error != 0] {
       std::vector<KvTxnResult> all = results;
       all.resize(count, {KvCode::ok, 0, 12, 0, view_of("5")});
       KvTxnResponse response{sizeof(response),
                              code,
                              "because",
-                             held ? 1U : 0U,
+                             held && !declines ? 1U : 0U,
                              0,
                              may_abort && aborts ? 1U : 0U,
                              0,
                              all.data(),
-                             held ? count : 0,
+                             held && !declines ? count : 0,
                              0};
       done->done(&response);
     };
@@ -48,6 +64,8 @@ class FakeTransactions final : public testkit::Service<KvTransactions> {
   }
 
   KvCode code = KvCode::ok;
+  FakeBatching batching;
+  uint32_t declined_flags = 0;
   bool held = true;
   bool aborts = false;
   bool hold = false;  // responses then stay in `waiting` until the test calls them

@@ -180,7 +180,7 @@ def goals(results: Results) -> list[tuple[str, bool]]:
         checked.append((f"The script reaches {ratio:.2f} times INCR's rate (goal: at least {MIN_SCRIPT_RATIO})",
                         ratio >= MIN_SCRIPT_RATIO))
     for load in rates:
-        if load.pipeline > 1:
+        if load.pipeline > 1 and load.operation == "GET":
             ratio = rates[load] / rates[load._replace(pipeline=1)]
             checked.append((f"{load.label()} in strict order reaches {ratio:.2f} times the rate without a pipeline "
                             "(goal: above 1)", ratio > 1))

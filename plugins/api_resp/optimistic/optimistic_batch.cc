@@ -81,7 +81,8 @@ void OptimisticBatch::read() {
     steps.push_back({KvTxnVerb::get, key});
     if (with_versions) steps.push_back({KvTxnVerb::get, key, {}, kKvGetVersion});
   }
-  const uint64_t commands = std::exchange(is_counted_, true) ? 1 : jobs_.size();
+  if (isolates_jobs()) steps.front().flags |= kKvWithoutLocks;
+  const uint64_t commands = counted_jobs_ != 0 ? 1 : jobs_.size();
   submit_transaction(context_, first().login(), loop_, {watches, steps, deadline_ns(), commands},
                      [self = shared_from_this(), with_versions](const KvTxnResponse& response) {
                        self->read_ended(response, with_versions);
@@ -91,6 +92,8 @@ void OptimisticBatch::read() {
 void OptimisticBatch::read_ended(const KvTxnResponse& response, bool with_versions) {
   if (response.code == KvCode::unknown_outcome) return read_failed(KvCode::busy, kReadFailed);
   if (response.code != KvCode::ok) return read_failed(response.code, response.message);
+  if (counted_jobs_ == 0) counted_jobs_ = jobs_.size();
+  if (response.held == 0 && isolates_jobs()) return retry_singly(1);
   if (response.held == 0) {
     Reply aborted(first().reply.protocol());
     aborted.null_array();
@@ -125,7 +128,11 @@ void OptimisticBatch::read_failed(KvCode code, const char* message) {
 
 void OptimisticBatch::compute() {
   const auto self = shared_from_this();
-  const auto run = [this] { run_ = run_on_overlay(context_, snapshot_, jobs_); };
+  const bool may_merge =
+      !suspects_watch_ && !jobs_.front().is_watched && first().login().has_watch_flags();
+  const auto run = [this, may_merge] {
+    run_ = run_on_overlay(context_, snapshot_, jobs_, may_merge);
+  };
   const auto has_script = [](const OptimisticJob& job) { return job.work->plan().runs_script; };
   if (std::ranges::none_of(jobs_, has_script)) {
     run();
@@ -199,10 +206,30 @@ void OptimisticBatch::commit() {
   if (run_.effects.changes.empty()) return publish();
   std::vector<Condition> conditions = first().plan().conditions;
   append_conditions(snapshot_, &conditions);
-  const std::vector<Step> steps = steps_of(run_.effects, snapshot_, context_->settings.value_bytes);
+  // If a shared commit is too large, its jobs run again singly.
+  const size_t max_steps = jobs_.size() > 1
+                               ? SIZE_MAX
+                               : kMaxTxnParts - std::min<size_t>(conditions.size(), kMaxTxnParts);
+  std::vector<Step> steps =
+      steps_of(run_.effects, snapshot_, context_->settings.value_bytes, max_steps);
+  if (jobs_.size() > 1 && !prepare_shared_commit(&steps)) return retry_singly(jobs_.size());
   submit_transaction(
       context_, first().login(), loop_, {conditions, steps, deadline_ns()},
       [self = shared_from_this()](const KvTxnResponse& response) { self->commit_ended(response); });
+}
+
+// Locks outlast only a failure of the shard of the first write. That must be the shard which every
+// job needs anyway; false if none of them writes to it.
+bool OptimisticBatch::prepare_shared_commit(std::vector<Step>* steps) const {
+  const Login& login = first().login();
+  if (login.has_watch_flags()) {
+    for (Step& step : *steps) step.flags |= kKvInOrder;
+  }
+  if (!isolates_jobs()) return true;
+  const auto is_in_home = [&login, home = home_shard(first())](const Step& step) {
+    return login.batching->shard_of(step.key.view()) == home;
+  };
+  return std::stable_partition(steps->begin(), steps->end(), is_in_home) != steps->begin();
 }
 
 void OptimisticBatch::commit_ended(const KvTxnResponse& response) {
@@ -211,7 +238,15 @@ void OptimisticBatch::commit_ended(const KvTxnResponse& response) {
     return finish();
   }
   if (response.code != KvCode::ok) return refuse(response.code, response.message);
-  if (response.held != 0) return publish();
+  if (response.held != 0) {
+    for (OptimisticJob& job : jobs_) job.is_watched = job.is_watched || suspects_watch_;
+    return publish();
+  }
+  suspects_watch_ = run_.effects.has_merged;
+  if (suspects_watch_) {
+    first().login().refund(1);
+    return compute();
+  }
   context_->metrics->conflict();
   if (loop_->now_ns() >= first().deadline_ns) {
     return reply_to_first(error_reply(
@@ -235,7 +270,11 @@ void OptimisticBatch::publish() {
 // Nothing was written. The cause may lie with any of the jobs, so they try again singly.
 void OptimisticBatch::refuse(KvCode code, const char* message) {
   if (jobs_.size() == 1) return reply_to_first(error_reply(code, message));
-  for (OptimisticJob& job : jobs_) job.runs_alone = true;
+  retry_singly(jobs_.size());
+}
+
+void OptimisticBatch::retry_singly(size_t count) {
+  for (size_t i = 0; i < count; ++i) jobs_[i].runs_alone = true;
   run_ = {};
   finish();
 }
@@ -247,6 +286,7 @@ void OptimisticBatch::reply_to_first(std::string reply) {
 
 void OptimisticBatch::finish() {
   turn_ = nullptr;
+  first().login().refund(counted_jobs_ - std::min(counted_jobs_, run_.replies.size()));
   for (std::string& reply : run_.replies) {
     jobs_.front().work->reply.bytes() = std::move(reply);
     jobs_.front().done();

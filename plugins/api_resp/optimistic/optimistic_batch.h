@@ -1,5 +1,8 @@
 // One optimistic transaction: reads the keys of some jobs atomically, runs the jobs on an overlay,
 // and commits their writes if no key has changed. Otherwise it takes a turn and starts again.
+//
+// Watchers must see each job's change, so the shard declines a commit that merges several changes
+// of a watched key. Those jobs then commit one after another.
 #ifndef GREY_PLUGINS_API_RESP_OPTIMISTIC_BATCH_H_
 #define GREY_PLUGINS_API_RESP_OPTIMISTIC_BATCH_H_
 
@@ -37,6 +40,9 @@ class OptimisticBatch final : public std::enable_shared_from_this<OptimisticBatc
   const PlanWork& first() const { return *jobs_.front().work; }
   uint64_t deadline_ns() const { return deadline_from(first().deadline_ns, loop_->now_ns()); }
 
+  // Whether its jobs must not depend on each other's shards.
+  bool isolates_jobs() const { return jobs_.size() > 1 && !jobs_.front().is_bulk; }
+
   void gather();
   std::vector<uint64_t> key_hashes() const;
   void take_turn();
@@ -47,9 +53,11 @@ class OptimisticBatch final : public std::enable_shared_from_this<OptimisticBatc
   void computed();
   void list(const KeyRange& range);
   void commit();
+  bool prepare_shared_commit(std::vector<Step>* steps) const;
   void commit_ended(const KvTxnResponse& response);
   void publish();
   void refuse(KvCode code, const char* message);
+  void retry_singly(size_t count);
   void reply_to_first(std::string reply);
   void finish();
 
@@ -63,7 +71,9 @@ class OptimisticBatch final : public std::enable_shared_from_this<OptimisticBatc
   // Keys that a script asked for after it had seen a wrong value. It may not need them.
   std::vector<std::string> guesses_;
   bool may_guess_ = true;
-  bool is_counted_ = false;  // against the rate limit
+  size_t counted_jobs_ = 0;  // against the rate limit
+  // A merged commit has failed. If the same snapshot commits without merging, a key is watched.
+  bool suspects_watch_ = false;
   KeyTurns::Turn turn_;
   Snapshot snapshot_;
   OverlayRun run_;

@@ -16,24 +16,34 @@ constexpr uint32_t kTasksPerLoop = 2;
 bool is_solitary(const OptimisticJob& job) {
   const Plan& plan = job.work->plan();
   return job.runs_alone || job.is_long || !plan.conditions.empty() ||
-         plan.inputs.size() > kMaxSharedInputs;
+         plan.inputs.size() > kMaxSharedInputs || !job.work->login().batching;
 }
 
 // A batch reads and commits with the rights of its first job.
 bool may_join(const OptimisticJobs& batch, const OptimisticJob& job) {
   const OptimisticJob& first = batch.front();
   return batch.size() < kMaxBatchJobs && !is_solitary(first) && !is_solitary(job) &&
+         first.is_bulk == job.is_bulk &&
          first.work->login().identity() == job.work->login().identity();
 }
 
 }  // namespace
 
-void OptimisticQueue::submit(std::vector<BatchMember> members) {
+std::optional<uint32_t> home_shard(const PlanWork& work) {
+  const std::vector<Buffer>& inputs = work.plan().inputs;
+  if (inputs.empty() || !work.login().batching) return std::nullopt;
+  return work.login().batching->shard_of(inputs.front().view());
+}
+
+void OptimisticQueue::submit(std::vector<BatchMember> members, bool is_bulk) {
   const uint64_t group = ++last_group_;
   const std::vector<Buffer>& inputs = members.front().work->plan().inputs;
   const LaneId lane = inputs.empty() ? LaneId{"", group} : LaneId{inputs.front().text(), 0};
   OptimisticJobs jobs;
-  for (BatchMember& member : members) jobs.push_back({std::move(member), group});
+  for (BatchMember& member : members) {
+    jobs.push_back({std::move(member), group});
+    jobs.back().is_bulk = is_bulk;
+  }
   enqueue(lane, std::move(jobs));
 }
 

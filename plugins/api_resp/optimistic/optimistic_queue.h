@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,16 +20,21 @@ struct OptimisticJob : BatchMember {
   uint64_t group = 0;       // jobs of one group come from one connection, and keep their order
   bool runs_alone = false;  // a batch with it was refused
   bool is_long = false;     // its script needs more than a time slice
+  bool is_bulk = false;     // part of a bulk load, whose jobs have no common home shard
+  bool is_watched = false;  // a batch with it wrote a watched key twice
 };
 using OptimisticJobs = std::deque<OptimisticJob>;
+
+// The shard of the first key that a computed plan declares, if there is one.
+std::optional<uint32_t> home_shard(const PlanWork& work);
 
 // One per loop, used only there.
 class OptimisticQueue {
  public:
   OptimisticQueue(Context* context, Loop* loop) : context_(context), loop_(loop) {}
 
-  // They take effect in this order.
-  void submit(std::vector<BatchMember> members);
+  // They take effect in this order. Unless `is_bulk`, they have the same home shard.
+  void submit(std::vector<BatchMember> members, bool is_bulk = false);
 
   // Runs `task` on a worker and then `done` on the loop; false: the workers refused it. Only a few
   // tasks run at a time, because disk reads need the same workers.

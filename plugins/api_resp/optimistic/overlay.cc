@@ -111,7 +111,10 @@ void Overlay::change(const Buffer& key, std::optional<KeyValue> value, bool sets
   Change& change = place->second;
   if (is_new) effects_.bytes += 2 * key.size();
   if (change.value && change.sets_value) effects_.bytes -= change.value->bytes.size();
-  change = {std::move(value), change.sets_value || sets_value, change.sets_ttl || sets_ttl};
+  const bool is_merged = change.is_merged || (!is_new && change.command != command_);
+  change = {std::move(value), change.sets_value || sets_value, change.sets_ttl || sets_ttl,
+            is_merged, command_};
+  effects_.has_merged = effects_.has_merged || is_merged;
   if (change.value && change.sets_value) effects_.bytes += change.value->bytes.size();
 }
 

@@ -57,12 +57,15 @@ class Overlay {
     std::optional<KeyValue> value;
     bool sets_value = false;
     bool sets_ttl = false;
+    bool is_merged = false;  // several commands have changed the key
+    uint32_t command = 0;    // the last of them
   };
   // Everything that a failed run must take back.
   struct Effects {
     std::map<std::string, Change, std::less<>> changes;
     std::vector<Publication> publications;
-    uint64_t bytes = 0;  // of the new values and messages
+    uint64_t bytes = 0;       // of the new values and messages
+    bool has_merged = false;  // see Change::is_merged
   };
 
   // `snapshot` and `scripts` outlive it. `now_ms` is the wall clock.
@@ -91,6 +94,8 @@ class Overlay {
 
   // Runs a plan of either kind, as the store would.
   void run(const Plan& plan, Reply* reply);
+  // Later changes belong to another command. A script or a transaction counts as one.
+  void end_command() { ++command_; }
 
   uint64_t max_value_bytes() const { return max_value_bytes_; }
   uint64_t now_ms() const { return now_ms_; }
@@ -113,6 +118,7 @@ class Overlay {
   const uint64_t now_ms_;
   ScriptRunner* const scripts_;
   Effects effects_;
+  uint32_t command_ = 0;
   std::set<std::string_view> used_;
   std::optional<KeyPattern> unlisted_;
   bool reply_overflows_ = false;

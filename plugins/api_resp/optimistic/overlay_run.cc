@@ -1,5 +1,6 @@
 #include "optimistic/overlay_run.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "scripting/script_runner.h"
@@ -12,7 +13,8 @@ constexpr uint64_t kTimeSliceNs = 10'000'000;
 
 }  // namespace
 
-OverlayRun run_on_overlay(Context* context, const Snapshot& snapshot, const OptimisticJobs& jobs) {
+OverlayRun run_on_overlay(Context* context, const Snapshot& snapshot, const OptimisticJobs& jobs,
+                          bool may_merge) {
   const Settings& settings = context->settings;
   Clock* clock = context->host->clock();
   const uint64_t begin_ns = clock->monotonic_ns();
@@ -36,6 +38,8 @@ OverlayRun run_on_overlay(Context* context, const Snapshot& snapshot, const Opti
       if (run.replies.empty()) run.replies.push_back("-" + overflow_error(settings) + "\r\n");
       break;
     }
+    if (!may_merge && overlay.effects().has_merged) break;
+    overlay.end_command();
     reply_bytes += reply.bytes().size();
     run.replies.push_back(std::move(reply.bytes()));
     run.effects = overlay.effects();
@@ -60,10 +64,22 @@ void append_conditions(const Snapshot& snapshot, std::vector<Condition>* conditi
 }
 
 std::vector<Step> steps_of(const Overlay::Effects& effects, const Snapshot& snapshot,
-                           uint64_t max_value_bytes) {
+                           uint64_t max_value_bytes, size_t max_steps) {
+  std::vector<const std::pair<const std::string, Overlay::Change>*> ordered;
+  ordered.reserve(effects.changes.size());
+  for (const auto& each : effects.changes) ordered.push_back(&each);
+  std::ranges::stable_sort(ordered, {}, [](const auto* each) { return each->second.command; });
+  size_t step_count = ordered.size();
   std::vector<Step> steps;
-  for (const auto& [name, change] : effects.changes) {
-    Step& step = steps.emplace_back(Step{KvTxnVerb::erase, Buffer::copy_of(name)});
+  for (const auto* each : ordered) {
+    const auto& [name, change] = *each;
+    const Buffer key = Buffer::copy_of(name);
+    if (!change.value && !snapshot.keys.at(name).value && step_count < max_steps) {
+      steps.push_back({KvTxnVerb::put, key});
+      ++step_count;
+    }
+    Step& step = steps.emplace_back(Step{KvTxnVerb::erase, key});
+    if (change.is_merged) step.flags = kKvIfUnwatched;
     if (!change.value) continue;
     step.ttl_ms = change.sets_ttl ? change.value->ttl_ms : 0;
     // Without versions, only a new revision makes a concurrent script see the new TTL. The store
@@ -73,7 +89,7 @@ std::vector<Step> steps_of(const Overlay::Effects& effects, const Snapshot& snap
     step.verb = may_touch ? KvTxnVerb::touch : KvTxnVerb::put;
     if (may_touch) continue;
     step.value = change.value->bytes;
-    if (!change.sets_ttl) step.flags = kKeepTtl;
+    if (!change.sets_ttl) step.flags |= kKeepTtl;
   }
   return steps;
 }

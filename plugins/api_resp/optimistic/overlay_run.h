@@ -24,12 +24,16 @@ struct OverlayRun {
 };
 
 // With a script among the jobs it must be called on a worker. It changes none of its arguments.
-OverlayRun run_on_overlay(Context* context, const Snapshot& snapshot, const OptimisticJobs& jobs);
+// Unless `may_merge`, it stops before a job that changes the same key as an earlier one.
+OverlayRun run_on_overlay(Context* context, const Snapshot& snapshot, const OptimisticJobs& jobs,
+                          bool may_merge);
 
 // The transaction that commits the effects if the snapshot is still current.
 void append_conditions(const Snapshot& snapshot, std::vector<Condition>* conditions);
+// In the order of the commands. A key that was created and deleted again takes two steps, so that
+// WATCH notices it, unless that would exceed `max_steps`.
 std::vector<Step> steps_of(const Overlay::Effects& effects, const Snapshot& snapshot,
-                           uint64_t max_value_bytes);
+                           uint64_t max_value_bytes, size_t max_steps);
 
 }  // namespace grey::resp
 

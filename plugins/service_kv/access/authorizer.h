@@ -57,6 +57,9 @@ class Authorizer {
   bool allow_lease_of(std::string_view owner);
   // Counts key requests against the identity's rate: all of them or none.
   bool within_rate(uint64_t requests);
+  void refund(uint64_t requests) {
+    if (bucket_) bucket_->refund(principal_.rights.rate, requests);
+  }
   // Whether the rules are recent enough. `survives_cutoff`: the request is served even by a node
   // that cannot reach the control group. Includes update().
   bool rules_suffice(bool survives_cutoff, KvCode otherwise);

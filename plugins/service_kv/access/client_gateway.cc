@@ -4,6 +4,7 @@
 #include <cctype>
 #include <utility>
 
+#include "access/caller_batching.h"
 #include "access/secrets.h"
 #include "grey/common/kv_rights.h"
 #include "grey/glue/address.h"
@@ -73,6 +74,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
   Object* query(const char* interface_id) noexcept override {
     Object* found = interfaces_.find(interface_id);
     if (std::strcmp(interface_id, KvRights::kInterfaceId) == 0) found = &rights_;
+    if (std::strcmp(interface_id, KvBatching::kInterfaceId) == 0) found = &batching_;
     if (!found) return Implements::query(interface_id);
     retain();
     return found;
@@ -127,6 +129,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
   ClientContext client_;
   ServiceInterfaces interfaces_{this, this};
   CallerRights rights_{this, &client_};
+  CallerBatching batching_{this, &client_};
 };
 
 }  // namespace

@@ -6,7 +6,6 @@ namespace grey::kv {
 
 bool RateBucket::take(uint32_t per_second, uint64_t now_ns, uint64_t burst_seconds,
                       uint64_t requests) {
-  constexpr uint64_t kSecondNs = 1'000'000'000;
   if (requests > per_second * burst_seconds) return false;
   const uint64_t cost_ns = kSecondNs / per_second * requests;
   uint64_t full_at_ns = full_at_ns_.load(std::memory_order_relaxed);
@@ -16,6 +15,14 @@ bool RateBucket::take(uint32_t per_second, uint64_t now_ns, uint64_t burst_secon
     if (full_at_ns_.compare_exchange_weak(full_at_ns, next_ns, std::memory_order_relaxed)) {
       return true;
     }
+  }
+}
+
+void RateBucket::refund(uint32_t per_second, uint64_t requests) {
+  const uint64_t cost_ns = kSecondNs / per_second * requests;
+  uint64_t old_ns = full_at_ns_.load(std::memory_order_relaxed);
+  while (!full_at_ns_.compare_exchange_weak(old_ns, old_ns - std::min(old_ns, cost_ns),
+                                            std::memory_order_relaxed)) {
   }
 }
 

@@ -18,9 +18,13 @@ class RateBucket {
   // Takes all `requests` or none from a bucket that refills at `per_second`, which must not be 0.
   bool take(uint32_t per_second, uint64_t now_ns, uint64_t burst_seconds = 1,
             uint64_t requests = 1);
+  // Undoes a take().
+  void refund(uint32_t per_second, uint64_t requests);
   bool is_full(uint64_t now_ns) const { return full_at_ns_.load() <= now_ns; }
 
  private:
+  static constexpr uint64_t kSecondNs = 1'000'000'000;
+
   std::atomic<uint64_t> full_at_ns_{0};
 };
 

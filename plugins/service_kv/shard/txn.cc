@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "grey/common/kv_batching.h"
 #include "grey/glue/wire.h"
 #include "shard/command_type.h"
 
@@ -12,6 +13,10 @@ constexpr uint8_t kTxnVersion = 1;
 constexpr uint64_t kTxnHeaderBytes = 4;
 // The kind that encodes a get of a version. As a flag it would require a stamp.
 constexpr uint8_t kVersionGetKind = 6;
+// The flags byte is full, so the watch flags are the two highest bits of the kind.
+constexpr uint32_t kWatchFlagsShift = 11;
+constexpr uint8_t kKindMask = 0x3f;
+static_assert(kKvIfUnwatched >> kWatchFlagsShift == 0x40 && kKvInOrder >> kWatchFlagsShift == 0x80);
 
 constexpr uint32_t kWriteFlags = kOnlyIfMissing | kOnlyIfPresent | kKeepTtl;
 constexpr uint32_t kTouchFlags =
@@ -32,7 +37,10 @@ bool is_sound(const TxnOperation& operation) {
 
 void put_operations(const std::vector<TxnOperation>& operations, VectorWriter* writer) {
   for (const TxnOperation& operation : operations) {
-    writer->number(operation.gets_version ? kVersionGetKind : static_cast<uint8_t>(operation.verb));
+    const uint32_t kind =
+        operation.gets_version ? kVersionGetKind : static_cast<uint8_t>(operation.verb);
+    const uint32_t watch_bits = (operation.flags & kKvWatchFlags) >> kWatchFlagsShift;
+    writer->number(static_cast<uint8_t>(kind | watch_bits));
     writer->number(static_cast<uint8_t>(operation.flags));
     writer->number(operation.ttl_ms);
     writer->raw(view_of_lease(operation.lease));
@@ -48,16 +56,18 @@ void put_operations(const std::vector<TxnOperation>& operations, VectorWriter* w
 bool take_operations(uint32_t count, WireReader* reader, std::vector<TxnOperation>* out) {
   for (uint32_t i = 0; i < count && reader->ok(); ++i) {
     TxnOperation operation;
-    const auto verb = reader->number<uint8_t>();
+    const uint32_t kind = reader->number<uint8_t>();
+    const auto verb = static_cast<uint8_t>(kind & kKindMask);
     const auto flags = reader->number<uint8_t>();
     operation.ttl_ms = reader->number<uint64_t>();
     operation.lease = read_lease_id(reader);
     operation.gets_version = verb == kVersionGetKind;
     operation.verb = operation.gets_version ? TxnVerb::get : static_cast<TxnVerb>(verb);
-    operation.flags = flags;
+    operation.flags = flags | ((kind << kWatchFlagsShift) & kKvWatchFlags);
     operation.key = reader->bytes();
     operation.value = reader->bytes();
-    if (verb > kVersionGetKind || (flags & ~flags_of(operation.verb)) != 0) {
+    if (verb > kVersionGetKind || (flags & ~flags_of(operation.verb)) != 0 ||
+        (operation.verb == TxnVerb::get && kind != verb)) {
       return false;
     }
     if (has_most(operation.verb)) {
@@ -117,8 +127,8 @@ bool Txn::only_reads() const {
 }
 
 bool needs_time_level(const TxnOperation& operation) {
-  return operation.ttl_ms != 0 || operation.flags != 0 || operation.verb > TxnVerb::erase ||
-         operation.lease != kNoLease;
+  return operation.ttl_ms != 0 || (operation.flags & ~kKvWatchFlags) != 0 ||
+         operation.verb > TxnVerb::erase || operation.lease != kNoLease;
 }
 
 bool Txn::is_stamped() const {

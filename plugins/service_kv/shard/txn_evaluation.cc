@@ -5,6 +5,8 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/common/kv_batching.h"
+
 namespace grey::kv {
 namespace {
 
@@ -191,6 +193,17 @@ void TxnRun::write(const TxnOperation& operation, ByteView value, ShardTime expi
   slot->whole_size = value.size;
 }
 
+// The order of the writes is that of their events.
+void order_writes(const std::vector<TxnOperation>& operations, std::vector<KeyWrite>* writes) {
+  const auto asks = [](const TxnOperation& each) { return (each.flags & kKvInOrder) != 0; };
+  if (writes->size() < 2 || std::ranges::none_of(operations, asks)) return;
+  std::map<std::string_view, size_t> last_write;
+  for (size_t i = 0; i < operations.size(); ++i) {
+    if (operations[i].verb != TxnVerb::get) last_write[text_of(operations[i].key)] = i;
+  }
+  std::ranges::sort(*writes, {}, [&](const KeyWrite& write) { return last_write.at(write.key); });
+}
+
 }  // namespace
 
 bool is_failure(TxnVerb verb, KvCode code) {
@@ -226,6 +239,9 @@ Status TxnEvaluation::read(Keyspace* keys) {
   uint64_t budget = result_bytes_;
   Reads reads;
   tracked_since_ = keys->tracked_since();
+  is_declined_ = std::ranges::any_of(program_->then, [keys](const TxnOperation& each) {
+    return (each.flags & kKvIfUnwatched) != 0 && keys->is_watched(text_of(each.key));
+  });
   for (auto& [name, key] : keys_) {
     if (!key.needed && !reads_all_ && !keys->put_must_read(name)) continue;
     const uint64_t most = key.least + (key.asked ? budget : 0);
@@ -285,6 +301,7 @@ TxnOutcome TxnEvaluation::get_version(const Key& key, const AppliedClock& clock)
 }
 
 bool TxnEvaluation::compares_hold() const {
+  if (is_declined_) return false;
   return std::ranges::all_of(program_->compares, [this](const TxnCompare& compare) {
     const Key& key = keys_.at(text_of(compare.key));
     if (compare.kind == CompareKind::version_is) return version_of(key) == text_of(compare.value);
@@ -296,8 +313,8 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
   BranchEffect effect;
   std::map<std::string_view, Slot> slots;
   TxnRun run(revision, clock.now(), result_bytes_, &made_);
-  for (const TxnOperation& operation :
-       branch == Branch::then ? program_->then : program_->otherwise) {
+  const auto& operations = branch == Branch::then ? program_->then : program_->otherwise;
+  for (const TxnOperation& operation : operations) {
     const std::string_view key = text_of(operation.key);
     if (operation.gets_version) {
       effect.outcomes.push_back(get_version(keys_.at(key), clock));
@@ -325,6 +342,7 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
     effect.writes.push_back(
         {key, stored.timer, record, stored.lease, slot.new_ttl && slot.expires != 0});
   }
+  order_writes(operations, &effect.writes);
   return effect;
 }
 

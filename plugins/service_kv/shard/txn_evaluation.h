@@ -70,6 +70,7 @@ class TxnEvaluation {
   const Txn* const program_;
   const uint64_t result_bytes_;
   bool reads_all_ = true;
+  bool is_declined_ = false;  // an operation with kKvIfUnwatched has a watched key
   uint64_t tracked_since_ = 0;
   std::map<std::string_view, Key> keys_;
   std::map<LeaseId, bool> leases_alive_;  // those that operations attach keys to

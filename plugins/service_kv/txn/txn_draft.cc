@@ -2,10 +2,13 @@
 
 #include <algorithm>
 
+#include "grey/common/kv_batching.h"
 #include "grey/kv_transactions.h"
 
 namespace grey::kv {
 namespace {
+
+constexpr uint32_t kWatchFlagsLevel = 4;
 
 uint64_t count_rewritten(const KvTxnOperation* operations, uint32_t count) {
   return static_cast<uint64_t>(std::count_if(operations, operations + count, [](const auto& each) {
@@ -14,6 +17,11 @@ uint64_t count_rewritten(const KvTxnOperation* operations, uint32_t count) {
 }
 
 }  // namespace
+
+bool accepts_watch_flags(const Router& router) {
+  const Topology* topology = router.current_topology().get();
+  return topology && topology->control->cluster.level >= kWatchFlagsLevel;
+}
 
 Refusal TxnDraft::take(const KvTxnRequest& request) {
   const uint64_t parts = uint64_t{request.compare_count} + request.then_count + request.else_count;
@@ -54,8 +62,11 @@ void TxnDraft::take(const KvTxnOperation* operations, uint32_t count,
     const bool writes = (flags_of(operation.verb) & kKeepTtl) != 0;
     operation.value = writes ? view_of(asked.value) : ByteView{nullptr, 0};
     operation.key = take(view_of(asked.key), operation.value);
-    operation.gets_version = asked.verb == KvTxnVerb::get && asked.flags == kKvGetVersion;
-    operation.flags = operation.gets_version ? 0 : asked.flags;
+    const bool reads = asked.verb == KvTxnVerb::get;
+    const uint32_t flags = reads ? asked.flags & ~kKvWithoutLocks : asked.flags;
+    if (flags != asked.flags) may_lock_ = false;
+    operation.gets_version = reads && flags == kKvGetVersion;
+    operation.flags = operation.gets_version ? 0 : flags;
     operation.ttl_ms = asked.ttl_ms;
     operation.lease = lease_id_at(asked.lease);
     if (operation.lease != kNoLease) check_lease(operation, writes);
@@ -72,7 +83,11 @@ void TxnDraft::check(const TxnOperation& operation) {
   if (operation.ttl_ms != 0 && flags_of(operation.verb) == 0) {
     refuse(KvCode::bad_request, "this operation does not accept a TTL");
   }
-  if ((operation.flags & ~flags_of(operation.verb)) != 0) {
+  const uint32_t watch_flags = operation.verb == TxnVerb::get ? 0 : operation.flags & kKvWatchFlags;
+  if (watch_flags != 0 && !has_watch_flags_) {
+    refuse(KvCode::not_implemented, "this flag requires feature level 4");
+  }
+  if ((operation.flags & ~(flags_of(operation.verb) | watch_flags)) != 0) {
     refuse(KvCode::bad_request, "invalid flag for this operation");
   }
   if (operation.verb == TxnVerb::add && operation.value.size != sizeof(int64_t)) {

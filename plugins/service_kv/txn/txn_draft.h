@@ -11,16 +11,22 @@
 
 namespace grey::kv {
 
+// Whether the feature level allows the kKvWatchFlags of grey/common/kv_batching.h.
+bool accepts_watch_flags(const Router& router);
+
 // It borrows the request's keys and values.
 class TxnDraft {
  public:
   TxnDraft(const RouterShared* shared, const Router& router)
-      : shared_(shared), of_time_(router.refusal_of_time()) {}
+      : shared_(shared),
+        of_time_(router.refusal_of_time()),
+        has_watch_flags_(accepts_watch_flags(router)) {}
 
   // Returns the first reason to refuse it, or ok.
   Refusal take(const KvTxnRequest& request);
   const Txn& txn() const { return txn_; }
   uint64_t bytes() const { return bytes_; }  // of keys and values
+  bool may_lock() const { return may_lock_; }
 
  private:
   void take(const KvTxnOperation* operations, uint32_t count, std::vector<TxnOperation>* out);
@@ -31,6 +37,8 @@ class TxnDraft {
 
   const RouterShared* shared_;
   const Refusal of_time_;
+  const bool has_watch_flags_;
+  bool may_lock_ = true;
   Txn txn_;
   uint64_t most_rewritten_ = 0;  // of one value, by an append or a touch
   uint64_t bytes_ = 0;

@@ -83,6 +83,7 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
   }
   auto* job = new TxnJob(router, draft->txn(), done);
   job->owner_check_ = std::move(check);
+  job->may_lock_ = draft->may_lock();
   TxnSettings& settings = job->settings_;
   settings.deadline_ns = request.deadline_ns != 0
                              ? request.deadline_ns
@@ -151,7 +152,8 @@ void TxnJob::run_as_plain_entry() {
 // log entries to make a shard track erases.
 void TxnJob::run_without_log() {
   const auto read = [this](const std::optional<TxnAnswer>& answer) {
-    answer ? respond(*answer) : coordinate();
+    if (answer) return respond(*answer);
+    may_lock_ || plan_.parts().size() == 1 ? coordinate() : respond({.held = false});
   };
   std::make_shared<AtomicRead>(router_, &plan_, settings_.deadline_ns, &steps_, read)->start();
 }

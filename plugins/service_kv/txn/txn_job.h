@@ -35,6 +35,7 @@ class TxnJob {
   RequestSteps steps_{router_->own_loop()->now_ns()};
   TxnSettings settings_;
   OwnerCheck owner_check_;
+  bool may_lock_ = true;  // if it only reads
 };
 
 // Calls `done` with the answer, before it returns.

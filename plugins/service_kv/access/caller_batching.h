@@ -1,0 +1,36 @@
+// Implements KvBatching for one caller.
+#ifndef GREY_SERVICE_KV_CALLER_BATCHING_H_
+#define GREY_SERVICE_KV_CALLER_BATCHING_H_
+
+#include <cstdint>
+
+#include "access/client_context.h"
+#include "grey/common/kv_batching.h"
+#include "grey/glue/plugin.h"
+#include "layout/slots.h"
+#include "txn/txn_draft.h"
+
+namespace grey::kv {
+
+// Its references are those of `owner`, which also owns `client`.
+class CallerBatching final : public InterfaceOf<KvBatching> {
+ public:
+  CallerBatching(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
+
+  // Keys of one slot share a shard, whatever the number of shards turns out to be.
+  uint32_t shard_of(ByteView key) noexcept override {
+    const uint32_t shards = client_->router()->shards();
+    return shards == 0 ? slot_of(key) : kv::shard_of(key, shards);
+  }
+  uint32_t has_watch_flags() noexcept override {
+    return accepts_watch_flags(*client_->router()) ? 1 : 0;
+  }
+  void refund(uint64_t requests) noexcept override { client_->authorizer.refund(requests); }
+
+ private:
+  ClientContext* const client_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_CALLER_BATCHING_H_

@@ -1,0 +1,40 @@
+// Lets an API plugin run independent commands as one transaction, where clients cannot tell.
+#ifndef GREY_COMMON_KV_BATCHING_H_
+#define GREY_COMMON_KV_BATCHING_H_
+
+#include <cstdint>
+
+#include "grey/kv_txn.h"
+
+namespace grey {
+
+// Further flags of the `then` operations of a transaction without an `else` branch. A service that
+// offers KvBatching accepts them. A transaction that is *declined* ends as if a compare had failed.
+
+// Of the first get of a read-only transaction: decline it instead of locking keys.
+inline constexpr uint32_t kKvWithoutLocks = 1U << 16;
+// Of a write: decline the transaction if the shard records the key's changes for watches.
+inline constexpr uint32_t kKvIfUnwatched = 1U << 17;
+// Of a write: its shard reports the events in the order of the operations, not of the keys.
+inline constexpr uint32_t kKvInOrder = 1U << 18;
+inline constexpr uint32_t kKvWatchFlags = kKvIfUnwatched | kKvInOrder;
+
+// An optional interface of KvCaller, with the same lifetime and loop.
+class KvBatching : public Object {
+ public:
+  static constexpr char kInterfaceId[] = "grey.kv_batching/1";
+
+  // A transaction on keys with the same result takes no locks. Only valid for comparison.
+  virtual uint32_t shard_of(ByteView key) noexcept = 0;
+  // 1 from feature level 4. Below it, a transaction with kKvWatchFlags gets not_implemented.
+  virtual uint32_t has_watch_flags() noexcept = 0;
+  // Takes back requests that were counted against the rate limit and will be submitted again.
+  virtual void refund(uint64_t requests) noexcept = 0;
+
+ protected:
+  ~KvBatching() = default;
+};
+
+}  // namespace grey
+
+#endif  // GREY_COMMON_KV_BATCHING_H_
