@@ -53,6 +53,16 @@ campaign_simulation() {
     build/release/bin/greysim --seeds "1{}000..1{}999" --nodes both --target both
 }
 
+campaign_combined() {
+  seq 1 5 | xargs -P "$(nproc)" -I {} \
+    build/release/bin/greysim --seeds "{}000..{}999" --nodes both --target kv --clients combined
+  python3 tests/combined/combined_test.py
+}
+
+campaign_soak() {
+  printf '%s\n' rocksdb lmdb | xargs -n 1 -P 2 python3 tests/combined/soak.py --engine
+}
+
 campaign_applications() {
   python3 tests/applications/run.py
 }
@@ -75,6 +85,8 @@ campaign_sanitizers() {
       UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 \
       ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$(nproc)" -L gtest
     python3 tests/sanitizers/cluster_test.py --build-dir "build/$preset"
+    TSAN_OPTIONS="suppressions=\"$PWD/tests/sanitizers/tsan.supp\" history_size=7" UBSAN_OPTIONS=halt_on_error=1 \
+      python3 tests/combined/combined_test.py --build-dir "build/$preset"
   done
 }
 

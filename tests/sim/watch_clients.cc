@@ -129,7 +129,7 @@ std::string WatchClients::wind_up() {
   if (!std::exchange(lists_store_, true)) {
     list_prefix(cluster_, &random_, "", [this](const std::optional<StoreContent>& store) {
       lists_store_ = false;
-      store_ = store;
+      if (store) store_ = store;
     });
   }
   if (!store_) return "no listing succeeds";

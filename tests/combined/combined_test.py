@@ -1,0 +1,86 @@
+#!/usr/bin/env python3
+"""All features at once, through what the simulator lacks: HTTP, real engines, restores and a strict write quorum.
+
+With --build-dir build/tsan or build/asan, a sanitizer report in any log fails the test.
+"""
+import json
+import pathlib
+import shutil
+import time
+
+from mixed_load import PATIENCE_S, TAGS, MixedLoad, mixed_cluster
+from harness import ClusterTest, Settings, main, wait_until
+
+LEASE_TTL_S = 6
+
+
+class Combined(ClusterTest):
+    def greyctl(self, *arguments):
+        return self.cluster.running()[0].greyctl(self.cluster.admin, *arguments)
+
+    def restore(self, nodes):
+        for node in nodes:
+            if node.running():
+                node.kill()
+            shutil.rmtree(node.data_dir)
+            node.greyctl(None, "snapshot", "restore", "--input", "backup", "--config", node.config_file)
+        for node in nodes:
+            node.start()
+        self.cluster.wait_healthy(PATIENCE_S)
+
+    def recover(self):
+        self.cluster.wait_caught_up(PATIENCE_S)
+        for node in self.cluster.nodes[1:]:
+            node.kill()
+        self.greyctl("recover", "plan", "--lost", "node-2,node-3", "--output", "plan", "--timeout", "30s")
+        digest = json.loads(pathlib.Path(self.cluster.directory, "plan").read_text())["digest"]
+        self.greyctl("recover", "apply", "plan", "--confirm", digest)
+
+    def renew_without_a_write_quorum(self):
+        cluster = self.cluster
+        self.greyctl("cluster", "set", "write_quorum=3")
+        name = wait_until(lambda: cluster.shard_leaders(cluster.nodes[0])[0], PATIENCE_S, "a leader")
+        leader = cluster.node_named(name)
+        follower = cluster.nodes[leader.index - 1]
+        lease = leader.served(cluster.admin, "POST", f"/v1/leases?ttl={LEASE_TTL_S}s&key={TAGS[0]}").json()["lease"]
+        renewal = (cluster.admin, "POST", f"/v1/leases/{lease}?timeout=500ms")
+        follower.kill()
+        outage_ends = time.monotonic() + LEASE_TTL_S + 2
+        while time.monotonic() < outage_ends:
+            leader.call(*renewal)
+            time.sleep(0.2)
+        follower.start()
+        self.assertEqual(leader.served(*renewal).status, 200)
+        cluster.wait_healthy(PATIENCE_S)
+        self.greyctl("cluster", "set", "write_quorum=2")
+
+    def exercise(self, engine):
+        self.cluster = cluster = mixed_cluster(engine)
+        self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
+        cluster.start().wait_healthy(PATIENCE_S)
+        load = MixedLoad(cluster, pause_s=0.1)
+        with load.running():
+            self.greyctl("snapshot", "create", "--output", "backup", "--timeout", "30s")
+            self.restore(cluster.nodes[2:])  # by mistake, on one node only
+            load.await_progress()
+            self.renew_without_a_write_quorum()
+        self.greyctl("cluster", "verify")
+        for break_history in (lambda: self.restore(cluster.nodes), self.recover, lambda: self.restore(cluster.nodes)):
+            break_history()
+            with load.running():
+                self.greyctl("cluster", "verify")
+        wait_until(lambda: not cluster.administer("GET", "/v1/kv?prefix=receipt/")["items"], PATIENCE_S, "expiry", 0.2)
+        for node in cluster.nodes:
+            status = node.stop(PATIENCE_S)
+            self.assertEqual([line for line in node.log().splitlines() if "Sanitizer" in line], [])
+            self.assertEqual(status, 0)
+
+    def test_rocksdb(self):
+        self.exercise("rocksdb")
+
+    def test_lmdb(self):
+        self.exercise("lmdb")
+
+
+if __name__ == "__main__":
+    main()
