@@ -25,7 +25,8 @@ def main():
     code, strict = run(sys.argv[1], "--require-marks")
     assert code == 1, (code, strict)
     named = names(r"^NEVER REACHED: (.*)$", strict)
-    assert named == sorted(marks + faults), (named, marks, faults)
+    required = [mark for mark in marks if not mark.startswith(("sim: combined:", "sim: watch: all shards"))]
+    assert named == sorted(required + faults), (named, marks, faults)
     code, partial = run(sys.argv[1], "--require-mark", "sim: watch:")
     assert code == 1, (code, partial)
     assert names(r"^NEVER REACHED: (.*)$", partial) == [mark for mark in marks if mark.startswith("sim: watch:")]
