@@ -153,6 +153,20 @@ TEST_F(ExpiryTest, ALeaseOutlastsStalledCommits) {
   });
 }
 
+TEST_F(ExpiryTest, ATtlPausesWhileItsPutCannotCommit) {
+  start();
+  ASSERT_EQ(transact({put_for("b", 1)}), KvCode::ok);  // starts the shard's clock
+  world.run_for(2000);
+  decree.hold_commits = true;
+  ASSERT_EQ(transact({put_for("b", 2000)}), KvCode::unknown_outcome);
+  decree.hold_commits = false;
+  decree.release_commits();
+  world.run_for(800);
+  EXPECT_TRUE(exists("b"));
+  world.run_for(1500);
+  EXPECT_FALSE(exists("b"));
+}
+
 TEST_F(ExpiryTest, KeysExpireAfterABackupHasAbandonedItsHold) {
   start();
   ASSERT_EQ(transact({put_for("b", 1000)}), KvCode::ok);
@@ -166,8 +180,9 @@ TEST_F(ExpiryTest, KeysExpireAfterABackupHasAbandonedItsHold) {
 
 TEST_F(ExpiryTest, TheHomeFinishesARevokeWhoseCoordinatorHasCrashed) {
   start();
-  LeaseHolder holder = hold(600'000, {"a", "b"});
+  LeaseHolder holder = hold(600'000, {"a", "b", "d"});
   world.run_for(100);
+  decree.lead(group_of("d"), 0);
   const size_t entries = log_size("a");
   holder.submit(KvLeaseVerb::revoke);
   ASSERT_TRUE(world.run_until([&] { return log_size("a") > entries; }));
@@ -176,6 +191,10 @@ TEST_F(ExpiryTest, TheHomeFinishesARevokeWhoseCoordinatorHasCrashed) {
   ASSERT_TRUE(exists("a") && exists("b"));
   world.run_for(500);
   EXPECT_FALSE(exists("a") || exists("b"));
+  world.run_for(5000);
+  decree.lead(group_of("d"), 1);
+  world.run_for(2500);
+  EXPECT_FALSE(exists("d"));
   LeaseHolder retry(&world, servers[1]->plugin.get(), servers[1]->loop(), holder.id);
   EXPECT_EQ(retry.run(KvLeaseVerb::revoke), KvCode::ok);
   EXPECT_EQ(retry.run(KvLeaseVerb::revoke), KvCode::not_found);

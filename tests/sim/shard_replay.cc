@@ -114,11 +114,12 @@ uint64_t ShardReplay::time() const {
   return replica_->time();
 }
 
-bool ShardReplay::is_alive(const LeaseId& lease, uint64_t time) const {
-  const auto found = replica_->records().find(kv::lease_key(lease));
+std::optional<kv::LeaseRecord> ShardReplay::lease(const LeaseId& id) const {
+  const auto found = replica_->records().find(kv::lease_key(id));
+  if (found == replica_->records().end()) return std::nullopt;
   kv::LeaseRecord record;
-  return found != replica_->records().end() &&
-         kv::decode_lease(view_of(found->second), &record).ok() && record.is_alive(time);
+  return kv::decode_lease(view_of(found->second), &record).ok() ? std::optional(record)
+                                                                : std::nullopt;
 }
 
 uint64_t ShardReplay::watched_since(const std::string& key) const {

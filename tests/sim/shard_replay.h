@@ -13,6 +13,7 @@
 #include "grey/glue/bytes.h"
 #include "grey/state_machine.h"
 #include "lease_id.h"
+#include "shard/lease_records.h"
 
 namespace grey::sim {
 
@@ -54,7 +55,7 @@ class ShardReplay {
   uint64_t time() const;
   // Whether it stores a lease, a reference to one or an attached key.
   bool has_leases() const;
-  bool is_alive(const LeaseId& lease, uint64_t time) const;
+  std::optional<kv::LeaseRecord> lease(const LeaseId& id) const;
   // The position from which the key's changes are recorded for watches; 0: they are not.
   uint64_t watched_since(const std::string& key) const;
 

@@ -20,7 +20,7 @@ std::string SweepChecker::check(const CommittedEntry& entry, const ShardReplay& 
   if (std::exchange(term_, entry.term) != entry.term) listed_.clear();
   const ByteView command = view_of(entry.payload);
   if (kv::has_type(command, kv::CommandType::lease)) note_revokes(command, replay);
-  return kv::has_type(command, kv::CommandType::sweep) ? check_sweep(command) : "";
+  return kv::has_type(command, kv::CommandType::sweep) ? check_sweep(command, replay) : "";
 }
 
 void SweepChecker::note_revokes(ByteView command, const ShardReplay& replay) {
@@ -30,12 +30,13 @@ void SweepChecker::note_revokes(ByteView command, const ShardReplay& replay) {
   const uint64_t now = std::max(stamp, replay.time());
   for (const kv::LeaseStep& step : steps) {
     if (step.verb == kv::LeaseVerb::end) revoked_at_.erase(step.id);
-    if (step.verb == kv::LeaseVerb::close && replay.is_alive(step.id, now))
-      revoked_at_.emplace(step.id, now);
+    if (step.verb != kv::LeaseVerb::close) continue;
+    const auto lease = replay.lease(step.id);
+    if (lease && lease->is_alive(now)) revoked_at_.emplace(step.id, now);
   }
 }
 
-std::string SweepChecker::check_sweep(ByteView command) {
+std::string SweepChecker::check_sweep(ByteView command, const ShardReplay& replay) {
   uint64_t stamp = 0;
   std::vector<kv::DueKey> due;
   if (!kv::decode_sweep(command, &stamp, &due).ok()) return "";
@@ -44,7 +45,8 @@ std::string SweepChecker::check_sweep(ByteView command) {
     if (!item.key.empty() && ++listed_[{item.key, expires, item.lease}] > kMaxListings) {
       return "not live: sweeps keep listing " + item.key;
     }
-    if (item.kind < kv::DueKind::ended_lease) continue;
+    const auto lease = replay.lease(item.lease);
+    if (!lease || lease->timer != item.expires) continue;
     const auto revoked = revoked_at_.extract(item.lease);
     if (revoked && item.expires > revoked.mapped() + kMaxRevokeDelayMs) {
       return "not live: the revoke of lease " + hex_of(item.lease) + " was left unfinished";

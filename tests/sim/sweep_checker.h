@@ -18,12 +18,12 @@ class SweepChecker {
 
  private:
   void note_revokes(ByteView command, const ShardReplay& replay);
-  std::string check_sweep(ByteView command);
+  std::string check_sweep(ByteView command, const ShardReplay& replay);
 
   uint64_t term_ = 0;
   // How often this term's sweeps have listed a key, with its expiry or its lease.
   std::map<std::tuple<std::string, uint64_t, LeaseId>, uint32_t> listed_;
-  std::map<LeaseId, uint64_t> revoked_at_;  // in shard time, until the deletion of its keys starts
+  std::map<LeaseId, uint64_t> revoked_at_;  // in shard time, until a sweep meets it
 };
 
 }  // namespace grey::sim

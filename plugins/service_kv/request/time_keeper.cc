@@ -16,7 +16,7 @@ constexpr uint64_t kMostPartMs = 600'000;
 // Where more is due than one sweep takes, clients have the log for three times as long as it took,
 // or for kPaceMs, before the next one.
 constexpr uint64_t kSweepPauses = 3;
-// If an entry takes this long to commit, so do keep-alives.
+// A shard that needs longer to apply a stamped entry counts as unavailable.
 constexpr uint64_t kStalledCommitMs = 1'000;
 
 struct UnawaitedProposal final : WriteProposal {
@@ -34,6 +34,8 @@ TimeKeeper::~TimeKeeper() {
 
 void TimeKeeper::rest() {
   timer_->cancel();
+  watchdog_->cancel();
+  awaited_ = 0;
   if (std::exchange(runs_, false)) host_->served_clock()->let_go();
   paused_at_ns_.reset();
   next_ = 0;
@@ -77,7 +79,22 @@ ShardTime TimeKeeper::stamp() {
     return 0;
   }
   const uint64_t led_ns = this->led_ns();
-  return base_ + (led_ns + kNsPerMs - 1) / kNsPerMs;
+  return issue(base_ + (led_ns + kNsPerMs - 1) / kNsPerMs);
+}
+
+ShardTime TimeKeeper::issue(ShardTime stamp) {
+  issued_ = stamp;
+  if (awaited_ == 0) {
+    awaited_ = stamp;
+    watchdog_->arm(loop_->now_ns() + kStalledCommitMs * kNsPerMs);
+  }
+  return stamp;
+}
+
+void TimeKeeper::check_progress() {
+  const ShardTime applied = host_->timed_machine()->time();
+  if (applied < std::exchange(awaited_, 0)) return pause();
+  if (applied < issued_) issue(issued_);
 }
 
 void TimeKeeper::record_time() {
@@ -110,7 +127,6 @@ void TimeKeeper::propose(Step step, const Buffer& command) {
     pause();
     return again_in(kPaceMs);
   }
-  again_in(kStalledCommitMs);
   step_ = step;
   began_ns_ = loop_->now_ns();
 }
@@ -161,7 +177,7 @@ void TimeKeeper::found(Status status, ShardTime now, const std::vector<DueKey>& 
   if (!status.ok()) {
     // The engine is busy. The time of keys can be over all the same.
     looks_ = true;
-    return propose(Step::time, encode_time(now));
+    return propose(Step::time, encode_time(issue(now)));
   }
   if (next != 0) next_ = next_ == 0 ? next : std::min(next_, next);
   if (due.empty()) {
@@ -170,7 +186,7 @@ void TimeKeeper::found(Status status, ShardTime now, const std::vector<DueKey>& 
   }
   reach_ = std::min(reach_, due.back().expires);
   looks_ = true;  // should it not be taken
-  propose(Step::sweep, encode_sweep(now, due));
+  propose(Step::sweep, encode_sweep(issue(now), due));
   looks_ = step_ != Step::sweep;
   for (const DueKey& timer : due) {
     if (!looks_ && timer.kind == DueKind::lease_reference) host_->reference_is_due(timer.lease);
@@ -192,13 +208,12 @@ void TimeKeeper::again_in(uint64_t ms) {
 }
 
 void TimeKeeper::run() noexcept {
-  if (term_ == 0 || step_ == Step::scan) return;
-  if (step_ != Step::idle) return pause();
+  if (term_ == 0 || step_ != Step::idle) return;
   if (host_->timed_machine()->time() == 0) return begin();
   const ShardTime now = this->now();
   if (paused_at_ns_) return propose(Step::probe, encode_sweep(now, {}));
   if (looks_ || next_ <= now) return look();
-  propose(Step::time, encode_time(now));
+  propose(Step::time, encode_time(issue(now)));
 }
 
 }  // namespace grey::kv

@@ -62,6 +62,8 @@ class TimeKeeper final : private WriteProposal, private Task {
   ShardTime now();
   void begin();
   void rest();
+  ShardTime issue(ShardTime stamp);
+  void check_progress();
   void propose(Step step, const Buffer& command);
   void look();
   void found(Status status, ShardTime now, const std::vector<DueKey>& due, ShardTime next);
@@ -85,6 +87,11 @@ class TimeKeeper final : private WriteProposal, private Task {
   ShardTime base_ = 0;
   uint64_t base_at_ns_ = 0;
   std::optional<uint64_t> paused_at_ns_;  // on the served clock; only while `runs_`
+  // Pauses the clock unless the log reaches `awaited_` in time.
+  FunctionTask check_progress_{[this] { check_progress(); }};
+  Ref<Timer> watchdog_{Ref<Timer>::adopt(loop_->make_timer(&check_progress_))};
+  ShardTime awaited_ = 0;  // 0: the watchdog is not armed
+  ShardTime issued_ = 0;   // the latest stamp
 };
 
 }  // namespace grey::kv

@@ -94,7 +94,7 @@ class DueScan final : private ScanDone {
       if (attachments_ == kMostSwept || key_bytes_ >= 2 * kMaxDueKeyBytes) return true;
       const std::string_view key = text_of(items[i].key).substr(kAttachmentPrefixBytes);
       if (timer.expires <= applied_ && txns_->recheck_on_release(key, timer.expires)) {
-        GREY_MARK("lease: the leader skips a locked key of an ended lease");
+        GREY_MARK("lease: a key of an ended lease is locked");
         lease_has_locked_keys_ = true;
         continue;
       }

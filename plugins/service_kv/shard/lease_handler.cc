@@ -71,7 +71,7 @@ class LeaseRun {
       lease->expires = std::min(lease->expires, due_in(kLeaseRecheckMs));
       lease->timer = std::min(lease->timer, lease->expires);
       if (step.amount != 0) {
-        lease->state = LeaseState::revoking;
+        lease->state = LeaseState::notifying;
         lease->timer = due_in(step.amount);
       }
     }

@@ -76,7 +76,7 @@ Status decode_lease(ByteView bytes, LeaseRecord* out) {
   out->owner = reader.text();
   out->groups = read_groups(&reader);
   out->created = out->state == LeaseState::pending ? reader.number<uint64_t>() : 0;
-  if (out->state > LeaseState::revoking) reader.spoil();
+  if (out->state > LeaseState::deleting) reader.spoil();
   return lease_record_status(version, reader);
 }
 

@@ -15,10 +15,13 @@ inline constexpr uint64_t kAttachmentPrefixBytes = 2 + sizeof(LeaseId);
 
 enum class LeaseState : uint8_t {
   live = 0,
-  closed = 1,    // revoked; the home keeps the list of shards until they have deleted their keys
-  ended = 2,     // the sweep is deleting this shard's keys, and then the record
-  pending = 3,   // a reference that the home may not have noted yet; it takes no keys
-  revoking = 4,  // closed, and the sweep finishes the revoke in case its coordinator does not
+  closed = 1,   // revoked; the home keeps the list of shards until they have deleted their keys
+  ended = 2,    // the sweep is deleting this shard's keys, and then the record
+  pending = 3,  // a reference that the home may not have noted yet; it takes no keys
+  // Closed, and the sweep repeats the revoke in case its coordinator has failed. It notifies the
+  // other shards, and then deletes this shard's keys.
+  notifying = 4,
+  deleting = 5,
 };
 
 // The lease itself in its home shard, or a reference to it in another shard that has keys of it.
@@ -38,7 +41,7 @@ struct LeaseRecord {
   bool is_alive(ShardTime now) const {
     return state == LeaseState::live && (!home || expires > now);
   }
-  bool loses_keys() const { return state == LeaseState::ended || state == LeaseState::revoking; }
+  bool loses_keys() const { return state == LeaseState::ended || state == LeaseState::deleting; }
   DueKind timer_kind() const {
     if (loses_keys()) return DueKind::ended_lease;
     return home ? DueKind::lease : DueKind::lease_reference;

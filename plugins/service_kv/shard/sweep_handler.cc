@@ -12,6 +12,7 @@ namespace {
 
 // The leader asks a reference's home when it finds the timer, and again after this time.
 constexpr uint64_t kAskHomeAgainMs = 1'000;
+constexpr uint64_t kNotifyAgainMs = 2'000;
 constexpr uint64_t kLockedKeyRetryMs = 50;
 
 class Sweep {
@@ -89,8 +90,11 @@ class Sweep {
   void sweep_lease(const DueKey& item, std::optional<LeaseRecord>* record) {
     LeaseRecord& lease = **record;
     const ShardTime now = context_.clock->now();
-    if (lease.state == LeaseState::revoking) report_revoked(item.lease, lease);
-    if (lease.loses_keys()) {
+    if (lease.state == LeaseState::notifying) {
+      report_revoked(item.lease, lease);
+      lease.state = LeaseState::deleting;
+      lease.timer = now;
+    } else if (lease.loses_keys()) {
       const bool blocked = blocked_.contains(item.lease);
       if (item.kind == DueKind::emptied_lease && !blocked) return finish_emptied(record);
       lease.timer = blocked ? now + kLockedKeyRetryMs : now;
@@ -106,12 +110,13 @@ class Sweep {
     }
   }
 
-  // A repeated revoke still needs the list of shards.
+  // A notification may be lost, and a repeated revoke still needs the list of shards.
   void finish_emptied(std::optional<LeaseRecord>* record) const {
     LeaseRecord& lease = **record;
-    if (lease.state == LeaseState::ended) return record->reset();
-    lease.state = LeaseState::closed;
-    lease.timer = std::max(lease.expires, context_.clock->now());
+    const ShardTime now = context_.clock->now();
+    if (lease.state == LeaseState::ended || lease.expires <= now) return record->reset();
+    lease.state = LeaseState::notifying;
+    lease.timer = std::min(lease.expires, now + kNotifyAgainMs);
   }
 
   void report_revoked(const LeaseId& id, const LeaseRecord& lease) {
