@@ -6,7 +6,8 @@
 
 namespace grey::raft {
 
-// An index that no leader of the assumed term reaches, so that only a later term repairs a replica.
+// Marks a position as an estimate. A restored log exceeds it; the assumed term is what keeps the
+// replica from voting until it has caught up.
 inline constexpr uint64_t kLostLaneIndex = uint64_t{1} << 40;
 // The number of elections that may have followed the latest known term.
 inline constexpr uint64_t kLostLaneTerms = uint64_t{1} << 20;

@@ -133,9 +133,13 @@ bool Resident::replace_if_superseded(ShardReplica* replica, const ReplicaPlaceme
     log.struct_size = sizeof(log);
     if (recovery) recovery->inspect(&log);
     if (log.intact == 0) return false;  // it cannot vote
-    make_room(replica);
+    busy_.insert(group);
+    replica->close([this, group] { ended(group, nullptr, 0, ok_status()); });
   } else {
-    if (!replica->problem().empty()) return false;
+    // The recovery's source may still be lost, so the data stays until the target has moved on.
+    const GroupTarget& target = topology.control->groups[group];
+    const bool replaced = wanted ? wanted->replica_id >= lowest : target.former.empty();
+    if (!replaced || !replica->problem().empty()) return false;
     open(replica, std::max(lowest, wanted ? wanted->replica_id : 0));
   }
   return true;

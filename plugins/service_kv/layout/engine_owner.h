@@ -11,7 +11,7 @@ inline constexpr char kForeignEngineProblem[] =
     "the storage engine's data is from another node, another cluster or an earlier membership";
 inline constexpr char kForeignEngineRemedy[] =
     "mount this node's own disk, or move the engine's directory away so that the other nodes "
-    "rebuild it";
+    "rebuild it. If no other node has the data, restore a backup";
 
 // Whether the engine's directory has another data directory's marker. Blocks.
 bool has_foreign_engine(Host* host);

@@ -5,6 +5,7 @@
 #ifndef GREY_SERVICE_KV_LAYOUT_REVISION_FLOOR_H_
 #define GREY_SERVICE_KV_LAYOUT_REVISION_FLOOR_H_
 
+#include <algorithm>
 #include <cstdint>
 
 #include "layout/settings.h"
@@ -50,12 +51,9 @@ struct RevisionStart {
 // A lead is measured at the time of the backup, so that each repeated restore starts higher.
 constexpr RevisionStart revisions_after_restore(const RestoredRevisions& from, uint64_t now_ms) {
   const uint64_t floor_then = revision_floor(from.taken_ms, 0);
-  const auto first_above = [&](uint64_t known) {
-    const uint64_t lead = known > floor_then ? known - floor_then : 0;
-    return revision_after_loss(known, revision_floor(now_ms, lead));
-  };
-  uint64_t first = first_above(from.highest);
-  if (first <= from.minimum) first = first_above(from.minimum);
+  const uint64_t known = std::max(from.highest, from.minimum);
+  const uint64_t lead = known > floor_then ? known - floor_then : 0;
+  const uint64_t first = revision_after_loss(known, revision_floor(now_ms, lead));
   const uint64_t floor_now = revision_floor(now_ms, 0);
   return {first, first > floor_now ? first - floor_now : 0};
 }

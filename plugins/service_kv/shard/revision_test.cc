@@ -29,9 +29,10 @@ TEST(RevisionFloor, ARepeatedRestoreStartsAtTheFloorOfTheEarlierOne) {
   }
 }
 
-TEST(RevisionFloor, AMinimumBelowTheFloorChangesNothing) {
+TEST(RevisionFloor, ARepeatedRestoreRisesWhenTheFloorPassesItsMinimum) {
   const RestoredRevisions from{7, kBackupMs, revision_floor(kBackupMs + 500, 0)};
-  EXPECT_EQ(revisions_after_restore(from, kBackupMs + 1000).lead, 0U);
+  EXPECT_GT(revisions_after_restore(from, kBackupMs + 501).first,
+            revisions_after_restore(from, kBackupMs + 499).first);
 }
 
 TEST(RevisionFloor, ARestoreWithAWrongClockStillJumps) {

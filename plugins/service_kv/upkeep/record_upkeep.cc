@@ -90,7 +90,7 @@ Status RecordUpkeep::check_restored(Examiner* examiner) {
   RestoredFile file;
   const Status status = load_restored_file(host_->files(), &file);
   if (status.code == StatusCode::not_found) return ok_status();
-  bool whole = status.ok();
+  bool whole = status.ok() && !has_foreign_engine(host_);
   auto* storage = static_cast<Storage*>(host_->interface_of(Storage::kInterfaceId));
   for (uint32_t shard = 0; whole && shard < file.settings.shards; ++shard) {
     const uint32_t group = group_of_shard(shard);
