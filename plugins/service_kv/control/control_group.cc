@@ -83,7 +83,9 @@ class ControlVoters {
   uint32_t wanted_voters() const {
     const Members all = candidates();
     const uint32_t most = control_voters(static_cast<uint32_t>(all.size()));
-    for (uint32_t count = most; count >= 3; count -= 2) {
+    // With fewer voters than a shard has, the control group would be the first to lose its quorum.
+    const uint32_t least = std::max(3u, control_voters(state_.cluster.replication_factor));
+    for (uint32_t count = most; count >= least; count -= 2) {
       if (can_survive_zone_loss(all, count)) return count;
     }
     return most;

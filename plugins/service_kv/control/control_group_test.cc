@@ -134,6 +134,10 @@ TEST(ControlGroupTest, HasAsManyVotersAsTheZonesAllow) {
   }
 }
 
+TEST(ControlGroupTest, ToleratesAsManyFailuresAsAShard) {
+  EXPECT_EQ(seats(settled_in_zones("aaabc", 5)), "1 2 3 4 5");
+}
+
 TEST(ControlGroupTest, AZoneOutageChangesNoVote) {
   PlacedCluster cluster = settled_in_zones("aaaaabc");
   const std::string before = seats(cluster);
