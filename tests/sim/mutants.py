@@ -108,6 +108,7 @@ SERVICE_MUTANTS = {
     "guard_accepts_missing_key": (
         "shard/txn_evaluation.cc", "slot.exists && slot.revision == compare.revision",
         "(BUG && !slot.exists) || (OLD)"),
+    "merges_watched_writes": ("shard/txn_evaluation.cc", "if (is_declined_)", "if (!BUG) OLD"),
     "ttl_starts_at_prepare": ("shard/txn_handler.cc", "part.defers_ttls", "!BUG && OLD"),
     "sweep_lists_locked_keys": ("shard/due_scan.cc", "applied_(applied)", "applied_(BUG ? 0 : applied)"),
     "revoke_needs_coordinator": ("lease/lease_job.cc", "level >= kSweptRevokeLevel", "!BUG && OLD"),
