@@ -97,6 +97,8 @@ Call Dialog::interpret(const Command* command, const Arguments& words) {
     error = "ERR wrong number of arguments for '" + std::string(name) + "' command";
   }
   if (!error.empty()) {
+    // Pipelined commands would wait for the node, and then run singly or in the wrong database.
+    if ((name == "multi" || name == "select") && error.starts_with("LOADING")) return end(error);
     if (name != "exec") return refuse(error);
     leave_multi();
     return refuse(error.starts_with("ERR ")
