@@ -63,8 +63,8 @@ void Scheduler::set_topology(const std::shared_ptr<const Topology>& topology) {
   if (first) return look();
   if (topology_->control->revision == before || !timer_) return;
   // Whoever hurried may have come before the change that it was about.
-  changed_ = looking_;
-  if (!looking_) timer_->arm(loop_->now_ns() + kChangedLookNs);
+  // Only the first change arms the timer, or a stream of them would postpone planning indefinitely.
+  if (!std::exchange(changed_, true) && !looking_) timer_->arm(loop_->now_ns() + kChangedLookNs);
 }
 
 void Scheduler::hurry() {
@@ -87,7 +87,7 @@ void Scheduler::look_anew(std::function<void()> seen) {
 void Scheduler::look() {
   if (looking_ || stopped_) return;
   looking_ = true;
-  hurried_ = false;
+  hurried_ = changed_ = false;
   ++looks_;
   control_->ask_leader([this](const ControlLeader& leader) { judge(leader); });
 }
@@ -202,10 +202,10 @@ void Scheduler::rest(bool moving) {
     }
   }
   if (stopped_) return std::exchange(stopped_, [] {})();
-  const uint64_t pause = std::exchange(changed_, false) ? kChangedLookNs
-                         : term_ == 0                   ? kFollowerLookNs
-                         : moving                       ? kMovingLookNs
-                                                        : kQuietLookNs;
+  const uint64_t pause = changed_     ? kChangedLookNs
+                         : term_ == 0 ? kFollowerLookNs
+                         : moving     ? kMovingLookNs
+                                      : kQuietLookNs;
   timer_->arm(loop_->now_ns() + (hurried_ ? 0 : pause));
 }
 

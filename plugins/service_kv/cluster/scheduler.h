@@ -75,7 +75,7 @@ class Scheduler final : public Component, private Task {
   uint32_t idle_looks_ = 0;   // in a row, that had nothing to change
   bool asked_again_ = false;  // before the founding, since some node did not answer
   bool looking_ = false;
-  bool changed_ = false;  // the control state, amid a look
+  bool changed_ = false;  // the control state, since the last look began
   bool hurried_ = false;
   bool write_failed_ = false;
   std::function<void()> stopped_;
