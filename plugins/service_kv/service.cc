@@ -176,6 +176,7 @@ void KvPlugin::make_access_components() {
   // A node that has yet to load its rules holds requests instead of refusing them.
   gatherer_->watch_rules([&active = access->active, loop = host()->loop(0)] {
     if (active.is_confirmed(loop->now_ns())) return false;
+    if (active.loaded && loop->now_ns() < active.enabling_until_ns) return false;
     return active.blind || (active.loaded && active.get()->rules().mode == KvAccessMode::enforced);
   });
   shared_.access_rules = [access] {
