@@ -28,7 +28,7 @@ class RedisOrderTest(RedisClusterTest):
         writer("MSET", *itertools.chain(*((key, 0) for key in KEYS)))
 
         def write():
-            for number in range(1, ROUNDS // 3):  # most commands take a commit each
+            for number in range(1, ROUNDS):
                 bulk = [["SET", f"bulk:{i}", number] for i in range(number % 2 * 16)]
                 # SETBIT and GETSET cannot share a transaction with their neighbours.
                 writer.pipe(*bulk, *(["SET", key, number] for key in KEYS[:6]), ["SETBIT", "bits", number, 1],
