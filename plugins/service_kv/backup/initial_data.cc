@@ -36,7 +36,9 @@ Status InitialData::check(ErrorText* error) {
     for (uint32_t partition = 0; partition <= file.settings.shards; ++partition) {
       PartitionState state{};
       state.struct_size = sizeof(state);
-      if (const Status status = storage_->open_partition(partition, &state); !status.ok()) {
+      const Status status = storage_->open_partition(partition, &state);
+      if (status.code == StatusCode::unsupported) continue;  // its replica will report that
+      if (!status.ok()) {
         set_error(error, "cannot read the storage engine: " + describe(status));
         return status;
       }
