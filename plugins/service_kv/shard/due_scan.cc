@@ -63,8 +63,10 @@ class DueScan final : private ScanDone {
     }
     if (status.ok() && due_.empty() && !timers_.empty() && !next_timer_key_.empty()) {
       // All were leases with only locked keys.
-      (new DueScan(engine_, txns_, applied_, now_, done_))->scan_timers(next_timer_key_);
-      return delete this;
+      timers_.clear();
+      taken_ = next_ = 0;
+      in_lease_ = false;
+      return scan_timers(std::exchange(next_timer_key_, {}));
     }
     done_(status, std::move(due_), next_);
     delete this;
