@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Installs the dependencies, builds and runs the tests; see docs/testing.md.
 #   tests/run.sh                  core unit tests, simulator seeds, a cluster test of each major feature
-#   tests/run.sh --full           also lint, all other unit and cluster tests, a short simulation
+#   tests/run.sh --full           also lint, the other unit and cluster tests, a short simulation
 #   tests/run.sh --system         also network faults, packages, the guide and ASan; needs root
-#   tests/run.sh --long           also all mutation tests, plugin builds, the campaigns of tests/long.sh; takes hours
+#   tests/run.sh --long           also all browser and mutation tests, plugin builds, tests/long.sh; takes hours
 #   tests/run.sh --only PATTERN   build and run only the tests whose names match, such as 'watch|lease';
 #                                 repeatable; add --full or --system to install the tools of that tier
 #   tests/run.sh --list           print the names of the tests instead of running them

@@ -26,7 +26,7 @@ BASELINE = "c485336ebcaf14022cedb02603f021b998461913"
 LAST_BUILD_WITHOUT_UNITY = "bde5898d"
 BUILD_DIR = Path("build/lint")
 CPP = (".cc", ".h", ".c")
-MAX_CHANGED = 20
+MAX_CHANGED = 10
 
 
 def git(*arguments: str) -> list[str]:
