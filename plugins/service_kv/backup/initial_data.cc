@@ -37,7 +37,7 @@ Status InitialData::check(ErrorText* error) {
       PartitionState state{};
       state.struct_size = sizeof(state);
       const Status status = storage_->open_partition(partition, &state);
-      if (status.code == StatusCode::unsupported) continue;  // its replica will report that
+      if (!status.ok() && !restored.ok() && !foreign) continue;  // its replica will report that
       if (!status.ok()) {
         set_error(error, "cannot read the storage engine: " + describe(status));
         return status;
