@@ -86,6 +86,7 @@ ShardTime TimeKeeper::issue(ShardTime stamp) {
   issued_ = stamp;
   if (awaited_ == 0) {
     awaited_ = stamp;
+    armed_at_index_ = host_->timed_machine()->applied().index;
     watchdog_->arm(loop_->now_ns() + kStalledCommitMs * kNsPerMs);
   }
   return stamp;
@@ -93,7 +94,8 @@ ShardTime TimeKeeper::issue(ShardTime stamp) {
 
 void TimeKeeper::check_progress() {
   const ShardTime applied = host_->timed_machine()->time();
-  if (applied < std::exchange(awaited_, 0)) return pause();
+  const bool stalled = host_->timed_machine()->applied().index == armed_at_index_;
+  if (applied < std::exchange(awaited_, 0) || stalled) return pause();
   if (applied < issued_) issue(issued_);
 }
 

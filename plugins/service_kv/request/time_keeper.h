@@ -90,8 +90,9 @@ class TimeKeeper final : private WriteProposal, private Task {
   // Pauses the clock unless the log reaches `awaited_` in time.
   FunctionTask check_progress_{[this] { check_progress(); }};
   Ref<Timer> watchdog_{Ref<Timer>::adopt(loop_->make_timer(&check_progress_))};
-  ShardTime awaited_ = 0;  // 0: the watchdog is not armed
-  ShardTime issued_ = 0;   // the latest stamp
+  ShardTime awaited_ = 0;        // 0: the watchdog is not armed
+  uint64_t armed_at_index_ = 0;  // applied; a stamp may equal the time in the log
+  ShardTime issued_ = 0;         // the latest stamp
 };
 
 }  // namespace grey::kv
