@@ -37,7 +37,8 @@ def folders_of(path):
     elif parts[0] == "kernel":
         folders += ["kernel", "sdk/testkit/include"]
     elif parts[0] == "tests":
-        folders += [os.path.dirname(path), "kernel", "sdk/testkit/include", "plugins/service_kv"]
+        folders += [os.path.dirname(path), "kernel", "sdk/testkit/include", "plugins/service_kv",
+                    "/".join(parts[:2])]
     else:
         folders += [parts[0], "sdk/testkit/include", os.path.dirname(path), "sdk/testkit", "kernel"]
     return [os.path.join(ROOT, folder) for folder in folders]
