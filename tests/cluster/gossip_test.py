@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Sealed gossip: what goes over the wire tells a stranger nothing, and what a stranger sends changes nothing,
 while keys are replaced and nodes come back."""
+import itertools
 import os
 import re
 import shutil
@@ -88,6 +89,16 @@ class GossipTest(ClusterTest):
         wait_until(lambda: set(others) <= {sender for sender, to, _ in list(sniffer.datagrams) if to is first}, 60,
                    f"a datagram from each other node to {first.id}")
 
+    def accepted_datagrams(self, sniffer, sender, receiver, count=3):
+        """A node drops datagrams until it has the key and knows the sender, and sending one of those again is no
+        replay. Its own first datagram to the sender shows that it has both."""
+        def after_first_reply():
+            later = itertools.dropwhile(lambda each: each[:2] != (receiver, sender), list(sniffer.datagrams))
+            packets = [packet for source, to, packet in later if (source, to) == (sender, receiver)]
+            return packets[-20:] if len(packets) >= count else None
+
+        return wait_until(after_first_reply, 60, f"{count} datagrams that {receiver.id} could decrypt")
+
     def forged(self, cluster, sender_nonce, victim_nonce):
         """node-2 says that node-3 is dead, as everybody could write it who knows these numbers."""
         cluster_id = bytes.fromhex(cluster.nodes[0].document("/v1/cluster/status")["cluster_id"].replace("-", ""))
@@ -131,7 +142,7 @@ class GossipTest(ClusterTest):
             self.send(first, self.forged(cluster, runs["node-2"], runs["node-3"]))
             wait_until(lambda: self.metric(first, "grey_gossip_refused_seals_total") > before, 60, "it is refused")
         with self.subTest("repeated to whom it was for, and to another"):
-            heard = [packet for sender, to, packet in list(sniffer.datagrams) if (sender, to) == (second, first)][-20:]
+            heard = self.accepted_datagrams(sniffer, second, first)
             for node in (first, third):
                 before = self.metric(node, "grey_gossip_refused_seals_total")
                 self.send(node, *heard)
