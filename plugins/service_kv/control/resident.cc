@@ -31,6 +31,15 @@ GroupStatus group_status_of(const ShardReplica& replica) {
   return status;
 }
 
+// Without one, a replica cannot vote.
+bool has_intact_log(const ShardReplica& replica) {
+  const auto recovery = query_interface<GroupRecovery>(replica.group());
+  RecoveryStatus log{};
+  log.struct_size = sizeof(log);
+  if (recovery) recovery->inspect(&log);
+  return log.intact != 0;
+}
+
 // Its group has never sent it anything. One that has lost its log knows nobody either, but its
 // group may still count on it.
 bool was_never_added(const GroupStatus& status) {
@@ -119,30 +128,33 @@ bool Resident::replace_if_superseded(ShardReplica* replica, const ReplicaPlaceme
   const uint64_t lowest = lowest_valid_replica(*topology.control, topology.own_number, group);
   ReplicaLog left = ReplicaLog::none;
   if (lowest == 0 || shared_->consensus->replica_of(group, &left) >= lowest) return false;
-  if (std::exchange(flushed_[group], lowest) != lowest) {
-    // The next start opens replicas by the engine's control state, before it replays any log.
-    busy_.insert(group);
-    const auto flushed = [this, group](Status status) { ended(group, nullptr, 0, status); };
-    shared_->storage->submit_flush(loop_, completion(flushed));
-    return true;
-  }
-  if (left != ReplicaLog::kept) return false;
-  if (replica->group()) {
-    const auto recovery = query_interface<GroupRecovery>(replica->group());
-    RecoveryStatus log{};
-    log.struct_size = sizeof(log);
-    if (recovery) recovery->inspect(&log);
-    if (log.intact == 0) return false;  // it cannot vote
+  if (replica->group() && left == ReplicaLog::kept && has_intact_log(*replica)) {
     busy_.insert(group);
     replica->close([this, group] { ended(group, nullptr, 0, ok_status()); });
-  } else {
-    // The recovery's source may still be lost, so the data stays until the target has moved on.
-    const GroupTarget& target = topology.control->groups[group];
-    const bool replaced = wanted ? wanted->replica_id >= lowest : target.former.empty();
-    if (!replaced || !replica->problem().empty()) return false;
-    open(replica, std::max(lowest, wanted ? wanted->replica_id : 0));
+    return true;
   }
+  if (replica->durable_lowest_id != lowest) {
+    persist_superseded(replica, lowest);
+    return true;
+  }
+  if (replica->group() || left != ReplicaLog::kept || !replica->problem().empty()) return false;
+  // The recovery's source may still be lost, so the data stays until the target has moved on.
+  const GroupTarget& target = topology.control->groups[group];
+  if (wanted ? wanted->replica_id < lowest : !target.former.empty()) return false;
+  open(replica, std::max(lowest, wanted ? wanted->replica_id : 0));
   return true;
+}
+
+// The next start opens replicas by the engine's control state, before it replays any log.
+void Resident::persist_superseded(ShardReplica* replica, uint64_t lowest_id) {
+  const uint32_t group = replica->group_number();
+  const auto flushed = [this, replica, group, lowest_id](Status status) {
+    if (status.ok()) replica->durable_lowest_id = lowest_id;
+    ended(group, nullptr, 0, status);
+    if (!status.ok() && !stopped_) timer_->arm(loop_->now_ns() + kResidentLookNs);
+  };
+  busy_.insert(group);
+  shared_->storage->submit_flush(loop_, completion(flushed));
 }
 
 void Resident::replace_control_replica(uint64_t replica_id) {

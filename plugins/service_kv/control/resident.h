@@ -37,6 +37,7 @@ class Resident final : private Task {
   void run() noexcept override { look(); }
   void look_at(ShardReplica* replica);
   bool replace_if_superseded(ShardReplica* replica, const ReplicaPlacement* wanted);
+  void persist_superseded(ShardReplica* replica, uint64_t lowest_id);
   void open(ShardReplica* replica, uint64_t replica_id);
   void drop(ShardReplica* replica, uint64_t replica_id);
   void create(ShardReplica* replica, const ReplicaAtStart& opened);
@@ -60,7 +61,6 @@ class Resident final : private Task {
     bool operator==(const Unwanted&) const = default;
   };
   std::map<uint32_t, Unwanted> unwanted_;
-  std::map<uint32_t, uint64_t> flushed_;  // by group: the lowest_valid_replica() that is durable
   ControlQuery query_;
   std::function<void()> stopped_;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/documents.h"
+#include "layout/superseded_replicas.h"
 #include "recovery/control_edits.h"
 #include "recovery/survivors.h"
 #include "shard/revision.h"
@@ -141,17 +142,35 @@ class StepFinder {
   }
 
   // If their disks work again, they could elect a leader among themselves and continue the old
-  // history. Returns true once the control state forbids that.
+  // history. Returns true once their nodes have stored a control state that forbids it.
   bool supersede_failed_replicas(const SurveyedReplica& source) {
-    if (source.group == kControlGroup) return true;  // nothing can be recorded yet
+    // A node cannot record the epoch before it has replaced its control replica, and no shard is
+    // forced until then.
+    if (source.group == kControlGroup) return true;
     const Survivors& survivors = survivors_[source.group];
-    const size_t before = discarded_.size();
+    bool stored = true;
     for (const SurveyedReplica* each : survivors.replicas) {
       if (each == &source || each->intact || each->problem.empty()) continue;
       const DiscardedReplica replica{each->node, source.group, survivors.highest_id()};
-      if (!is_superseded(state_, replica)) discarded_.push_back(replica);
+      if (!is_superseded(state_, replica)) {
+        discarded_.push_back(replica);
+        stored = false;
+      } else if (may_reopen(*each)) {
+        step_.blockers.push_back(std::string(topology_.node_id(each->node)) +
+                                 " has not yet stored that its replica of " +
+                                 group_name(each->group) +
+                                 " is discarded; if its disk has failed, stop it and make a plan "
+                                 "that names it in --lost");
+        stored = false;
+      }
     }
-    return discarded_.size() == before;
+    return stored;
+  }
+
+  bool may_reopen(const SurveyedReplica& discarded) const {
+    if (survey_.nodes.at(discarded.node).level < kDurableDiscardLevel) return false;  // unknown
+    return std::max(discarded.id, discarded.durable_lowest_id) <
+           lowest_valid_replica(state_, discarded.node, discarded.group);
   }
 
   // Returns true once the node has opened the replica.

@@ -73,6 +73,7 @@ std::vector<SurveyedReplica> survey_loop(Router* router, Consensus* consensus,
     // A replica that is not open is reported too, because its id must not be allocated again.
     replica.id = consensus->replica_of(replica.group, nullptr);
     replica.problem = local->problem();
+    replica.durable_lowest_id = local->durable_lowest_id;
     replica.corrupt = local->health().state() != RebuildState::intact || local->health().outvoted();
     if (const auto order = by_group.find(replica.group); order != by_group.end()) {
       const Status status = force_replica(router, *order->second);

@@ -13,6 +13,7 @@ namespace {
 
 // The lost nodes are assumed to have held fewer elections than this without the survivors.
 constexpr uint64_t kUnseenTerms = uint64_t{1} << 20;
+constexpr uint64_t kClockToleranceMs = 60'000;
 
 constexpr char kRestoreInstead[] =
     "take a stale backup with greyctl snapshot create --consistency stale, and load it into a new "
@@ -85,6 +86,23 @@ std::vector<std::string> replica_warnings(const Topology& topology, const Recove
     warnings.push_back(name_shards(groups) + " on " + text);
   }
   return warnings;
+}
+
+// Entry timestamps never fall, so a leader whose clock was once ahead has advanced them
+// permanently.
+void warn_of_future_entries(const Survey& survey, const std::vector<Survivors>& survivors,
+                            RecoveryPlan* plan) {
+  std::vector<uint32_t> groups;
+  for (const PlannedGroup& planned : plan->groups) {
+    if (planned.group == kControlGroup || planned.recreate) continue;
+    const uint64_t entry_ms = survivors[planned.group].best()->last_entry_ms;
+    if (entry_ms > survey.started_ms + kClockToleranceMs) groups.push_back(planned.group);
+  }
+  if (groups.empty()) return;
+  plan->warnings.push_back(
+      "the log timestamps of " + name_shards(groups) +
+      " are ahead of this node's clock, and new revisions derive from them; if you later restore "
+      "a backup from before this recovery, use --min-revision");
 }
 
 // Above every term and revision that the lost nodes can have used.
@@ -197,6 +215,7 @@ Objection make_recovery_plan(const Topology& topology, const Survey& survey,
   out->cluster_id = uuid_text(topology.record.cluster_id);
   out->epoch = next_epoch(topology, survey, *out);
   out->warnings = replica_warnings(topology, *out, all);
+  if (uses_revision_floor(topology, survey)) warn_of_future_entries(survey, all, out);
   if (out->epoch <= kMaxEpoch) return {};
   return {std::string("this cluster has reached the limit of recoveries; ") + kRestoreInstead};
 }

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "layout/recovery_reports.h"
+#include "layout/superseded_replicas.h"
 #include "recovery/apply_step.h"
 #include "shard/revision.h"
 
@@ -166,6 +167,32 @@ TEST_F(RecoveryTest, ADamagedReplicaNeitherLeadsNorFollows) {
   shard_on(1).last.index = 20;
   recover_control_group();
   EXPECT_EQ(step().orders.at(2).forces.at(0).replicas.size(), 1u);
+}
+
+TEST_F(RecoveryTest, AShardIsForcedOnlyAfterAFailedReplicasNodeHasStoredItsDiscarding) {
+  for (auto& [number, node] : survey.nodes) node.level = kDurableDiscardLevel;
+  shard_on(1).intact = false;
+  shard_on(1).problem = "the log has failed";
+  recover_control_group();
+  ASSERT_TRUE(step().edit(&state));
+  EXPECT_TRUE(step().orders.empty());
+  EXPECT_THAT(step().blockers, ::testing::Contains(HasSubstr("node-1 has not yet stored")));
+
+  shard_on(1).durable_lowest_id = lowest_valid_replica(state, 1, 1);
+  SurveyReply reply;
+  ASSERT_TRUE(decode_survey_reply(view_of(encode_survey_reply({1, survey.nodes[1]})), 1, &reply));
+  survey.nodes[1] = reply.node;
+  EXPECT_EQ(step().orders.count(2), 1U);
+}
+
+TEST_F(RecoveryTest, WarnsIfNewRevisionsWouldDeriveFromAFutureTime) {
+  state.cluster.level = kRevisionFloorLevel;
+  shard_on(1).last_entry_ms = survey.started_ms + 1'000;
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_THAT(plan.warnings, ::testing::IsEmpty());
+  shard_on(1).last_entry_ms = survey.started_ms + 3'600'000;
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_THAT(plan.warnings, ::testing::ElementsAre(HasSubstr("--min-revision")));
 }
 
 TEST_F(RecoveryTest, AReplicaThatMayHaveAppliedOtherEntriesIsRebuilt) {

@@ -90,6 +90,7 @@ void survey_reply_fields(auto& codec, auto& reply) {
           each.last_entry_ms, each.commit_index, each.heard_commit_index, each.age_ms, each.retired,
           each.problem);
     placement_fields(codec, each.configuration);
+    if (reply.node.level >= kDurableDiscardLevel) codec(each.durable_lowest_id);
   });
 }
 

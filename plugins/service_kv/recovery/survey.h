@@ -14,6 +14,9 @@
 
 namespace grey::kv {
 
+// The feature level from which a node reports that it has stored the discarding of a replica.
+inline constexpr uint32_t kDurableDiscardLevel = 4;
+
 // The last entry of a log, ordered as in a Raft election.
 struct LogEnd {
   uint64_t term = 0;
@@ -38,6 +41,7 @@ struct SurveyedReplica {
   uint64_t heard_commit_index = 0;
   uint64_t age_ms = kAgeUnknown;  // it has every write that was acknowledged this long ago
   uint64_t retired = 0;
+  uint64_t durable_lowest_id = 0;               // see ShardReplica; from kDurableDiscardLevel
   std::vector<ReplicaPlacement> configuration;  // empty: the replica has no data
   std::string problem;                          // also why an order was not carried out
 };

@@ -92,6 +92,8 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
 
   // Set by the reconciler on a leader: why the group has not reached its target. Empty if it has.
   std::string waits_for;
+  // Set by the resident: even after a crash, the node opens no replica with a lower id.
+  uint64_t durable_lowest_id = 0;
 
  private:
   void machine_changed() noexcept override;
