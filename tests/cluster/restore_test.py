@@ -47,11 +47,11 @@ class ForeignData(RestoreTest):
             restart(restored)
         self.assertIn("discarding the restored backup", restored.log())
 
-    def assert_refuses_to_start(self, node):
+    def assert_refuses_to_start(self, node, status=65):
         refusals = node.log().count("data is from another node")
         node.start()
         wait_until(lambda: not node.running(), PATIENCE_S, "greyd to exit")
-        self.assertEqual(node.process.returncode, 65)
+        self.assertEqual(node.process.returncode, status)
         self.assertGreater(node.log().count("data is from another node"), refusals)
 
     def test_an_engine_of_another_history_prevents_the_start(self):
@@ -75,6 +75,17 @@ class ForeignData(RestoreTest):
 
         pathlib.Path(other.data_dir, "service_kv/restored").unlink()  # the restore is incomplete
         self.assert_refuses_to_start(other)
+
+    def test_another_clusters_database_files_are_refused_without_their_marker(self):
+        other, = self.start(1)
+        other.stop()
+        node, = self.start(1)
+        node.stop()
+        engine = pathlib.Path(node.data_dir, "rocksdb")
+        shutil.rmtree(engine)
+        shutil.copytree(pathlib.Path(other.data_dir, "rocksdb"), engine, ignore=shutil.ignore_patterns("OWNER-*"))
+        for _ in range(2):
+            self.assert_refuses_to_start(node, status=1)
 
 
 class Revisions(RestoreTest):

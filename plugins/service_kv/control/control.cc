@@ -7,6 +7,7 @@
 #include "grey/glue/address.h"
 #include "grey/peer_directory.h"
 #include "layout/access_rules.h"
+#include "layout/engine_owner.h"
 #include "layout/growth_marker.h"
 
 namespace grey::kv {
@@ -108,6 +109,11 @@ void Control::read(Status status, const std::shared_ptr<const ControlState>& sta
   if (stopped_) return;
   if (!status.ok()) {
     log_line(host_, LogLevel::error, "the control state cannot be read: ", describe(status));
+  }
+  if (state && state->cluster.cluster_id != record_.cluster_id) {
+    // Database files that were copied without their owner marker. No replica is open yet.
+    const std::string reason = std::string(kForeignEngineProblem) + "; " + kForeignEngineRemedy;
+    return host_->request_shutdown(reason.c_str());
   }
   if (state && state->groups.size() == topology_->groups()) {
     const bool had_company = founder_has_company(*topology_);
