@@ -37,7 +37,7 @@ PARSERS = {
     "peer_port": r"kernel/peers/",
     "preflight": r"kernel/plugin/(preflight|elf|descriptor)",
     "raft_wire": r"plugins/consensus_raft/(driver/wire|core/message_check)",
-    "recovery": r"plugins/service_kv/recovery/(plan|survey)\.",
+    "recovery": r"plugins/service_kv/(recovery/(plan|survey)|backup/restored_file)\.",
     "resp": r"plugins/api_resp/(?!lua/)",
     "resp_bus": r"plugins/api_resp/(bus/bus_message|pubsub/pubsub_query)",
     "seal": r"plugins/membership_swim/seal",

@@ -14,17 +14,9 @@ constexpr uint64_t kMostBytes = 1 << 20;
 
 }  // namespace
 
-Status load_restored_file(Files* files, RestoredFile* out) {
-  File* opened = nullptr;
-  Status status = files->open(kPath, kFileReadOnly, &opened);
-  if (!status.ok()) return status;
-  const auto file = Ref<File>::adopt(opened);
-  std::vector<uint8_t> bytes(kMostBytes);
-  uint64_t size = 0;
-  status = file->read(0, bytes.data(), bytes.size(), &size);
-  if (!status.ok()) return status;
-  if (size < 5) return make_status(StatusCode::corruption, "truncated");
-  const ByteView body{bytes.data(), size - 4};
+Status decode_restored_file(ByteView bytes, RestoredFile* out) {
+  if (bytes.size < 5) return make_status(StatusCode::corruption, "truncated");
+  const ByteView body{bytes.data, bytes.size - 4};
   WireReader reader(body);
   const auto version = reader.number<uint8_t>();
   if (version == 0 || version > kRestoredVersion) {
@@ -41,7 +33,7 @@ Status load_restored_file(Files* files, RestoredFile* out) {
   return whole ? ok_status() : make_status(StatusCode::corruption, "damaged");
 }
 
-Status save_restored_file(Files* files, const RestoredFile& restored) {
+std::vector<uint8_t> encode_restored_file(const RestoredFile& restored) {
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);
   writer.number<uint8_t>(restored.revisions ? kRestoredVersion : 1);
@@ -54,6 +46,22 @@ Status save_restored_file(Files* files, const RestoredFile& restored) {
   encode_settings(restored.settings, &writer);
   encode_restored(restored.settings.restored, &writer);
   writer.number(crc32c({bytes.data(), bytes.size()}));
+  return bytes;
+}
+
+Status load_restored_file(Files* files, RestoredFile* out) {
+  File* opened = nullptr;
+  Status status = files->open(kPath, kFileReadOnly, &opened);
+  if (!status.ok()) return status;
+  const auto file = Ref<File>::adopt(opened);
+  std::vector<uint8_t> bytes(kMostBytes);
+  uint64_t size = 0;
+  status = file->read(0, bytes.data(), bytes.size(), &size);
+  return status.ok() ? decode_restored_file({bytes.data(), size}, out) : status;
+}
+
+Status save_restored_file(Files* files, const RestoredFile& restored) {
+  const std::vector<uint8_t> bytes = encode_restored_file(restored);
   Status status = files->make_directory(kFolder);
   File* opened = nullptr;
   if (status.ok()) status = files->open(kPath, kFileCreate, &opened);

@@ -3,6 +3,7 @@
 #define GREY_SERVICE_KV_RESTORED_FILE_H_
 
 #include <optional>
+#include <vector>
 
 #include "grey/files.h"
 #include "grey/status.h"
@@ -16,6 +17,9 @@ struct RestoredFile {
   uint32_t number = 0;       // of the node in them; 0: it has the data of all shards
   std::optional<RestoredRevisions> revisions;  // none: restored before feature level 4
 };
+
+std::vector<uint8_t> encode_restored_file(const RestoredFile& restored);
+Status decode_restored_file(ByteView bytes, RestoredFile* out);
 
 // Blocking. `not_found` when there is none.
 Status load_restored_file(Files* files, RestoredFile* out);
