@@ -158,12 +158,12 @@ TEST_F(ExpiryTest, ATtlPausesWhileItsPutCannotCommit) {
   ASSERT_EQ(transact({put_for("b", 1)}), KvCode::ok);  // starts the shard's clock
   world.run_for(2000);
   decree.hold_commits = true;
-  ASSERT_EQ(transact({put_for("b", 2000)}), KvCode::unknown_outcome);
+  ASSERT_EQ(transact({put_for("b", 500)}), KvCode::unknown_outcome);
   decree.hold_commits = false;
   decree.release_commits();
-  world.run_for(800);
+  world.run_for(300);
   EXPECT_TRUE(exists("b"));
-  world.run_for(1500);
+  world.run_for(500);
   EXPECT_FALSE(exists("b"));
 }
 
@@ -198,6 +198,18 @@ TEST_F(ExpiryTest, TheHomeFinishesARevokeWhoseCoordinatorHasCrashed) {
   LeaseHolder retry(&world, servers[1]->plugin.get(), servers[1]->loop(), holder.id);
   EXPECT_EQ(retry.run(KvLeaseVerb::revoke), KvCode::ok);
   EXPECT_EQ(retry.run(KvLeaseVerb::revoke), KvCode::not_found);
+}
+
+TEST_F(ExpiryTest, TheHomeFinishesARevokeThatHasTimedOut) {
+  start();
+  LeaseHolder holder = hold(600'000, {"a", "b"});
+  decree.lead(group_of("b"), 0);
+  ASSERT_EQ(holder.run(KvLeaseVerb::revoke), KvCode::unknown_outcome);
+  world.run_for(500);
+  EXPECT_FALSE(exists("a"));
+  decree.lead(group_of("b"), 1);
+  world.run_for(2500);
+  EXPECT_FALSE(exists("b"));
 }
 
 TEST_F(ExpiryTest, LevelThreeGetsOnlyCommandsThatItsReplicasKnow) {

@@ -74,7 +74,8 @@ void LeaseJob::run() {
   if (request_.verb == KvLeaseVerb::keep_alive) step.verb = LeaseVerb::refresh;
   if (request_.verb == KvLeaseVerb::revoke) {
     step.verb = LeaseVerb::close;
-    if (level >= kSweptRevokeLevel) step.amount = kRevokeTakeoverMs;
+    is_swept_ = level >= kSweptRevokeLevel;
+    if (is_swept_) step.amount = kRevokeTakeoverMs;
   }
   router_->lease_calls()->call(home_of(request_.id, router_->shards()), std::move(step),
                                request_.deadline_ns,
@@ -152,9 +153,12 @@ void LeaseJob::ended_in(uint32_t group, const LeaseReply& reply) {
   const uint32_t home = home_of(request_.id, router_->shards());
   if (group != home && --ending_ != 0) return;
   if (incomplete_) {
-    // The other shards will ask the home, whose own keys need not wait for them.
-    router_->lease_calls()->call(home, {LeaseVerb::end, request_.id},
-                                 calls->loop()->now_ns() + kDefaultTimeoutNs, [](const auto&) {});
+    // The other shards will ask the home, whose own keys need not wait for them. Ending a swept
+    // revoke would erase the list of shards that the home still has to notify.
+    if (!is_swept_) {
+      router_->lease_calls()->call(home, {LeaseVerb::end, request_.id},
+                                   calls->loop()->now_ns() + kDefaultTimeoutNs, [](const auto&) {});
+    }
     return respond(KvCode::unknown_outcome,
                    "the lease is revoked, but not all of its keys were deleted in time; a shard "
                    "that is unavailable deletes them within a minute of its return");

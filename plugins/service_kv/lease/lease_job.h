@@ -57,6 +57,7 @@ class LeaseJob {
   uint32_t attempts_ = 0;  // of a grant
   // Of a revoke.
   size_t ending_ = 0;
+  bool is_swept_ = false;  // the home's sweep finishes the revoke if this job does not
   bool incomplete_ = false;
 };
 

@@ -18,6 +18,8 @@ constexpr uint64_t kMostPartMs = 600'000;
 constexpr uint64_t kSweepPauses = 3;
 // A shard that needs longer to apply a stamped entry counts as unavailable.
 constexpr uint64_t kStalledCommitMs = 1'000;
+// Longer than a replica collects committed entries before it applies them.
+constexpr uint64_t kApplyDelayMs = 150;
 
 struct UnawaitedProposal final : WriteProposal {
   void resolved(ProposalOutcome, Status, uint64_t) noexcept override { delete this; }
@@ -84,19 +86,28 @@ ShardTime TimeKeeper::stamp() {
 
 ShardTime TimeKeeper::issue(ShardTime stamp) {
   issued_ = stamp;
+  issued_at_index_ = host_->timed_machine()->applied().index;
   if (awaited_ == 0) {
     awaited_ = stamp;
-    armed_at_index_ = host_->timed_machine()->applied().index;
+    armed_at_index_ = issued_at_index_;
     watchdog_->arm(loop_->now_ns() + kStalledCommitMs * kNsPerMs);
   }
   return stamp;
 }
 
+// Nothing has been applied since the latest stamp was issued.
+bool TimeKeeper::is_stamp_pending() const {
+  KvMachine* machine = host_->timed_machine();
+  return awaited_ != 0 && machine->time() < issued_ && machine->applied().index == issued_at_index_;
+}
+
 void TimeKeeper::check_progress() {
   const ShardTime applied = host_->timed_machine()->time();
   const bool stalled = host_->timed_machine()->applied().index == armed_at_index_;
-  if (applied < std::exchange(awaited_, 0) || stalled) return pause();
-  if (applied < issued_) issue(issued_);
+  const bool is_late = applied < awaited_ || stalled;
+  if (is_late) pause();
+  awaited_ = 0;
+  if (!is_late && applied < issued_) issue(issued_);
 }
 
 void TimeKeeper::record_time() {
@@ -121,6 +132,10 @@ void TimeKeeper::timed(ShardTime expires) {
 void TimeKeeper::pause() {
   if (term_ == 0 || !runs_ || paused_at_ns_) return;
   paused_at_ns_ = host_->served_clock()->now_ns();
+  if (is_stamp_pending() && issued_ >= base_) {
+    // No later time has left this node, so the wait does not shorten the stalled entry's TTL.
+    paused_at_ns_ = std::min(*paused_at_ns_, base_at_ns_ + (issued_ - base_) * kNsPerMs);
+  }
   again_in(kPaceMs);
 }
 
@@ -214,6 +229,8 @@ void TimeKeeper::run() noexcept {
   if (host_->timed_machine()->time() == 0) return begin();
   const ShardTime now = this->now();
   if (paused_at_ns_) return propose(Step::probe, encode_sweep(now, {}));
+  // Upkeep behind a stalled entry would use up that entry's TTL.
+  if (is_stamp_pending() && now >= issued_ + kApplyDelayMs) return again_in(kPaceMs);
   if (looks_ || next_ <= now) return look();
   propose(Step::time, encode_time(issue(now)));
 }

@@ -63,6 +63,7 @@ class TimeKeeper final : private WriteProposal, private Task {
   void begin();
   void rest();
   ShardTime issue(ShardTime stamp);
+  bool is_stamp_pending() const;
   void check_progress();
   void propose(Step step, const Buffer& command);
   void look();
@@ -93,6 +94,7 @@ class TimeKeeper final : private WriteProposal, private Task {
   ShardTime awaited_ = 0;        // 0: the watchdog is not armed
   uint64_t armed_at_index_ = 0;  // applied; a stamp may equal the time in the log
   ShardTime issued_ = 0;         // the latest stamp
+  uint64_t issued_at_index_ = 0;  // applied
 };
 
 }  // namespace grey::kv

@@ -95,7 +95,7 @@ class DueScan final : private ScanDone {
     for (uint32_t i = 0; i < count; ++i) {
       if (attachments_ == kMostSwept || key_bytes_ >= 2 * kMaxDueKeyBytes) return true;
       const std::string_view key = text_of(items[i].key).substr(kAttachmentPrefixBytes);
-      if (timer.expires <= applied_ && txns_->recheck_on_release(key, timer.expires)) {
+      if (txns_->recheck_on_release(key, timer.expires)) {
         GREY_MARK("lease: a key of an ended lease is locked");
         lease_has_locked_keys_ = true;
         continue;
@@ -112,7 +112,8 @@ class DueScan final : private ScanDone {
     const bool locked = std::exchange(lease_has_locked_keys_, false);
     const bool has_keys = !due_.empty() && due_.back().kind == DueKind::attachment;
     if (!more && !locked) timer.kind = DueKind::emptied_lease;
-    if (more || has_keys || !locked) due_.push_back(timer);
+    // A timer that is not yet overdue in the log is listed once, so that later scans omit it.
+    if (more || has_keys || !locked || timer.expires > applied_) due_.push_back(timer);
   }
 
   EngineCalls* const engine_;
