@@ -35,6 +35,11 @@ const ControlState* ClusterVerbs::state() const {
 void ClusterVerbs::request(VerbRequest request, Done done) {
   // The expulsion may also cut off a request in flight.
   route(request, [this, request, done = std::move(done)](Document response) {
+    if (request.name == "settings" && response.http_status == 200 && timer_) {
+      // An empty change waits until this node has the new settings, so that its status uses them.
+      return control_->writer()->change([](ControlState*) { return false; }, request.deadline_ns,
+                                        [done, response](KvCode) { done(response); });
+    }
     const bool cut_off = !expelled_.empty() && response.http_status >= 500;
     std::optional<Document> own = cut_off ? describe_own_removal(request) : std::nullopt;
     done(own ? std::move(*own) : std::move(response));

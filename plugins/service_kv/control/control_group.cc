@@ -4,11 +4,15 @@
 #include <map>
 #include <tuple>
 
+#include "control/levels.h"
 #include "control/membership.h"
 #include "layout/placement.h"
 
 namespace grey::kv {
 namespace {
+
+// Builds that support this feature level reduce the number of voters to survive a zone's loss.
+constexpr uint32_t kZoneVotersLevel = 4;
 
 bool is_reachable(const Observations& seen, uint32_t number) {
   const auto found = seen.nodes.find(number);
@@ -84,7 +88,11 @@ class ControlVoters {
     const Members all = candidates();
     const uint32_t most = control_voters(static_cast<uint32_t>(all.size()));
     // With fewer voters than a shard has, the control group would be the first to lose its quorum.
-    const uint32_t least = std::max(3u, control_voters(state_.cluster.replication_factor));
+    uint32_t least = std::max(3u, control_voters(state_.cluster.replication_factor));
+    // A leader of release 0.2 would restore the votes that this one removes.
+    if (std::max(state_.cluster.level, common_level(state_, seen_)) < kZoneVotersLevel) {
+      least = std::max(least, control_voters(static_cast<uint32_t>(voters_.size())));
+    }
     for (uint32_t count = most; count >= least; count -= 2) {
       if (can_survive_zone_loss(all, count)) return count;
     }

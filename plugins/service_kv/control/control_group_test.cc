@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "control/what_if.h"
 #include "testing/placed_cluster.h"
@@ -102,9 +103,15 @@ TEST(ControlGroupTest, VotersStandInDifferentZones) {
 }
 
 // One node for each letter, which names its zone.
-PlacedCluster settled_in_zones(const std::string& zones, uint32_t factor = 3) {
+PlacedCluster placed_in_zones(const std::string& zones, uint32_t factor = 3) {
   PlacedCluster cluster(static_cast<uint32_t>(zones.size()), 6, factor);
   for (auto& [number, member] : cluster.state.members) member.zone = zones.substr(number - 1, 1);
+  for (auto& [number, node] : cluster.seen.nodes) node.highest_level = 4;
+  return cluster;
+}
+
+PlacedCluster settled_in_zones(const std::string& zones, uint32_t factor = 3) {
+  PlacedCluster cluster = placed_in_zones(zones, factor);
   cluster.settle();
   return cluster;
 }
@@ -136,6 +143,24 @@ TEST(ControlGroupTest, HasAsManyVotersAsTheZonesAllow) {
 
 TEST(ControlGroupTest, ToleratesAsManyFailuresAsAShard) {
   EXPECT_EQ(seats(settled_in_zones("aaabc", 5)), "1 2 3 4 5");
+}
+
+TEST(ControlGroupTest, KeepsItsVotersUntilNoOlderReleaseCanLead) {
+  PlacedCluster cluster = placed_in_zones("aaabc");
+  cluster.seen.nodes[1].highest_level = 3;
+  EXPECT_EQ(seats(cluster), "1 2 3 4 5");
+  cluster.seen.nodes[1].highest_level = 4;
+  EXPECT_EQ(std::ranges::count(seats(cluster), '+'), 2);
+}
+
+TEST(ControlGroupTest, ShardsThatCannotReachTheThirdZoneAreBlocked) {
+  PlacedCluster cluster = placed_in_zones("aaabc");
+  const uint64_t free = std::exchange(cluster.seen.nodes[5].disk_free, 1);
+  cluster.settle();
+  EXPECT_FALSE(cluster.look().blockers.empty());
+  cluster.seen.nodes[5].disk_free = free;
+  cluster.settle();
+  EXPECT_TRUE(cluster.look().blockers.empty());
 }
 
 TEST(ControlGroupTest, AZoneOutageChangesNoVote) {

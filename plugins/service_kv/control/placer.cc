@@ -49,7 +49,7 @@ class Placer {
     for (const DraftShard& shard : draft_.shards) look_at(shard);
     empty_leaving_nodes(&draft_, &plan_.blockers);
     reach_factor(&draft_, &plan_.blockers);
-    spread_over_zones(&draft_);
+    spread_over_zones(&draft_, &plan_.blockers);
     plan_.rests = reason_to_rest();
     if (plan_.rests.empty()) even_replicas(&draft_);
     if (plan_.rests.empty() && draft_.moves.empty()) {

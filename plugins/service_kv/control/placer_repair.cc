@@ -79,6 +79,18 @@ void drop_one(PlacementDraft* draft, DraftShard* shard) {
   draft->drop(shard, worst);
 }
 
+// An active member that would spread the shard over more zones, or null.
+const Member* member_in_better_zone(const PlacementDraft& draft, const DraftShard& shard) {
+  const uint32_t crowding = draft.crowding(shard);
+  for (uint32_t to = 0; to < draft.nodes.size(); ++to) {
+    const Member* member = draft.nodes[to].member;
+    if (member->state != MemberPhase::active || (shard.holds & only(to)) != 0) continue;
+    const auto helps = [&](uint32_t from) { return draft.crowding(shard, from, to) < crowding; };
+    if (std::ranges::any_of(shard.nodes, helps)) return member;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 void empty_leaving_nodes(PlacementDraft* draft, std::vector<Blocker>* blockers) {
@@ -110,7 +122,7 @@ void reach_factor(PlacementDraft* draft, std::vector<Blocker>* blockers) {
   }
 }
 
-void spread_over_zones(PlacementDraft* draft) {
+void spread_over_zones(PlacementDraft* draft, std::vector<Blocker>* blockers) {
   for (DraftShard& shard : draft->shards) {
     if (!shard.arrived || shard.moves) continue;
     uint32_t crowding = draft->crowding(shard);
@@ -124,7 +136,13 @@ void spread_over_zones(PlacementDraft* draft) {
       from = node;
       to = other;
     }
-    if (to != kNoNode) draft->move(&shard, from, to, MoveReason::zones);
+    if (to != kNoNode) {
+      draft->move(&shard, from, to, MoveReason::zones);
+    } else if (const Member* member = member_in_better_zone(*draft, shard)) {
+      blockers->push_back({shard.group, member->number,
+                           "replicas share a zone, and " + member->node_id + " cannot take one now",
+                           BlockerKind::unclear});
+    }
   }
 }
 

@@ -12,7 +12,7 @@ namespace grey::kv {
 // 1 to 3, in placer_repair.cc.
 void empty_leaving_nodes(PlacementDraft* draft, std::vector<Blocker>* blockers);
 void reach_factor(PlacementDraft* draft, std::vector<Blocker>* blockers);
-void spread_over_zones(PlacementDraft* draft);
+void spread_over_zones(PlacementDraft* draft, std::vector<Blocker>* blockers);
 
 // 4 to 6, in placer_balance.cc and placer_leads.cc. `evening`: see PlacerMemory::evening_bytes.
 void even_replicas(PlacementDraft* draft);
