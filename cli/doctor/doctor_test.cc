@@ -458,7 +458,8 @@ TEST_F(Doctor, ReportsEveryProblemOfAnOlderRelease) {
   add_problem("any text");
   EXPECT_THAT(findings(), ElementsAre("warning status.problem"));
   documents_.status.body.at("state") = "read_only";
-  EXPECT_THAT(findings(), ElementsAre("critical status.problem"));
+  EXPECT_THAT(findings(), testing::UnorderedElementsAre("critical status.not_healthy",
+                                                        "warning status.problem"));
 }
 
 TEST_F(Doctor, NeverPassesAClusterThatCallsItselfUnhealthy) {

@@ -63,21 +63,13 @@ std::vector<Finding> status_problems(const boost::json::value& status) {
   }
   if (!problems.empty()) return problems;
   // Releases before 0.3 send only messages, which are reported twice rather than lost.
-  const std::string state = field(status, "state");
-  const bool writable = state == "healthy" || state == "degraded";
   for (const boost::json::value& message : list_at(status, "problems")) {
     problems.push_back({.id = "status.problem",
-                        .severity = writable ? Severity::warning : Severity::critical,
                         .cause = display(message),
                         .remedy = "Resolve any other findings, then check the status again.",
                         .command = "greyctl cluster status"});
   }
   return problems;
-}
-
-bool has_fault(const CheckResult& check) {
-  return std::any_of(check.findings.begin(), check.findings.end(),
-                     [](const Finding& finding) { return finding.severity != Severity::advice; });
 }
 
 }  // namespace
@@ -91,9 +83,16 @@ CheckResult check_status(const Documents& documents, const std::vector<CheckResu
   result.findings = status_problems(documents.status.body);
   std::erase_if(result.findings, [&](const Finding& each) { return is_explained(each, others); });
   const std::string state = field(documents.status.body, "state");
-  if (state != "healthy" && !has_fault(result) &&
-      std::none_of(others.begin(), others.end(), has_fault)) {
+  const bool refuses_writes = state == "read_only" || state == "unavailable";
+  const Severity severity = refuses_writes ? Severity::critical : Severity::warning;
+  const auto explains_state = [severity](const CheckResult& check) {
+    return std::ranges::any_of(
+        check.findings, [severity](const Finding& each) { return each.severity >= severity; });
+  };
+  if (state != "healthy" && !explains_state(result) &&
+      std::ranges::none_of(others, explains_state)) {
     result.findings.push_back({.id = "status.not_healthy",
+                               .severity = severity,
                                .cause = "The cluster's state is " + state + ".",
                                .remedy = "See which replicas are missing or behind.",
                                .command = "greyctl cluster replication"});
