@@ -211,6 +211,23 @@ class BulkTest(ScriptedTest):
         self.assertEqual(json.loads(self.node.requests[-1][3])["then"],
                          [{"put": {"keep_ttl": True, "key_base64": "Yw==", "value_base64": "MQ==", "ttl": "5000ms"}}])
 
+    def test_import_warns_if_a_leased_value_exceeds_the_batch_limit(self):
+        self.script("POST", "/v1/batch", ok(results=[failed("too_large", False)]))
+        self.script("GET", "/v1/kv/a", (200, {"Grey-Ttl-Ms": "5000"}, b"old"))
+        self.script("POST", "/v1/txn", error(413, "too_large", "x"))
+        self.script("PUT", "/v1/kv/a", (200, {}, b""))
+        done = run("kv", "import", "--endpoint", self.node.url, stdin=b'{"key":"a","value":"1","ttl":"5s"}\n')
+        self.assertEqual((done.returncode, done.stdout), (0, b"Imported 1 key\n"))
+        self.assertIn(b"detached the lease of 1 key", done.stderr)
+        self.assertEqual(self.node.requests[-1][3], b"1")
+
+    def test_import_reads_fewer_ttls_at_once_under_a_small_batch_limit(self):
+        records = "".join(json.dumps({"key": key, "value": "1", "ttl": "5s"}) + "\n" for key in "ab").encode()
+        self.script("POST", "/v1/batch", error(413, "too_large", "x"), *[ok(results=[{"ttl": "5000ms"}])] * 2)
+        self.script("POST", "/v1/txn", *[ok(succeeded=True, results=[{}])] * 2)
+        self.assertEqual(self.run_ok("kv", "import", stdin=records), b"Imported 2 keys\n")
+        self.assertEqual([b"keep_ttl" in request[3] for request in self.node.requests[-2:]], [True, True])
+
     def test_import_names_the_rejected_record(self):
         self.script("POST", "/v1/batch", ok(results=[{}, failed("forbidden", False), {}]))
         message = self.run_failing(1, "kv", "import", stdin=lines(("a", "1"), ("b", "1"), ("c", "1")))

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "api_failure.h"
 #include "failure.h"
 #include "grey/common/base64.h"
 #include "import/leased_keys.h"
@@ -100,16 +101,26 @@ HttpResponse BatchWriter::call(const HttpRequest& request, size_t count) {
   }
 }
 
-// A large value is always alone. In base64 it might exceed limits.batch.
-void BatchWriter::send_single() {
-  const ImportRecord& record = pending_[0];
-  if (leased_.contains(record.key)) {
+// Returns false if the value in base64 exceeds limits.batch.
+bool BatchWriter::send_keeping_lease(const ImportRecord& record) {
+  try {
     call({.method = "POST",
           .target = "/v1/txn?" + api_.timeout_parameter(),
           .headers = {{"Content-Type", "application/json"}},
           .body = keep_lease_body(record)},
          1);
-  } else {
+    return true;
+  } catch (const ResponseFailure& failure) {
+    if (failure.status() != 413) throw;
+    return false;
+  }
+}
+
+// A large value is always alone. In base64 it might exceed limits.batch.
+void BatchWriter::send_single() {
+  const ImportRecord& record = pending_[0];
+  const bool is_leased = leased_.contains(record.key);
+  if (!is_leased || !send_keeping_lease(record)) {
     std::string target = kv_target(record.key) + "?" + api_.timeout_parameter();
     if (record.ttl_ms != 0) target += "&ttl=" + std::to_string(record.ttl_ms) + "ms";
     call({.method = "PUT",
@@ -117,6 +128,7 @@ void BatchWriter::send_single() {
           .headers = {{"Content-Type", "application/octet-stream"}},
           .body = record.value},
          1);
+    if (is_leased) ++detached_;
   }
   if (uncertain_records_ > 0) --uncertain_records_;
   pending_.erase(pending_.begin());

@@ -25,6 +25,8 @@ class BatchWriter {
 
   // The number of acknowledged records.
   uint64_t written() const { return written_; }
+  // Leased keys that got a plain TTL, because their values are too large for a transaction.
+  uint64_t detached() const { return detached_; }
   // Whether records that are not acknowledged may have been written.
   bool is_uncertain() const { return uncertain_records_ > 0; }
   // The first record that is not acknowledged, or null.
@@ -33,6 +35,7 @@ class BatchWriter {
  private:
   HttpResponse call(const HttpRequest& request, size_t count);
   void find_leased_keys();
+  bool send_keeping_lease(const ImportRecord& record);
   void send_single();
   void send_batch(size_t count);
 
@@ -42,6 +45,7 @@ class BatchWriter {
   size_t batch_records_ = 4000;
   size_t pending_bytes_ = 0;
   uint64_t written_ = 0;
+  uint64_t detached_ = 0;
   size_t uncertain_records_ = 0;  // Length of the part of `pending_` that may be written.
 };
 

@@ -98,6 +98,10 @@ ImportResult import_records(const Context& context, ImportSource& source, BatchW
     result.notes.warnings.push_back("skipped " + keys_text(lock_keys) +
                                     " of locks or elections, which belong to a contender's lease");
   }
+  if (writer != nullptr && writer->detached() > 0) {
+    result.notes.warnings.push_back("detached the lease of " + keys_text(writer->detached()) +
+                                    ", because the value in base64 exceeds limits.batch");
+  }
   if (error.empty()) return result;
   if (!error.ends_with('?')) error += '.';
   throw SourceError(error + (writer == nullptr || result.keys == 0
