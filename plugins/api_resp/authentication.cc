@@ -10,8 +10,8 @@ constexpr std::string_view kDefaultUser = "default";
 // The commands without keys that are not refused outright once access_grace has passed.
 constexpr std::string_view kAdmittedWhenCutOff[] = {
     // Connection setup for stale reads, and status.
-    "client", "command", "discard", "echo", "info", "multi", "ping", "punsubscribe", "readonly",
-    "readwrite", "select", "time", "unsubscribe", "unwatch",
+    "client", "command", "discard", "echo", "hello", "info", "multi", "ping", "punsubscribe",
+    "readonly", "readwrite", "select", "time", "unsubscribe", "unwatch",
     // Checked when they run.
     "dbsize", "eval", "eval_ro", "evalsha", "evalsha_ro", "exec", "keys", "randomkey", "scan"};
 

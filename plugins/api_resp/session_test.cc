@@ -18,7 +18,10 @@ constexpr uint64_t kMiB = 1 << 20;
 
 class RespSessionTest : public testing::Test {
  protected:
-  RespSessionTest() { session_ = server_.open(&stream_); }
+  explicit RespSessionTest(bool is_loading = false)
+      : context_{&host_, {&kv_, &txns_, &namespaces_, is_loading ? &access_ : nullptr}, {}} {
+    session_ = server_.open(&stream_);
+  }
   ~RespSessionTest() override {
     context_.stopping = true;
     if (session_) session_->give_up();
@@ -47,7 +50,8 @@ class RespSessionTest : public testing::Test {
   testkit::FakeKv kv_;
   FakeTransactions txns_;
   FakeNamespaces namespaces_;
-  Context context_{&host_, {&kv_, &txns_, &namespaces_}, {}};
+  LoadingAccess access_{&kv_, &txns_};
+  Context context_;
   ByteBudget budget_{64 * kMiB};
   testkit::FakeStream stream_{host_.loop(0)};
   testkit::FakeServer<Session> server_{
@@ -55,6 +59,30 @@ class RespSessionTest : public testing::Test {
       [this](Stream* stream) { return std::make_shared<Session>(&context_, &budget_, stream); }};
   std::shared_ptr<Session> session_;
 };
+
+class RespLoadingTest : public RespSessionTest {
+ protected:
+  RespLoadingTest() : RespSessionTest(true) {}
+  void expect_closed_without_effect(const std::string& lines) {
+    EXPECT_EQ(say(lines), "-LOADING no rules|");
+    EXPECT_TRUE(stream_.closed);
+    EXPECT_THAT(kv_.keys, IsEmpty());
+    EXPECT_THAT(txns_.asked, IsEmpty());
+  }
+};
+
+TEST_F(RespLoadingTest, NothingRunsAfterARefusedMulti) {
+  expect_closed_without_effect("MULTI\nSET a 1\nINCR b\nEXEC\n");
+}
+
+TEST_F(RespLoadingTest, NothingRunsAfterARefusedSelect) {
+  expect_closed_without_effect("SELECT 1\nSET a 1\n");
+}
+
+TEST_F(RespLoadingTest, OtherRefusalsKeepTheConnection) {
+  EXPECT_EQ(say("PING\nSET a 1\n"), "-LOADING no rules|+OK|");
+  EXPECT_FALSE(stream_.closed);
+}
 
 TEST_F(RespSessionTest, AnswersComeInTheOrderOfTheCommands) {
   context_.settings.strict_order = false;

@@ -94,6 +94,36 @@ class FakeNamespaces final : public testkit::Service<KvNamespaces> {
   KvNamespaceState state = KvNamespaceState::reserved;
 };
 
+// A node without access rules yet: it refuses final checks, and leaves the others to the service.
+class LoadingAccess final : public testkit::Service<KvAccess> {
+ public:
+  LoadingAccess(KvService* kv, KvTransactions* txns) : caller_(kv, txns) {}
+  KvCaller* sign_in(Loop* /*loop*/, const KvCredentials* /*credentials*/) noexcept override {
+    return &caller_;
+  }
+
+ private:
+  struct Caller final : testkit::Service<KvCaller> {
+    Caller(KvService* service, KvTransactions* transactions) : kv(service), txns(transactions) {}
+    Object* query(const char* id) noexcept override {
+      Object* found = nullptr;
+      if (std::string_view(id) == KvService::kInterfaceId) found = kv;
+      if (std::string_view(id) == KvTransactions::kInterfaceId) found = txns;
+      if (found) found->retain();
+      return found;
+    }
+    KvCode check(const KvCheck* check, const char** message) noexcept override {
+      *message = "no rules";
+      return check->is_final != 0 ? KvCode::starting : KvCode::ok;
+    }
+    KvAccessMode mode() noexcept override { return KvAccessMode::off; }
+    const char* identity() noexcept override { return "anonymous"; }
+
+    KvService* kv;
+    KvTransactions* txns;
+  } caller_;
+};
+
 }  // namespace grey::resp
 
 #endif  // GREY_PLUGINS_API_RESP_TESTING_SERVICE_H_

@@ -7,7 +7,8 @@ from resp_client import RespClient, wait_until_finalized
 
 class RedisRevocationTest(AccessTest):
     def start(self, nodes, grace):
-        self.cluster = self.start_cluster(nodes, options={"kv": {"access_grace": grace}})
+        self.cluster = self.start_cluster(nodes, options={"kv": {"access_grace": grace},
+                                                          "resp": {"notify_keyspace_events": "KEA"}})
         wait_until_finalized(self.cluster)
         self.cluster.enable()
         return self.connect(self.cluster.admin)
@@ -37,6 +38,17 @@ class RedisRevocationTest(AccessTest):
             self.assertRaises(ConnectionError, by_pattern.read)
             self.assertEqual(bystander.read()[-1], "after")
 
+    def test_notifications_follow_the_connections_latest_identity(self):
+        admin = self.start(1, "5m")
+        subscriber = self.connect(self.cluster.admin)
+        subscriber("HELLO", 3)
+        subscriber("PSUBSCRIBE", "__keyspace@0__:shop/*")
+        secret = self.cluster.create_identity("outsider", read=["other/"])
+        with self.assertRaises(ConnectionError):
+            subscriber("AUTH", secret)
+            admin("SET", "shop/key", "value")
+            subscriber.read()
+
     def test_a_cut_off_node_serves_only_stale_reads_and_status(self):
         admin = self.start(3, "2s")
         self.cluster.put("key", "value")
@@ -57,6 +69,7 @@ class RedisRevocationTest(AccessTest):
         self.assertEqual(reader.pipe(["PING"], ["READONLY"], ["GET", "key"], ["KEYS", "*"]),
                          ["PONG", "OK", "value", ["key"]])
         self.assertIn("redis_version", reader("INFO", "server"))
+        self.assertIn("proto", reader("HELLO", 2))
 
 
 if __name__ == "__main__":

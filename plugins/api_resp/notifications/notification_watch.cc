@@ -29,7 +29,8 @@ bool NotificationWatch::events(const KvEventBatch* batch) noexcept {
     for (const auto& message : notifications_of(flags, event.type, text_of(event.key))) {
       for (const auto& [topic, name] : subscriptions_) {
         if (!selects_channel(topic, name, message.channel)) continue;
-        connection_->push(encode_delivery(connection_->protocol, topic, name, message));
+        connection_->subscriber.receive(
+            encode_delivery(connection_->protocol, topic, name, message));
         if (!watch_) return true;
       }
     }

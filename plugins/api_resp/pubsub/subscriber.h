@@ -38,6 +38,8 @@ class Subscriber final : private Recipient {
   // Whether the connection's role still covers all its subscriptions, by rules that the node can
   // trust. It takes constant time unless the rules or the identity have changed.
   bool is_still_allowed();
+  // Pushes a message if is_still_allowed(), and otherwise disconnects the client.
+  void receive(const Buffer& bytes) override;
 
   size_t channel_count() const { return channels_.size(); }
   size_t pattern_count() const { return patterns_.size(); }
@@ -48,7 +50,6 @@ class Subscriber final : private Recipient {
   using Names = std::set<std::string, std::less<>>;
 
   uint32_t protocol() const override;
-  void receive(const Buffer& bytes) override;
 
   Names& names_of(Topic topic) { return topic == Topic::channel ? channels_ : patterns_; }
   size_t count() const { return channels_.size() + patterns_.size(); }
