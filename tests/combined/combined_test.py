@@ -54,6 +54,18 @@ class Combined(ClusterTest):
         cluster.wait_healthy(PATIENCE_S)
         self.greyctl("cluster", "set", "write_quorum=2")
 
+    def import_an_earlier_export(self):
+        node, admin = self.cluster.nodes[0], self.cluster.admin
+        kept, released = (node.served(admin, "POST", "/v1/leases?ttl=10m").json()["lease"] for _ in range(2))
+        targets = {kept: "/v1/kv/lock/registration", released: f"/v1/kv/lock/%7Bjob%7D/{released}"}
+        for lease, target in targets.items():
+            self.assertEqual(node.served(admin, "PUT", f"{target}?lease={lease}", "held").status, 200)
+        pathlib.Path(self.cluster.directory, "export").write_text(self.greyctl("kv", "export", "lock/").stdout)
+        node.served(admin, "DELETE", f"/v1/leases/{released}")
+        self.greyctl("kv", "import", "export")
+        node.served(admin, "DELETE", f"/v1/leases/{kept}")
+        self.assertEqual(node.served(admin, "GET", "/v1/kv?prefix=lock/").json()["items"], [])
+
     def exercise(self, engine):
         self.cluster = cluster = mixed_cluster(engine)
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
@@ -63,6 +75,7 @@ class Combined(ClusterTest):
             self.greyctl("snapshot", "create", "--output", "backup", "--timeout", "30s")
             self.restore(cluster.nodes[2:])  # by mistake, on one node only
             load.await_progress()
+            self.import_an_earlier_export()
             self.renew_without_a_write_quorum()
         self.greyctl("cluster", "verify")
         for break_history in (lambda: self.restore(cluster.nodes), self.recover, lambda: self.restore(cluster.nodes)):

@@ -39,6 +39,10 @@ def mixed_cluster(engine: str) -> AccessCluster:
                "resp": {"notify_keyspace_events": "KEA", "script_timeout": "1m"},
                "kv": {"watch_history": "4MiB", "watch_retention": "10m", "wiped_after": "1s"}}
 
+    if engine == "rocksdb":
+        # The default cache takes over an hour to fill at the soak's rate, which would hide a leak.
+        options["rocksdb"] = {"block_cache": "4MiB"}
+
     def configure(_: AccessNode, sections: dict[str, Any]) -> None:
         for plugin, values in options.items():
             sections["plugins"]["options"].setdefault(plugin, {}).update(values)
