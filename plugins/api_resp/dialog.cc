@@ -171,22 +171,21 @@ std::optional<Call> Dialog::resume(const Call& ended) {
 std::optional<Call> Dialog::open_database(uint32_t database, const Arguments& words) {
   Databases* databases = connection_.context->databases.get();
   if (databases->is_reserved(database)) return std::nullopt;
-  // A reservation is a write, which a node that cannot confirm its access rules must not make.
-  const auto denial = connection_.authentication.login().check_rules();
   if (preparation_ && preparation_->has_ended) {
     const std::optional<StoreError>& error = preparation_->error;
-    if (denial) return end(error_text(denial->code, denial->message.c_str()));
     if (error && is_temporary(error->code)) return end(error->text);
     if (!connection_.context->is_finalized(connection_.loop)) return refuse(kDatabasesNeedLevel);
     return refuse(error ? error->text : occupied_error(database));
   }
-  const bool is_cut_off = denial.has_value();
-  return prepare(words, [this, databases, database, is_cut_off](const std::function<void()>& done) {
-    const auto ended = [this, done](const auto& error, KvNamespaceState) {
-      if (preparation_) preparation_->error = error;
+  return prepare(words, [this, databases, database](const std::function<void()>& done) {
+    // A reservation is a write, which a node that cannot confirm its access rules must not make.
+    const auto denial = connection_.authentication.login().check_rules();
+    const auto ended = [this, done, denial](std::optional<StoreError> error, KvNamespaceState) {
+      if (denial) error.emplace(denial->code, denial->message.c_str());
+      if (preparation_) preparation_->error = std::move(error);
       done();
     };
-    if (is_cut_off) return databases->inspect(connection_.loop, database, true, ended);
+    if (denial) return databases->inspect(connection_.loop, database, true, ended);
     databases->reserve(connection_.loop, database, ended);
   });
 }

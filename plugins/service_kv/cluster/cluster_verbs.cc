@@ -36,14 +36,26 @@ void ClusterVerbs::request(VerbRequest request, Done done) {
   // The expulsion may also cut off a request in flight.
   route(request, [this, request, done = std::move(done)](Document response) {
     if (request.name == "settings" && response.http_status == 200 && timer_) {
-      // An empty change waits until this node has the new settings, so that its status uses them.
-      return control_->writer()->change([](ControlState*) { return false; }, request.deadline_ns,
-                                        [done, response](KvCode) { done(response); });
+      return catch_up(request.deadline_ns, [done, response] { done(response); });
     }
     const bool cut_off = !expelled_.empty() && response.http_status >= 500;
     std::optional<Document> own = cut_off ? describe_own_removal(request) : std::nullopt;
     done(own ? std::move(*own) : std::move(response));
   });
+}
+
+// Waits briefly until this node has the latest control state, so that its status uses it.
+void ClusterVerbs::catch_up(uint64_t deadline_ns, std::function<void()> done) {
+  constexpr uint64_t kLongestWaitNs = 2'000'000'000;
+  const uint64_t now_ns = loop_->now_ns();
+  InternalCalls* calls = shared_->routers[0]->calls();
+  if (deadline_ns <= now_ns || calls->stopping()) return done();
+  const auto finish = [pending = std::make_shared<std::function<void()>>(std::move(done))] {
+    if (*pending) std::exchange(*pending, nullptr)();
+  };
+  calls->after(std::min(deadline_ns - now_ns, kLongestWaitNs), finish);
+  control_->writer()->change([](ControlState*) { return false; }, deadline_ns,
+                             [finish](KvCode) { finish(); });
 }
 
 void ClusterVerbs::set_expelled(const std::string& why) {

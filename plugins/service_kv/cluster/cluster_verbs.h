@@ -59,6 +59,7 @@ class ClusterVerbs final : public Component, private Task {
   void begin(const std::string& subject, JobEdit edit, uint64_t deadline_ns, Done done);
   void list_jobs(Done done);
   void confirm_balance();
+  void catch_up(uint64_t deadline_ns, std::function<void()> done);
   // `current`: the latest plan is newer than the request, and includes every earlier change.
   Document job_list(bool current) const;
   void get_job(const VerbRequest& request, Done done);

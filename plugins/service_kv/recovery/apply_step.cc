@@ -150,9 +150,10 @@ class StepFinder {
     const Survivors& survivors = survivors_[source.group];
     bool stored = true;
     for (const SurveyedReplica* each : survivors.replicas) {
-      if (each == &source || each->intact || each->problem.empty()) continue;
+      if (each == &source) continue;
+      const bool has_failed = !each->intact && !each->problem.empty();
       const DiscardedReplica replica{each->node, source.group, survivors.highest_id()};
-      if (!is_superseded(state_, replica)) {
+      if (has_failed && !is_superseded(state_, replica)) {
         discarded_.push_back(replica);
         stored = false;
       } else if (may_reopen(*each)) {

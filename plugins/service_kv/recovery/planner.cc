@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "cluster/documents.h"
+#include "layout/superseded_replicas.h"
 #include "recovery/survivors.h"
 #include "shard/revision.h"
 #include "upkeep/shard_names.h"
@@ -14,6 +15,10 @@ namespace {
 // The lost nodes are assumed to have held fewer elections than this without the survivors.
 constexpr uint64_t kUnseenTerms = uint64_t{1} << 20;
 constexpr uint64_t kClockToleranceMs = 60'000;
+
+constexpr char kLastCopyWarning[] =
+    ": an earlier recovery discarded this replica, but it may now be the last copy; stop the node "
+    "and copy its data directory before you use --accept-empty";
 
 constexpr char kRestoreInstead[] =
     "take a stale backup with greyctl snapshot create --consistency stale, and load it into a new "
@@ -73,8 +78,12 @@ std::vector<std::string> replica_warnings(const Topology& topology, const Recove
   std::map<std::string, std::vector<uint32_t>> groups_by_text;
   for (const PlannedGroup& planned : plan.groups) {
     for (const SurveyedReplica* replica : survivors[planned.group].replicas) {
-      if (replica->problem.empty()) continue;
       const std::string node = topology.node_id(replica->node);
+      if (planned.recreate && replica->id != 0 &&
+          replica->id < lowest_valid_replica(*topology.control, replica->node, planned.group)) {
+        groups_by_text[node + kLastCopyWarning].push_back(planned.group);
+      }
+      if (replica->problem.empty()) continue;
       const bool kept = survivors[planned.group].keeps(*replica);
       const char* fate = kept ? ": " : ", unusable and discarded by recovery: ";
       groups_by_text[node + fate + replica->problem].push_back(planned.group);

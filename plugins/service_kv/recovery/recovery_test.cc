@@ -185,6 +185,14 @@ TEST_F(RecoveryTest, AShardIsForcedOnlyAfterAFailedReplicasNodeHasStoredItsDisca
   EXPECT_EQ(step().orders.count(2), 1U);
 }
 
+TEST_F(RecoveryTest, WarnsBeforeRecreatingAShardOverADiscardedReplica) {
+  state.cluster.epoch = 1;
+  state.others[superseded_key(1, 1)] = "6 1";
+  shard_on(1).intact = shard_on(2).intact = false;
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_THAT(plan.warnings, ::testing::ElementsAre(HasSubstr("node-1: an earlier recovery")));
+}
+
 TEST_F(RecoveryTest, WarnsIfNewRevisionsWouldDeriveFromAFutureTime) {
   state.cluster.level = kRevisionFloorLevel;
   shard_on(1).last_entry_ms = survey.started_ms + 1'000;

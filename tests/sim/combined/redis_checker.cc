@@ -1,6 +1,7 @@
 #include "combined/redis_checker.h"
 
 #include <map>
+#include <set>
 #include <string_view>
 
 namespace grey::sim {
@@ -38,11 +39,14 @@ std::string check_redis_history(const RedisHistory& history, const ChangeLog& lo
     const WatchEvent& event = log.changes()[position].event;
     if (event.type == KvEventType::put && !event.value.empty()) puts.emplace(event.value, position);
   }
+  std::set<std::string_view> refused;
   for (const RedisWrite& write : history.writes) {
+    if (write.outcome == RedisWrite::Outcome::refused) refused.insert(write.value);
     const std::string violation = check_redis_write(write, puts, log);
     if (!violation.empty()) return "the Redis write " + write.value + " " + violation;
   }
   for (const RedisRead& read : history.reads) {
+    if (refused.contains(read.value)) return "GET returned the refused write " + read.value;
     if (!is_put_before(puts, read.value, read.after)) continue;
     return "not linearizable: GET returned " + read.value + " after " + read.after;
   }

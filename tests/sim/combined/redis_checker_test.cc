@@ -39,6 +39,9 @@ TEST_F(RedisCheckerTest, ReportsEachViolation) {
   EXPECT_TRUE(check({.value = "old", .after = "new"}).ends_with("overtook new"));
   EXPECT_TRUE(
       check_redis_history({{}, {RedisRead{"old", "new"}}}, log).starts_with("not linearizable"));
+  const RedisHistory dirty{{RedisWrite{"dirty", RedisWrite::Outcome::refused}},
+                           {RedisRead{"dirty", ""}}};
+  EXPECT_TRUE(check_redis_history(dirty, log).ends_with("refused write dirty"));
 }
 
 }  // namespace
