@@ -97,8 +97,7 @@ ShardTime TimeKeeper::issue(ShardTime stamp) {
 
 // Nothing has been applied since the latest stamp was issued.
 bool TimeKeeper::is_stamp_pending() const {
-  KvMachine* machine = host_->timed_machine();
-  return awaited_ != 0 && machine->time() < issued_ && machine->applied().index == issued_at_index_;
+  return awaited_ != 0 && host_->timed_machine()->applied().index == issued_at_index_;
 }
 
 void TimeKeeper::check_progress() {
