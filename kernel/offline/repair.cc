@@ -96,6 +96,16 @@ std::string refusal(const Survey& survey, const Examination& examination, Wish* 
   return "";
 }
 
+// Without an identity, the plugins were checked as those of a node that has joined no cluster.
+std::string mend_as_member(const OfflineJob& job, DataDir& data_dir, Quarantine& quarantine) {
+  Examination examination(job.report, quarantine);
+  const Survey survey = survey_data_dir(job, data_dir, &examination, nullptr);
+  if (!survey.error.empty() || verdict(survey, examination) == kOfflineDone) return survey.error;
+  Wish wish;
+  const std::string refused = refusal(survey, examination, &wish);
+  return refused.empty() ? mend(job, data_dir, survey, wish, &examination) : refused;
+}
+
 }  // namespace
 
 int repair_data_dir(const OfflineJob& job) {
@@ -123,7 +133,11 @@ int repair_data_dir(const OfflineJob& job) {
   if (wish.dry_run) {
     return job.report.end(kOfflineDone, "nothing was changed; repair would do this");
   }
+  const bool gains_identity = read_owner(*data_dir).number == 0 && survey.files.owner.number != 0;
   error = mend(job, *data_dir, survey, wish, &examination);
+  if (error.empty() && gains_identity && !wish.accept_loss) {
+    error = mend_as_member(job, *data_dir, quarantine);
+  }
   const std::string unsaved = quarantine.finish();
   if (error.empty()) error = unsaved;
   if (!error.empty()) return job.report.end(kOfflineDamaged, "repair is incomplete: " + error);

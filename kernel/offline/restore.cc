@@ -1,10 +1,12 @@
 #include "offline/restore.h"
 
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <charconv>
 #include <chrono>
+#include <csignal>
 #include <filesystem>
 
 #include "daemon/small_file.h"
@@ -169,6 +171,8 @@ std::string complete(const DataDir& data_dir, const StoredIdentity& identity) {
 }  // namespace
 
 int restore_backup(const OfflineJob& job) {
+  // An operator who kills greyctl expects the restore to stop, and may start another.
+  (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ConfigValues arguments;
   if (!read_restore_arguments(job.request.arguments, &arguments)) {
     return job.report.end(kOfflineUsage, "restore takes only the argument min-revision=N");

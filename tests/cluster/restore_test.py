@@ -3,10 +3,11 @@
 import json
 import pathlib
 import shutil
+import subprocess
 
 from access_fixture import PATIENCE_S, AccessTest
 from backup_test import greyctl
-from harness import main, wait_until
+from harness import Settings, main, wait_until
 from recover_test import KEYS, SHARDS, read_all, restart, served, write_all
 
 
@@ -75,6 +76,37 @@ class ForeignData(RestoreTest):
 
         pathlib.Path(other.data_dir, "service_kv/restored").unlink()  # the restore is incomplete
         self.assert_refuses_to_start(other)
+        self.assertIn("incomplete restore", greyctl("fsck", "--config", other.config_file).stdout)
+
+    def test_a_single_node_does_not_start_without_its_restored_data(self):
+        node, = self.start(1)
+        self.restore(node, self.back_up("backup"))
+        shutil.rmtree(pathlib.Path(node.data_dir, "rocksdb"))
+        node.start()
+        wait_until(lambda: not node.running(), PATIENCE_S, "greyd to exit")
+        self.assertIn("restore again", node.log())
+
+    def test_one_repair_replaces_a_lost_identity_and_log(self):
+        node = self.start(3)[2]
+        node.stop()
+        shutil.rmtree(pathlib.Path(node.data_dir, "raft"))
+        pathlib.Path(node.data_dir, "identity").unlink()
+        node.greyctl(None, "repair", "--config", node.config_file)
+        node.start()
+        self.cluster.wait_healthy(PATIENCE_S)
+        self.assertEqual(read_all(node), ["old"] * SHARDS)
+
+    def test_a_restore_ends_with_greyctl(self):
+        node, = self.start(1)
+        backup = self.back_up("backup")
+        node.stop()
+        shutil.rmtree(node.data_dir)
+        command = [Settings.greyctl(), "snapshot", "restore", "--input", "-", "--config", node.config_file]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as interrupted:
+            wait_until(pathlib.Path(node.data_dir, "FORMAT.restoring").exists, PATIENCE_S, "the restore to begin")
+            interrupted.kill()
+            wait_until(lambda: greyctl("snapshot", "restore", "--input", backup, "--config",
+                                       node.config_file).returncode == 0, PATIENCE_S, "another restore", 0.2)
 
     def test_another_clusters_database_files_are_refused_without_their_marker(self):
         other, = self.start(1)

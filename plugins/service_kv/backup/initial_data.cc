@@ -47,6 +47,10 @@ Status InitialData::check(ErrorText* error) {
       foreign = foreign || !restored.ok() || partition == 0;  // a restore has no control state
       if (state.applied_index == restored_index_) pending_.push_back(partition);
     }
+    if (restored.ok() && !has_data && file.settings.nodes() == 1) {
+      set_error(error, "the restored data is missing; empty the data directory and restore again");
+      return make_status(StatusCode::failed_precondition);
+    }
     foreign = foreign && has_data;
   }
   if (foreign) {

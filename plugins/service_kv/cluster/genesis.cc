@@ -9,6 +9,9 @@
 namespace grey::kv {
 namespace {
 
+constexpr char kJoiningDiscardsBackup[] =
+    ". Joining discards the restored backup; to roll the cluster back, stop all its nodes and "
+    "restore each of them";
 constexpr uint64_t kRepeatNs = 200'000'000;
 
 // What the links know of a peer that is not there.
@@ -185,7 +188,8 @@ std::string Genesis::obstacle(LogLevel* level) {
     return "peer " + settings_.peers[number - 1] + " already belongs to cluster " +
            uuid_text(uuid_of(peer.info.cluster_id)) +
            "; waiting to be added with greyctl cluster add-member (a former member rejoins "
-           "automatically, by default after a minute)";
+           "automatically, by default after a minute)" +
+           (settings_.restored.begin_index != 0 ? kJoiningDiscardsBackup : "");
   }
   if (std::string vetoed = veto(level); !vetoed.empty()) return vetoed;
   std::string missing;

@@ -8,7 +8,8 @@
 namespace grey::kv {
 
 inline constexpr char kForeignEngineProblem[] =
-    "the storage engine's data is from another node, another cluster or an earlier membership";
+    "the storage engine's data is from another node, another cluster, an earlier membership or an "
+    "incomplete restore";
 inline constexpr char kForeignEngineRemedy[] =
     "mount this node's own disk, or move the engine's directory away so that the other nodes "
     "rebuild it. If no other node has the data, restore a backup";

@@ -53,6 +53,16 @@ uint32_t copies_by_record(const GenesisRecord& record, Files* files) {
   return has_others ? std::max(copies, 2u) : copies;
 }
 
+bool has_shard_data(Storage* storage, uint32_t shards) {
+  for (uint32_t shard = 0; shard < shards; ++shard) {
+    PartitionState state{};
+    state.struct_size = sizeof(state);
+    const bool opened = storage->open_partition(group_of_shard(shard), &state).ok();
+    if (opened && state.applied_index != 0) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Status RecordUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
@@ -89,9 +99,15 @@ Status RecordUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
 Status RecordUpkeep::check_restored(Examiner* examiner) {
   RestoredFile file;
   const Status status = load_restored_file(host_->files(), &file);
-  if (status.code == StatusCode::not_found) return ok_status();
-  bool whole = status.ok() && !has_foreign_engine(host_);
   auto* storage = static_cast<Storage*>(host_->interface_of(Storage::kInterfaceId));
+  if (status.code == StatusCode::not_found) {
+    if (storage && has_shard_data(storage, read_settings(host_->config()).shards)) {
+      tell(examiner, Damage::beyond_repair, host_->config()->text("storage.engine"),
+           kForeignEngineProblem, kForeignEngineRemedy);
+    }
+    return ok_status();
+  }
+  bool whole = status.ok() && !has_foreign_engine(host_);
   for (uint32_t shard = 0; whole && shard < file.settings.shards; ++shard) {
     const uint32_t group = group_of_shard(shard);
     const auto replicas =
