@@ -33,6 +33,8 @@ class Zones(ClusterTest):
         moved.write_config()
         moved.start()
         self.assertEqual([zone["zone"] for zone in self.balanced(survivor)["zones"]], list("abc"))
+        roles = [member["role"] for member in survivor.document("/v1/cluster/members")["members"]]
+        self.assertEqual(roles.count("learner"), 2, roles)
         cluster.enable()
         for node in cluster.nodes[:3]:
             node.kill()

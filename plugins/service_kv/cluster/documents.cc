@@ -137,8 +137,9 @@ const char* health_of(const MemberView& member) {
 json::value control_role(const ClusterView& view, const GroupSummary& control, uint32_t number) {
   if (control.leader_number == number) return "leader";
   const auto& placement = view.topology->placement(kControlGroup);
-  const bool voter = std::any_of(placement.begin(), placement.end(),
-                                 [&](const auto& each) { return each.node_number == number; });
+  const bool voter = std::any_of(placement.begin(), placement.end(), [&](const auto& each) {
+    return each.node_number == number && each.role != ReplicaRole::learner;
+  });
   if (!voter) return "learner";
   return view.reports.contains(number) || control.leader ? json::value("follower")
                                                          : json::value(nullptr);
