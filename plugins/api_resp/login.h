@@ -29,6 +29,12 @@ struct Login {
     if (batching) batching->refund(requests);
   }
 
+  std::optional<Denial> charge(uint64_t requests) const {
+    const char* message = "";
+    const KvCode code = batching ? batching->charge(requests, &message) : KvCode::ok;
+    return code == KvCode::ok ? std::nullopt : std::optional(Denial{code, message});
+  }
+
   // A denial if the node has been cut off for longer than access_grace.
   std::optional<Denial> check_rules() const {
     const char* message = "";

@@ -43,6 +43,17 @@ Plan concatenate(const Parts& parts) {
   return whole;
 }
 
+// Whether they only examine a few values, some repeatedly. An overlay then reads each value once.
+bool reread_value(const std::vector<Plan>& parts) {
+  constexpr size_t kMaxKeys = 16;  // with more, each shard may return less than limits.batch
+  std::set<std::string_view> keys;
+  for (const Plan& part : parts) {
+    if (!part.examines_value) return false;
+    keys.insert(part.steps.front().key.text());
+  }
+  return keys.size() < parts.size() && keys.size() <= kMaxKeys;
+}
+
 Plan run_in_sequence(const Parts& parts) {
   Plan whole = computing({}, [parts](Overlay* overlay, Reply* reply) {
     reply->array(parts->size());
@@ -129,8 +140,8 @@ Call Multi::exec() {
     whole = saying([](Reply* reply) { reply->null_array(); });
   } else {
     const auto parts = std::make_shared<const std::vector<Plan>>(std::move(queued_));
-    whole =
-        std::ranges::any_of(*parts, needs_overlay) ? run_in_sequence(parts) : concatenate(parts);
+    const bool is_computed = std::ranges::any_of(*parts, needs_overlay) || reread_value(*parts);
+    whole = is_computed ? run_in_sequence(parts) : concatenate(parts);
   }
   std::function<void(Plan*)> guard;
   if (watched_ && !failed_ && !watches_too_much_) {

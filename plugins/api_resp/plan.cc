@@ -37,6 +37,12 @@ Plan refusal(std::string_view error) {
   return saying([text = std::string(error)](Reply* reply) { reply->error(text); });
 }
 
+Plan examining_value(const Buffer& key, Plan::Tell tell) {
+  Plan plan{{}, {{KvTxnVerb::get, key}}, true, std::move(tell)};
+  plan.examines_value = true;
+  return plan;
+}
+
 Plan computing(std::vector<Buffer> inputs, Plan::Compute compute) {
   Plan plan;
   plan.inputs = std::move(inputs);

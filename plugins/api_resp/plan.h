@@ -63,6 +63,8 @@ struct Plan {
   bool reads_first = false;
   bool may_split = false;  // `together` if possible, and otherwise step by step
 
+  bool examines_value = false;  // its one step reads a value, of which the reply shows little
+
   // Instead of all the above: a function of the keys' current state. It may run several times and
   // on any thread, and only the last run's reply and changes count.
   using Compute = std::function<void(Overlay*, Reply*)>;
@@ -87,6 +89,8 @@ inline constexpr std::string_view kNotWhole = "ERR value is not an integer or ou
 // Answers that need no store. An error begins with its code.
 Plan saying(std::function<void(Reply*)> say);
 Plan refusal(std::string_view error);
+// For a command such as GETBIT.
+Plan examining_value(const Buffer& key, Plan::Tell tell);
 Plan computing(std::vector<Buffer> inputs, Plan::Compute compute);
 
 // For what the service refused, in the words that clients know: those for which they try again, and

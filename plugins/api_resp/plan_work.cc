@@ -67,6 +67,7 @@ void PlanWork::read_first() {
   request.operation = KvOperation::get;
   request.deadline_ns = deadline_ns;
   request.key = step.key.ref();
+  if (tries_ != 0) login_.refund(1);
   context_->calls->submit(
       loop_, login_.kv, request, [this, self = shared_from_this()](const KvResponse& response) {
         const bool found = response.code == KvCode::ok;
@@ -105,8 +106,10 @@ void PlanWork::submit_steps(size_t first) {
     outcomes_.clear();
     finish();
   };
-  submit_transaction(context_, login_, loop_,
-                     {plan_.conditions, std::span(plan_.steps).subspan(first), deadline_ns}, ended);
+  const uint64_t commands = tries_ == 0 ? 1 : 0;  // read_first() has been counted
+  submit_transaction(
+      context_, login_, loop_,
+      {plan_.conditions, std::span(plan_.steps).subspan(first), deadline_ns, commands}, ended);
 }
 
 // A transaction returns only so many bytes. A plan that only reads fetches the other values

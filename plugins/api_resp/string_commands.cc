@@ -225,23 +225,21 @@ Plan plan_append(const Arguments& words, uint64_t) {
 }
 
 Plan plan_strlen(const Arguments& words, uint64_t) {
-  return of_steps({{KvTxnVerb::get, words[1]}},
-                  [](std::span<const Outcome> outcomes, Reply* reply) {
-                    reply->number(static_cast<int64_t>(outcomes[0].value.size()));
-                  });
+  return examining_value(words[1], [](std::span<const Outcome> outcomes, Reply* reply) {
+    reply->number(static_cast<int64_t>(outcomes[0].value.size()));
+  });
 }
 
 Plan plan_getrange(const Arguments& words, uint64_t) {
   const auto first = parse_whole(words[2].text()), last = parse_whole(words[3].text());
   if (!first || !last) return refusal(kNotWhole);
-  return of_steps({{KvTxnVerb::get, words[1]}},
-                  [begin = *first, end = *last](std::span<const Outcome> outcomes, Reply* reply) {
-                    const std::string_view value = outcomes[0].value.text();
-                    const IndexRange range = is_reversed_from_end(begin, end)
-                                                 ? IndexRange{}
-                                                 : clamp_range(begin, end, value.size());
-                    reply->bulk(value.substr(range.begin, range.end - range.begin));
-                  });
+  return examining_value(
+      words[1], [begin = *first, end = *last](std::span<const Outcome> outcomes, Reply* reply) {
+        const std::string_view value = outcomes[0].value.text();
+        const IndexRange range =
+            is_reversed_from_end(begin, end) ? IndexRange{} : clamp_range(begin, end, value.size());
+        reply->bulk(value.substr(range.begin, range.end - range.begin));
+      });
 }
 
 // INCR and DECR.

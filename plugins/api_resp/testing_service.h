@@ -19,6 +19,9 @@ class FakeBatching final : public testkit::Service<KvBatching> {
   uint32_t shard_of(ByteView key) noexcept override { return static_cast<uint32_t>(key.size); }
   uint32_t has_watch_flags() noexcept override { return watch_flags ? 1 : 0; }
   void refund(uint64_t requests) noexcept override { refunded += requests; }
+  KvCode charge(uint64_t /*requests*/, const char** /*message*/) noexcept override {
+    return KvCode::ok;
+  }
 
   bool watch_flags = true;
   uint64_t refunded = 0;

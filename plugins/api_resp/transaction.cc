@@ -29,7 +29,8 @@ void submit_transaction(Context* context, const Login& login, Loop* loop,
   KvTxnOptions options{};
   options.struct_size = sizeof(options);
   options.abort_on_error = transaction.abort_on_error ? 1 : 0;
-  options.request_count = transaction.commands;
+  options.request_count =
+      transaction.commands == 0 && login.batching ? kKvAlreadyCounted : transaction.commands;
   context->calls->submit(loop, login.txns, request, options, std::move(done));
 }
 

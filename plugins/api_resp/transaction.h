@@ -14,7 +14,7 @@ struct Transaction {
   std::span<const Condition> conditions;
   std::span<const Step> steps;
   uint64_t deadline_ns = 0;
-  uint64_t commands = 1;  // that it combines
+  uint64_t commands = 1;  // for the rate limit; 0: it continues one that has been counted
   bool abort_on_error = false;
 };
 

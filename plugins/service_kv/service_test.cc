@@ -388,22 +388,29 @@ TEST_F(ServiceTest, AFullQueueOfTheEngineIsBusyAndNoFault) {
 }
 
 // What the replicas read for themselves must find room in the workers' queue.
-TEST_F(ServiceTest, ClientsReadsThatWaitForTheDiskAreBounded) {
+TEST_F(ServiceTest, ReadsBeyondTheLimitOfTheEngineWaitTheirTurn) {
   make(1);
   put(1, "key", "value");
-  servers[0]->storage.gets_block = true;
-  std::vector<Answer> answers(600);
-  for (size_t i = 0; i < answers.size(); ++i) {
-    submit(1, request_for(KvOperation::get, "key", ""), &answers[i]);
-  }
+  FaultyStorage& storage = servers[0]->storage;
+  storage.gets_block = storage.holds_gets = true;
+  std::vector<Answer> answers(1200);
+  for (Answer& answer : answers) submit(1, request_for(KvOperation::get, "key", ""), &answer);
+  Answer impatient;
+  KvRequest request = request_for(KvOperation::get, "key", "");
+  request.deadline_ns = world.now_ns + 50'000'000;
+  submit(1, request, &impatient);
+  world.run_for(100);
+  EXPECT_EQ(storage.held_gets.size(), 512U);
+  EXPECT_EQ(impatient.code, KvCode::busy);
+
+  storage.holds_gets = false;
+  for (const auto& get : std::exchange(storage.held_gets, {})) get();
   EXPECT_TRUE(world.run_until([&] {
     return std::all_of(answers.begin(), answers.end(), [](auto& each) { return each.calls != 0; });
   }));
   const auto served = std::count_if(answers.begin(), answers.end(),
                                     [](auto& each) { return each.code == KvCode::ok; });
-  EXPECT_EQ(served, 512);
-  EXPECT_EQ(answers.back().code, KvCode::busy);
-  EXPECT_EQ(get(1, "key").code, KvCode::ok);
+  EXPECT_EQ(served, 1200);
 }
 
 TEST_F(ServiceTest, StopAnswersEverythingExactlyOnce) {

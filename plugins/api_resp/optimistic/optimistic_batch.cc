@@ -70,9 +70,13 @@ void OptimisticBatch::read() {
     return refuse(KvCode::too_large, "");
   }
   const std::vector<Condition>& watches = first().plan().conditions;
+  const uint64_t commands = jobs_.size() - counted_jobs_;
   if (keys_.empty() && watches.empty()) {
-    const auto denial = first().login().recheck(KvPermission::connect, "eval");
-    return denial ? refuse(denial->code, denial->message.c_str()) : compute();
+    auto denial = first().login().recheck(KvPermission::connect, "eval");
+    if (!denial && commands != 0) denial = first().login().charge(commands);
+    if (denial) return refuse(denial->code, denial->message.c_str());
+    counted_jobs_ = jobs_.size();
+    return compute();
   }
   const bool with_versions = context_->is_finalized(loop_);
   std::vector<Step> steps;
@@ -82,7 +86,6 @@ void OptimisticBatch::read() {
     if (with_versions) steps.push_back({KvTxnVerb::get, key, {}, kKvGetVersion});
   }
   if (isolates_jobs()) steps.front().flags |= kKvWithoutLocks;
-  const uint64_t commands = counted_jobs_ != 0 ? 1 : jobs_.size();
   submit_transaction(context_, first().login(), loop_, {watches, steps, deadline_ns(), commands},
                      [self = shared_from_this(), with_versions](const KvTxnResponse& response) {
                        self->read_ended(response, with_versions);
@@ -92,7 +95,7 @@ void OptimisticBatch::read() {
 void OptimisticBatch::read_ended(const KvTxnResponse& response, bool with_versions) {
   if (response.code == KvCode::unknown_outcome) return read_failed(KvCode::busy, kReadFailed);
   if (response.code != KvCode::ok) return read_failed(response.code, response.message);
-  if (counted_jobs_ == 0) counted_jobs_ = jobs_.size();
+  counted_jobs_ = jobs_.size();
   if (response.held == 0 && isolates_jobs()) return retry_singly(1);
   if (response.held == 0) {
     Reply aborted(first().reply.protocol());
@@ -130,14 +133,16 @@ void OptimisticBatch::compute() {
   const auto self = shared_from_this();
   const bool may_merge =
       !suspects_watch_ && !jobs_.front().is_watched && first().login().has_watch_flags();
-  const auto run = [this, may_merge] {
-    run_ = run_on_overlay(context_, snapshot_, jobs_, may_merge);
+  const auto needs_worker = [](const OptimisticJob& job) {
+    return job.work->plan().runs_script || job.is_long;
   };
-  const auto has_script = [](const OptimisticJob& job) { return job.work->plan().runs_script; };
-  if (std::ranges::none_of(jobs_, has_script)) {
-    run();
-    return computed();
+  if (std::ranges::none_of(jobs_, needs_worker)) {
+    run_ = run_on_overlay(context_, snapshot_, jobs_, may_merge, RunsOn::loop);
+    if (!run_.needs_more_time) return computed();
   }
+  const auto run = [this, may_merge] {
+    run_ = run_on_overlay(context_, snapshot_, jobs_, may_merge, RunsOn::worker);
+  };
   const bool is_long = jobs_.front().is_long;
   if (is_long && context_->runs_long_script.exchange(true)) {
     if (context_->stopping || loop_->now_ns() >= first().deadline_ns) {
@@ -214,7 +219,7 @@ void OptimisticBatch::commit() {
       steps_of(run_.effects, snapshot_, context_->settings.value_bytes, max_steps);
   if (jobs_.size() > 1 && !prepare_shared_commit(&steps)) return retry_singly(jobs_.size());
   submit_transaction(
-      context_, first().login(), loop_, {conditions, steps, deadline_ns()},
+      context_, first().login(), loop_, {conditions, steps, deadline_ns(), 0},
       [self = shared_from_this()](const KvTxnResponse& response) { self->commit_ended(response); });
 }
 
@@ -243,10 +248,7 @@ void OptimisticBatch::commit_ended(const KvTxnResponse& response) {
     return publish();
   }
   suspects_watch_ = run_.effects.has_merged;
-  if (suspects_watch_) {
-    first().login().refund(1);
-    return compute();
-  }
+  if (suspects_watch_) return compute();
   context_->metrics->conflict();
   if (loop_->now_ns() >= first().deadline_ns) {
     return reply_to_first(error_reply(

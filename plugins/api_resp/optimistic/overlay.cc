@@ -77,7 +77,19 @@ Outcome perform(const Step& step, Overlay* overlay) {
 
 }  // namespace
 
+bool Overlay::charge_work(uint64_t bytes) {
+  exceeds_work_limit_ = exceeds_work_limit_ || bytes > work_left_bytes_;
+  if (!exceeds_work_limit_) work_left_bytes_ -= bytes;
+  return !exceeds_work_limit_;
+}
+
 std::optional<KeyValue> Overlay::get(const Buffer& key) {
+  std::optional<KeyValue> value = find(key);
+  if (value && !charge_work(value->bytes.size())) value.reset();
+  return value;
+}
+
+std::optional<KeyValue> Overlay::find(const Buffer& key) {
   if (const auto found = effects_.changes.find(key.text()); found != effects_.changes.end()) {
     return found->second.value;
   }
@@ -119,21 +131,21 @@ void Overlay::change(const Buffer& key, std::optional<KeyValue> value, bool sets
 }
 
 void Overlay::put(const Buffer& key, Buffer value, uint64_t ttl_ms) {
-  get(key);
+  find(key);
   change(key, KeyValue{std::move(value), ttl_ms}, true, true);
 }
 
 void Overlay::put_keeping_ttl(const Buffer& key, Buffer value) {
-  const std::optional<KeyValue> old = get(key);
+  const std::optional<KeyValue> old = find(key);
   change(key, KeyValue{std::move(value), old ? old->ttl_ms : 0}, true, !old);
 }
 
 void Overlay::erase(const Buffer& key) {
-  if (get(key)) change(key, std::nullopt, true, true);
+  if (find(key)) change(key, std::nullopt, true, true);
 }
 
 void Overlay::set_ttl(const Buffer& key, uint64_t ttl_ms) {
-  if (const auto old = get(key)) change(key, KeyValue{old->bytes, ttl_ms}, false, true);
+  if (const auto old = find(key)) change(key, KeyValue{old->bytes, ttl_ms}, false, true);
 }
 
 void Overlay::publish(Publication publication) {

@@ -92,6 +92,13 @@ class Overlay {
   // Sent after the commit.
   void publish(Publication publication);
 
+  // Values that are read or built from now on count against `bytes`. Beyond that, all keys appear
+  // to be missing, so that the run ends quickly; it must then be discarded.
+  void set_work_limit(uint64_t bytes) { work_left_bytes_ = bytes; }
+  // Returns false if the limit is exceeded.
+  bool charge_work(uint64_t bytes);
+  bool exceeds_work_limit() const { return exceeds_work_limit_; }
+
   // Runs a plan of either kind, as the store would.
   void run(const Plan& plan, Reply* reply);
   // Later changes belong to another command. A script or a transaction counts as one.
@@ -110,6 +117,7 @@ class Overlay {
   const std::optional<KeyPattern>& unlisted_pattern() const { return unlisted_; }
 
  private:
+  std::optional<KeyValue> find(const Buffer& key);  // like get(), but it counts no work
   void run_steps(const Plan& plan, Reply* reply);
   void change(const Buffer& key, std::optional<KeyValue> value, bool sets_value, bool sets_ttl);
 
@@ -122,6 +130,8 @@ class Overlay {
   std::set<std::string_view> used_;
   std::optional<KeyPattern> unlisted_;
   bool reply_overflows_ = false;
+  uint64_t work_left_bytes_ = UINT64_MAX;
+  bool exceeds_work_limit_ = false;
   std::vector<std::string> unread_;  // in order of first use
 };
 

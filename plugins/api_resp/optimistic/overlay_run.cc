@@ -10,11 +10,15 @@ namespace {
 
 // Scripts that take longer run again, one at a time, so that they cannot occupy all workers.
 constexpr uint64_t kTimeSliceNs = 10'000'000;
+// Of the values that commands outside scripts read or build: for a whole run on an event loop, and
+// for one job on a worker before it counts as long.
+constexpr uint64_t kLoopWorkBytes = 1 << 20;
+constexpr uint64_t kShortWorkBytes = 128 << 20;
 
 }  // namespace
 
 OverlayRun run_on_overlay(Context* context, const Snapshot& snapshot, const OptimisticJobs& jobs,
-                          bool may_merge) {
+                          bool may_merge, RunsOn thread) {
   const Settings& settings = context->settings;
   Clock* clock = context->host->clock();
   const uint64_t begin_ns = clock->monotonic_ns();
@@ -22,10 +26,19 @@ OverlayRun run_on_overlay(Context* context, const Snapshot& snapshot, const Opti
   Overlay overlay(&snapshot, settings.value_bytes, clock->wall_ms(), &scripts);
   OverlayRun run;
   uint64_t reply_bytes = 0;
+  overlay.set_work_limit(kLoopWorkBytes);
   for (const OptimisticJob& job : jobs) {
+    if (thread == RunsOn::worker) {
+      const bool is_unlimited = job.is_long || job.work->plan().runs_script;
+      overlay.set_work_limit(is_unlimited ? UINT64_MAX : kShortWorkBytes);
+    }
     scripts.set_time_limit(job.is_long ? settings.script_timeout_ns : kTimeSliceNs);
     Reply reply(job.work->reply.protocol());
     overlay.run(job.work->plan(), &reply);
+    if (overlay.exceeds_work_limit()) {
+      run.needs_more_time = true;
+      break;
+    }
     const bool lacks_keys = !overlay.unread_keys().empty() || overlay.unlisted_pattern();
     if (lacks_keys || (scripts.timed_out() && !job.is_long)) {
       run.unread_keys = overlay.unread_keys();

@@ -20,13 +20,15 @@ struct OverlayRun {
   std::vector<std::string> unread_keys;
   std::set<std::string_view> used_keys;  // borrowed from the snapshot
   std::optional<KeyPattern> unlisted_pattern;
-  bool needs_more_time = false;
+  bool needs_more_time = false;  // after a run on the loop: any of the jobs needs a worker
 };
+
+enum class RunsOn { loop, worker };
 
 // With a script among the jobs it must be called on a worker. It changes none of its arguments.
 // Unless `may_merge`, it stops before a job that changes the same key as an earlier one.
 OverlayRun run_on_overlay(Context* context, const Snapshot& snapshot, const OptimisticJobs& jobs,
-                          bool may_merge);
+                          bool may_merge, RunsOn thread);
 
 // The transaction that commits the effects if the snapshot is still current.
 void append_conditions(const Snapshot& snapshot, std::vector<Condition>* conditions);

@@ -44,13 +44,10 @@ BitRange parse_bit_range(std::span<const Buffer> words) {
 // Responds with `if_missing`, or lets `respond` examine the key's value.
 Plan examining(const Buffer& key, int64_t if_missing,
                std::function<void(const Buffer& value, Reply*)> respond) {
-  return {
-      {},
-      {{KvTxnVerb::get, key}},
-      true,
-      [if_missing, respond = std::move(respond)](std::span<const Outcome> outcomes, Reply* reply) {
-        outcomes[0].ok() ? respond(outcomes[0].value, reply) : reply->number(if_missing);
-      }};
+  return examining_value(key, [if_missing, respond = std::move(respond)](
+                                  std::span<const Outcome> outcomes, Reply* reply) {
+    outcomes[0].ok() ? respond(outcomes[0].value, reply) : reply->number(if_missing);
+  });
 }
 
 enum class BitOperation { bit_and, bit_or, bit_xor, bit_not };

@@ -129,15 +129,13 @@ void apply_field_operation(const FieldOperation& operation, Buffer* value, Reply
 }
 
 Plan read_fields(const Buffer& key, std::vector<FieldOperation> operations) {
-  return {{},
-          {{KvTxnVerb::get, key}},
-          true,
-          [operations = std::move(operations)](std::span<const Outcome> outcomes, Reply* reply) {
-            reply->array(operations.size());
-            for (const FieldOperation& each : operations) {
-              reply->number(each.read(outcomes[0].value));
-            }
-          }};
+  return examining_value(
+      key, [operations = std::move(operations)](std::span<const Outcome> outcomes, Reply* reply) {
+        reply->array(operations.size());
+        for (const FieldOperation& each : operations) {
+          reply->number(each.read(outcomes[0].value));
+        }
+      });
 }
 
 // As in Redis, the value grows to `size` even if the write that needs it fails.

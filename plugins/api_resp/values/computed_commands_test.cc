@@ -34,7 +34,9 @@ class ComputedCommands : public testing::Test {
     for (const Buffer& key : plan.inputs) inputs.keys.insert(*snapshot_.keys.find(key.text()));
     Overlay overlay(&inputs, kValueLimit, 1'000'000, nullptr);
     Reply reply(2);
+    overlay.set_work_limit(work_limit_);
     plan.compute(&overlay, &reply);
+    if (overlay.exceeds_work_limit()) return "too much work";
     EXPECT_TRUE(overlay.unread_keys().empty()) << line;
     std::string text = reply.bytes();
     for (const auto& [key, change] : overlay.effects().changes) {
@@ -49,6 +51,7 @@ class ComputedCommands : public testing::Test {
   }
 
   Snapshot snapshot_;
+  uint64_t work_limit_ = UINT64_MAX;
 };
 
 TEST_F(ComputedCommands, ValuesGrowUpToTheLimit) {
@@ -65,6 +68,15 @@ TEST_F(ComputedCommands, AResultAboveTheLimitChangesNothing) {
         "BITOP NOT missing oversized", "RENAME oversized missing",
         "COPY oversized lasting REPLACE"}) {
     EXPECT_EQ(run(line), "-" + std::string(kValueTooLarge) + "\r\n") << line;
+  }
+}
+
+TEST_F(ComputedCommands, ValuesThatAreReadOrBuiltCountAsWork) {
+  work_limit_ = 15;
+  EXPECT_EQ(run("SETRANGE missing 0 z"), ":1\r\n[missing=z 0]");
+  for (const char* line : {"SETBIT missing 127 1", "SETRANGE missing 15 z",
+                           "BITFIELD missing SET u8 #15 1", "BITOP NOT missing oversized"}) {
+    EXPECT_EQ(run(line), "too much work") << line;
   }
 }
 

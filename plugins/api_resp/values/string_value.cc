@@ -22,6 +22,7 @@ std::optional<Buffer> editable_copy(Overlay* overlay, const Buffer& key, uint64_
   const Buffer value = overlay->get(key).value_or(KeyValue{}).bytes;
   size = std::max(size, value.size());
   if (size > overlay->max_value_bytes()) return std::nullopt;
+  if (!overlay->charge_work(size - value.size())) return std::nullopt;
   Buffer copy = Buffer::allocate(size);
   if (!value.empty()) std::memcpy(copy.mutable_data(), value.data(), value.size());
   std::memset(copy.mutable_data() + value.size(), 0, copy.size() - value.size());

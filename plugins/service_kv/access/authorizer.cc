@@ -10,6 +10,7 @@ namespace grey::kv {
 namespace {
 
 constexpr size_t kShownKeyBytes = 100;
+constexpr uint32_t kLeaseRequestsPerSecond = 10'000;
 
 std::string describe_permission(KvPermission permission, std::string_view key) {
   switch (permission) {
@@ -57,6 +58,7 @@ void Authorizer::authenticate() {
   principal_ = policy->authenticate(*presented_, shared_->host->clock()->wall_ms());
   const bool limited = mode_ == KvAccessMode::enforced && principal_.rights.rate != 0;
   bucket_ = limited ? shared_->rates.of(principal_.identity, loop_->now_ns()) : nullptr;
+  lease_bucket_ = nullptr;
 }
 
 bool Authorizer::deny(KvPermission permission, const char* operation, std::string_view object,
@@ -135,6 +137,13 @@ bool Authorizer::within_rate(uint64_t requests) {
   denial_ = {KvCode::busy, principal_.identity + " has exceeded its rate limit of " +
                                std::to_string(principal_.rights.rate) + " requests per second"};
   return false;
+}
+
+bool Authorizer::within_lease_rate() {
+  if (!bucket_) return true;
+  const uint64_t now_ns = loop_->now_ns();
+  if (!lease_bucket_) lease_bucket_ = shared_->lease_rates.of(principal_.identity, now_ns);
+  return lease_bucket_->take(kLeaseRequestsPerSecond, now_ns) || within_rate(1);
 }
 
 bool Authorizer::rules_suffice(bool survives_cutoff, KvCode otherwise) {

@@ -24,6 +24,7 @@ struct AccessShared {
   Host* const host;
   ActivePolicy active;
   RateBuckets rates;
+  RateBuckets lease_rates;
   AuditLog* audit = nullptr;
   std::array<Ref<Instrument>, 4> denied;  // by reason
 };
@@ -57,6 +58,8 @@ class Authorizer {
   bool allow_lease_of(std::string_view owner);
   // Counts key requests against the identity's rate: all of them or none.
   bool within_rate(uint64_t requests);
+  // Keep-alives and revokes have a large allowance of their own, and beyond it count as usual.
+  bool within_lease_rate();
   void refund(uint64_t requests) {
     if (bucket_) bucket_->refund(principal_.rights.rate, requests);
   }
@@ -85,6 +88,7 @@ class Authorizer {
   KvAccessMode mode_ = KvAccessMode::off;
   Principal principal_;
   std::shared_ptr<RateBucket> bucket_;  // null: unlimited
+  std::shared_ptr<RateBucket> lease_bucket_;  // created on first use
   Denial denial_{KvCode::ok, ""};
 };
 

@@ -26,6 +26,11 @@ class CallerBatching final : public InterfaceOf<KvBatching> {
     return accepts_watch_flags(*client_->router()) ? 1 : 0;
   }
   void refund(uint64_t requests) noexcept override { client_->authorizer.refund(requests); }
+  KvCode charge(uint64_t requests, const char** message) noexcept override {
+    if (client_->authorizer.within_rate(requests)) return KvCode::ok;
+    *message = client_->authorizer.denial().message.c_str();
+    return client_->authorizer.denial().code;
+  }
 
  private:
   ClientContext* const client_;

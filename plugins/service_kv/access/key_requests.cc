@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "access/lease_requests.h"
+#include "grey/common/kv_batching.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
 #include "request/range.h"
@@ -69,8 +70,12 @@ bool admit(ClientContext* client, OperationKind kind, bool stale, HasPermission 
   // A request that reaches its deadline while earlier ones are held must not overtake them.
   const bool ready = client->wait->empty() ? authorizer.rules_suffice(stale, unavailable)
                                            : authorizer.refuse_for_rules(unavailable);
-  if (ready && has_permission(authorizer) && authorizer.within_rate(requests)) return true;
-  client->router()->count(kind, authorizer.denial().code);
+  if (!ready || !has_permission(authorizer)) {
+    client->router()->count(kind, authorizer.denial().code);
+    return false;
+  }
+  if (requests == 0 || authorizer.within_rate(requests)) return true;
+  client->router()->count_rate_limited(kind);
   return false;
 }
 
@@ -132,7 +137,8 @@ void serve_txn(ClientContext* client, const KvTxnRequest& request, const KvTxnOp
   const auto has_permission = [&request](Authorizer& authorizer) {
     return authorizer.allow_txn(request);
   };
-  const uint64_t requests = std::max<uint64_t>(options.request_count, 1);
+  const uint64_t requests =
+      options.request_count == kKvAlreadyCounted ? 0 : std::max<uint64_t>(options.request_count, 1);
   if (admit(client, OperationKind::txn, false, has_permission, requests)) {
     return TxnJob::start(client->service->shared, client->router(), request, options,
                          owner_check_for(client, request), done);

@@ -18,8 +18,9 @@ OwnerCheck make_owner_check(ClientContext* client) {
 
 void serve_lease(ClientContext* client, const LeaseRequest& request, KvLeaseDone* done) {
   Authorizer& authorizer = client->authorizer;
-  if (client->router()->serving() && !(authorizer.rules_suffice(false, KvCode::read_only) &&
-                                       authorizer.allow_leases() && authorizer.within_rate(1))) {
+  if (client->router()->serving() &&
+      !(authorizer.rules_suffice(false, KvCode::read_only) && authorizer.allow_leases() &&
+        (request.has_priority() ? authorizer.within_lease_rate() : authorizer.within_rate(1)))) {
     return post(client->loop, [denial = client->denial(), done] {
       refuse_lease_request(denial.code, denial.message.c_str(), done);
     });

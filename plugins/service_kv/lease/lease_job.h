@@ -15,6 +15,11 @@ namespace grey::kv {
 struct LeaseRequest {
   explicit LeaseRequest(const KvLeaseRequest& request);
 
+  // Neither load nor a rate limit may cost a client its lease, or keep it from releasing a lock.
+  bool has_priority() const {
+    return verb == KvLeaseVerb::keep_alive || verb == KvLeaseVerb::revoke;
+  }
+
   KvLeaseVerb verb;
   LeaseId id;
   uint64_t ttl_ms;

@@ -94,6 +94,9 @@ void GroupRoute::expire(Operation* operation) {
       host_->forget(operation);
       order_.attempt_ended(*operation);
       return ended(operation, Ending::out_of_time);
+    case OperationState::queued:
+      host_->fetches()->leave(operation);
+      return reader_.expire(operation);
     case OperationState::fresh:
     case OperationState::confirming:  // the group ends it by itself
     case OperationState::fetching:

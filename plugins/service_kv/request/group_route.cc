@@ -383,6 +383,9 @@ void GroupRoute::stop(Completion* done) {
     if (operation->state == OperationState::waiting) {
       unwait(operation);
       ended(operation, Ending::service_stops);
+    } else if (operation->state == OperationState::queued) {
+      host_->fetches()->leave(operation);
+      ended(operation, Ending::service_stops);
     } else if (operation->state == OperationState::forwarded) {
       host_->forget(operation);
       order_.attempt_ended(*operation);

@@ -92,7 +92,7 @@ class StoredChanges final : private ScanDone {
 
  private:
   void scan(HistoryPosition position) {
-    if (!host_->may_fetch()) return finish(make_status(StatusCode::busy));
+    if (!host_->fetches()->try_acquire_ahead()) return finish(make_status(StatusCode::busy));
     start_ = history_piece_key(area_, position, pieces_);
     ScanRequest request{};
     request.struct_size = sizeof(request);
@@ -105,7 +105,7 @@ class StoredChanges final : private ScanDone {
   }
 
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
-    host_->fetched();
+    host_->fetches()->release();
     if (!replica_->has_data_of(data_id_) || !replica_->machine()->history().known()) {
       return finish(make_status(StatusCode::cancelled));
     }

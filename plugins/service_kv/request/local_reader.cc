@@ -124,6 +124,21 @@ void LocalReader::read_later(Operation* operation) {
   routing_->wait(operation);
 }
 
+void LocalReader::wait_for_engine(Operation* operation) {
+  routing_->stopping() ? routing_->retry(operation) : host_->fetches()->wait(operation);
+}
+
+// Its read index still holds, unless the replica has been replaced meanwhile.
+void LocalReader::read_resumed(Operation* operation) noexcept {
+  if (host_->loop()->now_ns() >= operation->deadline_ns) return expire(operation);
+  replica_is_gone(*operation) ? read_later(operation) : read(operation);
+}
+
+void LocalReader::expire(Operation* operation) {
+  operation->message = "the timeout expired while the read waited for the storage engine";
+  routing_->complete(operation, KvCode::busy);
+}
+
 // Everything up to `last` has expired: a client could not continue from an empty page.
 void LocalReader::read_behind(Operation* operation, ScanArguments arguments, ByteView last) {
   if (routing_->stopping()) return routing_->retry(operation);
@@ -194,6 +209,7 @@ void LocalReader::read_for_txn(Operation* operation) {
 }
 
 void LocalReader::respond_or_repeat(Operation* operation, Status status) {
+  if (status.code == StatusCode::would_block) return wait_for_engine(operation);
   status.code == StatusCode::cancelled ? read_later(operation) : respond(operation, status);
 }
 
@@ -246,10 +262,7 @@ void LocalReader::read_value(Operation* operation) {
   Status status =
       host_->storage()->try_get(replica_->group_number(), operation->payload.view(), &sink);
   if (status.code == StatusCode::would_block) {
-    if (!host_->may_fetch()) {
-      routing_->complete(operation, KvCode::busy);
-      return;
-    }
+    if (!host_->fetches()->try_acquire()) return wait_for_engine(operation);
     host_->storage()->submit_get(host_->loop(), replica_->group_number(), operation->payload.view(),
                                  operation);
     return;
@@ -259,7 +272,7 @@ void LocalReader::read_value(Operation* operation) {
 }
 
 void LocalReader::value_read(Operation* operation, Status status, ByteView value) noexcept {
-  host_->fetched();
+  host_->fetches()->release();
   if (status.ok()) status = OperationValue::take(operation, value, host_);
   respond(operation, status);
 }
@@ -274,7 +287,7 @@ void LocalReader::read_page(Operation* operation) {
     return routing_->complete(operation, KvCode::no_quorum);
   }
   if (!operation->read().read_at) return read_later(operation);
-  if (!host_->may_fetch()) return routing_->complete(operation, KvCode::busy);
+  if (!host_->fetches()->try_acquire()) return wait_for_engine(operation);
   ScanRequest request = scan_request(replica_->group_number(), arguments);
   if (operation->read_as<ScanProgress>().after_expired_page)
     request.max_items = std::max(request.max_items, kItemsWhereNoneWas);
@@ -283,7 +296,7 @@ void LocalReader::read_page(Operation* operation) {
 
 void LocalReader::page_read(Operation* operation, Status status, const ScanItem* items,
                             uint32_t count, bool more) noexcept {
-  host_->fetched();
+  host_->fetches()->release();
   if (replica_is_gone(*operation)) return read_later(operation);
   ScanArguments arguments;
   decode_scan_arguments(operation->payload.view(), &arguments);

@@ -34,6 +34,8 @@ class LocalReader final : private EngineReadHandler {
   void read(Operation* operation);
   // For watch_changes instead. False: there is nothing to report yet, so call it again later.
   bool poll(Operation* operation);
+  // Ends a read that was in the FetchQueue until its deadline.
+  void expire(Operation* operation);
 
  private:
   bool waits_for_locks(Operation* operation, const TxnTable& table);
@@ -46,10 +48,12 @@ class LocalReader final : private EngineReadHandler {
   void respond(Operation* operation, Status status);
   void read_failed(Operation* operation, Status status);
   void read_later(Operation* operation);
+  void wait_for_engine(Operation* operation);
   bool replica_is_gone(const Operation& operation) const;
   // 0: the key has expired.
   uint64_t time_left_ms(const Operation& operation, ByteView key, ShardTime expires) const;
 
+  void read_resumed(Operation* operation) noexcept override;
   void value_read(Operation* operation, Status status, ByteView value) noexcept override;
   void page_read(Operation* operation, Status status, const ScanItem* items, uint32_t count,
                  bool more) noexcept override;

@@ -24,6 +24,7 @@ enum class OperationState : uint8_t {
   waiting,     // for a leader, a link, or those before it
   proposed,    // in the group here
   confirming,  // a read index has been asked for
+  queued,      // in the FetchQueue
   fetching,    // the engine is reading
   forwarded,   // another node has it
 };
@@ -45,6 +46,8 @@ class OperationHandler {
 // Likewise, for the engine's responses.
 class EngineReadHandler {
  public:
+  // The read has left the FetchQueue, and may try again.
+  virtual void read_resumed(Operation* operation) noexcept = 0;
   virtual void value_read(Operation* operation, Status status, ByteView value) noexcept = 0;
   virtual void page_read(Operation* operation, Status status, const ScanItem* items, uint32_t count,
                          bool more) noexcept = 0;

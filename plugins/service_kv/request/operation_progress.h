@@ -4,6 +4,7 @@
 
 #include <cassert>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +19,7 @@
 namespace grey::kv {
 
 class EngineReadHandler;
+struct Operation;
 
 // The keys that a write needs, once its leader has compared them with locks (lock_queue.h).
 struct WriteClaims : Claimant {
@@ -65,6 +67,7 @@ struct ReadProgress {
   // Keys that a lock keeps from expiring, and the shard time that applies to them.
   std::vector<std::pair<std::string, ShardTime>> suspended;
   EngineReadHandler* engine_handler = nullptr;
+  std::list<Operation*>::iterator queue_position;  // while it is queued
   std::variant<std::monostate, GetProgress, ScanProgress, ReleaseProgress, PollProgress> of_kind;
 };
 

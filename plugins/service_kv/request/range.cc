@@ -17,10 +17,6 @@ constexpr uint64_t kPartBytes = 64 << 10;
 constexpr uint64_t kAllPartsBytes = 8 << 20;
 constexpr uint64_t kItemBytes = 4 << 10;  // of a part for each item of the page
 
-// What the ranges of one loop may hold before no further one is begun.
-constexpr uint32_t kMaxRanges = 64;
-constexpr uint64_t kMaxHeldBytes = 64 << 20;
-
 std::string engine_start(ByteView key) {
   std::string bound(1, static_cast<char>(kDataPrefix));
   bound.append(text_of(key));
@@ -31,25 +27,39 @@ std::string engine_end(ByteView key) {
   return key.size != 0 ? engine_start(key) : std::string(1, static_cast<char>(kDataEnd));
 }
 
+void respond_without_keys(Router* router, KvCode code, KvRangeDone* done) {
+  router->count(OperationKind::scan, code);
+  done->done(code, usual_message(code), nullptr, 0, false, kAgeUnknown);
+}
+
 }  // namespace
 
 void RangeJob::start(RouterShared* shared, Router* router, Loop* loop,
                      const KvRangeRequest& request, KvRangeDone* done) {
+  ListingQueue* queue = router->listings();
   KvCode refusal = KvCode::ok;
   if (!router->serving() || shared->draining.load()) refusal = KvCode::starting;
   if (request.limit == 0) refusal = KvCode::bad_request;
-  const RangeLoad& load = router->range_load();
-  if (load.jobs >= kMaxRanges || load.held_bytes >= kMaxHeldBytes) refusal = KvCode::busy;
+  if (queue->is_overloaded()) refusal = KvCode::busy;
   const bool empty = request.end.size != 0 && text_of(request.start) >= text_of(request.end);
   if (refusal != KvCode::ok || empty) {
-    router->count(OperationKind::scan, refusal);
-    post(loop, [refusal, done] {
-      done->done(refusal, usual_message(refusal), nullptr, 0, false, kAgeUnknown);
-    });
-    return;
+    return post(loop, [router, refusal, done] { respond_without_keys(router, refusal, done); });
   }
+  KvRangeRequest timed = request;  // the bounds stay valid until `done`
+  if (timed.deadline_ns == 0) timed.deadline_ns = loop->now_ns() + kDefaultTimeoutNs;
+  if (queue->is_open()) return run(router, timed, done);
+  queue->wait(timed.deadline_ns, [router, timed, done](bool admitted) {
+    if (!router->serving() || router->refusal() == KvCode::starting) {
+      return respond_without_keys(router, KvCode::starting, done);
+    }
+    admitted ? run(router, timed, done) : respond_without_keys(router, KvCode::busy, done);
+  });
+}
+
+void RangeJob::run(Router* router, const KvRangeRequest& request, KvRangeDone* done) {
   const auto only = shard_of_range(request.start, request.end, router->shards());
-  (new RangeJob(router, loop, only.value_or(0), only ? 1 : router->shards(), request, done))
+  (new RangeJob(router, router->own_loop(), only.value_or(0), only ? 1 : router->shards(), request,
+                done))
       ->ask_more();
 }
 
@@ -62,13 +72,12 @@ RangeJob::RangeJob(Router* router, Loop* loop, uint32_t first_shard, uint32_t sh
       limit_(request.limit),
       max_bytes_(request.max_bytes),
       consistency_(request.consistency),
-      deadline_ns_(request.deadline_ns != 0 ? request.deadline_ns
-                                            : loop->now_ns() + kDefaultTimeoutNs),
+      deadline_ns_(request.deadline_ns),
       start_(engine_start(request.start)),
       end_(engine_end(request.end)),
       part_bytes_(std::min(kPartBytes, kAllPartsBytes / shards) + 2 * max_bytes_ / shards),
       parts_(shards) {
-  ++router_->range_load().jobs;
+  router_->listings()->begun();
   arguments_.limit = std::min(limit_, kPartItems + 2 * limit_ / shards);
   arguments_.max_bytes = std::min({max_bytes_, part_bytes_, limit_ * kItemBytes});
   arguments_.reverse = request.reverse != 0;
@@ -79,9 +88,7 @@ RangeJob::RangeJob(Router* router, Loop* loop, uint32_t first_shard, uint32_t sh
 }
 
 RangeJob::~RangeJob() {
-  RangeLoad& load = router_->range_load();
-  --load.jobs;
-  load.held_bytes -= held_bytes_;
+  router_->listings()->ended(held_bytes_);
 }
 
 void RangeJob::ask_more() {
@@ -129,10 +136,9 @@ void RangeJob::operation_done(Operation* operation) noexcept {
 }
 
 void RangeJob::take(Part* part, Buffer bytes) {
-  RangeLoad& load = router_->range_load();
   const uint64_t before = part->bytes.size();
   held_bytes_ += bytes.size() - before;
-  load.held_bytes += bytes.size() - before;
+  router_->listings()->resize(before, bytes.size());
   *part = Part{std::move(bytes), {}, 0};
   if (!decode_scan_page(part->bytes.view(), &part->page)) code_ = KvCode::internal;
 }

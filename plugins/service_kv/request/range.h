@@ -33,6 +33,7 @@ class RangeJob final : private OperationSink {
     size_t next = 0;
   };
 
+  static void run(Router* router, const KvRangeRequest& request, KvRangeDone* done);
   RangeJob(Router* router, Loop* loop, uint32_t first_shard, uint32_t shards,
            const KvRangeRequest& request, KvRangeDone* done);
   ~RangeJob();

@@ -76,33 +76,46 @@ TEST_F(RangeTest, ARangeWithinOneTagNeedsOnlyItsShard) {
   EXPECT_NE(range("u{}", "u{~", 10, false).code, KvCode::ok);
 }
 
-TEST_F(RangeTest, RangesAreRefusedBeforeTheyHoldTooMuch) {
-  make(2);
-  decree.hold_commits = true;  // so that no read index is confirmed and all ranges wait
-  const auto begin = [&](RangeAnswer* answer) {
+struct ListingFloodTest : RangeTest {
+  RangeAnswer* submit_listing() {
     KvRangeRequest request{};
     request.struct_size = sizeof(request);
     request.limit = 10;
     request.max_bytes = 1 << 20;
-    request.deadline_ns = world.now_ns + 1'000'000'000;
+    RangeAnswer* answer = &answers.emplace_back();
     servers[0]->kv->submit_range(servers[0]->loop(0), &request, answer);
-  };
-  std::vector<std::unique_ptr<RangeAnswer>> answers;
-  for (int i = 0; i < 200; ++i) begin(answers.emplace_back(std::make_unique<RangeAnswer>()).get());
-  ASSERT_TRUE(world.run_until([&] {
-    return std::all_of(answers.begin(), answers.end(),
-                       [](const auto& answer) { return answer->calls == 1; });
-  }));
-  const auto refused = std::count_if(answers.begin(), answers.end(), [](const auto& answer) {
-    return answer->code == KvCode::busy;
-  });
-  EXPECT_GT(refused, 0);
-  EXPECT_LT(refused, 200);
-  decree.hold_commits = false;
-  RangeAnswer later;
-  begin(&later);
-  ASSERT_TRUE(world.run_until([&] { return later.calls != 0; }));
-  EXPECT_EQ(later.code, KvCode::ok) << "what the others held is free again";
+    return answer;
+  }
+  size_t count(KvCode code) const {
+    return static_cast<size_t>(std::ranges::count_if(
+        answers, [code](const RangeAnswer& each) { return each.calls == 1 && each.code == code; }));
+  }
+
+  std::deque<RangeAnswer> answers;
+};
+
+TEST_F(ListingFloodTest, EveryAdmittedListingFinishes) {
+  make(2);
+  put(1, "key", "value");
+  const size_t admitted = ListingQueue::kMaxRunning + ListingQueue::kMaxWaiting;
+  for (size_t i = 0; i < admitted + 10; ++i) submit_listing();
+  world.run_for(4000);
+  EXPECT_EQ(count(KvCode::ok), admitted);
+  EXPECT_EQ(count(KvCode::busy), 10U);
+}
+
+TEST_F(ListingFloodTest, ALongWaitRefusesNewListingsAtOnce) {
+  make(2);
+  decree.lead(group_of_shard(0), 0);
+  for (size_t i = 0; i <= ListingQueue::kMaxRunning; ++i) submit_listing();
+  world.run_for(600);
+  EXPECT_EQ(count(KvCode::busy), 0U);
+  const RangeAnswer* late = submit_listing();
+  world.run_for(1);
+  EXPECT_EQ(late->code, KvCode::busy);
+  decree.lead(group_of_shard(0), 1);
+  world.run_for(1000);
+  EXPECT_EQ(count(KvCode::ok), ListingQueue::kMaxRunning + 1);
 }
 
 // A shard's first value is not read only to be left out.

@@ -18,6 +18,8 @@ class RequestCounters {
   // The kind must have a name.
   // A code without a label, such as one from a newer node, counts as `internal`.
   void count(OperationKind kind, KvCode code);
+  // The client gets `busy`, but alerts must not take it for a failure of the cluster.
+  void count_rate_limited(OperationKind kind) { add(kind, kCodes.size(), "rate_limited"); }
   static const char* label_of(KvCode code) {
     return kCodes.at(
         static_cast<size_t>(static_cast<size_t>(code) < kCodes.size() ? code : KvCode::internal));
@@ -41,8 +43,10 @@ class RequestCounters {
                                         "unauthenticated",
                                         "forbidden"};
 
+  void add(OperationKind kind, size_t column, const char* label);
+
   Meter* const meter_;
-  std::array<std::array<Ref<Instrument>, kCodes.size()>, kOperationKindCount> counters_;
+  std::array<std::array<Ref<Instrument>, kCodes.size() + 1>, kOperationKindCount> counters_;
 };
 
 }  // namespace grey::kv

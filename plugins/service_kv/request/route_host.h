@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "layout/topology.h"
+#include "request/fetch_queue.h"
 #include "request/operation.h"
 #include "request/served_clock.h"
 #include "shard/state_machine.h"
@@ -34,9 +35,7 @@ class RouteHost {
   virtual void finish(Operation* operation) = 0;
   // Calls pump() of the route in this turn, after what runs now.
   virtual void attend(GroupRoute* route) = 0;
-  // Whether the engine may be given one more read that blocks; fetched() when that one has ended.
-  virtual bool may_fetch() = 0;
-  virtual void fetched() = 0;
+  virtual FetchQueue* fetches() = 0;
   // Of what engines have read for clients of all loops.
   virtual std::atomic<uint64_t>* answer_bytes() = 0;
   virtual void applied(uint32_t group, uint64_t bytes) = 0;

@@ -27,6 +27,7 @@ Router::Router(RouterShared* shared, uint32_t index)
       index_(index),
       loop_(shared->host->loop(index)),
       served_clock_(loop_, shared_->host->clock()),
+      fetches_(loop_, std::max(shared->max_fetches / shared->host->loop_count(), 1U)),
       outboxes_(shared->host->loop_count()),
       local_flush_([this] { flush_local(); }),
       forward_flush_([this] { flush_forward(); }),
@@ -298,13 +299,6 @@ void Router::attend(GroupRoute* route) {
   route->attended = true;
   attended_.push_back(route);
   want_local_flush();
-}
-
-bool Router::may_fetch() {
-  const auto loops = static_cast<uint32_t>(shared_->routers.size());
-  if (fetches_ >= std::max(shared_->max_fetches / loops, 1u)) return false;
-  ++fetches_;
-  return true;
 }
 
 void Router::applied(uint32_t group, uint64_t bytes) {

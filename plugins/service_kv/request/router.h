@@ -18,6 +18,7 @@
 #include "request/group_route.h"
 #include "request/key_gate.h"
 #include "request/lease_calls.h"
+#include "request/listing_queue.h"
 #include "request/report.h"
 #include "request/request_counters.h"
 #include "request/router_shared.h"
@@ -35,12 +36,6 @@ struct Refusal {
 
 // Of a request without a deadline.
 inline constexpr uint64_t kDefaultTimeoutNs = 5'000'000'000;
-
-// What the range requests of one loop weigh.
-struct RangeLoad {
-  uint32_t jobs = 0;
-  uint64_t held_bytes = 0;  // of parts that wait to be merged
-};
 
 // A replica that this node opens at its start, and what the engine said of its partition.
 struct ReplicaAtStart {
@@ -99,15 +94,16 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   // Whether the other node answers.
   bool linked_to(uint32_t node) { return linked(node); }
   // How many operations and ranges of clients on this loop are under way.
-  uint32_t live() const { return live_ + range_load_.jobs; }
+  uint32_t live() const { return live_ + listings_.size(); }
   // For ages that are told: a loop's time may be from before a pause in which the request came.
   uint64_t exact_now_ns() const { return shared_->host->clock()->monotonic_ns(); }
-  RangeLoad& range_load() { return range_load_; }
+  ListingQueue* listings() { return &listings_; }
   // How many groups here have operations that are not answered, of whomever, and how many nodes'
   // answers wait for their link.
   uint64_t in_hand() const;
   // In the metrics: a client's request was answered.
   void count(OperationKind kind, KvCode code) { counters_.count(kind, code); }
+  void count_rate_limited(OperationKind kind) { counters_.count_rate_limited(kind); }
   ShardLoad* shard_load() { return &shard_load_; }
   SlowLog* slow_log() { return &slow_log_; }
 
@@ -143,8 +139,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void forget(Operation* operation) override { forwarded_.erase(operation->id); }
   void finish(Operation* operation) override;
   void attend(GroupRoute* route) override;
-  bool may_fetch() override;
-  void fetched() override { --fetches_; }
+  FetchQueue* fetches() override { return &fetches_; }
   void applied(uint32_t group, uint64_t bytes) override;
   void sessions(int64_t change, const SessionCounts& counts) override;
   void failed(uint32_t group, Status status) override;
@@ -204,8 +199,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   KeyGate gate_;
   uint32_t live_ = 0;
   uint64_t live_bytes_ = 0;
-  RangeLoad range_load_;
-  uint32_t fetches_ = 0;         // reads that the engine does on a worker
+  ListingQueue listings_{loop_};
+  FetchQueue fetches_;
   std::vector<Batch> outboxes_;  // by loop
   Batch deliveries_;
   Batch admitted_;

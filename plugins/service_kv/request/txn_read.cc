@@ -43,7 +43,7 @@ class FirstRead final : private BatchOwner {
     Keyspace keyspace(&batch_, &machine->clock(), &machine->txns(), &machine->changes());
     const Status status = evaluation_.read(&keyspace);
     if (status.code != StatusCode::would_block) return end(status.ok() ? reply(machine) : status);
-    if (!fetches_ && !host_->may_fetch()) return end(make_status(StatusCode::busy));
+    if (!fetches_ && !host_->fetches()->try_acquire()) return end(status);
     fetches_ = true;
     batch_.fetch();
   }
@@ -70,7 +70,7 @@ class FirstRead final : private BatchOwner {
   void end(Status status) {
     batch_.close();
     if (!fetches_) return finish(status);
-    host_->fetched();
+    host_->fetches()->release();
     // Posted, because the batch is the caller.
     engine_.close(completion(
         [this, status](Status) { post(host_->loop(), [this, status] { finish(status); }); }));

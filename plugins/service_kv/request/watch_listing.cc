@@ -40,7 +40,7 @@ class ListingRead final : private ScanDone {
 
  private:
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
-    host_->fetched();
+    host_->fetches()->release();
     if (!replica_->has_data_of(operation_->read().reader) || status.code == StatusCode::expired) {
       status = make_status(StatusCode::cancelled);
     }
@@ -93,7 +93,8 @@ void serve_watch_list(RouteHost* host, ShardReplica* replica, Operation* operati
   AppliedState position{};
   view->position(&position.index, &position.term);
   const std::optional<uint64_t> revision = replica->machine()->revision_of(position);
-  if (!revision || !host->may_fetch()) return done(make_status(StatusCode::busy));
+  if (!revision) return done(make_status(StatusCode::busy));
+  if (!host->fetches()->try_acquire()) return done(make_status(StatusCode::would_block));
   (new ListingRead(host, replica, operation, std::move(left), std::move(done)))
       ->start(std::move(view), *revision);
 }

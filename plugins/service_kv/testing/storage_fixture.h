@@ -62,6 +62,10 @@ struct FaultyStorage final : testkit::Service<Storage> {
     return real->try_get(partition, key, sink);
   }
   void submit_get(Loop* loop, uint32_t partition, ByteView key, ValueDone* done) noexcept override {
+    if (holds_gets) {
+      held_gets.emplace_back([=, this] { real->submit_get(loop, partition, key, done); });
+      return;
+    }
     if (refused_reads > 0) {
       --refused_reads;
       post(loop, [done] { done->got(make_status(StatusCode::busy), {nullptr, 0}); });
@@ -128,6 +132,8 @@ struct FaultyStorage final : testkit::Service<Storage> {
   uint64_t longest_key = UINT64_MAX;
   bool fails_verify = false;
   bool gets_block = false;
+  bool holds_gets = false;  // submit_get() then leaves its work in held_gets
+  std::vector<std::function<void()>> held_gets;
   int refused_reads = 0;  // so many of the next submit_get and submit_scan are answered `busy`
   int refused_views = 0;  // the same for open_view
   bool refuses_flushes = false;

@@ -19,6 +19,9 @@ inline constexpr uint32_t kKvIfUnwatched = 1U << 17;
 inline constexpr uint32_t kKvInOrder = 1U << 18;
 inline constexpr uint32_t kKvWatchFlags = kKvIfUnwatched | kKvInOrder;
 
+// As KvTxnOptions::request_count: the transaction continues commands that have been counted.
+inline constexpr uint64_t kKvAlreadyCounted = UINT64_MAX;
+
 // An optional interface of KvCaller, with the same lifetime and loop.
 class KvBatching : public Object {
  public:
@@ -30,6 +33,9 @@ class KvBatching : public Object {
   virtual uint32_t has_watch_flags() noexcept = 0;
   // Takes back requests that were counted against the rate limit and will be submitted again.
   virtual void refund(uint64_t requests) noexcept = 0;
+  // Counts requests that the plugin serves without the service. If they exceed the rate limit, it
+  // returns `busy` and sets `message`, which is valid until the caller's next call.
+  virtual KvCode charge(uint64_t requests, const char** message) noexcept = 0;
 
  protected:
   ~KvBatching() = default;

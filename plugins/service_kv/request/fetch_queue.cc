@@ -1,0 +1,63 @@
+#include "request/fetch_queue.h"
+
+namespace grey::kv {
+namespace {
+
+// A resumed read that finds its data in memory takes no slot, so the slots alone bound nothing.
+constexpr uint32_t kResumedPerIteration = 256;
+
+}  // namespace
+
+bool FetchQueue::try_acquire() {
+  if (used_ >= slots_ || (has_waiters() && !resuming_)) return false;
+  ++used_;
+  return true;
+}
+
+bool FetchQueue::try_acquire_ahead() {
+  if (used_ > slots_ + slots_ / 4) return false;
+  ++used_;
+  return true;
+}
+
+void FetchQueue::release() {
+  --used_;
+  schedule();
+}
+
+FetchQueue::Lane& FetchQueue::lane_of(const Operation& operation) {
+  return lanes_.at(operation.kind == OperationKind::get ? 0 : 1);
+}
+
+void FetchQueue::wait(Operation* operation) {
+  Lane& lane = lane_of(*operation);
+  operation->state = OperationState::queued;
+  operation->read().queue_position = lane.insert(lane.end(), operation);
+  if (!timer_) timer_ = Ref<Timer>::adopt(loop_->make_timer(this));
+  schedule();
+}
+
+void FetchQueue::leave(Operation* operation) {
+  lane_of(*operation).erase(operation->read().queue_position);
+  operation->state = OperationState::fetching;
+  if (!has_waiters()) timer_ = {};
+}
+
+void FetchQueue::schedule() {
+  if (has_waiters() && used_ < slots_) timer_->arm(loop_->now_ns());
+}
+
+void FetchQueue::run() noexcept {
+  resuming_ = true;
+  for (uint32_t i = 0; i < kResumedPerIteration && used_ < slots_ && has_waiters(); ++i) {
+    if (lanes_.at(next_lane_).empty()) next_lane_ ^= 1U;
+    Operation* operation = lanes_.at(next_lane_).front();
+    next_lane_ ^= 1U;
+    leave(operation);
+    operation->read().engine_handler->read_resumed(operation);
+  }
+  resuming_ = false;
+  schedule();
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,52 @@
+// Limits the blocking reads that one loop has in the engine, and queues the others.
+//
+// The limit keeps space in the workers' queue for the reads of the replicas themselves.
+#ifndef GREY_SERVICE_KV_REQUEST_FETCH_QUEUE_H_
+#define GREY_SERVICE_KV_REQUEST_FETCH_QUEUE_H_
+
+#include <array>
+#include <cstdint>
+#include <list>
+
+#include "grey/glue/plugin.h"
+#include "request/operation.h"
+
+namespace grey::kv {
+
+// On its loop.
+class FetchQueue final : private Task {
+ public:
+  FetchQueue(Loop* loop, uint32_t slots) : loop_(loop), slots_(slots) {}
+
+  // False if no slot is free, or earlier reads wait for one. Otherwise release() must follow.
+  bool try_acquire();
+  // For a read that would lose its progress by waiting. It passes the queue, into extra slots.
+  bool try_acquire_ahead();
+  void release();
+
+  // Calls read_resumed() of the operation's engine handler when try_acquire() would succeed.
+  void wait(Operation* operation);
+  // Removes a waiting operation.
+  void leave(Operation* operation);
+
+ private:
+  using Lane = std::list<Operation*>;
+
+  Lane& lane_of(const Operation& operation);
+  bool has_waiters() const { return !lanes_[0].empty() || !lanes_[1].empty(); }
+  void schedule();
+  void run() noexcept override;
+
+  Loop* const loop_;
+  const uint32_t slots_;
+  uint32_t used_ = 0;
+  // Gets and other reads take turns, so that a get never waits behind whole listings.
+  std::array<Lane, 2> lanes_;
+  size_t next_lane_ = 0;
+  Ref<Timer> timer_;  // only while reads wait
+  bool resuming_ = false;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_REQUEST_FETCH_QUEUE_H_

@@ -1,0 +1,63 @@
+// Admits the listings of one loop's clients. Each asks every shard, so only some run at a time.
+//
+// The others wait in order of arrival. Once that wait is long, new ones are refused, so that those
+// in the queue still finish in time.
+#ifndef GREY_SERVICE_KV_REQUEST_LISTING_QUEUE_H_
+#define GREY_SERVICE_KV_REQUEST_LISTING_QUEUE_H_
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+
+#include "grey/glue/plugin.h"
+
+namespace grey::kv {
+
+// On its loop.
+class ListingQueue final : private Task {
+ public:
+  static constexpr uint32_t kMaxRunning = 64;
+  static constexpr uint64_t kMaxHeldBytes = 64 << 20;
+  static constexpr size_t kMaxWaiting = 1024;
+  static constexpr uint64_t kMaxDelayNs = 500'000'000;
+
+  // `admitted` is false if the deadline has passed. A listing that then runs calls begun().
+  using Start = std::function<void(bool admitted)>;
+
+  explicit ListingQueue(Loop* loop) : loop_(loop) {}
+
+  // Whether a new listing may run without wait().
+  bool is_open() const { return waiting_.empty() && has_capacity(); }
+  // Whether a new listing must be refused.
+  bool is_overloaded() const;
+  // Calls `start` once, later.
+  void wait(uint64_t deadline_ns, Start start);
+
+  void begun() { ++running_; }
+  // A running listing held `from` bytes of the shards' responses, and now holds `to`.
+  void resize(uint64_t from, uint64_t to) { held_bytes_ += to - from; }
+  // Starts waiting listings inside the call.
+  void ended(uint64_t held_bytes);
+
+  uint32_t size() const { return running_ + static_cast<uint32_t>(waiting_.size()); }
+
+ private:
+  struct Waiting {
+    uint64_t since_ns;
+    uint64_t deadline_ns;
+    Start start;
+  };
+
+  bool has_capacity() const { return running_ < kMaxRunning && held_bytes_ < kMaxHeldBytes; }
+  void run() noexcept override;
+
+  Loop* const loop_;
+  uint32_t running_ = 0;
+  uint64_t held_bytes_ = 0;
+  std::deque<Waiting> waiting_;  // empty unless a listing runs
+  Ref<Timer> timer_;             // only while listings wait
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_REQUEST_LISTING_QUEUE_H_
