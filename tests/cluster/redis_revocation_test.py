@@ -7,8 +7,10 @@ from resp_client import RespClient, wait_until_finalized
 
 class RedisRevocationTest(AccessTest):
     def start(self, nodes, grace):
-        self.cluster = self.start_cluster(nodes, options={"kv": {"access_grace": grace},
-                                                          "resp": {"notify_keyspace_events": "KEA"}})
+        def notify(_, sections):
+            sections["plugins"]["options"]["resp"]["notify_keyspace_events"] = "KEA"
+
+        self.cluster = self.start_cluster(nodes, options={"kv": {"access_grace": grace}}, configure=notify)
         wait_until_finalized(self.cluster)
         self.cluster.enable()
         return self.connect(self.cluster.admin)
