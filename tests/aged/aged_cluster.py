@@ -66,7 +66,23 @@ class AgedCluster(Cluster):
         self.wait_healthy(60)
         on_each(range(WRITERS), write)
         self.keys += KEYS_PER_FILL
-        self.wait_caught_up(60)
+        self._wait_replicated()
+
+    def _wait_replicated(self) -> None:
+        """Until each replica has what its leader had at first. Under load, the lag may never be 0 in all shards."""
+        goals: dict[int, int] = {}
+
+        def has_reached_goal(shard: dict[str, Any]) -> bool:
+            indexes = [replica["match_index"] for replica in shard["replicas"]]
+            if not shard["leader"] or not indexes or None in indexes:
+                return False
+            return bool(min(indexes) >= goals.setdefault(shard["shard"], max(indexes)))
+
+        def replicated() -> bool:
+            reached = [has_reached_goal(each) for each in self.nodes[0].document("/v1/cluster/replication")["shards"]]
+            return bool(reached) and all(reached)
+
+        wait_until(replicated, 60, "every replica to have the new keys")
 
     def check_old_keys(self, node: Node) -> None:
         """Raises AssertionError unless a listing through `node` returns everything that fill() wrote."""

@@ -41,13 +41,13 @@ class Zones(ClusterTest):
         cluster.create_token("needs-the-control-group", "admin")
         cluster.put("key", "value")
 
-    def test_a_follower_judges_health_by_the_settings_that_it_has_just_changed(self):
+    def test_a_followers_status_has_the_settings_that_it_has_just_changed(self):
         cluster = self.start(AccessCluster, 2)
         leader = cluster.nodes[0].document(STATUS)["leader"]
         follower = next(node for node in cluster.nodes if node.id != leader)
-        follower.served(None, "PATCH", "/v1/cluster/settings", {"replication_factor": 5})
-        status = follower.document(STATUS)
-        self.assertTrue(status["state"] != "healthy" or status["fault_tolerance"] == 2, status)
+        for quorum in [3, 2] * 5:
+            follower.served(None, "PATCH", "/v1/cluster/settings", {"write_quorum": quorum})
+            self.assertEqual(follower.document(STATUS)["fault_tolerance"], 3 - quorum)
 
     def test_a_node_without_confirmed_rules_is_not_ready(self):
         cluster = self.start(AccessCluster, 1)

@@ -40,8 +40,8 @@ def mixed_cluster(engine: str) -> AccessCluster:
                "kv": {"watch_history": "4MiB", "watch_retention": "10m", "wiped_after": "1s"}}
 
     if engine == "rocksdb":
-        # The default cache takes over an hour to fill at the soak's rate, which would hide a leak.
-        options["rocksdb"] = {"block_cache": "4MiB"}
+        # The default cache fills for over an hour, and default write buffers vary by 50 MiB. Both would hide a leak.
+        options["rocksdb"] = {"block_cache": "4MiB", "write_buffer": "4MiB"}
 
     def configure(_: AccessNode, sections: dict[str, Any]) -> None:
         for plugin, values in options.items():
