@@ -87,7 +87,7 @@ class Authorizer {
   uint64_t generation_ = 0;
   KvAccessMode mode_ = KvAccessMode::off;
   Principal principal_;
-  std::shared_ptr<RateBucket> bucket_;  // null: unlimited
+  std::shared_ptr<RateBucket> bucket_;        // null: unlimited
   std::shared_ptr<RateBucket> lease_bucket_;  // created on first use
   Denial denial_{KvCode::ok, ""};
 };
