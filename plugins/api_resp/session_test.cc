@@ -3,10 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "grey/testkit/fake_kv.h"
-#include "grey/testkit/fake_server.h"
 #include "testing_commands.h"
-#include "testing_service.h"
+#include "testing_session.h"
 
 namespace grey::resp {
 namespace {
@@ -15,74 +13,6 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
 constexpr uint64_t kMiB = 1 << 20;
-
-class RespSessionTest : public testing::Test {
- protected:
-  explicit RespSessionTest(bool is_loading = false)
-      : context_{&host_, {&kv_, &txns_, &namespaces_, is_loading ? &access_ : nullptr}, {}} {
-    session_ = server_.open(&stream_);
-  }
-  ~RespSessionTest() override {
-    context_.stopping = true;
-    if (session_) session_->give_up();
-    session_.reset();
-    bool stopped = false;
-    context_.stop(completion([&stopped](Status) { stopped = true; }));
-    EXPECT_TRUE(host_.fake_loop().run_until([&stopped] { return stopped; }));
-    EXPECT_EQ(budget_.used(), 0u);
-  }
-  void turn() {
-    for (int i = 0; i < 16; ++i) (void)host_.fake_loop().run_until([] { return true; });
-  }
-  // What is answered to these lines.
-  std::string say(const std::string& lines) {
-    stream_.sent.clear();
-    stream_.receive(lines);
-    turn();
-    std::string text;
-    for (const char byte : stream_.sent) {
-      if (byte != '\r') text += byte == '\n' ? '|' : byte;
-    }
-    return text;
-  }
-
-  testkit::FakeHost host_;
-  testkit::FakeKv kv_;
-  FakeTransactions txns_;
-  FakeNamespaces namespaces_;
-  LoadingAccess access_{&kv_, &txns_};
-  Context context_;
-  ByteBudget budget_{64 * kMiB};
-  testkit::FakeStream stream_{host_.loop(0)};
-  testkit::FakeServer<Session> server_{
-      &host_,
-      [this](Stream* stream) { return std::make_shared<Session>(&context_, &budget_, stream); }};
-  std::shared_ptr<Session> session_;
-};
-
-class RespLoadingTest : public RespSessionTest {
- protected:
-  RespLoadingTest() : RespSessionTest(true) {}
-  void expect_closed_without_effect(const std::string& lines) {
-    EXPECT_EQ(say(lines), "-LOADING no rules|");
-    EXPECT_TRUE(stream_.closed);
-    EXPECT_THAT(kv_.keys, IsEmpty());
-    EXPECT_THAT(txns_.asked, IsEmpty());
-  }
-};
-
-TEST_F(RespLoadingTest, NothingRunsAfterARefusedMulti) {
-  expect_closed_without_effect("MULTI\nSET a 1\nINCR b\nEXEC\n");
-}
-
-TEST_F(RespLoadingTest, NothingRunsAfterARefusedSelect) {
-  expect_closed_without_effect("SELECT 1\nSET a 1\n");
-}
-
-TEST_F(RespLoadingTest, OtherRefusalsKeepTheConnection) {
-  EXPECT_EQ(say("PING\nSET a 1\n"), "-LOADING no rules|+OK|");
-  EXPECT_FALSE(stream_.closed);
-}
 
 TEST_F(RespSessionTest, AnswersComeInTheOrderOfTheCommands) {
   context_.settings.strict_order = false;
