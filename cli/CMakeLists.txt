@@ -84,6 +84,7 @@ if(GREY_BUILD_TESTS)
   grey_add_test(bench_response_parser_test SOURCES bench/response_parser_test.cc
                 LIBRARIES greyctl_bench)
   grey_add_test(bench_load_run_test SOURCES bench/load_run_test.cc LIBRARIES greyctl_bench TIMEOUT 60)
+  grey_label_tests(serial bench_load_run_test)
   grey_add_test(greyctl_unit_test
     SOURCES arguments_test.cc certs/issuer_test.cc certs/rotation_test.cc descriptor_test.cc duration_test.cc
             encoding_test.cc endpoint_test.cc greyctl_test.cc snapshot_view_test.cc suggest_test.cc

@@ -282,11 +282,11 @@ TEST(LoadRunTest, NobodyListeningIsCountedAsConnectErrors) {
   }
   options.operation = Operation::kPut;
   options.warmup_seconds = 0;
-  options.seconds = 0.2;
+  options.seconds = 1;
   const LoadResult result = run_load(options);
   EXPECT_EQ(result.tally.operations_total(), 0u);
   EXPECT_GT(errors_of(result.tally, "connect"), 0u);
-  EXPECT_NEAR(static_cast<double>(result.tally.longest_gap_ns()), 0.2e9, 1e6);
+  EXPECT_NEAR(static_cast<double>(result.tally.longest_gap_ns()), 1e9, 1e6);
 }
 
 }  // namespace
