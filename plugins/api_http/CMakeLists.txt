@@ -31,5 +31,5 @@ grey_add_test(api_http_test
           request_metrics_test.cc request_parser_test.cc routes_test.cc session_test.cc target_test.cc
           console_route_test.cc txn_exchange_test.cc web_page_test.cc lease_routes_test.cc watch_route_test.cc
           watch_stream_test.cc
-          openapi_document_test.cc
+          json_text_test.cc openapi_document_test.cc
   LIBRARIES api_http_objects grey::testkit)

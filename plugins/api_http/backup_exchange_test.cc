@@ -77,7 +77,7 @@ struct BackupExchangeTest : testing::Test {
   FakeBackups backups;
   ApiContext context;
   SessionLimits limits;
-  ByteBudget budget{256 << 20};
+  MemoryBudget budget{host.loop(0), 256 << 20};
   RequestMetrics metrics{&host, nullptr};
   FakeStream stream{host.loop(0)};
   TestingSessions sessions{&host, &context, &metrics, &limits, &budget};

@@ -1,7 +1,6 @@
 #include "batch_exchange.h"
 
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
 #include "json_body.h"
@@ -16,8 +15,12 @@ namespace {
 constexpr std::string_view kVerbNames[] = {"get", "put", "delete", "add", "append", "touch"};
 constexpr char kVerbs[] = "put, get, delete (transactions also allow add, append and touch)";
 constexpr size_t kMaxUnderWay = 1024;
-// What an operation takes in memory beside key and value.
-constexpr uint64_t kOperationBytes = 256;
+constexpr uint64_t kShortestOperationBytes = 20;  // in the body
+
+// What operations take in memory beside their keys and values, here and in the service.
+uint64_t bookkeeping_bytes(uint64_t operations) {
+  return operations * 384 + std::min<uint64_t>(operations, kMaxUnderWay) * 1024;
+}
 
 std::string_view to_view(const boost::json::string& text) {
   return {text.data(), text.size()};
@@ -142,9 +145,23 @@ std::optional<std::vector<BatchOperation>> parse_batch(ByteView body, std::strin
 }
 
 BatchExchange::BatchExchange(const ApiContext* context, Loop* loop, Buffer body)
-    : context_(context), loop_(loop), body_(std::move(body)), gets_(context->max_batch_bytes) {}
+    : context_(context), loop_(loop), body_(std::move(body)) {}
 
 void BatchExchange::run() {
+  const uint64_t timeout_ns = timeout_ms * 1'000'000;
+  deadline_ns_ = loop_->now_ns() + timeout_ns;
+  if (!context_->memory) return parse_and_start();
+  bookkeeping_.open(context_->memory.get());
+  const uint64_t bytes = bookkeeping_bytes(
+      std::min<uint64_t>(body_.size() / kShortestOperationBytes, kMaxBatchOperations));
+  if (bookkeeping_.try_resize(bytes)) return parse_and_start();
+  bookkeeping_.wait(bytes, timeout_ns, [this](bool granted) {
+    if (granted) return parse_and_start();
+    finish(error_response(429, "busy", "request buffers are full; no operation was run"));
+  });
+}
+
+void BatchExchange::parse_and_start() {
   std::string error;
   bool too_many = false;
   auto operations = parse_batch(body_.view(), &error, &too_many);
@@ -156,17 +173,14 @@ void BatchExchange::run() {
   }
   if (!operations) return finish(error_response(400, "bad_request", error));
   operations_ = std::move(*operations);
-  deadline_ns_ = loop_->now_ns() + timeout_ms * 1'000'000;
   steps_.resize(operations_.size());
   results_.resize(operations_.size());
-  hold(operations_.size() * kOperationBytes);
+  if (context_->memory) bookkeeping_.resize(bookkeeping_bytes(operations_.size()));
   advance();
 }
 
-// Values that are on their way must fit into the answer too, or they would pile up.
 bool BatchExchange::may_submit(const BatchOperation& op) const {
-  if (under_way_ >= kMaxUnderWay || keys_under_way_.contains(op.key.text())) return false;
-  return op.verb != KvTxnVerb::get || gets_.room(result_bytes_) != 0;
+  return under_way_ < kMaxUnderWay && !keys_under_way_.contains(op.key.text());
 }
 
 void BatchExchange::advance() {
@@ -214,7 +228,6 @@ void BatchExchange::submit(size_t index) {
   request.key = op.key.ref();
   request.value = op.value.ref();
   ++under_way_;
-  if (op.verb == KvTxnVerb::get) gets_.begin();
   keys_under_way_.insert(op.key.text());
   if (op.lease) return submit_leased_put(context_->txns, loop_, request, *op.lease, &step);
   context_->kv->submit(loop_, &request, &step);
@@ -222,7 +235,6 @@ void BatchExchange::submit(size_t index) {
 
 void BatchExchange::step_done(Step& step, const KvResponse& response) {
   BatchOperation& op = operations_[step.index];
-  if (op.verb == KvTxnVerb::get) gets_.end(response.value.size);
   std::string result = result_of(op, response);
   result_bytes_ += result.size();
   hold(result.size());
@@ -237,26 +249,26 @@ std::string BatchExchange::result_of(const BatchOperation& op, const KvResponse&
   if (response.code != KvCode::ok) {
     return error_text(status_of(response.code), code_text(response.code), response.message);
   }
-  boost::json::object result;
   if (op.verb != KvTxnVerb::get) {
-    result.emplace("revision", std::to_string(response.revision));
-    return boost::json::serialize(result);
+    return R"({"revision":")" + std::to_string(response.revision) + "\"}";
   }
-  if (!has_room(response.value.size)) {
-    return error_text(429, "busy", "response buffers are full; retry later");
-  }
-  std::string text;
-  if (result_bytes_ + response.value.size <= context_->max_batch_bytes) {
-    add_bytes(&result, "value", text_of(response.value));
-    result.emplace("revision", std::to_string(response.revision));
-    add_ttl(&result, response.expires_ms);
-    text = boost::json::serialize(result);
-  }
-  if (text.empty() || result_bytes_ + text.size() > context_->max_batch_bytes) {
+  const uint64_t left =
+      context_->max_batch_bytes - std::min(context_->max_batch_bytes, result_bytes_);
+  const auto too_large = [this] {
     return error_text(413, "too_large",
                       "this value would make the response exceed " +
                           std::to_string(context_->max_batch_bytes) + " bytes");
-  }
+  };
+  if (response.value.size > left) return too_large();
+  const BytesMember value("value", text_of(response.value));
+  const std::string rest = version_members(response.revision, response.expires_ms) + "}";
+  const uint64_t size = 1 + value.size() + rest.size();
+  if (size > left) return too_large();
+  if (!has_room(size)) return error_text(429, "busy", "response buffers are full; retry later");
+  std::string text = "{";
+  text.reserve(size);
+  value.append_to(&text);
+  text.append(rest);
   return text;
 }
 

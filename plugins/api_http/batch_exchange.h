@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "exchange.h"
-#include "grey/glue/answer_forecast.h"
+#include "grey/common/memory_hold.h"
 #include "grey/kv_txn.h"
 #include "lease_id.h"
 
@@ -56,6 +56,7 @@ class BatchExchange final : public Exchange {
   };
 
   void run() override;
+  void parse_and_start();
   void advance();
   void give_up_rest();
   void submit(size_t index);
@@ -71,7 +72,7 @@ class BatchExchange final : public Exchange {
   std::vector<Step> steps_;
   std::vector<std::string> results_;  // as JSON
   uint64_t result_bytes_ = 0;
-  AnswerForecast gets_;
+  MemoryHold bookkeeping_;
   size_t next_ = 0;
   size_t under_way_ = 0;
   // Keys being written by an operation under way: a later one on the same key waits, so that the

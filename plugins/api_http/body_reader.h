@@ -28,6 +28,8 @@ class BodyReader {
   const ParseFault& fault() const { return fault_; }
 
   uint64_t held_bytes() const { return body_.capacity() + line_.capacity(); }
+  // Of the body, as far as its size has been announced.
+  uint64_t expected_bytes() const { return body_.size() + left_; }
   std::string take() { return std::move(body_); }
 
  private:

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "grey/common/client_identity.h"
+#include "grey/common/memory_budget.h"
 
 namespace grey::http {
 namespace {
@@ -34,8 +35,10 @@ const std::shared_ptr<const ApiContext>& ConnectionIdentity::context_for(
   if (bound_ && authorization == authorization_) return bound_;
   authorization_ = authorization;
   auto context = std::make_shared<BoundContext>(BoundContext{*shared_, {}});
+  context->memory = Ref<MemoryAccount>::share(memory_);
   if (shared_->access) {
     context->owner = sign_in(shared_->access, stream, bearer_token(authorization));
+    charge_caller_to(context->owner.get(), memory_);
     // The interfaces share the caller's lifetime.
     context->caller = context->owner.get();
     context->kv = query_interface<KvService>(context->caller).get();

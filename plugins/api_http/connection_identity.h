@@ -14,7 +14,8 @@ namespace grey::http {
 // Of one connection, on its loop.
 class ConnectionIdentity {
  public:
-  explicit ConnectionIdentity(const ApiContext* shared) : shared_(shared) {}
+  ConnectionIdentity(const ApiContext* shared, MemoryAccount* memory)
+      : shared_(shared), memory_(memory) {}
 
   // The context for a request with this Authorization header. The client is signed in again only
   // when the header changes, as it does behind a proxy.
@@ -23,6 +24,7 @@ class ConnectionIdentity {
 
  private:
   const ApiContext* const shared_;
+  MemoryAccount* const memory_;
   std::optional<std::string> authorization_;
   std::shared_ptr<const ApiContext> bound_;
 };

@@ -1,16 +1,13 @@
 #include "exchange.h"
 
-#include <algorithm>
 #include <cassert>
 
 namespace grey::http {
 
-void Exchange::begin(ExchangeOwner* owner, ByteBudget* budget) {
+void Exchange::begin(ExchangeOwner* owner) {
   assert(!begun_);
   begun_ = true;
   owner_ = owner;
-  if (large_answer) budget_ = budget;
-  if (budget_) budget_->answer_begins();
   self_ = shared_from_this();
   run();
 }
@@ -20,9 +17,7 @@ void Exchange::finish(Response response) {
   const std::shared_ptr<Exchange> keep = std::move(self_);
   response_ = std::move(response);
   done_ = true;
-  made_bytes_ = std::max(made_bytes_, response_.body_size());
   if (owner_) owner_->answered(*this);
-  if (budget_) budget_->answer_ended(made_bytes_);
 }
 
 void Exchange::hold(uint64_t bytes) {
@@ -32,7 +27,6 @@ void Exchange::hold(uint64_t bytes) {
 }
 
 void Exchange::finish_read(Response response) {
-  made(response.body_size());
   const bool room = !owner_ || has_room(response.body_size());
   finish(room ? std::move(response)
               : error_response(429, "busy", "response buffers are full; retry later"));

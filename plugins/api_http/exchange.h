@@ -9,7 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "grey/glue/byte_budget.h"
+#include "grey/common/client_memory.h"
+#include "grey/glue/ref.h"
 #include "grey/host.h"
 #include "grey/kv.h"
 #include "grey/kv_access.h"
@@ -36,6 +37,7 @@ struct ApiContext {
   KvLeases* leases = nullptr;    // null: the service has none
   KvAccess* access = nullptr;    // null: the service has no access control
   KvCaller* caller = nullptr;    // in a copy: the client, to which the interfaces above are bound
+  Ref<MemoryAccount> memory;     // in a copy: the connection's
   KvNamespaces* namespaces = nullptr;  // null: the service reports no feature level
   uint64_t max_key_bytes = 32 << 10;
   uint64_t max_value_bytes = 8 << 20;
@@ -72,9 +74,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
  public:
   virtual ~Exchange() = default;
 
-  // Begins. The answer may be there when it returns. `budget`, if any, counts it among the large
-  // answers that are being made, if it may be one; it outlives the exchange.
-  void begin(ExchangeOwner* owner, ByteBudget* budget = nullptr);
+  // Begins. The answer may be there when it returns.
+  void begin(ExchangeOwner* owner);
   // The connection is gone: nobody is told any more.
   void abandon() { owner_ = nullptr; }
   // Ends an endless exchange with this error, at any stage.
@@ -86,8 +87,6 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   Response take_response() { return std::move(response_); }
   // What the owner was told to hold for it before it was done.
   uint64_t told_bytes() const { return told_bytes_; }
-  // What its answer came to, also when something else was sent in its place.
-  uint64_t made_bytes() const { return made_bytes_; }
 
   // Whether it must wait for `earlier`, which came before it on the same connection.
   bool conflicts_with(const Exchange& earlier) const;
@@ -99,7 +98,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   bool head_only = false;
   bool keep_alive = true;
   bool is_endless = false;     // its body ends only with an error; excludes keep_alive
-  bool large_answer = false;   // it may be one: only so many are made at the same time
+  bool large_answer = false;   // it may be one: see Pipeline::must_wait()
   uint64_t request_bytes = 0;  // of memory; held as long as the exchange
   uint64_t arrived_ns = 0;     // when the request had been read
 
@@ -110,8 +109,6 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   // finish() for what changed nothing: when the node has no memory to keep the answer until the
   // client takes it, the answer is `busy`.
   void finish_read(Response response);
-  // So much was read for the answer.
-  void made(uint64_t bytes) { made_bytes_ = bytes; }
   // Tells of a part of the answer that is made already.
   void hold(uint64_t bytes);
   bool has_room(uint64_t bytes) const { return owner_ && owner_->has_room(bytes); }
@@ -123,12 +120,10 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
 
  private:
   ExchangeOwner* owner_ = nullptr;
-  ByteBudget* budget_ = nullptr;
   std::shared_ptr<Exchange> self_;  // while the answer is being made
   bool begun_ = false;
   bool done_ = false;
   uint64_t told_bytes_ = 0;
-  uint64_t made_bytes_ = 0;
   Response response_;
 };
 

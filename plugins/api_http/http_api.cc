@@ -2,15 +2,16 @@
 
 #include <algorithm>
 
-#include "grey/glue/memory_share.h"
+#include "grey/common/memory_budget.h"
 #include "watch_memory.h"
 
 namespace grey::http {
 
 HttpApi::HttpApi(Host* host)
     : PluginBase(host), face_(this), server_(host, [this](Stream* stream) {
-        ByteBudget* budget = budgets_[stream->loop()->index()].get();
-        return std::make_shared<Session>(&context_, metrics_.get(), &limits_, budget, stream);
+        auto account = Ref<MemoryAccount>::adopt(memory_->open_account(stream->loop()));
+        return std::make_shared<Session>(&context_, metrics_.get(), &limits_, std::move(account),
+                                         stream);
       }) {
   expose(ClientApi::kInterfaceId, &face_);
 }
@@ -43,13 +44,10 @@ Status HttpApi::start(ErrorText* error) noexcept {
   server_.limit(static_cast<uint64_t>(config->integer("max_connections", 30000)));
   metrics_ = std::make_unique<RequestMetrics>(host(), host()->metrics_hub());
 
-  const uint64_t limit_bytes = size_or_share(config, "buffer_limit", {8, 0, 512 << 20});
+  memory_ = join_client_memory(host(), context_.kv);
   const uint64_t buffer_bytes =
-      std::max(limit_bytes / host()->loop_count(), 4 * limits_.parser.body_bytes);
-  log_line(host(), LogLevel::info, "client buffers are limited to ", size_text(buffer_bytes),
-           " per event loop");
+      std::max(buffer_limit_bytes(host()) / host()->loop_count(), 4 * limits_.parser.body_bytes);
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
-    budgets_.push_back(std::make_unique<ByteBudget>(buffer_bytes));
     watch_memory_.push_back(std::make_shared<WatchMemory>(buffer_bytes / 2));
   }
   context_.watch_memory = watch_memory_;

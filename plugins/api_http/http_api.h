@@ -37,7 +37,7 @@ class HttpApi final : public PluginBase {
   ApiContext context_;
   SessionLimits limits_;
   std::unique_ptr<RequestMetrics> metrics_;
-  std::vector<std::unique_ptr<ByteBudget>> budgets_;  // by loop
+  Ref<ClientMemory> memory_;
   std::vector<std::shared_ptr<WatchMemory>> watch_memory_;  // by loop
   Server server_;
 };

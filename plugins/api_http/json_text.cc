@@ -1,9 +1,30 @@
 #include "json_text.h"
 
+#include <boost/json/serializer.hpp>
+
 #include "grey/common/base64.h"
 #include "grey/common/text.h"
 
 namespace grey::http {
+namespace {
+
+constexpr std::string_view kBase64Suffix = "_base64";
+
+// With the quotes.
+uint64_t quoted_size(std::string_view text) {
+  uint64_t size = text.size() + 2;
+  for (const char each : text) {
+    const auto byte = static_cast<uint8_t>(each);
+    if (byte >= ' ') {
+      size += byte == '"' || byte == '\\' ? 1 : 0;
+    } else {
+      size += byte >= '\b' && byte <= '\r' && byte != '\v' ? 1 : 5;
+    }
+  }
+  return size;
+}
+
+}  // namespace
 
 void add_ttl(boost::json::object* object, uint64_t left_ms) {
   if (left_ms != 0) object->emplace("ttl", std::to_string(left_ms) + "ms");
@@ -25,6 +46,31 @@ void add_bytes(boost::json::object* object, std::string_view name, std::string_v
   const std::string encoded = to_base64(bytes);
   object->emplace(std::string(name) + "_base64",
                   boost::json::string_view(encoded.data(), encoded.size()));
+}
+
+BytesMember::BytesMember(std::string_view name, std::string_view bytes)
+    : name_(name),
+      bytes_(bytes),
+      is_text_(is_utf8(bytes)),
+      size_(name.size() + 3 +
+            (is_text_ ? quoted_size(bytes)
+                      : kBase64Suffix.size() + (bytes.size() + 2) / 3 * 4 + 2)) {}
+
+void BytesMember::append_to(std::string* text) const {
+  const size_t end = text->size() + size_;
+  text->append("\"").append(name_).append(is_text_ ? "" : kBase64Suffix).append("\":");
+  if (!is_text_) return (void)text->append("\"").append(to_base64(bytes_)).append("\"");
+  const size_t start = text->size();
+  text->resize(end);
+  boost::json::serializer serializer;
+  serializer.reset(boost::json::string_view(bytes_.data(), bytes_.size()));
+  serializer.read(text->data() + start, end - start);
+}
+
+std::string version_members(uint64_t revision, uint64_t left_ms) {
+  std::string text = R"(,"revision":")" + std::to_string(revision) + '"';
+  if (left_ms != 0) text += R"(,"ttl":")" + std::to_string(left_ms) + "ms\"";
+  return text;
 }
 
 bool read_bytes(const boost::json::object& object, std::string_view name, std::string* bytes,

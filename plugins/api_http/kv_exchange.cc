@@ -53,7 +53,6 @@ void KvExchange::run() {
 
 void KvExchange::done(const KvResponse* answer) noexcept {
   if (request_.operation == KvOperation::get) {
-    made(answer->value.size);
     Response response = answer_of_get(*answer);
     if (request_.consistency == KvConsistency::stale) response.fields += age_field(answer->age_ms);
     response.value.empty() ? finish(std::move(response)) : finish_read(std::move(response));

@@ -26,9 +26,8 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "size",
           .allowed = "64MiB..1TiB",
           .documentation =
-              "Memory for requests and responses, divided among the event loops (at least four "
-              "bodies each); watches get another half. At the limit, the node stops reading from "
-              "clients with pending responses; reads, and requests over 16 KiB, get 429. "
+              "What HTTP adds to the memory for clients' requests and responses, which all "
+              "protocols share; watches get another half. At the limit, large requests wait. "
               "Default: an eighth of runtime.memory, up to 512MiB."},
          {.name = "request_timeout",
           .type = "duration",

@@ -13,6 +13,9 @@ namespace grey::http {
 namespace {
 
 constexpr uint64_t kMaxPageBytes = 8 << 20;
+// Escapes can make a page's text much larger than its values.
+constexpr uint64_t kMaxPageTextBytes = 2 * kMaxPageBytes;
+constexpr uint64_t kItemTextBytes = 128;  // beside its key and value
 // A read that runs into a large group is wasted after the group's first key. With a separator,
 // reads therefore start small, and grow only while they yield many entries.
 constexpr uint32_t kSmallestRead = 16;
@@ -27,12 +30,11 @@ void RangeExchange::start() {
 
 void RangeExchange::page_read(std::span<const KvItem> items, bool more) {
   const uint32_t entries_before = entries_;
-  const uint64_t bytes_before = bytes_;
   for (const KvItem& item : items) {
-    if (!add(item)) return respond(true);
+    if (!add(item)) return page_failed(KvCode::busy, "response buffers are full; retry later");
   }
   if (!more || range_.separator.empty() || !may_continue()) return respond(more);
-  hold(bytes_ - bytes_before);
+  hold(std::max<uint64_t>(bytes_, text_.size()) - told_bytes());
   range_.advance_past(last_);
   // One entry beyond the limit shows whether there is a next page.
   const uint32_t wanted =
@@ -51,31 +53,44 @@ bool RangeExchange::add(const KvItem& item) {
   if (!group.empty() && group == last_) return true;
   const uint64_t size = group.empty() ? item.key.size + item.value.size : group.size();
   if (entries_ == range_.limit || (entries_ > 0 && bytes_ + size > kMaxPageBytes)) return false;
+  if (group.empty() && !append_item(item)) return false;
   ++entries_;
   bytes_ += size;
   last_ = group.empty() ? name : group;
-  if (group.empty()) {
-    boost::json::object fields;
-    add_bytes(&fields, "key", name);
-    if (!range_.keys_only) add_bytes(&fields, "value", text_of(item.value));
-    fields.emplace("revision", std::to_string(item.revision));
-    add_ttl(&fields, item.expires_ms);
-    items_.push_back(std::move(fields));
-  } else if (is_utf8(group)) {
-    groups_.emplace_back(last_);
-  } else {
-    binary_groups_.emplace_back(to_base64(group));
+  if (group.empty()) return true;
+  is_utf8(group) ? groups_.emplace_back(last_) : binary_groups_.emplace_back(to_base64(group));
+  return true;
+}
+
+bool RangeExchange::append_item(const KvItem& item) {
+  const BytesMember name("key", text_of(item.key));
+  const BytesMember value("value", text_of(item.value));
+  const uint64_t size = text_.size() + name.size() + value.size() + kItemTextBytes;
+  if ((entries_ > 0 && size > kMaxPageTextBytes) ||
+      !has_room(size - std::min(size, told_bytes()))) {
+    return false;
   }
+  text_.reserve(size + 2 * item.key.size);  // with space for the cursor
+  text_.append(text_.back() == '[' ? "{" : ",{");
+  name.append_to(&text_);
+  if (!range_.keys_only) value.append_to(&text_.append(","));
+  text_.append(version_members(item.revision, item.expires_ms)).append("}");
   return true;
 }
 
 void RangeExchange::respond(bool more) {
-  boost::json::object document;
-  document.emplace("items", std::move(items_));
-  if (!range_.separator.empty()) document.emplace("prefixes", std::move(groups_));
-  if (!binary_groups_.empty()) document.emplace("prefixes_base64", std::move(binary_groups_));
-  if (more) document.emplace("next", encode_cursor(range_.fingerprint, last_));
-  finish_read(response_with_age(boost::json::serialize(document) + "\n"));
+  text_.append("]");
+  if (!range_.separator.empty()) {
+    text_.append(R"(,"prefixes":)").append(boost::json::serialize(groups_));
+  }
+  if (!binary_groups_.empty()) {
+    text_.append(R"(,"prefixes_base64":)").append(boost::json::serialize(binary_groups_));
+  }
+  if (more)
+    text_.append(R"(,"next":)").append(json_string(encode_cursor(range_.fingerprint, last_)));
+  groups_ = {};
+  binary_groups_ = {};
+  finish(response_with_age(std::move(text_.append("}\n"))));
 }
 
 }  // namespace grey::http

@@ -18,9 +18,11 @@ class RangeExchange final : public RangeWalk {
   void page_failed(KvCode code, const char* message) override;
   // False if the item belongs on the next page.
   bool add(const KvItem& item);
+  // False if there is no space or no memory for it.
+  bool append_item(const KvItem& item);
   void respond(bool more);
 
-  boost::json::array items_;
+  std::string text_ = R"({"items":[)";
   boost::json::array groups_;
   boost::json::array binary_groups_;  // in base64
   std::string last_;                  // the latest key or group

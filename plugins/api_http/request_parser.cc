@@ -41,6 +41,10 @@ uint64_t RequestParser::buffered() const {
          state_->body.held_bytes();
 }
 
+uint64_t RequestParser::expected_bytes() const {
+  return state_->head_bytes + state_->pending.size() + state_->body.expected_bytes();
+}
+
 bool RequestParser::take_expectation() {
   return state_->head.is_header_done() && !state_->body.complete() &&
          state_->head.expects_continue() && !std::exchange(state_->continue_told, true);

@@ -37,6 +37,8 @@ class RequestParser {
   bool in_request() const;
   // How much memory a request that is not whole takes here.
   uint64_t buffered() const;
+  // The size of that request, as far as it has been announced.
+  uint64_t expected_bytes() const;
   // Whether the client waits for "100 Continue" before it sends the body. True once a request.
   bool take_expectation();
 

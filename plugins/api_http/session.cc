@@ -26,8 +26,8 @@ constexpr char kClientClosed[] = "the client closed its side of the connection, 
 }  // namespace
 
 Session::Session(const ApiContext* context, RequestMetrics* metrics, const SessionLimits* limits,
-                 ByteBudget* budget, Stream* stream)
-    : PipelinedConnection(stream, budget, {limits->max_pipelined, limits->held_bytes}),
+                 Ref<MemoryAccount> account, Stream* stream)
+    : AccountedConnection(stream, std::move(account), {limits->max_pipelined, limits->held_bytes}),
       context_(context),
       metrics_(metrics),
       limits_(limits),
@@ -45,6 +45,22 @@ Session::Load Session::load() const {
   return {pipeline_.size(), pipeline_.held_bytes(), parser_.buffered(), body_ != nullptr};
 }
 
+Session::Footprint Session::footprint() const {
+  if (!parser_.in_request() && parser_.buffered() <= kSmallRequestBytes)
+    return {pipeline_.request_bytes()};
+  return {pipeline_.request_bytes(), load().buffered_bytes, parser_.expected_bytes()};
+}
+
+void Session::refuse_input() {
+  request_began_ns_ = 0;
+  fail(429, "busy", "request buffers are full; retry later");
+}
+
+void Session::report_eviction() {
+  log_line(context_->host, LogLevel::warning, "disconnecting the HTTP client ",
+           stream()->remote_address(), ": it is too slow, and other clients need its memory");
+}
+
 bool Session::parse(ByteView* bytes) {
   uint64_t taken = 0;
   const auto outcome = parser_.feed(*bytes, &taken);
@@ -56,9 +72,6 @@ bool Session::parse(ByteView* bytes) {
   }
   if (outcome == RequestParser::Outcome::need_more) {
     if (request_began_ns_ == 0 && parser_.in_request()) request_began_ns_ = loop()->now_ns();
-    if (budget()->full() && parser_.buffered() > kSmallRequestBytes) {
-      fail(429, "busy", "request buffers are full; retry later");
-    }
     allow_body();
     return false;
   }
@@ -118,7 +131,7 @@ uint64_t Session::begins_until_ns() {
 }
 
 void Session::advance() {
-  if (!blocked() && !pipeline_.begin_ready(this, budget(), unsent_bytes())) wait_for_budget();
+  if (!blocked()) pipeline_.begin_ready(this);
   write_answers();
   flush();
   ask_body();
@@ -135,6 +148,7 @@ void Session::write_answers() {
     const std::shared_ptr<Exchange> exchange = pipeline_.pop();
     const bool last = !accepting() && pipeline_.empty();
     write_answer(exchange->take_response(), !exchange->head_only, exchange->keep_alive && !last);
+    if (pipeline_.is_next_waiting()) schedule();
   }
 }
 

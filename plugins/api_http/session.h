@@ -10,7 +10,7 @@
 
 #include "connection_identity.h"
 #include "exchange.h"
-#include "grey/common/pipelined_connection.h"
+#include "grey/common/accounted_connection.h"
 #include "pipeline.h"
 #include "request_metrics.h"
 #include "request_parser.h"
@@ -30,10 +30,10 @@ struct SessionLimits {
 };
 
 // All on its loop.
-class Session final : public PipelinedConnection, private ExchangeOwner, private BodySink {
+class Session final : public AccountedConnection, private ExchangeOwner, private BodySink {
  public:
   Session(const ApiContext* context, RequestMetrics* metrics, const SessionLimits* limits,
-          ByteBudget* budget, Stream* stream);
+          Ref<MemoryAccount> account, Stream* stream);
   ~Session() override;
 
   bool half_closed() override;
@@ -52,10 +52,14 @@ class Session final : public PipelinedConnection, private ExchangeOwner, private
   void continue_drain() override;
   void resuming() override;
   void abandon_requests() override;
+  // AccountedConnection.
+  Footprint footprint() const override;
+  void refuse_input() override;
+  void report_eviction() override;
   // ExchangeOwner.
   void answered(Exchange& exchange) override;
   void holds(uint64_t bytes) override;
-  bool has_room(uint64_t bytes) override { return budget()->has_room(bytes); }
+  bool has_room(uint64_t bytes) override { return memory()->may_keep(bytes) != 0; }
   uint64_t begins_until_ns() override;
   // BodySink.
   void body_piece(const Buffer& piece) override;
@@ -78,7 +82,7 @@ class Session final : public PipelinedConnection, private ExchangeOwner, private
   RequestMetrics* metrics_;
   const SessionLimits* limits_;
 
-  ConnectionIdentity identity_{context_};
+  ConnectionIdentity identity_{context_, memory()};
   RequestParser parser_;
   uint64_t request_began_ns_ = 0;  // 0: none is half read
   bool asked_ = false;             // for anything so far

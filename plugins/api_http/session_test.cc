@@ -38,29 +38,41 @@ class SessionTest : public testing::Test {
   FakeKv kv_;
   ApiContext context_;
   SessionLimits limits_;
-  ByteBudget budget_{256 * kMiB};
+  MemoryBudget budget_{host_.loop(0), 256 * kMiB};
   RequestMetrics metrics_{&host_, nullptr};
   FakeStream stream_{host_.loop(0)};
   TestingSessions sessions_{&host_, &context_, &metrics_, &limits_, &budget_};
   std::shared_ptr<Session> session_;
 };
 
-TEST_F(SessionTest, AClientThatTakesNothingGetsNoMoreThanItsShareRead) {
+// This service reserves nothing for its results, so they are refused when they arrive.
+TEST_F(SessionTest, AClientThatTakesNothingHoldsNoMoreThanTheBudget) {
+  budget_.set_limit(16 * kMiB);
   open();
   kv_.value = std::string(kMiB, 'v');
   stream_.takes_all = false;
   stream_.receive(pipelined_gets(128));
   turn();
-  EXPECT_GE(kv_.requests.size(), 2u);
-  EXPECT_LE(kv_.requests.size(), 20u);
-  EXPECT_LE(budget_.used(), limits_.held_bytes + 4 * kMiB);
+  EXPECT_LE(budget_.used(), 18 * kMiB);
   EXPECT_LE(stream_.unsent, 4 * kMiB) << "answers wait with the session, not in the stream";
   EXPECT_TRUE(until([&] {
     stream_.take();
-    return stream_.answers() == 128;
+    return stream_.answers() + stream_.answers("HTTP/1.1 429") == 128;
   }));
+  EXPECT_GE(stream_.answers(), 15U);
   // Each answer in its place.
   for (int i = 0; i < 128; ++i) EXPECT_EQ(kv_.keys[i], "k" + std::to_string(i));
+}
+
+TEST_F(SessionTest, AReadDoesNotStartBeforeAnEarlierRead) {
+  open();
+  kv_.hold = true;
+  stream_.receive("DELETE /v1/kv/k0 HTTP/1.1\r\nHost: x\r\n\r\n" + pipelined_gets(2));
+  turn();
+  ASSERT_EQ(kv_.held.size(), 1U);
+  kv_.hold = false;
+  kv_.held.front()();
+  EXPECT_TRUE(until([&] { return stream_.answers() == 2; }));
 }
 
 TEST_F(SessionTest, SmallPipelinedReadsRunAllAtOnceOnceTheirSizeIsKnown) {
@@ -144,7 +156,7 @@ TEST_F(SessionTest, BodiesThatWaitForTheSameKeyStopTheReading) {
   EXPECT_EQ(kv_.requests.size(), 1u);
   EXPECT_GT(sent, limits_.held_bytes - kMiB);
   EXPECT_LE(sent, limits_.held_bytes + 2 * kMiB);
-  EXPECT_LE(budget_.used(), limits_.held_bytes + 2 * kMiB);
+  EXPECT_LE(budget_.used(), kCopiesOfRequest * (limits_.held_bytes + 2 * kMiB));
   EXPECT_TRUE(until([&] {
     if (!kv_.held.empty()) {
       const auto answer = std::move(kv_.held.front());
@@ -157,17 +169,37 @@ TEST_F(SessionTest, BodiesThatWaitForTheSameKeyStopTheReading) {
   for (int i = 0; i < 64; ++i) EXPECT_EQ(kv_.values[i][0], 'a' + i % 26);
 }
 
-TEST_F(SessionTest, ABodyForWhichTheNodeHasNoMemoryIsRefused) {
+TEST_F(SessionTest, ALargeBodyIsNotReadUntilThereIsMemoryForIt) {
   open();
-  budget_.change(0, 256 * kMiB);
+  const Ref<MemoryAccount> other = budget_.open_account();
+  MemoryHold hold;
+  hold.open(other.get());
+  ASSERT_TRUE(hold.try_resize(257 * kMiB));
   stream_.receive("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nsmall");
   EXPECT_TRUE(until([&] { return stream_.answers() == 1; }));
-  stream_.receive("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1048576\r\n\r\n" +
-                  std::string(100 << 10, 'b'));
+  stream_.receive("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1048576\r\n\r\n");
+  turn();
+  EXPECT_TRUE(stream_.paused);
+  hold.close();
+  ASSERT_TRUE(until([&] { return !stream_.paused; }));
+  EXPECT_GE(budget_.used(), kCopiesOfRequest * kMiB);
+  stream_.receive(std::string(kMiB, 'b'));
+  EXPECT_TRUE(until([&] { return stream_.answers() == 2; }));
+  EXPECT_LT(budget_.used(), 10'000U);
+}
+
+TEST_F(SessionTest, ABodyIsRefusedWhenTooManyRequestsWait) {
+  budget_.set_limit(kMiB);
+  open();
+  std::deque<MemoryHold> holds;
+  for (const uint64_t bytes : {2 * kMiB, kMiB, kMiB}) {
+    holds.emplace_back().open(budget_.open_account().get());
+    if (!holds.back().try_resize(bytes)) holds.back().resize(bytes);
+  }
+  stream_.receive("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1048576\r\n\r\n");
   EXPECT_TRUE(until([&] { return stream_.closed; }));
-  EXPECT_EQ(stream_.answers("HTTP/1.1 429"), 1u);
-  EXPECT_EQ(kv_.requests.size(), 1u);
-  budget_.change(256 * kMiB, 0);
+  EXPECT_EQ(stream_.answers("HTTP/1.1 429"), 1U);
+  EXPECT_TRUE(kv_.requests.empty());
 }
 
 TEST_F(SessionTest, AHundredContinueComesBehindTheAnswersBeforeIt) {
@@ -223,32 +255,6 @@ TEST_F(SessionTest, ALargeAnswerIsSentWithoutACopy) {
   EXPECT_TRUE(until([&] { return stream_.answers() == 1; }));
   EXPECT_EQ(stream_.buffers, 1u);
   EXPECT_GT(stream_.sent.size(), kMiB);
-}
-
-// A value is in memory from when it is read, not only when it waits for its client.
-TEST_F(SessionTest, AnswersThatAreBeingMadeFitTheBudgetOfAllConnections) {
-  ByteBudget budget(64 * kMiB);
-  kv_.value = std::string(4 * kMiB, 'v');
-  kv_.hold = true;
-  std::deque<FakeStream> streams;
-  TestingSessions others(&host_, &context_, &metrics_, &limits_, &budget);
-  std::vector<std::shared_ptr<Session>> sessions;
-  for (int i = 0; i < 20; ++i) {
-    streams.emplace_back(host_.loop(0));
-    sessions.push_back(others.open(&streams.back()));
-    streams.back().receive(pipelined_gets(4));
-  }
-  turn();
-  EXPECT_GT(kv_.requests.size(), 8u);
-  sessions.front()->give_up();  // what it has begun goes on, what it waits for does not
-  for (size_t answered = 0; answered < kv_.held.size(); ++answered) {
-    kv_.held[answered]();
-    turn();
-  }
-  EXPECT_LE(kv_.most_under_way, 16u);
-  for (size_t i = 1; i < streams.size(); ++i) EXPECT_EQ(streams[i].answers(), 4u) << i;
-  for (const auto& session : sessions) session->give_up();
-  turn();
 }
 
 TEST_F(SessionTest, WhatWaitingRequestsHoldIsCountedThoughTheyHaveNoBodies) {

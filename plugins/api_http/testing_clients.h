@@ -78,7 +78,7 @@ class ClientsTest : public testing::Test {
   std::shared_ptr<WatchMemory> memory_ = std::make_shared<WatchMemory>(kWatchBudgetBytes);
   ApiContext context_;
   SessionLimits limits_;
-  ByteBudget budget_{256 << 20};
+  MemoryBudget budget_{host_.loop(0), 256 << 20};
   RequestMetrics metrics_{&host_, nullptr};
   std::deque<Client> clients_;
   TestingSessions sessions_{&host_, &context_, &metrics_, &limits_, &budget_};

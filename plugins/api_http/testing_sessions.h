@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "grey/common/memory_budget.h"
 #include "grey/testkit/fake_server.h"
 #include "session.h"
 
@@ -13,9 +14,10 @@ class TestingSessions final : public testkit::FakeServer<Session> {
  public:
   // All borrowed.
   TestingSessions(testkit::FakeHost* host, const ApiContext* context, RequestMetrics* metrics,
-                  const SessionLimits* limits, ByteBudget* budget)
+                  const SessionLimits* limits, MemoryBudget* budget)
       : FakeServer(host, [=](Stream* stream) {
-          return std::make_shared<Session>(context, metrics, limits, budget, stream);
+          return std::make_shared<Session>(context, metrics, limits, budget->open_account(),
+                                           stream);
         }) {}
 };
 

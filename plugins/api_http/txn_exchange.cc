@@ -16,6 +16,7 @@ namespace {
 
 constexpr char kForms[] = "revision, exists, value, at_least or at_most";
 constexpr size_t kQuotedKeyBytes = 100;
+constexpr size_t kTailBytes = 64;  // of the response, after its results
 
 void parse_bound(const boost::json::value& bound, KvIntegerCompare kind, TxnCompare* out,
                  std::string* error) {
@@ -186,7 +187,7 @@ std::string result_text(const TxnStep& operation, const KvTxnResult& result) {
     return error_text(status_of(result.code), code_text(result.code), reason_of(verb, result.code));
   }
   boost::json::object fields;
-  if (reads || verb == KvTxnVerb::add) add_bytes(&fields, "value", text_of(result.value));
+  if (verb == KvTxnVerb::add) add_bytes(&fields, "value", text_of(result.value));
   if (verb == KvTxnVerb::append) {
     fields.emplace("size", parse_number(text_of(result.value)).value_or(0));
   }
@@ -309,15 +310,27 @@ void TxnExchange::append_results(const std::vector<TxnStep>& operations,
   for (uint32_t i = 0; i < response.result_count && i < operations.size(); ++i) {
     const KvTxnVerb verb = operations[i].verb;
     const KvTxnResult& result = response.results[i];
-    const bool has_value = verb == KvTxnVerb::get && result.code == KvCode::ok;
-    bool left_out = has_value && !has_room(result.value.size);
-    const std::string part = left_out ? "" : result_text(operations[i], result);
-    left_out = left_out || (has_value && text->size() + part.size() > context_->max_batch_bytes);
-    if (left_out || has_failed(verb, result.code)) ++failed;
     if (i != 0) text->push_back(',');
-    left_out ? text->append(left_out_text()) : text->append(part);
+    const bool has_value = verb == KvTxnVerb::get && result.code == KvCode::ok;
+    if (!has_value) text->append(result_text(operations[i], result));
+    if (has_value ? !append_value(result, text) : has_failed(verb, result.code)) ++failed;
   }
   text->append(R"(],"failed_operations":)").append(std::to_string(failed));
+}
+
+bool TxnExchange::append_value(const KvTxnResult& result, std::string* text) const {
+  const BytesMember value("value", text_of(result.value));
+  const std::string rest = version_members(result.revision, result.ttl_ms) + "}";
+  const uint64_t size = text->size() + 1 + value.size() + rest.size();
+  const bool fits = size <= context_->max_batch_bytes;
+  if (!fits || !has_room(size)) {
+    text->append(fits ? lost_value_text() : left_out_text());
+    return false;
+  }
+  text->reserve(size + kTailBytes);
+  value.append_to(&text->append("{"));
+  text->append(rest);
+  return true;
 }
 
 }  // namespace grey::http

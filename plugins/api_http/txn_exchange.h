@@ -45,6 +45,8 @@ class TxnExchange final : public Exchange, private KvTransactionDone {
   void done(const KvTxnResponse* response) noexcept override;
   void append_results(const std::vector<TxnStep>& operations, const KvTxnResponse& response,
                       std::string* text) const;
+  // False: it has appended why the value is left out.
+  bool append_value(const KvTxnResult& result, std::string* text) const;
 
   const ApiContext* context_;
   Loop* loop_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "grey/common/memory_budget.h"
+
 namespace grey::resp {
 namespace {
 
@@ -20,13 +22,17 @@ constexpr std::string_view kAdmittedWhenCutOff[] = {
 Login Authentication::login_with(const std::optional<Token>& token) const {
   const Services& services = context_->services;
   if (!services.access) {
-    return {{}, services.kv, services.txns, query_interface<KvBatching>(services.txns).get()};
+    return {{},      services.kv, services.txns, query_interface<KvBatching>(services.txns).get(),
+            nullptr, memory_};
   }
   const Ref<KvCaller> caller = sign_in(services.access, stream_.get(), token);
-  return {caller, query_interface<KvService>(caller.get()).get(),
+  charge_caller_to(caller.get(), memory_);
+  return {caller,
+          query_interface<KvService>(caller.get()).get(),
           query_interface<KvTransactions>(caller.get()).get(),
           query_interface<KvBatching>(caller.get()).get(),
-          query_interface<KvRights>(caller.get()).get()};
+          query_interface<KvRights>(caller.get()).get(),
+          memory_};
 }
 
 std::string Authentication::authenticate(std::optional<std::string_view> user,

@@ -15,8 +15,11 @@ namespace grey::resp {
 // On the connection's loop. Methods that return a string return a Redis error, or nothing.
 class Authentication {
  public:
-  Authentication(const Context* context, Stream* stream)
-      : context_(context), stream_(Ref<Stream>::share(stream)), login_(login_with(std::nullopt)) {}
+  Authentication(const Context* context, Stream* stream, MemoryAccount* memory)
+      : context_(context),
+        stream_(Ref<Stream>::share(stream)),
+        memory_(memory),
+        login_(login_with(std::nullopt)) {}
 
   const Login& login() const { return login_; }
   // AUTH [user] secret. After a failure the connection keeps its identity.
@@ -36,6 +39,7 @@ class Authentication {
 
   const Context* const context_;
   const Ref<Stream> stream_;  // commands may still run after the client has gone
+  MemoryAccount* const memory_;
   Login login_;
 };
 

@@ -40,12 +40,14 @@ Batching batching_of(const Plan& plan, bool is_stale_read) {
 
 }  // namespace
 
-Connection::Connection(Context* shared, Stream* stream, Push send_push, Disconnect end_session)
+Connection::Connection(Context* shared, Stream* stream, MemoryAccount* account, Push send_push,
+                       Disconnect end_session)
     : context(shared),
       loop(stream->loop()),
+      memory(account),
       push(std::move(send_push)),
       disconnect(std::move(end_session)),
-      authentication(shared, stream),
+      authentication(shared, stream, account),
       client(shared->clients.get(), stream) {
   client.update(*this, nullptr, -1);
 }

@@ -21,7 +21,8 @@ struct Connection {
   using Push = std::function<void(const Buffer& bytes)>;
   using Disconnect = std::function<void(std::string_view reason)>;
 
-  Connection(Context* shared, Stream* stream, Push send_push, Disconnect end_session);
+  Connection(Context* shared, Stream* stream, MemoryAccount* account, Push send_push,
+             Disconnect end_session);
 
   // Runs the plan, or just sends its reply. `before` may change it when its turn has come.
   Call call(Plan plan, std::function<void(Plan*)> before = {}) const;
@@ -34,6 +35,7 @@ struct Connection {
 
   Context* const context;
   Loop* const loop;
+  MemoryAccount* const memory;
   // Sends an encoded message between replies. It may disconnect a slow client before it returns.
   const Push push;
   // Drops the subscriptions, logs the reason, and closes after the pending replies and messages.

@@ -43,7 +43,6 @@ struct Services {
 struct Settings {
   uint64_t most_bytes = 16 << 20;  // limits.batch: of one command, and of a reply
   uint64_t value_bytes = 8 << 20;  // limits.value
-  uint64_t buffer_bytes = 512 << 20;
   uint64_t pipeline_bytes = 64 << 20;
   uint64_t subscriber_bytes = 32 << 20;
   uint64_t max_connections = 10'000;

@@ -18,8 +18,9 @@ namespace grey::resp {
 // Of one connection, on its loop.
 class Dialog {
  public:
-  Dialog(Context* context, Stream* stream, Connection::Push push, Connection::Disconnect disconnect)
-      : connection_(context, stream, std::move(push), std::move(disconnect)) {}
+  Dialog(Context* context, Stream* stream, MemoryAccount* memory, Connection::Push push,
+         Connection::Disconnect disconnect)
+      : connection_(context, stream, memory, std::move(push), std::move(disconnect)) {}
 
   // Commands in the order in which they came; each call is begun in that order, too.
   Call next(Arguments words);
@@ -34,7 +35,9 @@ class Dialog {
   }
   // What the connection keeps between commands.
   uint64_t transaction_bytes() const { return multi_.held_bytes(); }
-  uint64_t held_bytes() const { return multi_.held_bytes() + connection_.subscriber.held_bytes(); }
+  uint64_t held_bytes() const {
+    return multi_.memory_bytes() + connection_.subscriber.held_bytes();
+  }
 
   // The commands that have their own meaning inside MULTI.
   Call eval(const Arguments& words);

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "grey/common/client_identity.h"
+#include "grey/common/client_memory.h"
 #include "grey/common/kv_batching.h"
 #include "grey/common/kv_rights.h"
 #include "grey/kv_transactions.h"
@@ -20,6 +21,7 @@ struct Login {
   KvTransactions* txns = nullptr;
   KvBatching* batching = nullptr;  // null: commands never share a transaction
   KvRights* rights = nullptr;      // optional
+  MemoryAccount* memory = nullptr;  // of its connection, if it has one
 
   std::string identity() const { return caller ? caller->identity() : ""; }
 

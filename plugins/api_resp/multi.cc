@@ -72,6 +72,11 @@ Plan run_in_sequence(const Parts& parts) {
 
 }  // namespace
 
+bool Multi::has_memory() const {
+  const uint64_t bytes = memory_bytes() + connection_->subscriber.held_bytes();
+  return connection_->memory->may_retain(bytes) != 0;
+}
+
 Call Multi::watch(const std::vector<Buffer>& keys) {
   if (!watched_) watched_ = std::make_shared<Watched>();
   const bool with_versions = connection_->context->is_finalized(connection_->loop);
@@ -85,12 +90,15 @@ Call Multi::watch(const std::vector<Buffer>& keys) {
     if (watched_->emplace(key.text(), unseen).second)
       held_bytes_ += 2 * key.size() + sizeof(unseen);
   }
-  if (watched_->size() > kMaxTxnParts / 2 ||
-      held_bytes_ > connection_->context->settings.most_bytes) {
+  const bool is_too_large = watched_->size() > kMaxTxnParts / 2 ||
+                            held_bytes_ > connection_->context->settings.most_bytes;
+  if (is_too_large || !has_memory()) {
     discard();
     watches_too_much_ = true;
     return connection_->refuse(
-        "ERR too many keys are watched; the next transaction will be aborted");
+        is_too_large
+            ? "ERR too many keys are watched; the next transaction will be aborted"
+            : "TRYAGAIN transaction buffers are full; the next transaction will be aborted");
   }
   plan.tell = [keys = plan.keys(), watched = watched_, with_versions](
                   std::span<const Outcome> outcomes, Reply* reply) {
@@ -119,12 +127,15 @@ Call Multi::queue(Plan plan, uint64_t bytes) {
                                " operations and " + std::to_string(max_bytes) + " bytes");
   }
   queued_.push_back(std::move(plan));
-  return connection_->say("QUEUED");
+  if (has_memory()) return connection_->say("QUEUED");
+  discard();
+  open_ = failed_ = true;
+  return connection_->refuse("TRYAGAIN transaction buffers are full");
 }
 
 void Multi::discard() {
   open_ = failed_ = watches_too_much_ = false;
-  queued_.clear();
+  queued_ = std::vector<Plan>();
   held_bytes_ = queued_steps_ = 0;
   watched_ = nullptr;
 }

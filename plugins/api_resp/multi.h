@@ -20,6 +20,8 @@ class Multi {
   bool is_open() const { return open_; }
   size_t queued() const { return queued_.size(); }
   uint64_t held_bytes() const { return held_bytes_; }
+  // With the plans themselves.
+  uint64_t memory_bytes() const { return held_bytes_ + queued_.size() * 2 * sizeof(Plan); }
 
   // `keys` have their database's prefix.
   Call watch(const std::vector<Buffer>& keys);
@@ -35,6 +37,8 @@ class Multi {
  private:
   // By key: what must still hold. It is filled in when WATCH has run.
   using Watched = std::map<std::string, Condition>;
+
+  bool has_memory() const;
 
   Connection* const connection_;
   bool open_ = false;

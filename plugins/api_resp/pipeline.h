@@ -24,7 +24,7 @@ struct Pending {
 
 class PipelineOwner {
  public:
-  // False: there is no memory for its reply yet. Call Pipeline::start_ready() when there is.
+  // False: there is no memory for its reply until an earlier one has been sent.
   virtual bool may_start(const Call& call) = 0;
   // Returns what the work calls when it has its reply; that must set `done`.
   virtual std::function<void()> starting(const std::shared_ptr<Pending>& pending) = 0;

@@ -25,8 +25,7 @@ PlanWork::PlanWork(Context* context, Login login, Loop* loop, uint32_t protocol,
       loop_(loop),
       stale_(stale),
       plan_(std::move(plan)),
-      before_(std::move(before)),
-      answers_(context->settings.most_bytes) {}
+      before_(std::move(before)) {}
 
 bool PlanWork::is_direct(const Plan& plan) {
   const auto simple = [](const Step& step) {
@@ -76,6 +75,7 @@ void PlanWork::read_first() {
         if (!error_.empty() || is_cancelled) return finish();
         outcomes_[0] = {response.code, response.revision, response.expires_ms,
                         Buffer(response.value)};
+        hold(response.value.size);
         const auto needs_key = [](const Step& each) {
           return each.verb == KvTxnVerb::erase || each.verb == KvTxnVerb::touch;
         };
@@ -130,11 +130,9 @@ void PlanWork::take_results(size_t first, std::span<const KvTxnResult> results) 
   rereads_ ? submit_more() : finish();
 }
 
-// Values that are on their way must fit into the answer, too.
 void PlanWork::submit_more() {
   while (error_.empty() && !is_cancelled && next_ < plan_.steps.size() &&
-         under_way_ < kMostUnderWay &&
-         (plan_.steps[next_].verb != KvTxnVerb::get || answers_.room(bytes_) != 0)) {
+         under_way_ < kMostUnderWay) {
     if (!rereads_ || outcomes_[next_].code == KvCode::too_large) submit(next_);
     ++next_;
   }
@@ -156,7 +154,6 @@ void PlanWork::submit(size_t index) {
   request.key = step.key.ref();
   request.value = step.value.ref();
   ++under_way_;
-  if (step.verb == KvTxnVerb::get) answers_.begin();
   context_->calls->submit(loop_, login_.kv, request,
                           [this, self = shared_from_this(), index](const KvResponse& response) {
                             step_done(index, response);
@@ -165,7 +162,6 @@ void PlanWork::submit(size_t index) {
 
 void PlanWork::step_done(size_t index, const KvResponse& response) {
   --under_way_;
-  if (plan_.steps[index].verb == KvTxnVerb::get) answers_.end(response.value.size);
   if (!is_expected(response.code)) {
     fail(response.code, response.message);
   } else if (rereads_ && response.revision != outcomes_[index].revision) {
@@ -180,11 +176,22 @@ void PlanWork::step_done(size_t index, const KvResponse& response) {
 bool PlanWork::fits(uint64_t value_bytes) {
   bytes_ += value_bytes;
   const uint64_t limit = context_->settings.most_bytes;
-  if (plan_.steps.size() == 1 || bytes_ <= limit) return true;
+  if (plan_.steps.size() == 1) return true;
+  if (bytes_ <= limit) {
+    hold(bytes_);
+    return true;
+  }
   const std::string message =
       "the response exceeds " + std::to_string(limit) + " bytes; request fewer keys";
   fail(KvCode::too_large, message.c_str());
   return false;
+}
+
+// Takes over memory that the service has reserved until its response returns.
+void PlanWork::hold(uint64_t bytes) {
+  if (bytes <= kSmallValue || !login_.memory) return;
+  if (!values_.account()) values_.open(login_.memory);
+  values_.resize(bytes);
 }
 
 // The first reason is told, unless something may have been done.
@@ -198,6 +205,7 @@ void PlanWork::finish() {
   outcomes_.clear();
   plan_ = {};
   std::exchange(done_, nullptr)();
+  values_.close();
 }
 
 }  // namespace grey::resp

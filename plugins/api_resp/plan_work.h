@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "context.h"
-#include "grey/glue/answer_forecast.h"
+#include "grey/common/memory_hold.h"
 #include "plan.h"
 #include "work.h"
 
@@ -43,6 +43,7 @@ class PlanWork final : public Work {
   void submit(size_t index);
   void step_done(size_t index, const KvResponse& response);
   bool fits(uint64_t value_bytes);
+  void hold(uint64_t bytes);
   void fail(KvCode code, const char* message);
   void finish();
 
@@ -54,7 +55,7 @@ class PlanWork final : public Work {
   Before before_;
   std::function<void()> done_;
   std::vector<Outcome> outcomes_;
-  AnswerForecast answers_;
+  MemoryHold values_;   // open once they are large
   uint64_t bytes_ = 0;  // of values that have come
   size_t next_ = 0;     // step
   size_t under_way_ = 0;

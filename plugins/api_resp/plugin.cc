@@ -25,8 +25,8 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "size",
           .allowed = "64MiB..1TiB",
           .documentation =
-              "Memory for the commands and responses of all Redis clients, divided among the event "
-              "loops. At the limit, the node stops reading from clients with pending responses. "
+              "What the Redis port adds to the memory for clients' requests and responses, which "
+              "all protocols share. At the limit, large commands wait. "
               "Default: an eighth of runtime.memory, up to 512MiB."},
          {.name = "pipeline_order",
           .type = "enum",

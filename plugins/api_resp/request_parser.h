@@ -34,6 +34,9 @@ class RequestParser {
     const uint64_t announced = in_value_ ? value_size_ : 0;
     return in_command() ? line_.size() + bytes_ + value_.size() - announced : 0;
   }
+  uint64_t expected_bytes() const {
+    return in_command() ? line_.size() + (wanted_ != 0 ? bytes_ : 0) : 0;
+  }
   bool in_command() const { return wanted_ != 0 || !line_.empty(); }
 
  private:

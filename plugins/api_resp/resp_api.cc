@@ -1,10 +1,9 @@
 #include "resp_api.h"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
-#include "grey/glue/memory_share.h"
+#include "grey/common/memory_budget.h"
 #include "session.h"
 
 namespace grey::resp {
@@ -15,8 +14,6 @@ Settings read_settings(Host* host) {
   Settings settings;
   settings.most_bytes = config->size_bytes("limits.batch", settings.most_bytes);
   settings.value_bytes = config->size_bytes("limits.value", settings.value_bytes);
-  const uint64_t limit_bytes = size_or_share(config, "buffer_limit", {8, 0, 512 << 20});
-  settings.buffer_bytes = std::max(limit_bytes, 4 * settings.most_bytes * host->loop_count());
   settings.pipeline_bytes = config->size_bytes("pipeline_limit", settings.pipeline_bytes);
   settings.subscriber_bytes = config->size_bytes("subscriber_limit", settings.subscriber_bytes);
   settings.max_connections = static_cast<uint64_t>(config->integer("max_connections", 10000));
@@ -46,8 +43,8 @@ std::optional<NotificationFlags> read_notification_flags(Host* host, std::string
 
 RespApi::RespApi(Host* host)
     : PluginBase(host), face_(this), server_(host, [this](Stream* stream) {
-        ByteBudget* budget = budgets_[stream->loop()->index()].get();
-        return std::make_shared<Session>(context_.get(), budget, stream);
+        auto account = Ref<MemoryAccount>::adopt(memory_->open_account(stream->loop()));
+        return std::make_shared<Session>(context_.get(), std::move(account), stream);
       }) {
   expose(ClientApi::kInterfaceId, &face_);
 }
@@ -71,12 +68,7 @@ Status RespApi::start(ErrorText* error) noexcept {
   Settings settings = read_settings(host());
   settings.notifications = *notifications;
   context_ = std::make_unique<Context>(host(), services, std::move(settings));
-  const uint64_t buffer_bytes = context_->settings.buffer_bytes / host()->loop_count();
-  log_line(host(), LogLevel::info, "client buffers are limited to ", size_text(buffer_bytes),
-           " per event loop");
-  for (uint32_t i = 0; i < host()->loop_count(); ++i) {
-    budgets_.push_back(std::make_unique<ByteBudget>(buffer_bytes));
-  }
+  memory_ = join_client_memory(host(), kv);
   server_.limit(context_->settings.max_connections);
   face_.text = context_->settings.address;
   ErrorText reason = empty_error_text();

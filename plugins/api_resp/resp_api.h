@@ -31,7 +31,7 @@ class RespApi final : public PluginBase {
 
   Face face_;
   std::unique_ptr<Context> context_;
-  std::vector<std::unique_ptr<ByteBudget>> budgets_;  // by loop
+  Ref<ClientMemory> memory_;
   Server server_;
 };
 

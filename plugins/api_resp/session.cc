@@ -22,20 +22,18 @@ constexpr uint64_t kReadAheadBytes = 1 << 20;
 constexpr uint64_t kDeadlockNs = 2'000'000'000;
 // A client that has left may be back with newer writes, so its commands do not start much later.
 constexpr uint64_t kAfterCloseNs = 5'000'000'000;
-constexpr uint64_t kBudgetPollNs = 10'000'000;
 
 }  // namespace
 
-Session::Session(Context* context, ByteBudget* budget, Stream* stream)
-    : PipelinedConnection(stream, budget, {kMostPending, context->settings.most_bytes}),
+Session::Session(Context* context, Ref<MemoryAccount> account, Stream* stream)
+    : AccountedConnection(stream, std::move(account), {kMostPending, context->settings.most_bytes}),
       context_(context),
       hold_(context->calls->hold()),
       parser_(context->settings.most_bytes),
       dialog_(
-          context, stream, [this](const Buffer& bytes) { push(bytes); },
+          context, stream, memory(), [this](const Buffer& bytes) { push(bytes); },
           [this](std::string_view reason) { disconnect(reason); }),
-      pipeline_(context, stream->loop(), this),
-      answers_(context->settings.most_bytes) {
+      pipeline_(context, stream->loop(), this) {
   context_->metrics->connections(1);
 }
 
@@ -45,8 +43,20 @@ Session::~Session() {
 }
 
 Session::Load Session::load() const {
-  return {pipeline_.calls().size(), held_,
-          parser_.held_bytes() + dialog_.held_bytes() + push_bytes_, input_held_};
+  return {pipeline_.calls().size(), command_bytes_ + reply_bytes_,
+          parser_.held_bytes() + push_bytes_, input_held_};
+}
+
+Session::Footprint Session::footprint() const {
+  return {command_bytes_, parser_.held_bytes(), parser_.expected_bytes(), dialog_.held_bytes()};
+}
+
+void Session::refuse_input() {
+  enqueue(dialog_.end("TRYAGAIN request buffers are full"));
+}
+
+void Session::report_eviction() {
+  report_slow_client("it is too slow, and other clients need its memory");
 }
 
 bool Session::parse(ByteView* bytes) {
@@ -63,8 +73,6 @@ bool Session::parse(ByteView* bytes) {
     return false;
   } else if (outcome == RequestParser::Outcome::fault) {
     call = dialog_.end(parser_.fault());
-  } else if (budget()->full() && parser_.held_bytes() > kSmallRequestBytes) {
-    call = dialog_.end("TRYAGAIN request buffers are full");
   } else {
     return false;
   }
@@ -77,7 +85,7 @@ void Session::enqueue(Call call) {
   is_closing_ = call.closes;
   if (is_closing_) stop_accepting();
   input_held_ = input_held_ || call.holds_input;
-  held_ += call.held_bytes;
+  command_bytes_ += call.held_bytes;
   pipeline_.add(std::move(call));
   schedule();
 }
@@ -100,20 +108,13 @@ bool Session::input_ended() const {
   return !accepting() || (half_closed_ && !has_unread());
 }
 
-// What answers may come to while the client takes none of them must fit.
+// Replies must not pile up behind a slow command, or before the client has shown that it reads.
 bool Session::may_start(const Call& call) {
-  if (!call.reads) return true;
-  if (answers_.room(held_ + unsent_bytes()) == 0) return false;
-  if (budget()->may_begin_answer()) return true;
-  stream() ? wait_for_budget() : retry_later(kBudgetPollNs);
-  return false;
+  if (reply_bytes_ <= kCopyLimitBytes || &call == &pipeline_.calls().front()->call) return true;
+  return reply_bytes_ < context_->settings.most_bytes && memory()->has_space() != 0;
 }
 
 std::function<void()> Session::starting(const std::shared_ptr<Pending>& pending) {
-  if (pending->call.reads) {
-    answers_.begin();
-    budget()->answer_begins();
-  }
   if (!stream() && !pending->call.changes) pending->call.work->is_cancelled = true;
   pending->call.work->start_by_ns = start_by_ns_;
   // The pipeline keeps the call until it is done.
@@ -130,17 +131,15 @@ void Session::retry_later(uint64_t delay_ns) {
 
 void Session::answered(Pending* pending) {
   std::string& bytes = pending->call.work->reply.bytes();
-  const bool may_be_left_out = pending->call.reads && !pending->call.changes;
-  if (may_be_left_out && bytes.size() > kCopyLimitBytes && !budget()->has_room(bytes.size())) {
+  // A batch has reserved the replies of all its connections on the first one's account.
+  const bool may_be_left_out =
+      pending->call.reads && !pending->call.changes && pending->call.batching != Batching::computed;
+  if (may_be_left_out && bytes.size() > kCopyLimitBytes && memory()->may_keep(bytes.size()) == 0) {
     bytes = "-TRYAGAIN response buffers are full\r\n";
   }
   const uint64_t size = bytes.size();
-  if (pending->call.reads) {
-    answers_.end(size);
-    budget()->answer_ended(size);
-  }
   pending->done = true;
-  held_ += size;
+  reply_bytes_ += size;
   account();
   const uint64_t duration_ns = loop()->now_ns() - pending->since_ns;
   if (size != 0) {
@@ -160,7 +159,8 @@ void Session::write_answers(bool even_if_blocked) {
     const std::shared_ptr<Pending> first = pipeline_.take_ended();
     if (!first) break;
     std::string& bytes = first->call.work->reply.bytes();
-    held_ -= first->call.held_bytes + bytes.size();
+    command_bytes_ -= first->call.held_bytes;
+    reply_bytes_ -= bytes.size();
     context_->stats->transferred(loop(), 0, bytes.size());
     if (bytes.size() <= kCopyLimitBytes) {
       output().append(bytes);
@@ -176,7 +176,7 @@ void Session::write_answers(bool even_if_blocked) {
 void Session::push(const Buffer& bytes) {
   if (!stream()) return;
   const uint64_t waiting = unsent_bytes() + push_bytes_;
-  const bool starves_others = budget()->full() && waiting > 2 * kCopyLimitBytes;
+  const bool starves_others = waiting > 2 * kCopyLimitBytes && memory()->has_space() == 0;
   if (starves_others ||
       (waiting != 0 && waiting + bytes.size() > context_->settings.subscriber_bytes)) {
     report_slow_client("its unread messages exceed subscriber_limit or buffer_limit");
@@ -222,7 +222,7 @@ uint64_t Session::write_timeout_ns() const {
 }
 
 uint64_t Session::read_ahead_bytes() const {
-  if (budget()->full()) return 0;
+  if (memory()->has_space() == 0) return 0;
   return blocked() ? context_->settings.pipeline_bytes : kReadAheadBytes;
 }
 
@@ -257,7 +257,7 @@ void Session::abandon_requests() {
   context_->metrics->connections(-1);
   dialog_.connection().client.closed();
   dialog_.connection().subscriber.reset();
-  start_by_ns_ = budget()->full() ? 0 : loop()->now_ns() + kAfterCloseNs;
+  start_by_ns_ = memory()->has_space() == 0 ? 0 : loop()->now_ns() + kAfterCloseNs;
   for (const auto& pending : pipeline_.calls()) {
     pending->call.work->start_by_ns = start_by_ns_;
     if (!pending->call.changes || context_->stopping) pending->call.work->is_cancelled = true;

@@ -12,8 +12,7 @@
 
 #include "context.h"
 #include "dialog.h"
-#include "grey/common/pipelined_connection.h"
-#include "grey/glue/answer_forecast.h"
+#include "grey/common/accounted_connection.h"
 #include "pipeline.h"
 #include "request_parser.h"
 #include "work.h"
@@ -21,9 +20,9 @@
 namespace grey::resp {
 
 // All on its loop.
-class Session final : public PipelinedConnection, private PipelineOwner {
+class Session final : public AccountedConnection, private PipelineOwner {
  public:
-  Session(Context* context, ByteBudget* budget, Stream* stream);
+  Session(Context* context, Ref<MemoryAccount> account, Stream* stream);
   ~Session() override;
 
   bool half_closed() override;
@@ -43,6 +42,11 @@ class Session final : public PipelinedConnection, private PipelineOwner {
   void abandon_requests() override;
   bool outlives_client() const override;
 
+  // AccountedConnection.
+  Footprint footprint() const override;
+  void refuse_input() override;
+  void report_eviction() override;
+
   // PipelineOwner.
   bool may_start(const Call& call) override;
   std::function<void()> starting(const std::shared_ptr<Pending>& pending) override;
@@ -60,10 +64,10 @@ class Session final : public PipelinedConnection, private PipelineOwner {
   RequestParser parser_;
   Dialog dialog_;
   Pipeline pipeline_;
-  AnswerForecast answers_;
   std::vector<Buffer> pushes_;  // shared with the other subscribers
   uint64_t push_bytes_ = 0;
-  uint64_t held_ = 0;         // of commands and answers in the pipeline
+  uint64_t command_bytes_ = 0;  // in the pipeline
+  uint64_t reply_bytes_ = 0;
   bool half_closed_ = false;  // the client sends nothing more
   bool input_held_ = false;   // by a call
   bool retry_due_ = false;

@@ -75,7 +75,20 @@ TEST_F(RespSessionTest, WhatAConnectionKeepsIsCounted) {
   say("DISCARD\n");
   EXPECT_EQ(budget_.used(), 0u);
   say("*1\r\n$10000000\r\nab");
-  EXPECT_LT(budget_.used(), 1'000u) << "what was announced has not come";
+  EXPECT_GE(budget_.used(), 10'000'000U) << "it is reserved before it is read";
+}
+
+TEST_F(RespSessionTest, QueuedCommandsAndSubscriptionsNeedMemory) {
+  budget_.set_limit(100'000);
+  const std::string set = "SET a " + std::string(30'000, 'v') + "\n";
+  EXPECT_EQ(say("MULTI\n" + set), "+OK|+QUEUED|");
+  EXPECT_EQ(say(set), "-TRYAGAIN transaction buffers are full|");
+  EXPECT_EQ(budget_.used(), 0U);
+  EXPECT_TRUE(say("EXEC\n").starts_with("-EXECABORT"));
+  std::string subscribe = "SUBSCRIBE";
+  for (int i = 0; i < 200; ++i) subscribe += " c" + std::to_string(i);
+  EXPECT_TRUE(say(subscribe + "\n").starts_with("-ERR too many subscriptions: the node has no"));
+  EXPECT_EQ(budget_.used(), 0U);
 }
 
 TEST_F(RespSessionTest, ConsecutiveCommandsShareOneTransaction) {
@@ -373,7 +386,9 @@ TEST_F(RespSessionTest, AClientMayEndItsSideBehindMoreThanFits) {
   EXPECT_EQ(stream_.answers("bytes"), 500u);
 }
 
+// This service reserves nothing for its results, so they are refused when they arrive.
 TEST_F(RespSessionTest, AClientThatTakesNothingGetsNoMoreThanItsShare) {
+  budget_.set_limit(16 * kMiB);
   context_.settings.strict_order = false;
   kv_.value = std::string(kMiB, 'v');
   stream_.takes_all = false;
@@ -384,7 +399,7 @@ TEST_F(RespSessionTest, AClientThatTakesNothingGetsNoMoreThanItsShare) {
   EXPECT_LE(budget_.used(), context_.settings.most_bytes + 8 * kMiB);
   EXPECT_TRUE(host_.fake_loop().run_until([&] {
     stream_.take();
-    return stream_.answers("$1048576") == 120;
+    return stream_.answers("$1048576") + stream_.answers("-TRYAGAIN") == 120;
   }));
 }
 

@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "grey/common/memory_budget.h"
 #include "grey/testkit/fake_kv.h"
 #include "grey/testkit/fake_server.h"
 #include "session.h"
@@ -50,11 +51,12 @@ class RespSessionTest : public testing::Test {
   FakeNamespaces namespaces_;
   LoadingAccess access_{&kv_, &txns_};
   Context context_;
-  ByteBudget budget_{64 << 20};
+  MemoryBudget budget_{host_.loop(0), 64 << 20};
   testkit::FakeStream stream_{host_.loop(0)};
-  testkit::FakeServer<Session> server_{
-      &host_,
-      [this](Stream* stream) { return std::make_shared<Session>(&context_, &budget_, stream); }};
+  testkit::FakeServer<Session> server_{&host_, [this](Stream* stream) {
+                                         return std::make_shared<Session>(
+                                             &context_, budget_.open_account(), stream);
+                                       }};
   std::shared_ptr<Session> session_;
 };
 

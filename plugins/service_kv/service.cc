@@ -1,5 +1,6 @@
 #include "service.h"
 
+#include <cstring>
 #include <utility>
 
 #include "access/access_admin.h"
@@ -70,6 +71,9 @@ KvPlugin::KvPlugin(Host* host)
 KvPlugin::~KvPlugin() = default;
 
 Object* KvPlugin::query(const char* interface_id) noexcept {
+  if (shared_.memory && std::strcmp(interface_id, ClientMemory::kInterfaceId) == 0) {
+    return shared_.memory->query(interface_id);
+  }
   Object* found = gateway_.find(interface_id);
   if (!found) return PluginBase::query(interface_id);
   retain();
@@ -96,6 +100,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
       config->integer("max_leases", static_cast<int64_t>(shared_.max_leases)));
   yaml_ = read_settings(config);
   make_instruments();
+  shared_.memory = make_ref<NodeMemory>(host());
   shared_.corrupt = std::make_unique<CorruptionMarks>(host());
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
     shared_.routers.push_back(std::make_unique<Router>(&shared_, i));
@@ -196,6 +201,11 @@ void KvPlugin::make_instruments() {
   shared_.txns.start(host());
   used_bytes_ = make(MetricKind::gauge, "grey_storage_used_bytes",
                      "Bytes that the storage engine uses on disk.");
+  client_bytes_ =
+      make(MetricKind::gauge, "grey_client_memory_bytes",
+           "Memory that is held or reserved for clients' requests, responses and subscriptions.");
+  client_limit_bytes_ = make(MetricKind::gauge, "grey_client_memory_limit_bytes",
+                             "Memory for clients at which large requests start to wait.");
   shared_.forwarded = make(MetricKind::counter, "grey_kv_forwarded_total",
                            "Operations forwarded to their shard's leader.");
   shared_.malformed = make(MetricKind::counter, "grey_kv_malformed_messages_total",
@@ -312,6 +322,12 @@ void KvPlugin::refresh() noexcept {
   statistics.struct_size = sizeof(statistics);
   shared_.storage->statistics(&statistics);
   used_bytes_->set(static_cast<double>(statistics.used_bytes));
+  uint64_t client_bytes = 0;
+  for (uint32_t i = 0; i < host()->loop_count(); ++i)
+    client_bytes += shared_.memory->of_loop(i)->used();
+  client_bytes_->set(static_cast<double>(client_bytes));
+  client_limit_bytes_->set(
+      static_cast<double>(shared_.memory->of_loop(0)->limit() * host()->loop_count()));
 }
 
 void KvPlugin::drain(Completion* done) noexcept {

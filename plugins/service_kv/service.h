@@ -94,6 +94,8 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   bool was_member_ = false;  // when it started
   std::atomic<uint64_t> malformed_logged_ns_{0};
   Ref<Instrument> used_bytes_;
+  Ref<Instrument> client_bytes_;
+  Ref<Instrument> client_limit_bytes_;
 };
 
 }  // namespace grey::kv

@@ -17,12 +17,14 @@ PipelinedConnection::PipelinedConnection(Stream* stream, ByteBudget* budget, Lim
     : ServerSession(stream), budget_(budget), limits_(limits), active_ns_(loop()->now_ns()) {}
 
 PipelinedConnection::~PipelinedConnection() {
+  if (!budget_) return;
   budget_->forget(this);
   budget_->change(accounted_bytes_, 0);
 }
 
 void PipelinedConnection::received(ByteView bytes) {
   mark_active();
+  exchanged_bytes_ += bytes.size;
   if (!accepting_) return;
   keep(has_unread() ? bytes : read(bytes));
   if (draining_since_ns_ != 0) continue_drain();
@@ -33,9 +35,9 @@ void PipelinedConnection::received(ByteView bytes) {
 // An incomplete request does not count, because only further reading can complete it.
 bool PipelinedConnection::full() const {
   const Load now = load();
-  if (blocked_ || now.streaming || now.requests >= limits_.requests) return true;
+  if (blocked_ || is_input_held_ || now.streaming || now.requests >= limits_.requests) return true;
   if (now.requests == 0) return false;
-  return now.request_bytes + unsent_bytes() >= limits_.bytes || budget_->full();
+  return now.request_bytes + unsent_bytes() >= limits_.bytes || !budget_allows_request(now);
 }
 
 bool PipelinedConnection::finished() const {
@@ -48,7 +50,9 @@ bool PipelinedConnection::finished() const {
 ByteView PipelinedConnection::read(ByteView bytes) {
   while (bytes.size > 0 && accepting_ && is_running()) {
     if (full()) return bytes;
-    if (!parse(&bytes)) break;
+    const bool is_complete = parse(&bytes);
+    input_parsed(is_complete);
+    if (!is_complete) break;
   }
   return {nullptr, 0};
 }
@@ -76,7 +80,8 @@ void PipelinedConnection::resume() {
 }
 
 void PipelinedConnection::throttle() {
-  const bool pause = unread_bytes_ > read_ahead_bytes();
+  const bool pause =
+      (is_input_held_ && accepting_) || (has_unread() && unread_bytes_ > read_ahead_bytes());
   if (!stream() || std::exchange(paused_, pause) == pause) return;
   pause ? stream()->pause_reading() : stream()->resume_reading();
 }
@@ -108,19 +113,24 @@ void PipelinedConnection::room() {
 void PipelinedConnection::account() {
   const Load now = load();
   const uint64_t unsent = now.own_budget ? 0 : unsent_bytes();
-  const uint64_t held = now.request_bytes + now.buffered_bytes + unread_bytes_ + unsent;
-  budget_->change(std::exchange(accounted_bytes_, held), held);
+  charge_budget(now, now.request_bytes + now.buffered_bytes + unread_bytes_ + unsent);
+}
+
+void PipelinedConnection::charge_budget(const Load& /*load*/, uint64_t held_bytes) {
+  budget_->change(std::exchange(accounted_bytes_, held_bytes), held_bytes);
 }
 
 void PipelinedConnection::send(const Buffer& bytes) {
   flush();
   if (bytes.empty() || !stream()) return;
+  exchanged_bytes_ += bytes.size();
   const BufferRef sent = bytes.ref();
   if (stream()->write_buffer(&sent).code == StatusCode::busy) blocked_ = true;
 }
 
 void PipelinedConnection::flush() {
   if (output_.empty()) return;
+  exchanged_bytes_ += output_.size();
   if (write(output_).code == StatusCode::busy) blocked_ = true;
   output_.clear();
   if (output_.capacity() > kKeptOutputBytes) std::string().swap(output_);
@@ -141,7 +151,7 @@ void PipelinedConnection::drain() {
 void PipelinedConnection::check_time(uint64_t now_ns) {
   if (!stream()) return;
   const bool drained = draining_since_ns_ != 0 && now_ns - draining_since_ns_ >= kDrainLimitNs;
-  if (drained || is_stalled(now_ns)) return give_up();
+  if (drained || is_stalled(now_ns) || must_yield_memory(now_ns)) return give_up();
   account();
   check_timeouts(now_ns);
 }
@@ -153,9 +163,10 @@ bool PipelinedConnection::is_stalled(uint64_t now_ns) {
 }
 
 void PipelinedConnection::gone() {
-  budget_->forget(this);
+  if (budget_) budget_->forget(this);
   blocked_ = false;
   abandon_requests();
+  account();
   schedule();
 }
 

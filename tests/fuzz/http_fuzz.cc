@@ -76,7 +76,7 @@ void serve(const std::string& bytes, size_t piece) {
   SessionLimits limits;
   limits.parser = {.header_bytes = 1000, .body_bytes = 1000};
   limits.held_bytes = 50'000;
-  grey::ByteBudget budget(1 << 20);
+  grey::MemoryBudget budget(host.loop(0), 1 << 20);
   FakeStream stream(host.loop(0));
   TestingSessions sessions(&host, &context, &metrics, &limits, &budget);
   {
@@ -85,7 +85,7 @@ void serve(const std::string& bytes, size_t piece) {
     for (size_t at = 0; at < bytes.size() && !stream.closed; at += piece) {
       stream.receive(std::string_view(bytes).substr(at, piece));
       turn();
-      expect(budget.used() < 100'000);
+      expect(budget.used() < grey::kCopiesOfRequest * 100'000);
     }
     for (int i = 0; i < 8; ++i) turn();
     for (FakeWatch& watch : watches.all) {

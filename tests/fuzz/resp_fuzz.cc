@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "grey/common/memory_budget.h"
 #include "grey/testkit/fake_kv.h"
 #include "grey/testkit/fake_server.h"
 #include "session.h"
@@ -52,17 +53,17 @@ std::string serve(const std::string& bytes, size_t piece) {
   Context context(&host, {&kv, &txns, &namespaces}, {});
   context.settings.most_bytes = context.settings.value_bytes = 50'000;
   context.settings.scripting = false;  // lua_fuzz covers scripts
-  grey::ByteBudget budget(1 << 20);
+  grey::MemoryBudget budget(host.loop(0), 1 << 20);
   grey::testkit::FakeStream stream(host.loop(0));
   grey::testkit::FakeServer<Session> server(&host, [&](grey::Stream* from) {
-    return std::make_shared<Session>(&context, &budget, from);
+    return std::make_shared<Session>(&context, budget.open_account(), from);
   });
   const auto turn = [] { (void)host.fake_loop().run_until([] { return true; }); };
   std::shared_ptr<Session> session = server.open(&stream);
   for (size_t at = 0; at < bytes.size() && !stream.closed && !stream.aborted; at += piece) {
     stream.receive(std::string_view(bytes).substr(at, piece));
     turn();
-    expect(budget.used() < 200'000);
+    expect(budget.used() < grey::kCopiesOfRequest * 200'000);
   }
   for (int i = 0; i < 8; ++i) turn();
   session->give_up();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "command.h"
+#include "grey/common/memory_hold.h"
 #include "grey/glue/prefix.h"
 #include "keyspace/keyspace_work.h"
 #include "keyspace/random_key_search.h"
@@ -39,6 +40,7 @@ class KeyMatches {
       keys_.push_back(std::move(entry.key));
     }
   }
+  uint64_t held_bytes() const { return bytes_ + keys_.capacity() * sizeof(std::string); }
   bool exceeds(size_t keys, uint64_t bytes) const { return keys_.size() > keys || bytes_ > bytes; }
   void write(Reply* reply) const {
     reply->array(keys_.size());
@@ -111,10 +113,14 @@ class KeysWork final : public KeyspaceWork {
       : KeyspaceWork(connection), matches_(pattern) {}
 
  private:
-  void start() override { read(matches_.range(), matches_.limits(kMaxScanCount)); }
+  void start() override {
+    memory_.open(source().login.memory);
+    read(matches_.range(), matches_.limits(kMaxScanCount));
+  }
 
   void page_read(KeyPage page) override {
     matches_.add(std::move(page.entries));
+    memory_.resize(matches_.held_bytes());  // so that the next page waits if memory is scarce
     if (!page.rest) {
       matches_.write(&reply);
       return finish();
@@ -128,6 +134,7 @@ class KeysWork final : public KeyspaceWork {
   }
 
   KeyMatches matches_;
+  MemoryHold memory_;
 };
 
 class DbsizeWork final : public KeyspaceWork {

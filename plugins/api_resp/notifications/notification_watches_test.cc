@@ -110,11 +110,12 @@ class NotificationWatchesTest : public testing::Test {
   FakeTransactions txns_;
   FakeNamespaces namespaces_;
   Context context_{&host_, {&kv_, &txns_, &namespaces_}, {}};
-  ByteBudget budget_{64 << 20};
+  MemoryBudget budget_{host_.loop(0), 64 << 20};
   testkit::FakeStream stream_{host_.loop(0)};
-  testkit::FakeServer<Session> server_{
-      &host_,
-      [this](Stream* stream) { return std::make_shared<Session>(&context_, &budget_, stream); }};
+  testkit::FakeServer<Session> server_{&host_, [this](Stream* stream) {
+                                         return std::make_shared<Session>(
+                                             &context_, budget_.open_account(), stream);
+                                       }};
   std::shared_ptr<Session> session_;
 };
 

@@ -36,6 +36,7 @@ std::string error_reply(KvCode code, const char* message) {
 void OptimisticBatch::start() {
   post(loop_, [self = shared_from_this()] {
     self->gather();
+    self->memory_.open(self->first().login().memory, ClaimKind::shared);
     self->context_->turns->contended(self->key_hashes()) ? self->take_turn() : self->read();
   });
 }
@@ -118,6 +119,8 @@ void OptimisticBatch::read_ended(const KvTxnResponse& response, bool with_versio
     key.revision = (result++)->revision;
     if (with_versions) key.version = Buffer::copy_of((result++)->value);
   }
+  snapshot_bytes_ = bytes;  // which the service has reserved until now
+  memory_.resize(std::max(memory_.bytes(), bytes));
   compute();
 }
 
@@ -158,7 +161,7 @@ void OptimisticBatch::compute() {
 }
 
 void OptimisticBatch::computed() {
-  if (!run_.replies.empty()) return commit();
+  if (!run_.replies.empty()) return commit_with_memory();
   if (run_.needs_more_time) {
     jobs_.front().is_long = true;
     return finish();
@@ -182,6 +185,24 @@ void OptimisticBatch::computed() {
     if (fits && keys_.insert(key).second) guesses_.push_back(key);
   }
   read();
+}
+
+// Only a few runs are in progress at a time, but any number of results could wait for their
+// commits.
+void OptimisticBatch::commit_with_memory() {
+  uint64_t bytes = snapshot_bytes_ + kCopiesOfRequest * run_.effects.bytes;
+  for (const std::string& reply : run_.replies) bytes += reply.size();
+  if (memory_.try_resize(bytes)) return commit();
+  run_ = {};
+  snapshot_.keys.clear();
+  turn_ = nullptr;
+  memory_.resize(snapshot_bytes_ = 0);
+  const uint64_t left_ns = first().deadline_ns - std::min(first().deadline_ns, loop_->now_ns());
+  memory_.wait(bytes, left_ns, [self = shared_from_this()](bool granted) {
+    if (granted && self->loop_->now_ns() < self->first().deadline_ns) return self->read();
+    self->reply_to_first(
+        error_reply(KvCode::busy, "request buffers are full; nothing was written"));
+  });
 }
 
 // Adds the keys of the latest pattern. Keys that are created after this are not noticed.
@@ -294,6 +315,7 @@ void OptimisticBatch::finish() {
     jobs_.front().done();
     jobs_.pop_front();
   }
+  memory_.close();
   ended_(std::exchange(jobs_, {}));
 }
 

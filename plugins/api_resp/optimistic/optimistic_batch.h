@@ -51,6 +51,7 @@ class OptimisticBatch final : public std::enable_shared_from_this<OptimisticBatc
   void read_failed(KvCode code, const char* message);
   void compute();
   void computed();
+  void commit_with_memory();
   void list(const KeyRange& range);
   void commit();
   bool prepare_shared_commit(std::vector<Step>* steps) const;
@@ -75,6 +76,8 @@ class OptimisticBatch final : public std::enable_shared_from_this<OptimisticBatc
   // A merged commit has failed. If the same snapshot commits without merging, a key is watched.
   bool suspects_watch_ = false;
   KeyTurns::Turn turn_;
+  MemoryHold memory_;  // of the snapshot and the run, charged to the first job's connection
+  uint64_t snapshot_bytes_ = 0;
   Snapshot snapshot_;
   OverlayRun run_;
 };

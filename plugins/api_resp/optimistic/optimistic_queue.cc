@@ -4,6 +4,7 @@
 #include <iterator>
 #include <memory>
 
+#include "call_later.h"
 #include "optimistic/optimistic_batch.h"
 
 namespace grey::resp {
@@ -12,6 +13,12 @@ namespace {
 constexpr size_t kMaxBatchJobs = 128;
 constexpr size_t kMaxSharedInputs = 16;
 constexpr uint32_t kTasksPerLoop = 2;
+constexpr uint64_t kPausePollNs = 10'000'000;
+
+// Its client does not read the replies that it already has.
+bool is_paused(const OptimisticJob& job) {
+  return job.work->login().memory->is_paused() != 0;
+}
 
 bool is_solitary(const OptimisticJob& job) {
   const Plan& plan = job.work->plan();
@@ -23,7 +30,7 @@ bool is_solitary(const OptimisticJob& job) {
 bool may_join(const OptimisticJobs& batch, const OptimisticJob& job) {
   const OptimisticJob& first = batch.front();
   return batch.size() < kMaxBatchJobs && !is_solitary(first) && !is_solitary(job) &&
-         first.is_bulk == job.is_bulk &&
+         first.is_bulk == job.is_bulk && !is_paused(job) &&
          first.work->login().identity() == job.work->login().identity();
 }
 
@@ -54,6 +61,10 @@ void OptimisticQueue::enqueue(const LaneId& lane, OptimisticJobs jobs) {
 }
 
 void OptimisticQueue::start_batch(const LaneId& lane) {
+  if (OptimisticJobs& jobs = lanes_.at(lane); lane.second != 0 && is_paused(jobs.front())) {
+    for (OptimisticJob& job : jobs) job.work->deadline_ns += kPausePollNs;
+    return call_later(loop_, kPausePollNs, [this, lane] { start_batch(lane); });
+  }
   const auto take_jobs = [this, lane](OptimisticJobs* batch) {
     OptimisticJobs& waiting = lanes_.at(lane);
     while (!waiting.empty() && (batch->empty() || may_join(*batch, waiting.front()))) {
@@ -68,17 +79,22 @@ void OptimisticQueue::start_batch(const LaneId& lane) {
 void OptimisticQueue::batch_ended(const LaneId& lane, OptimisticJobs unfinished) {
   OptimisticJobs& waiting = lanes_.at(lane);
   std::move(unfinished.rbegin(), unfinished.rend(), std::front_inserter(waiting));
-  // A long script leaves the lane of its key, with the commands that must follow it.
-  if (!waiting.empty() && waiting.front().is_long && lane.second == 0) {
-    const uint64_t group = waiting.front().group;
-    OptimisticJobs moved;
-    for (; !waiting.empty() && waiting.front().group == group; waiting.pop_front()) {
-      moved.push_back(std::move(waiting.front()));
-    }
-    enqueue({"", group}, std::move(moved));
+  const auto delays_others = [](const OptimisticJob& job) { return job.is_long || is_paused(job); };
+  while (lane.second == 0 && !waiting.empty() && delays_others(waiting.front())) {
+    move_to_own_lane(&waiting);
   }
   if (!waiting.empty()) return start_batch(lane);
   lanes_.erase(lane);
+}
+
+// The first job leaves the lane of its key, with the commands that must follow it.
+void OptimisticQueue::move_to_own_lane(OptimisticJobs* waiting) {
+  const uint64_t group = waiting->front().group;
+  OptimisticJobs moved;
+  for (; !waiting->empty() && waiting->front().group == group; waiting->pop_front()) {
+    moved.push_back(std::move(waiting->front()));
+  }
+  enqueue({"", group}, std::move(moved));
 }
 
 void OptimisticQueue::run_on_worker(bool is_long, std::function<void()> task,

@@ -47,6 +47,7 @@ class OptimisticQueue {
   void enqueue(const LaneId& lane, OptimisticJobs jobs);
   void start_batch(const LaneId& lane);
   void batch_ended(const LaneId& lane, OptimisticJobs unfinished);
+  void move_to_own_lane(OptimisticJobs* waiting);
   void start_tasks();
 
   Context* const context_;

@@ -145,6 +145,10 @@ std::string Subscriber::add(Topic topic, std::string_view name) {
            std::to_string(kMaxSubscriptions) + ", with " +
            std::to_string(kMaxSubscribedNameBytes >> 20) + " MiB of names";
   }
+  const uint64_t more_bytes = name.size() * kCopiesOfSubscribedName + kSubscriptionOverheadBytes;
+  if (connection_->memory->may_retain(held_bytes() + more_bytes) == 0) {
+    return "ERR too many subscriptions: the node has no memory for more (buffer_limit)";
+  }
   if (!connection_->context->pubsub->subscribe(connection_->loop, topic, name, this)) {
     return "ERR too many patterns: a node can have " + std::to_string(kMaxPatterns) + ", with " +
            std::to_string(kMaxWildcardBytes >> 10) + " KiB in total from their first '*' on";

@@ -32,6 +32,7 @@ struct ClientContext {
   Authorizer authorizer;
   bool knows_access_codes;  // false for the unbound interfaces of SDK 1.0
   uint64_t connection = 0;  // a hash of the remote address; 0 for the unbound interfaces
+  Ref<MemoryAccount> account = {};  // null: it shares its loop's
 
   Router* router() const { return service->shared->routers[loop->index()].get(); }
 

@@ -67,6 +67,18 @@ class CallerRights final : public InterfaceOf<KvRights> {
   ClientContext* const client_;
 };
 
+class CallerAccounting final : public InterfaceOf<KvAccounting> {
+ public:
+  CallerAccounting(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
+
+  void charge_to(MemoryAccount* account) noexcept override {
+    client_->account = Ref<MemoryAccount>::share(account);
+  }
+
+ private:
+  ClientContext* const client_;
+};
+
 class BoundCaller final : public Implements<KvCaller>, private ClientSource {
  public:
   explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
@@ -75,6 +87,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
     Object* found = interfaces_.find(interface_id);
     if (std::strcmp(interface_id, KvRights::kInterfaceId) == 0) found = &rights_;
     if (std::strcmp(interface_id, KvBatching::kInterfaceId) == 0) found = &batching_;
+    if (std::strcmp(interface_id, KvAccounting::kInterfaceId) == 0) found = &accounting_;
     if (!found) return Implements::query(interface_id);
     retain();
     return found;
@@ -130,6 +143,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
   ServiceInterfaces interfaces_{this, this};
   CallerRights rights_{this, &client_};
   CallerBatching batching_{this, &client_};
+  CallerAccounting accounting_{this, &client_};
 };
 
 }  // namespace

@@ -91,7 +91,8 @@ void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
   const auto kind = static_cast<OperationKind>(request.operation);
   if (valid && admit(client, kind, is_stale_read(request), has_permission)) {
     Router* router = client->router();
-    if (const auto group = router->submit(&request, client->connection, done)) {
+    if (const auto group =
+            router->submit(&request, client->connection, client->account.get(), done)) {
       router->shard_load()->count(*group, kind != OperationKind::get, client->loop->now_ns());
     }
     return;
@@ -125,7 +126,8 @@ void serve_range(ClientContext* client, const KvRangeRequest& request, KvRangeDo
   if (admit(client, OperationKind::scan, request.consistency == KvConsistency::stale,
             has_permission)) {
     count_listing(client->router(), request);
-    return RangeJob::start(client->service->shared, client->router(), client->loop, request, done);
+    return RangeJob::start(client->service->shared, client->router(), client->loop, request,
+                           client->account.get(), done);
   }
   post(client->loop, [denial = client->denial(), done] {
     done->done(denial.code, denial.message.c_str(), nullptr, 0, false, kAgeUnknown);
@@ -141,7 +143,7 @@ void serve_txn(ClientContext* client, const KvTxnRequest& request, const KvTxnOp
       options.request_count == kKvAlreadyCounted ? 0 : std::max<uint64_t>(options.request_count, 1);
   if (admit(client, OperationKind::txn, false, has_permission, requests)) {
     return TxnJob::start(client->service->shared, client->router(), request, options,
-                         owner_check_for(client, request), done);
+                         owner_check_for(client, request), client->account.get(), done);
   }
   post(client->loop, [denial = client->denial(), done] {
     deliver_txn_answer({denial.code, denial.message.c_str()}, done);

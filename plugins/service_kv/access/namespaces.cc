@@ -96,7 +96,7 @@ class NamespaceJob final : private KvDone, private KvRangeDone {
     request.keys_only = 1;
     request.max_bytes = shared_->max_key_bytes;
     request.deadline_ns = deadline_ns_;
-    RangeJob::start(shared_, router_, router_->own_loop(), request, this);
+    RangeJob::start(shared_, router_, router_->own_loop(), request, nullptr, this);
   }
 
   // The shards are listed at different times, so the listing may have missed another node's marker
@@ -144,7 +144,7 @@ class NamespaceJob final : private KvDone, private KvRangeDone {
     request.deadline_ns = deadline_ns_;
     next_ = next;
     // As a separate connection, a read does not wait behind a write that lacks a quorum.
-    router_->submit(&request, request.operation == KvOperation::get ? 1 : 0, this);
+    router_->submit(&request, request.operation == KvOperation::get ? 1 : 0, nullptr, this);
   }
 
   void done(const KvResponse* response) noexcept override { (this->*next_)(*response); }

@@ -1,5 +1,7 @@
 #include "request/fetch_queue.h"
 
+#include <utility>
+
 namespace grey::kv {
 namespace {
 
@@ -23,6 +25,11 @@ bool FetchQueue::try_acquire_ahead() {
 void FetchQueue::release() {
   --used_;
   schedule();
+}
+
+void FetchQueue::spend(uint64_t bytes) {
+  if (std::exchange(spent_ns_, loop_->now_ns()) != loop_->now_ns()) spent_bytes_ = 0;
+  spent_bytes_ += bytes;
 }
 
 FetchQueue::Lane& FetchQueue::lane_of(const Operation& operation) {
@@ -49,7 +56,9 @@ void FetchQueue::schedule() {
 
 void FetchQueue::run() noexcept {
   resuming_ = true;
+  spent_bytes_ = 0;
   for (uint32_t i = 0; i < kResumedPerIteration && used_ < slots_ && has_waiters(); ++i) {
+    if (is_spent()) break;
     if (lanes_.at(next_lane_).empty()) next_lane_ ^= 1U;
     Operation* operation = lanes_.at(next_lane_).front();
     next_lane_ ^= 1U;

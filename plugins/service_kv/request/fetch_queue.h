@@ -1,6 +1,7 @@
 // Limits the blocking reads that one loop has in the engine, and queues the others.
 //
-// The limit keeps space in the workers' queue for the reads of the replicas themselves.
+// The limit keeps space in the workers' queue for the reads of the replicas themselves. Reads also
+// queue once a loop iteration has copied many bytes.
 #ifndef GREY_SERVICE_KV_REQUEST_FETCH_QUEUE_H_
 #define GREY_SERVICE_KV_REQUEST_FETCH_QUEUE_H_
 
@@ -24,12 +25,19 @@ class FetchQueue final : private Task {
   bool try_acquire_ahead();
   void release();
 
+  // A read has handled so many bytes on the loop.
+  void spend(uint64_t bytes);
+  // Whether further reads must wait for another loop iteration.
+  bool is_spent() const { return spent_bytes_ >= kIterationBytes && spent_ns_ == loop_->now_ns(); }
+
   // Calls read_resumed() of the operation's engine handler when try_acquire() would succeed.
   void wait(Operation* operation);
   // Removes a waiting operation.
   void leave(Operation* operation);
 
  private:
+  static constexpr uint64_t kIterationBytes = 4 << 20;
+
   using Lane = std::list<Operation*>;
 
   Lane& lane_of(const Operation& operation);
@@ -40,6 +48,8 @@ class FetchQueue final : private Task {
   Loop* const loop_;
   const uint32_t slots_;
   uint32_t used_ = 0;
+  uint64_t spent_bytes_ = 0;
+  uint64_t spent_ns_ = 0;  // the loop's time, which identifies the iteration
   // Gets and other reads take turns, so that a get never waits behind whole listings.
   std::array<Lane, 2> lanes_;
   size_t next_lane_ = 0;

@@ -1,9 +1,21 @@
 #include "request/forward_message.h"
 
+#include <algorithm>
+#include <bit>
+
 namespace grey::kv {
 namespace {
 
 constexpr uint64_t kCopyBytes = 4096;  // bodies up to this are copied
+
+constexpr uint32_t kMaxAllowanceBits = 32;
+
+// The consistency in the lowest bit, and above it the allowance's binary logarithm, or 0 for none.
+uint8_t read_options_of(const ForwardedRequest& request) {
+  const uint64_t bits = std::bit_width(std::max<uint64_t>(request.allowance_bytes, 2) - 1);
+  return static_cast<uint8_t>(static_cast<uint64_t>(request.consistency) |
+                              (bits > kMaxAllowanceBits ? 0 : bits << 1U));
+}
 
 bool header_fits(WireReader* reader, MessageType type) {
   return reader->number<uint8_t>() == static_cast<uint8_t>(type) &&
@@ -18,7 +30,7 @@ void ForwardBatch::add(const ForwardedRequest& request, const Buffer& payload) {
   writer.number<uint64_t>(request.id);
   writer.number<uint32_t>(request.group);
   writer.number<uint8_t>(static_cast<uint8_t>(request.kind));
-  writer.number<uint8_t>(static_cast<uint8_t>(request.consistency));
+  writer.number<uint8_t>(read_options_of(request));
   writer.number<uint64_t>(request.remaining_ns);
   writer.number<uint32_t>(static_cast<uint32_t>(payload.size()));
   end_item(begin, payload);
@@ -90,12 +102,14 @@ bool decode_forward_requests(ByteView message, uint32_t* reply_route,
     request.id = reader.number<uint64_t>();
     request.group = reader.number<uint32_t>();
     const uint8_t kind = reader.number<uint8_t>();
-    const uint8_t consistency = reader.number<uint8_t>();
+    const uint8_t options = reader.number<uint8_t>();
+    const uint32_t allowance_bits = options >> 1U;
     request.remaining_ns = reader.number<uint64_t>();
     request.payload = reader.bytes();
-    if (kind >= kOperationKindCount || consistency > 1) return false;
+    if (kind >= kOperationKindCount || allowance_bits > kMaxAllowanceBits) return false;
+    if (allowance_bits != 0) request.allowance_bytes = uint64_t{1} << allowance_bits;
     request.kind = static_cast<OperationKind>(kind);
-    request.consistency = static_cast<KvConsistency>(consistency);
+    request.consistency = static_cast<KvConsistency>(options & 1U);
     if (reader.ok()) out->push_back(request);
   }
   return reader.done();
@@ -118,8 +132,8 @@ bool decode_forward_replies(ByteView message, std::vector<ForwardedReply>* out) 
     reply.age_ms = reader.number<uint64_t>();
     reply.value = reader.bytes();
     reply.code = static_cast<KvCode>(code);
-    const bool known_code =
-        reply.code <= KvCode::internal || reply.code == kKeyLocked || reply.code == kLockUndecided;
+    const bool known_code = reply.code <= KvCode::internal || reply.code == kKeyLocked ||
+                            reply.code == kLockUndecided || reply.code == kResultWithheld;
     if (outcome > static_cast<uint8_t>(ForwardOutcome::rejected) || !known_code) return false;
     reply.outcome = static_cast<ForwardOutcome>(outcome);
     if (reader.ok()) out->push_back(reply);

@@ -19,6 +19,7 @@ struct ForwardedRequest {
   KvConsistency consistency = KvConsistency::linearizable;
   uint64_t remaining_ns = 0;
   ByteView payload{nullptr, 0};  // borrowed
+  uint64_t allowance_bytes = UINT64_MAX;  // rounded up to a power of two on the wire
 };
 
 struct ForwardedReply {

@@ -190,10 +190,12 @@ Status reply_with_page(RouteHost* host, const ShardReplica& replica, Operation* 
     page.waited_ms = std::min(page.waited_ms, timeout_ms);
   }
   Buffer bytes = encode_watch_page(page);
-  if (!operation->value_bytes.take(host->answer_bytes(), bytes.size())) {
+  host->fetches()->spend(bytes.size());
+  TransitMemory* transit = host->transit_memory();
+  if (bytes.size() > TransitMemory::kSmallResultBytes && transit->free_bytes() == 0) {
     return make_status(StatusCode::busy);
   }
-  operation->value = std::move(bytes);
+  operation->value = transit->charge(std::move(bytes));
   return ok_status();
 }
 

@@ -40,6 +40,7 @@ void InternalCalls::call(InternalCall call, Done done) {
   operation->payload = std::move(call.payload);
   operation->deadline_ns = call.deadline_ns;
   operation->session = call.idempotent;
+  operation->allowance_bytes = call.allowance_bytes;
   operation->sink = new Sink(this, std::move(done));
   ++outstanding_;
   submit_(operation);

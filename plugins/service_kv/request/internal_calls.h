@@ -17,6 +17,7 @@ struct InternalCall {
   Buffer payload;
   uint64_t deadline_ns;
   bool idempotent = false;  // a write that may be sent again after an unknown outcome
+  uint64_t allowance_bytes = UINT64_MAX;
 };
 
 // On one loop. Callbacks never run inside the call.

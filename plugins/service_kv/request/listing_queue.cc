@@ -22,9 +22,8 @@ void ListingQueue::wait(uint64_t deadline_ns, Start start) {
   timer_->arm(loop_->now_ns() + kListingDeadlineCheckNs);
 }
 
-void ListingQueue::ended(uint64_t held_bytes) {
+void ListingQueue::ended() {
   --running_;
-  held_bytes_ -= held_bytes;
   while (!waiting_.empty() && has_capacity()) {
     const Waiting next = std::move(waiting_.front());
     waiting_.pop_front();

@@ -17,7 +17,6 @@ namespace grey::kv {
 class ListingQueue final : private Task {
  public:
   static constexpr uint32_t kMaxRunning = 64;
-  static constexpr uint64_t kMaxHeldBytes = 64 << 20;
   static constexpr size_t kMaxWaiting = 1024;
   static constexpr uint64_t kMaxDelayNs = 500'000'000;
 
@@ -34,10 +33,8 @@ class ListingQueue final : private Task {
   void wait(uint64_t deadline_ns, Start start);
 
   void begun() { ++running_; }
-  // A running listing held `from` bytes of the shards' responses, and now holds `to`.
-  void resize(uint64_t from, uint64_t to) { held_bytes_ += to - from; }
   // Starts waiting listings inside the call.
-  void ended(uint64_t held_bytes);
+  void ended();
 
   uint32_t size() const { return running_ + static_cast<uint32_t>(waiting_.size()); }
 
@@ -48,12 +45,11 @@ class ListingQueue final : private Task {
     Start start;
   };
 
-  bool has_capacity() const { return running_ < kMaxRunning && held_bytes_ < kMaxHeldBytes; }
+  bool has_capacity() const { return running_ < kMaxRunning; }
   void run() noexcept override;
 
   Loop* const loop_;
   uint32_t running_ = 0;
-  uint64_t held_bytes_ = 0;
   std::deque<Waiting> waiting_;  // empty unless a listing runs
   Ref<Timer> timer_;             // only while listings wait
 };

@@ -26,10 +26,14 @@ class OperationValue final : public ValueSink {
     operation->expires_ms = record.expires_ms;
     operation->read_as<GetProgress>().lease_ttl_ms = lease_ttl_ms(record.lease);
     if (!status.ok()) return status;
-    if (!operation->value_bytes.take(host->answer_bytes(), record.value.size)) {
-      return make_status(StatusCode::busy);
+    host->fetches()->spend(record.value.size);
+    host->large_values()->record(text_of(operation->key), record.value.size,
+                                 host->loop()->now_ns());
+    if (record.value.size > operation->allowance_bytes) {
+      operation->read().withheld_bytes = record.value.size;
+    } else {
+      operation->value = Buffer::copy_of(record.value);
     }
-    operation->value = Buffer::copy_of(record.value);
     return status;
   }
   Status status = ok_status();
@@ -41,7 +45,7 @@ class OperationValue final : public ValueSink {
 
 void forget_value(Operation* operation) {
   operation->value = {};
-  operation->value_bytes.give_back();
+  operation->read().withheld_bytes = 0;
 }
 
 // Calls `visit(claim, lock)` for every lock on a key that the operation reads.
@@ -93,6 +97,10 @@ void LocalReader::respond(Operation* operation, Status status) {
         "cannot tell whether the key exists: this node restarted, and no leader has confirmed the "
         "end of its log yet. Ask another node, or retry when the shard has a quorum";
     return routing_->complete(operation, KvCode::no_quorum);
+  }
+  if (status.ok() && operation->read().withheld_bytes != 0) {
+    operation->revision = operation->read().withheld_bytes;
+    return routing_->complete(operation, kResultWithheld);
   }
   const KvCode code = answer_of(status.code);
   code == KvCode::internal ? read_failed(operation, status) : routing_->complete(operation, code);
@@ -233,7 +241,17 @@ bool LocalReader::poll(Operation* operation) {
   });
 }
 
+// The route tries again on its next tick.
+bool LocalReader::waits_for_link(Operation* operation) {
+  if (operation->from_node == 0 || routing_->stopping() || !host_->has_reply_backlog(*operation)) {
+    return false;
+  }
+  routing_->wait(operation);
+  return true;
+}
+
 void LocalReader::read(Operation* operation) {
+  if (waits_for_link(operation)) return;
   operation->read().engine_handler = this;
   if (operation->consistency == KvConsistency::stale)
     operation->current_at_ns = replica_->status().current_at_ns;
@@ -253,11 +271,19 @@ void LocalReader::read(Operation* operation) {
     return;
   }
   if (operation->kind == OperationKind::get) return read_value(operation);
+  if (host_->fetches()->is_spent()) return wait_for_engine(operation);
   if (operation->is_watch_read()) return read_for_watch(operation);
   operation->kind == OperationKind::scan ? read_page(operation) : read_for_txn(operation);
 }
 
 void LocalReader::read_value(Operation* operation) {
+  const uint64_t known_bytes =
+      host_->large_values()->size_of(text_of(operation->key), host_->loop()->now_ns());
+  if (known_bytes > operation->allowance_bytes) {
+    operation->read().withheld_bytes = known_bytes;
+    return respond(operation, ok_status());
+  }
+  if (host_->fetches()->is_spent()) return wait_for_engine(operation);
   OperationValue sink(operation, host_);
   Status status =
       host_->storage()->try_get(replica_->group_number(), operation->payload.view(), &sink);
@@ -273,6 +299,7 @@ void LocalReader::read_value(Operation* operation) {
 
 void LocalReader::value_read(Operation* operation, Status status, ByteView value) noexcept {
   host_->fetches()->release();
+  if (waits_for_link(operation)) return;
   if (status.ok()) status = OperationValue::take(operation, value, host_);
   respond(operation, status);
 }

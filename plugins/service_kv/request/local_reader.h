@@ -39,6 +39,7 @@ class LocalReader final : private EngineReadHandler {
 
  private:
   bool waits_for_locks(Operation* operation, const TxnTable& table);
+  bool waits_for_link(Operation* operation);
   void read_for_txn(Operation* operation);
   void read_for_watch(Operation* operation);
   void respond_or_repeat(Operation* operation, Status status);

@@ -5,7 +5,6 @@
 #ifndef GREY_SERVICE_KV_OPERATION_H_
 #define GREY_SERVICE_KV_OPERATION_H_
 
-#include <atomic>
 #include <cstdint>
 #include <variant>
 
@@ -14,6 +13,7 @@
 #include "grey/kv.h"
 #include "request/operation_kind.h"
 #include "request/operation_progress.h"
+#include "request/result_memory.h"
 #include "request/timeline.h"
 #include "shard/state_machine.h"
 
@@ -65,37 +65,6 @@ class OperationSink {
   ~OperationSink() = default;
 };
 
-// What large values take between the engine and their clients, of all loops together.
-class AnswerBytes {
- public:
-  static constexpr uint64_t kLarge = 16 << 10;  // smaller ones are not counted
-  static constexpr uint64_t kMost = 512 << 20;
-
-  AnswerBytes() = default;
-  AnswerBytes(const AnswerBytes&) = delete;
-  AnswerBytes& operator=(const AnswerBytes&) = delete;
-  ~AnswerBytes() { give_back(); }
-
-  // False: there is no room for so many now.
-  bool take(std::atomic<uint64_t>* total, uint64_t bytes) {
-    give_back();
-    if (bytes < kLarge) return true;
-    total_ = total;
-    bytes_ = bytes;
-    if (total_->fetch_add(bytes_) + bytes_ <= kMost) return true;
-    give_back();
-    return false;
-  }
-  void give_back() {
-    if (total_) total_->fetch_sub(bytes_);
-    total_ = nullptr;
-  }
-
- private:
-  std::atomic<uint64_t>* total_ = nullptr;
-  uint64_t bytes_ = 0;
-};
-
 // Who gets the result: a client here (`client`), a part of this service (`sink`), or another node.
 struct OperationOrigin {
   uint32_t origin_loop = 0;
@@ -119,12 +88,13 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone, Operation
   Buffer payload;  // command; engine key of a get; encoded ScanArguments; FenceId of a release
   ByteView key{nullptr, 0};  // the user's key, in payload; empty where it is about none
   bool session = false;      // the command has one: sent twice it is done once
+  uint64_t allowance_bytes = UINT64_MAX;  // of a get or a txn_read; see result_memory.h
+  ResultMemory memory;                    // of a client's get, on its origin loop
 
   // Outcome. `code`, `revision` and `value` are those of WriteProposal; the revision of a release
   // is for how many microseconds writes were held back.
   ForwardOutcome forward_outcome = ForwardOutcome::done;
   uint32_t leader_hint = 0;
-  AnswerBytes value_bytes;  // of a get here
   uint64_t expires_ms = 0;
   uint64_t current_at_ns = 0;  // of a stale read, see age_ms()
   const char* message = "";    // lives as long as the service; "": the code's usual one

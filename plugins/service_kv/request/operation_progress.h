@@ -61,6 +61,7 @@ struct ReadProgress {
   bool not_here = false;  // this node's follower must not serve it
   // The locks that it met are resolved or were undecided, so it may ignore all locks.
   bool locks_settled = false;
+  uint64_t withheld_bytes = 0;  // the size of a result that exceeds the allowance
   // The replica that started the engine read, and the shard's time then.
   uint64_t reader = 0;
   std::optional<ShardTime> read_at;

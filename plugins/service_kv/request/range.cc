@@ -15,6 +15,8 @@ constexpr uint32_t kPartItems = 128;
 // for, however many shards there are.
 constexpr uint64_t kPartBytes = 64 << 10;
 constexpr uint64_t kAllPartsBytes = 8 << 20;
+constexpr uint64_t kScarcePartsBytes = 512 << 10;  // of all first parts, when memory is scarce
+constexpr uint64_t kSmallestPartBytes = 1 << 10;
 constexpr uint64_t kItemBytes = 4 << 10;  // of a part for each item of the page
 
 std::string engine_start(ByteView key) {
@@ -35,7 +37,7 @@ void respond_without_keys(Router* router, KvCode code, KvRangeDone* done) {
 }  // namespace
 
 void RangeJob::start(RouterShared* shared, Router* router, Loop* loop,
-                     const KvRangeRequest& request, KvRangeDone* done) {
+                     const KvRangeRequest& request, MemoryAccount* account, KvRangeDone* done) {
   ListingQueue* queue = router->listings();
   KvCode refusal = KvCode::ok;
   if (!router->serving() || shared->draining.load()) refusal = KvCode::starting;
@@ -47,20 +49,25 @@ void RangeJob::start(RouterShared* shared, Router* router, Loop* loop,
   }
   KvRangeRequest timed = request;  // the bounds stay valid until `done`
   if (timed.deadline_ns == 0) timed.deadline_ns = loop->now_ns() + kDefaultTimeoutNs;
-  if (queue->is_open()) return run(router, timed, done);
-  queue->wait(timed.deadline_ns, [router, timed, done](bool admitted) {
-    if (!router->serving() || router->refusal() == KvCode::starting) {
-      return respond_without_keys(router, KvCode::starting, done);
-    }
-    admitted ? run(router, timed, done) : respond_without_keys(router, KvCode::busy, done);
-  });
+  if (queue->is_open()) return run(router, timed, account, done);
+  queue->wait(timed.deadline_ns,
+              [router, timed, payer = Ref<MemoryAccount>::share(account), done](bool admitted) {
+                if (!router->serving() || router->refusal() == KvCode::starting) {
+                  return respond_without_keys(router, KvCode::starting, done);
+                }
+                admitted ? run(router, timed, payer.get(), done)
+                         : respond_without_keys(router, KvCode::busy, done);
+              });
 }
 
-void RangeJob::run(Router* router, const KvRangeRequest& request, KvRangeDone* done) {
+void RangeJob::run(Router* router, const KvRangeRequest& request, MemoryAccount* account,
+                   KvRangeDone* done) {
   const auto only = shard_of_range(request.start, request.end, router->shards());
-  (new RangeJob(router, router->own_loop(), only.value_or(0), only ? 1 : router->shards(), request,
-                done))
-      ->ask_more();
+  const uint32_t shards = only ? 1 : router->shards();
+  auto* job = new RangeJob(router, router->own_loop(), only.value_or(0), shards, request, done);
+  job->memory_.open(router->results(), account);
+  const bool is_scarce = !job->memory_.reserve_spare(job->full_parts_bytes());
+  job->ask_all(is_scarce ? std::max(kScarcePartsBytes / shards, kSmallestPartBytes) : UINT64_MAX);
 }
 
 RangeJob::RangeJob(Router* router, Loop* loop, uint32_t first_shard, uint32_t shards,
@@ -76,19 +83,52 @@ RangeJob::RangeJob(Router* router, Loop* loop, uint32_t first_shard, uint32_t sh
       start_(engine_start(request.start)),
       end_(engine_end(request.end)),
       part_bytes_(std::min(kPartBytes, kAllPartsBytes / shards) + 2 * max_bytes_ / shards),
+      first_part_bytes_(std::min({max_bytes_, part_bytes_, limit_ * kItemBytes})),
       parts_(shards) {
   router_->listings()->begun();
   arguments_.limit = std::min(limit_, kPartItems + 2 * limit_ / shards);
-  arguments_.max_bytes = std::min({max_bytes_, part_bytes_, limit_ * kItemBytes});
   arguments_.reverse = request.reverse != 0;
   arguments_.keys_only = request.keys_only != 0;
   arguments_.start = view_of(start_);
   arguments_.end = view_of(end_);
-  encoded_arguments_ = encode_scan_arguments(arguments_);
 }
 
 RangeJob::~RangeJob() {
-  router_->listings()->ended(held_bytes_);
+  router_->listings()->ended();
+}
+
+uint64_t RangeJob::full_parts_bytes() const {
+  return std::max(first_part_bytes_ * parts_.size(), held_bytes_);
+}
+
+void RangeJob::ask_all(uint64_t max_part_bytes) {
+  arguments_.max_bytes = std::min(first_part_bytes_, max_part_bytes);
+  encoded_arguments_ = encode_scan_arguments(arguments_);
+  ask_more();
+}
+
+void RangeJob::restart_with_memory() {
+  const uint64_t bytes = full_parts_bytes();
+  std::ranges::fill(parts_, Part{});
+  items_.clear();
+  held_bytes_ = bytes_ = asked_ = 0;
+  lacks_memory_ = more_ = false;
+  memory_.trim(0);
+  with_memory(bytes, [this] { ask_all(UINT64_MAX); });
+}
+
+// While it waits, another listing takes its place among those that run.
+void RangeJob::with_memory(uint64_t bytes, std::function<void()> next) {
+  if (loop_->now_ns() < deadline_ns_ && memory_.keep(bytes)) return next();
+  memory_.reserve(bytes, &deadline_ns_, [this, next = std::move(next)](bool granted) {
+    router_->listings()->begun();
+    if (granted) return next();
+    code_ = KvCode::busy;
+    message_ = kNoResultMemory;
+    answer();
+    delete this;
+  });
+  router_->listings()->ended();
 }
 
 void RangeJob::ask_more() {
@@ -114,7 +154,10 @@ void RangeJob::ask_whole(uint32_t part) {
   arguments.limit = std::min(arguments_.limit, limit_ - static_cast<uint32_t>(items_.size()));
   arguments.max_bytes = std::min(part_bytes_, max_bytes_ - bytes_);
   arguments.whole = true;
-  ask(part, encode_scan_arguments(arguments));
+  const uint64_t item_bytes = router_->max_key_bytes() + router_->max_value_bytes();
+  memory_.trim(held_bytes_);
+  with_memory(held_bytes_ + std::max(arguments.max_bytes, item_bytes),
+              [this, part, encoded = encode_scan_arguments(arguments)] { ask(part, encoded); });
 }
 
 void RangeJob::operation_done(Operation* operation) noexcept {
@@ -130,15 +173,16 @@ void RangeJob::operation_done(Operation* operation) noexcept {
   delete operation;
   ask_more();
   if (awaited_ != 0) return;
+  if (code_ == KvCode::ok && lacks_memory_) return restart_with_memory();
   if (code_ == KvCode::ok && !merge()) return;
   answer();
   delete this;
 }
 
 void RangeJob::take(Part* part, Buffer bytes) {
-  const uint64_t before = part->bytes.size();
-  held_bytes_ += bytes.size() - before;
-  router_->listings()->resize(before, bytes.size());
+  held_bytes_ += bytes.size() - part->bytes.size();
+  lacks_memory_ = lacks_memory_ || !memory_.keep(held_bytes_);
+  if (lacks_memory_) return;
   *part = Part{std::move(bytes), {}, 0};
   if (!decode_scan_page(part->bytes.view(), &part->page)) code_ = KvCode::internal;
 }
@@ -183,7 +227,7 @@ bool RangeJob::follows(ByteView key) const {
   return arguments_.reverse ? order < 0 : order > 0;
 }
 
-// True when the page is complete; false when it waits for a part that was asked for again.
+// True when the page is complete; false when it waits for parts that were asked for again.
 bool RangeJob::merge() {
   while (Part* part = first_part()) {
     const KvItem& item = part->page.items[part->next];
@@ -202,7 +246,10 @@ bool RangeJob::merge() {
     items_.push_back(item);
     ++part->next;
     more_ = part->next == part->page.items.size() && part->page.more;
-    if (more_) return true;
+    if (!more_) continue;
+    if (items_.size() == limit_ || arguments_.max_bytes == first_part_bytes_) return true;
+    restart_with_memory();
+    return false;
   }
   return true;
 }

@@ -6,6 +6,7 @@
 
 #include "layout/topology.h"
 #include "request/fetch_queue.h"
+#include "request/large_values.h"
 #include "request/operation.h"
 #include "request/served_clock.h"
 #include "shard/state_machine.h"
@@ -36,8 +37,10 @@ class RouteHost {
   // Calls pump() of the route in this turn, after what runs now.
   virtual void attend(GroupRoute* route) = 0;
   virtual FetchQueue* fetches() = 0;
-  // Of what engines have read for clients of all loops.
-  virtual std::atomic<uint64_t>* answer_bytes() = 0;
+  virtual LargeValues* large_values() = 0;
+  virtual TransitMemory* transit_memory() = 0;
+  // Whether many responses already wait for the link to the node that has forwarded the operation.
+  virtual bool has_reply_backlog(const Operation& operation) = 0;
   virtual void applied(uint32_t group, uint64_t bytes) = 0;
   // By how many clients with sessions a replica here remembers more, or less; and how many writes
   // had been done before.

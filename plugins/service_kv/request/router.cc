@@ -28,6 +28,8 @@ Router::Router(RouterShared* shared, uint32_t index)
       loop_(shared->host->loop(index)),
       served_clock_(loop_, shared_->host->clock()),
       fetches_(loop_, std::max(shared->max_fetches / shared->host->loop_count(), 1U)),
+      results_{loop_, shared->memory->of_loop(index),
+               shared->memory->of_loop(index)->open_account()},
       outboxes_(shared->host->loop_count()),
       local_flush_([this] { flush_local(); }),
       forward_flush_([this] { flush_forward(); }),
@@ -84,7 +86,7 @@ void Router::set_topology(std::shared_ptr<const Topology> topology) {
 }
 
 std::optional<uint32_t> Router::submit(const KvRequest* request, uint64_t connection,
-                                       KvDone* done) {
+                                       MemoryAccount* account, KvDone* done) {
   auto* operation = new Operation(static_cast<OperationKind>(request->operation));
   operation->client = done;
   operation->timeline.start(loop_->now_ns());
@@ -98,6 +100,10 @@ std::optional<uint32_t> Router::submit(const KvRequest* request, uint64_t connec
     return std::nullopt;
   }
   const uint32_t group = operation->group;
+  if (!operation->is_write()) {
+    operation->memory.open(&results_, account);
+    operation->allowance_bytes = operation->memory.first_allowance(1);
+  }
   operation->gated = true;
   operation->key_hash += connection;
   if (gate_.enter(operation)) send_home(operation);
@@ -268,7 +274,31 @@ uint64_t Router::end_timeline(Operation* operation) {
   return now_ns;
 }
 
+// For a client's get. It stays in the key gate, so later writes of its connection do not pass it.
+bool Router::waits_for_memory(Operation* operation) {
+  const bool is_withheld = operation->code == kResultWithheld;
+  const uint64_t bytes = is_withheld ? operation->revision : operation->value.size();
+  if (!is_withheld && operation->memory.keep(bytes)) {
+    operation->memory.note(bytes);
+    return false;
+  }
+  operation->value = {};
+  operation->revision = operation->expires_ms = 0;
+  operation->progress.emplace<ReadProgress>().of_kind = GetProgress{};
+  operation->returning = false;
+  operation->allowance_bytes = bytes;
+  operation->timeline.enter(Phase::queue, loop_->now_ns());
+  operation->memory.trim(0);
+  operation->memory.reserve(bytes, &operation->deadline_ns, [this, operation](bool granted) {
+    operation->code = granted ? KvCode::ok : KvCode::busy;
+    operation->message = granted ? "" : kNoResultMemory;
+    granted ? send_home(operation) : deliver(operation);
+  });
+  return true;
+}
+
 void Router::deliver(Operation* operation) {
+  if (operation->gated && !operation->is_write() && waits_for_memory(operation)) return;
   const uint64_t now_ns = end_timeline(operation);
   if (operation->sink) {
     operation->sink->operation_done(operation);
@@ -447,6 +477,7 @@ void Router::stop(Completion* done) {
   if (listening_) shared_->host->peers()->remove_observer(loop_, this);
   listening_ = false;
   calls_.stop();
+  results_.shared_account->disconnect();
   routes_stopping_ = 1;
   auto stopped = [this](Status) {
     if (--routes_stopping_ != 0) return;

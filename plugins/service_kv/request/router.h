@@ -63,8 +63,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void open(ShardReplica* replica, const ReplicaAtStart& start);
 
   // See KvService::submit. A read waits only for the writes with the same `connection`.
-  // Returns the key's group, or nothing if the request is refused.
-  std::optional<uint32_t> submit(const KvRequest* request, uint64_t connection, KvDone* done);
+  // Returns the key's group, or nothing if the request is refused. `account` may be null.
+  std::optional<uint32_t> submit(const KvRequest* request, uint64_t connection,
+                                 MemoryAccount* account, KvDone* done);
   // Why no operation of a client is begun on this loop now, or ok.
   KvCode refusal() const;
   // One that a part of this service carries out is under way, and holds so much.
@@ -72,7 +73,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void ended(uint64_t bytes);
   // An operation of a part of this service, with its `sink`, on the loop it is to come back to.
   void submit_internal(Operation* operation);
-  std::atomic<uint64_t>* answer_bytes() override { return &shared_->answer_bytes; }
+  LoopResults* results() { return &results_; }
   InternalCalls* calls() override { return &calls_; }
   TxnResolver* resolver() override { return &resolver_; }
   LeaseCalls* lease_calls() { return &lease_calls_; }
@@ -88,6 +89,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   Host* host() { return shared_->host; }
   std::string access_rules() const { return shared_->access_rules(); }
   uint64_t max_key_bytes() const { return shared_->max_key_bytes; }
+  uint64_t max_value_bytes() const { return shared_->max_value_bytes; }
   uint32_t shards() const { return topology_ ? topology_->shards() : 0; }
   // Of what has a time to live, or came with it: not all nodes may know what that is.
   Refusal refusal_of_time() const;
@@ -140,6 +142,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void finish(Operation* operation) override;
   void attend(GroupRoute* route) override;
   FetchQueue* fetches() override { return &fetches_; }
+  LargeValues* large_values() override { return &large_values_; }
+  TransitMemory* transit_memory() override { return &shared_->transit; }
+  bool has_reply_backlog(const Operation& operation) override;
   void applied(uint32_t group, uint64_t bytes) override;
   void sessions(int64_t change, const SessionCounts& counts) override;
   void failed(uint32_t group, Status status) override;
@@ -169,6 +174,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void arrive(Operation* operation);
   void take(Batch* batch);
   void deliver(Operation* operation);
+  bool waits_for_memory(Operation* operation);
   void reply(Operation* operation);
   uint64_t end_timeline(Operation* operation);
   bool accept_request(uint32_t from, uint32_t reply_route, const ForwardedRequest& request,
@@ -201,6 +207,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   uint64_t live_bytes_ = 0;
   ListingQueue listings_{loop_};
   FetchQueue fetches_;
+  LargeValues large_values_;
+  LoopResults results_;
   std::vector<Batch> outboxes_;  // by loop
   Batch deliveries_;
   Batch admitted_;

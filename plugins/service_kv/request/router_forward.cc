@@ -9,9 +9,26 @@ namespace {
 
 constexpr uint64_t kMessageBytes = 1 << 20;  // with this much in it a message is full
 constexpr uint64_t kMaxReplyMessages = 64;   // that wait for one node's link
+constexpr uint64_t kReplyBacklogBytes = 8 << 20;  // beyond it, that node's reads wait
 constexpr uint64_t kMaxRemainingNs = 60'000'000'000;
 
+// A part of the message, unless that would keep much more in memory: a command stays as long as the
+// log's entry that it becomes, and a value until its client has read it.
+Buffer part_of(const Buffer& message, ByteView part) {
+  constexpr uint64_t kWorthSharing = 4;
+  if (part.size < message.size() / kWorthSharing) return Buffer::copy_of(part);
+  return message.slice(static_cast<uint64_t>(part.data - message.data()), part.size);
+}
+
 }  // namespace
+
+bool Router::has_reply_backlog(const Operation& operation) {
+  const auto found = replies_.find({operation.from_node, operation.reply_route});
+  if (found == replies_.end()) return false;
+  uint64_t bytes = 0;
+  for (const ForwardBatch& message : found->second.messages) bytes += message.size();
+  return bytes >= kReplyBacklogBytes;
+}
 
 void Router::forward(Operation* operation, uint32_t node) {
   const uint64_t now_ns = loop_->now_ns();
@@ -29,6 +46,9 @@ void Router::forward(Operation* operation, uint32_t node) {
   request.kind = operation->kind;
   request.consistency = operation->consistency;
   request.remaining_ns = operation->deadline_ns > now_ns ? operation->deadline_ns - now_ns : 0;
+  if (topology_->control->cluster.level >= kAllowanceLevel) {
+    request.allowance_bytes = operation->allowance_bytes;
+  }
   outgoing.batch.add(request, operation->payload);
   outgoing.ids.push_back(operation->id);
   want_forward_flush();
@@ -128,29 +148,11 @@ bool Router::on_message(uint32_t from, const BufferRef* payload) {
     Operation* operation = found->second;
     if (operation->target != from) continue;
     forwarded_.erase(found);
-    Buffer value;
-    if (reply.value.size != 0) {
-      value = message.slice(static_cast<uint64_t>(reply.value.data - bytes.data), reply.value.size);
-    }
+    const Buffer value = reply.value.size == 0 ? Buffer() : part_of(message, reply.value);
     routes_[operation->group]->replied(operation, reply, value);
   }
   return true;
 }
-
-namespace {
-
-// A part of the message, unless that would keep much more in memory: a command stays as long as the
-// log's entry that it becomes.
-Buffer payload_of(const ForwardedRequest& request, const Buffer& message) {
-  constexpr uint64_t kWorthSharing = 4;
-  if (request.payload.size < message.size() / kWorthSharing) {
-    return Buffer::copy_of(request.payload);
-  }
-  return message.slice(static_cast<uint64_t>(request.payload.data - message.data()),
-                       request.payload.size);
-}
-
-}  // namespace
 
 bool Router::accept_request(uint32_t from, uint32_t reply_route, const ForwardedRequest& request,
                             const Buffer& message) {
@@ -162,7 +164,8 @@ bool Router::accept_request(uint32_t from, uint32_t reply_route, const Forwarded
   operation->reply_route = reply_route;
   operation->remote_id = request.id;
   operation->deadline_ns = loop_->now_ns() + std::min(request.remaining_ns, kMaxRemainingNs);
-  operation->payload = payload_of(request, message);
+  operation->allowance_bytes = request.allowance_bytes;
+  operation->payload = part_of(message, request.payload);
   if (topology_) {
     if (request.group >= topology_->groups()) return false;
     if (!traits_of(request.kind).validate(operation.get(), topology_->shards())) return false;

@@ -9,11 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "grey/common/memory_budget.h"
 #include "grey/consensus.h"
 #include "grey/membership_keys.h"
 #include "request/corruption_marks.h"
 #include "request/txn_shared.h"
 #include "shard/fence.h"
+#include "shard/transit_memory.h"
 
 namespace grey::kv {
 
@@ -47,13 +49,14 @@ struct RouterShared {
   // workers queue, so that what the replicas themselves read always finds room.
   uint32_t max_fetches = 512;
   uint64_t session_retention_ms = 86'400'000;    // what commands with a session carry
+  Ref<NodeMemory> memory;
+  TransitMemory transit{[this] { return memory->of_loop(0)->limit() / 2 * host->loop_count(); }};
   std::vector<std::unique_ptr<Router>> routers;  // by loop
   std::unique_ptr<CorruptionMarks> corrupt;
   std::function<void(uint32_t group)> save_replica;  // any loop; see RouteHost
   std::function<std::string()> access_rules;  // any loop; encoded, or empty if there are none
   std::atomic<bool> draining{false};
   std::atomic<uint64_t> unflushed_bytes{0};
-  std::atomic<uint64_t> answer_bytes{0};  // see AnswerBytes
   Ref<Instrument> forwarded;
   Ref<Instrument> malformed;
   Ref<Instrument> waiting;

@@ -98,6 +98,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
  private:
   void machine_changed() noexcept override;
   void machine_applied(uint64_t bytes) noexcept override { host_->applied(group_number_, bytes); }
+  TransitMemory* result_memory() noexcept override { return host_->transit_memory(); }
   void machine_sessions(const SessionCounts& counts) noexcept override;
   void machine_fenced(const FenceId& id, FencedView view) noexcept override;
   void machine_timed(ShardTime soonest) noexcept override { keeper_->timed(soonest); }

@@ -55,15 +55,18 @@ class FirstRead final : private BatchOwner {
     if (any_changed(machine, keys_, position_)) reply.state = TxnState::changed;
     if (evaluation_.needs_erase_tracking()) reply.state = TxnState::untracked;
     const bool usable = reply.state != TxnState::changed && reply.state != TxnState::untracked;
+    uint64_t wanted_bytes = 0;
     for (const Branch branch : {Branch::then, Branch::otherwise}) {
       if (!usable || (branch == Branch::then && !reply.holds)) continue;
       reply.outcomes.at(index_of(branch)) = evaluation_.run(branch, 0, machine->clock()).outcomes;
+      wanted_bytes += std::min<uint64_t>(evaluation_.asked_bytes(branch), request_.result_bytes);
     }
-    const Buffer bytes = encode_txn_reply(reply);
-    if (!operation_->value_bytes.take(host_->answer_bytes(), bytes.size())) {
-      return make_status(StatusCode::busy);
+    if (wanted_bytes > operation_->allowance_bytes) {
+      operation_->read().withheld_bytes = wanted_bytes;
+    } else {
+      operation_->value = encode_txn_reply(reply);
     }
-    operation_->value = bytes;
+    host_->fetches()->spend(evaluation_.stored_bytes() + operation_->value.size());
     return ok_status();
   }
 
@@ -93,7 +96,8 @@ class FirstRead final : private BatchOwner {
   std::function<void(Status)> done_;
   const uint64_t position_;
   const std::vector<KeyClaim> keys_ = claims_of(request_.program);
-  TxnEvaluation evaluation_{&request_.program, request_.result_bytes};
+  TxnEvaluation evaluation_{&request_.program,
+                            std::min<uint64_t>(request_.result_bytes, operation_->allowance_bytes)};
   EngineCalls engine_;
   ApplyBatch batch_{&engine_, this};
   bool met_lock_ = false;

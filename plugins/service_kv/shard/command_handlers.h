@@ -9,6 +9,7 @@
 #include "shard/keyspace.h"
 #include "shard/revision.h"
 #include "shard/sessions.h"
+#include "shard/transit_memory.h"
 
 namespace grey::kv {
 
@@ -21,7 +22,7 @@ struct ApplyContext {
   AppliedTxns* txns;
   AppliedHistory* history;
   ApplyBatch* batch;
-  uint64_t* result_budget_bytes;  // what is left for the values in transaction results
+  TransitMemory* result_memory;  // null: transaction results are not limited
 
   ByteView command() const { return view_of(entry->payload); }
   uint64_t revision() const {

@@ -7,6 +7,7 @@
 #include "grey/status.h"
 #include "shard/fence.h"
 #include "shard/shard_clock.h"
+#include "shard/transit_memory.h"
 
 namespace grey::kv {
 
@@ -35,6 +36,7 @@ class MachineObserver {
   virtual void machine_txns_changed() noexcept {}
   // A batch has changed the watch history.
   virtual void machine_history_changed() noexcept {}
+  virtual TransitMemory* result_memory() noexcept { return nullptr; }
   // See GroupStatus::current_at_ns.
   virtual uint64_t current_at_ns() noexcept { return 0; }
 

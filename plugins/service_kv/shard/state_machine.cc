@@ -16,7 +16,6 @@ namespace {
 constexpr uint64_t kViewPatienceNs = 500'000'000;
 constexpr uint64_t kStopPatienceNs = 3'000'000'000;
 constexpr uint64_t kMostBatchBytes = 32 << 20;
-constexpr uint64_t kMaxAnswersBytes = 64 << 20;
 
 std::optional<std::string_view> key_of_plain_put(ByteView payload) {
   Command command;
@@ -45,7 +44,6 @@ Status KvMachine::apply(const CommittedEntry* entries, uint32_t count, Completio
   term_ = applied_.term;
   later_ = later;
   outcomes_.assign(count, EntryOutcome{});
-  result_budget_bytes_ = kMaxAnswersBytes;
   begin_batch();
   const Status status = proceed();
   if (status.code == StatusCode::would_block) return status;
@@ -143,7 +141,7 @@ Status KvMachine::apply_next() {
   if (!status.ok() || entry.payload.size == 0) return status;  // empty: the consensus's own entry
   keys_.entry_begins(entry_revision);
   return apply_command({&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &txns_, &history_,
-                        &batch_, &result_budget_bytes_});
+                        &batch_, observer_->result_memory()});
 }
 
 Status KvMachine::finish_batch() {

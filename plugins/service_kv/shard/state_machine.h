@@ -146,7 +146,6 @@ class KvMachine final : public StateMachine, private BatchOwner {
   Completion* later_ = nullptr;
   bool awaits_txns_ = false;
   std::vector<EntryOutcome> outcomes_;
-  uint64_t result_budget_bytes_ = 0;
 
   // Retries a fence's view while the engine is busy.
   FunctionTask retry_view_{

@@ -88,7 +88,6 @@ class TxnRun {
 
   // `expires`: from the operation's TTL. The outcome's value may point into `made`.
   TxnOutcome perform(const TxnOperation& operation, ShardTime expires, Slot* slot);
-  uint64_t budget() const { return budget_; }
 
  private:
   TxnOutcome read(const Slot& slot);
@@ -333,7 +332,6 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
     effect.fails = effect.fails || is_failure(operation.verb, outcome.code);
     effect.outcomes.push_back(outcome);
   }
-  effect.value_bytes = result_bytes_ - run.budget();
   for (const auto& [key, slot] : slots) {
     if (!slot.written) continue;
     std::optional<ValueRecord> record;
@@ -344,6 +342,21 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
   }
   order_writes(operations, &effect.writes);
   return effect;
+}
+
+uint64_t TxnEvaluation::asked_bytes(Branch branch) const {
+  uint64_t bytes = 0;
+  for (const TxnOperation& each : branch == Branch::then ? program_->then : program_->otherwise) {
+    if (each.verb != TxnVerb::get || each.gets_version) continue;
+    bytes += keys_.at(text_of(each.key)).stored.value_size;
+  }
+  return bytes;
+}
+
+uint64_t TxnEvaluation::stored_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [name, key] : keys_) bytes += key.stored.value_size;
+  return bytes;
 }
 
 ShardTime TxnEvaluation::soonest_expiry() const {

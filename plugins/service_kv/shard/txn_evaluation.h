@@ -22,7 +22,6 @@ bool is_failure(TxnVerb verb, KvCode code);
 struct BranchEffect {
   std::vector<TxnOutcome> outcomes;
   std::vector<KeyWrite> writes;
-  uint64_t value_bytes = 0;  // that its gets return
   bool fails = false;        // see is_failure()
 };
 
@@ -49,6 +48,10 @@ class TxnEvaluation {
   bool compares_hold() const;
   // `revision` is given to the values that it writes.
   BranchEffect run(Branch branch, uint64_t revision, const AppliedClock& clock);
+
+  // After read(): the whole size of the stored values that the branch's gets ask for, and of all.
+  uint64_t asked_bytes(Branch branch) const;
+  uint64_t stored_bytes() const;
 
   // Of the keys that were read and exist; 0: none has a TTL.
   ShardTime soonest_expiry() const;

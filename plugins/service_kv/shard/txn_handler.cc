@@ -13,14 +13,25 @@ namespace {
 
 constexpr size_t kReportedKeyBytes = 128;
 
+uint64_t result_space(const ApplyContext& context) {
+  if (!context.entry->proposal) return 0;
+  if (!context.result_memory) return kMaxResultBytes;
+  return std::max(context.result_memory->free_bytes(), TransitMemory::kSmallResultBytes);
+}
+
+void set_result(const ApplyContext& context, Buffer bytes) {
+  TransitMemory* memory = context.result_memory;
+  context.outcome->value = memory ? memory->charge(std::move(bytes)) : std::move(bytes);
+}
+
 // Evaluates a program for a log entry. Only the proposer reads the values that gets return.
 class EntryEvaluation {
  public:
   EntryEvaluation(const ApplyContext& context, const Txn* program, uint64_t result_bytes)
       : context_(context),
-        evaluation_(program, context.entry->proposal
-                                 ? std::min(result_bytes, *context.result_budget_bytes)
-                                 : 0) {}
+        program_(program),
+        lacks_memory_(result_space(context) < result_bytes),
+        evaluation_(program, std::min(result_bytes, result_space(context))) {}
 
   Status read() {
     if (is_txn_part(context_.command())) evaluation_.skip_needless_reads();
@@ -38,12 +49,18 @@ class EntryEvaluation {
   ShardTime soonest_expiry() const { return evaluation_.soonest_expiry(); }
   BranchEffect run(Branch branch) {
     BranchEffect effect = evaluation_.run(branch, context_.revision(), *context_.clock);
-    *context_.result_budget_bytes -= std::min(*context_.result_budget_bytes, effect.value_bytes);
+    const auto& operations = branch == Branch::then ? program_->then : program_->otherwise;
+    for (size_t i = 0; lacks_memory_ && i < operations.size(); ++i) {
+      KvCode& code = effect.outcomes[i].code;
+      if (operations[i].verb == TxnVerb::get && code == KvCode::too_large) code = KvCode::busy;
+    }
     return effect;
   }
 
  private:
   const ApplyContext& context_;
+  const Txn* const program_;
+  const bool lacks_memory_;
   TxnEvaluation evaluation_;
 };
 
@@ -65,7 +82,7 @@ void write_all(const ApplyContext& context, const std::vector<KeyWrite>& writes)
 }
 
 void set_reply(const ApplyContext& context, const TxnReply& reply) {
-  if (context.entry->proposal) context.outcome->value = encode_txn_reply(reply);
+  if (context.entry->proposal) set_result(context, encode_txn_reply(reply));
 }
 
 // Removes what differs between replicas: the values of gets, and estimates of the time left.
@@ -159,7 +176,7 @@ Status apply_txn(const ApplyContext& context) {
   write_all(context, effect.writes);
   context.outcome->revision = context.revision();
   if (context.entry->proposal) {
-    context.outcome->value = encode_txn_result({succeeded, std::move(effect.outcomes)});
+    set_result(context, encode_txn_result({succeeded, std::move(effect.outcomes)}));
   }
   return status;
 }

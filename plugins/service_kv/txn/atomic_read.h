@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "request/router.h"
+#include "txn/coordinator.h"
 #include "txn/txn_plan.h"
 
 namespace grey::kv {
@@ -21,28 +22,33 @@ class AtomicRead final : public std::enable_shared_from_this<AtomicRead> {
   // not track erases yet.
   using Done = std::function<void(std::optional<TxnAnswer>)>;
 
-  // The plan and the steps outlive the call of `done`.
-  AtomicRead(Router* router, const TxnPlan* plan, uint64_t deadline_ns, RequestSteps* steps,
-             Done done)
-      : router_(router),
-        plan_(plan),
-        deadline_ns_(deadline_ns),
-        steps_(steps),
-        done_(std::move(done)) {}
+  // The plan and the settings outlive the call of `done`. It may extend the deadline.
+  AtomicRead(Router* router, const TxnPlan* plan, TxnSettings* settings, Done done)
+      : router_(router), plan_(plan), settings_(settings), done_(std::move(done)) {}
 
-  void start() { ask(false); }
+  void start();
 
  private:
+  // In bytes, of one shard's reply.
+  struct PartSize {
+    uint64_t allowed = 0;
+    uint32_t max_result = 0;
+    uint64_t seen = 0;
+  };
+
   void ask(bool validate);
   void replied(size_t part, bool validated, const Operation& answer);
   void round_ended(bool validated);
+  void read_with_reservation();
 
   Router* const router_;
   const TxnPlan* const plan_;
-  const uint64_t deadline_ns_;
-  RequestSteps* const steps_;
+  TxnSettings* const settings_;
   const Done done_;
   std::vector<PartReply> replies_{plan_->parts().size()};  // of the first round
+  std::vector<PartSize> sizes_;
+  uint64_t reply_bytes_ = 0;
+  bool lacks_memory_ = false;
   uint32_t failed_attempts_ = 0;
   size_t missing_ = 0;
   bool changed_ = false;

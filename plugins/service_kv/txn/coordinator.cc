@@ -17,6 +17,9 @@ constexpr char kNoResponse[] =
     "a shard of the transaction did not respond in time; nothing was written. Retry, and if this "
     "persists, see greyctl cluster status";
 
+constexpr char kNoReplyMemory[] =
+    "there is no memory for the transaction's results now; nothing was written. Retry later";
+
 TxnAnswer refusal_for(const Operation& answer) {
   if (answer.code == kKeyLocked) return {KvCode::busy, kLockedMessage};
   return {answer.code, answer.message};
@@ -41,6 +44,7 @@ Coordinator::Coordinator(Router* router, const TxnPlan* plan, const TxnSettings&
 void Coordinator::start() {
   ++attempts_;
   refusal_.reset();
+  reply_bytes_ = 0;
   if (home() == 0) return commit();
   id_ = router_->txn_shared()->next_id(router_->current_topology()->own_number);
   if (age_ == 0) age_ = id_.birth;
@@ -88,15 +92,26 @@ void Coordinator::prepared(size_t part, const Operation& answer) {
     may_retry_ = in_doubt || answer.code == kKeyLocked;
     refusal_ = in_doubt ? TxnAnswer{KvCode::read_only, kNoResponse} : refusal_for(answer);
   }
-  if (succeeded && !replies_[part].charge(router_->answer_bytes())) {
+  if (succeeded && !keep_reply(&replies_[part])) {
     replies_[part] = {};
-    refusal_ = {KvCode::busy};
+    refusal_ = {KvCode::busy, kNoReplyMemory};
     may_retry_ = false;
   }
   if (--missing_ != 0) return;
   if (!refusal_) return commit();
   drop_locks();
   may_retry_ ? retry(*refusal_) : done_(*refusal_);
+}
+
+// It cannot wait for memory, because it holds locks. The client's next transaction will.
+bool Coordinator::keep_reply(PartReply* reply) {
+  ResultMemory* memory = settings_.memory;
+  if (!plan_->has_gets()) return true;
+  if (reply_bytes_ + reply->bytes.size() > memory->max_bytes()) reply->drop_values();
+  reply_bytes_ += reply->bytes.size();
+  if (memory->keep(reply_bytes_)) return true;
+  memory->note(reply_bytes_);
+  return false;
 }
 
 // With participants it is sent only once: if a second copy were refused, the locks would be

@@ -23,7 +23,9 @@ struct TxnSettings {
   std::optional<CommandSession> session;
   // It aborts, unless its session has the result of an earlier attempt.
   bool must_not_write = false;
-  RequestSteps* steps = nullptr;  // outlives the response
+  // These two outlive the response.
+  RequestSteps* steps = nullptr;
+  ResultMemory* memory = nullptr;
 };
 
 // On the router's loop. It keeps itself alive until it has called `done`.
@@ -43,6 +45,7 @@ class Coordinator final : public std::enable_shared_from_this<Coordinator> {
             std::function<void(const Operation&)> done);
   void prepare(size_t part);
   void prepared(size_t part, const Operation& answer);
+  bool keep_reply(PartReply* reply);
   void commit();
   void commit_ended(const Operation& answer);
   void ask_verdict();
@@ -63,6 +66,7 @@ class Coordinator final : public std::enable_shared_from_this<Coordinator> {
   std::vector<PartReply> replies_;         // by part
   std::vector<Participant> participants_;  // that hold its locks, or may
   size_t missing_ = 0;
+  uint64_t reply_bytes_ = 0;
   std::optional<TxnAnswer> refusal_;  // a prepare has failed
   bool may_retry_ = true;
 };

@@ -1,5 +1,6 @@
 #include "txn/txn_job.h"
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -68,7 +69,8 @@ void deliver_txn_answer(const TxnAnswer& answer, KvTransactionDone* done) {
 }
 
 void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& request,
-                   const KvTxnOptions& options, OwnerCheck check, KvTransactionDone* done) {
+                   const KvTxnOptions& options, OwnerCheck check, MemoryAccount* account,
+                   KvTransactionDone* done) {
   Refusal refusal{router->refusal()};
   std::optional<TxnDraft> draft;
   if (refusal.code == KvCode::ok) refusal = draft.emplace(shared, *router).take(request);
@@ -92,13 +94,25 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
     settings.abort_on_error = options.abort_on_error != 0;
     if (options.has_session != 0) settings.session = session_for(draft->txn(), options, *shared);
   }
-  job->run();
+  job->memory_.open(router->results(), account);
+  job->run_with_memory();
+}
+
+// A write cannot be repeated with more memory, so it waits for what the client needed last time.
+void TxnJob::run_with_memory() {
+  if (!plan_.has_gets() || plan_.txn().only_reads()) return run();
+  const uint64_t bytes = std::min(memory_.expected_bytes(), memory_.max_bytes());
+  if (memory_.keep(bytes)) return run();
+  memory_.reserve(bytes, &settings_.deadline_ns, [this](bool granted) {
+    granted ? run() : respond({KvCode::busy, kNoResultMemory});
+  });
 }
 
 TxnJob::TxnJob(Router* router, const Txn& txn, KvTransactionDone* done)
     : router_(router), done_(done), plan_(txn, router->shards()) {
   router_->begun(plan_.encoded().size());
   settings_.steps = &steps_;
+  settings_.memory = &memory_;
 }
 
 TxnJob::~TxnJob() {
@@ -151,11 +165,11 @@ void TxnJob::run_as_plain_entry() {
 // Under heavy writes it falls back to shared locks, which make the writers wait. It also needs
 // log entries to make a shard track erases.
 void TxnJob::run_without_log() {
-  const auto read = [this](const std::optional<TxnAnswer>& answer) {
-    if (answer) return respond(*answer);
+  const auto read = [this](std::optional<TxnAnswer> answer) {
+    if (answer) return respond(std::move(*answer));
     may_lock_ || plan_.parts().size() == 1 ? coordinate() : respond({.held = false});
   };
-  std::make_shared<AtomicRead>(router_, &plan_, settings_.deadline_ns, &steps_, read)->start();
+  std::make_shared<AtomicRead>(router_, &plan_, &settings_, read)->start();
 }
 
 void TxnJob::coordinate() {
@@ -168,7 +182,13 @@ void TxnJob::coordinate() {
   std::make_shared<Coordinator>(router_, &plan_, settings_, ended)->start();
 }
 
-void TxnJob::respond(const TxnAnswer& answer) {
+void TxnJob::respond(TxnAnswer answer) {
+  if (plan_.has_gets() && answer.code == KvCode::ok) {
+    uint64_t bytes = 0;
+    for (const TxnOutcome& outcome : answer.outcomes) bytes += outcome.value.size;
+    memory_.note(bytes);
+    if (!memory_.keep(bytes)) withhold_values(&answer.outcomes, KvCode::busy);
+  }
   router_->count(OperationKind::txn, answer.code);
   count_load(plan_, answer, router_);
   router_->slow_log()->request_ended("txn", answer.code, steps_, router_->exact_now_ns());

@@ -13,26 +13,30 @@ namespace grey::kv {
 // Deletes itself after its one response. On the loop of its router.
 class TxnJob {
  public:
-  // As KvTransactions::submit(). `check` is needed only if an operation has a lease.
+  // As KvTransactions::submit(). `check` is needed only if an operation has a lease, and
+  // `account` may be null.
   static void start(RouterShared* shared, Router* router, const KvTxnRequest& request,
-                    const KvTxnOptions& options, OwnerCheck check, KvTransactionDone* done);
+                    const KvTxnOptions& options, OwnerCheck check, MemoryAccount* account,
+                    KvTransactionDone* done);
 
  private:
   TxnJob(Router* router, const Txn& txn, KvTransactionDone* done);
   ~TxnJob();
 
+  void run_with_memory();
   void run();
   bool attaches_leases();
   bool fits_older_levels() const;
   void run_as_plain_entry();
   void run_without_log();
   void coordinate();
-  void respond(const TxnAnswer& answer);
+  void respond(TxnAnswer answer);
 
   Router* const router_;
   KvTransactionDone* const done_;
   const TxnPlan plan_;
   RequestSteps steps_{router_->own_loop()->now_ns()};
+  ResultMemory memory_;
   TxnSettings settings_;
   OwnerCheck owner_check_;
   bool may_lock_ = true;  // if it only reads

@@ -23,11 +23,18 @@ bool PartReply::take(const Operation& operation) {
   return operation.code == KvCode::ok && decode_txn_reply(bytes.view(), this);
 }
 
-bool PartReply::charge(std::atomic<uint64_t>* total) {
-  charged.reset();
-  if (bytes.size() < AnswerBytes::kLarge) return true;
-  charged = std::make_unique<AnswerBytes>();
-  return charged->take(total, bytes.size());
+void PartReply::drop_values() {
+  for (auto& branch : outcomes) withhold_values(&branch, KvCode::too_large);
+  bytes = encode_txn_reply(*this);
+  outcomes = {};
+  (void)decode_txn_reply(bytes.view(), this);
+}
+
+void withhold_values(std::vector<TxnOutcome>* outcomes, KvCode code) {
+  constexpr uint64_t kTinyValueBytes = 64;  // more than a sum, a size or a version
+  for (TxnOutcome& outcome : *outcomes) {
+    if (outcome.value.size > kTinyValueBytes) outcome = {code, outcome.revision};
+  }
 }
 
 TxnPlan::TxnPlan(const Txn& txn, uint32_t shards) : encoded_(encode_txn(txn)) {
@@ -56,6 +63,7 @@ TxnPlan::TxnPlan(const Txn& txn, uint32_t shards) : encoded_(encode_txn(txn)) {
     part.group = group;
     parts_.push_back(std::move(part));
   }
+  has_gets_ = readers != 0;
   result_bytes_ = static_cast<uint32_t>(
       std::min<uint64_t>(kMaxResultBytes, kAllResultBytes / std::max<uint64_t>(readers, 1)));
   std::stable_partition(parts_.begin(), parts_.end(),

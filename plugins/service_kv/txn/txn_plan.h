@@ -3,9 +3,7 @@
 #define GREY_SERVICE_KV_TXN_PLAN_H_
 
 #include <array>
-#include <atomic>
 #include <cstdint>
-#include <memory>
 #include <vector>
 
 #include "request/operation.h"
@@ -28,13 +26,14 @@ struct TxnAnswer {
 struct PartReply : TxnReply {
   // False unless the operation has succeeded with a well-formed reply.
   bool take(const Operation& operation);
-  // Counts the reply against the node's memory for responses while it waits for the other shards.
-  // False: that is used up, and the reply should be dropped.
-  bool charge(std::atomic<uint64_t>* total);
+  // Leaves out the values that withhold_values() does, and frees their memory.
+  void drop_values();
 
   Buffer bytes;
-  std::unique_ptr<AnswerBytes> charged;
 };
+
+// Replaces all but tiny values, which can only be those of gets, by the code.
+void withhold_values(std::vector<TxnOutcome>* outcomes, KvCode code);
 
 // It owns a copy of the keys and values.
 class TxnPlan {
@@ -55,6 +54,8 @@ class TxnPlan {
   // Each shard's share of the memory for values that are returned.
   uint32_t result_bytes() const { return result_bytes_; }
 
+  bool has_gets() const { return has_gets_; }
+
   // Whether a failed operation of this part would abort the branch.
   bool fails(size_t part, Branch branch, const TxnReply& reply) const;
   // `replies` is by part. The code is unknown_outcome if one does not fit its part.
@@ -65,6 +66,7 @@ class TxnPlan {
   Txn txn_;
   std::vector<Part> parts_;
   uint32_t result_bytes_ = 0;
+  bool has_gets_ = false;
 };
 
 }  // namespace grey::kv

@@ -28,7 +28,7 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
     uint64_t bytes;  // of requests and responses
   };
 
-  // `budget` outlives the connection.
+  // `budget` outlives the connection. It is null only for an AccountedConnection.
   PipelinedConnection(Stream* stream, ByteBudget* budget, Limits limits);
   ~PipelinedConnection() override;
 
@@ -96,6 +96,18 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   uint64_t draining_since_ns() const { return draining_since_ns_; }  // 0: not draining
 
  private:
+  friend class AccountedConnection;
+
+  // What AccountedConnection does differently.
+  virtual bool budget_allows_request(const Load& /*load*/) const { return !budget_->full(); }
+  virtual void charge_budget(const Load& load, uint64_t held_bytes);
+  virtual void input_parsed(bool /*is_complete*/) {}
+  virtual bool must_yield_memory(uint64_t /*now_ns*/) { return false; }
+  // Stops reading and parsing, also inside a request.
+  void hold_input(bool holds) { is_input_held_ = holds; }
+  // Received from the client, and taken by it.
+  uint64_t transferred_bytes() const { return exchanged_bytes_ - unsent_bytes(); }
+
   void room() override;
   void run() noexcept override;
   bool full() const;
@@ -118,6 +130,8 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   bool paused_ = false;
   bool blocked_ = false;
   bool woken_by_budget_ = false;
+  bool is_input_held_ = false;
+  uint64_t exchanged_bytes_ = 0;  // received or written
   uint64_t last_unsent_bytes_ = 0;
   uint64_t active_ns_;
   uint64_t draining_since_ns_ = 0;
