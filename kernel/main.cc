@@ -45,8 +45,10 @@ std::string own_plugin_dir() {
 
 // Pages of what is freed stay for a second. By default they go back to the system after 25 ms, and
 // the next buffer of 256 KiB, be it of a snapshot or of a large value, is zeroed page by page
-// again.
-void keep_freed_pages() {
+// again. A node with little memory cannot afford that, because a second of large values is 100 MiB.
+void keep_freed_pages(const Config& config) {
+  constexpr std::int64_t kAmpleMemoryBytes = 1 << 30;
+  if (config.runtime.memory_bytes < kAmpleMemoryBytes) return;
 #if defined(GREY_MIMALLOC) && MI_MALLOC_VERSION >= 212
   mi_option_set_default(mi_option_purge_delay, 1000);
 #elif defined(GREY_MIMALLOC) && MI_MALLOC_VERSION >= 200
@@ -110,7 +112,7 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
   const std::unique_ptr<NodeIdentity> identity =
       NodeIdentity::load(*data_dir, config, version, &error);
   if (!identity) return fail(kExitData);
-  keep_freed_pages();
+  keep_freed_pages(config);
   Daemon daemon({config, composition.plugins, version, log_sink, *data_dir, *identity, descriptors,
                  check_plugins, give_back_memory, on_ready});
   return daemon.run();

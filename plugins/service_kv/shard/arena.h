@@ -33,7 +33,7 @@ class Arena {
 
  private:
   static constexpr uint64_t kPieceBytes = 4096;
-  static constexpr uint64_t kKeepBytes = 1 << 20;
+  static constexpr uint64_t kKeepBytes = 64 << 10;
   struct Piece {
     std::unique_ptr<uint8_t[]> bytes;
     uint64_t size;

@@ -167,7 +167,10 @@ Status KvMachine::finish_batch() {
 }
 
 Status KvMachine::next_batch() {
-  if (batch_end_ == count_) return ok_status();
+  if (batch_end_ == count_) {
+    batch_.begin(0);  // or every idle shard would keep its last batch in memory
+    return ok_status();
+  }
   begin_batch();
   return proceed();
 }
