@@ -1,5 +1,6 @@
 #include "request/fetch_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace grey::kv {
@@ -7,11 +8,21 @@ namespace {
 
 // A resumed read that finds its data in memory takes no slot, so the slots alone bound nothing.
 constexpr uint32_t kResumedPerIteration = 256;
+constexpr uint32_t kInitialWindow = 64;
+constexpr uint64_t kSmallestWindow = 8;
+constexpr uint64_t kWindowBytes = 32 << 20;
+constexpr uint64_t kWindowIdleNs = 1'000'000'000;
 
 }  // namespace
 
+FetchQueue::FetchQueue(Loop* loop, uint32_t slots)
+    : loop_(loop), slots_(slots), window_(std::min(slots, kInitialWindow)) {}
+
 bool FetchQueue::try_acquire() {
-  if (used_ >= slots_ || (has_waiters() && !resuming_)) return false;
+  if (used_ == 0 && loop_->now_ns() - released_ns_ > kWindowIdleNs) {
+    window_ = std::min(window_, kInitialWindow);
+  }
+  if (used_ >= window_ || (has_waiters() && !resuming_)) return false;
   ++used_;
   return true;
 }
@@ -24,12 +35,17 @@ bool FetchQueue::try_acquire_ahead() {
 
 void FetchQueue::release() {
   --used_;
+  window_ = std::min(window_ + 1, slots_);
+  released_ns_ = loop_->now_ns();
   schedule();
 }
 
 void FetchQueue::spend(uint64_t bytes) {
   if (std::exchange(spent_ns_, loop_->now_ns()) != loop_->now_ns()) spent_bytes_ = 0;
   spent_bytes_ += bytes;
+  if (bytes * window_ <= kWindowBytes) return;
+  window_ =
+      std::min(window_, static_cast<uint32_t>(std::max(kWindowBytes / bytes, kSmallestWindow)));
 }
 
 FetchQueue::Lane& FetchQueue::lane_of(const Operation& operation) {
@@ -51,13 +67,13 @@ void FetchQueue::leave(Operation* operation) {
 }
 
 void FetchQueue::schedule() {
-  if (has_waiters() && used_ < slots_) timer_->arm(loop_->now_ns());
+  if (has_waiters() && used_ < window_) timer_->arm(loop_->now_ns());
 }
 
 void FetchQueue::run() noexcept {
   resuming_ = true;
   spent_bytes_ = 0;
-  for (uint32_t i = 0; i < kResumedPerIteration && used_ < slots_ && has_waiters(); ++i) {
+  for (uint32_t i = 0; i < kResumedPerIteration && used_ < window_ && has_waiters(); ++i) {
     if (is_spent()) break;
     if (lanes_.at(next_lane_).empty()) next_lane_ ^= 1U;
     Operation* operation = lanes_.at(next_lane_).front();

@@ -2,6 +2,9 @@
 //
 // The limit keeps space in the workers' queue for the reads of the replicas themselves. Reads also
 // queue once a loop iteration has copied many bytes.
+//
+// A value's size is unknown until it is read. So that a burst of large ones cannot occupy the
+// workers for seconds, the usable slots start low, grow with each read and shrink with a large one.
 #ifndef GREY_SERVICE_KV_REQUEST_FETCH_QUEUE_H_
 #define GREY_SERVICE_KV_REQUEST_FETCH_QUEUE_H_
 
@@ -17,7 +20,7 @@ namespace grey::kv {
 // On its loop.
 class FetchQueue final : private Task {
  public:
-  FetchQueue(Loop* loop, uint32_t slots) : loop_(loop), slots_(slots) {}
+  FetchQueue(Loop* loop, uint32_t slots);
 
   // False if no slot is free, or earlier reads wait for one. Otherwise release() must follow.
   bool try_acquire();
@@ -47,6 +50,8 @@ class FetchQueue final : private Task {
 
   Loop* const loop_;
   const uint32_t slots_;
+  uint32_t window_;  // the slots that may be used now
+  uint64_t released_ns_ = 0;
   uint32_t used_ = 0;
   uint64_t spent_bytes_ = 0;
   uint64_t spent_ns_ = 0;  // the loop's time, which identifies the iteration
