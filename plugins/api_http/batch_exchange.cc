@@ -15,7 +15,6 @@ namespace {
 constexpr std::string_view kVerbNames[] = {"get", "put", "delete", "add", "append", "touch"};
 constexpr char kVerbs[] = "put, get, delete (transactions also allow add, append and touch)";
 constexpr size_t kMaxUnderWay = 1024;
-constexpr uint64_t kShortestOperationBytes = 20;  // in the body
 
 // What operations take in memory beside their keys and values, here and in the service.
 uint64_t bookkeeping_bytes(uint64_t operations) {
@@ -145,15 +144,15 @@ std::optional<std::vector<BatchOperation>> parse_batch(ByteView body, std::strin
 }
 
 BatchExchange::BatchExchange(const ApiContext* context, Loop* loop, Buffer body)
-    : context_(context), loop_(loop), body_(std::move(body)) {}
+    : context_(context), loop_(loop), body_(std::move(body)), gets_(context->max_batch_bytes) {}
 
 void BatchExchange::run() {
   const uint64_t timeout_ns = timeout_ms * 1'000'000;
   deadline_ns_ = loop_->now_ns() + timeout_ns;
   if (!context_->memory) return parse_and_start();
   bookkeeping_.open(context_->memory.get());
-  const uint64_t bytes = bookkeeping_bytes(
-      std::min<uint64_t>(body_.size() / kShortestOperationBytes, kMaxBatchOperations));
+  const auto braces = static_cast<uint64_t>(std::ranges::count(body_.text(), '{'));
+  const uint64_t bytes = bookkeeping_bytes(std::min<uint64_t>(braces / 2, kMaxBatchOperations));
   if (bookkeeping_.try_resize(bytes)) return parse_and_start();
   bookkeeping_.wait(bytes, timeout_ns, [this](bool granted) {
     if (granted) return parse_and_start();
@@ -179,8 +178,10 @@ void BatchExchange::parse_and_start() {
   advance();
 }
 
+// Gets are paced so that few are still in flight when the response is full or the time is over.
 bool BatchExchange::may_submit(const BatchOperation& op) const {
-  return under_way_ < kMaxUnderWay && !keys_under_way_.contains(op.key.text());
+  if (under_way_ >= kMaxUnderWay || keys_under_way_.contains(op.key.text())) return false;
+  return op.verb != KvTxnVerb::get || gets_.room(result_bytes_) != 0;
 }
 
 void BatchExchange::advance() {
@@ -228,6 +229,7 @@ void BatchExchange::submit(size_t index) {
   request.key = op.key.ref();
   request.value = op.value.ref();
   ++under_way_;
+  if (op.verb == KvTxnVerb::get) gets_.begin();
   keys_under_way_.insert(op.key.text());
   if (op.lease) return submit_leased_put(context_->txns, loop_, request, *op.lease, &step);
   context_->kv->submit(loop_, &request, &step);
@@ -235,6 +237,7 @@ void BatchExchange::submit(size_t index) {
 
 void BatchExchange::step_done(Step& step, const KvResponse& response) {
   BatchOperation& op = operations_[step.index];
+  if (op.verb == KvTxnVerb::get) gets_.end(response.value.size);
   std::string result = result_of(op, response);
   result_bytes_ += result.size();
   hold(result.size());

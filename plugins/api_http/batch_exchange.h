@@ -10,6 +10,7 @@
 
 #include "exchange.h"
 #include "grey/common/memory_hold.h"
+#include "grey/glue/answer_forecast.h"
 #include "grey/kv_txn.h"
 #include "lease_id.h"
 
@@ -72,6 +73,7 @@ class BatchExchange final : public Exchange {
   std::vector<Step> steps_;
   std::vector<std::string> results_;  // as JSON
   uint64_t result_bytes_ = 0;
+  AnswerForecast gets_;
   MemoryHold bookkeeping_;
   size_t next_ = 0;
   size_t under_way_ = 0;

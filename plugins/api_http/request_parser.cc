@@ -131,8 +131,8 @@ void RequestParser::begin_body() {
 Request RequestParser::take_request() {
   if (plain_) return *std::exchange(plain_, std::nullopt);
   Request request = state_->head.take();
-  request.held_bytes = request.target.capacity() + state_->body.held_bytes();
   request.body = StringOwner::wrap(state_->body.take());
+  request.held_bytes = request.target.capacity() + request.body.size();
   state_ = std::make_unique<State>(limits_);
   return request;
 }

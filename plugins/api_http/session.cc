@@ -72,7 +72,8 @@ bool Session::parse(ByteView* bytes) {
   }
   if (outcome == RequestParser::Outcome::need_more) {
     if (request_began_ns_ == 0 && parser_.in_request()) request_began_ns_ = loop()->now_ns();
-    allow_body();
+    // A large body needs its memory first.
+    parser_.expected_bytes() > kSmallRequestBytes ? schedule() : allow_body();
     return false;
   }
   request_began_ns_ = 0;
@@ -86,7 +87,8 @@ bool Session::parse(ByteView* bytes) {
 
 // A 100 must not overtake the answers to earlier requests.
 void Session::allow_body() {
-  if (!pipeline_.empty() || !accepting() || !parser_.take_expectation()) return;
+  if (!pipeline_.empty() || !accepting() || input_waits_for_memory()) return;
+  if (!parser_.take_expectation()) return;
   output().append("HTTP/1.1 100 Continue\r\n\r\n");
   flush();
 }

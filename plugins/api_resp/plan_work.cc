@@ -73,6 +73,7 @@ void PlanWork::read_first() {
         if (!is_expected(response.code)) fail(response.code, response.message);
         if (++tries_ > kMostTries) fail(KvCode::busy, "too much contention on the key");
         if (!error_.empty() || is_cancelled) return finish();
+        deadline_ns = deadline_from(deadline_ns, loop_->now_ns());  // it may have been paused
         outcomes_[0] = {response.code, response.revision, response.expires_ms,
                         Buffer(response.value)};
         hold(response.value.size);
@@ -120,8 +121,9 @@ void PlanWork::take_results(size_t first, std::span<const KvTxnResult> results) 
     const KvTxnResult& result = results[i];
     Outcome& outcome = outcomes_[first + i];
     outcome = {result.code, result.revision, result.ttl_ms};
-    const bool withheld = only_reads && result.code == KvCode::too_large;
-    if (withheld && !plan_.tells_values) outcome.code = KvCode::ok;
+    const bool lacked_memory = result.code == KvCode::busy && result.revision != 0;
+    const bool withheld = only_reads && (result.code == KvCode::too_large || lacked_memory);
+    if (withheld) outcome.code = plan_.tells_values ? KvCode::too_large : KvCode::ok;
     rereads_ = rereads_ || (withheld && plan_.tells_values);
     if (plan_.tells_values && (!only_reads || fits(result.value.size))) {
       outcome.value = Buffer::copy_of(result.value);
@@ -162,6 +164,7 @@ void PlanWork::submit(size_t index) {
 
 void PlanWork::step_done(size_t index, const KvResponse& response) {
   --under_way_;
+  if (response.value.size > kSmallValue) deadline_ns = deadline_from(deadline_ns, loop_->now_ns());
   if (!is_expected(response.code)) {
     fail(response.code, response.message);
   } else if (rereads_ && response.revision != outcomes_[index].revision) {

@@ -168,6 +168,8 @@ void Session::write_answers(bool even_if_blocked) {
       send(StringOwner::wrap(std::move(bytes)));
     }
     if (output().size() > kCopyLimitBytes) send(StringOwner::wrap(std::exchange(output(), {})));
+    // may_start() may have held it back behind this reply.
+    if (!pipeline_.calls().empty() && !pipeline_.calls().front()->begun) schedule();
   }
   flush();
 }
@@ -176,7 +178,7 @@ void Session::write_answers(bool even_if_blocked) {
 void Session::push(const Buffer& bytes) {
   if (!stream()) return;
   const uint64_t waiting = unsent_bytes() + push_bytes_;
-  const bool starves_others = waiting > 2 * kCopyLimitBytes && memory()->has_space() == 0;
+  const bool starves_others = waiting > 2 * kCopyLimitBytes && memory()->may_buffer() == 0;
   if (starves_others ||
       (waiting != 0 && waiting + bytes.size() > context_->settings.subscriber_bytes)) {
     report_slow_client("its unread messages exceed subscriber_limit or buffer_limit");
@@ -222,8 +224,8 @@ uint64_t Session::write_timeout_ns() const {
 }
 
 uint64_t Session::read_ahead_bytes() const {
-  if (memory()->has_space() == 0) return 0;
-  return blocked() ? context_->settings.pipeline_bytes : kReadAheadBytes;
+  if (blocked()) return memory()->may_buffer() == 0 ? 0 : context_->settings.pipeline_bytes;
+  return memory()->has_space() == 0 ? 0 : kReadAheadBytes;
 }
 
 void Session::check_timeouts(uint64_t now_ns) {
@@ -257,7 +259,7 @@ void Session::abandon_requests() {
   context_->metrics->connections(-1);
   dialog_.connection().client.closed();
   dialog_.connection().subscriber.reset();
-  start_by_ns_ = memory()->has_space() == 0 ? 0 : loop()->now_ns() + kAfterCloseNs;
+  start_by_ns_ = memory()->may_buffer() == 0 ? 0 : loop()->now_ns() + kAfterCloseNs;
   for (const auto& pending : pipeline_.calls()) {
     pending->call.work->start_by_ns = start_by_ns_;
     if (!pending->call.changes || context_->stopping) pending->call.work->is_cancelled = true;

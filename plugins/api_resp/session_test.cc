@@ -403,13 +403,21 @@ TEST_F(RespSessionTest, AClientThatTakesNothingGetsNoMoreThanItsShare) {
   }));
 }
 
+TEST_F(RespSessionTest, ACommandThatWaitsForALargeReplyStartsWhenThatIsSent) {
+  budget_.set_limit(64 << 10);
+  kv_.value = std::string(100'000, 'v');
+  stream_.receive("GET a\nEVAL \"return 'second'\" 0\n");
+  EXPECT_TRUE(host_.fake_loop().run_until([&] { return stream_.answers("second") == 1; }));
+  EXPECT_EQ(stream_.answers("$100000"), 1u);
+}
+
 TEST_F(RespSessionTest, AnAnswerThatWouldBeTooLargeIsNone) {
   namespaces_.level = 2;
   kv_.value = std::string(kMiB, 'v');
   std::string line = "MGET";
-  for (int i = 0; i < 40; ++i) line += " k" + std::to_string(i);
+  for (int i = 0; i < 200; ++i) line += " k" + std::to_string(i);
   EXPECT_TRUE(say(line + "\n").starts_with("-ERR the response exceeds"));
-  EXPECT_LT(kv_.requests.size(), 40u);
+  EXPECT_LT(kv_.requests.size(), 100u);
 }
 
 TEST_F(RespSessionTest, ACommandThatChangesTooManyKeysAtOnceIsNotTried) {

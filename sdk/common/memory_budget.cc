@@ -17,6 +17,7 @@ constexpr uint64_t kTinyHolderBytes = 64 << 10;
 constexpr uint64_t kExpiryCheckNs = 20'000'000;
 constexpr uint64_t kStarvedNs = 1'000'000'000;
 constexpr uint64_t kLargestRequestsPerLoop = 4;
+constexpr uint32_t kOrderedClaimsPerPass = 256;
 
 }  // namespace
 
@@ -61,6 +62,10 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
     return pool.used() < limit_bytes() || pool.spares(held(), held(), limit_bytes()) ? 1 : 0;
   }
 
+  uint32_t may_buffer() noexcept override {
+    return budget_->traffic_.used() < 2 * limit_bytes() ? 1 : has_space();
+  }
+
   uint32_t may_pipeline(uint32_t requests) noexcept override {
     const bool within_share = budget_->requests_ - load_.requests + requests < kPipelinedRequests ||
                               requests * budget_->busy_accounts_ < kPipelinedRequests;
@@ -82,9 +87,13 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
     return fits && budget_->traffic_.used() <= 2 * limit_bytes() ? 1 : 0;
   }
 
+  // Small holders count only when they hold much together.
   uint32_t starves_others() noexcept override {
-    if (!budget_->has_queue_ || held() <= kTinyHolderBytes) return 0;
+    const bool is_crowded = budget_->traffic_.small() > limit_bytes() / 2;
+    if (held() <= (is_crowded ? kNegligibleHolderBytes : MemoryPool::kSmallHolderBytes)) return 0;
     const uint64_t now_ns = budget_->loop_->now_ns();
+    if (now_ns < budget_->starved_until_ns_) return 1;
+    if (!budget_->has_queue_) return 0;
     const auto is_starved = [this, now_ns](const Account* other) {
       return other != this && now_ns - other->queued_since_ns_.value_or(now_ns) >= kStarvedNs;
     };
@@ -127,6 +136,15 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
     return 1;
   }
 
+  uint32_t try_resize_first(MemoryClaim* claim, uint64_t bytes) noexcept override {
+    if (bytes <= claim->bytes) return 1;
+    if (bytes > kNegligibleClaimBytes && !budget_->admits(this, bytes - claim->bytes, true)) {
+      return 0;
+    }
+    resize(claim, bytes);
+    return 1;
+  }
+
   void wait(MemoryClaim* claim, uint64_t bytes, uint64_t timeout_ns,
             MemoryWaiter* waiter) noexcept override {
     // Waiting requests hold memory too, so there cannot be any number of them.
@@ -150,7 +168,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
     const size_t decided = budget_->decisions_.size();
     bool is_queued = false;
     for (MemoryClaim* claim : std::vector(unordered_)) is_queued = !decide(claim) || is_queued;
-    if (oldest_ && oldest_->waiter) is_queued = !decide(oldest_) || is_queued;
+    is_queued = !serve_ordered() || is_queued;
     if (!is_queued) return queued_since_ns_.reset();
     if (!queued_since_ns_ || budget_->decisions_.size() != decided) {
       queued_since_ns_ = budget_->loop_->now_ns();
@@ -196,17 +214,38 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
            (is_next && held() + more <= limit / 4 && pool.used() + more <= limit / 2);
   }
 
+  // False: the oldest goes on waiting. The later ones wait for it rather than for the budget, so
+  // they neither expire nor hold up other accounts.
+  bool serve_ordered() {
+    if (oldest_ && oldest_->waiter && !decide(oldest_)) return false;
+    MemoryClaim* claim = oldest_ ? oldest_->next : nullptr;
+    for (uint32_t i = 0; claim && i < kOrderedClaimsPerPass; ++i, claim = claim->next) {
+      if (!claim->waiter) continue;
+      if (!is_gone_ && !fits(*claim, claim->wanted_bytes, !budget_->has_queue_)) break;
+      end_wait(claim, !is_gone_);
+    }
+    return true;
+  }
+
   // False: it goes on waiting, and larger holders must not pass it.
   bool decide(MemoryClaim* claim) {
-    const bool granted = fits(*claim, claim->wanted_bytes, !budget_->has_queue_);
-    if (!granted && !is_gone_ && clock_ns() < claim->expires_ns) {
-      budget_->has_queue_ = true;
-      return false;
+    const bool is_abandoned = is_gone_ && claim->kind != ClaimKind::shared;
+    const bool granted = !is_abandoned && fits(*claim, claim->wanted_bytes, !budget_->has_queue_);
+    if (!granted && !is_gone_) {
+      if (clock_ns() < claim->expires_ns) {
+        budget_->has_queue_ = true;
+        return false;
+      }
+      budget_->starved_until_ns_ = budget_->loop_->now_ns() + kStarvedNs;
     }
+    end_wait(claim, granted);
+    return true;
+  }
+
+  void end_wait(MemoryClaim* claim, bool granted) {
     if (granted) resize(claim, claim->wanted_bytes);
     dequeue(claim);
     budget_->decisions_.push_back({claim, granted});
-    return true;
   }
 
   void dequeue(MemoryClaim* claim) {

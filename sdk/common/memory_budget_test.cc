@@ -187,6 +187,51 @@ TEST_F(MemoryBudgetTest, AHolderStarvesOthersOnlyAfterTheyHaveWaited) {
   EXPECT_EQ(idle->starves_others(), 0U);
 }
 
+TEST_F(MemoryBudgetTest, ACrowdOfSmallHoldersStarvesAClientThatIsRefused) {
+  while (open().hold.try_resize(60 << 10)) {
+  }
+  MemoryAccount* holder = requests.front().hold.account();
+  EXPECT_EQ(holder->starves_others(), 0U);
+  requests.back().wait(60 << 10);
+  loop->advance();
+  EXPECT_EQ(requests.back().granted, false);
+  EXPECT_EQ(holder->starves_others(), 1U);
+}
+
+TEST_F(MemoryBudgetTest, ASmallHolderIsSparedWhileLargeOnesFillTheBudget) {
+  Request& small = open();
+  EXPECT_TRUE(small.hold.try_resize(kMiB));
+  exhaust();
+  open().wait(8 * kMiB);
+  loop->advance();
+  loop->advance(kSecondNs);
+  EXPECT_EQ(small.hold.account()->starves_others(), 0U);
+}
+
+TEST_F(MemoryBudgetTest, LaterClaimsOfOneClientAreGrantedTogether) {
+  const Request& oldest = open(ClaimKind::ordered);
+  for (int i = 0; i < 100; ++i) open(ClaimKind::ordered, &oldest).wait(10 << 10);
+  loop->advance();
+  EXPECT_EQ(budget.used(), 100U * (10 << 10));
+}
+
+TEST_F(MemoryBudgetTest, AClientThatLeavesGetsNothingItWaitedFor) {
+  Request& request = open(ClaimKind::ordered);
+  request.report({.is_blocked = 1});
+  request.wait(8 * kMiB);
+  request.hold.account()->disconnect();
+  loop->advance();
+  EXPECT_EQ(request.granted, false);
+}
+
+TEST_F(MemoryBudgetTest, AResultThatCannotBeRepeatedIgnoresAPauseButNotTheLimit) {
+  Request& request = open(ClaimKind::ordered);
+  request.report({.is_blocked = 1});
+  EXPECT_TRUE(request.hold.try_resize_first(8 * kMiB));
+  exhaust();
+  EXPECT_FALSE(request.hold.try_resize_first(16 * kMiB));
+}
+
 TEST_F(MemoryBudgetTest, RetainedMemoryHasItsOwnLimit) {
   Request& subscriber = open();
   EXPECT_EQ(subscriber.hold.account()->may_retain(kLimit / 2), 1U);

@@ -60,6 +60,11 @@ void InternalCalls::after(uint64_t delay_ns, std::function<void()> function) {
   (new Delay(this, std::move(function)))->timer->arm(loop_->now_ns() + delay_ns);
 }
 
+std::function<void()> InternalCalls::delay_drain() {
+  ++outstanding_;
+  return [this] { ended(); };
+}
+
 void InternalCalls::drain(std::function<void()> done) {
   drained_ = std::move(done);
   ++outstanding_;

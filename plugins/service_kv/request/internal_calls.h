@@ -35,6 +35,9 @@ class InternalCalls {
   // The delay should be short, because it holds up a shutdown.
   void after(uint64_t delay_ns, std::function<void()> function);
 
+  // Delays drain() until the returned function is called, which must happen once.
+  std::function<void()> delay_drain();
+
   // Callers then start nothing new.
   bool stopping() const { return stopping_; }
   void stop() { stopping_ = true; }

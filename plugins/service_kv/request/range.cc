@@ -16,6 +16,7 @@ constexpr uint32_t kPartItems = 128;
 constexpr uint64_t kPartBytes = 64 << 10;
 constexpr uint64_t kAllPartsBytes = 8 << 20;
 constexpr uint64_t kScarcePartsBytes = 512 << 10;  // of all first parts, when memory is scarce
+constexpr uint64_t kProbePartBytes = 256 << 10;
 constexpr uint64_t kSmallestPartBytes = 1 << 10;
 constexpr uint64_t kItemBytes = 4 << 10;  // of a part for each item of the page
 
@@ -148,15 +149,21 @@ void RangeJob::ask(uint32_t part, Buffer arguments) {
   router_->submit_internal(operation);
 }
 
-// As much as a part may have and the page still has room for, and one value at least.
+// As much as a part may have and the page still has room for, and one value at least. That needs
+// memory for the largest value, so before waiting for that it tries whether this one is small.
 void RangeJob::ask_whole(uint32_t part) {
   ScanArguments arguments = arguments_;
   arguments.limit = std::min(arguments_.limit, limit_ - static_cast<uint32_t>(items_.size()));
   arguments.max_bytes = std::min(part_bytes_, max_bytes_ - bytes_);
-  arguments.whole = true;
-  const uint64_t item_bytes = router_->max_key_bytes() + router_->max_value_bytes();
+  uint64_t bytes =
+      std::max(arguments.max_bytes, router_->max_key_bytes() + router_->max_value_bytes());
   memory_.trim(held_bytes_);
-  with_memory(held_bytes_ + std::max(arguments.max_bytes, item_bytes),
+  arguments.whole = probed_part_ == part || memory_.keep(held_bytes_ + bytes);
+  if (!arguments.whole) {
+    probed_part_ = part;
+    bytes = arguments.max_bytes = kProbePartBytes;
+  }
+  with_memory(held_bytes_ + bytes,
               [this, part, encoded = encode_scan_arguments(arguments)] { ask(part, encoded); });
 }
 

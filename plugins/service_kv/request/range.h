@@ -75,6 +75,7 @@ class RangeJob final : private OperationSink {
   uint64_t held_bytes_ = 0;              // of parts_
   ResultMemory memory_;
   bool lacks_memory_ = false;            // a part was dropped
+  uint32_t probed_part_ = UINT32_MAX;    // see ask_whole()
   uint32_t asked_ = 0;                   // shards
   uint32_t awaited_ = 0;                 // answers
   uint64_t current_at_ns_ = UINT64_MAX;  // the least; 0, unknown, is below all

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "request/internal_calls.h"
+
 namespace grey::kv {
 namespace {
 
@@ -46,11 +48,14 @@ void ResultMemory::trim(uint64_t bytes) {
 void ResultMemory::reserve(uint64_t bytes, uint64_t* deadline_ns, std::function<void(bool)> done) {
   end_attempt();
   const uint64_t left_ns = *deadline_ns - std::min(*deadline_ns, loop_->loop->now_ns());
-  hold_.wait(bytes, left_ns, [this, left_ns, deadline_ns, done = std::move(done)](bool granted) {
+  auto decided = [this, left_ns, deadline_ns, done = std::move(done),
+                  ended = loop_->calls->delay_drain()](bool granted) {
     const uint64_t now_ns = loop_->loop->now_ns();
     if (hold_.account() != loop_->shared_account.get()) *deadline_ns = now_ns + left_ns;
-    done(granted && now_ns < *deadline_ns);
-  });
+    done(granted && now_ns < *deadline_ns && !loop_->calls->stopping());
+    ended();
+  };
+  hold_.wait(bytes, left_ns, std::move(decided));
 }
 
 void ResultMemory::end_attempt() {

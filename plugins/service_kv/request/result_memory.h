@@ -22,9 +22,12 @@ inline constexpr uint32_t kAllowanceLevel = 4;
 inline constexpr char kNoResultMemory[] =
     "the timeout expired while the request waited for memory for its response; nothing was written";
 
+class InternalCalls;
+
 // What the requests of one loop share.
 struct LoopResults {
   Loop* loop;
+  InternalCalls* calls;
   MemoryBudget* budget;
   Ref<MemoryAccount> shared_account;  // of the callers that have none
   uint64_t unreserved_reads = 0;
@@ -49,6 +52,8 @@ class ResultMemory {
   bool reserve_spare(uint64_t bytes);
   // The results that have arrived come to `bytes`. False: they must be dropped.
   bool keep(uint64_t bytes) { return bytes <= hold_.bytes() || hold_.try_resize(bytes); }
+  // Likewise for the results of a write, which cannot be read again.
+  bool keep_written(uint64_t bytes) { return hold_.try_resize_first(bytes); }
   // Releases what is reserved beyond the results that are held.
   void trim(uint64_t bytes);
   // Calls `done` later. It may destroy this, and may find that `deadline_ns` has been extended.

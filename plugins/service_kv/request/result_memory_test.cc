@@ -37,11 +37,17 @@ struct MemoryClient final : KvDone, KvRangeDone, KvTransactionDone {
     request.max_bytes = kLargeValueBytes;
     query_interface<KvService>(caller.get())->submit_range(loop, &request, this);
   }
-  void transact(const std::vector<KvTxnOperation>& operations) {
+  void transact(const std::vector<KvTxnOperation>& operations,
+                const std::vector<KvCompare>& compares = {},
+                const std::vector<KvTxnOperation>& otherwise = {}) {
     KvTxnRequest request{};
     request.struct_size = sizeof(request);
     request.then_operations = operations.data();
     request.then_count = static_cast<uint32_t>(operations.size());
+    request.compares = compares.data();
+    request.compare_count = static_cast<uint32_t>(compares.size());
+    request.else_operations = otherwise.data();
+    request.else_count = static_cast<uint32_t>(otherwise.size());
     query_interface<KvTransactions>(caller.get())->submit(loop, &request, nullptr, this);
   }
   void report(const ConnectionLoad& load) const { account->report(&load); }
@@ -161,6 +167,36 @@ TEST_F(ResultMemoryTest, ValuesThatCanNeverFitAreTooLarge) {
   EXPECT_EQ(client.code, KvCode::ok);
   EXPECT_EQ(client.bytes, kBudgetBytes / 2);
   EXPECT_EQ(std::ranges::count(client.results, KvCode::too_large), 4);
+}
+
+TEST_F(ResultMemoryTest, ASmallListingPassesAFlood) {
+  ASSERT_EQ(put(1, "a", std::string(5000, 'v')).code, KvCode::ok);
+  for (int i = 0; i < 10; ++i) connect(1).get("large");
+  world.run_for(500);
+  MemoryClient& client = connect(1);
+  client.list();
+  world.run_for(500);
+  EXPECT_EQ(client.bytes, 5000U);
+}
+
+TEST_F(ResultMemoryTest, TheBranchThatIsNotTakenCostsTheOtherNoValue) {
+  ASSERT_EQ(put(1, "{t}a", std::string(kLargeValueBytes, 'v')).code, KvCode::ok);
+  ASSERT_EQ(put(1, "{t}b", std::string(1000, 'v')).code, KvCode::ok);
+  MemoryClient& client = connect(1);
+  const KvCompare fails{KvCompareKind::exists, 0, 0, TxnClient::borrow("{t}absent"), {}};
+  client.transact({TxnClient::operation(KvTxnVerb::get, "{t}a")}, {fails},
+                  {TxnClient::operation(KvTxnVerb::get, "{t}b")});
+  world.run_for(500);
+  EXPECT_EQ(client.bytes, 1000U);
+}
+
+TEST_F(ResultMemoryTest, AWriteReturnsItsValuesToAClientThatIsPaused) {
+  MemoryClient& client = connect(1);
+  client.report({.is_blocked = 1});
+  client.transact({TxnClient::operation(KvTxnVerb::get, "large"),
+                   TxnClient::operation(KvTxnVerb::erase, "large")});
+  world.run_for(500);
+  EXPECT_EQ(client.bytes, kLargeValueBytes);
 }
 
 TEST_F(ResultMemoryTest, AWriteIsAppliedThoughItsValuesFindNoMemory) {

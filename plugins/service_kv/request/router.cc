@@ -28,7 +28,7 @@ Router::Router(RouterShared* shared, uint32_t index)
       loop_(shared->host->loop(index)),
       served_clock_(loop_, shared_->host->clock()),
       fetches_(loop_, std::max(shared->max_fetches / shared->host->loop_count(), 1U)),
-      results_{loop_, shared->memory->of_loop(index),
+      results_{loop_, &calls_, shared->memory->of_loop(index),
                shared->memory->of_loop(index)->open_account()},
       outboxes_(shared->host->loop_count()),
       local_flush_([this] { flush_local(); }),

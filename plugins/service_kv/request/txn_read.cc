@@ -28,6 +28,7 @@ class FirstRead final : private BatchOwner {
         position_(replica->machine()->position()),
         engine_(host->loop(), host->storage(), replica->group_number()) {
     batch_.limit_retries(operation->deadline_ns);
+    batch_.limit_fetches(operation->allowance_bytes);
     for (const KeyClaim& key : keys_) {
       replica->machine()->txns().table().keys.for_each_conflict(
           key, [this](const Lock&) { met_lock_ = true; });
@@ -57,9 +58,11 @@ class FirstRead final : private BatchOwner {
     const bool usable = reply.state != TxnState::changed && reply.state != TxnState::untracked;
     uint64_t wanted_bytes = 0;
     for (const Branch branch : {Branch::then, Branch::otherwise}) {
-      if (!usable || (branch == Branch::then && !reply.holds)) continue;
-      reply.outcomes.at(index_of(branch)) = evaluation_.run(branch, 0, machine->clock()).outcomes;
+      if (!usable) continue;
+      // The values of a branch that is not taken have used the allowance too.
       wanted_bytes += std::min<uint64_t>(evaluation_.asked_bytes(branch), request_.result_bytes);
+      if (branch == Branch::then && !reply.holds) continue;
+      reply.outcomes.at(index_of(branch)) = evaluation_.run(branch, 0, machine->clock()).outcomes;
     }
     if (wanted_bytes > operation_->allowance_bytes) {
       operation_->read().withheld_bytes = wanted_bytes;

@@ -11,7 +11,6 @@ namespace {
 constexpr uint64_t kNoSpaceRetryNs = 100'000'000;
 constexpr uint32_t kFetchesAtATime = 16;
 constexpr uint64_t kLargeBatchBytes = 8 << 20;
-constexpr uint64_t kMaxFetchedBytes = 16 << 20;  // beyond each lookup's `least`
 
 // Keeps the first bytes of a value.
 class HeadSink final : public ValueSink {
@@ -124,9 +123,9 @@ void ApplyBatch::fetched(Fetch* fetch, Status status, ByteView value) {
 void ApplyBatch::keep_fetched(Lookup lookup, bool exists, ByteView value) {
   lookup.exists = exists;
   if (exists) {
-    const uint64_t room = kMaxFetchedBytes - std::min(kMaxFetchedBytes, fetched_bytes_);
-    HeadSink(std::max(lookup.least, std::min(lookup.most, room)), &lookup).value(value);
-    fetched_bytes_ += lookup.value.size();
+    const uint64_t allowed = lookup.least + max_fetched_bytes_ - fetched_bytes_;
+    HeadSink(std::max(lookup.least, std::min(lookup.most, allowed)), &lookup).value(value);
+    fetched_bytes_ += lookup.value.size() - std::min<uint64_t>(lookup.value.size(), lookup.least);
   }
   std::string key = lookup.key;
   fetched_.emplace(std::move(key), std::move(lookup));

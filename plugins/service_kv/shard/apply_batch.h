@@ -3,6 +3,7 @@
 #ifndef GREY_SERVICE_KV_APPLY_BATCH_H_
 #define GREY_SERVICE_KV_APPLY_BATCH_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -70,6 +71,8 @@ class ApplyBatch final : private Task, private Completion {
     return lookup(std::move(key), most, most, out);
   }
   void fetch();
+  // Lowers the limit on what the lookups of one entry keep beyond their `least`.
+  void limit_fetches(uint64_t bytes) { max_fetched_bytes_ = std::min(max_fetched_bytes_, bytes); }
   // Drops what was fetched for the entry that has just been applied.
   void end_entry();
 
@@ -129,7 +132,8 @@ class ApplyBatch final : private Task, private Completion {
   std::vector<Lookup> wanted_;
   uint32_t fetching_ = 0;
   std::unordered_map<std::string, Lookup> fetched_;
-  uint64_t fetched_bytes_ = 0;
+  uint64_t fetched_bytes_ = 0;  // beyond each lookup's `least`
+  uint64_t max_fetched_bytes_ = 16 << 20;
 };
 
 }  // namespace grey::kv

@@ -109,7 +109,7 @@ bool Coordinator::keep_reply(PartReply* reply) {
   if (!plan_->has_gets()) return true;
   if (reply_bytes_ + reply->bytes.size() > memory->max_bytes()) reply->drop_values();
   reply_bytes_ += reply->bytes.size();
-  if (memory->keep(reply_bytes_)) return true;
+  if (memory->keep_written(reply_bytes_)) return true;
   memory->note(reply_bytes_);
   return false;
 }

@@ -187,7 +187,7 @@ void TxnJob::respond(TxnAnswer answer) {
     uint64_t bytes = 0;
     for (const TxnOutcome& outcome : answer.outcomes) bytes += outcome.value.size;
     memory_.note(bytes);
-    if (!memory_.keep(bytes)) withhold_values(&answer.outcomes, KvCode::busy);
+    if (!memory_.keep_written(bytes)) withhold_values(&answer.outcomes, KvCode::busy);
   }
   router_->count(OperationKind::txn, answer.code);
   count_load(plan_, answer, router_);

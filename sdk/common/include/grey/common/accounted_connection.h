@@ -33,6 +33,7 @@ class AccountedConnection : public PipelinedConnection {
   virtual void report_eviction() = 0;
 
   MemoryAccount* memory() const { return memory_.get(); }
+  bool input_waits_for_memory() const { return input_.is_waiting(); }
 
  private:
   bool budget_allows_request(const Load& load) const final;

@@ -61,8 +61,10 @@ class MemoryAccount : public Object {
   // The client has gone, so claims no longer wait.
   virtual void disconnect() noexcept = 0;
   virtual uint32_t is_paused() noexcept = 0;
-  // Whether the connection may buffer more input.
+  // Whether the connection may start work that could as well wait.
   virtual uint32_t has_space() noexcept = 0;
+  // Whether it may buffer what cannot wait, because the alternative is to disconnect the client.
+  virtual uint32_t may_buffer() noexcept = 0;
   // Whether a connection with so many requests in flight may start another.
   virtual uint32_t may_pipeline(uint32_t requests) noexcept = 0;
   // Whether it may keep a response of this size, into which its claims are about to turn. Encoding
@@ -70,7 +72,7 @@ class MemoryAccount : public Object {
   virtual uint32_t may_keep(uint64_t bytes) noexcept = 0;
   // Whether its retained bytes may grow to this total.
   virtual uint32_t may_retain(uint64_t total_bytes) noexcept = 0;
-  // Whether it holds much memory while another client has waited long.
+  // Whether it holds memory for which another client has waited long or was just refused.
   virtual uint32_t starves_others() noexcept = 0;
 
   // A claim must be closed, and must not move before that. Closing cancels its wait silently.
@@ -79,6 +81,8 @@ class MemoryAccount : public Object {
   // For memory that is held already, or whose total is bounded by other means.
   virtual void resize(MemoryClaim* claim, uint64_t bytes) noexcept = 0;
   virtual uint32_t try_resize(MemoryClaim* claim, uint64_t bytes) noexcept = 0;
+  // For a result that cannot be produced again: it passes the queue, and ignores a pause.
+  virtual uint32_t try_resize_first(MemoryClaim* claim, uint64_t bytes) noexcept = 0;
   // Calls the waiter once, never inside a call to the account.
   virtual void wait(MemoryClaim* claim, uint64_t bytes, uint64_t timeout_ns,
                     MemoryWaiter* waiter) noexcept = 0;

@@ -84,6 +84,7 @@ class MemoryBudget final : private Task {
 
   std::list<Account*> waiting_;  // in the order of service
   bool has_queue_ = false;       // a claim waits for the budget, not just for its own client
+  uint64_t starved_until_ns_ = 0;  // after a claim was refused for lack of memory
   std::deque<Decision> decisions_;
   Ref<Timer> timer_;  // only while claims wait
   bool is_wake_due_ = false;

@@ -40,6 +40,9 @@ class MemoryHold final : private MemoryWaiter {
   [[nodiscard]] bool try_resize(uint64_t bytes) {
     return account_->try_resize(&claim_, bytes) != 0;
   }
+  [[nodiscard]] bool try_resize_first(uint64_t bytes) {
+    return account_->try_resize_first(&claim_, bytes) != 0;
+  }
   // `done` may destroy the hold.
   void wait(uint64_t bytes, uint64_t timeout_ns, std::function<void(bool granted)> done) {
     done_ = std::move(done);
