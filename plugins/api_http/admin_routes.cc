@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "document_exchange.h"
+#include "grey/common/base64.h"
 #include "grey/common/text.h"
 #include "grey/plugin.h"
 
@@ -91,6 +92,13 @@ ExchangePtr revoke_grant(Call& call) {
   boost::json::object arguments{{"identity", call.path_parameter}};
   if (const std::string* role = call.target->find("role")) arguments["role"] = *role;
   return act_with(call, arguments);
+}
+
+ExchangePtr delete_quota(Call& call) {
+  const std::string* prefix = call.target->find("prefix");
+  if (!prefix) return bad_request("the query parameter prefix is required");
+  if (is_utf8(*prefix)) return act_with(call, {{"prefix", *prefix}});
+  return act_with(call, {{"prefix_base64", to_base64(*prefix)}});
 }
 
 ExchangePtr read_audit_log(Call& call) {

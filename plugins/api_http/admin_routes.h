@@ -19,6 +19,7 @@ ExchangePtr act_on_name(Call& call);
 ExchangePtr act_on_job(Call& call);
 ExchangePtr remove_member(Call& call);
 ExchangePtr revoke_grant(Call& call);
+ExchangePtr delete_quota(Call& call);
 ExchangePtr read_audit_log(Call& call);
 
 }  // namespace grey::http

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "grey/common/client_identity.h"
+#include "grey/common/kv_quotas.h"
 #include "grey/common/memory_budget.h"
 
 namespace grey::http {
@@ -39,6 +40,7 @@ const std::shared_ptr<const ApiContext>& ConnectionIdentity::context_for(
   if (shared_->access) {
     context->owner = sign_in(shared_->access, stream, bearer_token(authorization));
     charge_caller_to(context->owner.get(), memory_);
+    if (const auto code = query_interface<KvQuotaCode>(context->owner.get())) code->enable();
     // The interfaces share the caller's lifetime.
     context->caller = context->owner.get();
     context->kv = query_interface<KvService>(context->caller).get();

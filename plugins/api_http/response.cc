@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "grey/common/client_identity.h"
+#include "grey/common/kv_quotas.h"
 #include "grey/common/text.h"
 
 namespace grey::http {
@@ -95,7 +96,10 @@ constexpr CodeRow kCodes[] = {
     {410, "compacted"},
 };
 
+constexpr CodeRow kQuotaRow{507, "quota_exceeded"};
+
 const CodeRow& row_of(KvCode code) {
+  if (code == kQuotaExceeded) return kQuotaRow;
   const bool known = static_cast<size_t>(code) < std::size(kCodes);
   return kCodes[static_cast<size_t>(known ? code : KvCode::internal)];
 }
@@ -110,7 +114,8 @@ const char* code_text(KvCode code) {
 }
 
 boost::json::object error_object(int status, std::string_view code, std::string_view message) {
-  const bool retryable = status == 408 || status == 429 || status == 503 || status == 507;
+  const bool retryable =
+      status == 408 || status == 429 || status == 503 || (status == 507 && code != kQuotaRow.text);
   const std::string text = to_utf8(redact_secrets(message, kLongestMessage));
   return {{"code", boost::json::string_view(code.data(), code.size())},
           {"message", boost::json::string_view(text.data(), text.size())},

@@ -16,6 +16,7 @@
 #include "cluster/usage_survey.h"
 #include "cluster/wiped_members.h"
 #include "diagnostics/diagnostics.h"
+#include "quota/quota_admin.h"
 #include "recovery/partial_txns.h"
 #include "recovery/recovery.h"
 #include "request/engine_flusher.h"
@@ -105,7 +106,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
     shared_.routers.push_back(std::make_unique<Router>(&shared_, i));
   }
-  gateway_.open({&shared_, &backups_, &operations_, &stopping_}, [this] {
+  gateway_.open({&shared_, &backups_, &operations_, &stopping_, &quota_gate_}, [this] {
     if (!stopping_ && rule_sync_) rule_sync_->hurry();
   });
   for (auto& router : shared_.routers) {
@@ -166,6 +167,8 @@ void KvPlugin::make_components() {
                   &operations_.documents);
   add_cluster_actions(verbs, transfers, checks, &operations_.actions);
   recovery->add_actions(&operations_.actions);
+  auto* quotas = parts.add<QuotaMonitor>(&shared_, &quota_gate_);
+  parts.add<QuotaAdmin>(host()->loop(0), control_, quotas)->add_actions(&operations_.actions);
 }
 
 void KvPlugin::make_access_components() {

@@ -22,6 +22,7 @@
 #include "grey/kv_txn.h"
 #include "grey/peers.h"
 #include "grey/service.h"
+#include "quota/quota_gate.h"
 #include "request/router.h"
 #include "runtime/component.h"
 #include "runtime/peer_rpc.h"
@@ -76,6 +77,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   RecordUpkeep upkeep_;
   AcceptedLoss loss_;
   RouterShared shared_;
+  QuotaGate quota_gate_;
   ClusterSettings yaml_;
   std::unique_ptr<PeerRpc> rpc_;
   std::unique_ptr<Components> components_;

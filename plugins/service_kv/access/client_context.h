@@ -8,6 +8,7 @@
 #include "access/rule_wait.h"
 #include "backup/backups.h"
 #include "cluster/admin_operations.h"
+#include "quota/quota_gate.h"
 #include "request/router.h"
 #include "watch/watch_hub.h"
 
@@ -19,6 +20,7 @@ struct ServiceParts {
   Backups* const* backups = nullptr;
   const AdminOperations* operations = nullptr;
   const bool* stopping = nullptr;  // on loop 0
+  const QuotaGate* quotas = nullptr;
 };
 
 // On `loop`.
@@ -33,6 +35,7 @@ struct ClientContext {
   bool knows_access_codes;  // false for the unbound interfaces of SDK 1.0
   uint64_t connection = 0;  // a hash of the remote address; 0 for the unbound interfaces
   Ref<MemoryAccount> account = {};  // null: it shares its loop's
+  KvCode quota_code = KvCode::no_space;  // see grey/common/kv_quotas.h
 
   Router* router() const { return service->shared->routers[loop->index()].get(); }
 

@@ -6,6 +6,7 @@
 
 #include "access/caller_batching.h"
 #include "access/secrets.h"
+#include "grey/common/kv_quotas.h"
 #include "grey/common/kv_rights.h"
 #include "grey/glue/address.h"
 
@@ -79,6 +80,16 @@ class CallerAccounting final : public InterfaceOf<KvAccounting> {
   ClientContext* const client_;
 };
 
+class CallerQuotaCode final : public InterfaceOf<KvQuotaCode> {
+ public:
+  CallerQuotaCode(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
+
+  void enable() noexcept override { client_->quota_code = kQuotaExceeded; }
+
+ private:
+  ClientContext* const client_;
+};
+
 class BoundCaller final : public Implements<KvCaller>, private ClientSource {
  public:
   explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
@@ -88,6 +99,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
     if (std::strcmp(interface_id, KvRights::kInterfaceId) == 0) found = &rights_;
     if (std::strcmp(interface_id, KvBatching::kInterfaceId) == 0) found = &batching_;
     if (std::strcmp(interface_id, KvAccounting::kInterfaceId) == 0) found = &accounting_;
+    if (std::strcmp(interface_id, KvQuotaCode::kInterfaceId) == 0) found = &quota_code_;
     if (!found) return Implements::query(interface_id);
     retain();
     return found;
@@ -144,6 +156,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
   CallerRights rights_{this, &client_};
   CallerBatching batching_{this, &client_};
   CallerAccounting accounting_{this, &client_};
+  CallerQuotaCode quota_code_{this, &client_};
 };
 
 }  // namespace

@@ -79,6 +79,14 @@ bool admit(ClientContext* client, OperationKind kind, bool stale, HasPermission 
   return false;
 }
 
+// Returns whether a quota refuses the request, and then wraps `done` to tell the client which one.
+template <typename Request, typename Done>
+bool check_quotas(const ClientContext& client, const Request& request, Done** done) {
+  std::optional<std::string> refusal = client.service->quotas->refusal_of(request);
+  if (refusal) *done = explain_quota_refusal(client.quota_code, std::move(*refusal), *done);
+  return refusal.has_value();
+}
+
 void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
   // Other values would be taken for the service's internal operations.
   const bool valid = request.operation <= KvOperation::erase;
@@ -91,8 +99,9 @@ void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
   const auto kind = static_cast<OperationKind>(request.operation);
   if (valid && admit(client, kind, is_stale_read(request), has_permission)) {
     Router* router = client->router();
+    const bool over_quota = check_quotas(*client, request, &done);
     if (const auto group =
-            router->submit(&request, client->connection, client->account.get(), done)) {
+            router->submit(&request, client->connection, client->account.get(), done, over_quota)) {
       router->shard_load()->count(*group, kind != OperationKind::get, client->loop->now_ns());
     }
     return;
@@ -142,8 +151,9 @@ void serve_txn(ClientContext* client, const KvTxnRequest& request, const KvTxnOp
   const uint64_t requests =
       options.request_count == kKvAlreadyCounted ? 0 : std::max<uint64_t>(options.request_count, 1);
   if (admit(client, OperationKind::txn, false, has_permission, requests)) {
+    const bool over_quota = check_quotas(*client, request, &done);
     return TxnJob::start(client->service->shared, client->router(), request, options,
-                         owner_check_for(client, request), client->account.get(), done);
+                         owner_check_for(client, request), client->account.get(), over_quota, done);
   }
   post(client->loop, [denial = client->denial(), done] {
     deliver_txn_answer({denial.code, denial.message.c_str()}, done);

@@ -39,6 +39,7 @@ enum class MessageType : uint8_t {
   rules_reply = 81,
   audit_request = 82,
   audit_reply = 83,
+  quota_usage = 90,
 };
 inline constexpr uint8_t kMessageVersion = 1;
 

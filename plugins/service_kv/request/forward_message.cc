@@ -133,7 +133,8 @@ bool decode_forward_replies(ByteView message, std::vector<ForwardedReply>* out) 
     reply.value = reader.bytes();
     reply.code = static_cast<KvCode>(code);
     const bool known_code = reply.code <= KvCode::internal || reply.code == kKeyLocked ||
-                            reply.code == kLockUndecided || reply.code == kResultWithheld;
+                            reply.code == kLockUndecided || reply.code == kResultWithheld ||
+                            reply.code == kQuotaExceeded;
     if (outcome > static_cast<uint8_t>(ForwardOutcome::rejected) || !known_code) return false;
     reply.outcome = static_cast<ForwardOutcome>(outcome);
     if (reader.ok()) out->push_back(reply);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <variant>
 
+#include "grey/common/kv_quotas.h"
 #include "grey/consensus.h"
 #include "grey/glue/bytes.h"
 #include "grey/kv.h"

@@ -5,6 +5,7 @@
 namespace grey::kv {
 
 void RequestCounters::count(OperationKind kind, KvCode code) {
+  if (code == kQuotaExceeded) return add(kind, kCodes.size() + 1, label_of(code));
   if (static_cast<size_t>(code) >= kCodes.size()) code = KvCode::internal;
   add(kind, static_cast<size_t>(code), label_of(code));
 }

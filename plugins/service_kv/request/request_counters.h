@@ -21,6 +21,7 @@ class RequestCounters {
   // The client gets `busy`, but alerts must not take it for a failure of the cluster.
   void count_rate_limited(OperationKind kind) { add(kind, kCodes.size(), "rate_limited"); }
   static const char* label_of(KvCode code) {
+    if (code == kQuotaExceeded) return "quota_exceeded";
     return kCodes.at(
         static_cast<size_t>(static_cast<size_t>(code) < kCodes.size() ? code : KvCode::internal));
   }
@@ -46,7 +47,7 @@ class RequestCounters {
   void add(OperationKind kind, size_t column, const char* label);
 
   Meter* const meter_;
-  std::array<std::array<Ref<Instrument>, kCodes.size() + 1>, kOperationKindCount> counters_;
+  std::array<std::array<Ref<Instrument>, kCodes.size() + 2>, kOperationKindCount> counters_;
 };
 
 }  // namespace grey::kv

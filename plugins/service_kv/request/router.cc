@@ -86,12 +86,12 @@ void Router::set_topology(std::shared_ptr<const Topology> topology) {
 }
 
 std::optional<uint32_t> Router::submit(const KvRequest* request, uint64_t connection,
-                                       MemoryAccount* account, KvDone* done) {
+                                       MemoryAccount* account, KvDone* done, bool over_quota) {
   auto* operation = new Operation(static_cast<OperationKind>(request->operation));
   operation->client = done;
   operation->timeline.start(loop_->now_ns());
   operation->origin_loop = index_;
-  const KvCode code = fill(*request, operation);
+  const KvCode code = fill(*request, over_quota, operation);
   begun(operation->payload.size());
   if (code != KvCode::ok) {
     operation->code = code;
@@ -137,7 +137,7 @@ void Router::ended(uint64_t bytes) {
   live_bytes_ -= bytes;
 }
 
-KvCode Router::fill(const KvRequest& request, Operation* operation) {
+KvCode Router::fill(const KvRequest& request, bool over_quota, Operation* operation) {
   const bool write = operation->is_write();
   if (!write) operation->consistency = request.consistency;
   operation->deadline_ns =
@@ -170,8 +170,9 @@ KvCode Router::fill(const KvRequest& request, Operation* operation) {
     operation->message = refused.message;
     if (refused.code != KvCode::ok) return refused.code;
   }
+  if (over_quota && request.has_session == 0) return kQuotaExceeded;
   if (write) {
-    fill_write(request, operation);
+    fill_write(request, over_quota, operation);
   } else {
     operation->payload = data_key(key);
     operation->key = {operation->payload.data() + 1, key.size};
@@ -181,7 +182,7 @@ KvCode Router::fill(const KvRequest& request, Operation* operation) {
   return KvCode::ok;
 }
 
-void Router::fill_write(const KvRequest& request, Operation* operation) {
+void Router::fill_write(const KvRequest& request, bool over_quota, Operation* operation) {
   const bool put = operation->kind == OperationKind::put;
   Command command;
   command.type = put ? CommandType::put : CommandType::erase;
@@ -199,6 +200,8 @@ void Router::fill_write(const KvRequest& request, Operation* operation) {
     session.serial = request.serial;
     session.retention_ms = shared_->session_retention_ms;
     session.fingerprint = fingerprint_of(command);
+    session.over_quota = over_quota;
+    if (over_quota) command.value = {nullptr, 0};
     operation->session = true;
   }
   operation->payload = encode_command(command);

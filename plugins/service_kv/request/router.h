@@ -64,8 +64,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
 
   // See KvService::submit. A read waits only for the writes with the same `connection`.
   // Returns the key's group, or nothing if the request is refused. `account` may be null.
+  // A put that is `over_quota` gets kQuotaExceeded, unless its session has an earlier outcome.
   std::optional<uint32_t> submit(const KvRequest* request, uint64_t connection,
-                                 MemoryAccount* account, KvDone* done);
+                                 MemoryAccount* account, KvDone* done, bool over_quota = false);
   // Why no operation of a client is begun on this loop now, or ok.
   KvCode refusal() const;
   // One that a part of this service carries out is under way, and holds so much.
@@ -166,8 +167,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void on_self(uint32_t) noexcept override {}
   void run() noexcept override;  // the tick
 
-  KvCode fill(const KvRequest& request, Operation* operation);
-  void fill_write(const KvRequest& request, Operation* operation);
+  KvCode fill(const KvRequest& request, bool over_quota, Operation* operation);
+  void fill_write(const KvRequest& request, bool over_quota, Operation* operation);
   GroupRoute* route(uint32_t group);
   void send_home(Operation* operation);
   void hand_over(uint32_t loop, Operation* operation);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -87,6 +88,7 @@ class ApplyBatch final : private Task, private Completion {
   void erase_range(ByteView from, ByteView to) {
     ops_.push_back({WriteKind::erase_range, 0, from, to});
   }
+  std::span<const WriteOp> operations() const { return ops_; }
 
   // Writes the batch atomically with its position. Committed entries must be applied, so a busy or
   // full engine gives would_block and is retried.

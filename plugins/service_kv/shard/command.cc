@@ -12,6 +12,7 @@
 namespace grey::kv {
 namespace {
 
+constexpr uint64_t kOverQuotaBit = uint64_t{1} << 63;  // in a session's retention
 // type, version, condition, flags, revision, time to live, key length
 constexpr uint64_t kHeaderBytes = 1 + 1 + 1 + 1 + 8 + 8 + 4;
 // Behind the header in version 4.
@@ -72,7 +73,7 @@ void write_session(const CommandSession& session, uint8_t* out) {
   WireWriter writer(&memory);
   writer.raw({session.client.data(), session.client.size()});
   writer.number(session.serial);
-  writer.number(session.retention_ms);
+  writer.number(session.retention_ms | (session.over_quota ? kOverQuotaBit : 0));
   writer.number(session.fingerprint);
 }
 
@@ -81,7 +82,9 @@ CommandSession read_session(WireReader* reader) {
   const ByteView client = reader->raw(session.client.size());
   if (reader->ok()) std::memcpy(session.client.data(), client.data, client.size);
   session.serial = reader->number<uint64_t>();
-  session.retention_ms = reader->number<uint64_t>();
+  const auto retention = reader->number<uint64_t>();
+  session.retention_ms = retention & ~kOverQuotaBit;
+  session.over_quota = (retention & kOverQuotaBit) != 0;
   session.fingerprint = reader->number<uint32_t>();
   return session;
 }

@@ -26,6 +26,9 @@ struct CommandSession {
   uint64_t serial = 0;        // from 1
   uint64_t retention_ms = 0;  // not 0; of the node that the client spoke to
   uint32_t fingerprint = 0;   // of all of the command but its session
+  // Feature level 4. The command only asks for the outcome of an earlier attempt, and is never
+  // executed. Without such an attempt, its outcome is kQuotaExceeded.
+  bool over_quota = false;
 };
 
 inline constexpr uint8_t kWithSession = 1;  // a command's flag

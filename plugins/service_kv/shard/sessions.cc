@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "grey/common/kv_quotas.h"
 #include "grey/glue/mark.h"
 #include "shard/session_names.h"
 
@@ -59,6 +60,10 @@ Status Sessions::run_once(const CommandSession& tag, const CommittedEntry& entry
   const SessionOutcome* known = nullptr;
   switch (record.judge(tag.serial, tag.fingerprint, &known)) {
     case SessionVerdict::fresh:
+      if (tag.over_quota) {  // not remembered, so that the client can retry with the same serial
+        outcome->code = kQuotaExceeded;
+        break;
+      }
       status = execute();
       if (!status.ok()) return status;
       record.remember({tag.serial, tag.fingerprint, outcome->code, outcome->revision});

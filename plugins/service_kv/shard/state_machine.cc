@@ -105,6 +105,10 @@ Status KvMachine::proceed() {
   clock_.save();
   txns_.save();
   history_.save();
+  return usage_.measure(batch_.operations()) ? write_batch() : make_status(StatusCode::would_block);
+}
+
+Status KvMachine::write_batch() {
   const CommittedEntry& last = entries_[batch_end_ - 1];
   const Status status = batch_.write({last.index, last.term});
   return status.ok() ? finish_batch() : status;
@@ -157,6 +161,7 @@ Status KvMachine::finish_batch() {
   }
   observer_->machine_applied(batch_.bytes());
   observer_->machine_sessions(sessions_.counts());
+  usage_.batch_written();
   clock_.batch_written();
   txns_.batch_written();
   if (history_.batch_written()) observer_->machine_history_changed();
@@ -201,6 +206,7 @@ void KvMachine::resume(Status status) {
 }
 
 void KvMachine::batch_cancelled() {
+  usage_.reset();
   entries_ = nullptr;
   std::exchange(later_, nullptr)->complete(make_status(StatusCode::cancelled));
 }
@@ -211,6 +217,7 @@ void KvMachine::abort_batch(Status status) {
   clock_.invalidate();
   txns_.invalidate();
   history_.invalidate();
+  usage_.reset();
   observer_->machine_failed(status);
 }
 
@@ -312,6 +319,7 @@ void KvMachine::installed(AppliedState state) noexcept {
   clock_.invalidate();
   txns_.invalidate();
   history_.invalidate();
+  usage_.reset();
   changes_ = RecentChanges(position());
   report_installed_sessions();
   observer_->machine_applied(0);  // an import is already durable, so it adds nothing to flush
@@ -348,6 +356,7 @@ void KvMachine::close(Completion* done) noexcept {
   clock_.close();
   txns_.close();
   history_.close();
+  usage_.close();
   view_timer_->cancel();
   engine_.close(done);
 }

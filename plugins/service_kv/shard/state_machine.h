@@ -19,6 +19,7 @@
 #include "shard/fence.h"
 #include "shard/keyspace.h"
 #include "shard/machine_observer.h"
+#include "shard/prefix_usage.h"
 #include "shard/revision.h"
 #include "shard/sessions.h"
 #include "shard/txn.h"
@@ -84,6 +85,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   const AppliedTxns& txns() const { return txns_; }
   AppliedHistory& history() { return history_; }
   RecentChanges& changes() { return changes_; }
+  PrefixUsage& usage() { return usage_; }
   // The revision of the last entry that the engine has. Valid once txns() is known.
   uint64_t position() const { return position_; }
   // Of a view that has just been opened. Nothing while the offset is loading or changing.
@@ -105,6 +107,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   Status apply_next();
   void enter_term(const CommittedEntry& entry);
   uint64_t revision(uint64_t term, uint64_t index) const;
+  Status write_batch();
   Status finish_batch();
   Status open_view();
   Status next_batch();
@@ -131,6 +134,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   AppliedHistory history_{engine_.loop(), &batch_, applied_.index == 0};
   Keyspace keys_{&batch_, &clock_, &txns_, &changes_, &history_};
   Sessions sessions_{&batch_, applied_.index == 0};
+  PrefixUsage usage_{&engine_, [this] { resume(write_batch()); }};
 
   bool loading_history_ = false;
 

@@ -31,6 +31,15 @@ CommandSession session_for(Txn txn, const KvTxnOptions& options, const RouterSha
   return session;
 }
 
+// A minimal transaction with the same home, which stores the session. `txn` must have a write.
+Txn session_probe(const Txn& txn) {
+  const auto writes = [](const TxnOperation& operation) { return operation.verb != TxnVerb::get; };
+  const auto& branch = std::ranges::any_of(txn.then, writes) ? txn.then : txn.otherwise;
+  Txn probe;
+  probe.then.push_back({TxnVerb::put, std::ranges::find_if(branch, writes)->key});
+  return probe;
+}
+
 // Each operation counts, because the Redis API combines many commands into one transaction. A
 // shard without operations has served a read for its compares.
 void count_load(const TxnPlan& plan, const TxnAnswer& answer, Router* router) {
@@ -70,12 +79,15 @@ void deliver_txn_answer(const TxnAnswer& answer, KvTransactionDone* done) {
 
 void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& request,
                    const KvTxnOptions& options, OwnerCheck check, MemoryAccount* account,
-                   KvTransactionDone* done) {
+                   bool over_quota, KvTransactionDone* done) {
   Refusal refusal{router->refusal()};
   std::optional<TxnDraft> draft;
   if (refusal.code == KvCode::ok) refusal = draft.emplace(shared, *router).take(request);
   if (options.has_session != 0 && options.serial == 0) {
     refusal = {KvCode::bad_request, "session serials start at 1"};
+  }
+  if (refusal.code == KvCode::ok && over_quota && options.has_session == 0) {
+    refusal = {kQuotaExceeded};
   }
   if (refusal.code != KvCode::ok || !draft) {
     router->count(OperationKind::txn, refusal.code);
@@ -83,8 +95,8 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
       deliver_txn_answer({refusal.code, refusal.message}, done);
     });
   }
-  auto* job = new TxnJob(router, draft->txn(), done);
-  job->owner_check_ = std::move(check);
+  auto* job = new TxnJob(router, over_quota ? session_probe(draft->txn()) : draft->txn(), done);
+  if (!over_quota) job->owner_check_ = std::move(check);
   job->may_lock_ = draft->may_lock();
   TxnSettings& settings = job->settings_;
   settings.deadline_ns = request.deadline_ns != 0
@@ -93,6 +105,7 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
   if (!draft->txn().only_reads()) {
     settings.abort_on_error = options.abort_on_error != 0;
     if (options.has_session != 0) settings.session = session_for(draft->txn(), options, *shared);
+    if (settings.session) settings.session->over_quota = over_quota;
   }
   job->memory_.open(router->results(), account);
   job->run_with_memory();

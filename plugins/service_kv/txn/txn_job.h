@@ -14,10 +14,11 @@ namespace grey::kv {
 class TxnJob {
  public:
   // As KvTransactions::submit(). `check` is needed only if an operation has a lease, and
-  // `account` may be null.
+  // `account` may be null. A transaction that is `over_quota` gets kQuotaExceeded, unless its
+  // session has an earlier outcome.
   static void start(RouterShared* shared, Router* router, const KvTxnRequest& request,
                     const KvTxnOptions& options, OwnerCheck check, MemoryAccount* account,
-                    KvTransactionDone* done);
+                    bool over_quota, KvTransactionDone* done);
 
  private:
   TxnJob(Router* router, const Txn& txn, KvTransactionDone* done);
