@@ -162,6 +162,26 @@ groups:
           summary: "A data disk is full; writes may be refused"
           runbook: "docs/runbook.md#greydiskfull"
 
+      - alert: GreyQuotaNearlyFull
+        expr: |
+          max by (job, prefix) (grey_kv_quota_used_bytes / (grey_kv_quota_limit_bytes > 0)) > 0.9 < 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A key prefix uses more than 90% of its storage quota"
+          runbook: "docs/runbook.md#greyquotanearlyfull"
+
+      - alert: GreyQuotaExceeded
+        expr: |
+          max by (job, prefix) (grey_kv_quota_used_bytes / (grey_kv_quota_limit_bytes > 0)) >= 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A key prefix has reached its storage quota; its writes are refused"
+          runbook: "docs/runbook.md#greyquotaexceeded"
+
       - alert: GreyLogFailed
         expr: max without (lane) (grey_raft_log_failed) == 1
         labels:

@@ -277,6 +277,37 @@ tests:
               summary: "At the current rate, a data disk will be full within four hours"
               runbook: "docs/runbook.md#greydiskfillingup"
 
+  - interval: 1m
+    name: storage quotas
+    input_series:
+      - series: grey_kv_quota_used_bytes{instance="one", prefix="full/"}
+        values: 100x20
+      - series: grey_kv_quota_limit_bytes{instance="one", prefix="full/"}
+        values: 100x20
+      - series: grey_kv_quota_used_bytes{instance="one", prefix="near/"}
+        values: 95x20
+      - series: grey_kv_quota_limit_bytes{instance="one", prefix="near/"}
+        values: 100x20
+      - series: grey_kv_quota_used_bytes{instance="one", prefix="deleted/"}
+        values: 0x20
+      - series: grey_kv_quota_limit_bytes{instance="one", prefix="deleted/"}
+        values: 0x20
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: GreyQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: {severity: warning, prefix: near/}
+            exp_annotations:
+              summary: "A key prefix uses more than 90% of its storage quota"
+              runbook: "docs/runbook.md#greyquotanearlyfull"
+      - eval_time: 16m
+        alertname: GreyQuotaExceeded
+        exp_alerts:
+          - exp_labels: {severity: warning, prefix: full/}
+            exp_annotations:
+              summary: "A key prefix has reached its storage quota; its writes are refused"
+              runbook: "docs/runbook.md#greyquotaexceeded"
+
   - interval: 15s
     name: full disks, and log lanes that fail or hang
     input_series:

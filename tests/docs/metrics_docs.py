@@ -51,6 +51,8 @@ def scrape_all(node: Node) -> dict[str, str]:
     def complete() -> bool:
         with node.client() as api, Client(node.metrics_port) as metrics:
             api.put("key", "value")
+            api.request("POST", "/v1/cluster/quotas", '{"prefix":"quota/","bytes":1}',
+                        {"Content-Type": "application/json"})
             rows.update(table_rows(metrics.request("GET", "/metrics").body.decode()))
         return expected <= rows.keys()
 

@@ -12,6 +12,7 @@
 #include "diagnostics/node_facts.h"
 #include "grey/common/base64.h"
 #include "grey/glue/crc32c.h"
+#include "quota/usage_report.h"
 #include "request/forward_message.h"
 #include "request/report.h"
 #include "request/scan_page.h"
@@ -54,6 +55,11 @@ void decode_messages(ByteView input) {
   }
   NodeReport report;
   (void)decode_report(input, &report);
+  UsageReport usage_report;
+  if (decode_usage_report(input, &usage_report) &&
+      encode_usage_report(usage_report) != text_of(input)) {
+    std::abort();
+  }
   TransferOrders orders;
   (void)decode_transfer_orders(input, &orders);
   TransferResults results;
