@@ -22,7 +22,8 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   change_observer.cc change_workload.cc lease_call.cc lease_client.cc lock_contender.cc prefix_listing.cc
   served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc
   child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc
-  sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc)
+  sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc
+  combined/quota_operator.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE greyd_plugin)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers

@@ -39,7 +39,7 @@ bool has_watch_clients(const SimOptions& options);
 // Whether they set the pace, in a short run.
 bool has_dense_watches(const SimOptions& options);
 // What a seed of `--clients combined` may add to them.
-enum class Feature { redis, transactions, tokens };
+enum class Feature { redis, transactions, tokens, quotas };
 bool combines(const SimOptions& options, Feature feature);
 // Whether watchers can fall behind the history within seconds.
 bool has_small_history(uint64_t seed);

@@ -37,6 +37,7 @@ WatchClients::WatchClients(SimCluster* cluster)
   for (uint32_t i = 0; i < kContenders; ++i) contenders_.emplace_back(cluster, &sender_, &leases_);
   if (combines(cluster->options(), Feature::redis)) redis_.emplace(cluster, &truth_);
   if (combines(cluster->options(), Feature::tokens)) tokens_.emplace(cluster);
+  if (combines(cluster->options(), Feature::quotas)) quotas_.emplace(cluster);
 }
 
 void WatchClients::start() {
@@ -45,6 +46,7 @@ void WatchClients::start() {
   repeat(slowdown * 500'000, [this] { workload_.add_lease(); });
   if (redis_) repeat(random_.between(30'000, 120'000), [this] { redis_->step(); });
   if (tokens_) tokens_->start();
+  if (quotas_) quotas_->start();
   for (WatchClient& watcher : watchers_) watcher.start();
   for (LockContender& contender : contenders_) contender.start();
 }
@@ -61,6 +63,7 @@ void WatchClients::repeat(uint64_t mean_pause_us, const std::function<void()>& a
 void WatchClients::stop() {
   stopped_ = true;
   if (tokens_) tokens_->stop();
+  if (quotas_) quotas_->stop();
   for (WatchClient& watcher : watchers_) watcher.settle_down();
   for (LockContender& contender : contenders_) contender.stop();
 }
@@ -138,6 +141,7 @@ std::string WatchClients::wind_up() {
   }
   // A late resolve may still complete the history.
   if (std::string wrong = redis_ ? redis_->check() : ""; !wrong.empty()) return wrong;
+  if (std::string wrong = quotas_ ? quotas_->wind_up(*store_) : ""; !wrong.empty()) return wrong;
   for (WatchClient& watcher : watchers_) watcher.finish();
   return "";
 }

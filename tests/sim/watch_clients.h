@@ -9,6 +9,7 @@
 #include <string>
 
 #include "change_workload.h"
+#include "combined/quota_operator.h"
 #include "combined/redis_workload.h"
 #include "combined/token_operator.h"
 #include "lock_contender.h"
@@ -49,6 +50,7 @@ class WatchClients {
   ChangeWorkload workload_;
   std::optional<RedisWorkload> redis_;
   std::optional<TokenOperator> tokens_;
+  std::optional<QuotaOperator> quotas_;
   std::deque<WatchClient> watchers_;
   std::deque<LockContender> contenders_;
   std::map<std::string, uint64_t> fences_;  // the highest token written, by key
