@@ -111,7 +111,7 @@ class QuotaTest(QuotaCase):
         self.expect_usage("redis/", 0, False)
 
     def test_a_retry_with_a_session_returns_the_original_result(self):
-        session = str(uuid.uuid4())
+        session = uuid.uuid4().hex
 
         def put(node, serial):
             with TokenClient(node, self.cluster.admin, 60) as client:
@@ -158,7 +158,7 @@ class QuotaFailureTest(QuotaCase):
         self.expect_usage("app/", 100, False)
 
         first = self.cluster.nodes[0]
-        self.cluster.administer("POST", "/v1/cluster/transfer?timeout=30s", {"to": first.id, "shard": "all"})
+        self.cluster.administer("POST", "/v1/cluster/transfer?timeout=30s", {"to": first.id})
         first.kill()
         self.cluster.put("app/x", "v" * 95)
         self.expect_usage("app/", 200, True)
