@@ -66,7 +66,9 @@ add_library(greyctl_core STATIC
   verbs/plugin_test.cc
   verbs/plugin_view.cc verbs/recover_acknowledge.cc verbs/recover_apply.cc verbs/recover_plan.cc
   verbs/repair.cc verbs/snapshot_create.cc verbs/snapshot_inspect.cc
-  verbs/snapshot_restore.cc verbs/verbs.cc ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc
+  verbs/snapshot_restore.cc verbs/verbs.cc
+  busiest_view.cc byte_size.cc doctor/quota_check.cc verbs/quota_commands.cc verbs/top.cc
+  ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc
   ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 # The commands wait for the network, and -O1 compiles faster. The load generator and the parsers keep -O2.
@@ -91,6 +93,7 @@ if(GREY_BUILD_TESTS)
             aliases_test.cc import/json_records_test.cc import/redis_url_test.cc table_test.cc
             tls/server_check_test.cc coordination/claim_test.cc coordination/key_mirror_test.cc
             coordination/process_tree_test.cc coordination/watch_line_test.cc doctor/doctor_test.cc
+            doctor/client_usage_test.cc
     LIBRARIES greyctl_core grey_credentials_testing grey::sdk)
   if(Python3_Interpreter_FOUND)
     add_test(NAME greyctl_end_to_end
@@ -107,8 +110,12 @@ if(GREY_BUILD_TESTS)
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/coordination_test.py -v)
     add_test(NAME greyctl_doctor
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/doctor_test.py -v)
+    add_test(NAME greyctl_quota
+             COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/quota_test.py -v)
+    add_test(NAME greyctl_top
+             COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/top_test.py -v)
     set_tests_properties(greyctl_end_to_end greyctl_tls greyctl_certs greyctl_access greyctl_data
-                         greyctl_coordination greyctl_doctor
+                         greyctl_coordination greyctl_doctor greyctl_quota greyctl_top
                          PROPERTIES TIMEOUT 600 LABELS unit
                          ENVIRONMENT "GREYCTL=$<TARGET_FILE:greyctl>")
   endif()

@@ -53,6 +53,14 @@ class LateFactsTest(NodeTest):
         self.respond("stats", stats(LATE))
         self.expect(1, (4, 4), "a did not send its diagnostics in time")
 
+    def test_quotas_are_checked_unless_the_release_has_none(self):
+        self.respond("diagnostics", diagnostics(COMPLETE))
+        self.respond("stats", stats(COMPLETE))
+        self.expect(0, (1, 1), "none set")
+        self.node.document("/v1/cluster/quotas", {"quotas": [
+            {"prefix": "app/", "limit_bytes": 1, "used_bytes": 2, "exceeded": True}]})
+        self.expect(1, (2, 2), "quotas.exceeded")
+
     def test_an_older_release_is_asked_once(self):
         older = LATE | {"highest_feature_level": 1}
         self.respond("diagnostics", diagnostics(older))

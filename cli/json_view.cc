@@ -47,14 +47,18 @@ const json::array& array_field(const json::value& object, const char* name) {
   return value->get_array();
 }
 
-std::string bytes_field(const json::value& object, const std::string& name) {
+std::optional<std::string> optional_bytes_field(const json::value& object,
+                                                const std::string& name) {
   if (const json::value* text = member(object, name.c_str()); text && text->is_string()) {
     return std::string(text->get_string());
   }
   const json::value* encoded = member(object, (name + "_base64").c_str());
-  if (encoded != nullptr && encoded->is_string()) {
-    if (auto bytes = grey::from_base64(std::string(encoded->get_string()))) return *bytes;
-  }
+  if (encoded == nullptr || !encoded->is_string()) return std::nullopt;
+  return grey::from_base64(std::string(encoded->get_string()));
+}
+
+std::string bytes_field(const json::value& object, const std::string& name) {
+  if (auto bytes = optional_bytes_field(object, name)) return std::move(*bytes);
   throw Failure(kFailed, "a response item has no valid '" + name + "'");
 }
 

@@ -6,6 +6,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/value.hpp>
+#include <optional>
 #include <string>
 
 namespace greyctl {
@@ -29,6 +30,10 @@ const boost::json::array& array_field(const boost::json::value& object, const ch
 
 // The bytes of an item's NAME, or of its NAME_base64. Throws Failure(kFailed) when it has neither.
 std::string bytes_field(const boost::json::value& object, const std::string& name);
+
+// The same, but null if it has neither.
+std::optional<std::string> optional_bytes_field(const boost::json::value& object,
+                                                const std::string& name);
 
 // The reverse: sets NAME, or NAME_base64 if the bytes are not UTF-8.
 void set_bytes_field(boost::json::object& object, const std::string& name, std::string_view bytes);

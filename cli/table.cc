@@ -34,7 +34,7 @@ std::string styled(const std::string& text, Style style, bool colour) {
 }
 
 Style style_of_state(const std::string& state) {
-  for (const char* good : {"healthy", "alive", "active", "replicate", "valid"}) {
+  for (const char* good : {"healthy", "alive", "active", "replicate", "valid", "ok"}) {
     if (state == good) return Style::good;
   }
   for (const char* warning :
@@ -42,7 +42,7 @@ Style style_of_state(const std::string& state) {
     if (state == warning) return Style::warning;
   }
   for (const char* bad :
-       {"read_only", "unavailable", "dead", "failed", "expired", "not_yet_valid"}) {
+       {"read_only", "unavailable", "dead", "failed", "expired", "not_yet_valid", "exceeded"}) {
     if (state == bad) return Style::bad;
   }
   return Style::plain;

@@ -32,8 +32,8 @@ std::string bundle_readme(const Documents& documents) {
         << '\n';
   }
   out << "\nThe bundle has no keys, values, tokens, private keys, access rules, audit entries or\n"
-         "logs. It does have node ids, host names, addresses, file paths, certificate subjects\n"
-         "and configuration values.\n";
+         "logs, and no quota prefixes or client identities. It does have node ids, host names,\n"
+         "addresses, file paths, certificate subjects and configuration values.\n";
   return out.str();
 }
 

@@ -25,6 +25,9 @@ CheckResult check_hot_shards(const Documents& documents);
 CheckResult check_backup(const Documents& documents, BackupAgeLimit max_age);
 CheckResult check_jobs(const Documents& documents);
 
+// quota_check.cc
+CheckResult check_quotas(const Documents& documents);
+
 // network_checks.cc
 CheckResult check_links(const Documents& documents);
 CheckResult check_dns(const Documents& documents);

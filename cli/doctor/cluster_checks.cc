@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "busiest_view.h"
 #include "doctor/checks.h"
 #include "doctor/node_reports.h"
 #include "doctor/phrases.h"
@@ -99,16 +100,38 @@ struct ShardLoad {
   double total() const { return reads_per_s + writes_per_s; }
 };
 
-Finding hot_shard_finding(const ShardLoad& load, double others_mean) {
+// Describes the busiest key, of `shard` unless that is empty, and the cluster's busiest client.
+// Names that the caller may not see, or that a support bundle omits, are left out.
+std::string busiest_suffix(const boost::json::value& stats, const std::string& shard = "") {
+  std::string suffix;
+  const auto add = [&suffix](const std::string& subject, const boost::json::value& entry) {
+    suffix += "; " + subject + " (" + rate_text(total_rate(entry)) + " requests/s)";
+  };
+  for (const boost::json::value& key : list_at(stats, "busiest_keys")) {
+    if (!shard.empty() && field(key, "shard") != shard) continue;
+    const std::optional<std::string> name = busy_key_name(key);
+    add("busiest key: " + (name ? "'" + *name + "'" : "name hidden"), key);
+    break;
+  }
+  const boost::json::array& clients = list_at(stats, "busiest_clients");
+  if (!clients.empty() && !field(clients[0], "identity").empty()) {
+    add("busiest client: " + field(clients[0], "identity") + " at " + field(clients[0], "address"),
+        clients[0]);
+  }
+  return suffix;
+}
+
+Finding hot_shard_finding(const ShardLoad& load, double others_mean,
+                          const boost::json::value& stats) {
   return {.id = "hot_shards.hot",
           .nodes = as_node_list(load.leader),
           .cause = "Shard " + load.shard + " serves " + whole_text(load.reads_per_s) +
                    " reads and " + whole_text(load.writes_per_s) +
                    " writes per second; the other shards average " + whole_text(others_mean) +
-                   " requests.",
+                   " requests" + busiest_suffix(stats, load.shard) + ".",
           .remedy =
               "One thread serves a shard. If it is saturated, spread the load over more keys "
-              "or hash tags, or use stale reads.",
+              "or hash tags, or use stale reads. greyctl top lists more keys and clients.",
           .command = "top -H -b -n 1 -p \"$(pidof -s greyd)\"",
           .run_on = load.leader};
 }
@@ -209,11 +232,12 @@ CheckResult check_hot_shards(const Documents& documents) {
   std::stable_sort(loads.begin(), loads.end(), [](const ShardLoad& one, const ShardLoad& other) {
     return one.total() > other.total();
   });
-  result.summary = "the busiest shard serves " + whole_text(loads.front().total()) + " requests/s";
+  result.summary = "the busiest shard serves " + whole_text(loads.front().total()) + " requests/s" +
+                   busiest_suffix(documents.stats.body);
   for (size_t i = 0; i < std::min(loads.size() - 1, kListedHotShards); ++i) {
     const double others_mean = (sum - loads[i].total()) / static_cast<double>(loads.size() - 1);
     if (loads[i].total() < std::max(kHotMinimumPerS, kHotFactor * others_mean)) break;
-    result.findings.push_back(hot_shard_finding(loads[i], others_mean));
+    result.findings.push_back(hot_shard_finding(loads[i], others_mean, documents.stats.body));
   }
   return result;
 }

@@ -141,7 +141,7 @@ class Doctor : public testing::Test {
 };
 
 TEST_F(Doctor, PassesAHealthyCluster) {
-  EXPECT_EQ(checks_with("passed").size(), 15U) << text();
+  EXPECT_EQ(checks_with("passed").size(), 16U) << text();
   EXPECT_TRUE(report().is_healthy());
 }
 
@@ -150,7 +150,7 @@ TEST_F(Doctor, ReportsADeadNodeOnceAndPassesNothingThatNeedsIt) {
   add_finding("nodes.no_response", "c");
   add_finding("replicas.lagging", "c");
   EXPECT_THAT(findings(), ElementsAre("critical nodes.no_response c"));
-  EXPECT_THAT(checks_with("passed"), ElementsAre("quorum", "backup", "jobs", "status"));
+  EXPECT_THAT(checks_with("passed"), ElementsAre("quorum", "quotas", "backup", "jobs", "status"));
   EXPECT_FALSE(report().is_healthy());
 }
 
@@ -180,7 +180,7 @@ TEST_F(Doctor, SuggestsARecoveryOnlyIfAShardHasLostAMajorityOfItsVoters) {
 
 TEST_F(Doctor, AnEndpointOfAnOlderReleaseLeavesTheDiagnosisIncomplete) {
   documents_.diagnostics = documents_.stats = {.error = "404"};
-  EXPECT_THAT(checks_with("passed"), ElementsAre("quorum", "jobs", "status"));
+  EXPECT_THAT(checks_with("passed"), ElementsAre("quorum", "quotas", "jobs", "status"));
   EXPECT_EQ(report().json().at("result"), "incomplete");
   EXPECT_FALSE(report().is_healthy());
 }

@@ -26,6 +26,10 @@ Document fetch_document(Api& api, const DocumentSource& source) {
     if (failure.exit_code() == kUnreachable && source.document == &Documents::status) throw;
     const auto* response = dynamic_cast<const ResponseFailure*>(&failure);
     if (response != nullptr && response->status() == 404) {
+      // A cluster cannot have quotas while a member runs a release without them.
+      if (source.document == &Documents::quotas) {
+        return {.body = boost::json::object{{"quotas", boost::json::array()}}};
+      }
       return {.error = "the endpoint has no " + path +
                        " (404); it may run an older release, or not be the API port"};
     }

@@ -25,6 +25,7 @@ struct Documents {
   Document jobs;
   Document diagnostics;
   Document stats;
+  Document quotas;
 };
 
 struct DocumentSource {
@@ -33,12 +34,13 @@ struct DocumentSource {
   Document Documents::*document;
 };
 
-inline constexpr std::array<DocumentSource, 5> kDocumentSources = {{
+inline constexpr std::array<DocumentSource, 6> kDocumentSources = {{
     {"status", "state", &Documents::status},
     {"members", "members", &Documents::members},
     {"jobs", "jobs", &Documents::jobs},
     {"diagnostics", "nodes", &Documents::diagnostics},
     {"stats", "shards", &Documents::stats},
+    {"quotas", "quotas", &Documents::quotas},
 }};
 
 // Records a failed request in its Document. Throws Failure(kUnreachable) only if no endpoint

@@ -67,9 +67,21 @@ void redact_value(boost::json::value& value) {
   }
 }
 
+void erase_from_entries(boost::json::value& document, const char* list,
+                        std::initializer_list<const char*> names) {
+  if (list_at(document, list).empty()) return;
+  for (boost::json::value& entry : document.at(list).get_array()) {
+    if (!entry.is_object()) continue;
+    for (const char* name : names) entry.get_object().erase(name);
+  }
+}
+
 }  // namespace
 
 Documents redacted(Documents documents) {
+  erase_from_entries(documents.stats.body, "busiest_keys", {"key", "key_base64", "truncated"});
+  erase_from_entries(documents.stats.body, "busiest_clients", {"identity", "address"});
+  erase_from_entries(documents.quotas.body, "quotas", {"prefix", "prefix_base64"});
   for (const DocumentSource& source : kDocumentSources) {
     Document& document = documents.*source.document;
     redact_value(document.body);

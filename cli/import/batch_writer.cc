@@ -145,7 +145,8 @@ void BatchWriter::send_batch(size_t count) {
                      .body = batch_body(std::span(pending_).first(count))},
                     count);
   } catch (const Failure& failure) {
-    if (failure.passes()) throw;
+    const auto* refusal = dynamic_cast<const ResponseFailure*>(&failure);
+    if (failure.passes() || (refusal != nullptr && refusal->status() == 507)) throw;
     // Halving finds a size within limits.batch, or the record that the node rejects.
     batch_records_ = count / 2;
     return;

@@ -8,7 +8,8 @@ find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(OpenSSL 3.0 REQUIRED)
 
 # Each element lists the modules that form one translation unit in a unity build.
-set(batches "layout,runtime,shard" "request" "txn,lease,watch,access" "control,diagnostics,quota"
+set(batches "layout,runtime,shard" "request" "txn,lease,watch,access"
+            "control,sampling,diagnostics,quota"
             "backup,upkeep,recovery" "cluster,.")
 set(sources "")
 set(tests "")

@@ -163,8 +163,10 @@ void KvPlugin::make_components() {
     on_every_loop(std::move(each), std::move(after));
   });
   add_cluster_documents(gatherer_, checks, &operations_.documents);
-  add_diagnostics({&shared_, gatherer_, needed<Membership>(host()), last_backup}, &parts,
-                  &operations_.documents);
+  add_diagnostics(
+      {&shared_, gatherer_, needed<Membership>(host()), last_backup, gateway_.samplers(),
+       [this](const Presented& caller) { return gateway_.readable_keys(caller); }},
+      &parts, &operations_.documents);
   add_cluster_actions(verbs, transfers, checks, &operations_.actions);
   recovery->add_actions(&operations_.actions);
   auto* quotas = parts.add<QuotaMonitor>(&shared_, &quota_gate_);

@@ -35,6 +35,7 @@ TEST_F(DiagnosticsTest, AnOlderNodeIsNotAskedForFacts) {
     EXPECT_TRUE(nodes.at(2).at("started_ms").is_null());
   }
   EXPECT_EQ(stats().at("load_complete"), false);
+  EXPECT_EQ(stats().at("busiest_complete"), false);
 }
 
 TEST_F(DiagnosticsTest, EachRequestCountsOnceWhereverItEnters) {
@@ -63,6 +64,24 @@ TEST_F(DiagnosticsTest, EachRequestCountsOnceWhereverItEnters) {
   for (uint32_t shard = 0; shard < 8; ++shard) {
     EXPECT_EQ(load_of(idle, shard), (std::pair<int64_t, int64_t>())) << "internal traffic";
   }
+}
+
+TEST_F(DiagnosticsTest, TheBusiestKeysAreSummedOverLoopsAndNodesAndExpire) {
+  make_mixed();
+  for (int i = 0; i < 3; ++i) get(1, "local", 0);
+  for (uint32_t server = 1; server <= 2; ++server) {
+    for (uint32_t loop = 0; loop < 2; ++loop) put(server, "spread", "value", loop);
+  }
+  const boost::json::value loaded = stats();
+  const boost::json::array& keys = loaded.at("busiest_keys").as_array();
+  ASSERT_EQ(keys.size(), 2U);
+  EXPECT_EQ(keys[0].at("key"), "spread");
+  EXPECT_EQ(keys[0].at("shard"), shard_of(view_of("spread"), 8));
+  EXPECT_NEAR(keys[0].at("writes_per_s").to_number<double>(),
+              keys[1].at("reads_per_s").to_number<double>() * 4 / 3, 0.01);
+  EXPECT_EQ(loaded.at("busiest_clients").at(0).at("identity"), "anonymous");
+  world.run_for(11'000);
+  EXPECT_EQ(stats().at("busiest_keys"), boost::json::array());
 }
 
 TEST_F(DiagnosticsTest, AFrozenNodeDelaysNoCallerBeyondASecond) {

@@ -176,6 +176,37 @@ class HealthyClusterTest(ConsoleTest):
             page.go(f"#/shards?shard={shard}")
             page.find("#details .badge", state)
 
+    def test_the_busiest_key_and_client_are_named_and_the_key_opens(self):
+        page = self.browser
+        page.open(self.node, "#/shards")
+
+        def is_listed():
+            with self.node.client() as client:
+                for _ in range(50):
+                    client.request("GET", "/v1/kv/popular")
+            return "popular" in page.run("return document.querySelector('#busiest')?.innerText ?? ''")
+
+        page.wait(is_listed, "the busiest key")
+        page.find("[aria-label='Busiest clients']", "127.0.0.1")
+        self.assertTrue(page.find_all("#busiest a[href='#/keys?key=popular']"))
+
+    def test_busy_keys_stay_text_and_may_be_hidden(self):
+        page = self.browser
+        rates = {"shard": 1, "reads_per_s": 3000, "writes_per_s": 0.25}
+        keys = [{"key": "<b>bold</b>\u202e"}, {"key_base64": "/2s="}, {"key": None},
+                {"key": "k" * 256, "truncated": True}]
+        stats = synthetic_stats(3, 3) | {
+            "busiest_complete": False, "busiest_keys": [each | rates for each in keys],
+            "busiest_clients": [{"identity": "cert:<i>web</i>", "address": "::1"} | rates]}
+        page.open(self.node, "#/shards")
+        page.run(REPLACE_DOCUMENT, "/v1/cluster/stats", stats)
+        for text in (r"<b>bold</b>\u{202e}", r"\xffk", "No read permission", "k\u2026", "cert:<i>web</i>",
+                     "Omits the clients of some nodes"):
+            page.find("#busiest", text)
+        self.assertEqual(len(page.find_all("#busiest th a")), 2, "only complete names are links")
+        self.assert_fits()
+        self.capture("shards-busiest")
+
     def test_restarts_and_missing_nodes_make_gaps_in_the_history(self):
         def node(name, total, started=1):
             return {"id": name, "started_ms": started, "requests_total": total, "errors_total": 0,

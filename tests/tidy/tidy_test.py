@@ -19,7 +19,7 @@ SDK = re.compile(r"^grey/")
 LAYERS = {
     "plugins/consensus_raft": ["core", "log", "driver", "upkeep"],
     "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "backup",
-                           "cluster", "diagnostics", "upkeep", "recovery", "quota", "access"],
+                           "cluster", "sampling", "diagnostics", "upkeep", "recovery", "quota", "access"],
 }
 
 # The directories of api_resp group files by feature, so its layers are assigned per file, lowest first.

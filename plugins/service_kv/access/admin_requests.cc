@@ -147,7 +147,7 @@ void request_document(ClientContext* client, const char* name, KvDocumentDone* d
                      done)(error_document(404, "not_found", "no such document", false));
   }
   const AdminOperation* operation = &found->second;
-  const VerbRequest request{name, "", 0};
+  const VerbRequest request{name, "", 0, client->authorizer.presented()};
   if (operation->permission == KvPermission::none)
     return run_operation(client, *operation, request, done);
   // A document is due within a second, so it is then decided by the last known rules.

@@ -10,6 +10,7 @@
 #include "cluster/admin_operations.h"
 #include "quota/quota_gate.h"
 #include "request/router.h"
+#include "sampling/request_sampler.h"
 #include "watch/watch_hub.h"
 
 namespace grey::kv {
@@ -31,6 +32,7 @@ struct ClientContext {
   Loop* loop;
   RuleWait* wait;
   WatchHub* watches;
+  RequestSampler* sampler;
   Authorizer authorizer;
   bool knows_access_codes;  // false for the unbound interfaces of SDK 1.0
   uint64_t connection = 0;  // a hash of the remote address; 0 for the unbound interfaces

@@ -172,6 +172,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   parts_ = parts;
   access_ = std::make_unique<AccessShared>(host);
   watch_shared_ = std::make_unique<WatchShared>(host);
+  samplers_.resize(host->loop_count());
   for (uint32_t i = 0; i < host->loop_count(); ++i) {
     hubs_.push_back(std::make_unique<WatchHub>(parts.shared->routers[i].get(), watch_shared_.get(),
                                                [this] { return access_->active.version(); }));
@@ -181,6 +182,17 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
     nothing.address = "plugin";
     anonymous_.push_back(make_client(plugin_, host->loop(i), std::move(nothing), false));
   }
+}
+
+// As for a stale read, the last known rules decide. A node without any reveals no key.
+ReadableKeys ClientGateway::readable_keys(const Presented& caller) const {
+  const bool loaded = access_->active.loaded;  // read before the policy, which is published first
+  const std::shared_ptr<const Policy> policy = access_->active.get();
+  if (!loaded || policy->rules().mode != KvAccessMode::enforced) {
+    return [loaded](std::string_view) { return loaded; };
+  }
+  return [principal = policy->authenticate(caller, access_->host->clock()->wall_ms())](
+             std::string_view key) { return principal.may(KvPermission::read_key, key); };
 }
 
 void ClientGateway::attempt_ended() {
@@ -198,6 +210,7 @@ ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented pr
           loop,
           waits_[loop->index()].get(),
           hubs_[loop->index()].get(),
+          &samplers_[loop->index()],
           Authorizer(access_.get(), loop, std::move(presented)),
           bound,
           connection};

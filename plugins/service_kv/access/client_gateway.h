@@ -24,6 +24,10 @@ class ClientGateway final : private ClientSource {
   // is called on loop 0.
   void open(const ServiceParts& parts, const std::function<void()>& hurry);
   AccessShared* access() { return access_.get(); }
+  // By loop; each may be read only on its loop.
+  const std::vector<RequestSampler>* samplers() const { return &samplers_; }
+  // The keys that the current rules let `caller` read. Any loop.
+  ReadableKeys readable_keys(const Presented& caller) const;
   // Resumes the requests that wait for the rules. On loop 0.
   void attempt_ended();
   // On `loop`, before its router stops.
@@ -48,6 +52,7 @@ class ClientGateway final : private ClientSource {
   std::vector<std::unique_ptr<RuleWait>> waits_;  // by loop
   std::unique_ptr<WatchShared> watch_shared_;
   std::vector<std::unique_ptr<WatchHub>> hubs_;  // by loop
+  std::vector<RequestSampler> samplers_;         // by loop
   std::vector<ClientContext> anonymous_;         // by loop
   ServiceInterfaces unbound_{plugin_, this};
   AccessFace access_face_{plugin_, this};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "access/lease_requests.h"
@@ -87,6 +88,34 @@ bool check_quotas(const ClientContext& client, const Request& request, Done** do
   return refusal.has_value();
 }
 
+// A listing has an empty `key`, and counts only for its client.
+void sample_operation(ClientContext* client, ByteView key, bool is_write, uint64_t now_ns) {
+  RequestSampler* sampler = client->sampler;
+  if (!sampler->selects(now_ns)) return;
+  const Authorizer& authorizer = client->authorizer;
+  sampler->record_client(authorizer.principal().identity, authorizer.presented()->address,
+                         is_write);
+  if (key.size == 0 || key.size > client->service->shared->max_key_bytes) return;
+  sampler->record_key(text_of(key), shard_of(key, client->router()->shards()), is_write);
+}
+
+// Which branch will run is not known yet, so the first one with operations counts.
+void sample_txn(ClientContext* client, const KvTxnRequest& request) {
+  const uint64_t parts = uint64_t{request.compare_count} + request.then_count + request.else_count;
+  if (!client->router()->serving() || parts > kMaxTxnParts) return;
+  const uint64_t now_ns = client->loop->now_ns();
+  const auto operations = request.then_count != 0
+                              ? std::span(request.then_operations, request.then_count)
+                              : std::span(request.else_operations, request.else_count);
+  for (const KvTxnOperation& operation : operations) {
+    sample_operation(client, view_of(operation.key), operation.verb != KvTxnVerb::get, now_ns);
+  }
+  if (!operations.empty()) return;
+  for (const KvCompare& compare : std::span(request.compares, request.compare_count)) {
+    sample_operation(client, view_of(compare.key), false, now_ns);
+  }
+}
+
 void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
   // Other values would be taken for the service's internal operations.
   const bool valid = request.operation <= KvOperation::erase;
@@ -102,7 +131,9 @@ void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
     const bool over_quota = check_quotas(*client, request, &done);
     if (const auto group =
             router->submit(&request, client->connection, client->account.get(), done, over_quota)) {
-      router->shard_load()->count(*group, kind != OperationKind::get, client->loop->now_ns());
+      const uint64_t now_ns = client->loop->now_ns();
+      router->shard_load()->count(*group, kind != OperationKind::get, now_ns);
+      sample_operation(client, view_of(request.key), kind != OperationKind::get, now_ns);
     }
     return;
   }
@@ -135,6 +166,7 @@ void serve_range(ClientContext* client, const KvRangeRequest& request, KvRangeDo
   if (admit(client, OperationKind::scan, request.consistency == KvConsistency::stale,
             has_permission)) {
     count_listing(client->router(), request);
+    sample_operation(client, {}, false, client->loop->now_ns());
     return RangeJob::start(client->service->shared, client->router(), client->loop, request,
                            client->account.get(), done);
   }
@@ -151,6 +183,7 @@ void serve_txn(ClientContext* client, const KvTxnRequest& request, const KvTxnOp
   const uint64_t requests =
       options.request_count == kKvAlreadyCounted ? 0 : std::max<uint64_t>(options.request_count, 1);
   if (admit(client, OperationKind::txn, false, has_permission, requests)) {
+    sample_txn(client, request);
     const bool over_quota = check_quotas(*client, request, &done);
     return TxnJob::start(client->service->shared, client->router(), request, options,
                          owner_check_for(client, request), client->account.get(), over_quota, done);

@@ -10,13 +10,14 @@ namespace grey::kv {
 void add_diagnostics(const DiagnosticsInputs& inputs, Components* components,
                      AdminTable* documents) {
   RouterShared* shared = inputs.shared;
-  auto* traffic = components->add<TrafficSource>(shared);
+  auto* traffic = components->add<TrafficSource>(shared, inputs.samplers);
   auto* health = components->add<HealthSource>(shared, inputs.membership, inputs.last_backup);
   components->add<FactServer>(shared->host->clock(), traffic, health);
   const auto surveyed = [&](FactsKind kind) {
     auto* survey = components->add<FactSurvey>(shared->host, shared->rpc, inputs.gatherer, kind);
-    const auto run = [survey](const VerbRequest&, const AdminOperation::Respond& respond) {
-      survey->request(respond);
+    const auto run = [survey, readable_keys = inputs.readable_keys](
+                         const VerbRequest& request, const AdminOperation::Respond& respond) {
+      survey->request(readable_keys(*request.client), respond);
     };
     return AdminOperation{KvPermission::cluster_read, AdminKind::report, run};
   };

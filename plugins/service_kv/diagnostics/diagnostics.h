@@ -6,6 +6,7 @@
 #include "cluster/admin_operations.h"
 #include "cluster/gatherer.h"
 #include "runtime/component.h"
+#include "sampling/request_sampler.h"
 
 namespace grey::kv {
 
@@ -15,6 +16,8 @@ struct DiagnosticsInputs {
   Gatherer* gatherer;
   Membership* membership;  // may be null
   const LastBackup* last_backup;
+  const std::vector<RequestSampler>* samplers;  // by loop
+  std::function<ReadableKeys(const Presented&)> readable_keys;
 };
 
 void add_diagnostics(const DiagnosticsInputs& inputs, Components* components,

@@ -24,6 +24,10 @@ struct SurveyedCluster {
 };
 
 Document stats_document(const SurveyedCluster& cluster);
+// The sums over all nodes, for with_busiest().
+Busiest busiest_of(const SurveyedCluster& cluster);
+// Completes a stats_document() for one caller.
+Document with_busiest(Document stats, const Busiest& busiest, const ReadableKeys& may_read);
 Document diagnostics_document(const SurveyedCluster& cluster);
 
 }  // namespace grey::kv

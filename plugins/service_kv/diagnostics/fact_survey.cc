@@ -19,9 +19,9 @@ FactSurvey::FactSurvey(Host* host, PeerRpc* rpc, Gatherer* gatherer, FactsKind k
       kind_(kind),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
-void FactSurvey::request(Respond respond) {
+void FactSurvey::request(ReadableKeys may_read, Respond respond) {
   if (waiting_.empty()) timer_->arm(std::max(next_round_ns_, loop_->now_ns()));
-  waiting_.push_back(std::move(respond));
+  waiting_.push_back({std::move(may_read), std::move(respond)});
 }
 
 void FactSurvey::run() noexcept {
@@ -74,14 +74,20 @@ bool FactSurvey::take_reply(uint32_t node, uint64_t asked_ns, ByteView reply) {
 void FactSurvey::count_reply() {
   if (--missing_ != 0) return;
   const SurveyedCluster cluster = std::exchange(cluster_, {});
-  respond_to_all(kind_ == FactsKind::traffic ? stats_document(cluster)
-                                             : diagnostics_document(cluster));
+  if (kind_ == FactsKind::traffic) {
+    const Busiest busiest = busiest_of(cluster);
+    respond_to_all(stats_document(cluster), &busiest);
+  } else {
+    respond_to_all(diagnostics_document(cluster));
+  }
   next_round_ns_ = host_->clock()->monotonic_ns() + kRoundPauseNs;
 }
 
-void FactSurvey::respond_to_all(const Document& document) {
+void FactSurvey::respond_to_all(const Document& document, const Busiest* busiest) {
   calls_.clear();
-  for (const Respond& respond : std::exchange(waiting_, {})) respond(document);
+  for (const Caller& caller : std::exchange(waiting_, {})) {
+    caller.respond(busiest ? with_busiest(document, *busiest, caller.may_read) : document);
+  }
 }
 
 void FactSurvey::stop(Stopped stopped) {

@@ -21,25 +21,31 @@ class FactSurvey final : public Component, private Task {
   // Traffic gives cluster/stats, and health gives cluster/diagnostics.
   FactSurvey(Host* host, PeerRpc* rpc, Gatherer* gatherer, FactsKind kind);
 
-  // Calls `respond` once, within 1.5 s.
-  void request(Respond respond);
+  // Calls `respond` once, within 1.5 s. The document names only keys that `may_read` accepts.
+  void request(ReadableKeys may_read, Respond respond);
 
   void stop(Stopped stopped) override;
 
  private:
+  struct Caller {
+    ReadableKeys may_read;
+    Respond respond;
+  };
+
   void run() noexcept override;  // begins a round
   void gathered(const ClusterView& view);
   void ask(uint32_t node);
   bool take_reply(uint32_t node, uint64_t asked_ns, ByteView reply);
   void count_reply();
-  void respond_to_all(const Document& document);
+  // `busiest` is added to the document, unless it is null.
+  void respond_to_all(const Document& document, const Busiest* busiest = nullptr);
 
   Host* const host_;
   Loop* const loop_;
   PeerRpc* const rpc_;
   Gatherer* const gatherer_;
   const FactsKind kind_;
-  std::vector<Respond> waiting_;  // not empty: a round is scheduled or running
+  std::vector<Caller> waiting_;  // not empty: a round is scheduled or running
   uint64_t next_round_ns_ = 0;
   SurveyedCluster cluster_;
   std::vector<PeerRpc::Call> calls_;

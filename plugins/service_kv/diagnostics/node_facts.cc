@@ -31,6 +31,47 @@ std::string read_fact_text(WireReader* reader) {
   return std::string(text);
 }
 
+void write_busiest(const Busiest& busiest, WireWriter<>* writer) {
+  const auto write_rates = [writer](const LoadCounts& rates) {
+    writer->number(rates.reads);
+    writer->number(rates.writes);
+  };
+  write_fact_list(busiest.keys, writer, [&](const auto& entry) {
+    writer->number(entry.first.checksum);
+    writer->number(entry.first.shard);
+    writer->number(static_cast<uint8_t>(entry.first.truncated));
+    writer->text(entry.first.bytes);
+    write_rates(entry.second);
+  });
+  write_fact_list(busiest.clients, writer, [&](const auto& entry) {
+    writer->text(entry.first.address);
+    writer->text(entry.first.identity);
+    write_rates(entry.second);
+  });
+}
+
+void read_busiest(WireReader* reader, Busiest* out) {
+  const auto read_rates = [reader] {
+    constexpr uint64_t kMaxRate = uint64_t{1} << 48;  // sums over all nodes must not overflow
+    const LoadCounts rates{reader->number<uint64_t>(), reader->number<uint64_t>()};
+    if (rates.reads > kMaxRate || rates.writes > kMaxRate) reader->spoil();
+    return rates;
+  };
+  read_fact_list(reader, [&] {
+    const SampledKey key{reader->number<uint32_t>(), reader->number<uint32_t>(),
+                         reader->number<uint8_t>() != 0, std::string(reader->text())};
+    out->keys[key] = read_rates();
+    if (key.bytes.size() > kMaxSampledNameBytes) reader->spoil();
+  });
+  read_fact_list(reader, [&] {
+    const SampledClient client{read_fact_text(reader), read_fact_text(reader)};
+    out->clients[client] = read_rates();
+    if (std::max(client.address.size(), client.identity.size()) > kMaxSampledNameBytes) {
+      reader->spoil();
+    }
+  });
+}
+
 void write_traffic(const TrafficFacts& traffic, WireWriter<>* writer) {
   for (const uint64_t count : traffic.latency) writer->number(count);
   writer->number(traffic.errors);
@@ -40,6 +81,7 @@ void write_traffic(const TrafficFacts& traffic, WireWriter<>* writer) {
     writer->number(load.second.reads);
     writer->number(load.second.writes);
   });
+  if (traffic.busiest) write_busiest(*traffic.busiest, writer);
 }
 
 void read_traffic(WireReader* reader, TrafficFacts* out) {
@@ -52,6 +94,7 @@ void read_traffic(WireReader* reader, TrafficFacts* out) {
     load.reads = reader->number<uint64_t>();
     load.writes = reader->number<uint64_t>();
   });
+  if (reader->remaining() != 0) read_busiest(reader, &out->busiest.emplace());
 }
 
 void write_health(const HealthFacts& health, WireWriter<>* writer) {

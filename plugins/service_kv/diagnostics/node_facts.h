@@ -13,6 +13,7 @@
 #include "grey/bytes.h"
 #include "grey/membership.h"
 #include "request/shard_load.h"
+#include "sampling/busiest.h"
 
 namespace grey::kv {
 
@@ -34,6 +35,7 @@ struct TrafficFacts {
   uint64_t errors = 0;
   uint64_t load_window_ms = 0;
   LoadByGroup load;  // of this node's clients
+  std::optional<Busiest> busiest = std::nullopt;  // an older release sends none
 
   bool operator==(const TrafficFacts&) const = default;
 };
@@ -96,7 +98,7 @@ struct NodeFacts {
 };
 
 std::string encode_facts(FactsKind kind, const NodeFacts& facts);
-// Rejects text that is not UTF-8, since it ends up in JSON.
+// Rejects text that is not UTF-8, since it ends up in JSON. Keys are bytes, not text.
 bool decode_facts(FactsKind kind, ByteView bytes, NodeFacts* out);
 
 }  // namespace grey::kv

@@ -22,6 +22,7 @@ NodeFacts example(FactsKind kind) {
   NodeFacts facts{1, 2, 3, {}, {}};
   if (kind == FactsKind::traffic) {
     facts.traffic = {{4, 5}, 6, 9000, {{1, {7, 8}}, {9, {0, 1}}}};
+    facts.traffic.busiest = {{{{1, 2, true, "\xff"}, {3, 4}}}, {{{"::1", "token:app"}, {5, 6}}}};
     return facts;
   }
   HealthFacts& health = facts.health;
@@ -48,8 +49,14 @@ TEST(NodeFactsTest, RoundTripAndRejectTruncation) {
     NodeFacts decoded;
     ASSERT_TRUE(decode_facts(kind, view_of(bytes + "a later field"), &decoded));
     EXPECT_EQ(decoded, example(kind));
+    NodeFacts older = example(kind);
+    older.traffic.busiest.reset();
+    const std::string older_bytes = encode_facts(kind, older);
+    decoded = {};
+    ASSERT_TRUE(decode_facts(kind, view_of(older_bytes), &decoded));
+    EXPECT_EQ(decoded, older);
     for (size_t size = 0; size < bytes.size(); ++size) {
-      EXPECT_FALSE(decodes(kind, bytes.substr(0, size))) << size;
+      EXPECT_EQ(decodes(kind, bytes.substr(0, size)), size == older_bytes.size()) << size;
     }
     EXPECT_FALSE(decodes(kind, bytes + std::string(kMaxFactsBytes, ' ')));
   }
@@ -65,6 +72,19 @@ TEST(NodeFactsTest, RejectWhatADocumentCouldNotShow) {
        {LinkFacts{LinkState{3}, {}}, LinkFacts{LinkState::direct, MemberHealth{3}}}) {
     facts.health.links[2] = link;
     EXPECT_FALSE(decodes(FactsKind::health, encode_facts(FactsKind::health, facts)));
+  }
+}
+
+TEST(NodeFactsTest, RejectAnOversizedSample) {
+  const std::string long_name(kMaxSampledNameBytes + 1, 'x');
+  std::array<Busiest, 3> samples;
+  samples[0].keys[{0, 0, false, long_name}] = {};
+  samples[1].clients[{"host", long_name}] = {};
+  samples[2].clients[{"host", "anonymous"}] = {UINT64_MAX, 0};
+  for (const Busiest& sample : samples) {
+    NodeFacts facts = example(FactsKind::traffic);
+    facts.traffic.busiest = sample;
+    EXPECT_FALSE(decodes(FactsKind::traffic, encode_facts(FactsKind::traffic, facts)));
   }
 }
 

@@ -207,6 +207,11 @@ Document stats_document(const SurveyedCluster& cluster) {
   out["as_of_ms"] = view.as_of_ms;
   out["node"] = cluster.own_id;
   out["load_complete"] = view.topology && cluster.nodes.size() == nodes.size();
+  const auto has_sample = [](const auto& node) {
+    return node.second.facts.traffic.busiest.has_value();
+  };
+  out["busiest_complete"] = view.topology && cluster.nodes.size() == nodes.size() &&
+                            std::all_of(cluster.nodes.begin(), cluster.nodes.end(), has_sample);
   out["replication_factor"] =
       known(view.topology ? view.topology->control->cluster.replication_factor : 0);
   out["nodes"] = std::move(nodes);

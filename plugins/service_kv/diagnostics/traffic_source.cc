@@ -38,18 +38,26 @@ void TrafficSource::collect(Collected done) {
   missing_loops_ = host->loop_count();
   for (const auto& router : shared_->routers) {
     post(router->own_loop(), [this, host, window_ns, one = router.get()] {
-      post(host->loop(0), [this, load = load_over(window_ns, one)] { add_load(load); });
+      Loop* loop = one->own_loop();
+      post(host->loop(0), [this, load = load_over(window_ns, one),
+                           busiest = samplers_->at(loop->index()).busiest(loop->now_ns())] {
+        add_load(load, busiest);
+      });
     });
   }
 }
 
-void TrafficSource::add_load(const LoadByGroup& load) {
+void TrafficSource::add_load(const LoadByGroup& load, const Busiest& busiest) {
   for (const auto& [group, counts] : load) {
     LoadCounts& sum = facts_.traffic.load[group];
     sum.reads += counts.reads;
     sum.writes += counts.writes;
   }
-  if (--missing_loops_ == 0 && done_) std::exchange(done_, nullptr)(std::move(facts_));
+  busiest_.add(busiest);
+  if (--missing_loops_ != 0 || !done_) return;
+  busiest_.trim(kMaxBusiest);
+  facts_.traffic.busiest = std::exchange(busiest_, {});
+  std::exchange(done_, nullptr)(std::move(facts_));
 }
 
 // The service destroys its components only after a round trip to every loop.

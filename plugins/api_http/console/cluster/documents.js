@@ -114,6 +114,12 @@
 
 /** @typedef {{stops: number[], stops_control: boolean | null, unknown: number[]}} Loss */
 
+/** @typedef {{reads_per_s: number, writes_per_s: number}} Rates */
+/**
+ * `key` is null without read permission, and absent if `key_base64` is present.
+ * @typedef {Rates & {key?: string | null, key_base64?: string, truncated?: boolean, shard: number}} BusyKey
+ */
+
 /**
  * @typedef {object} Stats
  * @property {string} node
@@ -121,6 +127,9 @@
  * @property {Shard[]} shards
  * @property {number | null} replication_factor
  * @property {boolean} load_complete Whether the rates include the clients of every node.
+ * @property {BusyKey[]} [busiest_keys]
+ * @property {(Rates & {identity: string, address: string})[]} [busiest_clients]
+ * @property {boolean} [busiest_complete]
  * @property {{nodes: (Loss & {id: string})[], zones: (Loss & {zone: string})[]}} loss
  */
 

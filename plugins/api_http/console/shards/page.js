@@ -5,6 +5,7 @@ import { statsFeed } from "../cluster/feeds.js";
 import { el, patch } from "../dom.js";
 import { formatCount, plural } from "../format.js";
 import { emptyState } from "../widgets.js";
+import { busiestCards } from "./busiest.js";
 import { highlights, lossDetails, shardDetails } from "./details.js";
 import { arrange, lossOf, MEASURES } from "./model.js";
 import { ShardMap } from "./shard_map.js";
@@ -32,6 +33,7 @@ class ShardsPage {
   #toolbar = el("div", { class: "card-head" });
   #legend = el("ul", { class: "legend", "aria-label": "Legend" });
   #details = el("aside", { id: "details", class: "card", "aria-label": "Details" });
+  #busiest = el("div", { id: "busiest" });
   #empty = el(
     "div",
     { class: "card" },
@@ -57,7 +59,7 @@ class ShardsPage {
     this.#render = mountClusterPage(container, context, {
       title: "Shards",
       feed: statsFeed,
-      content: [this.#empty, this.#layout],
+      content: [this.#empty, this.#layout, this.#busiest],
       render: (stats, stale) => this.#update(stats, stale),
     });
     context.onParams(() => {
@@ -88,6 +90,7 @@ class ShardsPage {
   #update(stats, stale) {
     this.#layout.hidden = stats.shards.length === 0;
     this.#empty.hidden = !this.#layout.hidden;
+    patch(this.#busiest, !this.#layout.hidden && busiestCards(stats, stale));
     const zones = arrange(stats, stale);
     let view = this.#measure ? measureView(this.#measure, stats.shards) : STATUS_VIEW;
     if (this.#showsLoss()) view = lossView(stale ? undefined : lossOf(stats, this.#selection));
