@@ -7,8 +7,8 @@ endif()
 add_subdirectory(lua)
 grey_add_plugin(api_resp ENTRY plugin.cc
   SOURCES authentication.cc command.cc command_keys.cc connection.cc connection_commands.cc context.cc
-          databases.cc dialog.cc key_commands.cc key_walk.cc lifetime.cc multi.cc pipeline.cc plan.cc
-          plan_work.cc request_parser.cc resp_api.cc scan_places.cc server_commands.cc session.cc
+          databases.cc dialog.cc key_commands.cc key_walk.cc lifetime.cc multi.cc pacer.cc pipeline.cc
+          plan.cc plan_work.cc request_parser.cc resp_api.cc scan_places.cc server_commands.cc session.cc
           step_batch.cc string_commands.cc subcommands.cc transaction.cc words.cc bus/bus_loop.cc
           bus/bus_message.cc bus/node_bus.cc introspection/client_command.cc introspection/client_registry.cc
           introspection/command_command.cc introspection/command_stats.cc introspection/config_command.cc
@@ -30,10 +30,11 @@ if(NOT GREY_BUILD_TESTS)
   return()
 endif()
 grey_add_test(api_resp_test
-  SOURCES command_test.cc request_parser_test.cc session_loading_test.cc session_test.cc words_test.cc
-          bus/bus_loop_test.cc
+  SOURCES command_test.cc pacer_test.cc request_parser_test.cc session_loading_test.cc session_test.cc
+          words_test.cc bus/bus_loop_test.cc
           introspection/introspection_test.cc keyspace/place_table_test.cc keyspace/random_key_search_test.cc
           notifications/notification_channels_test.cc notifications/notification_watches_test.cc
+          optimistic/overlay_run_test.cc
           optimistic/turn_table_test.cc pubsub/loop_subscribers_test.cc pubsub/subscription_index_test.cc
           scripting/script_lru_test.cc values/computed_commands_test.cc
   LIBRARIES api_resp_objects grey::testkit)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "optimistic/key_turns.h"
+#include "pacer.h"
 #include "plan_work.h"
 
 namespace grey::resp {
@@ -68,6 +69,8 @@ Call Connection::call(Plan plan, std::function<void(Plan*)> before) const {
   call.is_alone = call.keys.size() > kMaxComparedKeys || plan.runs_script || before;
   call.is_direct = !before && PlanWork::is_direct(plan);
   call.changes = writes;
+  // With short keys, these are much larger than the command.
+  if (parts > kMaxTxnParts) call.held_bytes = parts * (sizeof(Step) + sizeof(Outcome));
   call.reads = plan.compute || std::ranges::any_of(plan.steps, is_get);
   if (!before) call.batching = batching_of(plan, stale && !writes);
   call.work = std::make_shared<PlanWork>(context, authentication.login(), loop, protocol, stale,
@@ -84,6 +87,16 @@ Call Connection::in_turn(Action action) const {
   call.work = std::make_shared<ActionWork>(protocol, std::move(action));
   call.is_alone = true;
   return call;
+}
+
+Call Connection::paced(std::function<void(Reply*)> write) const {
+  Pacer* pacer = context->pacers[loop->index()].get();
+  return in_turn([pacer, write = std::move(write)](Reply* reply, std::function<void()> done) {
+    pacer->run([reply, write, done = std::move(done)] {
+      write(reply);
+      done();
+    });
+  });
 }
 
 }  // namespace grey::resp

@@ -32,6 +32,8 @@ struct Connection {
   // written its reply and called `done`, possibly before it returns.
   using Action = std::function<void(Reply* reply, std::function<void()> done)>;
   Call in_turn(Action action) const;
+  // The same for an expensive reply, which also waits for the loop's pacer.
+  Call paced(std::function<void(Reply*)> write) const;
 
   Context* const context;
   Loop* const loop;

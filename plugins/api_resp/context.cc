@@ -9,6 +9,7 @@
 #include "keyspace/key_counts.h"
 #include "optimistic/key_turns.h"
 #include "optimistic/optimistic_queue.h"
+#include "pacer.h"
 #include "pubsub/pubsub.h"
 #include "request_metrics.h"
 #include "scan_places.h"
@@ -26,6 +27,14 @@ std::string daemon_version(Host* host) {
   return identity.version;
 }
 
+std::vector<std::shared_ptr<Pacer>> make_pacers(Host* host) {
+  std::vector<std::shared_ptr<Pacer>> pacers(host->loop_count());
+  for (uint32_t i = 0; i < pacers.size(); ++i) {
+    pacers[i] = std::make_shared<Pacer>(host->loop(i), host->clock());
+  }
+  return pacers;
+}
+
 }  // namespace
 
 Context::Context(Host* owner, Services interfaces, Settings values)
@@ -35,6 +44,7 @@ Context::Context(Host* owner, Services interfaces, Settings values)
       version(daemon_version(owner)),
       metrics(std::make_unique<RequestMetrics>(owner)),
       calls(std::make_unique<KvCalls>(owner, interfaces.kv)),
+      pacers(make_pacers(owner)),
       bus(std::make_unique<NodeBus>(this)),
       pubsub(std::make_unique<PubSub>(this)),
       turns(std::make_unique<KeyTurns>(this)),

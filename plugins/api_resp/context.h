@@ -26,6 +26,7 @@ class KeyCounts;
 class KeyTurns;
 class NodeBus;
 class OptimisticQueue;
+class Pacer;
 class PubSub;
 class RequestMetrics;
 class ScanPlaces;
@@ -83,6 +84,7 @@ struct Context {
   std::atomic<bool> runs_long_script{false};
   const std::unique_ptr<RequestMetrics> metrics;
   const std::unique_ptr<KvCalls> calls;
+  const std::vector<std::shared_ptr<Pacer>> pacers;  // by loop
   const std::unique_ptr<NodeBus> bus;
   const std::unique_ptr<PubSub> pubsub;
   const std::unique_ptr<KeyTurns> turns;

@@ -43,15 +43,19 @@ Plan concatenate(const Parts& parts) {
   return whole;
 }
 
-// Whether they only examine a few values, some repeatedly. An overlay then reads each value once.
+// Whether they examine a few values, some repeatedly, and use no other keys. An overlay then reads
+// each value once.
 bool reread_value(const std::vector<Plan>& parts) {
   constexpr size_t kMaxKeys = 16;  // with more, each shard may return less than limits.batch
   std::set<std::string_view> keys;
+  bool repeats = false;
   for (const Plan& part : parts) {
-    if (!part.examines_value) return false;
-    keys.insert(part.steps.front().key.text());
+    if (part.examines_value && !keys.insert(part.steps.front().key.text()).second) repeats = true;
   }
-  return keys.size() < parts.size() && keys.size() <= kMaxKeys;
+  const auto is_examined = [&keys](const Step& step) { return keys.contains(step.key.text()); };
+  return repeats && keys.size() <= kMaxKeys && std::ranges::all_of(parts, [&](const Plan& part) {
+           return std::ranges::all_of(part.steps, is_examined);
+         });
 }
 
 Plan run_in_sequence(const Parts& parts) {

@@ -64,6 +64,7 @@ struct Plan {
   bool may_split = false;  // `together` if possible, and otherwise step by step
 
   bool examines_value = false;  // its one step reads a value, of which the reply shows little
+  bool scans_value = false;     // and `tell` may go through all of it
 
   // Instead of all the above: a function of the keys' current state. It may run several times and
   // on any thread, and only the last run's reply and changes count.

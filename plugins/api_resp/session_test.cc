@@ -457,5 +457,12 @@ TEST_F(RespSessionTest, CompleteCommandsRunAfterTheClientHasGone) {
   EXPECT_EQ(server_.count(), 0u);
 }
 
+TEST_F(RespSessionTest, ConfigGetTakesALimitedNumberOfPatterns) {
+  std::string line = "CONFIG GET";
+  for (int i = 0; i < 1024; ++i) line += " sav?";
+  EXPECT_EQ(say(line + "\n"), "*2|$4|save|$0||");
+  EXPECT_EQ(say(line + " a\n"), "-ERR CONFIG GET takes at most 1024 patterns|");
+}
+
 }  // namespace
 }  // namespace grey::resp

@@ -1,6 +1,7 @@
 #include "words.h"
 
 #include <algorithm>
+#include <cassert>
 #include <charconv>
 
 namespace grey::resp {
@@ -39,12 +40,12 @@ bool read_quoted(std::string_view line, char quote, size_t* at, std::string* wor
   return (*at)++ < line.size();
 }
 
-// Whether `byte` is in the set behind the '[' at `at`, which then stands behind its ']'.
-bool is_in_set(std::string_view pattern, size_t* at, char byte) {
+// Reports the ranges of the set behind the '[' at `at`, which then stands behind its ']'. Returns
+// whether the set is negated.
+template <typename OnRange>
+bool read_set(std::string_view pattern, size_t* at, OnRange on_range) {
   const bool negated = *at < pattern.size() && pattern[*at] == '^';
   if (negated) ++*at;
-  const auto code = static_cast<unsigned char>(byte);
-  bool found = false;
   while (*at < pattern.size() && pattern[*at] != ']') {
     const bool escaped = pattern[*at] == '\\' && *at + 1 < pattern.size();
     if (escaped) ++*at;
@@ -54,11 +55,61 @@ bool is_in_set(std::string_view pattern, size_t* at, char byte) {
       last = static_cast<unsigned char>(pattern[*at + 1]);
       *at += 2;
     }
-    if (first > last) std::swap(first, last);
-    found = found || (code >= first && code <= last);
+    on_range(std::min(first, last), std::max(first, last));
   }
   if (*at < pattern.size()) ++*at;
+  return negated;
+}
+
+bool is_in_set(std::string_view pattern, size_t* at, char byte) {
+  const auto code = static_cast<unsigned char>(byte);
+  bool found = false;
+  const bool negated = read_set(pattern, at, [&](unsigned first, unsigned last) {
+    found = found || (code >= first && code <= last);
+  });
   return found != negated;
+}
+
+// Needs no preparation, but can take the product of both lengths. Nothing if it has given up.
+std::optional<bool> match_by_backtracking(std::string_view pattern, std::string_view text,
+                                          uint64_t* steps) {
+  const uint64_t max_steps = *steps + 2 * (pattern.size() + text.size()) + 1024;
+  size_t at = 0, in_text = 0;
+  size_t star = std::string_view::npos, from = 0;
+  while (in_text < text.size()) {
+    if (++*steps > max_steps) return std::nullopt;
+    size_t next = at + 1;
+    bool fits = at < pattern.size();
+    if (fits && pattern[at] == '*') {
+      if (next == pattern.size()) return true;
+      star = at++;
+      from = in_text;
+      continue;
+    }
+    if (fits && pattern[at] == '[') {
+      fits = is_in_set(pattern, &next, text[in_text]);
+      *steps += next - at;
+    } else if (fits && pattern[at] != '?') {
+      if (pattern[at] == '\\' && next < pattern.size()) ++next;
+      fits = pattern[next - 1] == text[in_text];
+    }
+    if (fits) {
+      at = next;
+      ++in_text;
+    } else if (star != std::string_view::npos) {
+      at = star + 1;
+      const bool is_literal = pattern[at] != '?' && pattern[at] != '[' && pattern[at] != '\\';
+      if (++from < text.size() && is_literal && text[from] != pattern[at]) {
+        const size_t found = std::min(text.find(pattern[at], from), text.size());
+        *steps += 4 + (found - from) / 32;
+        from = found;
+      }
+      in_text = from;
+    } else {
+      return false;
+    }
+  }
+  return pattern.find_first_not_of('*', at) == std::string_view::npos;
 }
 
 }  // namespace
@@ -105,36 +156,57 @@ std::optional<std::vector<std::string>> split_words(std::string_view line) {
   return words;
 }
 
-// Behind a '*' that fits too little it goes on one byte later: so the time is bounded by the
-// product of both lengths, whatever the pattern.
-bool matches(std::string_view pattern, std::string_view text) {
-  size_t at = 0, in_text = 0;
-  size_t star = std::string_view::npos, from = 0;
-  while (in_text < text.size()) {
-    size_t next = at + 1;
-    bool fits = at < pattern.size();
-    if (fits && pattern[at] == '*') {
-      star = at++;
-      from = in_text;
+bool matches(std::string_view pattern, std::string_view text, uint64_t* steps) {
+  uint64_t taken = 1;
+  std::optional<bool> result = match_by_backtracking(pattern, text, &taken);
+  if (!result) {
+    result = Glob(pattern).matches(text);
+    taken += 16 * pattern.size() + 4 * text.size();
+  }
+  if (steps) *steps += taken;
+  return *result;
+}
+
+Glob::Glob(std::string_view pattern) : words_(pattern.size() / 64 + 1), listing_(256 * words_) {
+  assert(pattern.size() <= kMostPattern);
+  for (size_t at = 0; at < pattern.size();) {
+    const size_t word = elements_ / 64;
+    const uint64_t bit = uint64_t{1} << elements_ % 64;
+    const auto list = [&](unsigned first, unsigned last) {
+      for (unsigned byte = first; byte <= last; ++byte) listing_[byte * words_ + word] |= bit;
+    };
+    const char next = pattern[at++];
+    if (next == '*') {
+      starred_[word] |= bit;
       continue;
     }
-    if (fits && pattern[at] == '[') {
-      fits = is_in_set(pattern, &next, text[in_text]);
-    } else if (fits && pattern[at] != '?') {
-      if (pattern[at] == '\\' && next < pattern.size()) ++next;
-      fits = pattern[next - 1] == text[in_text];
+    if (next != '?' && next != '[') {
+      const bool escapes = next == '\\' && at < pattern.size();
+      const auto byte = static_cast<unsigned char>(escapes ? pattern[at++] : next);
+      list(byte, byte);
+    } else if (next == '?' || read_set(pattern, &at, list)) {
+      negated_[word] |= bit;
     }
-    if (fits) {
-      at = next;
-      ++in_text;
-    } else if (star != std::string_view::npos) {
-      at = star + 1;
-      in_text = ++from;
-    } else {
-      return false;
-    }
+    ++elements_;
   }
-  return pattern.find_first_not_of('*', at) == std::string_view::npos;
+}
+
+bool Glob::matches(std::string_view text) const {
+  const uint64_t end_bit = uint64_t{1} << elements_ % 64;
+  const size_t end_word = elements_ / 64;
+  Bits reached{1};
+  for (const unsigned char byte : text) {
+    if ((reached[end_word] & starred_[end_word] & end_bit) != 0) return true;
+    uint64_t carry = 0, any = 0;
+    for (size_t word = 0; word <= end_word; ++word) {
+      const uint64_t accepted = reached[word] & (listing_[byte * words_ + word] ^ negated_[word]);
+      reached[word] = accepted << 1 | carry | (reached[word] & starred_[word]);
+      carry = accepted >> 63;
+      any |= reached[word];
+    }
+    if (any == 0) return false;
+  }
+  return (reached[end_word] & end_bit) != 0;
 }
 
 std::string literal_prefix(std::string_view pattern) {

@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_API_RESP_WORDS_H_
 #define GREY_PLUGINS_API_RESP_WORDS_H_
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -23,12 +24,31 @@ std::optional<int64_t> parse_whole(std::string_view text);
 // Nothing when a quote is not closed, or something stands right behind it.
 std::optional<std::vector<std::string>> split_words(std::string_view line);
 
-// Of what clients may give: comparing takes its length times that of the text, at worst.
+// Of what clients may give.
 inline constexpr size_t kMostPattern = 256;
 
 // Whether the text is like the pattern: * any bytes, ? any one, [a-z] and [^a-z] one of these or
 // none of them, \ takes the next one as it is.
-bool matches(std::string_view pattern, std::string_view text);
+// The time is linear in their lengths. It is added to `steps`, in units of a few instructions.
+bool matches(std::string_view pattern, std::string_view text, uint64_t* steps = nullptr);
+
+// A compiled pattern, for matching many texts. It tracks all partial matches at once, as bits:
+// bit N is set if the text so far can end after N elements of the pattern, not counting stars.
+class Glob {
+ public:
+  // At most kMostPattern bytes.
+  explicit Glob(std::string_view pattern);
+  bool matches(std::string_view text) const;
+
+ private:
+  using Bits = std::array<uint64_t, kMostPattern / 64 + 1>;
+
+  const size_t words_;  // of Bits that are in use
+  size_t elements_ = 0;
+  std::vector<uint64_t> listing_;  // by byte, then word: the elements that name the byte
+  Bits negated_{};                 // the elements that accept the bytes which they do not name
+  Bits starred_{};                 // the positions at which a star accepts any byte
+};
 
 // What every text that is like the pattern begins with.
 std::string literal_prefix(std::string_view pattern);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "lifetime.h"
 
 namespace grey::resp {
@@ -32,6 +34,35 @@ TEST(Words, PatternsAreThoseOfRedis) {
   EXPECT_TRUE(matches("[a-]", "_")) << "a range may end with a bracket";
   EXPECT_FALSE(matches("[\\a-c]", "b")) << "an escaped byte starts no range";
   EXPECT_EQ(literal_prefix("user:\\*1*"), "user:*1");
+}
+
+TEST(Words, ACompiledPatternMatchesTheSameTexts) {
+  std::mt19937 random(1);
+  const auto draw = [&](std::string_view alphabet) {
+    std::string text(random() % 8, ' ');
+    for (char& byte : text) byte = alphabet[random() % alphabet.size()];
+    return text;
+  };
+  for (int i = 0; i < 20'000; ++i) {
+    const std::string common(i % 2 == 0 ? 0 : random() % 248, 'c');  // crosses word boundaries
+    const std::string pattern = common + draw("ab\xff***?[[]]^-\\");
+    const Glob glob(pattern);
+    for (int k = 0; k < 8; ++k) {
+      const std::string text = common + draw("aabb\xff]-\\");
+      ASSERT_EQ(glob.matches(text), matches(pattern, text)) << pattern << " " << text;
+    }
+  }
+}
+
+TEST(Words, MatchingTakesLinearTime) {
+  const std::string text(32 << 10, 'a');
+  for (const std::string& pattern :
+       {"*" + std::string(254, 'a') + "b", "*[" + std::string(252, 'b') + "]*"}) {
+    uint64_t steps = 0;
+    EXPECT_FALSE(matches(pattern, text, &steps));
+    EXPECT_LT(steps, 8 * text.size());
+    EXPECT_TRUE(matches(pattern, text + "b"));
+  }
 }
 
 TEST(Words, ALineIsSplitAsAShellDoes) {

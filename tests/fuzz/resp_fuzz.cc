@@ -1,4 +1,5 @@
 // What Redis clients send.
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
@@ -87,8 +88,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   (void)serve(bytes, 1 + data[0]);
   const std::string_view text = std::string_view(reinterpret_cast<const char*>(data), size);
   (void)split_words(text);
-  if (matches(text.substr(0, size / 2), text.substr(size / 2))) {
-    expect(text.substr(size / 2).starts_with(literal_prefix(text.substr(0, size / 2))));
-  }
+  const std::string_view pattern = text.substr(0, std::min(size / 2, kMostPattern));
+  const std::string_view subject = text.substr(pattern.size());
+  const bool is_match = matches(pattern, subject);
+  expect(Glob(pattern).matches(subject) == is_match);
+  expect(!is_match || subject.starts_with(literal_prefix(pattern)));
   return 0;
 }

@@ -26,7 +26,7 @@ LAYERS = {
 # A file belongs to the layer with the longest pattern that matches it.
 RESP = "plugins/api_resp/"
 RESP_LAYERS = {
-    "base": "reply.* request_parser.* words.* call_later.h request_metrics.h scripting/script.* "
+    "base": "reply.* request_parser.* words.* call_later.h pacer.* request_metrics.h scripting/script.* "
             "notifications/notification_flags.*",
     "lua": "lua/*",
     "plans": "plan.* work.h command.h lifetime.* subcommands.* optimistic/overlay.* values/* key_commands.cc "

@@ -3,10 +3,28 @@
 #include <utility>
 
 #include "bus/bus_loop.h"
+#include "pacer.h"
 
 namespace grey::resp {
+namespace {
 
-NodeBus::NodeBus(Context* context) : host_(context->host), peers_(host_->peers()) {
+// Senders limit their calls in flight, so only a node that is too slow to reply in time gets here.
+constexpr uint64_t kMaxInboxBytes = 32 << 20;
+
+// The cost of these depends on this node's subscriptions, which the sender does not know.
+bool needs_pacing(std::string_view bytes) {
+  const std::optional<BusMessage> message = decode_bus_message(bytes);
+  return message && message->kind != BusKind::reply &&
+         (message->type == BusType::publish || message->type == BusType::pubsub_query);
+}
+
+}  // namespace
+
+NodeBus::NodeBus(Context* context)
+    : context_(context),
+      host_(context->host),
+      peers_(host_->peers()),
+      inboxes_(host_->loop_count()) {
   for (uint32_t index = 0; index < host_->loop_count(); ++index) {
     Loop* loop = host_->loop(index);
     BusLoop::Hooks hooks;
@@ -67,7 +85,26 @@ uint32_t NodeBus::loop_of(uint32_t route) noexcept {
 
 void NodeBus::on_message(uint32_t from, uint32_t route, const BufferRef* payload,
                          const PeerInfo* /*info*/) noexcept {
-  if (from != 0) loops_[loop_of(route)]->receive(from, route, text_of(*payload));
+  if (from == 0) return;
+  const uint32_t loop = loop_of(route);
+  const std::string_view bytes = text_of(*payload);
+  if (!needs_pacing(bytes)) return loops_[loop]->receive(from, route, bytes);
+  Inbox& inbox = inboxes_[loop];
+  if (context_->stopping || inbox.bytes >= kMaxInboxBytes) return;
+  inbox.bytes += sizeof(Received) + bytes.size();
+  inbox.messages.push_back({from, route, std::string(bytes)});
+  if (inbox.messages.size() > 1) return;
+  context_->pacers[loop]->repeat(
+      [this, loop, hold = context_->calls->hold()] { return serve_next(loop); });
+}
+
+bool NodeBus::serve_next(uint32_t loop) {
+  Inbox& inbox = inboxes_[loop];
+  const Received& next = inbox.messages.front();
+  loops_[loop]->receive(next.from, next.route, next.bytes);
+  inbox.bytes -= sizeof(Received) + next.bytes.size();
+  inbox.messages.pop_front();
+  return !inbox.messages.empty();
 }
 
 }  // namespace grey::resp

@@ -3,6 +3,7 @@
 #define GREY_PLUGINS_API_RESP_NODE_BUS_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -42,15 +43,30 @@ class NodeBus final : private PeerHandler {
   void stop(std::function<void()> done);
 
  private:
+  struct Received {
+    uint32_t from = 0;
+    uint32_t route = 0;
+    std::string bytes;
+  };
+  // Pub/sub requests that wait for a loop's pacer.
+  struct Inbox {
+    std::deque<Received> messages;
+    uint64_t bytes = 0;
+  };
+
   uint32_t loop_of(uint32_t route) noexcept override;
   void on_message(uint32_t from, uint32_t route, const BufferRef* payload,
                   const PeerInfo* info) noexcept override;
+  // Returns whether more are waiting.
+  bool serve_next(uint32_t loop);
 
+  Context* const context_;
   Host* const host_;
   Peers* const peers_;  // null in tests
   std::map<BusType, Handler> handlers_;
   std::vector<std::function<void(uint32_t)>> down_observers_;
   std::vector<std::unique_ptr<BusLoop>> loops_;
+  std::vector<Inbox> inboxes_;  // by loop
 };
 
 }  // namespace grey::resp

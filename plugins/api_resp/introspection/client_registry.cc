@@ -5,6 +5,7 @@
 
 #include "connection.h"
 #include "grey/host_extras.h"
+#include "pacer.h"
 
 namespace grey::resp {
 namespace {
@@ -37,10 +38,10 @@ ClientRegistry::ClientRegistry(Context* context)
 
 void ClientRegistry::list(Loop* loop, Filter filter, Listed done) {
   Listing listing{context_->calls->hold(), loop, std::move(filter), std::move(done)};
-  continue_listing(std::make_unique<Listing>(std::move(listing)), 0);
+  continue_listing(std::make_shared<Listing>(std::move(listing)), 0);
 }
 
-void ClientRegistry::continue_listing(std::unique_ptr<Listing> listing, uint32_t loop_index) {
+void ClientRegistry::continue_listing(std::shared_ptr<Listing> listing, uint32_t loop_index) {
   const uint64_t limit_bytes = context_->settings.most_bytes;
   if (loop_index == entries_.size()) {
     Loop* origin = listing->origin;
@@ -51,16 +52,19 @@ void ClientRegistry::continue_listing(std::unique_ptr<Listing> listing, uint32_t
       whole->done(std::move(text));
     });
   }
+  auto describe = [this, loop_index, limit_bytes, partial = std::move(listing)]() mutable {
+    for (const ClientEntry* entry : entries_[loop_index]) {
+      if (partial->bytes > limit_bytes) break;
+      if (!partial->filter(*entry)) continue;
+      std::string line = entry->describe();
+      partial->bytes += line.size();
+      partial->lines.emplace(entry->id(), std::move(line));
+    }
+    continue_listing(std::move(partial), loop_index + 1);
+  };
   post(context_->host->loop(loop_index),
-       [this, loop_index, limit_bytes, partial = std::move(listing)]() mutable {
-         for (const ClientEntry* entry : entries_[loop_index]) {
-           if (partial->bytes > limit_bytes) break;
-           if (!partial->filter(*entry)) continue;
-           std::string line = entry->describe();
-           partial->bytes += line.size();
-           partial->lines.emplace(entry->id(), std::move(line));
-         }
-         continue_listing(std::move(partial), loop_index + 1);
+       [pacer = context_->pacers[loop_index], task = std::move(describe)]() mutable {
+         pacer->run(std::move(task));
        });
 }
 

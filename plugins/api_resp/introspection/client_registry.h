@@ -45,7 +45,7 @@ class ClientRegistry {
   friend class ClientEntry;
   struct Listing;
 
-  void continue_listing(std::unique_ptr<Listing> listing, uint32_t loop_index);
+  void continue_listing(std::shared_ptr<Listing> listing, uint32_t loop_index);
 
   Context* const context_;
   std::vector<std::list<const ClientEntry*>> entries_;  // by loop

@@ -82,9 +82,10 @@ Plan plan_command_list(const Arguments& words) {
     if (words[4].size() > kMostPattern) return refusal("ERR a pattern is too long");
     pattern = lower_case(words[4].text());
   }
+  const Glob glob(pattern);
   std::vector<std::string_view> names;
   for (const Command& command : all_commands()) {
-    if (matches(pattern, command.name)) names.push_back(command.name);
+    if (glob.matches(command.name)) names.push_back(command.name);
   }
   return saying([names](Reply* reply) {
     reply->array(names.size());

@@ -1,6 +1,7 @@
 // CONFIG GET: the node's settings under the names that Redis clients and monitoring tools ask for.
 // CONFIG SET changes nothing; it only confirms that keyspace notifications are enabled.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "connection.h"
@@ -19,6 +20,7 @@ constexpr std::string_view kConfigHelp[] = {
 };
 
 constexpr std::string_view kNotificationSetting = "notify-keyspace-events";
+constexpr size_t kMaxConfigPatterns = 1024;
 
 using RedisSettings = std::vector<std::pair<std::string_view, std::string>>;
 
@@ -44,25 +46,33 @@ RedisSettings redis_settings(const Settings& settings) {
   };
 }
 
-Plan plan_config_get(const Settings& settings, const Arguments& words) {
-  if (words.size() < 3) return refuse_subcommand_arity("config", "get");
-  std::vector<std::string> patterns;
-  for (size_t i = 2; i < words.size(); ++i) {
-    if (words[i].size() > kMostPattern) return refusal("ERR a pattern is too long");
-    patterns.push_back(lower_case(words[i].text()));
-  }
-  RedisSettings asked = redis_settings(settings);
-  std::erase_if(asked, [&](const auto& setting) {
-    return std::none_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
-      return matches(pattern, setting.first);
-    });
-  });
-  return saying([asked](Reply* reply) {
-    reply->map(asked.size());
-    for (const auto& [name, value] : asked) {
-      reply->bulk(name);
-      reply->bulk(value);
+void write_config(const Settings& settings, std::span<const Buffer> patterns, Reply* reply) {
+  const RedisSettings all = redis_settings(settings);
+  std::set<size_t> asked;
+  for (const Buffer& pattern : patterns) {
+    const Glob glob(lower_case(pattern.text()));
+    for (size_t i = 0; i < all.size(); ++i) {
+      if (glob.matches(all[i].first)) asked.insert(i);
     }
+  }
+  reply->map(asked.size());
+  for (const size_t i : asked) {
+    reply->bulk(all[i].first);
+    reply->bulk(all[i].second);
+  }
+}
+
+Call start_config_get(const Connection& connection, const Arguments& words) {
+  if (words.size() < 3) return connection.call(refuse_subcommand_arity("config", "get"));
+  if (words.size() - 2 > kMaxConfigPatterns) {
+    return connection.refuse("ERR CONFIG GET takes at most " + std::to_string(kMaxConfigPatterns) +
+                             " patterns");
+  }
+  if (std::ranges::any_of(words, [](const Buffer& word) { return word.size() > kMostPattern; })) {
+    return connection.refuse("ERR a pattern is too long");
+  }
+  return connection.paced([context = connection.context, words](Reply* reply) {
+    write_config(context->settings, std::span(words).subspan(2), reply);
   });
 }
 
@@ -82,7 +92,7 @@ Call confirm_notifications(const Connection& connection, std::string_view value)
 
 Call start_config(Connection* connection, const Arguments& words) {
   const std::string name = lower_case(words[1].text());
-  if (name == "get") return connection->call(plan_config_get(connection->context->settings, words));
+  if (name == "get") return start_config_get(*connection, words);
   if (name == "set" && words.size() == 4 && lower_case(words[2].text()) == kNotificationSetting) {
     return confirm_notifications(*connection, words[3].text());
   }

@@ -29,11 +29,7 @@ void write_slowlog_entry(const SlowLog::Entry& entry, Reply* reply) {
 
 Call with_slow_log(Connection* connection, std::function<void(SlowLog*, Reply*)> use) {
   SlowLog* log = &connection->context->stats->slow_log();
-  return connection->in_turn(
-      [log, action = std::move(use)](Reply* reply, const std::function<void()>& done) {
-        action(log, reply);
-        done();
-      });
+  return connection->paced([log, action = std::move(use)](Reply* reply) { action(log, reply); });
 }
 
 Call slowlog_get(Connection* connection, const Arguments& words) {

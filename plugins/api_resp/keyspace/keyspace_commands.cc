@@ -16,10 +16,7 @@ namespace {
 constexpr uint32_t kMinScanCount = 100;
 constexpr uint32_t kMaxScanCount = 10'000;
 constexpr size_t kMaxListedKeys = 100'000;
-// Matching takes the product of the key's and the pattern's length at worst. These limits keep one
-// page from stalling the loop.
 constexpr uint64_t kMatchedPageBytes = 256 << 10;
-constexpr uint64_t kMatchStepsPerPage = 4 << 20;
 
 // Collects the keys that match a pattern.
 class KeyMatches {
@@ -30,12 +27,10 @@ class KeyMatches {
     const std::string prefix = literal_prefix(pattern_);
     return {prefix, behind_prefix(prefix)};
   }
-  PageLimits limits(uint32_t keys) const {
-    return {keys, std::min(kMatchedPageBytes, kMatchStepsPerPage / (pattern_.size() + 1))};
-  }
   void add(std::vector<KeyPage::Entry> entries) {
+    const Glob glob(pattern_);
     for (KeyPage::Entry& entry : entries) {
-      if (!matches(pattern_, entry.key)) continue;
+      if (!glob.matches(entry.key)) continue;
       bytes_ += entry.key.size();
       keys_.push_back(std::move(entry.key));
     }
@@ -87,7 +82,7 @@ class ScanWork final : public KeyspaceWork {
     if (!wants_strings_) return page_read({});
     KeyRange range = matches_.range();
     range.start = std::max(range.start, key);
-    read(range, matches_.limits(count_));
+    read(range, {count_, kMatchedPageBytes});
   }
 
   void page_read(KeyPage page) override {
@@ -115,7 +110,7 @@ class KeysWork final : public KeyspaceWork {
  private:
   void start() override {
     memory_.open(source().login.memory);
-    read(matches_.range(), matches_.limits(kMaxScanCount));
+    read(matches_.range(), {kMaxScanCount, kMatchedPageBytes});
   }
 
   void page_read(KeyPage page) override {
@@ -130,7 +125,7 @@ class KeysWork final : public KeyspaceWork {
       return fail("ERR result exceeds " + std::to_string(kMaxListedKeys) + " keys or " +
                   std::to_string(max_bytes) + " bytes; use SCAN");
     }
-    read(*page.rest, matches_.limits(kMaxScanCount));
+    read(*page.rest, {kMaxScanCount, kMatchedPageBytes});
   }
 
   KeyMatches matches_;

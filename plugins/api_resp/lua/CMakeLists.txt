@@ -7,7 +7,7 @@ add_library(api_resp_lua STATIC
   base_library.cc bit_library.cc budget.cc compiler.cc coroutine_library.cc environment.cc
   from_resp.cc interpreter.cc json_decoder.cc json_library.cc math_library.cc pattern.cc
   pattern_functions.cc read_only.cc redis_library.cc shebang.cc stock_functions.cc
-  string_library.cc table_library.cc text_builder.cc to_resp.cc)
+  string_library.cc string_pusher.cc table_library.cc text_builder.cc to_resp.cc)
 target_include_directories(api_resp_lua PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 target_link_libraries(api_resp_lua PUBLIC grey::sdk PRIVATE OpenSSL::Crypto PkgConfig::LUA)
 set_target_properties(api_resp_lua PROPERTIES CXX_VISIBILITY_PRESET hidden

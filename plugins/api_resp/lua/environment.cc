@@ -3,6 +3,7 @@
 #include "lua/budget.h"
 #include "lua/libraries.h"
 #include "lua/read_only.h"
+#include "lua/string_pusher.h"
 
 namespace grey::resp::lua {
 namespace {
@@ -75,14 +76,16 @@ void push_environment(lua_State* state, RunContext* context) {
 
 void set_global_array(lua_State* state, const char* name, std::span<const Buffer> elements) {
   Budget& budget = Budget::of(state);
+  StringPusher strings(state);
   lua_createtable(state, static_cast<int>(elements.size()), 0);
   int index = 0;
   for (const Buffer& element : elements) {
     budget.charge_bytes(state, element.size());
-    push_text(state, element.text());
+    strings.push(element.text());
     lua_rawseti(state, -2, ++index);
   }
   lua_setglobal(state, name);
+  lua_pop(state, 1);
 }
 
 }  // namespace grey::resp::lua

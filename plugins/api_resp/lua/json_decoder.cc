@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cstring>
 
+#include "lua/string_pusher.h"
 #include "lua/text_builder.h"
 
 namespace grey::resp::lua {
@@ -49,6 +50,7 @@ class JsonDecoder {
       : state_(state),
         budget_(Budget::of(state)),
         text_(state),
+        strings_(state),
         begin_(document),
         next_(document) {}
 
@@ -179,7 +181,7 @@ class JsonDecoder {
       text_.append(kMeanings[escape]);
       next_ += 2;
     }
-    text_.push();
+    strings_.push(text_.take());
     return kString;
   }
 
@@ -200,6 +202,7 @@ class JsonDecoder {
   lua_State* const state_;
   Budget& budget_;
   TextBuilder text_;
+  StringPusher strings_;
   const char* const begin_;
   const char* next_;
   JsonToken token_ = nullptr;

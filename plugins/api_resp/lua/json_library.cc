@@ -1,6 +1,7 @@
 // The cjson library: encode(), decode() and null. Its settings would outlast a script, and could
 // lift the limits that keep encode() safe, so scripts cannot change them.
 #include <algorithm>
+#include <cmath>
 
 #include "lua/budget.h"
 #include "lua/json_decoder.h"
@@ -28,20 +29,30 @@ class JsonMeasure {
         limit_(std::min(budget_.limit_bytes() / 4, kMaxJsonBytes)) {}
 
   void add_value(int index, int depth) {
-    constexpr uint64_t kLongestNumber = 24;
     switch (lua_type(state_, index)) {
       case LUA_TSTRING:
         return add_string(text_at(state_, index));
       case LUA_TTABLE:
         return add_table(index, depth + 1);
+      case LUA_TNUMBER:
+        return add(number_bytes(lua_tonumber(state_, index)));
       default:
-        return add(kLongestNumber);
+        return add(sizeof("false"));
     }
   }
 
   uint64_t bytes() const { return bytes_; }
 
  private:
+  // Formatting a number takes time too, so even the shortest one counts as three bytes.
+  static uint64_t number_bytes(double number) {
+    constexpr uint64_t kLongestNumber = 24;
+    if (number != std::floor(number) || std::abs(number) >= 1e14) return kLongestNumber;
+    uint64_t bytes = 3;
+    for (auto rest = static_cast<int64_t>(number) / 100; rest != 0; rest /= 10) ++bytes;
+    return bytes;
+  }
+
   void add(uint64_t bytes) {
     bytes_ += bytes;
     if (bytes_ > limit_) budget_.raise_out_of_memory(state_);
@@ -56,18 +67,26 @@ class JsonMeasure {
     add(bytes);
   }
 
-  // The holes of a sparse array become "null,". It may have nine, or one for each element.
+  // A sequence needs only its values. The holes of a sparse array become "null,": it may have nine,
+  // or one for each element.
   void add_table(int table, int depth) {
     constexpr uint64_t kHole = 5;
     if (depth > kMaxJsonDepth || lua_checkstack(state_, 4) == 0) {
       raise_error(state_, "Cannot serialise, excessive nesting (%d)", depth);
     }
-    add(2 + 9 * kHole);
-    for (lua_pushnil(state_); lua_next(state_, table) != 0; lua_pop(state_, 1)) {
-      const int value = lua_gettop(state_);
-      add(2 + kHole);
-      if (!lua_istable(state_, value - 1)) add_value(value - 1, depth);
-      add_value(value, depth);
+    add(2);
+    uint64_t count = 0;
+    bool is_sequence = true;
+    for (lua_pushnil(state_); lua_next(state_, table) != 0; lua_pop(state_, 1), ++count) {
+      const int key = lua_gettop(state_) - 1;
+      if (is_sequence && (lua_type(state_, key) != LUA_TNUMBER ||
+                          lua_tonumber(state_, key) != static_cast<double>(count + 1))) {
+        is_sequence = false;
+        add(9 * kHole + count * (kHole + number_bytes(static_cast<double>(count))));
+      }
+      add(is_sequence ? 1 : 1 + kHole);  // a hole is longer than a key's quotes and colon
+      if (!is_sequence && !lua_istable(state_, key)) add_value(key, depth);
+      add_value(key + 1, depth);
     }
   }
 

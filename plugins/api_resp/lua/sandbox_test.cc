@@ -195,6 +195,28 @@ TEST_F(SandboxTest, CompiledScriptsDoNotFillTheState) {
   }
 }
 
+// Lua's hash function skips the bytes in which these strings differ.
+TEST(SimilarStringsTest, AreDecodedQuicklyAndStayInterned) {
+  constexpr std::string_view kSource = R"(
+    local tail, json = ('p'):rep(200), {}
+    local function url(i) return ('https://cdn.example.com/images/%06d/'):format(i) .. tail end
+    local early = url(5000)
+    for i = 1, 6e4 do json[i] = ('"https://cdn.example.com/images/%06d/#",'):format(i) end
+    local text = ('[' .. table.concat(json) .. json[59999] .. '1]'):gsub('#', tail)
+    json = nil
+    local urls = cjson.decode(text)
+    collectgarbage()
+    for i = 1, 6e4, 997 do assert(rawequal(urls[i], url(i)), i) end
+    return {#urls, rawequal(urls[5000], early), rawequal(urls[59999], urls[60001])})";
+  Interpreter large({.memory_bytes = 256 << 20});
+  EXPECT_EQ(run_source(&large, kSource).reply, "*3\r\n:60002\r\n:1\r\n:1\r\n");
+}
+
+TEST_F(SandboxTest, TheSizeOfJsonIsNotOverestimated) {
+  EXPECT_EQ(run("local t = {} for i = 1, 1e5 do t[i] = i end return #cjson.encode(t)").reply,
+            ":588896\r\n");
+}
+
 // Moves the failing allocation through the setup, the compiler and every library.
 TEST(SandboxLimitTest, AnyAllocationMayFail) {
   constexpr std::string_view kSource = R"(

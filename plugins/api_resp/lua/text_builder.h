@@ -5,6 +5,7 @@
 
 #include <array>
 #include <string_view>
+#include <utility>
 
 #include "lua/budget.h"
 
@@ -22,6 +23,8 @@ class TextBuilder {
   void append(char byte) { append(std::string_view(&byte, 1)); }
   // Pushes the text, and empties the builder.
   void push();
+  // Empties the builder. The text is valid until the next change.
+  std::string_view take() { return {data_, std::exchange(size_, 0)}; }
 
  private:
   lua_State* const state_;

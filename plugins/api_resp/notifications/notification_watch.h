@@ -2,12 +2,15 @@
 #ifndef GREY_PLUGINS_API_RESP_NOTIFICATION_WATCH_H_
 #define GREY_PLUGINS_API_RESP_NOTIFICATION_WATCH_H_
 
+#include <deque>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "grey/common/memory_hold.h"
 #include "grey/glue/ref.h"
 #include "grey/kv_watch.h"
 #include "notifications/notification_channels.h"
@@ -34,7 +37,7 @@ class NotificationWatch final : public std::enable_shared_from_this<Notification
                     const WatchedKeys& keys);
 
   // Nothing is sent or reported afterwards. It may be called from inside Connection::push.
-  void close() { watch_ = {}; }
+  void close();
 
   void add(Topic topic, std::string_view name) { subscriptions_.emplace(topic, name); }
   void remove(Topic topic, std::string_view name) {
@@ -43,17 +46,28 @@ class NotificationWatch final : public std::enable_shared_from_this<Notification
   size_t subscription_count() const { return subscriptions_.size(); }
 
  private:
+  using Subscription = std::pair<Topic, std::string>;
+
   void opened() noexcept override;
   bool events(const KvEventBatch* batch) noexcept override;
   void synced() noexcept override {}
   void ended(KvCode code, const char* message) noexcept override;
+  // A step of the pacer. Returns whether messages are left.
+  bool send_next();
+  // Returns whether the oldest message has been offered to all subscriptions.
+  bool offer_oldest();
 
   Connection* const connection_;
   Owner* const owner_;
   const Ref<KvWatches> service_;  // keeps the identity that opened the watch, even after AUTH
   Ref<KvWatch> watch_;
   // Channels come before patterns, which is the order in which Redis delivers a message.
-  std::set<std::pair<Topic, std::string>> subscriptions_;
+  std::set<Subscription> subscriptions_;
+  std::deque<PublishedMessage> backlog_;
+  uint64_t backlog_bytes_ = 0;
+  MemoryHold memory_;                      // of the backlog
+  std::optional<Subscription> resume_at_;  // for the oldest message
+  bool is_paused_ = false;
 };
 
 }  // namespace grey::resp

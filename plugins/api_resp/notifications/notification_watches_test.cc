@@ -6,6 +6,7 @@
 #include <deque>
 
 #include "grey/testkit/fake_server.h"
+#include "pacer.h"
 #include "session.h"
 #include "testing_service.h"
 
@@ -16,11 +17,12 @@ struct ScriptedWatch final : KvWatch {
   Object* query(const char* /*id*/) noexcept override { return nullptr; }
   void retain() noexcept override { ++references; }
   void release() noexcept override { --references; }
-  void resume() noexcept override {}
+  void resume() noexcept override { ++resumptions; }
   ByteView token() noexcept override { return {}; }
   uint64_t behind_ms() noexcept override { return 0; }
 
-  void send(std::initializer_list<std::pair<KvEventType, std::string_view>> changes) const {
+  void send(std::initializer_list<std::pair<KvEventType, std::string_view>> changes,
+            bool is_accepted = true) const {
     std::vector<KvEvent> events;
     for (const auto& [type, key] : changes)
       events.push_back({type, 0, 1, 0, {}, 1, view_of(key), {}});
@@ -28,11 +30,12 @@ struct ScriptedWatch final : KvWatch {
     batch.struct_size = sizeof(batch);
     batch.count = static_cast<uint32_t>(events.size());
     batch.events = events.data();
-    EXPECT_TRUE(watcher->events(&batch));
+    EXPECT_EQ(watcher->events(&batch), is_accepted);
   }
 
   KvWatcher* watcher = nullptr;
   int references = 1;
+  int resumptions = 0;
 };
 
 struct ScriptedWatches final : testkit::Service<KvWatches> {
@@ -191,8 +194,24 @@ TEST_F(NotificationWatchesTest, ASlowSubscriberIsDisconnectedInTheMiddleOfABatch
   subscribe_to_key_a();
   context_.settings.subscriber_bytes = 64;
   watch(0).send({{KvEventType::put, "a"}, {KvEventType::put, "a"}, {KvEventType::put, "a"}});
+  received();
   EXPECT_TRUE(stream_.aborted);
   EXPECT_EQ(kv_.watches.open_count(), 0);
+}
+
+TEST_F(NotificationWatchesTest, ABacklogPausesTheWatchAndLosesNoMessage) {
+  ask("PSUBSCRIBE __keyspace@0__:*1 __keyspace@0__:*2 __keyspace@0__:*3 __keyspace@0__:*k");
+  watch(0).watcher->opened();
+  received();
+  const std::string key(32 << 10, 'k');
+  // Inside a task of the pacer, the watch has to wait for its turn.
+  context_.pacers[0]->run([&] {
+    watch(0).send({{KvEventType::put, key}, {KvEventType::erase, "a1"}});
+    watch(0).send({{KvEventType::put, "a2"}}, false);
+  });
+  EXPECT_EQ(received(), "pmessage __keyspace@0__:*k __keyspace@0__:" + key +
+                            " set pmessage __keyspace@0__:*1 __keyspace@0__:a1 del");
+  EXPECT_EQ(watch(0).resumptions, 1);
 }
 
 TEST_F(NotificationWatchesTest, TooManySubscriptionsOpenNoWatch) {

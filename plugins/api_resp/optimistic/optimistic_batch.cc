@@ -5,6 +5,7 @@
 #include "call_later.h"
 #include "grey/common/client_identity.h"
 #include "grey/glue/prefix.h"
+#include "pacer.h"
 #include "pubsub/pubsub.h"
 #include "request_metrics.h"
 #include "scripting/script_runner.h"
@@ -15,10 +16,11 @@ namespace grey::resp {
 namespace {
 
 constexpr uint64_t kLongScriptPollNs = 10'000'000;
+constexpr char kWaitedTooLong[] =
+    "other commands used up the time for computing; nothing was written";
 constexpr char kReadFailed[] = "the command's keys could not be read; nothing was written";
 
-// Matching takes the product of the keys' and the pattern's length at worst.
-constexpr uint64_t kListedPageBytes = 16 << 10;
+constexpr uint64_t kListedPageBytes = 256 << 10;
 
 std::string error_reply(std::string_view error) {
   Reply reply(2);
@@ -133,18 +135,26 @@ void OptimisticBatch::read_failed(KvCode code, const char* message) {
 }
 
 void OptimisticBatch::compute() {
-  const auto self = shared_from_this();
   const bool may_merge =
       !suspects_watch_ && !jobs_.front().is_watched && first().login().has_watch_flags();
   const auto needs_worker = [](const OptimisticJob& job) {
     return job.work->plan().runs_script || job.is_long;
   };
-  if (std::ranges::none_of(jobs_, needs_worker)) {
-    run_ = run_on_overlay(context_, snapshot_, jobs_, may_merge, RunsOn::loop);
-    if (!run_.needs_more_time) return computed();
-  }
-  const auto run = [this, may_merge] {
-    run_ = run_on_overlay(context_, snapshot_, jobs_, may_merge, RunsOn::worker);
+  if (std::ranges::any_of(jobs_, needs_worker)) return compute_on_worker(may_merge);
+  context_->pacers[loop_->index()]->run(
+      [this, self = shared_from_this(), may_merge, by_ns = run_by_ns()] {
+        if (loop_->now_ns() > by_ns) return refuse(KvCode::busy, kWaitedTooLong);
+        run_ = run_on_overlay(context_, snapshot_, jobs_, may_merge, RunsOn::loop);
+        run_.needs_higher_limits ? compute_on_worker(may_merge) : computed();
+      });
+}
+
+void OptimisticBatch::compute_on_worker(bool may_merge) {
+  const auto self = shared_from_this();
+  run_ = {};
+  const auto run = [this, may_merge, by_ns = run_by_ns()] {
+    has_expired_ = context_->host->clock()->monotonic_ns() > by_ns;
+    if (!has_expired_) run_ = run_on_overlay(context_, snapshot_, jobs_, may_merge, RunsOn::worker);
   };
   const bool is_long = jobs_.front().is_long;
   if (is_long && context_->runs_long_script.exchange(true)) {
@@ -156,13 +166,14 @@ void OptimisticBatch::compute() {
   }
   context_->queues[loop_->index()]->run_on_worker(is_long, run, [self, is_long](bool ran) {
     if (is_long) self->context_->runs_long_script = false;
+    if (self->has_expired_) return self->refuse(KvCode::busy, kWaitedTooLong);
     ran ? self->computed() : self->refuse(KvCode::busy, "all workers are busy");
   });
 }
 
 void OptimisticBatch::computed() {
   if (!run_.replies.empty()) return commit_with_memory();
-  if (run_.needs_more_time) {
+  if (run_.needs_higher_limits) {
     jobs_.front().is_long = true;
     return finish();
   }
@@ -210,8 +221,9 @@ void OptimisticBatch::list(const KeyRange& range) {
   const KeySource source{context_, loop_, first().login(), snapshot_.patterns.back().database};
   const auto listed = [this, self = shared_from_this(), prefix = source.prefix()](KeyPage page) {
     if (page.error) return reply_to_first(error_reply(page.error->text));
+    const Glob glob(snapshot_.patterns.back().glob);
     for (const KeyPage::Entry& entry : page.entries) {
-      if (matches(snapshot_.patterns.back().glob, entry.key)) keys_.insert(prefix + entry.key);
+      if (glob.matches(entry.key)) keys_.insert(prefix + entry.key);
     }
     if (!page.rest || keys_.size() > kMaxOverlayKeys) return read();
     if (context_->stopping || loop_->now_ns() >= first().deadline_ns) {
@@ -280,14 +292,17 @@ void OptimisticBatch::commit_ended(const KvTxnResponse& response) {
 
 void OptimisticBatch::publish() {
   turn_ = nullptr;
-  auto missing = std::make_shared<size_t>(run_.effects.publications.size() + 1);
-  const auto sent = [self = shared_from_this(), missing](uint64_t /*receivers*/) {
+  const size_t count = run_.effects.publications.size();
+  if (count == 0) return finish();
+  const auto sent = [self = shared_from_this(),
+                     missing = std::make_shared<size_t>(count)](uint64_t /*receivers*/) {
     if (--*missing == 0) self->finish();
   };
-  for (const Publication& each : run_.effects.publications) {
+  context_->pacers[loop_->index()]->repeat([this, sent, count, next = size_t{0}]() mutable {
+    const Publication& each = run_.effects.publications[next++];
     context_->pubsub->publish(loop_, each.channel, each.message, sent);
-  }
-  sent(0);
+    return next < count;
+  });
 }
 
 // Nothing was written. The cause may lie with any of the jobs, so they try again singly.

@@ -43,6 +43,10 @@ class OptimisticBatch final : public std::enable_shared_from_this<OptimisticBatc
   // Whether its jobs must not depend on each other's shards.
   bool isolates_jobs() const { return jobs_.size() > 1 && !jobs_.front().is_bulk; }
 
+  // When a run that is queued now should be dropped. A shared one is not: its jobs would run
+  // singly.
+  uint64_t run_by_ns() const { return jobs_.size() == 1 ? deadline_ns() : UINT64_MAX; }
+
   void gather();
   std::vector<uint64_t> key_hashes() const;
   void take_turn();
@@ -50,6 +54,7 @@ class OptimisticBatch final : public std::enable_shared_from_this<OptimisticBatc
   void read_ended(const KvTxnResponse& response, bool with_versions);
   void read_failed(KvCode code, const char* message);
   void compute();
+  void compute_on_worker(bool may_merge);
   void computed();
   void commit_with_memory();
   void list(const KeyRange& range);
@@ -80,6 +85,7 @@ class OptimisticBatch final : public std::enable_shared_from_this<OptimisticBatc
   uint64_t snapshot_bytes_ = 0;
   Snapshot snapshot_;
   OverlayRun run_;
+  bool has_expired_ = false;  // while it waited for a worker
 };
 
 }  // namespace grey::resp

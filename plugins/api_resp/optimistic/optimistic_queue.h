@@ -19,7 +19,7 @@ namespace grey::resp {
 struct OptimisticJob : BatchMember {
   uint64_t group = 0;       // jobs of one group come from one connection, and keep their order
   bool runs_alone = false;  // a batch with it was refused
-  bool is_long = false;     // its script needs more than a time slice
+  bool is_long = false;     // it exceeds the limits of a short run
   bool is_bulk = false;     // part of a bulk load, whose jobs have no common home shard
   bool is_watched = false;  // a batch with it wrote a watched key twice
 };

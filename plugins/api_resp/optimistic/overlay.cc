@@ -10,9 +10,6 @@
 namespace grey::resp {
 namespace {
 
-// The reply of a transaction has space for at least so many values of the maximum size.
-constexpr uint64_t kReplyValues = 4;
-
 // Commands use no other kinds; those of WATCH are checked by the store.
 bool is_met(const Condition& condition, const std::optional<KeyValue>& value) {
   if (condition.kind == KvCompareKind::missing) return !value;
@@ -32,15 +29,18 @@ bool flags_allow(uint32_t flags, uint64_t ttl_ms, const std::optional<KeyValue>&
 }
 
 // Sets the new value of an add or an append, and returns its result.
-Outcome modify(const Step& step, const std::optional<KeyValue>& old, uint64_t max_bytes,
+Outcome modify(const Step& step, const std::optional<KeyValue>& old, Overlay* overlay,
                Buffer* value) {
   if (step.verb == KvTxnVerb::append) {
     const std::string_view head = old ? old->bytes.text() : "";
-    if (head.size() + step.value.size() > max_bytes) return {KvCode::too_large};
-    *value = Buffer::allocate(head.size() + step.value.size());
+    const uint64_t size = head.size() + step.value.size();
+    if (size > overlay->max_value_bytes() || !overlay->charge_work(size))
+      return {KvCode::too_large};
+    *value = Buffer::allocate(size);
     std::ranges::copy(step.value.text(), std::ranges::copy(head, value->mutable_data()).out);
     return {.value = Buffer::copy_of(std::to_string(value->size()))};
   }
+  if (old) overlay->charge_work(old->bytes.size());
   std::optional<int64_t> number = old ? parse_whole(old->bytes.text()) : 0;
   if (!number) return {KvCode::bad_request};
   int64_t increment = 0;
@@ -65,7 +65,7 @@ Outcome perform(const Step& step, Overlay* overlay) {
   }
   Buffer value = step.value;
   Outcome outcome;
-  if (step.verb != KvTxnVerb::put) outcome = modify(step, old, overlay->max_value_bytes(), &value);
+  if (step.verb != KvTxnVerb::put) outcome = modify(step, old, overlay, &value);
   if (!outcome.ok()) return outcome;
   if (old && (step.flags & kKeepTtl) != 0) {
     overlay->put_keeping_ttl(step.key, std::move(value));
@@ -84,12 +84,6 @@ bool Overlay::charge_work(uint64_t bytes) {
 }
 
 std::optional<KeyValue> Overlay::get(const Buffer& key) {
-  std::optional<KeyValue> value = find(key);
-  if (value && !charge_work(value->bytes.size())) value.reset();
-  return value;
-}
-
-std::optional<KeyValue> Overlay::find(const Buffer& key) {
   if (const auto found = effects_.changes.find(key.text()); found != effects_.changes.end()) {
     return found->second.value;
   }
@@ -124,28 +118,44 @@ void Overlay::change(const Buffer& key, std::optional<KeyValue> value, bool sets
   if (is_new) effects_.bytes += 2 * key.size();
   if (change.value && change.sets_value) effects_.bytes -= change.value->bytes.size();
   const bool is_merged = change.is_merged || (!is_new && change.command != command_);
-  change = {std::move(value), change.sets_value || sets_value, change.sets_ttl || sets_ttl,
-            is_merged, command_};
+  change = {
+      std::move(value), change.sets_value || sets_value,   change.sets_ttl || sets_ttl, is_merged,
+      command_,         sets_value ? 0 : change.edit_epoch};
   effects_.has_merged = effects_.has_merged || is_merged;
   if (change.value && change.sets_value) effects_.bytes += change.value->bytes.size();
 }
 
 void Overlay::put(const Buffer& key, Buffer value, uint64_t ttl_ms) {
-  find(key);
+  get(key);
   change(key, KeyValue{std::move(value), ttl_ms}, true, true);
 }
 
 void Overlay::put_keeping_ttl(const Buffer& key, Buffer value) {
-  const std::optional<KeyValue> old = find(key);
+  const std::optional<KeyValue> old = get(key);
   change(key, KeyValue{std::move(value), old ? old->ttl_ms : 0}, true, !old);
 }
 
+void Overlay::put_edited(const Buffer& key, Buffer value) {
+  put_keeping_ttl(key, std::move(value));
+  effects_.changes.find(key.text())->second.edit_epoch = edit_epoch_;
+}
+
+bool Overlay::is_editable(const Buffer& key) const {
+  const auto found = effects_.changes.find(key.text());
+  return found != effects_.changes.end() && found->second.edit_epoch == edit_epoch_;
+}
+
+Overlay::Effects Overlay::checkpoint() {
+  share_values();
+  return effects_;
+}
+
 void Overlay::erase(const Buffer& key) {
-  if (find(key)) change(key, std::nullopt, true, true);
+  if (get(key)) change(key, std::nullopt, true, true);
 }
 
 void Overlay::set_ttl(const Buffer& key, uint64_t ttl_ms) {
-  if (const auto old = find(key)) change(key, KeyValue{old->bytes, ttl_ms}, false, true);
+  if (const auto old = get(key)) change(key, KeyValue{old->bytes, ttl_ms}, false, true);
 }
 
 void Overlay::publish(Publication publication) {
@@ -154,13 +164,13 @@ void Overlay::publish(Publication publication) {
 }
 
 bool Overlay::overflows() const {
-  return reply_overflows_ || effects_.bytes > 2 * max_value_bytes_ ||
+  return reply_overflows_ || exceeds_work_limit_ || effects_.bytes > 2 * max_value_bytes_ ||
          effects_.publications.size() > kMaxTxnParts;
 }
 
 void Overlay::run(const Plan& plan, Reply* reply) {
   plan.compute ? plan.compute(this, reply) : run_steps(plan, reply);
-  reply_overflows_ = reply_overflows_ || reply->bytes().size() > kReplyValues * max_value_bytes_;
+  reply_overflows_ = reply_overflows_ || reply->bytes().size() > max_reply_bytes_;
 }
 
 void Overlay::run_steps(const Plan& plan, Reply* reply) {
@@ -170,7 +180,9 @@ void Overlay::run_steps(const Plan& plan, Reply* reply) {
   if (std::ranges::any_of(plan.steps, is_too_large)) {
     return reply->error("ERR a value exceeds limits.value");
   }
-  const auto holds = [this](const Condition& each) { return is_met(each, get(each.key)); };
+  const auto holds = [this](const Condition& each) {
+    return charge_work(each.value.size()) && is_met(each, get(each.key));
+  };
   std::vector<Outcome> outcomes;
   if (std::ranges::all_of(plan.conditions, holds)) {
     for (const Step& step : plan.steps) outcomes.push_back(perform(step, this));
@@ -179,7 +191,14 @@ void Overlay::run_steps(const Plan& plan, Reply* reply) {
   for (const Outcome& outcome : outcomes) bytes += plan.tells_values ? outcome.value.size() : 0;
   if (bytes > 2 * max_value_bytes_)
     return reply->error("ERR the response is too large; request fewer keys");
+  const uint64_t start = reply->bytes().size();
+  if (!plan.examines_value && start + bytes > max_reply_bytes_) {
+    reply_overflows_ = true;
+    return;
+  }
+  if ((!plan.examines_value || plan.scans_value) && !charge_work(bytes)) return;
   plan.answer(outcomes, reply);
+  if (plan.examines_value) charge_work(reply->bytes().size() - start);
 }
 
 }  // namespace grey::resp

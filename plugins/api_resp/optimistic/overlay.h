@@ -3,6 +3,7 @@
 #ifndef GREY_PLUGINS_API_RESP_OVERLAY_H_
 #define GREY_PLUGINS_API_RESP_OVERLAY_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -59,6 +60,7 @@ class Overlay {
     bool sets_ttl = false;
     bool is_merged = false;  // several commands have changed the key
     uint32_t command = 0;    // the last of them
+    uint64_t edit_epoch = 0;  // the value may be changed in place while this epoch lasts
   };
   // Everything that a failed run must take back.
   struct Effects {
@@ -67,6 +69,10 @@ class Overlay {
     uint64_t bytes = 0;       // of the new values and messages
     bool has_merged = false;  // see Change::is_merged
   };
+
+  // Work is measured in bytes that are copied or scanned. A step of matches() takes as long as so
+  // many.
+  static constexpr uint64_t kBytesPerMatchStep = 8;
 
   // `snapshot` and `scripts` outlive it. `now_ms` is the wall clock.
   Overlay(const Snapshot* snapshot, uint64_t max_value_bytes, uint64_t now_ms,
@@ -78,6 +84,7 @@ class Overlay {
 
   // A key that was not read appears to be missing, and is listed in unread_keys(); the run is then
   // repeated with it.
+  // It counts no work; a caller that copies or scans the value does.
   std::optional<KeyValue> get(const Buffer& key);
   // The existing keys that `is_listed` accepts; it implements the pattern. If the pattern was not
   // read, it becomes unlisted_pattern(), and the run is repeated with its keys.
@@ -86,18 +93,27 @@ class Overlay {
   // The value must not exceed max_value_bytes().
   void put(const Buffer& key, Buffer value, uint64_t ttl_ms);
   void put_keeping_ttl(const Buffer& key, Buffer value);
+  // Like put_keeping_ttl(), for a value that nothing else refers to. It is then editable, so that a
+  // series of small writes copies it only once.
+  void put_edited(const Buffer& key, Buffer value);
+  bool is_editable(const Buffer& key) const;
+  // Must be called before a key's value is stored anywhere else. No value is editable afterwards.
+  void share_values() { ++edit_epoch_; }
   // These two do nothing for a missing key.
   void erase(const Buffer& key);
   void set_ttl(const Buffer& key, uint64_t ttl_ms);
   // Sent after the commit.
   void publish(Publication publication);
 
-  // Values that are read or built from now on count against `bytes`. Beyond that, all keys appear
-  // to be missing, so that the run ends quickly; it must then be discarded.
+  // Work from now on counts against `bytes`. Beyond that, commands are cut short, and the run must
+  // be discarded.
   void set_work_limit(uint64_t bytes) { work_left_bytes_ = bytes; }
   // Returns false if the limit is exceeded.
   bool charge_work(uint64_t bytes);
   bool exceeds_work_limit() const { return exceeds_work_limit_; }
+  // Lowers the limit on one reply.
+  void limit_replies(uint64_t bytes) { max_reply_bytes_ = std::min(max_reply_bytes_, bytes); }
+  bool exceeds_reply_limit() const { return reply_overflows_; }
 
   // Runs a plan of either kind, as the store would.
   void run(const Plan& plan, Reply* reply);
@@ -107,9 +123,12 @@ class Overlay {
   uint64_t max_value_bytes() const { return max_value_bytes_; }
   uint64_t now_ms() const { return now_ms_; }
   ScriptRunner* scripts() const { return scripts_; }
-  // Whether the effects are too large for one transaction, or a reply is too large.
+  // Whether the effects are too large for one transaction, or the work or a reply is over its
+  // limit.
   bool overflows() const;
   const Effects& effects() const { return effects_; }
+  // A copy that later commands do not change.
+  Effects checkpoint();
   void restore(Effects effects) { effects_ = std::move(effects); }
   const std::vector<std::string>& unread_keys() const { return unread_; }
   // The keys of the snapshot that were used before the first unread one.
@@ -117,7 +136,9 @@ class Overlay {
   const std::optional<KeyPattern>& unlisted_pattern() const { return unlisted_; }
 
  private:
-  std::optional<KeyValue> find(const Buffer& key);  // like get(), but it counts no work
+  // The reply of a transaction has space for at least so many values of the maximum size.
+  static constexpr uint64_t kReplyValues = 4;
+
   void run_steps(const Plan& plan, Reply* reply);
   void change(const Buffer& key, std::optional<KeyValue> value, bool sets_value, bool sets_ttl);
 
@@ -129,6 +150,8 @@ class Overlay {
   uint32_t command_ = 0;
   std::set<std::string_view> used_;
   std::optional<KeyPattern> unlisted_;
+  uint64_t edit_epoch_ = 1;
+  uint64_t max_reply_bytes_ = kReplyValues * max_value_bytes_;
   bool reply_overflows_ = false;
   uint64_t work_left_bytes_ = UINT64_MAX;
   bool exceeds_work_limit_ = false;

@@ -10,10 +10,22 @@ namespace {
 
 // Scripts that take longer run again, one at a time, so that they cannot occupy all workers.
 constexpr uint64_t kTimeSliceNs = 10'000'000;
-// Of the values that commands outside scripts read or build: for a whole run on an event loop, and
-// for one job on a worker before it counts as long.
+// The work of a whole run on an event loop, and of one job on a worker before it counts as long.
 constexpr uint64_t kLoopWorkBytes = 1 << 20;
 constexpr uint64_t kShortWorkBytes = 128 << 20;
+
+// Other long jobs wait meanwhile. The default is 4 GiB, which takes about a second.
+uint64_t long_work_bytes(const Settings& settings) {
+  constexpr uint64_t kValuesPerSecond = 512;
+  const uint64_t seconds = std::max<uint64_t>(settings.script_timeout_ns / 1'000'000'000, 1);
+  return seconds * kValuesPerSecond * std::max(settings.value_bytes, Settings().value_bytes);
+}
+
+std::string limit_error_reply(const Settings& settings, const Overlay& overlay) {
+  if (!overlay.exceeds_work_limit()) return "-" + overflow_error(settings) + "\r\n";
+  return "-ERR a script or transaction may copy or scan at most " +
+         std::to_string(long_work_bytes(settings)) + " bytes; split it. Nothing was written\r\n";
+}
 
 }  // namespace
 
@@ -22,41 +34,40 @@ OverlayRun run_on_overlay(Context* context, const Snapshot& snapshot, const Opti
   const Settings& settings = context->settings;
   Clock* clock = context->host->clock();
   const uint64_t begin_ns = clock->monotonic_ns();
-  ScriptRunner scripts(context);
+  const bool is_long = jobs.front().is_long;  // then it is the only one
+  ScriptRunner scripts(context, is_long ? RunLength::long_run : RunLength::short_run);
   Overlay overlay(&snapshot, settings.value_bytes, clock->wall_ms(), &scripts);
   OverlayRun run;
   uint64_t reply_bytes = 0;
   overlay.set_work_limit(kLoopWorkBytes);
+  if (!is_long) overlay.limit_replies(kShortReplyBytes);
   for (const OptimisticJob& job : jobs) {
     if (thread == RunsOn::worker) {
-      const bool is_unlimited = job.is_long || job.work->plan().runs_script;
-      overlay.set_work_limit(is_unlimited ? UINT64_MAX : kShortWorkBytes);
+      overlay.set_work_limit(is_long ? long_work_bytes(settings) : kShortWorkBytes);
     }
-    scripts.set_time_limit(job.is_long ? settings.script_timeout_ns : kTimeSliceNs);
+    scripts.set_time_limit(is_long ? settings.script_timeout_ns : kTimeSliceNs);
     Reply reply(job.work->reply.protocol());
     overlay.run(job.work->plan(), &reply);
-    if (overlay.exceeds_work_limit()) {
-      run.needs_more_time = true;
-      break;
-    }
     const bool lacks_keys = !overlay.unread_keys().empty() || overlay.unlisted_pattern();
-    if (lacks_keys || (scripts.timed_out() && !job.is_long)) {
+    const bool exceeds_limits = overlay.exceeds_work_limit() || overlay.exceeds_reply_limit() ||
+                                scripts.timed_out() || scripts.ran_out_of_memory();
+    if (lacks_keys || (exceeds_limits && !is_long)) {
       run.unread_keys = overlay.unread_keys();
       run.used_keys = overlay.used_keys();
       run.unlisted_pattern = overlay.unlisted_pattern();
-      run.needs_more_time = !lacks_keys;
+      run.needs_higher_limits = !lacks_keys;
       break;
     }
     if (overlay.overflows()) {
-      if (run.replies.empty()) run.replies.push_back("-" + overflow_error(settings) + "\r\n");
+      if (run.replies.empty()) run.replies.push_back(limit_error_reply(settings, overlay));
       break;
     }
     if (!may_merge && overlay.effects().has_merged) break;
     overlay.end_command();
     reply_bytes += reply.bytes().size();
     run.replies.push_back(std::move(reply.bytes()));
-    run.effects = overlay.effects();
-    if (reply_bytes > settings.most_bytes || clock->monotonic_ns() - begin_ns > kTimeSliceNs) break;
+    run.effects = overlay.checkpoint();
+    if (reply_bytes > kShortReplyBytes || clock->monotonic_ns() - begin_ns > kTimeSliceNs) break;
   }
   return run;
 }

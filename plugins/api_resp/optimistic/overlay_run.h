@@ -20,7 +20,8 @@ struct OverlayRun {
   std::vector<std::string> unread_keys;
   std::set<std::string_view> used_keys;  // borrowed from the snapshot
   std::optional<KeyPattern> unlisted_pattern;
-  bool needs_more_time = false;  // after a run on the loop: any of the jobs needs a worker
+  // After a run on the loop, one of the jobs needs a worker. Otherwise it needs a long run.
+  bool needs_higher_limits = false;
 };
 
 enum class RunsOn { loop, worker };

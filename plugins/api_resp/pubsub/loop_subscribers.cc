@@ -25,7 +25,9 @@ Buffer encode_delivery(uint32_t protocol, Topic topic, std::string_view name,
 }
 
 void LoopSubscribers::add(Topic topic, std::string_view name, Recipient* recipient) {
-  (topic == Topic::channel ? channels_ : patterns_)[std::string(name)].insert(recipient);
+  Names& names = topic == Topic::channel ? channels_ : patterns_;
+  const std::lock_guard lock(mutex_);
+  names[std::string(name)].emplace(recipient, next_number_);
 }
 
 void LoopSubscribers::remove(Topic topic, std::string_view name, Recipient* recipient) {
@@ -45,40 +47,59 @@ bool LoopSubscribers::enqueue(std::shared_ptr<const PublishedMessage> publicatio
     const std::lock_guard lock(mutex_);
     if (mailbox_bytes_ + bytes > kMaxMailboxBytes) return false;
     mailbox_bytes_ += bytes;
-    mailbox_.push_back({std::move(publication), std::move(patterns)});
-    if (mailbox_.size() > 1) return true;
+    mailbox_.push_back({std::move(publication), std::move(patterns), bytes, next_number_++});
+    if (std::exchange(is_delivering_, true)) return true;
   }
-  post(loop_, [self = shared_from_this()] { self->deliver_queued(); });
+  post(loop_, [self = shared_from_this()] {
+    self->pacer_->repeat([self] { return self->deliver_next(); });
+  });
   return true;
 }
 
-void LoopSubscribers::deliver_queued() {
-  if (std::exchange(is_delivering_, true)) return;
-  std::vector<Delivery> deliveries;
+void LoopSubscribers::run_after_queued(uint64_t max_bytes, std::function<void()> task) {
   {
     const std::lock_guard lock(mutex_);
-    deliveries.swap(mailbox_);
-    mailbox_bytes_ = 0;
+    if (mailbox_bytes_ + (current_ ? current_->bytes : 0) > max_bytes) {
+      mailbox_.emplace_back().task = std::move(task);
+      return;
+    }
   }
-  for (const auto& [publication, patterns] : deliveries) {
-    deliver(Topic::channel, publication->channel, *publication);
-    for (const std::string& pattern : patterns) deliver(Topic::pattern, pattern, *publication);
-  }
-  is_delivering_ = false;
+  pacer_->run(std::move(task));
 }
 
-void LoopSubscribers::deliver(Topic topic, const std::string& name,
-                              const PublishedMessage& publication) {
+bool LoopSubscribers::deliver_next() {
+  if (current_) {
+    deliver(Topic::pattern, current_->patterns[served_patterns_++], *current_);
+    if (served_patterns_ == current_->patterns.size()) current_.reset();
+    return true;
+  }
+  Delivery next;
+  {
+    const std::lock_guard lock(mutex_);
+    is_delivering_ = !mailbox_.empty();
+    if (!is_delivering_) return false;
+    next = std::move(mailbox_.front());
+    mailbox_.pop_front();
+    mailbox_bytes_ -= next.bytes;
+  }
+  next.task ? next.task() : deliver(Topic::channel, next.publication->channel, next);
+  served_patterns_ = 0;
+  if (!next.patterns.empty()) current_ = std::move(next);
+  return true;
+}
+
+void LoopSubscribers::deliver(Topic topic, const std::string& name, const Delivery& delivery) {
   const Names& names = topic == Topic::channel ? channels_ : patterns_;
   auto found = names.find(name);
   if (found == names.end()) return;
   Buffer resp2;
   Buffer resp3;
   for (auto next = found->second.begin(); next != found->second.end();) {
-    Recipient* recipient = *next++;
+    const auto [recipient, first_number] = *next++;
+    if (delivery.number < first_number) continue;
     const uint32_t protocol = recipient->protocol();
     Buffer& bytes = protocol == 3 ? resp3 : resp2;
-    if (bytes.empty()) bytes = encode_delivery(protocol, topic, name, publication);
+    if (bytes.empty()) bytes = encode_delivery(protocol, topic, name, *delivery.publication);
     const uint64_t removals = removals_;
     recipient->receive(bytes);
     if (removals == removals_) continue;

@@ -3,16 +3,20 @@
 #define GREY_PLUGINS_API_RESP_LOOP_SUBSCRIBERS_H_
 
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "grey/glue/bytes.h"
 #include "grey/loop.h"
+#include "pacer.h"
 #include "pubsub/pubsub_limits.h"
 
 namespace grey::resp {
@@ -40,8 +44,10 @@ Buffer encode_delivery(uint32_t protocol, Topic topic, std::string_view name,
 // cannot overtake earlier ones from another loop.
 class LoopSubscribers : public std::enable_shared_from_this<LoopSubscribers> {
  public:
-  explicit LoopSubscribers(Loop* loop) : loop_(loop) {}
+  LoopSubscribers(Loop* loop, std::shared_ptr<Pacer> pacer)
+      : loop_(loop), pacer_(std::move(pacer)) {}
 
+  // The recipient gets none of the messages that are already queued.
   void add(Topic topic, std::string_view name, Recipient* recipient);
   // Undoes one add().
   void remove(Topic topic, std::string_view name, Recipient* recipient);
@@ -50,27 +56,38 @@ class LoopSubscribers : public std::enable_shared_from_this<LoopSubscribers> {
   // full. Any thread.
   [[nodiscard]] bool enqueue(std::shared_ptr<const PublishedMessage> publication,
                              std::vector<std::string> patterns);
-  // Delivers the queued messages now.
-  void deliver_queued();
+  // Runs `task` as a step of the pacer, possibly inside this call. If the queued messages exceed
+  // `max_bytes`, it waits for all of them.
+  void run_after_queued(uint64_t max_bytes, std::function<void()> task);
 
  private:
-  using Names = std::map<std::string, std::set<Recipient*>, std::less<>>;
+  // For each recipient, the number of the first message that it gets.
+  using Names = std::map<std::string, std::map<Recipient*, uint64_t>, std::less<>>;
   struct Delivery {
     std::shared_ptr<const PublishedMessage> publication;
     std::vector<std::string> patterns;
+    uint64_t bytes = 0;
+    uint64_t number = 0;
+    std::function<void()> task = {};  // instead of a message
   };
 
-  void deliver(Topic topic, const std::string& name, const PublishedMessage& publication);
+  // Serves one channel or pattern of the oldest message. False if there is no message.
+  bool deliver_next();
+  void deliver(Topic topic, const std::string& name, const Delivery& delivery);
 
   Loop* const loop_;
+  const std::shared_ptr<Pacer> pacer_;
   Names channels_;
   Names patterns_;
   uint64_t removals_ = 0;
-  bool is_delivering_ = false;
+  std::optional<Delivery> current_;  // its channel has been served, but not all of its patterns
+  size_t served_patterns_ = 0;
 
   std::mutex mutex_;  // guards the mailbox
-  std::vector<Delivery> mailbox_;
+  std::deque<Delivery> mailbox_;
   uint64_t mailbox_bytes_ = 0;
+  uint64_t next_number_ = 0;
+  bool is_delivering_ = false;  // deliver_next() will be called
 };
 
 }  // namespace grey::resp

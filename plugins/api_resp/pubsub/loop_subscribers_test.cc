@@ -5,6 +5,7 @@
 #include <array>
 
 #include "grey/testkit/fake_host.h"
+#include "testing_clock.h"
 
 namespace grey::resp {
 namespace {
@@ -30,12 +31,14 @@ class LoopSubscribersTest : public testing::Test {
   }
   void run_posted() {
     bool has_run = false;
-    post(&loop_, [&] { has_run = true; });
+    subscribers_->run_after_queued(0, [&] { has_run = true; });
     ASSERT_TRUE(loop_.run_until([&] { return has_run; }));
   }
 
   testkit::FakeLoop loop_;
-  std::shared_ptr<LoopSubscribers> subscribers_ = std::make_shared<LoopSubscribers>(&loop_);
+  ManualClock clock_;
+  std::shared_ptr<LoopSubscribers> subscribers_ =
+      std::make_shared<LoopSubscribers>(&loop_, std::make_shared<Pacer>(&loop_, &clock_));
   std::array<RecordingRecipient, 3> recipients_;
 };
 
@@ -66,6 +69,28 @@ TEST_F(LoopSubscribersTest, RecipientsMayBeRemovedDuringADelivery) {
   EXPECT_EQ(recipients_[1].received, "");
   EXPECT_EQ(recipients_[2].received, recipients_[0].received);
   EXPECT_TRUE(recipients_[2].received.ends_with("m\r\n"));
+}
+
+TEST_F(LoopSubscribersTest, ASlowDeliveryYieldsBetweenPatterns) {
+  RecordingRecipient& recipient = recipients_[0];
+  std::string order;
+  recipient.on_receive = [&] {
+    order += 'd';
+    clock_.now_ns += Pacer::kSliceNs;
+    post(&loop_, [&] { order += '|'; });
+  };
+  for (const char* name : {"*", "c*"}) subscribers_->add(Topic::pattern, name, &recipient);
+  ASSERT_TRUE(enqueue("m", {"*", "c*"}) && enqueue("n", {"*"}));
+  run_posted();
+  EXPECT_EQ(order, "d|d|d|");
+}
+
+TEST_F(LoopSubscribersTest, ANewSubscriberGetsNoEarlierMessage) {
+  ASSERT_TRUE(enqueue("m"));
+  subscribers_->add(Topic::channel, "c", &recipients_.at(0));
+  ASSERT_TRUE(enqueue("n"));
+  run_posted();
+  EXPECT_EQ(recipients_[0].received, "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nn\r\n");
 }
 
 TEST_F(LoopSubscribersTest, AFullMailboxRefusesMessagesUntilItIsEmptied) {

@@ -9,6 +9,7 @@ namespace grey::resp {
 namespace {
 
 constexpr uint64_t kDropWarningIntervalNs = 10'000'000'000;
+constexpr uint64_t kToleratedMailboxBytes = 1 << 20;
 
 bool is_publishable(std::string_view channel, std::string_view message) {
   return channel.size() <= kMaxChannelBytes && message.size() <= kMaxPublishBytes;
@@ -16,9 +17,10 @@ bool is_publishable(std::string_view channel, std::string_view message) {
 
 }  // namespace
 
-PubSub::PubSub(Context* context) : context_(context) {
+PubSub::PubSub(Context* context) : context_(context), listings_(context->host->loop_count()) {
   for (uint32_t index = 0; index < context->host->loop_count(); ++index) {
-    loops_.push_back(std::make_shared<LoopSubscribers>(context->host->loop(index)));
+    loops_.push_back(
+        std::make_shared<LoopSubscribers>(context->host->loop(index), context->pacers[index]));
   }
   context->bus->handle(BusType::publish, [this](Loop* loop, uint32_t, std::string_view body) {
     std::string reply;
@@ -42,6 +44,14 @@ bool PubSub::subscribe(Loop* loop, Topic topic, std::string_view name, Recipient
 void PubSub::unsubscribe(Loop* loop, Topic topic, std::string_view name, Recipient* recipient) {
   index_.remove(topic, name, loop->index());
   loops_[loop->index()]->remove(topic, name, recipient);
+}
+
+void PubSub::after_queued(Loop* loop, std::function<void()> task) {
+  loops_[loop->index()]->run_after_queued(0, std::move(task));
+}
+
+void PubSub::pace_publisher(Loop* loop, std::function<void()> task) {
+  loops_[loop->index()]->run_after_queued(kToleratedMailboxBytes, std::move(task));
 }
 
 // Every node gets every message. No node then needs to know another's subscriptions, and a
@@ -83,19 +93,41 @@ void PubSub::warn_of_drop(Loop* loop) {
            "over more nodes");
 }
 
-void PubSub::ask(Loop* loop, const std::string& query,
-                 std::function<void(std::vector<std::string>)> done) {
-  context_->bus->call(loop, BusType::pubsub_query, query,
-                      [this, query, done = std::move(done)](NodeBus::Replies answers) {
-                        answers.push_back(answer_pubsub_query(index_, query));
-                        done(std::move(answers));
-                      });
+void PubSub::ask(Loop* loop, const std::string& query, Answered done) {
+  if (query.starts_with(static_cast<char>(PubSubQuery::subscribers))) {
+    return ask_now(loop, query, std::move(done));
+  }
+  auto& listings = listings_[loop->index()];
+  listings.emplace_back(query, std::move(done));
+  if (listings.size() == 1) start_listing(loop);
 }
 
-uint64_t PubSub::local_receivers(std::string_view channel) const {
+void PubSub::start_listing(Loop* loop) {
+  auto& listings = listings_[loop->index()];
+  ask_now(loop, listings.front().first, [this, loop, &listings](std::vector<std::string> answers) {
+    const Answered done = std::move(listings.front().second);
+    listings.pop_front();
+    if (!listings.empty()) start_listing(loop);
+    done(std::move(answers));
+  });
+}
+
+void PubSub::ask_now(Loop* loop, const std::string& query, Answered done) {
+  const auto replied = [this, loop, query, done = std::move(done)](NodeBus::Replies answers) {
+    context_->pacers[loop->index()]->run([this, query, done, all = std::move(answers)]() mutable {
+      all.push_back(answer_pubsub_query(index_, query));
+      done(std::move(all));
+    });
+  };
+  context_->bus->call(loop, BusType::pubsub_query, query, replied);
+}
+
+uint64_t PubSub::local_receivers(std::string_view channel, uint64_t* steps) const {
   if (channel.size() > kMaxChannelBytes) return 0;
   uint64_t receivers = 0;
-  for (const auto& [loop, audience] : index_.match(channel)) receivers += audience.receivers;
+  for (const auto& [loop, audience] : index_.match(channel, steps)) {
+    receivers += audience.receivers;
+  }
   return receivers;
 }
 

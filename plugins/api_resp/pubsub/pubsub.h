@@ -4,10 +4,12 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "context.h"
@@ -29,28 +31,36 @@ class PubSub {
   [[nodiscard]] bool subscribe(Loop* loop, Topic topic, std::string_view name,
                                Recipient* recipient);
   void unsubscribe(Loop* loop, Topic topic, std::string_view name, Recipient* recipient);
-  // Delivers the messages that wait for this loop, which otherwise happens in a posted task.
-  void deliver_queued(Loop* loop) { loops_[loop->index()]->deliver_queued(); }
+  // Runs `task` as a step of the loop's pacer, after the messages that are queued for the loop.
+  void after_queued(Loop* loop, std::function<void()> task);
+  // The same, but it waits for the messages only if they are many. That slows publishers down
+  // before messages must be dropped.
+  void pace_publisher(Loop* loop, std::function<void()> task);
 
-  // A message that exceeds the limits of check_message() reaches no subscriber.
+  // In a step of the pacer. A message that exceeds the limits of check_message() reaches no
+  // subscriber.
   void publish(Loop* loop, const Buffer& channel, const Buffer& message,
                std::function<void(uint64_t receivers)> done);
   // Collects the answers of all nodes, this one included, to a query of pubsub_query.h.
-  void ask(Loop* loop, const std::string& query,
-           std::function<void(std::vector<std::string> answers)> done);
+  using Answered = std::function<void(std::vector<std::string> answers)>;
+  void ask(Loop* loop, const std::string& query, Answered done);
 
   // Of this node. Any thread.
-  uint64_t local_receivers(std::string_view channel) const;
+  uint64_t local_receivers(std::string_view channel, uint64_t* steps) const;
   uint64_t channel_count() const { return index_.count(Topic::channel); }
   uint64_t pattern_count() const { return index_.count(Topic::pattern); }
 
  private:
   uint64_t publish_here(Loop* loop, std::string_view channel, std::string_view message);
   void warn_of_drop(Loop* loop);
+  void ask_now(Loop* loop, const std::string& query, Answered done);
+  void start_listing(Loop* loop);
 
   Context* const context_;
   SubscriptionIndex index_;
   std::vector<std::shared_ptr<LoopSubscribers>> loops_;
+  // By loop. The answers are large, so only the first listing is in progress.
+  std::vector<std::deque<std::pair<std::string, Answered>>> listings_;
   std::atomic<uint64_t> next_warning_ns_{0};
 };
 

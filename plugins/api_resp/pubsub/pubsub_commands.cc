@@ -29,14 +29,22 @@ class PublishWork final : public Work {
       reply.error(error_text(denial->code, denial->message.c_str()));
       return done();
     }
+    pubsub_->pace_publisher(loop_, [this, done = std::move(done)] { publish(done); });
+  }
+
+ private:
+  void publish(const std::function<void()>& done) {
+    if (loop_->now_ns() > deadline_ns) {
+      reply.error("TRYAGAIN the node is busy with other messages; this one was not sent");
+      return done();
+    }
     is_submitted = true;  // the bus keeps the order of one loop's calls
-    pubsub_->publish(loop_, channel_, message_, [this, done = std::move(done)](uint64_t receivers) {
+    pubsub_->publish(loop_, channel_, message_, [this, done](uint64_t receivers) {
       reply.number(static_cast<int64_t>(receivers));
       done();
     });
   }
 
- private:
   PubSub* const pubsub_;
   const Login login_;
   Loop* const loop_;
@@ -52,10 +60,16 @@ Topic topic_of(const Arguments& words) {
   return lower_case(words[0].text())[0] == 'p' ? Topic::pattern : Topic::channel;
 }
 
-// Later commands wait unparsed, because the subscriptions decide which ones are allowed.
+// Later commands wait unparsed, because the subscriptions decide which ones are allowed. Messages
+// that were published before this command belong to the old subscriptions.
 Call change_subscriptions(Connection* connection, Connection::Action change) {
   if (!has_pubsub(*connection)) return connection->refuse(kPubSubNeedsFinalize);
-  Call call = connection->in_turn(std::move(change));
+  Call call = connection->in_turn(
+      [connection, change = std::move(change)](Reply* reply, std::function<void()> done) {
+        // `done` keeps the call alive, and with it `change` and the arguments in that.
+        connection->context->pubsub->after_queued(
+            connection->loop, [&change, reply, done = std::move(done)] { change(reply, done); });
+      });
   call.holds_input = true;
   return call;
 }

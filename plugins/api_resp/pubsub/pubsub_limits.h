@@ -19,8 +19,8 @@ inline constexpr size_t kMaxSubscribedNameBytes = 8 << 20;
 // Of those, the ones that get keyspace notifications. Each needs at most one watch.
 inline constexpr size_t kMaxNotifiedSubscriptions = 1000;
 
-// Per node, of distinct patterns. Matching a message takes at most the channel's length times the
-// wildcard bytes, which are those from each pattern's first `*` on.
+// Per node, of distinct patterns. They bound the time for matching one message. The wildcard bytes
+// are those from each pattern's first `*` on.
 inline constexpr size_t kMaxPatterns = 4096;
 inline constexpr size_t kMaxWildcardBytes = 16 << 10;
 

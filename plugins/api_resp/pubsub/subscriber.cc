@@ -44,10 +44,6 @@ void Subscriber::subscribe(Topic topic, std::span<const Buffer> names, Reply* re
 }
 
 void Subscriber::add_all(Topic topic, std::span<const Buffer> names, Reply* reply) {
-  // Messages published before this command belong to the old subscriptions.
-  const size_t old_count = count();
-  connection_->context->pubsub->deliver_queued(connection_->loop);
-  if (count() != old_count) return;  // they disconnected a slow client, and closed its watches
   Reply confirmations(reply->protocol());
   std::vector<std::string_view> added;
   for (const Buffer& word : names) {
@@ -66,7 +62,6 @@ void Subscriber::add_all(Topic topic, std::span<const Buffer> names, Reply* repl
 }
 
 void Subscriber::unsubscribe(Topic topic, std::span<const Buffer> names, Reply* reply) {
-  connection_->context->pubsub->deliver_queued(connection_->loop);
   const std::string_view verb = topic == Topic::channel ? "unsubscribe" : "punsubscribe";
   for (const Buffer& name : names) {
     remove(topic, name.text());

@@ -9,8 +9,8 @@ namespace grey::resp {
 namespace {
 
 // A listing runs on an event loop. These allow about half a million short names.
-constexpr uint64_t kMaxListingSteps = 64 << 20;
-constexpr uint64_t kListingStepsPerName = 100;
+constexpr uint64_t kMaxListingSteps = 32 << 20;
+constexpr uint64_t kListingStepsPerName = 50;
 
 size_t wildcard_bytes_of(std::string_view pattern) {
   return pattern.size() - std::min(pattern.find('*'), pattern.size());
@@ -18,8 +18,18 @@ size_t wildcard_bytes_of(std::string_view pattern) {
 
 }  // namespace
 
+std::shared_lock<std::shared_mutex> SubscriptionIndex::lock_to_read() const {
+  const std::lock_guard turn(turnstile_);
+  return std::shared_lock(mutex_);
+}
+
+std::unique_lock<std::shared_mutex> SubscriptionIndex::lock_to_write() {
+  const std::lock_guard turn(turnstile_);
+  return std::unique_lock(mutex_);
+}
+
 bool SubscriptionIndex::add(Topic topic, std::string_view name, uint32_t loop) {
-  const std::unique_lock lock(mutex_);
+  const auto lock = lock_to_write();
   if (topic == Topic::pattern && !patterns_.contains(name)) {
     const size_t wildcard_bytes = wildcard_bytes_ + wildcard_bytes_of(name);
     if (patterns_.size() == kMaxPatterns || wildcard_bytes > kMaxWildcardBytes) return false;
@@ -30,7 +40,7 @@ bool SubscriptionIndex::add(Topic topic, std::string_view name, uint32_t loop) {
 }
 
 void SubscriptionIndex::remove(Topic topic, std::string_view name, uint32_t loop) {
-  const std::unique_lock lock(mutex_);
+  const auto lock = lock_to_write();
   Names& names = topic == Topic::channel ? channels_ : patterns_;
   const auto found = names.find(name);
   if (--found->second.at(loop) == 0) found->second.erase(loop);
@@ -39,15 +49,15 @@ void SubscriptionIndex::remove(Topic topic, std::string_view name, uint32_t loop
   names.erase(found);
 }
 
-std::map<uint32_t, SubscriptionIndex::Audience> SubscriptionIndex::match(
-    std::string_view channel) const {
+std::map<uint32_t, SubscriptionIndex::Audience> SubscriptionIndex::match(std::string_view channel,
+                                                                         uint64_t* steps) const {
   std::map<uint32_t, Audience> audiences;
-  const std::shared_lock lock(mutex_);
+  const auto lock = lock_to_read();
   if (const auto found = channels_.find(channel); found != channels_.end()) {
     for (const auto& [loop, count] : found->second) audiences[loop].receivers = count;
   }
   for (const auto& [pattern, loops] : patterns_) {
-    if (!matches(pattern, channel)) continue;
+    if (!matches(pattern, channel, steps)) continue;
     for (const auto& [loop, count] : loops) {
       Audience& audience = audiences[loop];
       audience.receivers += count;
@@ -58,7 +68,7 @@ std::map<uint32_t, SubscriptionIndex::Audience> SubscriptionIndex::match(
 }
 
 uint64_t SubscriptionIndex::subscribers(std::string_view channel) const {
-  const std::shared_lock lock(mutex_);
+  const auto lock = lock_to_read();
   const auto found = channels_.find(channel);
   if (found == channels_.end()) return 0;
   uint64_t total = 0;
@@ -67,25 +77,24 @@ uint64_t SubscriptionIndex::subscribers(std::string_view channel) const {
 }
 
 uint64_t SubscriptionIndex::count(Topic topic) const {
-  const std::shared_lock lock(mutex_);
+  const auto lock = lock_to_read();
   return (topic == Topic::channel ? channels_ : patterns_).size();
 }
 
 std::optional<std::vector<std::string>> SubscriptionIndex::list(Topic topic,
                                                                 std::string_view pattern) const {
   const std::string prefix = literal_prefix(pattern);
-  const size_t steps_per_byte = wildcard_bytes_of(pattern);
   std::vector<std::string> result;
   uint64_t steps = 0;
   uint64_t bytes = 0;
-  const std::shared_lock lock(mutex_);
+  const auto lock = lock_to_read();
   const Names& names = topic == Topic::channel ? channels_ : patterns_;
   for (auto it = names.lower_bound(prefix); it != names.end(); ++it) {
     const std::string& name = it->first;
     if (!name.starts_with(prefix)) break;
-    steps += kListingStepsPerName + pattern.size() + name.size() * steps_per_byte;
+    steps += kListingStepsPerName;
     if (steps > kMaxListingSteps) return std::nullopt;
-    if (!matches(pattern, name)) continue;
+    if (!matches(pattern, name, &steps)) continue;
     bytes += sizeof(uint32_t) + name.size();
     if (bytes > kMaxChannelListBytes) return std::nullopt;
     result.push_back(name);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <shared_mutex>
 #include <string>
@@ -28,8 +29,8 @@ class SubscriptionIndex {
   // Undoes one add().
   void remove(Topic topic, std::string_view name, uint32_t loop);
 
-  // By loop.
-  std::map<uint32_t, Audience> match(std::string_view channel) const;
+  // By loop. `steps` is as for matches().
+  std::map<uint32_t, Audience> match(std::string_view channel, uint64_t* steps = nullptr) const;
   // Not counting patterns.
   uint64_t subscribers(std::string_view channel) const;
   // Distinct names.
@@ -40,6 +41,11 @@ class SubscriptionIndex {
  private:
   using Names = std::map<std::string, std::map<uint32_t, uint32_t>, std::less<>>;
 
+  std::shared_lock<std::shared_mutex> lock_to_read() const;
+  std::unique_lock<std::shared_mutex> lock_to_write();
+
+  // Held while waiting for `mutex_`. Otherwise overlapping readers could block a loop indefinitely.
+  mutable std::mutex turnstile_;
   mutable std::shared_mutex mutex_;
   Names channels_;
   Names patterns_;

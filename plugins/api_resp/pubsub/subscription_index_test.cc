@@ -40,7 +40,7 @@ TEST(SubscriptionIndex, LimitsTheWorkAndTheSizeOfAListing) {
     ASSERT_TRUE(index.add(Topic::channel, std::to_string(n) + ":" + std::string(1000, 'a'), 0));
   }
   EXPECT_FALSE(index.list(Topic::channel, "*"));
-  EXPECT_FALSE(index.list(Topic::channel, "*" + std::string(200, 'b')));
+  EXPECT_FALSE(index.list(Topic::channel, "*" + std::string(200, 'a') + "b"));
   EXPECT_EQ(index.list(Topic::channel, "7:*").value_or(std::vector<std::string>{}).size(), 1U);
   const auto query = encode_pubsub_query(PubSubQuery::channels, std::array{std::string_view("*")});
   EXPECT_FALSE(merge_names(std::array{answer_pubsub_query(index, query)}));

@@ -32,7 +32,7 @@ Call load_script(Connection* connection, const Arguments& words) {
       [context, script, loop = connection->loop](Reply* reply, const std::function<void()>& done) {
         const auto error = std::make_shared<std::string>();
         const auto compile = [context, script, error] {
-          *error = ScriptRunner(context).check(*script);
+          *error = ScriptRunner(context, RunLength::long_run).check(*script);
         };
         context->queues[loop->index()]->run_on_worker(false, compile, [=](bool ran) {
           if (!ran) *error = "TRYAGAIN all workers are busy";
@@ -139,8 +139,10 @@ Plan plan_publish(const Context* context, const Arguments& words, bool is_finali
   const Publication publication{words[1], words[2]};
   return computing({}, [context, publication](Overlay* overlay, Reply* reply) {
     overlay->publish(publication);
-    reply->number(
-        static_cast<int64_t>(context->pubsub->local_receivers(publication.channel.text())));
+    uint64_t steps = 0;
+    const uint64_t receivers = context->pubsub->local_receivers(publication.channel.text(), &steps);
+    overlay->charge_work(steps * Overlay::kBytesPerMatchStep);
+    reply->number(static_cast<int64_t>(receivers));
   });
 }
 

@@ -33,8 +33,12 @@ void ScriptRunner::set_time_limit(uint64_t limit_ns) {
 Interpreter& ScriptRunner::interpreter() {
   const Settings& settings = context_->settings;
   if (!interpreter_) {
-    interpreter_ = std::make_unique<Interpreter>(
-        Interpreter::Limits{settings.script_memory_bytes, settings.most_bytes});
+    Interpreter::Limits limits{settings.script_memory_bytes, settings.most_bytes};
+    if (length_ == RunLength::short_run) {
+      limits.memory_bytes = std::min(limits.memory_bytes, kShortScriptHeapBytes);
+      limits.reply_bytes = std::min(limits.reply_bytes, kShortReplyBytes);
+    }
+    interpreter_ = std::make_unique<Interpreter>(limits);
   }
   return *interpreter_;
 }
@@ -50,12 +54,16 @@ void ScriptRunner::run(const ScriptCommand& command, Overlay* overlay, Reply* re
   overlay_ = overlay;
   informed_steps_ = 0;
   polled_ns_ = context_->host->clock()->monotonic_ns();
-  Overlay::Effects before = overlay->effects();
+  Overlay::Effects before = overlay->checkpoint();
   const std::span<const Buffer> rest = std::span(command.words).subspan(3);
   const ScriptCall script{command.script.get(), rest.first(command.key_count),
                           rest.subspan(command.key_count), command.seed};
   const ScriptEnd end = timed_out() ? ScriptEnd::stopped : interpreter().run(script, this, reply);
-  if (end != ScriptEnd::invalid && command.is_new) context_->scripts->add(command.script);
+  if (end == ScriptEnd::too_large) ran_out_of_memory_ = true;
+  // A script whose short run was cut off may turn out not to compile.
+  const bool will_repeat = end == ScriptEnd::too_large && length_ == RunLength::short_run;
+  if (end != ScriptEnd::invalid && !will_repeat && command.is_new)
+    context_->scripts->add(command.script);
   if (end == ScriptEnd::stopped) reply->error(why_stopped());
   if (end != ScriptEnd::replied) overlay->restore(std::move(before));
 }
@@ -84,10 +92,12 @@ void ScriptRunner::list_keys(std::string_view pattern, Reply* reply) {
   }
   const uint32_t database = command_->database;
   const size_t prefix_bytes = database_prefix(database).size();
+  const Glob glob(pattern);
   const auto is_listed = [&](std::string_view key) {
     const uint32_t owner = database_of(key);
     return (context_->databases->is_reserved(owner) ? owner : 0) == database &&
-           matches(pattern, key.substr(prefix_bytes));
+           overlay_->charge_work(key.size() * Overlay::kBytesPerMatchStep) &&
+           glob.matches(key.substr(prefix_bytes));
   };
   const std::vector<std::string> keys = overlay_->list({database, std::string(pattern)}, is_listed);
   reply->array(keys.size());

@@ -26,14 +26,22 @@ struct ScriptCommand {
   uint64_t seed = 0;  // so that it chooses the same keys when it runs again
 };
 
+// Several short runs are in progress at a time, so they get little memory. A run that exceeds a
+// limit of a short one is repeated as a long run, of which a node has one at a time.
+enum class RunLength : uint8_t { short_run, long_run };
+inline constexpr uint64_t kShortScriptHeapBytes = 4 << 20;
+inline constexpr uint64_t kShortReplyBytes = 4 << 20;
+
 // On one worker thread.
 class ScriptRunner final : private ScriptHost {
  public:
-  explicit ScriptRunner(Context* context) : context_(context) {}
+  ScriptRunner(Context* context, RunLength length) : context_(context), length_(length) {}
 
   // The scripts that follow share `limit_ns`.
   void set_time_limit(uint64_t limit_ns);
   bool timed_out() const { return used_ns_ > limit_ns_; }
+  // Whether a script has exceeded the limit on its heap or its reply.
+  bool ran_out_of_memory() const { return ran_out_of_memory_; }
   // Returns the error of a script that does not compile, or nothing.
   std::string check(const Script& script);
   // A script that exceeds a limit gets an error and leaves no effects.
@@ -47,6 +55,8 @@ class ScriptRunner final : private ScriptHost {
   std::string why_stopped() const;
 
   Context* const context_;
+  const RunLength length_;
+  bool ran_out_of_memory_ = false;
   std::unique_ptr<Interpreter> interpreter_;  // made for the first script
   const ScriptCommand* command_ = nullptr;
   Overlay* overlay_ = nullptr;

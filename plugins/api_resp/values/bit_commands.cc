@@ -50,6 +50,13 @@ Plan examining(const Buffer& key, int64_t if_missing,
   });
 }
 
+Plan scanning(const Buffer& key, int64_t if_missing,
+              std::function<void(const Buffer& value, Reply*)> respond) {
+  Plan plan = examining(key, if_missing, std::move(respond));
+  plan.scans_value = true;
+  return plan;
+}
+
 enum class BitOperation { bit_and, bit_or, bit_xor, bit_not };
 
 std::optional<BitOperation> parse_bit_operation(std::string_view text) {
@@ -139,10 +146,10 @@ Plan plan_setbit(const Arguments& words, uint64_t) {
     const Buffer old = overlay->get(key).value_or(KeyValue{}).bytes;
     const uint64_t old_bit = read_bits(old.text(), at, 1);
     if (old_bit != bit || at / 8 >= old.size()) {
-      std::optional<Buffer> value = editable_copy(overlay, key, at / 8 + 1);
+      std::optional<Buffer> value = editable_value(overlay, key, at / 8 + 1);
       if (!value) return reply->error(kValueTooLarge);
       write_bits(value->mutable_data(), at, 1, bit);
-      overlay->put_keeping_ttl(key, std::move(*value));
+      overlay->put_edited(key, std::move(*value));
     }
     reply->number(static_cast<int64_t>(old_bit));
   });
@@ -151,7 +158,7 @@ Plan plan_setbit(const Arguments& words, uint64_t) {
 Plan plan_bitcount(const Arguments& words, uint64_t) {
   const size_t given = words.size() - 2;
   const BitRange range = parse_bit_range(std::span(words).subspan(2));
-  return examining(words[1], 0, [given, range](const Buffer& value, Reply* reply) {
+  return scanning(words[1], 0, [given, range](const Buffer& value, Reply* reply) {
     if (given == 1 || given > 3) return reply->error(kSyntax);
     if (range.bad_index) return reply->error(kNotWhole);
     if (is_reversed_from_end(range.first, range.last)) return reply->number(0);
@@ -171,7 +178,7 @@ Plan plan_bitpos(const Arguments& words, uint64_t) {
   const bool bad_syntax = given > 3 || (range.bad_unit && parse_whole(words[3].text()));
   // Without a last index, the value counts as followed by zeros.
   const bool finds_padding = !wanted && given < 2;
-  return examining(words[1], wanted ? -1 : 0, [=](const Buffer& value, Reply* reply) {
+  return scanning(words[1], wanted ? -1 : 0, [=](const Buffer& value, Reply* reply) {
     if (bad_syntax) return reply->error(kSyntax);
     if (range.bad_index) return reply->error(kNotWhole);
     const IndexRange bits = range.bits_of(value);
@@ -197,9 +204,11 @@ Plan plan_bitop(const Arguments& words, uint64_t) {
     for (const BitSource& source : sources) {
       Buffer value = overlay->get(source.key).value_or(KeyValue{}).bytes;
       size = std::max(size, value.size());
+      overlay->charge_work(value.size());
       if (!source.cancels_out) values.push_back(std::move(value));
     }
-    if (size > overlay->max_value_bytes()) return reply->error(kValueTooLarge);
+    if (!overlay->charge_work(size) || size > overlay->max_value_bytes())
+      return reply->error(kValueTooLarge);
     if (size == 0) {
       overlay->erase(target);
     } else {

@@ -142,7 +142,7 @@ Plan read_fields(const Buffer& key, std::vector<FieldOperation> operations) {
 Plan change_fields(const Buffer& key, std::vector<FieldOperation> operations, uint64_t size) {
   return computing({key},
                    [key, operations = std::move(operations), size](Overlay* overlay, Reply* reply) {
-                     std::optional<Buffer> value = editable_copy(overlay, key, size);
+                     std::optional<Buffer> value = editable_value(overlay, key, size);
                      if (!value) return reply->error(kValueTooLarge);
                      const Buffer old = overlay->get(key).value_or(KeyValue{}).bytes;
                      bool changed = value->size() != old.size();
@@ -152,7 +152,7 @@ Plan change_fields(const Buffer& key, std::vector<FieldOperation> operations, ui
                        apply_field_operation(each, &*value, reply);
                        changed = changed || each.read(*value) != before;
                      }
-                     if (changed) overlay->put_keeping_ttl(key, std::move(*value));
+                     if (changed) overlay->put_edited(key, std::move(*value));
                    });
 }
 

@@ -51,6 +51,7 @@ bool copy_value(Overlay* overlay, const KeyValue& source, const Buffer& target, 
     reply->error(kValueTooLarge);
     return false;
   }
+  overlay->share_values();
   overlay->put(target, source.bytes, source.ttl_ms);
   return true;
 }
@@ -113,11 +114,11 @@ Plan plan_setrange(const Arguments& words, uint64_t now_ms) {
   const auto offset = static_cast<uint64_t>(*given);
   return computing(
       {words[1]}, [key = words[1], patch = words[3], offset](Overlay* overlay, Reply* reply) {
-        std::optional<Buffer> value = editable_copy(overlay, key, offset + patch.size());
+        std::optional<Buffer> value = editable_value(overlay, key, offset + patch.size());
         if (!value) return reply->error(kValueTooLarge);
         std::memcpy(value->mutable_data() + offset, patch.data(), patch.size());
         reply->number(static_cast<int64_t>(value->size()));
-        overlay->put_keeping_ttl(key, std::move(*value));
+        overlay->put_edited(key, std::move(*value));
       });
 }
 

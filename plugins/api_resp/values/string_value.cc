@@ -18,11 +18,12 @@ IndexRange clamp_range(int64_t first, int64_t last, uint64_t size) {
   return {static_cast<uint64_t>(from), static_cast<uint64_t>(to) + 1};
 }
 
-std::optional<Buffer> editable_copy(Overlay* overlay, const Buffer& key, uint64_t size) {
-  const Buffer value = overlay->get(key).value_or(KeyValue{}).bytes;
+std::optional<Buffer> editable_value(Overlay* overlay, const Buffer& key, uint64_t size) {
+  Buffer value = overlay->get(key).value_or(KeyValue{}).bytes;
   size = std::max(size, value.size());
   if (size > overlay->max_value_bytes()) return std::nullopt;
-  if (!overlay->charge_work(size - value.size())) return std::nullopt;
+  if (size == value.size() && overlay->is_editable(key)) return value;
+  if (!overlay->charge_work(size)) return std::nullopt;
   Buffer copy = Buffer::allocate(size);
   if (!value.empty()) std::memcpy(copy.mutable_data(), value.data(), value.size());
   std::memset(copy.mutable_data() + value.size(), 0, copy.size() - value.size());

@@ -31,9 +31,9 @@ inline bool is_reversed_from_end(int64_t first, int64_t last) {
   return first < 0 && last < first;
 }
 
-// An unshared copy of the key's value, extended with zero bytes to at least `size`. Nothing if it
-// would exceed the limit on values.
-std::optional<Buffer> editable_copy(Overlay* overlay, const Buffer& key, uint64_t size);
+// The key's value, extended with zero bytes to at least `size`, for changing it and passing it to
+// Overlay::put_edited(). Nothing if it would exceed the limit on values or on work.
+std::optional<Buffer> editable_value(Overlay* overlay, const Buffer& key, uint64_t size);
 
 }  // namespace grey::resp
 
