@@ -59,6 +59,10 @@ campaign_combined() {
   python3 tests/combined/combined_test.py
 }
 
+campaign_overload() {
+  python3 tests/overload/overload_test.py --long
+}
+
 campaign_soak() {
   printf '%s\n' rocksdb lmdb | xargs -n 1 -P 2 python3 tests/combined/soak.py --engine
 }

@@ -1,0 +1,274 @@
+"""The most expensive permitted forms of the Redis commands."""
+import dataclasses
+import hashlib
+import re
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any
+
+from entry import (DATASETS, FILL_BYTES, LARGE, LONG, PIPELINE, SCRATCH, SCRATCH_KEYS, SHARDS, SMALL,
+                   TXN_OPERATIONS, VALUE_BYTES, Entry, command, commands, large_key, long_key, rewrite_scratch,
+                   scratch_key, small_key, text)
+from flood import REDIS, Parts
+
+Words = Sequence[object]
+
+LAST_BIT = 8 * VALUE_BYTES - 1
+YEAR_2100 = 4_102_444_800
+MOST_WORDS = 1_000_000
+SLOW_PATTERN = "long*" + "a?" * 124 + "b*"  # almost matches at every position of a long key
+TOO_LARGE = r"^ERR .*(exceed|too large|too many|more than|limit)"
+NO_STATE_MEMORY = r"^(EXECABORT|ERR .*memory)"
+
+# In MULTI a PING would be queued. WATCH gets a reply at once, and keeps the queue.
+IN_MULTI = dataclasses.replace(REDIS, last_request=b"".join(command("WATCH", "k")), last_response=b"inside MULTI",
+                               error_pattern=re.compile(rb"\n-(?!ERR WATCH)([^\r]+)\r"))
+
+
+def redis(name: str, form: str, words: Callable[[int], Words], **fields: Any) -> Entry:
+    """One command, whose arguments are `words`."""
+    return Entry(name, form, REDIS, lambda number: command(name, *words(number)), **fields)
+
+
+def sequence(name: str, form: str, steps: Callable[[int], Iterable[Words]], **fields: Any) -> Entry:
+    """Several commands that count as one request."""
+    return Entry(name, form, REDIS, lambda number: commands(command(*words) for words in steps(number)), **fields)
+
+
+def multi(name: str, form: str, steps: Callable[[int], Iterable[Words]], **fields: Any) -> Entry:
+    return sequence(name, form, lambda number: [["MULTI"], *steps(number), ["EXEC"]], **fields)
+
+
+def cheap(name: str, *words: object, **fields: Any) -> Entry:
+    """A command whose cost depends neither on its arguments nor on the data."""
+    return redis(name, "constant cost", lambda _: words, depth=1000, **fields)
+
+
+def read(name: str, *words: object, depth: int = PIPELINE, **fields: Any) -> Entry:
+    return redis(name, "large values", lambda number: [large_key(number), *words], depth=depth, variants=SHARDS,
+                 needs=(LARGE,), **fields)
+
+
+def rewrite(name: str, *words: object, **fields: Any) -> Entry:
+    return redis(name, "large values", lambda number: [scratch_key(number), *words], depth=8, variants=SCRATCH_KEYS,
+                 needs=(SCRATCH,), **fields)
+
+
+def string_entries() -> list[Entry]:
+    def pairs(count: int) -> Words:
+        return [word for number in range(count) for word in (f"written/{number}", text(FILL_BYTES // count - 50))]
+
+    return [
+        read("GET"), read("STRLEN"), read("GETRANGE", 0, -1), read("SUBSTR", 0, -1),
+        rewrite("SET", text(), "GET", "EX", 86400), rewrite("SETNX", text()), rewrite("GETSET", text()),
+        rewrite("SETEX", 86400, text()), rewrite("PSETEX", 86_400_000, text()), rewrite("GETEX", "EX", 86400),
+        rewrite("GETDEL", destroys=True), rewrite("DELIFEQ", text(), destroys=True), rewrite("APPEND", ""),
+        rewrite("SETRANGE", VALUE_BYTES - 1, "x", destroys=True),
+        redis("SET", "small values", lambda number: [f"written/{number}", text(16_000)], depth=1024, variants=SHARDS),
+        redis("SET", "compared values", lambda number: [scratch_key(number), text(), "IFEQ", text(VALUE_BYTES - 4096)],
+              depth=4, variants=SCRATCH_KEYS, needs=(SCRATCH,)),
+        redis("APPEND", "too large", lambda _: [scratch_key(0), text()], needs=(SCRATCH,), error=TOO_LARGE),
+        *(read(name, *words, depth=16, error="^ERR value is not") for name, *words in
+          (["INCR"], ["DECR"], ["INCRBY", "1"], ["DECRBY", "1"], ["INCRBYFLOAT", "1.5"])),
+        redis("MGET", "large values", lambda number: [large_key(number)], depth=PIPELINE, variants=SHARDS,
+              needs=(LARGE,)),
+        redis("MGET", "too many large values", lambda _: [large_key(number) for number in range(TXN_OPERATIONS)],
+              needs=(LARGE,), error=TOO_LARGE),
+        redis("MGET", "too many large values, key by key", lambda _: [large_key(number) for number in range(2000)],
+              needs=(LARGE,), error=TOO_LARGE),
+        redis("MGET", "most keys", lambda _: [small_key(number) for number in range(200_000)], needs=(SMALL,)),
+        redis("MSET", "large values", lambda _: pairs(2), depth=4),
+        redis("MSET", "most keys", lambda _: pairs(TXN_OPERATIONS), depth=4),
+        redis("MSETNX", "most keys", lambda _: pairs(512), depth=4),
+    ]
+
+
+def bit_entries() -> list[Entry]:
+    def fields(*words: object) -> Words:
+        return [*words] * (MOST_WORDS // len(words))
+
+    def in_multi(name: str, words: Callable[[int], Words], **fields: Any) -> Entry:
+        return multi(name, "in MULTI", lambda _: ([name, *words(number)] for number in range(1000)),
+                     needs=(SCRATCH,), **fields)
+
+    key = scratch_key(0)
+    return [
+        read("GETBIT", LAST_BIT), read("BITCOUNT", 1, -2, "BIT"), rewrite("SETBIT", LAST_BIT, 1, destroys=True),
+        sequence("BITPOS", "only zeros", lambda _: [["SETBIT", "zeros", LAST_BIT, 0], *[["BITPOS", "zeros", 1]] * 64]),
+        redis("BITOP", "large values", lambda number: ["XOR", f"written/{number}", *[large_key(number)] * 500],
+              variants=SHARDS, needs=(LARGE,), tolerated=TOO_LARGE),
+        redis("BITOP", "too many large values", lambda _: ["OR", "written/0", *map(large_key, range(SHARDS))],
+              needs=(LARGE,), error=TOO_LARGE),
+        redis("BITFIELD", "most fields", lambda _: [key, *fields("INCRBY", "i64", LAST_BIT - 64, 1)],
+              needs=(SCRATCH,), destroys=True),
+        redis("BITFIELD_RO", "most fields", lambda _: [key, *fields("GET", "i64", 1)], needs=(SCRATCH,)),
+        in_multi("GETBIT", lambda number: [key, number]),
+        in_multi("BITCOUNT", lambda _: [key], tolerated=TOO_LARGE),
+        in_multi("SETBIT", lambda number: [key, number * 997, 1], destroys=True, tolerated=TOO_LARGE),
+        in_multi("BITOP", lambda _: ["XOR", "written/0", key, key], tolerated=TOO_LARGE),
+    ]
+
+
+def key_entries() -> list[Entry]:
+    def on_keys(name: str, destroys: bool) -> list[Entry]:
+        dataset, key = (SCRATCH, scratch_key) if destroys else (LARGE, large_key)
+        return [redis(name, "large values", lambda _: [key(number) for number in range(TXN_OPERATIONS)],
+                      needs=(dataset,), destroys=destroys),
+                redis(name, "most keys", lambda _: [f"missing/{number}" for number in range(200_000)])]
+
+    def move(name: str) -> Entry:
+        return sequence(name, "large values", lambda number: [[name, scratch_key(number), f"moved/{number}"],
+                                                              [name, f"moved/{number}", scratch_key(number)]],
+                        depth=4, variants=SCRATCH_KEYS, needs=(SCRATCH,), destroys=True, tolerated="^ERR no such key")
+
+    return [
+        *on_keys("DEL", True), *on_keys("UNLINK", True), *on_keys("EXISTS", False), *on_keys("TOUCH", False),
+        *map(read, ("TYPE", "TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME")),
+        rewrite("EXPIRE", 86400), rewrite("PEXPIRE", 86_400_000), rewrite("EXPIREAT", YEAR_2100),
+        rewrite("PEXPIREAT", 1000 * YEAR_2100),
+        sequence("PERSIST", "large values", lambda number: [["EXPIRE", scratch_key(number), 86400],
+                                                            ["PERSIST", scratch_key(number)]],
+                 depth=4, variants=SCRATCH_KEYS, needs=(SCRATCH,)),
+        move("RENAME"), move("RENAMENX"),
+        redis("COPY", "large values", lambda number: [large_key(number), f"written/{number}", "REPLACE"], depth=8,
+              variants=SHARDS, needs=(LARGE,)),
+    ]
+
+
+def database_entries() -> list[Entry]:
+    return [
+        redis("KEYS", "most keys", lambda _: ["small/*"], depth=4, needs=(SMALL,)),
+        redis("KEYS", "long keys", lambda _: ["long/*"], depth=4, needs=(LONG,), tolerated=TOO_LARGE),
+        redis("KEYS", "slow pattern", lambda _: [SLOW_PATTERN], needs=(LONG,)),
+        redis("KEYS", "too many keys", lambda _: ["*"], needs=(SMALL, SCRATCH), error=TOO_LARGE),
+        redis("SCAN", "long keys", lambda _: [0, "MATCH", "long/*", "COUNT", 1_000_000], depth=16, needs=(LONG,)),
+        redis("SCAN", "slow pattern", lambda _: [0, "MATCH", SLOW_PATTERN, "COUNT", 1_000_000],
+              depth=4, needs=(LONG,)),
+        redis("SCAN", "large values", lambda _: [0, "MATCH", "large/*", "COUNT", 1_000_000], depth=16, needs=(LARGE,)),
+        redis("DBSIZE", "all data", lambda _: [], depth=2, needs=DATASETS),
+        redis("RANDOMKEY", "all data", lambda _: [], depth=16, needs=DATASETS),
+        redis("INFO", "all data", lambda _: ["everything"], depth=16, needs=DATASETS),
+        redis("FLUSHDB", "all data", lambda _: [], needs=DATASETS, destroys=True),
+        redis("FLUSHALL", "all data", lambda _: [], needs=DATASETS, destroys=True),
+        cheap("SELECT", 1),
+    ]
+
+
+def transaction_entries() -> list[Entry]:
+    def queued(_: int) -> list[Words]:
+        return [["SET", f"written/{number}", text(16_000)] for number in range(1000)]
+
+    def watched(_: int) -> list[Words]:
+        return [["WATCH", long_key(number)] for number in range(512)]
+
+    return [
+        dataclasses.replace(sequence("MULTI", "left open", lambda number: [["MULTI"], *queued(number)],
+                                     tolerated=NO_STATE_MEMORY), protocol=IN_MULTI),
+        sequence("DISCARD", "full queue", lambda number: [["MULTI"], *queued(number), ["DISCARD"]],
+                 tolerated=NO_STATE_MEMORY),
+        multi("EXEC", "most writes", queued, tolerated=NO_STATE_MEMORY),
+        multi("EXEC", "too many large reads", lambda _: (["GET", large_key(number)] for number in range(1024)),
+              needs=(LARGE,), error=TOO_LARGE),
+        multi("EXEC", "large reads and a write",
+              lambda _: [*(["GET", large_key(number % 16)] for number in range(32)), ["SET", "written/0", 1]],
+              needs=(LARGE,), tolerated=TOO_LARGE),
+        sequence("WATCH", "long keys", watched, tolerated=NO_STATE_MEMORY),
+        redis("WATCH", "large values", lambda _: [large_key(number) for number in range(512)], needs=(LARGE,)),
+        sequence("UNWATCH", "long keys", lambda number: [*watched(number), ["UNWATCH"]], tolerated=NO_STATE_MEMORY),
+    ]
+
+
+def script_entries() -> list[Entry]:
+    def script(form: str, source: str, words: Callable[[int], Words] = lambda _: [0], **fields: Any) -> Entry:
+        return redis("EVAL", form, lambda number: [source, *words(number)], **fields)
+
+    def large(number: int) -> Words:
+        return [1, large_key(number)]
+
+    def loaded(name: str) -> Entry:
+        digest = hashlib.sha1(get.encode()).hexdigest()
+        return sequence(name, "large values", lambda number: [["SCRIPT", "LOAD", get],
+                                                              *[[name, digest, *large(number)]] * 16],
+                        variants=SHARDS, needs=(LARGE,))
+
+    get = "return redis.call('get', KEYS[1])"
+    fill = "local t = {} for i = 1, %d do t[i] = string.rep('x', 1000000) .. i end return #t"
+    reading: dict[str, Any] = {"variants": SHARDS, "needs": (LARGE,)}
+    return [
+        script("large values", get, large, depth=PIPELINE, **reading),
+        redis("EVAL_RO", "large values", lambda number: [get, *large(number)], depth=16, **reading),
+        loaded("EVALSHA"), loaded("EVALSHA_RO"),
+        script("too many large values", "for _, key in ipairs(KEYS) do redis.call('get', key) end",
+               lambda _: [SHARDS, *map(large_key, range(SHARDS))], needs=(LARGE,), error=TOO_LARGE),
+        script("large writes", "for _, key in ipairs(KEYS) do redis.call('set', key, string.rep('x', 8000000)) end",
+               lambda number: [2, f"written/{number}", f"written/{number + SHARDS}"], depth=4, variants=SHARDS),
+        script("large reply", "return string.rep('x', 16000000)", depth=16),
+        script("reply too large", "local s, t = string.rep('x', 8000000), {} for i = 1, 1000 do t[i] = s end return t",
+               error=TOO_LARGE),
+        script("large heap", fill % 40, depth=2),
+        script("heap too large", fill % 1000, error="^ERR .*memory"),
+        script("endless", "while true do end", error="^ERR .*(time|ran)"),
+        script("most arguments", "return #ARGV", lambda _: [0, *[""] * MOST_WORDS]),
+        script("JSON", "return #cjson.encode(cjson.decode(ARGV[1]))", lambda _: [0, b"[" + b"1," * 300_000 + b"1]"]),
+        script("most messages", "local s = string.rep('x', 16000) for i = 1, 1024 do redis.call('publish', 'c', s) end",
+               depth=4),
+        sequence("SCRIPT", "full cache", lambda _: (["SCRIPT", "LOAD", f"return {number} --".ljust(256 << 10, "x")]
+                                                    for number in range(300))),
+        redis("SCRIPT", "most digests", lambda _: ["EXISTS", *["0" * 40] * 300_000]),
+    ]
+
+
+def pubsub_entries() -> list[Entry]:
+    def channels(number: int) -> list[Words]:
+        return [["SUBSCRIBE", *(f"{number}:{first + index}:".ljust(80, "c") for index in range(1000))]
+                for first in range(0, 100_000, 1000)]
+
+    def patterns(_: int) -> list[Words]:
+        return [["PSUBSCRIBE", *(f"*{'a?' * 125}{number:02}*" for number in range(60))]]
+
+    def publish(channel: str, size: int, count: int) -> Callable[[], Parts]:
+        return lambda: command("PUBLISH", channel, text(size)) * count
+
+    state: dict[str, Any] = {"tolerated": NO_STATE_MEMORY}
+    return [
+        redis("PUBLISH", "large messages", lambda _: ["c", text(FILL_BYTES)], depth=8),
+        sequence("SUBSCRIBE", "most channels", channels, variants=4, **state),
+        redis("SUBSCRIBE", "unread large messages", lambda _: ["c"], then=publish("c", FILL_BYTES, 4)),
+        redis("SUBSCRIBE", "unread small messages", lambda _: ["c"], then=publish("c", 4000, 8000)),
+        sequence("UNSUBSCRIBE", "most channels", lambda number: [*channels(number), ["UNSUBSCRIBE"]], **state),
+        sequence("PSUBSCRIBE", "slow patterns", patterns, then=publish("a" * 1024, 1, 1000)),
+        redis("PSUBSCRIBE", "overlapping patterns", lambda _: ["c" * length + "*" for length in range(1, 256)],
+              then=publish("c" * 256, FILL_BYTES, 2)),
+        redis("PSUBSCRIBE", "notifications of large values", lambda _: ["__keyspace@0__:scratch/*"],
+              then=rewrite_scratch),
+        redis("PSUBSCRIBE", "most notifications", lambda _: [f"__keyspace@0__:{number}/*" for number in range(1000)],
+              **state),
+        sequence("PUNSUBSCRIBE", "most patterns",
+                 lambda _: [["PSUBSCRIBE", *(f"{number}:".ljust(255, "p") + "*" for number in range(4000))],
+                            ["PUNSUBSCRIBE"]], **state),
+        sequence("PUBSUB", "most channels", lambda number: [["HELLO", 3], *channels(number),
+                                                            *[["PUBSUB", "CHANNELS", "*c*"]] * 4], **state),
+        redis("PUBSUB", "most names", lambda _: ["NUMSUB", *range(MOST_WORDS)]),
+    ]
+
+
+def connection_entries() -> list[Entry]:
+    return [
+        redis("PING", "large message", lambda _: [text(FILL_BYTES)], depth=4),
+        redis("ECHO", "large message", lambda _: [text(FILL_BYTES)], depth=4),
+        redis("AUTH", "large password", lambda _: ["default", text(FILL_BYTES)], depth=4),
+        redis("HELLO", "large name", lambda _: [3, "SETNAME", text(FILL_BYTES)], tolerated="^ERR .*name"),
+        sequence("CLIENT", "long names", lambda _: [["CLIENT", "SETNAME", text(1024)],
+                                                    *[["CLIENT", "LIST"]] * PIPELINE]),
+        redis("CLIENT", "large attribute", lambda _: ["SETINFO", "LIB-NAME", text(FILL_BYTES)], tolerated="^ERR "),
+        redis("COMMAND", "most names", lambda _: ["INFO", *["get"] * MOST_WORDS], tolerated=TOO_LARGE),
+        redis("CONFIG", "most patterns", lambda _: ["GET", *["*?*?*x"] * MOST_WORDS], tolerated=TOO_LARGE),
+        redis("SLOWLOG", "all entries", lambda _: ["GET", -1], depth=1000),
+        cheap("LATENCY", "LATEST"), cheap("WAIT", 1, 0), *map(cheap, ("TIME", "RESET", "READONLY", "READWRITE")),
+        Entry("QUIT", "constant cost", dataclasses.replace(REDIS, last_request=b"", last_response=b"+OK"),
+              lambda _: command("QUIT")),
+    ]
+
+
+def redis_entries() -> list[Entry]:
+    return (string_entries() + bit_entries() + key_entries() + transaction_entries() + script_entries() +
+            pubsub_entries() + connection_entries() + database_entries())

@@ -1,0 +1,206 @@
+"""Runs entries against a cluster, and checks what the nodes did."""
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import pathlib
+import re
+import threading
+import time
+from typing import Any, cast
+
+from entry import Dataset, Entry
+from flood import CLOSED, PATIENCE_S, REDIS, Flood, Outcomes
+from access_fixture import AccessCluster, AccessNode, RedisError
+from harness import SHARDS, NotInTime, Settings, Unanswered, wait_until
+from resp_client import RespClient, wait_until_finalized
+
+MEMORY = "256MiB"
+MAX_PEAK_MIB = 512
+IDLE_CLIENT_BYTES = 1 << 20
+
+
+class SmallClient(threading.Thread):
+    """Reads and writes one small key through both protocols, ten times a second."""
+
+    def __init__(self, node: AccessNode) -> None:
+        super().__init__(daemon=True)
+        self.failures: list[str] = []
+        self.longest_s = 0.0
+        self._node = node
+        self._ending = threading.Event()
+
+    def run(self) -> None:
+        try:
+            with self._node.client(PATIENCE_S) as http, RespClient(self._node.redis_port, PATIENCE_S) as redis:
+                while True:
+                    start = time.monotonic()
+                    for name, response in ("PUT", http.put("probe", "1")), ("GET", http.get("probe")):
+                        if response.status not in (200, 404):  # some entries delete all keys
+                            self.failures.append(f"{name} {response}")
+                    if isinstance(reply := redis("GET", "probe"), RedisError):
+                        self.failures.append(f"Redis GET {reply}")
+                    self.longest_s = max(self.longest_s, time.monotonic() - start)
+                    if self._ending.wait(0.1):
+                        return
+        except (Unanswered, OSError) as error:
+            self.failures.append(str(error))
+
+    def __enter__(self) -> SmallClient:
+        self.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._ending.set()
+        self.join()
+
+
+@dataclasses.dataclass
+class Result:
+    entry: Entry
+    connections: int
+    outcomes: Outcomes = dataclasses.field(default_factory=Outcomes)
+    before_mib: int = 0  # of the first node
+    peaks_mib: list[int] = dataclasses.field(default_factory=list)
+    new_terms: int = 0
+    seconds: float = 0
+    small_client_s: float = 0
+    problems: list[str] = dataclasses.field(default_factory=list)
+
+
+def outcome_problems(entry: Entry, connections: int, outcomes: Outcomes) -> list[str]:
+    """Any request may be refused temporarily among many connections. A single connection must get its result."""
+    def matches(pattern: str | None) -> set[str]:
+        return {text for text in permanent if pattern and re.search(pattern, text)}
+
+    permanent = {error.text for error in outcomes.errors if not error.retryable}
+    expected, tolerated = matches(entry.error), matches(entry.tolerated)
+    problems = [f"unexpected error: {text}" for text in sorted(permanent - expected - tolerated)[:3]]
+    if entry.error and outcomes.served:
+        problems.append(f"{outcomes.served} requests succeeded instead of failing with {entry.error!r}")
+    if connections == 1:
+        if outcomes.unfinished or (CLOSED in outcomes.errors and not expected):
+            problems.append("the connection did not get all responses")
+        elif entry.error and not expected:
+            problems.append(f"no non-retryable error matches {entry.error!r}")
+        elif not (outcomes.served or expected or tolerated):
+            problems.append("no request succeeded")
+    return problems
+
+
+def memory_mib(node: AccessNode, field: str) -> int:
+    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
+    return int(status.split(f"{field}:")[1].split()[0]) >> 10
+
+
+class Testbed:
+    """Three nodes with default limits, started when needed. All clients use the first, which forwards to the others."""
+
+    def __init__(self, loops: int) -> None:
+        self._loops = loops
+        self._cluster: AccessCluster | None = None
+        self._stored: set[Dataset] = set()
+
+    @property
+    def nodes(self) -> list[AccessNode]:
+        if not self._cluster:
+            self._cluster = AccessCluster(3, SHARDS, configure=self._configure)
+            self._cluster.more = f"\nruntime: {{memory: {MEMORY}, loops: {self._loops}}}\n"
+            for node in self._cluster.nodes:
+                node.write_config()
+            wait_until_finalized(self._cluster.start())
+        return cast(list[AccessNode], self._cluster.nodes)
+
+    @staticmethod
+    def _configure(_: AccessNode, sections: dict[str, Any]) -> None:
+        sections["plugins"]["options"]["resp"].update(allow_flush=True, notify_keyspace_events="KEA")
+
+    def close(self) -> None:
+        if self._cluster:
+            self._cluster.close(keep=Settings.keep)
+        self._cluster = None
+        self._stored.clear()
+
+    def leased(self, keys: int) -> str:
+        node = self.nodes[0]
+        lease = node.served(None, "POST", "/v1/leases?ttl=1h").json()["lease"]
+        puts = [{"put": {"key": f"leased/{number}", "value": "", "lease": lease}} for number in range(keys)]
+        for first in range(0, keys, 1000):
+            response = node.served(None, "POST", "/v1/txn", {"on_error": "abort", "then": puts[first:first + 1000]})
+            assert response.status == 200, response
+        return lease
+
+    def run(self, entry: Entry, connections: int, seconds: float) -> Result:
+        """Many connections are closed after `seconds`, because their responses can add up to 200 GB."""
+        result = Result(entry, connections)
+        try:
+            self._store(entry.needs)
+            self._measure(result, seconds if connections > 1 else PATIENCE_S)
+        except (AssertionError, Unanswered, OSError) as error:
+            result.problems.append(f"{type(error).__name__}: {error}")
+        result.problems += [f"{node.id} has exited" for node in self.nodes if not node.running()]
+        if entry.destroys:
+            self._stored -= set(entry.needs)
+        if not result.peaks_mib or max(result.peaks_mib) >= MAX_PEAK_MIB:
+            self.close()  # the next entry must not inherit the failure
+        return result
+
+    def _measure(self, result: Result, limit_s: float) -> None:
+        entry, node = result.entry, self.nodes[0]
+        variants = [entry.request(number) * entry.depth for number in range(min(entry.variants, result.connections))]
+        pipelines = [variants[number % len(variants)] for number in range(result.connections)]
+        port = node.redis_port if entry.protocol.name == REDIS.name else node.api_port
+        terms = self._settled_terms()
+        result.before_mib = memory_mib(node, "VmRSS")
+        for each in self.nodes:
+            pathlib.Path(f"/proc/{each.process.pid}/clear_refs").write_text("5")  # resets VmHWM
+        start = time.monotonic()
+        with SmallClient(node) as small_client, Flood(port, entry.protocol, pipelines, entry.depth) as flood:
+            result.outcomes = flood.run(limit_s)
+            if entry.then:
+                with Flood(node.redis_port, REDIS, [entry.then()]) as other:
+                    if not (outcomes := other.run(read_delay_s=0)).served:
+                        result.problems.append(f"the other client failed: {outcomes}")
+        with contextlib.suppress(NotInTime):
+            wait_until(lambda: self._client_bytes() < IDLE_CLIENT_BYTES, 60, "client memory is released", 0.2)
+        if (held := self._client_bytes()) >= IDLE_CLIENT_BYTES:
+            result.problems.append(f"closed connections still hold {held:.0f} bytes")
+        result.seconds = time.monotonic() - start
+        result.small_client_s = small_client.longest_s
+        result.peaks_mib = [memory_mib(each, "VmHWM") for each in self.nodes]
+        result.new_terms = self._settled_terms() - terms
+        result.problems += [f"{each.id} used {peak} MiB" for each, peak in zip(self.nodes, result.peaks_mib)
+                            if peak >= MAX_PEAK_MIB]
+        if result.new_terms:
+            result.problems.append(f"{result.new_terms} new Raft terms")
+        if failures := small_client.failures:
+            result.problems.append(f"{len(failures)} requests of the small client failed: {failures[0]}")
+        result.problems += outcome_problems(entry, result.connections, result.outcomes)
+
+    def _store(self, datasets: tuple[Dataset, ...]) -> None:
+        with RespClient(self.nodes[0].redis_port) as client:
+            def stored(request: list[bytes]) -> bool:
+                for part in request:
+                    client.socket.sendall(part)
+                return client.read() == "OK"
+
+            for dataset in set(datasets) - self._stored:
+                for request in dataset.requests():
+                    wait_until(lambda: stored(request), PATIENCE_S, "the test data is stored", 0.2)
+                self._stored.add(dataset)
+
+    def _client_bytes(self) -> float:
+        values = re.findall(r"^grey_client_memory_bytes\S* (\S+)$", self.nodes[0].metrics(), re.MULTILINE)
+        assert values, "the metric grey_client_memory_bytes is missing"
+        return sum(map(float, values))
+
+    def _settled_terms(self) -> int:
+        """The sum of all groups' terms, once the cluster has stopped moving leaders to balance them."""
+        def terms() -> int | None:
+            if not node.document("/v1/cluster/jobs", PATIENCE_S).get("balanced"):
+                return None
+            groups = node.document("/v1/cluster/replication")["shards"] + [node.document("/v1/cluster/leader")]
+            return sum(group["term"] for group in groups) if all(group["leader"] for group in groups) else None
+
+        node = self.nodes[0]
+        return wait_until(terms, PATIENCE_S, "every group has a leader and the cluster is balanced", 0.2)
