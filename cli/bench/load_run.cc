@@ -89,9 +89,14 @@ LoadResult run_load(const Options& options) {
   }
 
   Tally tally(schedule, &last_success);
-  for (const auto& worker : workers) tally.merge(worker->tally());
+  std::vector<uint64_t> successes;
+  for (const auto& worker : workers) {
+    tally.merge(worker->tally());
+    worker->append_successes(&successes);
+  }
   tally.finish(end_ns);
-  return {tally, static_cast<double>(end_ns - schedule.begin_ns) / 1e9, cpu_after - cpu_before};
+  return {tally, static_cast<double>(end_ns - schedule.begin_ns) / 1e9, cpu_after - cpu_before,
+          successes};
 }
 
 }  // namespace grey::bench

@@ -2,6 +2,7 @@
 #define GREY_CLI_BENCH_LOAD_RUN_H_
 
 #include <cstdint>
+#include <vector>
 
 #include "bench/options.h"
 #include "bench/tally.h"
@@ -12,6 +13,7 @@ struct LoadResult {
   Tally tally;  // of all threads
   double seconds;
   int64_t client_cpu_ns;  // of this process, while measuring
+  std::vector<uint64_t> successes;  // of each connection, while measuring
 };
 
 // Runs the whole load that `options` describe on its own threads; returns when it is over.

@@ -274,6 +274,27 @@ TEST(LoadRunTest, OpenLoopAccountsForEveryDueRequest) {
   EXPECT_GT(errors_of(result.tally, "timeout"), 0u);
 }
 
+TEST(LoadRunTest, OpenLoopWithoutDrainingSendsNothingAfterTheEnd) {
+  TestServer server([](int) { return Behaviour::kSilent; });
+  Options options = load_options(server, 10);
+  options.operation = Operation::kPut;
+  options.connections = 1;
+  options.rate = 1000;
+  options.warmup_seconds = 0;
+  options.seconds = 0.1;
+  options.timeout_seconds = 0.2;
+  options.drains = false;
+  EXPECT_GE(errors_of(run_load(options).tally, "not_sent"), 99u);
+}
+
+TEST(LoadRunTest, AnEmptyListingIsNoSuccess) {
+  Options options;
+  options.operation = Operation::kList;
+  const Workload workload(options, 1, nullptr);
+  EXPECT_EQ(workload.judge({false, 0}, 200, 12), Workload::Verdict::kWrongSize);
+  EXPECT_EQ(workload.judge({false, 0}, 200, 3000), Workload::Verdict::kSuccess);
+}
+
 TEST(LoadRunTest, NobodyListeningIsCountedAsConnectErrors) {
   Options options;
   {

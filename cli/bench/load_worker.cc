@@ -57,13 +57,17 @@ void LoadWorker::run() {
   count_unfinished(now);
 }
 
+void LoadWorker::append_successes(std::vector<uint64_t>* out) const {
+  for (const Slot& slot : slots_) out->push_back(slot.successes);
+}
+
 bool LoadWorker::finished(int64_t now) const {
   if (stopped()) return under_way_ == 0;  // who gets no answer is dropped in time
   if (options_.walks_keys()) {
     return (exhausted_ && under_way_ == 0) || now - last_progress_ns_ > kLoadPatience;
   }
   if (now < schedule_.end_ns) return false;
-  const bool idle = under_way_ == 0 && !(open_loop() && backlog());
+  const bool idle = under_way_ == 0 && !(open_loop() && sends_backlog(now));
   return idle || now > schedule_.end_ns + 2 * timeout_ns_;
 }
 
@@ -214,24 +218,34 @@ bool LoadWorker::backlog() const {
   return due_time(arrivals_) < schedule_.end_ns;
 }
 
+bool LoadWorker::sends_backlog(int64_t now) const {
+  return backlog() && (options_.drains || now < schedule_.end_ns);
+}
+
 void LoadWorker::dispatch(int64_t now) {
   if (stopped()) return;
-  while (backlog() && due_time(arrivals_) <= now && !free_slots_.empty()) {
+  const auto due = [&] { return sends_backlog(now) && due_time(arrivals_) <= now; };
+  while (due() && !free_slots_.empty()) {
     const size_t index = free_slots_.front();
     free_slots_.pop_front();
     slots_[index].listed = false;
     if (!has_room(index)) continue;
-    const std::optional<Request> request = workload_.next();
-    if (!request) {
-      exhausted_ = true;
-      return work_on(index);
-    }
-    send(index, *request, due_time(arrivals_++), now);
+    exhausted_ = false;
+    // Overdue requests share a write, or the generator would be the bottleneck of an overload.
+    do {
+      const std::optional<Request> request = workload_.next();
+      if (!request) {
+        exhausted_ = true;
+        break;
+      }
+      send(index, *request, due_time(arrivals_++), now);
+    } while (due() && has_room(index));
     if (slots_[index].connection.flush()) {
       work_on(index);
     } else {
       fail_slot(index, "reset");
     }
+    if (exhausted_) return;
   }
 }
 
@@ -241,7 +255,7 @@ int64_t LoadWorker::next_wake(int64_t now) const {
   int64_t wake = next_scan_ns_;
   if (!timers_.empty()) wake = std::min(wake, timers_.top().first);
   if (now < schedule_.end_ns) wake = std::min(wake, schedule_.end_ns);
-  if (open_loop() && backlog() && !free_slots_.empty() && !exhausted_) {
+  if (open_loop() && sends_backlog(now) && !free_slots_.empty() && !exhausted_) {
     wake = std::min(wake, due_time(arrivals_));
   }
   return wake;
@@ -310,6 +324,7 @@ bool LoadWorker::take_response(size_t index, int64_t now) {
   const auto verdict = workload_.judge(exchange.request, status, connection.parser().body_size());
   if (verdict == Workload::Verdict::kSuccess) {
     tally_.record_success(exchange.due_ns, now);
+    if (now >= schedule_.begin_ns && now <= schedule_.end_ns) ++slot.successes;
     last_progress_ns_ = now;
   } else {
     const bool wrong_size = verdict == Workload::Verdict::kWrongSize;

@@ -38,6 +38,8 @@ class LoadWorker {
 
   // To be read after run().
   [[nodiscard]] const Tally& tally() const { return tally_; }
+  // Appends each connection's successes in the measured time.
+  void append_successes(std::vector<uint64_t>* out) const;
 
  private:
   struct Slot {
@@ -48,6 +50,7 @@ class LoadWorker {
     int failures = 0;          // since the last response
     int64_t paused_until = 0;  // closed loop, after an error
     bool listed = false;       // in free_slots_
+    uint64_t successes = 0;
   };
   using Timer = std::pair<int64_t, size_t>;  // when, slot
 
@@ -74,6 +77,7 @@ class LoadWorker {
   [[nodiscard]] bool has_room(size_t index) const;
   [[nodiscard]] int64_t due_time(uint64_t arrival) const;
   [[nodiscard]] bool backlog() const;
+  [[nodiscard]] bool sends_backlog(int64_t now) const;
   [[nodiscard]] bool finished(int64_t now) const;
   [[nodiscard]] int64_t next_wake(int64_t now) const;
   void wait(int64_t until, int64_t now);

@@ -23,6 +23,10 @@ const char* operation_name(Operation operation) {
       return "load";
     case Operation::kErase:
       return "erase";
+    case Operation::kList:
+      return "list";
+    case Operation::kTxn:
+      return "txn";
   }
   return "";
 }

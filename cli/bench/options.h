@@ -20,6 +20,8 @@ enum class Operation {
   kMixed,  // nine linearizable gets to one put
   kLoad,   // put every key once, then end
   kErase,  // delete every key once, then end
+  kList,   // list ten keys from a random one on
+  kTxn,    // put two keys of different shards in one transaction; needs spans_shards()
 };
 
 const char* operation_name(Operation operation);
@@ -48,10 +50,12 @@ struct Options {
   bool ascending_keys = false;  // keys sort like their indexes, instead of being scattered
   uint64_t keys = 100000;
   uint64_t value_size = 256;
+  uint32_t shards = 32;  // the cluster's, for Operation::kTxn
   double seconds = 10;
   double warmup_seconds = 1;
   double timeout_seconds = 5;
   uint64_t seed = 0;
+  bool drains = true;            // the open loop still sends overdue requests after the end
   bool failover = false;         // a connection that fails moves on to the next endpoint
   double pause_seconds = 0.002;  // of a client whose request failed, in the closed loop
 

@@ -15,13 +15,16 @@ namespace grey::bench {
 constexpr uint64_t kMaxValueSize = uint64_t{16} << 20;
 
 struct Request {
-  bool is_put;  // else a get, or in Operation::kErase a deletion
+  bool is_put;  // else a get, or the request of Operation::kErase, kList or kTxn
   uint64_t key_index;
 };
 
 // The prefix and 13 digits that spread the indexes over the key space. With the usual prefix the
 // same keys as peer_bench's.
 std::string key_of(uint64_t index, const std::string& prefix = Options().key_prefix);
+
+// Whether the key space has two keys in different shards.
+bool spans_shards(const Options& options);
 
 // Decides what to ask next and writes it as HTTP. One per thread; threads that load together share
 // a cursor, which must outlive them.
@@ -43,6 +46,9 @@ class Workload {
   [[nodiscard]] Verdict judge(const Request& request, int status, uint64_t body_size) const;
 
  private:
+  void append_headers(const Endpoint& endpoint, std::string* out) const;
+  void append_listing(uint64_t key_index, const Endpoint& endpoint, std::string* out) const;
+  void append_transaction(uint64_t key_index, const Endpoint& endpoint, std::string* out);
   uint64_t random();
   std::string_view random_value();
 

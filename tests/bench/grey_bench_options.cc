@@ -10,13 +10,13 @@
 #include <sstream>
 
 #include "bench/workload.h"
-#include "txn_load.h"
 
 namespace grey::bench {
 namespace {
 
-constexpr Operation kOperations[] = {Operation::kPut, Operation::kGet, Operation::kStaleGet,
-                                     Operation::kMixed, Operation::kLoad};
+constexpr Operation kOperations[] = {Operation::kPut,   Operation::kGet,  Operation::kStaleGet,
+                                     Operation::kMixed, Operation::kLoad, Operation::kList,
+                                     Operation::kTxn};
 
 using Setter = std::function<bool(const std::string&)>;
 
@@ -44,8 +44,6 @@ Setter number_between(Number* target, Number least, Number most) {
 }
 
 bool set_operation(const std::string& text, ParsedOptions* parsed) {
-  parsed->transactions = text == "txn";
-  if (parsed->transactions) return true;
   for (Operation candidate : kOperations) {
     if (text != operation_name(candidate)) continue;
     parsed->options.operation = candidate;
@@ -80,7 +78,7 @@ std::map<std::string, Setter> setters_for(ParsedOptions* parsed) {
   return {
       {"--endpoints", [o](const std::string& text) { return set_endpoints(text, &o->endpoints); }},
       {"--op", [parsed](const std::string& text) { return set_operation(text, parsed); }},
-      {"--shards", number_between<uint32_t>(&parsed->shards, 2, 16384)},
+      {"--shards", number_between<uint32_t>(&o->shards, 2, 16384)},
       {"--connections", number_between(&o->connections, 1, 100000)},
       {"--threads", number_between(&o->threads, 1, 256)},
       {"--pipeline", number_between(&o->pipeline, 1, 10000)},
@@ -92,14 +90,6 @@ std::map<std::string, Setter> setters_for(ParsedOptions* parsed) {
       {"--timeout", number_between(&o->timeout_seconds, 0.001, 1e6)},
       {"--seed", number_between<uint64_t>(&o->seed, 0, ~uint64_t{0})},
   };
-}
-
-std::string transaction_error(const Options& options, uint32_t shards) {
-  if (options.threads > 1 || options.pipeline > 1 || options.rate > 0 || options.failover ||
-      options.ascending_keys) {
-    return "--op txn does not support --threads, --pipeline, --rate, --failover or --ascending";
-  }
-  return spans_shards(options, shards) ? "" : "--op txn needs keys in two shards; raise --keys";
 }
 
 }  // namespace
@@ -120,6 +110,8 @@ ParsedOptions parse_options(int argc, char** argv) {
       options.ascending_keys = true;
     } else if (name == "--json") {
       parsed.json = true;
+    } else if (name == "--no-drain") {
+      options.drains = false;
     } else if (name == "--failover") {
       options.failover = true;
     } else {
@@ -142,7 +134,9 @@ ParsedOptions parse_options(int argc, char** argv) {
       }
     }
   }
-  if (parsed.transactions) parsed.error = transaction_error(options, parsed.shards);
+  if (options.operation == Operation::kTxn && !spans_shards(options)) {
+    parsed.error = "--op txn needs keys in two shards; raise --keys";
+  }
   for (Endpoint& endpoint : options.endpoints) endpoint.tls = tls ? credulous() : nullptr;
   if (const char* token = std::getenv("GREY_TOKEN")) options.token = token;
   if (!std::ranges::all_of(options.token, [](char c) { return c > ' ' && c <= '~'; })) {
@@ -159,11 +153,13 @@ const char* usage_text() {
   --endpoints LIST    API addresses, comma-separated (127.0.0.1:8080); connections take them in turn
   --op OP             put | get | stale-get | mixed (90 % get, 10 % put) | load (put every key once)
                       | txn (put two keys of different shards in one transaction)
+                      | list (ten keys from a random one on)
   --shards N          the cluster's shard count, for txn (32)
   --connections N     connections (64)
   --pipeline N        requests under way on one connection (1)
   --rate R            open loop: R requests/s, latency counted from the intended time of sending;
                       without it a closed loop: every connection is always busy
+  --no-drain          open loop: do not send overdue requests after the end
   --threads N         client threads (1)
   --keys N            key space (100000)
   --ascending         keys are consecutive numbers, so that a load writes them in order

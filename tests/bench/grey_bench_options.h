@@ -2,7 +2,6 @@
 #ifndef GREY_TESTS_BENCH_GREY_BENCH_OPTIONS_H_
 #define GREY_TESTS_BENCH_GREY_BENCH_OPTIONS_H_
 
-#include <cstdint>
 #include <string>
 
 #include "bench/options.h"
@@ -11,8 +10,6 @@ namespace grey::bench {
 
 struct ParsedOptions {
   Options options;
-  bool transactions = false;  // --op txn, which replaces options.operation
-  uint32_t shards = 32;
   bool json = false;
   std::string error;  // empty if the options are valid
   bool help = false;
