@@ -112,7 +112,7 @@ def print_table(results: dict[str, Report]) -> None:
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--build-dir", type=os.path.realpath, default=os.path.join(HERE, "../../build/release"))
+    parser.add_argument("--build-dir", default=os.path.join(HERE, "../../build/release"))
     parser.add_argument("--grey-bench", help="the load generator (bin/grey_bench of --build-dir)")
     parser.add_argument("--loads", type=comma_list, default=OPERATIONS, help="comma-separated (get,put,list,txn)")
     parser.add_argument("--seconds", type=float, default=20, help="measured time of a flood (20)")
@@ -125,6 +125,7 @@ def parse_arguments() -> argparse.Namespace:
     options = parser.parse_args()
     if not options.loads or not set(options.loads) <= set(OPERATIONS):
         parser.error(f"--loads takes any of {','.join(OPERATIONS)}")
+    options.build_dir = os.path.realpath(options.build_dir)
     options.grey_bench = options.grey_bench or os.path.join(options.build_dir, "bin/grey_bench")
     return options
 

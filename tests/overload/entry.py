@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator
 from flood import Parts, Protocol
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-from harness import SHARDS, shard_tags  # noqa: E402
+from harness import shard_tags  # noqa: E402
 
 # The defaults of docs/limits.md.
 KEY_BYTES = 32 << 10
@@ -22,7 +22,8 @@ TXN_OPERATIONS = 1024
 PIPELINE = 128
 
 FILL_BYTES = BATCH_BYTES - 4096  # leaves space for the rest of a request
-TAGS = shard_tags()
+SHARDS = 32
+TAGS = shard_tags(SHARDS)
 SCRATCH_KEYS = 8
 
 

@@ -48,14 +48,14 @@ def large_keys(count: int) -> list[str]:
 
 def key_entries() -> list[Entry]:
     def on_key(method: str, form: str, key: Callable[[int], str], parameters: dict[str, str], **fields: Any) -> Entry:
-        return route(f"{method} /v1/kv/{{key}}", form,
+        return route(f"{method.replace('HEAD', 'GET')} /v1/kv/{{key}}", form,
                      lambda number: http(method, f"/v1/kv/{key(number)}", text() if method == "PUT" else b"",
                                          **parameters), variants=SHARDS, **fields)
 
     return [
         on_key("GET", "large values", large_key, {"timeout": "30s"}, depth=PIPELINE, needs=(LARGE,)),
         on_key("GET", "stale", large_key, {"consistency": "stale"}, depth=PIPELINE, needs=(LARGE,)),
-        on_key("HEAD", "large values", large_key, {"timeout": "30s"}, depth=PIPELINE, needs=(LARGE,)),
+        on_key("HEAD", "HEAD of large values", large_key, {"timeout": "30s"}, depth=PIPELINE, needs=(LARGE,)),
         on_key("PUT", "large values", lambda number: long_key(number, "written/"), {"ttl": "1h", "timeout": "30s"},
                depth=16),
         on_key("DELETE", "large values", scratch_key, {}, depth=PIPELINE, needs=(SCRATCH,), destroys=True,

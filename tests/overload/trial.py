@@ -1,7 +1,6 @@
 """Runs entries against a cluster, and checks what the nodes did."""
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import pathlib
 import re
@@ -9,10 +8,10 @@ import threading
 import time
 from typing import Any, cast
 
-from entry import Dataset, Entry
+from entry import SHARDS, Dataset, Entry
 from flood import CLOSED, PATIENCE_S, REDIS, Flood, Outcomes
 from access_fixture import AccessCluster, AccessNode, RedisError
-from harness import SHARDS, NotInTime, Settings, Unanswered, wait_until
+from harness import NotInTime, Settings, Unanswered, wait_until
 from resp_client import RespClient, wait_until_finalized
 
 MEMORY = "256MiB"
@@ -150,7 +149,8 @@ class Testbed:
         variants = [entry.request(number) * entry.depth for number in range(min(entry.variants, result.connections))]
         pipelines = [variants[number % len(variants)] for number in range(result.connections)]
         port = node.redis_port if entry.protocol.name == REDIS.name else node.api_port
-        terms = self._settled_terms()
+        wait_until(self._leaders_are_preferred, PATIENCE_S, "every group has its preferred leader", 0.2)
+        terms = self._terms()
         result.before_mib = memory_mib(node, "VmRSS")
         for each in self.nodes:
             pathlib.Path(f"/proc/{each.process.pid}/clear_refs").write_text("5")  # resets VmHWM
@@ -161,14 +161,15 @@ class Testbed:
                 with Flood(node.redis_port, REDIS, [entry.then()]) as other:
                     if not (outcomes := other.run(read_delay_s=0)).served:
                         result.problems.append(f"the other client failed: {outcomes}")
-        with contextlib.suppress(NotInTime):
-            wait_until(lambda: self._client_bytes() < IDLE_CLIENT_BYTES, 60, "client memory is released", 0.2)
-        if (held := self._client_bytes()) >= IDLE_CLIENT_BYTES:
-            result.problems.append(f"closed connections still hold {held:.0f} bytes")
+        try:
+            # Requests that were still in the sockets can start after a first low reading.
+            wait_until(lambda: all(self._is_idle() for _ in range(3)), 60, "closed connections hold no memory")
+        except NotInTime as error:
+            result.problems.append(str(error))
         result.seconds = time.monotonic() - start
         result.small_client_s = small_client.longest_s
         result.peaks_mib = [memory_mib(each, "VmHWM") for each in self.nodes]
-        result.new_terms = self._settled_terms() - terms
+        result.new_terms = self._terms() - terms
         result.problems += [f"{each.id} used {peak} MiB" for each, peak in zip(self.nodes, result.peaks_mib)
                             if peak >= MAX_PEAK_MIB]
         if result.new_terms:
@@ -189,18 +190,23 @@ class Testbed:
                     wait_until(lambda: stored(request), PATIENCE_S, "the test data is stored", 0.2)
                 self._stored.add(dataset)
 
-    def _client_bytes(self) -> float:
+    def _is_idle(self) -> bool:
+        time.sleep(0.1)
         values = re.findall(r"^grey_client_memory_bytes\S* (\S+)$", self.nodes[0].metrics(), re.MULTILINE)
         assert values, "the metric grey_client_memory_bytes is missing"
-        return sum(map(float, values))
+        return sum(map(float, values)) < IDLE_CLIENT_BYTES
 
-    def _settled_terms(self) -> int:
-        """The sum of all groups' terms, once the cluster has stopped moving leaders to balance them."""
-        def terms() -> int | None:
-            if not node.document("/v1/cluster/jobs", PATIENCE_S).get("balanced"):
-                return None
+    def _leaders_are_preferred(self) -> bool:
+        """Otherwise a transfer would change a term."""
+        shards = self.nodes[0].document("/v1/cluster/replication", PATIENCE_S)["shards"]
+        return all(shard["leader"] == self.nodes[shard["shard"] % len(self.nodes)].id for shard in shards) and (
+            self.nodes[0].document("/v1/cluster/leader", PATIENCE_S)["leader"] == self.nodes[0].id)
+
+    def _terms(self) -> int:
+        """The sum over all groups."""
+        def known() -> int | None:
             groups = node.document("/v1/cluster/replication")["shards"] + [node.document("/v1/cluster/leader")]
             return sum(group["term"] for group in groups) if all(group["leader"] for group in groups) else None
 
         node = self.nodes[0]
-        return wait_until(terms, PATIENCE_S, "every group has a leader and the cluster is balanced", 0.2)
+        return wait_until(known, PATIENCE_S, "every group has a leader", 0.2)
