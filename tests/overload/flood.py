@@ -115,6 +115,7 @@ class Flood:
         self._connections = [Connection(port, protocol, parts) for parts in pipelines]
 
     def run(self, limit_s: float = PATIENCE_S, read_delay_s: float = READ_DELAY_S) -> Outcomes:
+        """Waits beyond `limit_s` for a first response, so that a slow machine still does the work."""
         start = time.monotonic()
         with selectors.DefaultSelector() as selector:
             for connection in self._connections:
@@ -125,6 +126,8 @@ class Flood:
             for connection in self._connections:
                 selector.register(connection.socket, selectors.EVENT_READ | selectors.EVENT_WRITE, connection)
             self._poll(selector, start + limit_s, selectors.EVENT_READ)
+            while selector.get_map() and not self._has_response() and time.monotonic() < start + PATIENCE_S:
+                self._poll(selector, time.monotonic() + 0.1, selectors.EVENT_READ)
             outcomes = Outcomes(unfinished=len(selector.get_map()))
         for connection in self._connections:
             outcomes.errors += connection.errors
@@ -132,6 +135,9 @@ class Flood:
             if connection.complete:
                 outcomes.served += max(0, self._depth - connection.errors.total())
         return outcomes
+
+    def _has_response(self) -> bool:
+        return any(connection.received_bytes for connection in self._connections)
 
     @staticmethod
     def _poll(selector: selectors.BaseSelector, deadline: float, events_after_sending: int) -> None:

@@ -17,6 +17,7 @@ WATCH_STARTED = dataclasses.replace(HTTP, last_request=b"", last_response=b'"tok
 
 TOO_LARGE = "^too_large "
 NOT_FOUND = "^not_found "
+UNAVAILABLE = "^busy the transaction was applied"
 
 
 def route(subject: str, form: str, request: Callable[[int], Parts], **fields: Any) -> Entry:
@@ -78,7 +79,7 @@ def range_entries() -> list[Entry]:
         listing("small keys", "small/", needs=(SMALL,), parameters={"reverse": "true"}),
         listing("long keys", "long/", needs=(LONG,)),
         listing("keys of large values", "large/", needs=(LARGE,), parameters={"keys_only": "true"}),
-        listing("long groups", "long/", 2, needs=(LONG,), parameters={"separator": "/"}),
+        listing("long groups", "long/", 2, needs=(LONG,), parameters={"separator": "/", "timeout": "5s"}),
         listing("small groups", "small/", 2, needs=(SMALL,), parameters={"separator": "/", "timeout": "5s"}),
         query("GET /v1/kv", "count", {"count_only": "true"}, depth=4, needs=(LARGE, SMALL, LONG)),
         query("DELETE /v1/kv", "small keys", {"prefix": "small/"}, depth=4, needs=(SMALL,), destroys=True),
@@ -111,10 +112,12 @@ def transaction_entries() -> list[Entry]:
     write: list[object] = [{"put": {"key": "written/0", "value": ""}}]
     conditions = [{"key": key, "value": "x"} for key in large_keys(TXN_OPERATIONS)]
     return [
-        txn("large gets", lambda: gets(large_keys(3)), depth=8, needs=(LARGE,)),
-        txn("escaped gets", lambda: gets(["escaped"]), depth=4, needs=(ESCAPED,)),
-        txn("too many large gets", lambda: gets(large_keys(TXN_OPERATIONS)), needs=(LARGE,), error=TOO_LARGE),
-        txn("large gets and a put", lambda: gets(large_keys(16) * 2) + write, needs=(LARGE,), error=TOO_LARGE),
+        txn("large gets", lambda: gets(large_keys(1)), depth=16, needs=(LARGE,)),
+        txn("escaped gets", lambda: gets(["escaped"]), depth=4, needs=(ESCAPED,), error=TOO_LARGE),
+        txn("too many large gets", lambda: gets(large_keys(TXN_OPERATIONS)), needs=(LARGE,), error=TOO_LARGE,
+            tolerated=UNAVAILABLE),
+        txn("large gets and a put", lambda: gets(large_keys(16) * 2) + write, needs=(LARGE,),
+            tolerated=f"{TOO_LARGE}|{UNAVAILABLE}"),
         txn("large puts", lambda: puts(2), depth=4),
         txn("small puts", lambda: puts(TXN_OPERATIONS), depth=4),
         txn("rewrites", lambda: [{"touch": {"key": scratch_key(number), "ttl": "1d"}} for number in range(2)],

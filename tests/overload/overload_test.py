@@ -59,6 +59,7 @@ def parse_arguments() -> argparse.Namespace:
     selection.add_argument("--list", action="store_true", help="print the names of all entries")
     parser.add_argument("--connections", type=int, nargs="+", default=[1, 200], metavar="N", help="(1 200)")
     parser.add_argument("--seconds", type=float, help=f"duration of a run with several connections ({LONG_SECONDS})")
+    parser.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="1 is faster, but forwards nothing (3)")
     parser.add_argument("--loops", type=int, default=0, help="runtime.loops (0: the node chooses)")
     parser.add_argument("--verbose", action="store_true", help="print error messages instead of codes")
     return parser.parse_args()
@@ -66,7 +67,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def main() -> int:
     options = parse_arguments()
-    testbed = Testbed(options.loops)
+    testbed = Testbed(options.nodes, options.loops)
     entries = http_entries(testbed.leased) + redis_entries()
     if options.list:
         print("\n".join(entry.name for entry in entries))

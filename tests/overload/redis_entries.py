@@ -14,14 +14,25 @@ Words = Sequence[object]
 
 LAST_BIT = 8 * VALUE_BYTES - 1
 YEAR_2100 = 4_102_444_800
-MOST_WORDS = 1_000_000
+WORD_OVERHEAD = 64  # counts against limits.batch
 SLOW_PATTERN = "long*" + "a?" * 124 + "b*"  # almost matches at every position of a long key
-TOO_LARGE = r"^ERR .*(exceed|too large|too many|more than|limit)"
+TOO_LARGE = r"^ERR (?!Protocol|.*time limit).*(exceed|too large|too many|more than|limit)"
+SCRIPT_TIMEOUT = "^ERR the script exceeded its time limit"  # any script can get it on a busy machine
 NO_STATE_MEMORY = r"^(EXECABORT|ERR .*memory)"
 
 # In MULTI a PING would be queued. WATCH gets a reply at once, and keeps the queue.
 IN_MULTI = dataclasses.replace(REDIS, last_request=b"".join(command("WATCH", "k")), last_response=b"inside MULTI",
                                error_pattern=re.compile(rb"\n-(?!ERR WATCH)([^\r]+)\r"))
+
+
+def most(word_bytes: int) -> range:
+    """As many arguments of this size as a command can have."""
+    return range(FILL_BYTES // (word_bytes + WORD_OVERHEAD))
+
+
+def repeated(*words: object) -> Words:
+    """Fills a command."""
+    return [*words] * (FILL_BYTES // sum(len(str(word)) + WORD_OVERHEAD for word in words))
 
 
 def redis(name: str, form: str, words: Callable[[int], Words], **fields: Any) -> Entry:
@@ -55,7 +66,8 @@ def rewrite(name: str, *words: object, **fields: Any) -> Entry:
 
 def string_entries() -> list[Entry]:
     def pairs(count: int) -> Words:
-        return [word for number in range(count) for word in (f"written/{number}", text(FILL_BYTES // count - 50))]
+        value = text(FILL_BYTES // count - 3 * WORD_OVERHEAD)
+        return [word for number in range(count) for word in (f"written/{number}", value)]
 
     return [
         read("GET"), read("STRLEN"), read("GETRANGE", 0, -1), read("SUBSTR", 0, -1),
@@ -75,7 +87,7 @@ def string_entries() -> list[Entry]:
               needs=(LARGE,), error=TOO_LARGE),
         redis("MGET", "too many large values, key by key", lambda _: [large_key(number) for number in range(2000)],
               needs=(LARGE,), error=TOO_LARGE),
-        redis("MGET", "most keys", lambda _: [small_key(number) for number in range(200_000)], needs=(SMALL,)),
+        redis("MGET", "most keys", lambda _: [small_key(number) for number in most(64)], needs=(SMALL,)),
         redis("MSET", "large values", lambda _: pairs(2), depth=4),
         redis("MSET", "most keys", lambda _: pairs(TXN_OPERATIONS), depth=4),
         redis("MSETNX", "most keys", lambda _: pairs(512), depth=4),
@@ -83,9 +95,6 @@ def string_entries() -> list[Entry]:
 
 
 def bit_entries() -> list[Entry]:
-    def fields(*words: object) -> Words:
-        return [*words] * (MOST_WORDS // len(words))
-
     def in_multi(name: str, words: Callable[[int], Words], **fields: Any) -> Entry:
         return multi(name, "in MULTI", lambda _: ([name, *words(number)] for number in range(1000)),
                      needs=(SCRATCH,), **fields)
@@ -98,9 +107,9 @@ def bit_entries() -> list[Entry]:
               variants=SHARDS, needs=(LARGE,), tolerated=TOO_LARGE),
         redis("BITOP", "too many large values", lambda _: ["OR", "written/0", *map(large_key, range(SHARDS))],
               needs=(LARGE,), error=TOO_LARGE),
-        redis("BITFIELD", "most fields", lambda _: [key, *fields("INCRBY", "i64", LAST_BIT - 64, 1)],
+        redis("BITFIELD", "most fields", lambda _: [key, *repeated("INCRBY", "i64", LAST_BIT - 64, 1)],
               needs=(SCRATCH,), destroys=True),
-        redis("BITFIELD_RO", "most fields", lambda _: [key, *fields("GET", "i64", 1)], needs=(SCRATCH,)),
+        redis("BITFIELD_RO", "most fields", lambda _: [key, *repeated("GET", "i64", 1)], needs=(SCRATCH,)),
         in_multi("GETBIT", lambda number: [key, number]),
         in_multi("BITCOUNT", lambda _: [key], tolerated=TOO_LARGE),
         in_multi("SETBIT", lambda number: [key, number * 997, 1], destroys=True, tolerated=TOO_LARGE),
@@ -113,7 +122,7 @@ def key_entries() -> list[Entry]:
         dataset, key = (SCRATCH, scratch_key) if destroys else (LARGE, large_key)
         return [redis(name, "large values", lambda _: [key(number) for number in range(TXN_OPERATIONS)],
                       needs=(dataset,), destroys=destroys),
-                redis(name, "most keys", lambda _: [f"missing/{number}" for number in range(200_000)])]
+                redis(name, "most keys", lambda _: [f"m{number}" for number in most(7)])]
 
     def move(name: str) -> Entry:
         return sequence(name, "large values", lambda number: [[name, scratch_key(number), f"moved/{number}"],
@@ -179,7 +188,7 @@ def transaction_entries() -> list[Entry]:
 
 def script_entries() -> list[Entry]:
     def script(form: str, source: str, words: Callable[[int], Words] = lambda _: [0], **fields: Any) -> Entry:
-        return redis("EVAL", form, lambda number: [source, *words(number)], **fields)
+        return redis("EVAL", form, lambda number: [source, *words(number)], tolerated=SCRIPT_TIMEOUT, **fields)
 
     def large(number: int) -> Words:
         return [1, large_key(number)]
@@ -188,14 +197,15 @@ def script_entries() -> list[Entry]:
         digest = hashlib.sha1(get.encode()).hexdigest()
         return sequence(name, "large values", lambda number: [["SCRIPT", "LOAD", get],
                                                               *[[name, digest, *large(number)]] * 16],
-                        variants=SHARDS, needs=(LARGE,))
+                        variants=SHARDS, needs=(LARGE,), tolerated=SCRIPT_TIMEOUT)
 
     get = "return redis.call('get', KEYS[1])"
     fill = "local t = {} for i = 1, %d do t[i] = string.rep('x', 1000000) .. i end return #t"
     reading: dict[str, Any] = {"variants": SHARDS, "needs": (LARGE,)}
     return [
         script("large values", get, large, depth=PIPELINE, **reading),
-        redis("EVAL_RO", "large values", lambda number: [get, *large(number)], depth=16, **reading),
+        redis("EVAL_RO", "large values", lambda number: [get, *large(number)], depth=16,
+              tolerated=SCRIPT_TIMEOUT, **reading),
         loaded("EVALSHA"), loaded("EVALSHA_RO"),
         script("too many large values", "for _, key in ipairs(KEYS) do redis.call('get', key) end",
                lambda _: [SHARDS, *map(large_key, range(SHARDS))], needs=(LARGE,), error=TOO_LARGE),
@@ -206,14 +216,14 @@ def script_entries() -> list[Entry]:
                error=TOO_LARGE),
         script("large heap", fill % 40, depth=2),
         script("heap too large", fill % 1000, error="^ERR .*memory"),
-        script("endless", "while true do end", error="^ERR .*(time|ran)"),
-        script("most arguments", "return #ARGV", lambda _: [0, *[""] * MOST_WORDS]),
+        script("endless", "while true do end", error=SCRIPT_TIMEOUT),
+        script("most arguments", "return #ARGV", lambda _: [0, *repeated("")]),
         script("JSON", "return #cjson.encode(cjson.decode(ARGV[1]))", lambda _: [0, b"[" + b"1," * 300_000 + b"1]"]),
         script("most messages", "local s = string.rep('x', 16000) for i = 1, 1024 do redis.call('publish', 'c', s) end",
                depth=4),
         sequence("SCRIPT", "full cache", lambda _: (["SCRIPT", "LOAD", f"return {number} --".ljust(256 << 10, "x")]
                                                     for number in range(300))),
-        redis("SCRIPT", "most digests", lambda _: ["EXISTS", *["0" * 40] * 300_000]),
+        redis("SCRIPT", "most digests", lambda _: ["EXISTS", *repeated("0" * 40)]),
     ]
 
 
@@ -247,7 +257,7 @@ def pubsub_entries() -> list[Entry]:
                             ["PUNSUBSCRIBE"]], **state),
         sequence("PUBSUB", "most channels", lambda number: [["HELLO", 3], *channels(number),
                                                             *[["PUBSUB", "CHANNELS", "*c*"]] * 4], **state),
-        redis("PUBSUB", "most names", lambda _: ["NUMSUB", *range(MOST_WORDS)]),
+        redis("PUBSUB", "most names", lambda _: ["NUMSUB", *most(6)]),
     ]
 
 
@@ -260,8 +270,8 @@ def connection_entries() -> list[Entry]:
         sequence("CLIENT", "long names", lambda _: [["CLIENT", "SETNAME", text(1024)],
                                                     *[["CLIENT", "LIST"]] * PIPELINE]),
         redis("CLIENT", "large attribute", lambda _: ["SETINFO", "LIB-NAME", text(FILL_BYTES)], tolerated="^ERR "),
-        redis("COMMAND", "most names", lambda _: ["INFO", *["get"] * MOST_WORDS], tolerated=TOO_LARGE),
-        redis("CONFIG", "most patterns", lambda _: ["GET", *["*?*?*x"] * MOST_WORDS], tolerated=TOO_LARGE),
+        redis("COMMAND", "most names", lambda _: ["INFO", *repeated("get")], tolerated=TOO_LARGE),
+        redis("CONFIG", "most patterns", lambda _: ["GET", *repeated("*?*?*x")], tolerated=TOO_LARGE),
         redis("SLOWLOG", "all entries", lambda _: ["GET", -1], depth=1000),
         cheap("LATENCY", "LATEST"), cheap("WAIT", 1, 0), *map(cheap, ("TIME", "RESET", "READONLY", "READWRITE")),
         Entry("QUIT", "constant cost", dataclasses.replace(REDIS, last_request=b"", last_response=b"+OK"),

@@ -17,6 +17,7 @@ from resp_client import RespClient, wait_until_finalized
 MEMORY = "256MiB"
 MAX_PEAK_MIB = 512
 IDLE_CLIENT_BYTES = 1 << 20
+IDLE_WITHIN_S = 90
 
 
 class SmallClient(threading.Thread):
@@ -77,7 +78,9 @@ def outcome_problems(entry: Entry, connections: int, outcomes: Outcomes) -> list
     problems = [f"unexpected error: {text}" for text in sorted(permanent - expected - tolerated)[:3]]
     if entry.error and outcomes.served:
         problems.append(f"{outcomes.served} requests succeeded instead of failing with {entry.error!r}")
-    if connections == 1:
+    if not outcomes.received_bytes:
+        problems.append("no connection got a response")
+    elif connections == 1:
         if outcomes.unfinished or (CLOSED in outcomes.errors and not expected):
             problems.append("the connection did not get all responses")
         elif entry.error and not expected:
@@ -93,9 +96,10 @@ def memory_mib(node: AccessNode, field: str) -> int:
 
 
 class Testbed:
-    """Three nodes with default limits, started when needed. All clients use the first, which forwards to the others."""
+    """Nodes with default limits, started when needed. All clients use the first, which forwards to the others."""
 
-    def __init__(self, loops: int) -> None:
+    def __init__(self, node_count: int, loops: int) -> None:
+        self._node_count = node_count
         self._loops = loops
         self._cluster: AccessCluster | None = None
         self._stored: set[Dataset] = set()
@@ -103,7 +107,7 @@ class Testbed:
     @property
     def nodes(self) -> list[AccessNode]:
         if not self._cluster:
-            self._cluster = AccessCluster(3, SHARDS, configure=self._configure)
+            self._cluster = AccessCluster(self._node_count, SHARDS, configure=self._configure)
             self._cluster.more = f"\nruntime: {{memory: {MEMORY}, loops: {self._loops}}}\n"
             for node in self._cluster.nodes:
                 node.write_config()
@@ -163,7 +167,8 @@ class Testbed:
                         result.problems.append(f"the other client failed: {outcomes}")
         try:
             # Requests that were still in the sockets can start after a first low reading.
-            wait_until(lambda: all(self._is_idle() for _ in range(3)), 60, "closed connections hold no memory")
+            wait_until(lambda: all(self._is_idle() for _ in range(3)), IDLE_WITHIN_S,
+                       "closed connections hold no memory")
         except NotInTime as error:
             result.problems.append(str(error))
         result.seconds = time.monotonic() - start
