@@ -48,7 +48,7 @@ HTTP = Protocol("http", b"GET /healthz HTTP/1.1\r\n\r\n", b'{"alive":true}', b'"
                 re.compile(rb'"retryable":true|"code":"unknown_outcome"'))
 REDIS = Protocol("redis", b"*2\r\n$4\r\nPING\r\n$8\r\n~~last~~\r\n", b"~~last~~", b"\n-",
                  re.compile(rb"\n-([^\r]{1,500})(?:\r|(?<=[^\r]{500}))"),
-                 re.compile(rb"^\n-(TRYAGAIN|UNCERTAIN|CLUSTERDOWN)"))
+                 re.compile(rb"^\n-(TRYAGAIN|UNCERTAIN(?! transaction applied)|CLUSTERDOWN)"))
 
 
 @dataclasses.dataclass

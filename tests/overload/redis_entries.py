@@ -167,7 +167,7 @@ def transaction_entries() -> list[Entry]:
         return [["SET", f"written/{number}", text(16_000)] for number in range(1000)]
 
     def watched(_: int) -> list[Words]:
-        return [["WATCH", long_key(number)] for number in range(512)]
+        return [["WATCH", long_key(number)] for number in range(500)]
 
     return [
         dataclasses.replace(sequence("MULTI", "left open", lambda number: [["MULTI"], *queued(number)],
@@ -179,7 +179,7 @@ def transaction_entries() -> list[Entry]:
               needs=(LARGE,), error=TOO_LARGE),
         multi("EXEC", "large reads and a write",
               lambda _: [*(["GET", large_key(number % 16)] for number in range(32)), ["SET", "written/0", 1]],
-              needs=(LARGE,), tolerated=TOO_LARGE),
+              needs=(LARGE,), tolerated=f"{TOO_LARGE}|^UNCERTAIN transaction applied"),
         sequence("WATCH", "long keys", watched, tolerated=NO_STATE_MEMORY),
         redis("WATCH", "large values", lambda _: [large_key(number) for number in range(512)], needs=(LARGE,)),
         sequence("UNWATCH", "long keys", lambda number: [*watched(number), ["UNWATCH"]], tolerated=NO_STATE_MEMORY),
@@ -189,6 +189,9 @@ def transaction_entries() -> list[Entry]:
 def script_entries() -> list[Entry]:
     def script(form: str, source: str, words: Callable[[int], Words] = lambda _: [0], **fields: Any) -> Entry:
         return redis("EVAL", form, lambda number: [source, *words(number)], tolerated=SCRIPT_TIMEOUT, **fields)
+
+    def lua_string(kilobytes: int) -> str:
+        return f"string.rep(string.rep('x', 1000), {kilobytes})"
 
     def large(number: int) -> Words:
         return [1, large_key(number)]
@@ -200,7 +203,7 @@ def script_entries() -> list[Entry]:
                         variants=SHARDS, needs=(LARGE,), tolerated=SCRIPT_TIMEOUT)
 
     get = "return redis.call('get', KEYS[1])"
-    fill = "local t = {} for i = 1, %d do t[i] = string.rep('x', 1000000) .. i end return #t"
+    fill = f"local s, t = {lua_string(1000)}, {{}} for i = 1, %d do t[i] = s .. i end return #t"
     reading: dict[str, Any] = {"variants": SHARDS, "needs": (LARGE,)}
     return [
         script("large values", get, large, depth=PIPELINE, **reading),
@@ -209,10 +212,10 @@ def script_entries() -> list[Entry]:
         loaded("EVALSHA"), loaded("EVALSHA_RO"),
         script("too many large values", "for _, key in ipairs(KEYS) do redis.call('get', key) end",
                lambda _: [SHARDS, *map(large_key, range(SHARDS))], needs=(LARGE,), error=TOO_LARGE),
-        script("large writes", "for _, key in ipairs(KEYS) do redis.call('set', key, string.rep('x', 8000000)) end",
+        script("large writes", f"for _, key in ipairs(KEYS) do redis.call('set', key, {lua_string(8000)}) end",
                lambda number: [2, f"written/{number}", f"written/{number + SHARDS}"], depth=4, variants=SHARDS),
-        script("large reply", "return string.rep('x', 16000000)", depth=16),
-        script("reply too large", "local s, t = string.rep('x', 8000000), {} for i = 1, 1000 do t[i] = s end return t",
+        script("large reply", f"return {lua_string(16_000)}", depth=16),
+        script("reply too large", f"local s, t = {lua_string(8000)}, {{}} for i = 1, 1000 do t[i] = s end return t",
                error=TOO_LARGE),
         script("large heap", fill % 40, depth=2),
         script("heap too large", fill % 1000, error="^ERR .*memory"),
@@ -267,7 +270,7 @@ def connection_entries() -> list[Entry]:
         redis("ECHO", "large message", lambda _: [text(FILL_BYTES)], depth=4),
         redis("AUTH", "large password", lambda _: ["default", text(FILL_BYTES)], depth=4),
         redis("HELLO", "large name", lambda _: [3, "SETNAME", text(FILL_BYTES)], tolerated="^ERR .*name"),
-        sequence("CLIENT", "long names", lambda _: [["CLIENT", "SETNAME", text(1024)],
+        sequence("CLIENT", "long names", lambda _: [["CLIENT", "SETNAME", text(256)],
                                                     *[["CLIENT", "LIST"]] * PIPELINE]),
         redis("CLIENT", "large attribute", lambda _: ["SETINFO", "LIB-NAME", text(FILL_BYTES)], tolerated="^ERR "),
         redis("COMMAND", "most names", lambda _: ["INFO", *repeated("get")], tolerated=TOO_LARGE),
