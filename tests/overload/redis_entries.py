@@ -146,7 +146,8 @@ def key_entries() -> list[Entry]:
 def database_entries() -> list[Entry]:
     return [
         redis("KEYS", "most keys", lambda _: ["small/*"], depth=4, needs=(SMALL,)),
-        redis("KEYS", "long keys", lambda _: ["long/*"], depth=4, needs=(LONG,), tolerated=TOO_LARGE),
+        redis("KEYS", "long keys", lambda _: ["long/0[0-4]*"], needs=(LONG,)),
+        redis("KEYS", "too many long keys", lambda _: ["long/*"], needs=(LONG,), error=TOO_LARGE),
         redis("KEYS", "slow pattern", lambda _: [SLOW_PATTERN], needs=(LONG,)),
         redis("KEYS", "too many keys", lambda _: ["*"], needs=(SMALL, SCRATCH), error=TOO_LARGE),
         redis("SCAN", "long keys", lambda _: [0, "MATCH", "long/*", "COUNT", 1_000_000], depth=16, needs=(LONG,)),
@@ -248,9 +249,9 @@ def pubsub_entries() -> list[Entry]:
         redis("SUBSCRIBE", "unread large messages", lambda _: ["c"], then=publish("c", FILL_BYTES, 4)),
         redis("SUBSCRIBE", "unread small messages", lambda _: ["c"], then=publish("c", 4000, 8000)),
         sequence("UNSUBSCRIBE", "most channels", lambda number: [*channels(number), ["UNSUBSCRIBE"]], **state),
-        sequence("PSUBSCRIBE", "slow patterns", patterns, then=publish("a" * 1024, 1, 1000)),
+        sequence("PSUBSCRIBE", "slow patterns", patterns, then=publish("a" * 1024, 1, 1000), **state),
         redis("PSUBSCRIBE", "overlapping patterns", lambda _: ["c" * length + "*" for length in range(1, 256)],
-              then=publish("c" * 256, FILL_BYTES, 2)),
+              then=publish("c" * 256, FILL_BYTES, 2), **state),
         redis("PSUBSCRIBE", "notifications of large values", lambda _: ["__keyspace@0__:scratch/*"],
               then=rewrite_scratch),
         redis("PSUBSCRIBE", "most notifications", lambda _: [f"__keyspace@0__:{number}/*" for number in range(1000)],
