@@ -82,8 +82,8 @@ class MemoryBudget final : private Task {
   Account* overdrawn_ = nullptr;  // until it is back at overdrawn_from_
   uint64_t overdrawn_from_ = 0;
 
-  std::list<Account*> waiting_;  // in the order of service
-  bool has_queue_ = false;       // a claim waits for the budget, not just for its own client
+  std::list<Account*> waiting_;    // in the order of service
+  bool has_queue_ = false;         // a claim waits for the budget, not just for its own client
   uint64_t starved_until_ns_ = 0;  // after a claim was refused for lack of memory
   std::deque<Decision> decisions_;
   Ref<Timer> timer_;  // only while claims wait
