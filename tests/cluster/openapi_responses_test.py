@@ -266,6 +266,7 @@ class Responses(AccessTest):
         client.ok("transferLeadership", {"shard": "all", "from": "node-3"})
         client.ok("updateSettings", {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2})
         client.ok("setQuota", {"prefix": "quota/", "bytes": 1000})
+        client.ok("setQuota", {"prefix_base64": "/w==", "bytes": 1000})
         client.ok("listQuotas")
         client.ok("deleteQuota", prefix="quota/")
         client.expect(404, "deleteQuota", prefix="quota/")
