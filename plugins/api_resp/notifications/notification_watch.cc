@@ -62,7 +62,7 @@ bool NotificationWatch::events(const KvEventBatch* batch) noexcept {
   }
   if (!watch_) return true;
   memory_.resize(backlog_bytes_);
-  if (backlog_bytes_ > kNotificationBacklogBytes && connection_->memory->has_space() == 0) {
+  if (backlog_bytes_ > kNotificationBacklogBytes && connection_->memory->may_buffer() == 0) {
     connection_->disconnect("its keyspace notifications exceed buffer_limit");
     close();
     backlog_.clear();

@@ -118,9 +118,9 @@ TEST_F(OverlayRunTest, MatchingSubscribedPatternsCountsAsWork) {
   } recipient;
   add_job(Lines(500, "publish " + std::string(1000, 'a') + " m"));
   EXPECT_FALSE(run(RunsOn::loop).needs_higher_limits);
-  ASSERT_TRUE(context_.pubsub->subscribe(host_.loop(0), Topic::pattern, "*b*", &recipient));
+  ASSERT_TRUE(context_.pubsub->subscribe(host_.loop(0), Topic::pattern, "*ab*", &recipient));
   EXPECT_TRUE(run(RunsOn::loop).needs_higher_limits);
-  context_.pubsub->unsubscribe(host_.loop(0), Topic::pattern, "*b*", &recipient);
+  context_.pubsub->unsubscribe(host_.loop(0), Topic::pattern, "*ab*", &recipient);
 }
 
 TEST_F(OverlayRunTest, TheWorkOfALongRunIsLimited) {

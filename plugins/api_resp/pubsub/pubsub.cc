@@ -4,6 +4,7 @@
 
 #include "bus/node_bus.h"
 #include "pubsub/pubsub_query.h"
+#include "work.h"
 
 namespace grey::resp {
 namespace {
@@ -98,18 +99,21 @@ void PubSub::ask(Loop* loop, const std::string& query, Answered done) {
     return ask_now(loop, query, std::move(done));
   }
   auto& listings = listings_[loop->index()];
-  listings.emplace_back(query, std::move(done));
+  listings.push_back({query, std::move(done), loop->now_ns() + kCommandTimeoutNs});
   if (listings.size() == 1) start_listing(loop);
 }
 
 void PubSub::start_listing(Loop* loop) {
   auto& listings = listings_[loop->index()];
-  ask_now(loop, listings.front().first, [this, loop, &listings](std::vector<std::string> answers) {
-    const Answered done = std::move(listings.front().second);
+  const auto ended = [this, loop, &listings](std::vector<std::string> answers) {
+    const Answered done = std::move(listings.front().done);
     listings.pop_front();
     if (!listings.empty()) start_listing(loop);
     done(std::move(answers));
-  });
+  };
+  const Listing& next = listings.front();
+  if (loop->now_ns() <= next.start_by_ns) return ask_now(loop, next.query, ended);
+  context_->pacers[loop->index()]->run([ended] { ended({}); });
 }
 
 void PubSub::ask_now(Loop* loop, const std::string& query, Answered done) {

@@ -9,7 +9,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "context.h"
@@ -41,7 +40,8 @@ class PubSub {
   // subscriber.
   void publish(Loop* loop, const Buffer& channel, const Buffer& message,
                std::function<void(uint64_t receivers)> done);
-  // Collects the answers of all nodes, this one included, to a query of pubsub_query.h.
+  // Collects the answers of all nodes, this one included, to a query of pubsub_query.h. There
+  // are none if it has waited too long for other queries.
   using Answered = std::function<void(std::vector<std::string> answers)>;
   void ask(Loop* loop, const std::string& query, Answered done);
 
@@ -51,6 +51,12 @@ class PubSub {
   uint64_t pattern_count() const { return index_.count(Topic::pattern); }
 
  private:
+  struct Listing {
+    std::string query;
+    Answered done;
+    uint64_t start_by_ns = 0;
+  };
+
   uint64_t publish_here(Loop* loop, std::string_view channel, std::string_view message);
   void warn_of_drop(Loop* loop);
   void ask_now(Loop* loop, const std::string& query, Answered done);
@@ -60,7 +66,7 @@ class PubSub {
   SubscriptionIndex index_;
   std::vector<std::shared_ptr<LoopSubscribers>> loops_;
   // By loop. The answers are large, so only the first listing is in progress.
-  std::vector<std::deque<std::pair<std::string, Answered>>> listings_;
+  std::vector<std::deque<Listing>> listings_;
   std::atomic<uint64_t> next_warning_ns_{0};
 };
 

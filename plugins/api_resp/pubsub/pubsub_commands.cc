@@ -84,7 +84,8 @@ Call query_all_nodes(Connection* connection, PubSubQuery kind,
         connection->context->pubsub->ask(
             connection->loop, query,
             [reply, write, done = std::move(done)](const std::vector<std::string>& answers) {
-              write(answers, reply);
+              answers.empty() ? reply->error("TRYAGAIN the node is busy with other PUBSUB commands")
+                              : write(answers, reply);
               done();
             });
       });

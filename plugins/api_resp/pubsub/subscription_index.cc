@@ -9,8 +9,8 @@ namespace grey::resp {
 namespace {
 
 // A listing runs on an event loop. These allow about half a million short names.
-constexpr uint64_t kMaxListingSteps = 32 << 20;
-constexpr uint64_t kListingStepsPerName = 50;
+constexpr uint64_t kMaxListingSteps = 12 << 20;
+constexpr uint64_t kListingStepsPerName = 16;
 
 size_t wildcard_bytes_of(std::string_view pattern) {
   return pattern.size() - std::min(pattern.find('*'), pattern.size());
