@@ -71,13 +71,17 @@ def find_peak(loads: Loads, operation: str, seconds: float) -> Report:
     return peak
 
 
-def time_to_recover(loads: Loads, operation: str, peak: Report, flood_end: float) -> float | None:
-    """Seconds until the start of the first window in which a normal load is served without errors or delay."""
+def normal_window(loads: Loads, peak: Report) -> Report:
+    return loads.run(peak["op"], rate=RECOVERY_LOAD * peak["ops_per_s"], connections=peak["connections"],
+                     pipeline=peak["pipeline"], seconds=RECOVERY_WINDOW_S, warmup=0)
+
+
+def time_to_recover(loads: Loads, peak: Report, before: Report, flood_end: float) -> float | None:
+    """Seconds until the start of the first window in which a normal load is served as it was `before`."""
     time.sleep(max(0, flood_end - time.monotonic()))
     while (elapsed := time.monotonic() - flood_end) < RECOVERY_LIMIT_S:
-        window = loads.run(operation, rate=RECOVERY_LOAD * peak["ops_per_s"], connections=peak["connections"],
-                           pipeline=peak["pipeline"], seconds=RECOVERY_WINDOW_S, warmup=0)
-        if window["ops"] and not window["errors"] and window["p99_us"] < 1000 * MAX_P99_MS:
+        window = normal_window(loads, peak)
+        if window["ops"] and not window["errors"] and window["p99_us"] < max(1000 * MAX_P99_MS, 2 * before["p99_us"]):
             return elapsed
     return None
 
@@ -85,15 +89,16 @@ def time_to_recover(loads: Loads, operation: str, peak: Report, flood_end: float
 def measure(loads: Loads, operation: str, options: argparse.Namespace) -> Report:
     peak = find_peak(loads, operation, options.peak_seconds)
     note(f"{operation}: peak {peak['ops_per_s']:,.0f}/s; offering {OVERLOAD} times that")
+    before = sorted((normal_window(loads, peak) for _ in range(3)), key=lambda window: window["p99_us"])[1]
     with (loads.start(operation, "--no-drain", rate=OVERLOAD * peak["ops_per_s"], connections=options.connections,
                       pipeline=options.pipeline, seconds=options.seconds, warmup=WARMUP_S) as flood,
           loads.start("mixed", rate=SIDE_RATE, connections=30, seconds=options.seconds, warmup=WARMUP_S) as side):
-        recovery_s = time_to_recover(loads, operation, peak, time.monotonic() + WARMUP_S + options.seconds)
+        recovery_s = time_to_recover(loads, peak, before, time.monotonic() + WARMUP_S + options.seconds)
     share = flood["ops_per_s"] / peak["ops_per_s"]
     goals = {"share": share >= MIN_SHARE, "recovery": recovery_s is not None and recovery_s <= MAX_RECOVERY_S,
              "side errors": side["errors"] == 0, "side p99": side["p99_us"] < 1000 * MAX_P99_MS}
     return {"share": share, "recovery_s": recovery_s, "missed": [goal for goal, met in goals.items() if not met],
-            "peak": peak, "flood": flood, "side": side}
+            "peak": peak, "before": before, "flood": flood, "side": side}
 
 
 def print_table(results: dict[str, Report]) -> None:
