@@ -168,7 +168,7 @@ def transaction_entries() -> list[Entry]:
         return [["SET", f"written/{number}", text(16_000)] for number in range(1000)]
 
     def watched(_: int) -> list[Words]:
-        return [["WATCH", long_key(number)] for number in range(500)]
+        return [["WATCH", long_key(number)] for number in range(250)]  # each counts twice against limits.batch
 
     return [
         dataclasses.replace(sequence("MULTI", "left open", lambda number: [["MULTI"], *queued(number)],
@@ -227,7 +227,7 @@ def script_entries() -> list[Entry]:
                depth=4),
         sequence("SCRIPT", "full cache", lambda _: (["SCRIPT", "LOAD", f"return {number} --".ljust(256 << 10, "x")]
                                                     for number in range(300))),
-        redis("SCRIPT", "most digests", lambda _: ["EXISTS", *repeated("0" * 40)]),
+        redis("SCRIPT", "most digests", lambda _: ["EXISTS", *["0" * 40] * TXN_OPERATIONS], depth=PIPELINE),
     ]
 
 
@@ -261,7 +261,7 @@ def pubsub_entries() -> list[Entry]:
                             ["PUNSUBSCRIBE"]], **state),
         sequence("PUBSUB", "most channels", lambda number: [["HELLO", 3], *channels(number),
                                                             *[["PUBSUB", "CHANNELS", "*c*"]] * 4], **state),
-        redis("PUBSUB", "most names", lambda _: ["NUMSUB", *most(6)]),
+        redis("PUBSUB", "most names", lambda _: ["NUMSUB", *(f"{number:01024}" for number in range(10_000))]),
     ]
 
 
