@@ -15,11 +15,12 @@ namespace {
 constexpr uint64_t kMaxYieldNs = 20'000'000;
 constexpr uint64_t kYieldPollNs = 1'000'000;
 
+bool is_publish(const Call& call) {
+  return call.command && call.command->name == "publish" && call.batching == Batching::none;
+}
+
 // Stale reads have no order, and the links between nodes keep that of published messages.
 bool may_overlap(const Call& running, const Call& next) {
-  const auto is_publish = [](const Call& call) {
-    return call.command && call.command->name == "publish" && call.batching == Batching::none;
-  };
   if (is_publish(next)) return is_publish(running) && running.work->is_submitted;
   return running.batching == Batching::stale && next.batching == Batching::stale;
 }
@@ -126,6 +127,8 @@ bool Pipeline::shares_key_with_earlier(size_t index) const {
     const Call& earlier = calls_[i]->call;
     if (calls_[i]->done) continue;
     if (call.is_alone || earlier.is_alone) return true;
+    // An EXEC may publish too.
+    if (call.batching == Batching::computed && is_publish(earlier)) return true;
     if (call.is_direct && earlier.is_direct && earlier.work->is_submitted) continue;
     if (std::ranges::find_first_of(call.keys, earlier.keys) != call.keys.end()) return true;
   }

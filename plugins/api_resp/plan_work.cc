@@ -164,7 +164,8 @@ void PlanWork::submit(size_t index) {
 
 void PlanWork::step_done(size_t index, const KvResponse& response) {
   --under_way_;
-  if (response.value.size > kSmallValue) deadline_ns = deadline_from(deadline_ns, loop_->now_ns());
+  // A command with many keys takes as long as it makes progress, unless its client has left.
+  if (loop_->now_ns() <= start_by_ns) deadline_ns = deadline_from(deadline_ns, loop_->now_ns());
   if (!is_expected(response.code)) {
     fail(response.code, response.message);
   } else if (rereads_ && response.revision != outcomes_[index].revision) {

@@ -144,6 +144,7 @@ void StepBatch::ended(const KvTxnResponse& response) {
     }
     return run_next();
   }
+  if (response.code == KvCode::no_space) members_.front().work->login().refund(group_size_);
   if (response.code != KvCode::ok) return run_group_singly();
   std::span<const KvTxnResult> results = results_of(response);
   const auto is_withheld = [](const KvTxnResult& result) {

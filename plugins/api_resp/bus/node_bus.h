@@ -52,6 +52,7 @@ class NodeBus final : private PeerHandler {
   struct Inbox {
     std::deque<Received> messages;
     uint64_t bytes = 0;
+    uint64_t next_warning_ns = 0;
   };
 
   uint32_t loop_of(uint32_t route) noexcept override;

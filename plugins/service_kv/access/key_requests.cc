@@ -108,6 +108,7 @@ void sample_txn(ClientContext* client, const KvTxnRequest& request) {
                               ? std::span(request.then_operations, request.then_count)
                               : std::span(request.else_operations, request.else_count);
   for (const KvTxnOperation& operation : operations) {
+    if ((operation.flags & kKvGetVersion) != 0) continue;  // accompanies a get of the same key
     sample_operation(client, view_of(operation.key), operation.verb != KvTxnVerb::get, now_ns);
   }
   if (!operations.empty()) return;
@@ -129,11 +130,13 @@ void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
   if (valid && admit(client, kind, is_stale_read(request), has_permission)) {
     Router* router = client->router();
     const bool over_quota = check_quotas(*client, request, &done);
+    const uint64_t now_ns = client->loop->now_ns();
+    if (router->serving()) {
+      sample_operation(client, view_of(request.key), kind != OperationKind::get, now_ns);
+    }
     if (const auto group =
             router->submit(&request, client->connection, client->account.get(), done, over_quota)) {
-      const uint64_t now_ns = client->loop->now_ns();
       router->shard_load()->count(*group, kind != OperationKind::get, now_ns);
-      sample_operation(client, view_of(request.key), kind != OperationKind::get, now_ns);
     }
     return;
   }

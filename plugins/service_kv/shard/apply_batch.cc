@@ -124,7 +124,8 @@ void ApplyBatch::keep_fetched(Lookup lookup, bool exists, ByteView value) {
   lookup.exists = exists;
   if (exists) {
     const uint64_t allowed = lookup.least + max_fetched_bytes_ - fetched_bytes_;
-    HeadSink(std::max(lookup.least, std::min(lookup.most, allowed)), &lookup).value(value);
+    const bool fits_whole = value.size <= std::min(lookup.most, allowed);
+    HeadSink(fits_whole ? value.size : lookup.least, &lookup).value(value);
     fetched_bytes_ += lookup.value.size() - std::min<uint64_t>(lookup.value.size(), lookup.least);
   }
   std::string key = lookup.key;
