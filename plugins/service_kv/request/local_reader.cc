@@ -27,7 +27,7 @@ class OperationValue final : public ValueSink {
     operation->read_as<GetProgress>().lease_ttl_ms = lease_ttl_ms(record.lease);
     if (!status.ok()) return status;
     host->fetches()->spend(record.value.size);
-    host->large_values()->record(text_of(operation->key), record.value.size,
+    host->large_values()->record(text_of(operation->key), {record.value.size},
                                  host->loop()->now_ns());
     if (record.value.size > operation->allowance_bytes) {
       operation->read().withheld_bytes = record.value.size;
@@ -101,6 +101,9 @@ void LocalReader::respond(Operation* operation, Status status) {
   if (status.ok() && operation->read().withheld_bytes != 0) {
     operation->revision = operation->read().withheld_bytes;
     return routing_->complete(operation, kResultWithheld);
+  }
+  if (status.code == StatusCode::not_found && operation->kind == OperationKind::get) {
+    host_->large_values()->record(text_of(operation->key), {}, host_->loop()->now_ns());
   }
   const KvCode code = answer_of(status.code);
   code == KvCode::internal ? read_failed(operation, status) : routing_->complete(operation, code);
@@ -278,7 +281,7 @@ void LocalReader::read(Operation* operation) {
 
 void LocalReader::read_value(Operation* operation) {
   const uint64_t known_bytes =
-      host_->large_values()->size_of(text_of(operation->key), host_->loop()->now_ns());
+      host_->large_values()->size_of(text_of(operation->key), host_->loop()->now_ns()).bytes;
   if (known_bytes > operation->allowance_bytes) {
     operation->read().withheld_bytes = known_bytes;
     return respond(operation, ok_status());

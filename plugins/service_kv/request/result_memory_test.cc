@@ -169,6 +169,17 @@ TEST_F(ResultMemoryTest, ValuesThatCanNeverFitAreTooLarge) {
   EXPECT_EQ(std::ranges::count(client.results, KvCode::too_large), 4);
 }
 
+TEST_F(ResultMemoryTest, AValueThatHasShrunkIsNotLeftOut) {
+  const auto reads = std::vector(6, TxnClient::operation(KvTxnVerb::get, "large"));
+  connect(1).transact(reads);
+  world.run_for(500);
+  ASSERT_EQ(put(1, "large", std::string(100, 'v')).code, KvCode::ok);
+  MemoryClient& client = connect(1);
+  client.transact(reads);
+  world.run_for(500);
+  EXPECT_EQ(client.bytes, 600U);
+}
+
 TEST_F(ResultMemoryTest, ASmallListingPassesAFlood) {
   ASSERT_EQ(put(1, "a", std::string(5000, 'v')).code, KvCode::ok);
   for (int i = 0; i < 10; ++i) connect(1).get("large");

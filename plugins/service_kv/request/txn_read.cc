@@ -15,6 +15,18 @@ bool any_changed(KvMachine* machine, const std::vector<KeyClaim>& keys, uint64_t
   });
 }
 
+// What the replies of both branches may hold, given a function that returns a key's value size.
+template <typename SizeOf>
+uint64_t wanted_bytes_of(const TxnReadRequest& request, const SizeOf& size_of) {
+  uint64_t total = 0;
+  for (const auto* branch : {&request.program.then, &request.program.otherwise}) {
+    uint64_t bytes = 0;
+    for (const TxnOperation& each : *branch) bytes += each.gets_version ? 0 : size_of(each.key);
+    total += std::min<uint64_t>(bytes, request.result_bytes);
+  }
+  return total;
+}
+
 // Looks keys up as a log entry does, through a batch that is never written. Deletes itself.
 class FirstRead final : private BatchOwner {
  public:
@@ -56,15 +68,17 @@ class FirstRead final : private BatchOwner {
     if (any_changed(machine, keys_, position_)) reply.state = TxnState::changed;
     if (evaluation_.needs_erase_tracking()) reply.state = TxnState::untracked;
     const bool usable = reply.state != TxnState::changed && reply.state != TxnState::untracked;
-    uint64_t wanted_bytes = 0;
+    // The values of a branch that is not taken have used the allowance too.
+    const uint64_t wanted_bytes = wanted_bytes_of(request_, [this](ByteView key) {
+      const uint64_t bytes = evaluation_.value_size(key);
+      host_->large_values()->record(text_of(key), {bytes, position_}, host_->loop()->now_ns());
+      return bytes;
+    });
     for (const Branch branch : {Branch::then, Branch::otherwise}) {
-      if (!usable) continue;
-      // The values of a branch that is not taken have used the allowance too.
-      wanted_bytes += std::min<uint64_t>(evaluation_.asked_bytes(branch), request_.result_bytes);
-      if (branch == Branch::then && !reply.holds) continue;
+      if (!usable || (branch == Branch::then && !reply.holds)) continue;
       reply.outcomes.at(index_of(branch)) = evaluation_.run(branch, 0, machine->clock()).outcomes;
     }
-    if (wanted_bytes > operation_->allowance_bytes) {
+    if (usable && wanted_bytes > operation_->allowance_bytes) {
       operation_->read().withheld_bytes = wanted_bytes;
     } else {
       operation_->value = encode_txn_reply(reply);
@@ -140,6 +154,17 @@ void serve_txn_read(RouteHost* host, ShardReplica* replica, Operation* operation
   KvMachine* machine = replica->machine();
   machine->changes().track_keys();
   if (!request.validates) {
+    // An outdated size could make the coordinator leave out values that fit.
+    const uint64_t known_bytes = wanted_bytes_of(request, [host, machine](ByteView key) {
+      const auto size = host->large_values()->size_of(text_of(key), host->loop()->now_ns());
+      const bool is_current =
+          size.position != 0 && !machine->changes().changed_since(text_of(key), size.position);
+      return is_current ? size.bytes : 0;
+    });
+    if (known_bytes > operation->allowance_bytes) {
+      operation->read().withheld_bytes = known_bytes;
+      return done(ok_status());
+    }
     return (new FirstRead(host, replica, operation, std::move(request), std::move(done)))->read();
   }
   const bool changed = any_changed(machine, claims_of(request.program), request.position) ||

@@ -344,15 +344,6 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
   return effect;
 }
 
-uint64_t TxnEvaluation::asked_bytes(Branch branch) const {
-  uint64_t bytes = 0;
-  for (const TxnOperation& each : branch == Branch::then ? program_->then : program_->otherwise) {
-    if (each.verb != TxnVerb::get || each.gets_version) continue;
-    bytes += keys_.at(text_of(each.key)).stored.value_size;
-  }
-  return bytes;
-}
-
 uint64_t TxnEvaluation::stored_bytes() const {
   uint64_t bytes = 0;
   for (const auto& [name, key] : keys_) bytes += key.stored.value_size;

@@ -49,9 +49,10 @@ class TxnEvaluation {
   // `revision` is given to the values that it writes.
   BranchEffect run(Branch branch, uint64_t revision, const AppliedClock& clock);
 
-  // After read(): the whole size of the stored values that the branch's gets ask for, and of all.
-  uint64_t asked_bytes(Branch branch) const;
+  // After read(): the whole size of all stored values.
   uint64_t stored_bytes() const;
+  // Of a key that the program reads.
+  uint64_t value_size(ByteView key) const { return keys_.at(text_of(key)).stored.value_size; }
 
   // Of the keys that were read and exist; 0: none has a TTL.
   ShardTime soonest_expiry() const;
