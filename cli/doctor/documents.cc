@@ -16,7 +16,7 @@ constexpr double kFactsFeatureLevel = 3;
 constexpr int kFactsAttempts = 4;
 constexpr std::chrono::milliseconds kFactsRetryPause{250};
 
-Document fetch_document(Api& api, const DocumentSource& source) {
+Document fetch_document(Api& api, const DocumentSource& source, const Documents& earlier) {
   const std::string path = std::string("/v1/cluster/") + source.name;
   try {
     boost::json::value body = parse_document(api.get(path));
@@ -27,7 +27,7 @@ Document fetch_document(Api& api, const DocumentSource& source) {
     const auto* response = dynamic_cast<const ResponseFailure*>(&failure);
     if (response != nullptr && response->status() == 404) {
       // A cluster cannot have quotas while a member runs a release without them.
-      if (source.document == &Documents::quotas) {
+      if (source.document == &Documents::quotas && earlier.status.error.empty()) {
         return {.body = boost::json::object{{"quotas", boost::json::array()}}};
       }
       return {.error = "the endpoint has no " + path +
@@ -59,7 +59,7 @@ void refetch_late_facts(Api& api, const DocumentSource& source, Documents* docum
     const size_t late = count_late_nodes(best, documents->diagnostics);
     if (late == 0) return;
     api.wait(kFactsRetryPause);
-    Document next = fetch_document(api, source);
+    Document next = fetch_document(api, source, *documents);
     if (count_late_nodes(next, documents->diagnostics) < late) best = std::move(next);
   }
 }
@@ -69,7 +69,7 @@ void refetch_late_facts(Api& api, const DocumentSource& source, Documents* docum
 Documents fetch_documents(Api& api) {
   Documents documents;
   for (const DocumentSource& source : kDocumentSources) {
-    documents.*source.document = fetch_document(api, source);
+    documents.*source.document = fetch_document(api, source, documents);
     if (source.document == &Documents::diagnostics || source.document == &Documents::stats) {
       refetch_late_facts(api, source, &documents);
     }
