@@ -59,7 +59,7 @@ class Responses(AccessTest):
         third.start()
         self.cluster.wait_healthy(PATIENCE_S)
         for step in (self.access_rules, self.denials, self.keys, self.listings, self.batches, self.transactions,
-                     self.leases, self.watches, self.jobs, self.administration, self.reports):
+                     self.leases, self.watches, self.jobs, self.administration, self.busiest, self.reports):
             step()
         third.kill()
         self.degraded()
@@ -78,6 +78,15 @@ class Responses(AccessTest):
             elif method == "GET" and "{" not in path and name not in ("watchKeys", "createSnapshot"):
                 self.client.send(name, timeout="300ms")
         self.client.send("getReadiness", scope="node")
+
+    def busiest(self):
+        def is_listed():
+            for key in ("k" * 300, "%FF") * 5:
+                self.node.call(self.cluster.admin, "GET", f"/v1/kv/{key}")
+            fields = {name for key in self.client.ok("getClusterStats")["busiest_keys"] for name in key}
+            return fields >= {"key", "key_base64", "truncated"}
+
+        wait_until(is_listed, PATIENCE_S, "a long and a binary key among the busiest")
 
     def wait_for_state(self, state):
         wait_until(lambda: self.client.ok("getClusterStatus")["state"] == state, PATIENCE_S, state, 0.1)
