@@ -68,6 +68,9 @@ void OptimisticBatch::take_turn() {
 
 void OptimisticBatch::read() {
   if (context_->stopping) return refuse(KvCode::starting, "the node is stopping");
+  if (first().is_cancelled || loop_->now_ns() > first().start_by_ns) {
+    return reply_to_first(error_reply(KvCode::busy, "the client has gone; nothing was written"));
+  }
   if (keys_.size() > kMaxOverlayKeys) {
     if (jobs_.size() == 1) return reply_to_first(error_reply(overflow_error(context_->settings)));
     return refuse(KvCode::too_large, "");

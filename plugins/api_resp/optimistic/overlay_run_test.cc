@@ -165,5 +165,19 @@ TEST_F(OverlayRunTest, ATransactionReadsAnExaminedValueOnce) {
   EXPECT_EQ(txns_.asked, Lines{"get k;version k;"});
 }
 
+TEST_F(OverlayRunTest, AQueuedCommandIsDroppedWhenItsClientHasGone) {
+  Login login;
+  const Ref<MemoryAccount> account = budget_.open_account();
+  login.memory = account.get();
+  const auto queued =
+      std::make_shared<PlanWork>(&context_, login, host_.loop(0), 2, false, plan_of("copy a b"));
+  bool has_ended = false;
+  queued->begin([&] { has_ended = true; });
+  queued->is_cancelled = true;
+  ASSERT_TRUE(host_.fake_loop().run_until([&] { return has_ended; }));
+  EXPECT_TRUE(queued->reply.bytes().starts_with("-TRYAGAIN the client has gone"));
+  EXPECT_TRUE(txns_.asked.empty());
+}
+
 }  // namespace
 }  // namespace grey::resp
