@@ -121,7 +121,7 @@ Command quota_set_command() {
           .max_arguments = 1,
           .summary = "Limit the size of the keys and values under a prefix",
           .details =
-              "Creates the quota or changes its limit. Data counts once, not per replica. Above\n"
+              "Creates the quota or changes its limit. Data counts once, not per replica. At\n"
               "the limit, writes that add data fail with 507 quota_exceeded; reads and deletes\n"
               "still work.",
           .flags = {{.name = "bytes",

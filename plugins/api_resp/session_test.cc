@@ -411,6 +411,16 @@ TEST_F(RespSessionTest, ACommandThatWaitsForALargeReplyStartsWhenThatIsSent) {
   EXPECT_EQ(stream_.answers("$100000"), 1u);
 }
 
+TEST_F(RespSessionTest, ALongPipelineOfLocalCommandsLetsOtherTasksRun) {
+  std::string lines;
+  for (int i = 0; i < 5000; ++i) lines += "PING\n";
+  stream_.receive(lines);
+  std::optional<size_t> answered_before;
+  post(host_.loop(0), [&] { answered_before = stream_.answers("+PONG"); });
+  EXPECT_TRUE(host_.fake_loop().run_until([&] { return stream_.answers("+PONG") == 5000; }));
+  EXPECT_LT(answered_before.value_or(5000), 1000u);
+}
+
 TEST_F(RespSessionTest, AnAnswerThatWouldBeTooLargeIsNone) {
   namespaces_.level = 2;
   kv_.value = std::string(kMiB, 'v');

@@ -10,6 +10,8 @@ constexpr uint64_t kDrainLimitNs = 4'000'000'000;
 // The budget does not count what an idle connection keeps.
 constexpr size_t kKeptOutputBytes = 4096;
 constexpr size_t kUnreadChunkBytes = 16 << 10;
+// Requests that end at once would otherwise refill the pipeline without the loop polling again.
+constexpr uint32_t kRunsPerIteration = 3;
 
 }  // namespace
 
@@ -89,7 +91,10 @@ void PipelinedConnection::throttle() {
 void PipelinedConnection::schedule() {
   if (scheduled_ || !is_running()) return;
   scheduled_ = shared_from_this();
-  loop()->defer(TurnPhase::step, this);
+  if (std::exchange(scheduled_ns_, loop()->now_ns()) != loop()->now_ns()) runs_ = 0;
+  if (++runs_ <= kRunsPerIteration) return loop()->defer(TurnPhase::step, this);
+  runs_ = 0;
+  loop()->post(this);
 }
 
 void PipelinedConnection::run() noexcept {

@@ -70,7 +70,7 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   // itself alive while it waits.
   virtual bool outlives_client() const { return false; }
 
-  // Calls advance() later in this loop iteration.
+  // Calls advance() later, in this loop iteration unless it has run in that repeatedly.
   void schedule();
   // Reports load() to the budget.
   void account();
@@ -126,6 +126,8 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   uint64_t unread_bytes_ = 0;
   std::string output_;
   std::shared_ptr<ServerSession> scheduled_;  // itself, until run()
+  uint64_t scheduled_ns_ = 0;                 // the loop's time, which identifies an iteration
+  uint32_t runs_ = 0;                         // in that iteration
   bool accepting_ = true;
   bool paused_ = false;
   bool blocked_ = false;
