@@ -85,6 +85,9 @@ struct ResultMemoryTest : ServiceTest {
   // Each shard has one replica.
   void SetUp() override {
     settings["limits.value"] = settings["limits.batch"] = std::to_string(kLargeValueBytes);
+    prepare = [](Server& server) {
+      server.node.identity.level = server.node.identity.highest_level = kAllowanceLevel;
+    };
     make(2, 1, "1");
     for (uint32_t group = 1; group < 9; ++group) decree.lead(group, (group - 1) % 2 + 1);
     world.run_for(50);
@@ -92,10 +95,15 @@ struct ResultMemoryTest : ServiceTest {
     ASSERT_EQ(put(1, "small", "v").code, KvCode::ok);
   }
   void TearDown() override {
+    for (const MemoryClient& client : clients) client.account->disconnect();
+    EXPECT_TRUE(world.run_until([this] { return all_have_responses(); }));
     clients.clear();
     ServiceTest::TearDown();
   }
   MemoryClient& connect(uint32_t server) { return clients.emplace_back(servers[server - 1].get()); }
+  bool all_have_responses() const {
+    return std::ranges::all_of(clients, [](const auto& each) { return each.code.has_value(); });
+  }
   uint64_t held_bytes() const {
     uint64_t bytes = 0;
     for (const MemoryClient& client : clients) bytes += client.bytes;
@@ -113,7 +121,7 @@ struct ResultMemoryTest : ServiceTest {
       EXPECT_EQ(get(server, "small").value, "v");
       EXPECT_TRUE(world.run_until([&] {
         for (const MemoryClient& client : clients) client.report({});
-        return std::ranges::all_of(clients, [](const auto& each) { return each.code.has_value(); });
+        return all_have_responses();
       }));
       EXPECT_EQ(held_bytes(), 30 * kLargeValueBytes) << "every client gets the value";
     }
