@@ -19,8 +19,8 @@ struct Login {
   Ref<KvCaller> caller;  // owns the interfaces; null if the service has no access control
   KvService* kv = nullptr;
   KvTransactions* txns = nullptr;
-  KvBatching* batching = nullptr;  // null: commands never share a transaction
-  KvRights* rights = nullptr;      // optional
+  KvBatching* batching = nullptr;   // null: commands never share a transaction
+  KvRights* rights = nullptr;       // optional
   MemoryAccount* memory = nullptr;  // of its connection, if it has one
 
   std::string identity() const { return caller ? caller->identity() : ""; }

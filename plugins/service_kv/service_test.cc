@@ -393,15 +393,24 @@ TEST_F(ServiceTest, ReadsBeyondTheLimitOfTheEngineWaitTheirTurn) {
   put(1, "key", "value");
   FaultyStorage& storage = servers[0]->storage;
   storage.gets_block = storage.holds_gets = true;
-  std::vector<Answer> answers(1200);
+  std::vector<Answer> answers(2000);
   for (Answer& answer : answers) submit(1, request_for(KvOperation::get, "key", ""), &answer);
   Answer impatient;
   KvRequest request = request_for(KvOperation::get, "key", "");
   request.deadline_ns = world.now_ns + 50'000'000;
   submit(1, request, &impatient);
   world.run_for(100);
-  EXPECT_EQ(storage.held_gets.size(), 512U);
   EXPECT_EQ(impatient.code, KvCode::busy);
+  // Small values let the window grow up to the limit.
+  for (const size_t window : {64U, 128U, 256U}) {
+    EXPECT_EQ(storage.held_gets.size(), window);
+    for (const auto& get : std::exchange(storage.held_gets, {})) get();
+    world.run_for(10);
+  }
+  EXPECT_EQ(storage.held_gets.size(), 512U);
+  for (const auto& get : std::exchange(storage.held_gets, {})) get();
+  world.run_for(10);
+  EXPECT_EQ(storage.held_gets.size(), 512U);
 
   storage.holds_gets = false;
   for (const auto& get : std::exchange(storage.held_gets, {})) get();
@@ -410,7 +419,7 @@ TEST_F(ServiceTest, ReadsBeyondTheLimitOfTheEngineWaitTheirTurn) {
   }));
   const auto served = std::count_if(answers.begin(), answers.end(),
                                     [](auto& each) { return each.code == KvCode::ok; });
-  EXPECT_EQ(served, 1200);
+  EXPECT_EQ(served, 2000);
 }
 
 TEST_F(ServiceTest, StopAnswersEverythingExactlyOnce) {

@@ -141,7 +141,8 @@ class QuotaTest(QuotaCase):
 
     def test_a_binary_prefix_is_set_deleted_and_audited(self):
         self.cluster.administer("POST", QUOTAS, {"prefix_base64": "/wAi", "bytes": 5})
-        self.assertIn("/wAi", [quota.get("prefix_base64") for quota in self.cluster.administer("GET", QUOTAS)["quotas"]])
+        listed = self.cluster.administer("GET", QUOTAS)["quotas"]
+        self.assertIn("/wAi", [quota.get("prefix_base64") for quota in listed])
         target = QUOTAS + "?prefix=" + urllib.parse.quote(b'\xff\x00"')
         self.assertEqual([self.call("DELETE", each).status for each in (target, target, QUOTAS)], [200, 404, 400])
         self.assertLessEqual({"quotas/set", "quotas/delete"},

@@ -58,8 +58,8 @@ class Overlay {
     std::optional<KeyValue> value;
     bool sets_value = false;
     bool sets_ttl = false;
-    bool is_merged = false;  // several commands have changed the key
-    uint32_t command = 0;    // the last of them
+    bool is_merged = false;   // several commands have changed the key
+    uint32_t command = 0;     // the last of them
     uint64_t edit_epoch = 0;  // the value may be changed in place while this epoch lasts
   };
   // Everything that a failed run must take back.

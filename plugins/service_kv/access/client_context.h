@@ -34,9 +34,9 @@ struct ClientContext {
   WatchHub* watches;
   RequestSampler* sampler;
   Authorizer authorizer;
-  bool knows_access_codes;  // false for the unbound interfaces of SDK 1.0
-  uint64_t connection = 0;  // a hash of the remote address; 0 for the unbound interfaces
-  Ref<MemoryAccount> account = {};       // null: it shares its loop's
+  bool knows_access_codes;          // false for the unbound interfaces of SDK 1.0
+  uint64_t connection = 0;          // a hash of the remote address; 0 for the unbound interfaces
+  Ref<MemoryAccount> account = {};  // null: it shares its loop's
   KvCode quota_code = KvCode::no_space;  // see grey/common/kv_quotas.h
 
   Router* router() const { return service->shared->routers[loop->index()].get(); }

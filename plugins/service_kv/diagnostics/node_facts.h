@@ -34,7 +34,7 @@ struct TrafficFacts {
   LatencyCounts latency{};  // of client data requests since the start
   uint64_t errors = 0;
   uint64_t load_window_ms = 0;
-  LoadByGroup load;  // of this node's clients
+  LoadByGroup load;                               // of this node's clients
   std::optional<Busiest> busiest = std::nullopt;  // an older release sends none
 
   bool operator==(const TrafficFacts&) const = default;

@@ -223,12 +223,12 @@ TEST_F(ResultMemoryTest, AWriteIsAppliedThoughItsValuesFindNoMemory) {
   world.run_for(500);
   MemoryClient& client = connect(1);
   client.transact({TxnClient::operation(KvTxnVerb::get, "large"),
-                   TxnClient::operation(KvTxnVerb::put, "written")});
+                   TxnClient::operation(KvTxnVerb::put, "{large}written")});
   world.run_for(500);
   EXPECT_EQ(client.code, KvCode::ok);
   EXPECT_EQ(client.bytes, 0U);
   EXPECT_EQ(client.results, (std::vector{KvCode::busy, KvCode::ok}));
-  EXPECT_EQ(get(1, "written").value, "value");
+  EXPECT_EQ(get(1, "{large}written").value, "value");
 }
 
 }  // namespace

@@ -48,7 +48,7 @@ struct RouterShared {
   // Clients' reads that wait for the disk at once, of all loops together. It is half of what the
   // workers queue, so that what the replicas themselves read always finds room.
   uint32_t max_fetches = 512;
-  uint64_t session_retention_ms = 86'400'000;    // what commands with a session carry
+  uint64_t session_retention_ms = 86'400'000;  // what commands with a session carry
   Ref<NodeMemory> memory;
   TransitMemory transit{[this] { return memory->of_loop(0)->limit() / 2 * host->loop_count(); }};
   std::vector<std::unique_ptr<Router>> routers;  // by loop

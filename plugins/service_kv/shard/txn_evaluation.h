@@ -22,7 +22,7 @@ bool is_failure(TxnVerb verb, KvCode code);
 struct BranchEffect {
   std::vector<TxnOutcome> outcomes;
   std::vector<KeyWrite> writes;
-  bool fails = false;        // see is_failure()
+  bool fails = false;  // see is_failure()
 };
 
 class TxnEvaluation {
