@@ -24,7 +24,7 @@ class ManualLoop final : public Implements<Loop> {
   void defer(TurnPhase /*phase*/, Task* /*task*/) noexcept override { ADD_FAILURE(); }
   Timer* make_timer(Task* task) noexcept override {
     task_ = task;
-    return new ManualTimer(&due_ns_);
+    return make_ref<ManualTimer>(&due_ns_).detach();
   }
 
   void advance(uint64_t ns = 0) {

@@ -27,7 +27,7 @@ struct SampledKey {
   bool truncated = false;
   std::string bytes;
 
-  std::strong_ordering operator<=>(const SampledKey&) const = default;
+  std::strong_ordering operator<=>(const SampledKey&) const = default;  // NOLINT(*-nullptr)
 };
 
 // Both texts are UTF-8.
@@ -35,7 +35,7 @@ struct SampledClient {
   std::string address;  // without the port, so that all connections of a client count together
   std::string identity;
 
-  std::strong_ordering operator<=>(const SampledClient&) const = default;
+  std::strong_ordering operator<=>(const SampledClient&) const = default;  // NOLINT(*-nullptr)
 };
 
 // In thousandths of an operation per second.
