@@ -277,21 +277,21 @@ tests:
               summary: "At the current rate, a data disk will be full within four hours"
               runbook: "docs/runbook.md#greydiskfillingup"
 
-  - interval: 1m
+  - interval: 15s
     name: storage quotas
     input_series:
       - series: grey_kv_quota_used_bytes{instance="one", prefix="full/"}
-        values: 100x20
+        values: 100x80
       - series: grey_kv_quota_limit_bytes{instance="one", prefix="full/"}
-        values: 100x20
+        values: 100x80
       - series: grey_kv_quota_used_bytes{instance="one", prefix="near/"}
-        values: 95x20
+        values: 95x80
       - series: grey_kv_quota_limit_bytes{instance="one", prefix="near/"}
-        values: 100x20
+        values: 100x80
       - series: grey_kv_quota_used_bytes{instance="one", prefix="deleted/"}
-        values: 0x20
+        values: 0x80
       - series: grey_kv_quota_limit_bytes{instance="one", prefix="deleted/"}
-        values: 0x20
+        values: 0x80
     alert_rule_test:
       - eval_time: 16m
         alertname: GreyQuotaNearlyFull
