@@ -127,7 +127,14 @@ class LivePrometheus(ClusterTest):
         """A query can return data although one of its operands is misspelt."""
         expressions = [target["expr"] for _, target in TARGETS] + [rule["query"] for rule in self.rules()]
         names = set(re.findall(r"\b(?:grey|process)_\w+", " ".join(expressions)))
-        self.wait_for_no(lambda: sorted(names - set(self.api("label/__name__/values"))))
+
+        def missing():
+            with self.cluster.running()[0].client(PATIENCE_S) as http:  # each quota has its own series
+                http.request("POST", "/v1/cluster/quotas", json.dumps({"prefix": "key", "bytes": 1 << 30}),
+                             {"Content-Type": "application/json"})
+            return sorted(names - set(self.api("label/__name__/values")))
+
+        self.wait_for_no(missing)
 
     def test_the_variables_offer_the_job_and_its_instances(self):
         offered = {}
