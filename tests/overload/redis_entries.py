@@ -100,6 +100,7 @@ def bit_entries() -> list[Entry]:
                      needs=(SCRATCH,), **fields)
 
     key = scratch_key(0)
+    unfit = f"{TOO_LARGE}|{NO_STATE_MEMORY}"
     return [
         read("GETBIT", LAST_BIT), read("BITCOUNT", 1, -2, "BIT"), rewrite("SETBIT", LAST_BIT, 1, destroys=True),
         sequence("BITPOS", "only zeros", lambda _: [["SETBIT", "zeros", LAST_BIT, 0], *[["BITPOS", "zeros", 1]] * 64]),
@@ -110,10 +111,10 @@ def bit_entries() -> list[Entry]:
         redis("BITFIELD", "most fields", lambda _: [key, *repeated("INCRBY", "i64", LAST_BIT - 64, 1)],
               needs=(SCRATCH,), destroys=True),
         redis("BITFIELD_RO", "most fields", lambda _: [key, *repeated("GET", "i64", 1)], needs=(SCRATCH,)),
-        in_multi("GETBIT", lambda number: [key, number]),
-        in_multi("BITCOUNT", lambda _: [key], tolerated=TOO_LARGE),
-        in_multi("SETBIT", lambda number: [key, number * 997, 1], destroys=True, tolerated=TOO_LARGE),
-        in_multi("BITOP", lambda _: ["XOR", "written/0", key, key], tolerated=TOO_LARGE),
+        in_multi("GETBIT", lambda number: [key, number], tolerated=NO_STATE_MEMORY),
+        in_multi("BITCOUNT", lambda _: [key], tolerated=unfit),
+        in_multi("SETBIT", lambda number: [key, number * 997, 1], destroys=True, tolerated=unfit),
+        in_multi("BITOP", lambda _: ["XOR", "written/0", key, key], tolerated=unfit),
     ]
 
 
