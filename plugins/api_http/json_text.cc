@@ -1,5 +1,6 @@
 #include "json_text.h"
 
+#include <array>
 #include <boost/json/serializer.hpp>
 
 #include "grey/common/base64.h"
@@ -10,17 +11,20 @@ namespace {
 
 constexpr std::string_view kBase64Suffix = "_base64";
 
+// By byte: what its escape adds. A table, because values of 8 MiB are measured on the event loop.
+constexpr auto kEscapeBytes = [] {
+  std::array<uint8_t, 256> sizes{};
+  for (size_t byte = 0; byte < ' '; ++byte) sizes.at(byte) = 5;
+  for (const char each : std::string_view("\"\\\b\t\n\f\r")) {
+    sizes.at(static_cast<uint8_t>(each)) = 1;
+  }
+  return sizes;
+}();
+
 // With the quotes.
 uint64_t quoted_size(std::string_view text) {
   uint64_t size = text.size() + 2;
-  for (const char each : text) {
-    const auto byte = static_cast<uint8_t>(each);
-    if (byte >= ' ') {
-      size += byte == '"' || byte == '\\' ? 1 : 0;
-    } else {
-      size += byte >= '\b' && byte <= '\r' && byte != '\v' ? 1 : 5;
-    }
-  }
+  for (const char each : text) size += kEscapeBytes.at(static_cast<uint8_t>(each));
   return size;
 }
 

@@ -42,6 +42,9 @@ TEST(Utf8, TellsTextFromBytes) {
        {"\x80", "\xC0\xAF", "\xC1\xBF", "\xE0\x80\xAF", "\xF0\x80\x80\xAF", "\xED\xA0\x80",
         "\xF4\x90\x80\x80", "\xF5", "\xFF", "\xC3", "\xE2\x82", "\xC3(", "\xE2\x82("}) {
     EXPECT_FALSE(is_utf8(bad)) << bad;
+    for (size_t ascii = 1; ascii < 20; ++ascii) {
+      EXPECT_FALSE(is_utf8(std::string(ascii, 'a') + std::string(bad) + "trailing")) << bad;
+    }
   }
 }
 

@@ -2,12 +2,21 @@
 
 #include <algorithm>
 #include <boost/locale/utf.hpp>
+#include <cstdint>
+#include <cstring>
 #include <vector>
 
 namespace grey {
 namespace {
 
 constexpr std::string_view kReplacementCharacter = "\xEF\xBF\xBD";
+
+bool starts_with_ascii_word(std::string_view bytes) {
+  uint64_t word = 0;
+  if (bytes.size() < sizeof(word)) return false;
+  std::memcpy(&word, bytes.data(), sizeof(word));
+  return (word & 0x8080'8080'8080'8080) == 0;
+}
 
 void append_json_ascii(std::string& out, char c) {
   constexpr std::string_view kEscaped = "\"\\\n\r\t";
@@ -34,7 +43,8 @@ size_t utf8_sequence_length(std::string_view text) {
 
 bool is_utf8(std::string_view bytes) {
   while (!bytes.empty()) {
-    const size_t length = utf8_sequence_length(bytes);
+    const size_t length =
+        starts_with_ascii_word(bytes) ? sizeof(uint64_t) : utf8_sequence_length(bytes);
     if (length == 0) return false;
     bytes.remove_prefix(length);
   }
