@@ -402,7 +402,7 @@ TEST_F(ServiceTest, ReadsBeyondTheLimitOfTheEngineWaitTheirTurn) {
   world.run_for(100);
   EXPECT_EQ(impatient.code, KvCode::busy);
   // Small values let the window grow up to the limit.
-  for (const size_t window : {64U, 128U, 256U}) {
+  for (const size_t window : {16U, 32U, 64U, 128U, 256U}) {
     EXPECT_EQ(storage.held_gets.size(), window);
     for (const auto& get : std::exchange(storage.held_gets, {})) get();
     world.run_for(10);
