@@ -16,7 +16,7 @@ add_library(greyd_command_line STATIC command_line.cc)
 target_link_libraries(greyd_command_line PRIVATE Boost::program_options)
 target_include_directories(greyd_command_line PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 
-add_executable(greyd main.cc)
+add_executable(greyd allocator.cc main.cc)
 target_link_libraries(greyd PRIVATE greyd_daemon greyd_offline greyd_command_line)
 target_compile_definitions(greyd PRIVATE GREY_VERSION="${PROJECT_VERSION}")
 # malloc and operator new of the whole process, plugins included: a write allocates some dozen times,
@@ -35,7 +35,7 @@ install(TARGETS greyd RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runt
 
 if(GREY_BUILD_TESTS)
   # The same daemon, one feature level ahead: what the next release will be to this one.
-  add_executable(greyd_next main.cc testing/next_levels.cc)
+  add_executable(greyd_next allocator.cc main.cc testing/next_levels.cc)
   target_link_libraries(greyd_next PRIVATE greyd_daemon greyd_offline greyd_command_line)
   target_compile_definitions(greyd_next PRIVATE GREY_VERSION="${PROJECT_VERSION}-next")
   find_package(Python3 REQUIRED COMPONENTS Interpreter)

@@ -1,7 +1,4 @@
 // greyd: reads its configuration, makes a node of plugins, and runs it.
-#ifdef GREY_MIMALLOC
-#include <mimalloc.h>
-#endif
 #include <unistd.h>
 
 #include <chrono>
@@ -11,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "allocator.h"
 #include "command_line.h"
 #include "config/config_reference.h"
 #include "config/load_config.h"
@@ -41,25 +39,6 @@ std::string own_plugin_dir() {
   std::string prefix(path, size > 0 ? static_cast<size_t>(size) : 0);
   for (int level = 0; level < 2; ++level) prefix.resize(std::min(prefix.rfind('/'), prefix.size()));
   return prefix + "/lib/grey/plugins";
-}
-
-// Pages of what is freed stay for a second. By default they go back to the system after 25 ms, and
-// the next buffer of 256 KiB, be it of a snapshot or of a large value, is zeroed page by page
-// again. A node with little memory cannot afford that, because a second of large values is 100 MiB.
-void keep_freed_pages(const Config& config) {
-  constexpr std::int64_t kAmpleMemoryBytes = 1 << 30;
-  if (config.runtime.memory_bytes < kAmpleMemoryBytes) return;
-#if defined(GREY_MIMALLOC) && MI_MALLOC_VERSION >= 212
-  mi_option_set_default(mi_option_purge_delay, 1000);
-#elif defined(GREY_MIMALLOC) && MI_MALLOC_VERSION >= 200
-  mi_option_set_default(mi_option_decommit_delay, 1000);
-#endif
-}
-
-void give_back_memory() {
-#ifdef GREY_MIMALLOC
-  mi_collect(true);
-#endif
 }
 
 // Its default ends the process. Who renews certificates may send it before anybody listens.
@@ -112,7 +91,7 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
   const std::unique_ptr<NodeIdentity> identity =
       NodeIdentity::load(*data_dir, config, version, &error);
   if (!identity) return fail(kExitData);
-  keep_freed_pages(config);
+  configure_allocator(config.runtime.memory_bytes);
   Daemon daemon({config, composition.plugins, version, log_sink, *data_dir, *identity, descriptors,
                  check_plugins, give_back_memory, on_ready});
   return daemon.run();
