@@ -55,6 +55,11 @@ LoopThread* LoopThread::current() {
   return current_loop;
 }
 
+grey::Object* LoopThread::query(const char* interface_id) noexcept {
+  grey::Object* load = meter_.query(interface_id);
+  return load ? load : Borrowed::query(interface_id);
+}
+
 bool LoopThread::is_current() noexcept {
   return current_loop == this;
 }
@@ -109,12 +114,11 @@ bool LoopThread::nothing_deferred() const {
 
 // How long the reactor may wait. From the moment it says "longer than not at all", whoever posts
 // must wake the reactor.
-uint64_t LoopThread::wait_ns() {
+uint64_t LoopThread::wait_ns(uint64_t now) {
   if (!local_.empty() || !nothing_deferred()) return 0;
   uint64_t wait = Reactor::kForever;
   const uint64_t deadline = timers_.next_deadline_ns();
   if (deadline != TimerQueue::kNone) {
-    const uint64_t now = monotonic_now_ns();
     if (deadline <= now) return 0;
     wait = deadline - now;
   }
@@ -156,9 +160,12 @@ void LoopThread::run() {
   started_.store(true, std::memory_order_release);
   LoopThread* outer = std::exchange(current_loop, this);
   for (bool stopping = false; !stopping;) {
-    reactor_.collect(wait_ns());
+    const uint64_t idle_since_ns = monotonic_now_ns();
+    meter_.worked(idle_since_ns - now_ns_);
+    reactor_.collect(wait_ns(idle_since_ns));
     asleep_ = false;
     now_ns_ = monotonic_now_ns();
+    meter_.waited(now_ns_ - idle_since_ns);
     reactor_.dispatch();
     timers_.run_due(now_ns_);
     stopping = run_inbox();

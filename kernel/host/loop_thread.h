@@ -10,6 +10,7 @@
 
 #include "grey/loop.h"
 #include "host/borrowed.h"
+#include "host/loop_meter.h"
 #include "host/outbox.h"
 #include "host/reactor.h"
 #include "host/timer_queue.h"
@@ -35,6 +36,7 @@ class LoopThread final : public Borrowed<grey::Loop> {
   // The loop that runs on the calling thread, or null.
   static LoopThread* current();
 
+  grey::Object* query(const char* interface_id) noexcept override;
   uint32_t index() noexcept override { return index_; }
   bool is_current() noexcept override;
   uint64_t now_ns() noexcept override;
@@ -63,7 +65,7 @@ class LoopThread final : public Borrowed<grey::Loop> {
  private:
   class TimerImpl;
 
-  uint64_t wait_ns();
+  uint64_t wait_ns(uint64_t now);
   bool run_inbox();
   void run_phases();
   bool nothing_deferred() const;
@@ -73,6 +75,7 @@ class LoopThread final : public Borrowed<grey::Loop> {
   Reactor reactor_;
   Outbox outbox_;
   TimerQueue timers_;
+  LoopMeter meter_;
   std::unique_ptr<uint8_t[]> read_buffer_;
   uint64_t now_ns_ = 0;
   std::vector<grey::Task*> deferred_[3];

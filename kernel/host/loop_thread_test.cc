@@ -235,5 +235,30 @@ TEST(LoopThread, AnIdleLoopDoesNotTurn) {
   EXPECT_LT(after, 100u);
 }
 
+TEST(LoopThread, ReportsItsLoad) {
+  LoopHarness harness(1);
+  const auto load = grey::query_interface<grey::LoopLoad>(harness.loop());
+  ASSERT_TRUE(load);
+  std::promise<uint32_t> busy;
+  harness.on(0, [&] {
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    grey::post(harness.loop(), [&] { busy.set_value(load->busy_percent()); });
+  });
+  EXPECT_GT(busy.get_future().get(), 0U);
+}
+
+TEST(LoopMeter, WeighsIterationsByTheirLength) {
+  LoopMeter meter;
+  for (int i = 0; i < 1000; ++i) {
+    meter.worked(4'000'000);
+    for (int k = 0; k < 100; ++k) meter.worked(1000);
+    meter.waited(4'100'000);
+  }
+  EXPECT_NEAR(static_cast<double>(meter.lag_ns()), 2e6, 2e5);
+  EXPECT_NEAR(meter.busy_percent(), 50, 2);
+  meter.waited(1'000'000'000);
+  EXPECT_EQ(meter.lag_ns(), 0U);
+}
+
 }  // namespace
 }  // namespace greyd

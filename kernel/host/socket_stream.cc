@@ -17,6 +17,7 @@ namespace {
 
 // One stream reads at most so many buffers before others have their turn.
 constexpr int kReadsPerTurn = 4;
+constexpr int kPriorityReadsPerTurn = 256;
 constexpr char kBroken[] = "connection lost";
 
 std::string address_of_peer(int fd) {
@@ -197,7 +198,8 @@ void SocketStream::run() noexcept {
 }
 
 void SocketStream::read_some(Next next) {
-  for (int i = 0; i < kReadsPerTurn && next == Next::read_more; ++i) {
+  const int reads = priority_.is_high ? kPriorityReadsPerTurn : kReadsPerTurn;
+  for (int i = 0; i < reads && next == Next::read_more; ++i) {
     const ssize_t count =
         ::recv(watch_->fd(), loop_->read_buffer(), LoopThread::kReadBufferSize, MSG_DONTWAIT);
     next = take(loop_->read_buffer(), count < 0 ? -errno : count, LoopThread::kReadBufferSize);
@@ -317,6 +319,10 @@ grey::Object* SocketStream::query(const char* interface_id) noexcept {
   if (std::strcmp(interface_id, grey::StreamBuffering::kInterfaceId) == 0) {
     retain();
     return &buffering_;
+  }
+  if (std::strcmp(interface_id, grey::StreamPriority::kInterfaceId) == 0) {
+    retain();
+    return &priority_;
   }
   if (std::strcmp(interface_id, grey::StreamEndpoint::kInterfaceId) != 0)
     return LoopObject::query(interface_id);

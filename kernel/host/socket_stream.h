@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "grey/common/host_load.h"
 #include "grey/glue/loop_object.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
@@ -72,6 +73,11 @@ class SocketStream final : public grey::LoopObject<grey::Stream>,
     void limit_unsent(uint32_t bytes) noexcept override;
     SocketStream* stream;
   };
+  struct Priority final : grey::InterfaceOf<grey::StreamPriority> {
+    explicit Priority(SocketStream* owner) : InterfaceOf(static_cast<grey::Stream*>(owner)) {}
+    void prioritize() noexcept override { is_high = true; }
+    bool is_high = false;
+  };
 
   SocketStream(LoopThread* loop, int fd, const StreamOptions& options, ConnectionPlace place);
   ~SocketStream() override;
@@ -110,6 +116,7 @@ class SocketStream final : public grey::LoopObject<grey::Stream>,
   std::string remote_address_;
   Endpoint endpoint_{this};
   Buffering buffering_{this};
+  Priority priority_{this};
   ConnectionPlace place_;
   std::unique_ptr<FdWatch> watch_;  // null once closed
   grey::StreamHandler* handler_ = nullptr;

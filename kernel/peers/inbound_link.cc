@@ -3,6 +3,7 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/common/host_load.h"
 #include "peers/loop_links.h"
 
 namespace greyd {
@@ -246,6 +247,10 @@ void InboundLink::accept(const grey::PeerInfo& own) {
   doubted_ = false;
   member_ = is_same_cluster(*info_, own);
   reader_.set_limit(member_ ? kMaxFrameBytes : kMaxGenesisBytes);
+  // Heartbeats share the link with the values of all clients. At one client's share of each
+  // iteration, they would wait for longer than an election timeout.
+  const auto priority = grey::query_interface<grey::StreamPriority>(stream_.get());
+  if (member_ && priority) priority->prioritize();
   arm(owner.beat_ns());
   owner.hurry(info_->number, info_->boot_nonce);
 }

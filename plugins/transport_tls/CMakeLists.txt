@@ -1,7 +1,7 @@
 if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
   cmake_minimum_required(VERSION 3.25)
   project(transport_tls LANGUAGES CXX)
-  find_package(GreyDistributed REQUIRED COMPONENTS credentials)
+  find_package(GreyDistributed REQUIRED COMPONENTS common credentials)
 endif()
 
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
@@ -9,7 +9,7 @@ find_package(OpenSSL 3.0 REQUIRED)
 grey_add_plugin(transport_tls ENTRY plugin.cc
   SOURCES credential_files.cc failure_log.cc handshake_queue.cc newcomers.cc plain_connections.cc secure_stream.cc tls_context.cc tls_dial.cc
           tls_listener.cc tls_session.cc tls_transport.cc verified_streams.cc
-  LIBRARIES grey::credentials OpenSSL::SSL Boost::json)
+  LIBRARIES grey::common grey::credentials OpenSSL::SSL Boost::json)
 
 if(NOT GREY_BUILD_TESTS)
   return()

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/common/host_load.h"
 #include "grey/glue/string_buffer.h"
 #include "grey/host_extras.h"
 #include "verified_streams.h"
@@ -230,6 +231,7 @@ Object* SecureStream::query(const char* interface_id) noexcept {
     return certificate_->query(interface_id);
   }
   if (raw_ && (std::strcmp(interface_id, StreamEndpoint::kInterfaceId) == 0 ||
+               std::strcmp(interface_id, StreamPriority::kInterfaceId) == 0 ||
                std::strcmp(interface_id, StreamBuffering::kInterfaceId) == 0))
     return raw_->query(interface_id);
   if (is_encrypted() && std::strcmp(interface_id, EncryptedStream::kInterfaceId) == 0) {

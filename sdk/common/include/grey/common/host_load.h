@@ -1,0 +1,38 @@
+// Optional interfaces of the host that admission control uses.
+#ifndef GREY_COMMON_HOST_LOAD_H_
+#define GREY_COMMON_HOST_LOAD_H_
+
+#include <cstdint>
+
+#include "grey/object.h"
+
+namespace grey {
+
+// Of a Loop, and only on it. Both figures are moving averages over wall time.
+class LoopLoad : public Object {
+ public:
+  static constexpr char kInterfaceId[] = "grey.loop_load/1";
+
+  // The length of the iteration that an event meets when it arrives. An idle loop counts as 0.
+  virtual uint64_t lag_ns() noexcept = 0;
+  virtual uint32_t busy_percent() noexcept = 0;
+
+ protected:
+  ~LoopLoad() = default;
+};
+
+// Of a Stream, on its loop. A transport that wraps a stream should pass the query on.
+class StreamPriority : public Object {
+ public:
+  static constexpr char kInterfaceId[] = "grey.stream_priority/1";
+
+  // From now on, each loop iteration reads much more from this stream than from a client's.
+  virtual void prioritize() noexcept = 0;
+
+ protected:
+  ~StreamPriority() = default;
+};
+
+}  // namespace grey
+
+#endif  // GREY_COMMON_HOST_LOAD_H_
