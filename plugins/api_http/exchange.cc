@@ -9,7 +9,10 @@ void Exchange::begin(ExchangeOwner* owner) {
   begun_ = true;
   owner_ = owner;
   self_ = shared_from_this();
-  run();
+  if (!owner->sheds(*this)) return run();
+  finish(error_response(429, "busy",
+                        "the node is overloaded, and this request waited too long in its "
+                        "pipeline; it was not run. Retry later"));
 }
 
 void Exchange::finish(Response response) {

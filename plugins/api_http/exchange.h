@@ -62,6 +62,8 @@ class ExchangeOwner {
   virtual bool has_room(uint64_t bytes) = 0;
   // Until when more may be begun for an answer, by the loop's clock: the node may be stopping.
   virtual uint64_t begins_until_ns() = 0;
+  // Whether the exchange, which is about to begin, must be refused because of overload.
+  virtual bool sheds(const Exchange& /*exchange*/) { return false; }
 
  protected:
   ~ExchangeOwner() = default;
@@ -101,6 +103,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   bool large_answer = false;   // it may be one: see Pipeline::must_wait()
   uint64_t request_bytes = 0;  // of memory; held as long as the exchange
   uint64_t arrived_ns = 0;     // when the request had been read
+  uint64_t received_ns = 0;    // earlier, if it waited behind a full pipeline
+  uint64_t max_queued_ns = UINT64_MAX;  // from then until it begins, on an overloaded node
 
  protected:
   virtual void run() = 0;

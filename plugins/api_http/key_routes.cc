@@ -18,6 +18,11 @@
 namespace grey::http {
 namespace {
 
+// A tenth of the timeout, which itself starts only when the request does.
+uint64_t max_queued_ns(const Call& call) {
+  return call.timeout_ms * 100'000;
+}
+
 bool read_conditions(Call& call) {
   auto if_match = states_of_if_match(call.request->if_match);
   auto if_none_match = states_of_if_none_match(call.request->if_none_match);
@@ -78,6 +83,7 @@ ExchangePtr make_kv(Call& call, const KvRequest& request, Buffer value,
   exchange->operation = call.operation;
   exchange->access = reads ? Access::read : Access::write;
   exchange->large_answer = reads;
+  exchange->max_queued_ns = max_queued_ns(call);
   exchange->timeout_ms = call.timeout_ms;
   return exchange;
 }
@@ -118,6 +124,7 @@ ExchangePtr over_many_keys(const Call& call, ExchangePtr exchange) {
   exchange->operation = call.operation;
   exchange->access = Access::everything;
   exchange->large_answer = true;
+  exchange->max_queued_ns = max_queued_ns(call);
   return exchange;
 }
 
@@ -127,6 +134,7 @@ ExchangePtr make_bulk(const Call& call, const char* operation, RangeParameters r
   auto exchange = std::make_shared<Walk>(call.context, call.loop, std::move(range));
   exchange->operation = operation;
   exchange->access = Access::everything;
+  exchange->max_queued_ns = max_queued_ns(call);
   return exchange;
 }
 

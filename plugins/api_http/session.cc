@@ -1,5 +1,6 @@
 #include "session.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <utility>
 
@@ -81,6 +82,7 @@ bool Session::parse(ByteView* bytes) {
   const auto& context = identity_.context_for(stream(), request.authorization);
   std::shared_ptr<Exchange> exchange = route(context.get(), loop(), std::move(request));
   exchange->bound_context = context;
+  exchange->received_ns = input_received_ns();
   enqueue(std::move(exchange));
   return true;
 }
@@ -132,7 +134,14 @@ uint64_t Session::begins_until_ns() {
   return draining_since_ns() == 0 ? ~uint64_t{0} : draining_since_ns() + kDrainRequestNs;
 }
 
+// The time in which the client did not read its responses does not count.
+bool Session::sheds(const Exchange& exchange) {
+  const uint64_t queued_ns = loop()->now_ns() - std::max(exchange.received_ns, unblocked_ns());
+  return queued_ns > exchange.max_queued_ns && memory()->is_overloaded() != 0;
+}
+
 void Session::advance() {
+  if (is_half_closed()) end_input();
   if (!blocked()) pipeline_.begin_ready(this);
   write_answers();
   flush();
@@ -235,13 +244,24 @@ void Session::abandon_requests() {
 
 // The requests that are here are the last, and get their answers; half a request gets none.
 bool Session::half_closed() {
-  if (pipeline_.empty() && !body_ && stream()->unsent_bytes() == 0) return false;
+  if (pipeline_.empty() && !body_ && !has_unread() && unsent_bytes() == 0) return false;
+  mark_half_closed();
+  end_input();
+  schedule();
+  return true;
+}
+
+void Session::end_input() {
+  if (has_unread() && accepting()) return;
   stop_accepting();
   // It cannot be told from a disconnect.
   if (endless_) endless_->interrupt(KvCode::bad_request, kClientClosed);
   request_began_ns_ = 0;
-  schedule();
-  return true;
+}
+
+// Enough to fill a turn, and to see how long the requests have waited.
+uint64_t Session::read_ahead_bytes() const {
+  return memory()->has_space() == 0 ? 0 : kSmallRequestBytes;
 }
 
 uint64_t Session::write_timeout_ns() const {
@@ -249,7 +269,7 @@ uint64_t Session::write_timeout_ns() const {
 }
 
 void Session::check_timeouts(uint64_t now_ns) {
-  if (request_began_ns_ != 0 && !paused() &&
+  if (request_began_ns_ != 0 && !paused() && !has_unread() &&
       now_ns - request_began_ns_ > limits_->request_timeout_ns) {
     request_began_ns_ = 0;
     fail(408, "slow_client",

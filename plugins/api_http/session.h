@@ -51,6 +51,7 @@ class Session final : public AccountedConnection, private ExchangeOwner, private
   void check_timeouts(uint64_t now_ns) override;
   void continue_drain() override;
   void resuming() override;
+  uint64_t read_ahead_bytes() const override;
   void abandon_requests() override;
   // AccountedConnection.
   Footprint footprint() const override;
@@ -61,6 +62,7 @@ class Session final : public AccountedConnection, private ExchangeOwner, private
   void holds(uint64_t bytes) override;
   bool has_room(uint64_t bytes) override { return memory()->may_keep(bytes) != 0; }
   uint64_t begins_until_ns() override;
+  bool sheds(const Exchange& exchange) override;
   // BodySink.
   void body_piece(const Buffer& piece) override;
   void body_ended(bool complete) override;
@@ -68,6 +70,7 @@ class Session final : public AccountedConnection, private ExchangeOwner, private
   uint64_t backlog_bytes() const override { return unsent_bytes(); }
 
   void allow_body();
+  void end_input();
   void enqueue(std::shared_ptr<Exchange> exchange);
   // Answers so, behind the requests that are here, and closes.
   void fail(int status, const char* code, const std::string& message);

@@ -104,10 +104,6 @@ void Session::advance() {
   flush();
 }
 
-bool Session::input_ended() const {
-  return !accepting() || (half_closed_ && !has_unread());
-}
-
 // Replies must not pile up behind a slow command, or before the client has shown that it reads.
 bool Session::may_start(const Call& call) {
   if (reply_bytes_ <= kCopyLimitBytes || &call == &pipeline_.calls().front()->call) return true;
@@ -214,9 +210,9 @@ void Session::continue_drain() {
 }
 
 bool Session::half_closed() {
-  half_closed_ = !pipeline_.calls().empty() || has_unread() || unsent_bytes() != 0;
+  if (!pipeline_.calls().empty() || has_unread() || unsent_bytes() != 0) mark_half_closed();
   schedule();
-  return half_closed_;
+  return is_half_closed();
 }
 
 uint64_t Session::write_timeout_ns() const {

@@ -34,7 +34,6 @@ class Session final : public AccountedConnection, private PipelineOwner {
   Load load() const override;
   bool parse(ByteView* bytes) override;
   void advance() override;
-  bool input_ended() const override;
   uint64_t write_timeout_ns() const override;
   void check_timeouts(uint64_t now_ns) override;
   void continue_drain() override;
@@ -68,7 +67,6 @@ class Session final : public AccountedConnection, private PipelineOwner {
   uint64_t push_bytes_ = 0;
   uint64_t command_bytes_ = 0;  // in the pipeline
   uint64_t reply_bytes_ = 0;
-  bool half_closed_ = false;  // the client sends nothing more
   bool input_held_ = false;   // by a call
   bool retry_due_ = false;
   bool is_closing_ = false;            // the last reply is in the pipeline

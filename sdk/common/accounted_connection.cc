@@ -20,10 +20,19 @@ AccountedConnection::AccountedConnection(Stream* stream, Ref<MemoryAccount> memo
 AccountedConnection::~AccountedConnection() {
   const ConnectionLoad nothing;
   memory_->report(&nothing);
+  memory_->disconnect();
 }
 
-bool AccountedConnection::budget_allows_request(const Load& load) const {
-  return memory_->may_pipeline(static_cast<uint32_t>(load.requests)) != 0;
+bool AccountedConnection::budget_allows_request(const Load& load) {
+  Task* waiter = stream() && draining_since_ns() == 0 ? &turn_ : nullptr;
+  return memory_->may_pipeline(static_cast<uint32_t>(load.requests), waiter) != 0;
+}
+
+void AccountedConnection::take_turn() {
+  const auto self = shared_from_this();
+  resume();
+  account();
+  schedule();
 }
 
 void AccountedConnection::charge_budget(const Load& load, uint64_t held_bytes) {
@@ -35,8 +44,11 @@ void AccountedConnection::charge_budget(const Load& load, uint64_t held_bytes) {
   const Footprint parts = footprint();
   const uint64_t reserved = std::min(input_.bytes(), parts.partial_bytes);
   const ConnectionLoad total{held_bytes + (kCopiesOfRequest - 1) * parts.parsed_bytes - reserved,
-                             load.request_bytes - parts.parsed_bytes, parts.retained_bytes,
-                             static_cast<uint32_t>(load.requests), blocked() ? 1U : 0U};
+                             load.request_bytes - parts.parsed_bytes,
+                             parts.retained_bytes,
+                             static_cast<uint32_t>(load.requests),
+                             blocked() ? 1U : 0U,
+                             is_half_closed_ ? 1U : 0U};
   memory_->report(&total);
 }
 

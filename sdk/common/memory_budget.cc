@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "grey/glue/memory_share.h"
+#include "pipeline_window.h"
 
 namespace grey {
 namespace {
@@ -41,8 +42,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
   void report(const ConnectionLoad* load) noexcept override {
     const uint64_t before = held();
     budget_->retained_.change(load_.retained_bytes, load->retained_bytes);
-    budget_->requests_ += load->requests - load_.requests;
-    budget_->busy_accounts_ += std::min(load->requests, 1U) - std::min(load_.requests, 1U);
+    budget_->window_->set_requests(&pipeline_, load->requests);
     load_ = *load;
     update_pause();
     charge(before);
@@ -50,6 +50,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
 
   void disconnect() noexcept override {
     is_gone_ = true;
+    budget_->window_->leave_queue(&pipeline_);
     recent_bytes_ = 0;
     update_pause();
     budget_->wake();
@@ -66,11 +67,12 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
     return budget_->traffic_.used() < 2 * limit_bytes() ? 1 : has_space();
   }
 
-  uint32_t may_pipeline(uint32_t requests) noexcept override {
-    const bool within_share = budget_->requests_ - load_.requests + requests < kPipelinedRequests ||
-                              requests * budget_->busy_accounts_ < kPipelinedRequests;
-    return within_share ? has_space() : 0;
+  uint32_t may_pipeline(uint32_t requests, Task* waiter) noexcept override {
+    if (requests != 0 && has_space() == 0) return 0;
+    return budget_->window_->admits(&pipeline_, requests, waiter) ? 1 : 0;
   }
+
+  uint32_t is_overloaded() noexcept override { return budget_->window_->is_overloaded() ? 1 : 0; }
 
   uint32_t may_keep(uint64_t bytes) noexcept override {
     if (bytes <= 2 * claimed_ + kNegligibleClaimBytes) return 1;
@@ -177,7 +179,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
 
  private:
   ~Account() override {
-    if (load_.bytes == 0 && load_.retained_bytes == 0 && load_.requests == 0) return;
+    if (load_.bytes == 0 && load_.retained_bytes == 0 && pipeline_.requests == 0) return;
     const ConnectionLoad nothing;
     report(&nothing);
   }
@@ -231,7 +233,9 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
   bool decide(MemoryClaim* claim) {
     const bool is_abandoned = is_gone_ && claim->kind != ClaimKind::shared;
     const bool granted = !is_abandoned && fits(*claim, claim->wanted_bytes, !budget_->has_queue_);
-    if (!granted && !is_gone_) {
+    const bool yields =
+        load_.is_half_closed != 0 && budget_->has_queue_ && claim->kind != ClaimKind::shared;
+    if (!granted && !is_gone_ && !yields) {
       if (clock_ns() < claim->expires_ns) {
         budget_->has_queue_ = true;
         return false;
@@ -270,6 +274,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
 
   MemoryBudget* const budget_;
   ConnectionLoad load_;
+  PipelineWindow::Client pipeline_;
   uint64_t claimed_ = 0;
   uint64_t recent_bytes_ = 0;
   MemoryClaim* oldest_ = nullptr;  // of the ordered claims
@@ -284,6 +289,11 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
   std::list<Account*>::iterator place_;  // while claims wait
   std::optional<uint64_t> queued_since_ns_;
 };
+
+MemoryBudget::MemoryBudget(Loop* loop, uint64_t limit_bytes)
+    : loop_(loop), limit_(limit_bytes), window_(std::make_unique<PipelineWindow>(loop)) {}
+
+MemoryBudget::~MemoryBudget() = default;
 
 Ref<MemoryAccount> MemoryBudget::open_account() {
   return Ref<MemoryAccount>::adopt(new Account(this));

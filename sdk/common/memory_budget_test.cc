@@ -6,6 +6,7 @@
 #include <random>
 
 #include "grey/common/memory_hold.h"
+#include "testing_loop.h"
 
 namespace grey {
 namespace {
@@ -13,44 +14,6 @@ namespace {
 constexpr uint64_t kMiB = 1 << 20;
 constexpr uint64_t kLimit = 64 * kMiB;
 constexpr uint64_t kSecondNs = 1'000'000'000;
-
-// Has one timer, and a clock that only the test moves.
-class ManualLoop final : public Implements<Loop> {
- public:
-  uint32_t index() noexcept override { return 0; }
-  bool is_current() noexcept override { return true; }
-  uint64_t now_ns() noexcept override { return now_ns_; }
-  void post(Task* /*task*/) noexcept override { ADD_FAILURE(); }
-  void defer(TurnPhase /*phase*/, Task* /*task*/) noexcept override { ADD_FAILURE(); }
-  Timer* make_timer(Task* task) noexcept override {
-    task_ = task;
-    return make_ref<ManualTimer>(&due_ns_).detach();
-  }
-
-  void advance(uint64_t ns = 0) {
-    now_ns_ += ns;
-    while (due_ns_ <= now_ns_) {
-      due_ns_ = UINT64_MAX;
-      task_->run();
-    }
-  }
-
- private:
-  class ManualTimer final : public Implements<Timer> {
-   public:
-    explicit ManualTimer(uint64_t* due_ns) : due_ns_(due_ns) {}
-    ~ManualTimer() override { *due_ns_ = UINT64_MAX; }
-    void arm(uint64_t deadline_ns) noexcept override { *due_ns_ = deadline_ns; }
-    void cancel() noexcept override { *due_ns_ = UINT64_MAX; }
-
-   private:
-    uint64_t* const due_ns_;
-  };
-
-  uint64_t now_ns_ = 1;
-  uint64_t due_ns_ = UINT64_MAX;
-  Task* task_ = nullptr;
-};
 
 struct Request {
   void wait(uint64_t bytes, uint64_t timeout_ns = 5 * kSecondNs) {
@@ -241,11 +204,19 @@ TEST_F(MemoryBudgetTest, RetainedMemoryHasItsOwnLimit) {
   EXPECT_TRUE(open().hold.try_resize(kLimit));
 }
 
-TEST_F(MemoryBudgetTest, BusyConnectionsShareThePipelinedRequests) {
-  for (int i = 0; i < 64; ++i) open().report({.requests = MemoryBudget::kPipelinedRequests / 64});
-  EXPECT_EQ(requests.front().hold.account()->may_pipeline(MemoryBudget::kPipelinedRequests / 64),
-            0U);
-  EXPECT_EQ(open().hold.account()->may_pipeline(1), 1U);
+TEST_F(MemoryBudgetTest, AHalfClosedClientWaitsOnlyAtTheFrontOfTheQueue) {
+  Request& holder = exhaust();
+  Request& first = open();
+  Request& second = open();
+  for (Request* each : {&first, &second}) {
+    each->report({.is_half_closed = 1});
+    each->wait(8 * kMiB);
+  }
+  loop->advance();
+  EXPECT_EQ(second.granted, false);
+  holder.hold.close();
+  loop->advance();
+  EXPECT_EQ(first.granted, true);
 }
 
 // Each request grows in three steps and keeps what it has while it waits.

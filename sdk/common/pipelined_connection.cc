@@ -10,6 +10,7 @@ constexpr uint64_t kDrainLimitNs = 4'000'000'000;
 // The budget does not count what an idle connection keeps.
 constexpr size_t kKeptOutputBytes = 4096;
 constexpr size_t kUnreadChunkBytes = 16 << 10;
+constexpr uint64_t kUnreadChunkNs = 50'000'000;
 // Requests that end at once would otherwise refill the pipeline without the loop polling again.
 constexpr uint32_t kRunsPerIteration = 3;
 
@@ -28,18 +29,22 @@ void PipelinedConnection::received(ByteView bytes) {
   mark_active();
   exchanged_bytes_ += bytes.size;
   if (!accepting_) return;
-  keep(has_unread() ? bytes : read(bytes));
+  keep(has_unread() ? bytes : read(bytes, active_ns_));
   if (draining_since_ns_ != 0) continue_drain();
   throttle();
   account();
 }
 
 // An incomplete request does not count, because only further reading can complete it.
-bool PipelinedConnection::full() const {
+bool PipelinedConnection::full() {
   const Load now = load();
   if (blocked_ || is_input_held_ || now.streaming || now.requests >= limits_.requests) return true;
-  if (now.requests == 0) return false;
-  return now.request_bytes + unsent_bytes() >= limits_.bytes || !budget_allows_request(now);
+  if (now.requests != 0 && now.request_bytes + unsent_bytes() >= limits_.bytes) return true;
+  return !budget_allows_request(now);
+}
+
+bool PipelinedConnection::budget_allows_request(const Load& load) {
+  return load.requests == 0 || !budget_->full();
 }
 
 bool PipelinedConnection::finished() const {
@@ -49,7 +54,8 @@ bool PipelinedConnection::finished() const {
 }
 
 // Returns what does not fit into the pipeline.
-ByteView PipelinedConnection::read(ByteView bytes) {
+ByteView PipelinedConnection::read(ByteView bytes, uint64_t received_ns) {
+  input_received_ns_ = received_ns;
   while (bytes.size > 0 && accepting_ && is_running()) {
     if (full()) return bytes;
     const bool is_complete = parse(&bytes);
@@ -61,8 +67,11 @@ ByteView PipelinedConnection::read(ByteView bytes) {
 
 void PipelinedConnection::keep(ByteView bytes) {
   if (bytes.size == 0) return;
-  if (unread_.empty() || unread_.back().size() >= kUnreadChunkBytes) unread_.emplace_back();
-  unread_.back().append(text_of(bytes));
+  if (unread_.empty() || unread_.back().bytes.size() >= kUnreadChunkBytes ||
+      loop()->now_ns() - unread_.back().received_ns >= kUnreadChunkNs) {
+    unread_.push_back({{}, loop()->now_ns()});
+  }
+  unread_.back().bytes.append(text_of(bytes));
   unread_bytes_ += bytes.size;
 }
 
@@ -70,12 +79,12 @@ void PipelinedConnection::resume() {
   if (!has_unread() || (accepting_ && full())) return;
   resuming();
   while (has_unread()) {
-    const std::string bytes = std::move(unread_.front());
+    const auto [bytes, received_ns] = std::move(unread_.front());
     unread_.pop_front();
-    const ByteView rest = read(view_of(bytes));
+    const ByteView rest = read(view_of(bytes), received_ns);
     unread_bytes_ -= bytes.size() - rest.size;
     if (rest.size == 0) continue;
-    unread_.push_front(string_of(rest));
+    unread_.push_front({string_of(rest), received_ns});
     return;
   }
   if (draining_since_ns_ != 0 && stream()) continue_drain();
@@ -143,6 +152,7 @@ void PipelinedConnection::flush() {
 
 void PipelinedConnection::writable() {
   blocked_ = false;
+  unblocked_ns_ = loop()->now_ns();
   mark_active();
   schedule();
 }
@@ -150,6 +160,8 @@ void PipelinedConnection::writable() {
 void PipelinedConnection::drain() {
   if (!stream() || draining_since_ns_ != 0) return;
   draining_since_ns_ = loop()->now_ns();
+  resume();  // it no longer waits for a turn
+  if (!stream()) return;
   continue_drain();
 }
 

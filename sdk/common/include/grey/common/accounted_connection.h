@@ -9,6 +9,7 @@
 
 #include "grey/common/memory_hold.h"
 #include "grey/common/pipelined_connection.h"
+#include "grey/glue/plugin.h"
 
 namespace grey {
 
@@ -32,20 +33,27 @@ class AccountedConnection : public PipelinedConnection {
   // Called before the client is disconnected for being slow.
   virtual void report_eviction() = 0;
 
+  bool input_ended() const final { return !accepting() || (is_half_closed_ && !has_unread()); }
+
   MemoryAccount* memory() const { return memory_.get(); }
   bool input_waits_for_memory() const { return input_.is_waiting(); }
+  void mark_half_closed() { is_half_closed_ = true; }
+  bool is_half_closed() const { return is_half_closed_; }
 
  private:
-  bool budget_allows_request(const Load& load) const final;
+  bool budget_allows_request(const Load& load) final;
   void charge_budget(const Load& load, uint64_t held_bytes) final;
   void input_parsed(bool is_complete) final;
   bool must_yield_memory(uint64_t now_ns) final;
+  void take_turn();
 
   const Ref<MemoryAccount> memory_;
+  FunctionTask turn_{[this] { take_turn(); }};
   MemoryHold input_;  // open for a large request until it is complete
   uint64_t transferred_at_check_ = 0;
   uint64_t checked_ns_ = 0;
   uint32_t slow_checks_ = 0;
+  bool is_half_closed_ = false;
 };
 
 }  // namespace grey

@@ -46,6 +46,8 @@ struct ConnectionLoad {
   uint64_t retained_bytes = 0;  // kept between requests, such as subscriptions
   uint32_t requests = 0;
   uint32_t is_blocked = 0;  // the client does not read its responses, which pauses the account
+  // The client has closed its side. It has probably gone, so its claims do not queue behind others.
+  uint32_t is_half_closed = 0;
 };
 
 // One client's share of its loop's budget. Only on that loop, except that an account without load
@@ -65,8 +67,12 @@ class MemoryAccount : public Object {
   virtual uint32_t has_space() noexcept = 0;
   // Whether it may buffer what cannot wait, because the alternative is to disconnect the client.
   virtual uint32_t may_buffer() noexcept = 0;
-  // Whether a connection with so many requests in flight may start another.
-  virtual uint32_t may_pipeline(uint32_t requests) noexcept = 0;
+  // Whether a connection with so many requests in flight may start another. If not, it asks again
+  // when one ends and when `waiter` runs, which is its turn. The waiter is borrowed until then, or
+  // until disconnect(). Without one, a connection that has no request may always start one.
+  virtual uint32_t may_pipeline(uint32_t requests, Task* waiter) noexcept = 0;
+  // Whether requests that have waited long in a pipeline should be refused.
+  virtual uint32_t is_overloaded() noexcept = 0;
   // Whether it may keep a response of this size, into which its claims are about to turn. Encoding
   // may double their size without further permission.
   virtual uint32_t may_keep(uint64_t bytes) noexcept = 0;

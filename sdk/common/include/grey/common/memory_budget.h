@@ -19,6 +19,8 @@
 
 namespace grey {
 
+class PipelineWindow;
+
 // Sums what accounts hold, separately for the small holders.
 class MemoryPool {
  public:
@@ -43,11 +45,8 @@ class MemoryPool {
 // On its loop, unless a method says otherwise. It outlives its accounts.
 class MemoryBudget final : private Task {
  public:
-  // Beyond so many requests in flight, connections get equal shares. That keeps a loop iteration
-  // short, and with it the latency of a client that does not pipeline.
-  static constexpr uint32_t kPipelinedRequests = 4096;
-
-  MemoryBudget(Loop* loop, uint64_t limit_bytes) : loop_(loop), limit_(limit_bytes) {}
+  MemoryBudget(Loop* loop, uint64_t limit_bytes);
+  ~MemoryBudget();
 
   Ref<MemoryAccount> open_account();
 
@@ -76,8 +75,7 @@ class MemoryBudget final : private Task {
   std::atomic<uint64_t> total_{0};
   MemoryPool traffic_;
   MemoryPool retained_;  // has its own limit, so that idle clients never block requests
-  uint32_t requests_ = 0;
-  uint32_t busy_accounts_ = 0;  // with requests
+  const std::unique_ptr<PipelineWindow> window_;
 
   Account* overdrawn_ = nullptr;  // until it is back at overdrawn_from_
   uint64_t overdrawn_from_ = 0;

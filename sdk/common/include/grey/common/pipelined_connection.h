@@ -93,13 +93,20 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   bool has_unread() const { return !unread_.empty(); }
   uint64_t unsent_bytes() const { return stream() ? stream()->unsent_bytes() : 0; }
   uint64_t idle_ns(uint64_t now_ns) const { return now_ns - active_ns_; }
+  uint64_t input_received_ns() const { return input_received_ns_; }  // during parse()
+  uint64_t unblocked_ns() const { return unblocked_ns_; }            // when blocked() last ended
   uint64_t draining_since_ns() const { return draining_since_ns_; }  // 0: not draining
 
  private:
   friend class AccountedConnection;
 
+  struct UnreadChunk {
+    std::string bytes;
+    uint64_t received_ns = 0;  // of its first byte
+  };
+
   // What AccountedConnection does differently.
-  virtual bool budget_allows_request(const Load& /*load*/) const { return !budget_->full(); }
+  virtual bool budget_allows_request(const Load& load);
   virtual void charge_budget(const Load& load, uint64_t held_bytes);
   virtual void input_parsed(bool /*is_complete*/) {}
   virtual bool must_yield_memory(uint64_t /*now_ns*/) { return false; }
@@ -110,10 +117,10 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
 
   void room() override;
   void run() noexcept override;
-  bool full() const;
+  bool full();
   bool finished() const;
   bool is_running() const { return stream() || outlives_client(); }
-  ByteView read(ByteView bytes);
+  ByteView read(ByteView bytes, uint64_t received_ns);
   void keep(ByteView bytes);
   void resume();
   void throttle();
@@ -122,7 +129,7 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   ByteBudget* const budget_;
   const Limits limits_;
   uint64_t accounted_bytes_ = 0;
-  std::list<std::string> unread_;  // received behind a full pipeline
+  std::list<UnreadChunk> unread_;  // received behind a full pipeline
   uint64_t unread_bytes_ = 0;
   std::string output_;
   std::shared_ptr<ServerSession> scheduled_;  // itself, until run()
@@ -136,6 +143,8 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   uint64_t exchanged_bytes_ = 0;  // received or written
   uint64_t last_unsent_bytes_ = 0;
   uint64_t active_ns_;
+  uint64_t input_received_ns_ = 0;
+  uint64_t unblocked_ns_ = 0;
   uint64_t draining_since_ns_ = 0;
 };
 
