@@ -108,7 +108,8 @@ rocksdb::Options make_options(ConfigView* config) {
   options.writable_file_max_buffer_size = options.bytes_per_sync = kPieceBytes;
   options.strict_bytes_per_sync = true;
   const auto pace =
-      std::make_shared<CompactionPace>(config->size_bytes("compaction_rate", 32ull << 20));
+      std::make_shared<CompactionPace>(config->size_bytes("compaction_rate", 32ull << 20),
+                                       memory_share(config, {32, 1 << 20, UINT64_MAX}));
   options.rate_limiter = pace;
   options.delayed_write_rate = 16ull << 20;  // otherwise the limiter's
   options.listeners.push_back(pace);
@@ -128,7 +129,9 @@ rocksdb::Options make_options(ConfigView* config) {
   TableRewriter::configure(&options);
   options.level_compaction_dynamic_level_bytes = true;
   options.target_file_size_base = 64ull << 20;
-  options.max_bytes_for_level_base = 256ull << 20;
+  // Four write buffers. Each further table of large values costs a merge or a scan a block of
+  // memory.
+  options.max_bytes_for_level_base = memory_share(config, {4, 16 << 20, 256 << 20});
   // Each partition that is taken in or dropped ends with a flush, so while replicas move there are
   // many small tables in the first level; four of them would have all of the next one written anew.
   // Large ones go down by their size.

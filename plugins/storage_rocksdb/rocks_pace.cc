@@ -13,11 +13,15 @@ constexpr uint64_t kSecondsForPending = 120;
 
 }  // namespace
 
-CompactionPace::CompactionPace(uint64_t bytes_per_second)
+CompactionPace::CompactionPace(uint64_t bytes_per_second, uint64_t merge_bytes)
     : least_(bytes_per_second),
+      merge_bytes_(merge_bytes),
       limiter_(rocksdb::NewGenericRateLimiter(static_cast<int64_t>(least_), kRefillMicroseconds)) {}
 
-void CompactionPace::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) {
+void CompactionPace::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) {
+  const rocksdb::TableProperties& table = info.table_properties;
+  block_bytes_ =
+      std::max<uint64_t>(table.data_size / (table.num_data_blocks + 1), block_bytes_ / 2);
   adapt(db);
 }
 void CompactionPace::OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) {
@@ -32,7 +36,8 @@ void CompactionPace::adapt(rocksdb::DB* db) {
   uint64_t pending = 0;
   db->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &tables);
   db->GetIntProperty(rocksdb::DB::Properties::kEstimatePendingCompactionBytes, &pending);
-  hurries_ = std::strtoull(tables.c_str(), nullptr, 10) >= kTablesToHurry;
+  const uint64_t count = std::strtoull(tables.c_str(), nullptr, 10);
+  hurries_ = count >= kTablesToHurry || 2 * count * block_bytes_ >= merge_bytes_;
   limiter_->SetBytesPerSecond(static_cast<int64_t>(std::max(least_, pending / kSecondsForPending)));
 }
 

@@ -24,8 +24,9 @@ constexpr int kTablesToSlow = 36;
 // listener. Any thread.
 class CompactionPace final : public rocksdb::RateLimiter, public rocksdb::EventListener {
  public:
-  // Above 0.
-  explicit CompactionPace(uint64_t bytes_per_second);
+  // The rate is above 0. Merging the first level holds a block of each table twice, and a block is
+  // as large as its largest value. Pacing also stops once that would need `merge_bytes`.
+  CompactionPace(uint64_t bytes_per_second, uint64_t merge_bytes);
 
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) override;
   void OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override;
@@ -48,8 +49,10 @@ class CompactionPace final : public rocksdb::RateLimiter, public rocksdb::EventL
   void adapt(rocksdb::DB* db);
 
   const uint64_t least_;
+  const uint64_t merge_bytes_;
   const std::unique_ptr<rocksdb::RateLimiter> limiter_;
   std::atomic<bool> hurries_ = false;
+  std::atomic<uint64_t> block_bytes_ = 0;  // the mean of recently flushed tables
 };
 
 }  // namespace grey::rocks

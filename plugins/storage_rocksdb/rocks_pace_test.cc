@@ -22,11 +22,11 @@ class CompactionPaceTest : public testing::Test {
     ASSERT_TRUE(rocksdb::DB::Open(options_, host_.fake_files().folder() + "/db", &db).ok());
     db_.reset(db);
   }
-  void make_tables(int count) {
+  void make_tables(int count, const std::string& value = "value") {
     rocksdb::WriteOptions write;
     write.disableWAL = true;
     for (int i = 0; i < count; ++i) {
-      ASSERT_TRUE(db_->Put(write, "key", "value").ok());
+      ASSERT_TRUE(db_->Put(write, "key", value).ok());
       ASSERT_TRUE(db_->Flush({}).ok());
     }
   }
@@ -54,6 +54,14 @@ TEST_F(CompactionPaceTest, HoldsBackNothingWhereWritesWouldSoonBeSlowed) {
   EXPECT_FALSE(holds_back(Env::IO_LOW));
   ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
   EXPECT_TRUE(holds_back(Env::IO_LOW));
+}
+
+TEST_F(CompactionPaceTest, StopsPacingOnceTablesOfLargeValuesAccumulate) {
+  const std::string value(8 << 20, 'v');
+  make_tables(1, value);
+  EXPECT_TRUE(holds_back(Env::IO_LOW));
+  make_tables(4, value);
+  EXPECT_FALSE(holds_back(Env::IO_LOW));
 }
 
 }  // namespace
