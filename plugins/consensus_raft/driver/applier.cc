@@ -10,6 +10,8 @@ namespace {
 
 constexpr size_t kBatchEntries = 1024;
 constexpr uint64_t kBatchBytes = 4 << 20;
+// Such an entry is acknowledged once applied, so that its memory stays charged to its client.
+constexpr uint64_t kLargeEntryBytes = 1 << 20;
 
 // A tenth of a second adds little to what a stale read may miss anyway, and to a new leader's
 // start.
@@ -25,7 +27,7 @@ bool Applier::committed(LogIndex index, grey::Proposal* proposal) {
     const Entry& entry = log.entry(index);
     const CommittedEntry committed{index.value(), entry.term.value(), entry.timestamp_ms,
                                    entry.payload.ref(), proposal};
-    if (machine_->foretell(&committed)) {
+    if (size_of(entry) < kLargeEntryBytes && machine_->foretell(&committed)) {
       foretold_bytes_ += size_of(entry);
       set_gathered(gathered_bytes_ + size_of(entry));
       return true;

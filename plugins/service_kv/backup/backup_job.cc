@@ -14,6 +14,7 @@ namespace {
 
 // Pages that are being read or wait for whoever takes the backup.
 constexpr size_t kPartsAhead = 8;
+constexpr uint64_t kLargePartBytes = 1 << 20;  // of a page with one large value
 // For how long writes may wait: twice as long after each cut that failed.
 constexpr uint64_t kFirstHoldNs = 200'000'000;
 constexpr uint64_t kLongestHoldNs = 2'000'000'000;
@@ -201,7 +202,7 @@ void BackupJob::ask_more() {
   if (!reading_ || over_ || complete_) return;
   const uint64_t now_ns = host_->loop(0)->now_ns();
   for (uint32_t shard = first_open_; shard < shards_.size(); ++shard) {
-    if (asked_ + ready_.size() >= kPartsAhead) return;
+    if (asked_ + ready_.size() >= (pending_heading_ ? kPartsAhead : window_)) return;
     const Shard& each = shards_[shard];
     const bool wanted = pending_heading_ ? !each.listed : !each.done;
     if (wanted && !each.call && each.not_before_ns <= now_ns) ask(shard);
@@ -250,12 +251,14 @@ void BackupJob::page(uint32_t shard, ViewPage page) {
 void BackupJob::take(uint32_t shard, ViewPage page) {
   Shard& each = shards_[shard];
   each.failing_since_ns = 0;
+  window_ = std::min(window_ + 1, kPartsAhead);
   if (!page.part.empty()) {
     uint32_t of = 0;
     backup::Totals totals;
     if (!backup::read_part_head(view_of(page.part), &of, &totals) || of != shard) {
       return failed(shard, ViewPageStatus::failed);
     }
+    if (totals.bytes > kLargePartBytes) window_ = 1;
     each.totals.items += totals.items;
     each.totals.bytes += totals.bytes;
     std::string piece = writer_.part(view_of(page.part));

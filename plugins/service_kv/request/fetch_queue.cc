@@ -9,7 +9,7 @@ namespace {
 // A resumed read that finds its data in memory takes no slot, so the slots alone bound nothing.
 constexpr uint32_t kResumedPerIteration = 256;
 constexpr uint32_t kInitialWindow = 16;
-constexpr uint64_t kSmallestWindow = 8;
+constexpr uint64_t kSmallestWindow = 4;
 constexpr uint64_t kWindowBytes = 32 << 20;
 constexpr uint64_t kWindowIdleNs = 1'000'000'000;
 

@@ -34,8 +34,10 @@ void SlowLog::log_operation(const Operation& operation, uint64_t now_ns) {
   if (!may_write(now_ns)) return;
   std::string line = std::string(name) + " in " + group_name(operation.group);
   if (operation.from_node != 0) line += ", forwarded by " + node_id(operation.from_node) + ",";
-  const char* result =
-      operation.code == kKeyLocked ? "locked" : RequestCounters::label_of(operation.code);
+  const char* result = operation.code == kKeyLocked ? "locked"
+                       : operation.code == kResultWithheld
+                           ? "needs memory"
+                           : RequestCounters::label_of(operation.code);
   if (operation.forward_outcome != ForwardOutcome::done) result = "not_leader";
   write(line + took(operation.timeline.total_ns(), result) + phases_of(operation.timeline));
 }
