@@ -17,6 +17,11 @@ uint32_t preference(uint32_t group, uint32_t number) {
   return crc32c({reinterpret_cast<const uint8_t*>(pair), sizeof(pair)});
 }
 
+void move_to_front(std::vector<uint32_t>* order, uint32_t node) {
+  const auto found = std::find(order->begin(), order->end(), node);
+  if (found != order->end()) std::rotate(order->begin(), found, found + 1);
+}
+
 }  // namespace
 
 PlacementDraft::PlacementDraft(const ControlState& state, const Observations& seen,
@@ -179,12 +184,14 @@ void PlacementDraft::drop(DraftShard* shard, uint32_t node) {
 }
 
 void PlacementDraft::lead(DraftShard* shard, uint32_t node) {
+  count_as_leader(shard, node);
+  move_to_front(&shard->begun, node);
+}
+
+void PlacementDraft::count_as_leader(DraftShard* shard, uint32_t node) {
   --nodes[shard->nodes.front()].leads;
   ++nodes[node].leads;
-  for (std::vector<uint32_t>* order : {&shard->nodes, &shard->begun}) {
-    const auto found = std::find(order->begin(), order->end(), node);
-    if (found != order->end()) std::rotate(order->begin(), found, found + 1);
-  }
+  move_to_front(&shard->nodes, node);
 }
 
 }  // namespace grey::kv

@@ -60,6 +60,7 @@ struct DraftShard {
   bool fixed = false;
   bool arrived = false;         // the configuration in force is what the target wants
   bool moves = false;           // there is a Move of it
+  bool keeps_leader = false;    // balancing must not transfer its leadership
   NodeSet voters = 0;           // of the configuration in force, without lost nodes
   NodeSet live = 0;             // of these
   NodeSet holds = 0;            // `nodes` as a set
@@ -93,6 +94,8 @@ class PlacementDraft {
   void move(DraftShard* shard, uint32_t from, uint32_t to, MoveReason why);
   void drop(DraftShard* shard, uint32_t node);  // at once: nothing has to be filled
   void lead(DraftShard* shard, uint32_t node);  // likewise
+  // Like lead(), but leaves the target unchanged, so leadership still returns to its first replica.
+  void count_as_leader(DraftShard* shard, uint32_t node);
 
  private:
   void add_nodes(const ControlState& state, const Observations& seen);

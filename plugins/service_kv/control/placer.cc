@@ -54,8 +54,8 @@ class Placer {
     if (plan_.rests.empty()) even_replicas(&draft_);
     if (plan_.rests.empty() && draft_.moves.empty()) {
       even_bytes(&draft_, &memory_->evening_bytes);
-      if (draft_.moves.empty()) even_leads(&draft_);
     }
+    if (draft_.moves.empty() && !repairs_ && !unknown_) balance_leaders();
     begin_moves();
     write_control_group();
     for (const DraftShard& shard : draft_.shards) write(shard);
@@ -64,11 +64,12 @@ class Placer {
 
  private:
   void report_nodes() {
-    for (const DraftNode& node : draft_.nodes) {
+    for (uint32_t position = 0; position < draft_.nodes.size(); ++position) {
+      const DraftNode& node = draft_.nodes[position];
       const auto seen = seen_.nodes.find(node.member->number);
       const bool away = seen == seen_.nodes.end() || !seen->second.reachable;
       if (!away || node.member->state == MemberPhase::joining) continue;
-      if (away_.empty()) away_ = node.member->node_id;
+      away_ |= only(position);
       if (!node.leaves()) continue;
       plan_.blockers.push_back({std::nullopt, node.member->number,
                                 node.member->node_id + " is down: start it, or use --force",
@@ -131,14 +132,44 @@ class Placer {
 
   std::string reason_to_rest() const {
     if (!draft_.moves.empty() || repairs_) return "replicas are being repaired or moved";
-    if (!away_.empty()) return away_ + " is down";
+    if (away_ != 0) return draft_.nodes[std::countr_zero(away_)].member->node_id + " is down";
     if (unknown_) return "a shard has no leader";
+    return versions_differ() ? "nodes run different versions" : "";
+  }
+
+  bool versions_differ() const {
     std::set<std::string> versions;
     for (const DraftNode& node : draft_.nodes) {
       const auto seen = seen_.nodes.find(node.member->number);
       if (seen != seen_.nodes.end()) versions.insert(seen->second.version);
     }
-    return versions.size() > 1 ? "nodes run different versions" : "";
+    return versions.size() > 1;
+  }
+
+  void balance_leaders() {
+    if (away_ != 0) {
+      if (may_be_restarting()) return;
+      const ClusterWish& cluster = state_.cluster;
+      discount_failed_nodes(&draft_, away_, std::max(cluster.write_quorum, cluster.read_quorum));
+    } else if (memory_->node_is_catching_up() || (versions_differ() && replicas_are_uneven())) {
+      return;
+    }
+    even_leads(&draft_);
+  }
+
+  bool may_be_restarting() const {
+    const uint64_t grace_ns = versions_differ() ? kUpgradeGraceNs : kRestartGraceNs;
+    for (uint32_t node = 0; node < draft_.nodes.size(); ++node) {
+      if ((away_ & only(node)) && memory_->downtime_ns(draft_.number(node)) < grace_ns) return true;
+    }
+    return false;
+  }
+
+  // Leaderships move with their replicas, so balancing them first would transfer them twice.
+  bool replicas_are_uneven() const {
+    PlacementDraft trial = draft_;
+    even_replicas(&trial);
+    return !trial.moves.empty();
   }
 
   bool has_slot(const Move& move) {
@@ -201,7 +232,7 @@ class Placer {
   PlacementDraft draft_;
   std::vector<uint32_t> fills_in_;  // under way, by node
   std::vector<uint32_t> fills_out_;
-  std::string away_;      // a member that does not report
+  NodeSet away_ = 0;      // members that do not report, or lack a link
   bool unknown_ = false;  // some shard has no leader
   bool repairs_ = false;  // some shard waits for steps 1 to 3 of an earlier look
   PlacerPlan plan_;

@@ -6,7 +6,8 @@
 // In this order: (1) replicas leave nodes that are lost or draining, (2) groups get their number of
 // replicas, (3) those of one group are spread over zones, (4) nodes hold equally many, within one,
 // (5) and about equally many bytes, (6) and lead equally many. 4 to 6 rest while something of 1 to
-// 3 is open or a node is away.
+// 3 is open or a node is away. Step 6 moves no data, so it also runs during an upgrade, and among
+// the survivors once an outage has lasted longer than a restart.
 //
 // A pure function but for `memory`; some 10 ms for 1,000 shards on 50 nodes, so not for a loop.
 #ifndef GREY_SERVICE_KV_PLACER_H_
@@ -50,7 +51,7 @@ struct PlacerPlan {
   std::vector<NewTarget> targets;  // to be written now
   std::vector<Blocker> blockers;
   size_t moves_waiting = 0;  // replicas that are to be filled once others are
-  std::string rests;         // why nothing is evened out; "": nothing hinders it
+  std::string rests;         // why replicas are not balanced; empty if they may be
 };
 
 // `seen` is one full round of reports of this leader's term. With too few groups in it nothing is

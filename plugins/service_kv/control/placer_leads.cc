@@ -1,6 +1,7 @@
 // Step 6 of the placer: who leads. It moves no data, so it is done at once and for all.
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <deque>
 
 #include "control/placer_steps.h"
@@ -18,7 +19,7 @@ struct Leads {
     for (auto& row : shared) row.fill(kNoShard);
     for (uint32_t i = 0; i < draft.shards.size(); ++i) {
       const DraftShard& shard = draft.shards[i];
-      if (!shard.arrived) continue;
+      if (!shard.arrived || shard.keeps_leader) continue;
       for (const uint32_t node : shard.nodes) shared[shard.nodes.front()][node] = i;
     }
   }
@@ -54,6 +55,18 @@ bool pass_on(PlacementDraft* draft, uint32_t giver) {
 }
 
 }  // namespace
+
+void discount_failed_nodes(PlacementDraft* draft, NodeSet failed, uint32_t quorum) {
+  for (DraftShard& shard : draft->shards) {
+    if (!(shard.holds & failed)) continue;
+    // A new leader could not commit its first entry, and would stop serving reads as well.
+    shard.keeps_leader = static_cast<uint32_t>(std::popcount(shard.holds & ~failed)) < quorum;
+    if (!(failed & only(shard.nodes.front()))) continue;
+    const auto elected = std::ranges::find_if(
+        shard.nodes, [&](uint32_t node) { return draft->number(node) == shard.seen->leader; });
+    if (elected != shard.nodes.end()) draft->count_as_leader(&shard, *elected);
+  }
+}
 
 void even_leads(PlacementDraft* draft) {
   std::vector<uint32_t> givers;

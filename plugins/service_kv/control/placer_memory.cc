@@ -5,6 +5,16 @@
 #include "layout/placement.h"
 
 namespace grey::kv {
+namespace {
+
+bool has_lagging_replica(const Observations& seen, uint32_t node) {
+  return std::ranges::any_of(seen.groups, [node](const ObservedGroup& group) {
+    const ObservedReplica* replica = group.on(node);
+    return replica && !replica->up_to_date;
+  });
+}
+
+}  // namespace
 
 void PlacerMemory::see(const ControlState& state, const Observations& seen) {
   now_ns_ = seen.at_ns;
@@ -22,6 +32,28 @@ void PlacerMemory::see(const ControlState& state, const Observations& seen) {
   fills_ = std::move(fills);
   std::erase_if(stuck_ns_,
                 [this](const auto& pair) { return pair.second + kPlacerPauseNs <= now_ns_; });
+  see_outages(state, seen);
+}
+
+void PlacerMemory::see_outages(const ControlState& state, const Observations& seen) {
+  std::map<uint32_t, uint64_t> down_since_ns;
+  for (const auto& [number, member] : state.members) {
+    if (!member.belongs()) continue;
+    if (!seen.nodes.contains(number) && !seen.heard.contains(number)) {
+      down_since_ns[number] = now_ns_ - downtime_ns(number);
+    } else if (downtime_ns(number) >= kRestartGraceNs) {
+      returned_ns_[number] = now_ns_;
+    }
+  }
+  down_since_ns_ = std::move(down_since_ns);
+  std::erase_if(returned_ns_, [&](const auto& each) {
+    return each.second + kCatchUpGraceNs <= now_ns_ || !has_lagging_replica(seen, each.first);
+  });
+}
+
+uint64_t PlacerMemory::downtime_ns(uint32_t node) const {
+  const auto since = down_since_ns_.find(node);
+  return since == down_since_ns_.end() ? 0 : now_ns_ - std::min(now_ns_, since->second);
 }
 
 void PlacerMemory::see_fills(uint32_t group, const GroupTarget& target, const ObservedGroup& seen,

@@ -19,6 +19,10 @@ void even_replicas(PlacementDraft* draft);
 void even_bytes(PlacementDraft* draft, bool* evening);
 void even_leads(PlacementDraft* draft);
 
+// Prepares even_leads() for balancing among the survivors. `quorum` is the largest configured
+// quorum, or 0 for a majority.
+void discount_failed_nodes(PlacementDraft* draft, NodeSet failed, uint32_t quorum);
+
 }  // namespace grey::kv
 
 #endif  // GREY_SERVICE_KV_PLACER_STEPS_H_
