@@ -67,7 +67,7 @@ add_library(greyctl_core STATIC
   verbs/plugin_view.cc verbs/recover_acknowledge.cc verbs/recover_apply.cc verbs/recover_plan.cc
   verbs/repair.cc verbs/snapshot_create.cc verbs/snapshot_inspect.cc
   verbs/snapshot_restore.cc verbs/verbs.cc
-  busiest_view.cc byte_size.cc doctor/quota_check.cc verbs/quota_commands.cc verbs/top.cc
+  busiest_view.cc byte_size.cc doctor/quota_check.cc verbs/quota_commands.cc verbs/top.cc doctor/fault_tolerance.cc
   ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc
   ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})

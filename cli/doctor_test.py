@@ -1,4 +1,4 @@
-"""greyctl doctor repeats its requests to a fake node while a member's facts are late."""
+"""greyctl doctor against a fake node: late facts, and the advice that it shares with add-member."""
 
 import json
 import unittest
@@ -66,6 +66,53 @@ class LateFactsTest(NodeTest):
         self.respond("diagnostics", diagnostics(older))
         self.respond("stats", stats(older))
         self.expect(1, (1, 1), "may run an older release")
+
+
+class FaultToleranceTest(NodeTest):
+    def describe(self, members, factor, tolerance, state="healthy", draining=0):
+        self.node.document("/v1/cluster/status", {"cluster_id": "c", "state": state, "leader": "a",
+                                                  "fault_tolerance": tolerance,
+                                                  "shards": {"total": 1, "with_leader": 1}})
+        states = ["active"] * members + ["draining"] * draining
+        self.node.document("/v1/cluster/members", {"members": [{"id": "a", "state": each} for each in states]})
+        self.node.document("/v1/cluster/jobs", {"jobs": []})
+        self.node.document("/v1/cluster/stats", json.loads(stats(COMPLETE)[2]) | {"replication_factor": factor})
+        self.node.answers["GET", "/v1/cluster/diagnostics"] = diagnostics(COMPLETE)
+        self.node.answers["POST", "/v1/cluster/members"] = 200, {}, b'{"job":1,"done":true,"phase":"done"}'
+
+    def advice(self):
+        report = json.loads(run("doctor", "-o", "json", "--endpoint", self.node.url).stdout)
+        return [(each["id"], each["command"].split(" --endpoint")[0])
+                for each in report["findings"] if each["id"].startswith("quorum.")]
+
+    def add_member(self, *flags):
+        result = run("cluster", "add-member", "e:9080", "--endpoint", self.node.url, *flags)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertNotIn(b"advice", result.stdout)
+        return result.stderr.decode()
+
+    def test_the_advised_factor_follows_the_cluster_size(self):
+        for members, factor, needed in ((5, 3, 5), (5, 4, 5), (6, 3, 5), (7, 3, 7), (7, 5, 7), (25, 3, 7)):
+            self.describe(members, factor, 1)
+            command = f"greyctl cluster set replication_factor={needed}"
+            self.assertEqual(self.advice(), [("quorum.few_replicas", command)])
+            self.assertIn(command, self.add_member())
+        for case in ((3, 1, 0), (4, 3, 1), (6, 5, 2), (9, 7, 3), (5, None, 1), (4, 3, 1, "healthy", 1)):
+            self.describe(*case)
+            self.assertEqual((self.advice(), self.add_member()), ([], ""), case)
+
+    def test_other_causes_are_reported_only_for_a_healthy_cluster(self):
+        self.describe(5, 5, 1)
+        self.assertEqual(self.advice(), [("quorum.low_tolerance", "greyctl cluster set")])
+        self.describe(5, 5, 1, "degraded")
+        self.assertEqual(self.advice(), [])
+
+    def test_scripts_are_unaffected(self):
+        self.describe(5, 3, 1)
+        self.assertIn(b"at most 1 node failure; 5 nodes could tolerate 2.", self.run_ok("doctor"))
+        self.assertEqual(self.add_member("-o", "json"), "")
+        self.node.answers["GET", "/v1/cluster/stats"] = error(403, "forbidden", "no")
+        self.assertEqual(self.add_member(), "")
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 
 #include "busiest_view.h"
 #include "doctor/checks.h"
+#include "doctor/fault_tolerance.h"
 #include "doctor/node_reports.h"
 #include "doctor/phrases.h"
 #include "json_view.h"
@@ -188,7 +189,10 @@ CheckResult check_quorum(const Documents& documents) {
   }
   if (field(status, "leader").empty()) stopped.emplace_back("the control group");
   result.summary = "every shard has a leader; fault tolerance " + field(status, "fault_tolerance");
-  if (stopped.empty()) return result;
+  if (stopped.empty()) {
+    if (auto advice = fault_tolerance_advice(documents)) result.findings = {std::move(*advice)};
+    return result;
+  }
   Finding finding{
       .id = "quorum.lost",
       .severity = Severity::critical,

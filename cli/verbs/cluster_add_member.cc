@@ -1,21 +1,40 @@
 #include <boost/json.hpp>
 
 #include "context.h"
+#include "doctor/fault_tolerance.h"
+#include "failure.h"
 #include "verbs/job.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
 namespace {
 
+void advise_on_replication_factor(Context& context) {
+  doctor::Documents documents;
+  try {
+    documents.members.body = parse_document(context.api().get("/v1/cluster/members"));
+    documents.stats.body = parse_document(context.api().get("/v1/cluster/stats"));
+  } catch (const Failure&) {
+    return;  // The node was added, so the command must still succeed.
+  }
+  if (const auto advice = doctor::replication_factor_advice(documents)) {
+    context.err() << "advice: " << advice->cause << "\n  " << advice->remedy << "\n    "
+                  << advice->command << '\n';
+  }
+}
+
 int cluster_add_member(Context& context) {
   const std::string& address = context.values()[0];
   const boost::json::value body = {{"address", address}};
-  return follow_job(context,
-                    {.method = "POST",
-                     .target = "/v1/cluster/members?" + context.api().timeout_parameter(),
-                     .headers = {{"Content-Type", "application/json"}},
-                     .body = boost::json::serialize(body)},
-                    "the node at " + address + " is a member; shards are being moved to it");
+  const int status =
+      follow_job(context,
+                 {.method = "POST",
+                  .target = "/v1/cluster/members?" + context.api().timeout_parameter(),
+                  .headers = {{"Content-Type", "application/json"}},
+                  .body = boost::json::serialize(body)},
+                 "the node at " + address + " is a member; shards are being moved to it");
+  if (!context.json()) advise_on_replication_factor(context);
+  return status;
 }
 
 }  // namespace
