@@ -58,7 +58,8 @@ class CompactorTest : public testing::Test {
       std::string key;
     } first;
     const ScanRequest request{sizeof(ScanRequest), 0, {}, {}, 1, 0, 1 << 20, 0, 0};
-    submit_scan(engine_.get(), host_.workers(), host_.loop(0), request, 0, 1, &first);
+    ScanBatches batches(host_.workers(), 1);
+    submit_scan(engine_.get(), &batches, host_.loop(0), request, 0, 1, &first);
     EXPECT_TRUE(host_.fake_loop().run_until([&] { return !first.key.empty(); }));
     return first.key;
   }

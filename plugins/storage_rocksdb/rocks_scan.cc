@@ -184,12 +184,12 @@ class Scan {
 
 }  // namespace
 
-void submit_scan(RocksEngine* engine, Workers* workers, Loop* loop, const ScanRequest& request,
+void submit_scan(RocksEngine* engine, ScanBatches* batches, Loop* loop, const ScanRequest& request,
                  uint32_t partition, uint64_t generation, ScanDone* done) {
   auto read = [engine, scan = Scan(request, partition, generation)]() mutable {
     return scan.run(engine);
   };
-  scan_on_worker(workers, loop, done, std::move(read));
+  batches->submit(loop, request.max_items, std::move(read), done);
 }
 
 RocksView::RocksView(RocksEngine* engine, Workers* workers, uint32_t partition,

@@ -6,12 +6,13 @@
 
 #include "grey/glue/plugin.h"
 #include "rocks_engine.h"
+#include "rocks_scan_batches.h"
 
 namespace grey::rocks {
 
 // Reads from the newest state on a worker and tells `done` on `loop`. `generation` is that of the
 // partition when the request was made.
-void submit_scan(RocksEngine* engine, Workers* workers, Loop* loop, const ScanRequest& request,
+void submit_scan(RocksEngine* engine, ScanBatches* batches, Loop* loop, const ScanRequest& request,
                  uint32_t partition, uint64_t generation, ScanDone* done);
 
 class KeptCursor;

@@ -91,7 +91,7 @@ void RocksStorage::Face::submit_scan(Loop* loop, const ScanRequest* request,
     });
     return;
   }
-  rocks::submit_scan(engine_, host_->workers(), loop, *request, request->partition,
+  rocks::submit_scan(engine_, &scans_, loop, *request, request->partition,
                      entry.position.generation, done);
 }
 

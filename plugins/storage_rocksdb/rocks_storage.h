@@ -10,6 +10,7 @@
 #include "rocks_compactor.h"
 #include "rocks_engine.h"
 #include "rocks_key_counts.h"
+#include "rocks_scan_batches.h"
 #include "rocks_space.h"
 #include "rocks_upkeep.h"
 
@@ -56,6 +57,7 @@ class RocksStorage final : public PluginBase {
     Host* host_;
     RocksEngine* engine_;
     ColdGets cold_gets_;
+    ScanBatches scans_{host_->workers(), host_->loop_count()};
   };
 
   class Sizes final : public InterfaceOf<StorageSizes> {
