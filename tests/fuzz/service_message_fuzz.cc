@@ -107,6 +107,8 @@ void decode_stored(ByteView input) {
   ScanPage page;
   (void)decode_scan_page(input, &page);
   for (const KvItem& item : page.items) touch(item.value);
+  ScanCount count;
+  if (decode_scan_count(input, &count)) touch(count.last);
   ScanArguments arguments;
   if (decode_scan_arguments(input, &arguments)) touch(arguments.end);
   GenesisRecord genesis;

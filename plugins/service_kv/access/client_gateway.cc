@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "access/caller_batching.h"
+#include "access/key_requests.h"
 #include "access/secrets.h"
 #include "grey/common/kv_quotas.h"
 #include "grey/common/kv_rights.h"
@@ -90,6 +91,26 @@ class CallerQuotaCode final : public InterfaceOf<KvQuotaCode> {
   ClientContext* const client_;
 };
 
+class CallerRanges final : public InterfaceOf<KvRanges> {
+ public:
+  CallerRanges(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
+
+  void list(const KvRangeRequest* request, KvDemand* demand, KvRangeDone* done) noexcept override {
+    submit_range_request(client_, *request, done, demand);
+  }
+  void count(const KvRangeRequest* request, KvDemand* demand, KvCountDone* done) noexcept override {
+    submit_count_request(client_, *request, done, demand);
+  }
+  uint32_t delete_allowance() noexcept override {
+    constexpr uint32_t kBusyLoopRequests = 2048;
+    constexpr uint32_t kMinDeletes = 32;
+    return kBusyLoopRequests - std::min(client_->router()->live(), kBusyLoopRequests - kMinDeletes);
+  }
+
+ private:
+  ClientContext* const client_;
+};
+
 class BoundCaller final : public Implements<KvCaller>, private ClientSource {
  public:
   explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
@@ -100,6 +121,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
     if (std::strcmp(interface_id, KvBatching::kInterfaceId) == 0) found = &batching_;
     if (std::strcmp(interface_id, KvAccounting::kInterfaceId) == 0) found = &accounting_;
     if (std::strcmp(interface_id, KvQuotaCode::kInterfaceId) == 0) found = &quota_code_;
+    if (std::strcmp(interface_id, KvRanges::kInterfaceId) == 0) found = &ranges_;
     if (!found) return Implements::query(interface_id);
     retain();
     return found;
@@ -157,6 +179,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
   CallerBatching batching_{this, &client_};
   CallerAccounting accounting_{this, &client_};
   CallerQuotaCode quota_code_{this, &client_};
+  CallerRanges ranges_{this, &client_};
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "layout/placement.h"
 #include "layout/slots.h"
 #include "request/range.h"
+#include "request/range_count.h"
 #include "txn/txn_job.h"
 
 namespace grey::kv {
@@ -162,20 +163,46 @@ void count_listing(Router* router, const KvRangeRequest& request) {
   }
 }
 
-void serve_range(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done) {
+bool admit_listing(ClientContext* client, const KvRangeRequest& request) {
   const auto has_permission = [&request](Authorizer& authorizer) {
     return authorizer.allow_range(text_of(request.start), text_of(request.end));
   };
-  if (admit(client, OperationKind::scan, request.consistency == KvConsistency::stale,
-            has_permission)) {
-    count_listing(client->router(), request);
-    sample_operation(client, {}, false, client->loop->now_ns());
-    return RangeJob::start(client->service->shared, client->router(), client->loop, request,
-                           client->account.get(), done);
+  const bool stale = request.consistency == KvConsistency::stale;
+  if (!admit(client, OperationKind::scan, stale, has_permission)) return false;
+  count_listing(client->router(), request);
+  sample_operation(client, {}, false, client->loop->now_ns());
+  return true;
+}
+
+void serve_range(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done,
+                 KvDemand* demand) {
+  if (admit_listing(client, request)) {
+    return RangeJob::start(client->router(), request, client->account.get(), demand, done);
   }
   post(client->loop, [denial = client->denial(), done] {
     done->done(denial.code, denial.message.c_str(), nullptr, 0, false, kAgeUnknown);
   });
+}
+
+void serve_range(ClientContext* client, const KvRangeRequest& request, KvCountDone* done,
+                 KvDemand* demand) {
+  if (admit_listing(client, request)) return count_range(client->router(), request, demand, done);
+  post(client->loop, [denial = client->denial(), done] {
+    const KvCount count{denial.code, denial.message.c_str()};
+    done->counted(&count);
+  });
+}
+
+template <typename Done>
+void serve_or_hold_range(ClientContext* client, const KvRangeRequest& request, Done* done,
+                         KvDemand* demand) {
+  if (!client->must_wait(request.consistency == KvConsistency::stale)) {
+    return serve_range(client, request, done, demand);
+  }
+  KvRangeRequest copy = request;  // the bounds stay valid until `done`
+  copy.deadline_ns = client->deadline_of(request.deadline_ns);
+  client->hold(copy.deadline_ns,
+               [client, copy, done, demand] { serve_range(client, copy, done, demand); });
 }
 
 void serve_txn(ClientContext* client, const KvTxnRequest& request, const KvTxnOptions& options,
@@ -217,13 +244,14 @@ void submit_key_request(ClientContext* client, const KvRequest& request, KvDone*
                [client, copy, done] { serve_key(client, copy->request, done); });
 }
 
-void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done) {
-  if (!client->must_wait(request.consistency == KvConsistency::stale)) {
-    return serve_range(client, request, done);
-  }
-  KvRangeRequest copy = request;  // the bounds stay valid until `done`
-  copy.deadline_ns = client->deadline_of(request.deadline_ns);
-  client->hold(copy.deadline_ns, [client, copy, done] { serve_range(client, copy, done); });
+void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done,
+                          KvDemand* demand) {
+  serve_or_hold_range(client, request, done, demand);
+}
+
+void submit_count_request(ClientContext* client, const KvRangeRequest& request, KvCountDone* done,
+                          KvDemand* demand) {
+  serve_or_hold_range(client, request, done, demand);
 }
 
 void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done) {

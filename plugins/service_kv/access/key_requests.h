@@ -3,13 +3,17 @@
 #define GREY_SERVICE_KV_KEY_REQUESTS_H_
 
 #include "access/client_context.h"
+#include "grey/common/kv_ranges.h"
 #include "grey/kv_transactions.h"
 
 namespace grey::kv {
 
-// As the methods of KvService, KvTxns and KvTransactions.
+// As the methods of KvService, KvRanges, KvTxns and KvTransactions.
 void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done);
-void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done);
+void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done,
+                          KvDemand* demand = nullptr);
+void submit_count_request(ClientContext* client, const KvRangeRequest& request, KvCountDone* done,
+                          KvDemand* demand);
 void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done);
 void submit_txn_request(ClientContext* client, const KvTxnRequest& request,
                         const KvTxnOptions& options, KvTransactionDone* done);

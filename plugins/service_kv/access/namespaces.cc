@@ -96,7 +96,7 @@ class NamespaceJob final : private KvDone, private KvRangeDone {
     request.keys_only = 1;
     request.max_bytes = shared_->max_key_bytes;
     request.deadline_ns = deadline_ns_;
-    RangeJob::start(shared_, router_, router_->own_loop(), request, nullptr, this);
+    RangeJob::start(router_, request, nullptr, nullptr, this);
   }
 
   // The shards are listed at different times, so the listing may have missed another node's marker

@@ -1,5 +1,6 @@
 #include "request/listing_queue.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -7,27 +8,43 @@ namespace grey::kv {
 namespace {
 
 constexpr uint64_t kListingDeadlineCheckNs = 20'000'000;
+constexpr uint32_t kIdleChecksBeforeWriteOff = 3;
+// A listing that started in the last eighth of its timeout would probably waste its scans.
+constexpr uint64_t kRunTimeDivisor = 8;
 
 }  // namespace
 
 bool ListingQueue::is_overloaded() const {
-  return !waiting_.empty() && (waiting_.size() >= kMaxWaiting ||
-                               loop_->now_ns() - waiting_.front().since_ns > kMaxDelayNs);
+  if (waiting_.empty() || size() <= kMaxRunning) return false;
+  return size() >= kMaxRunning + kMaxWaiting ||
+         loop_->now_ns() - waiting_.front().since_ns > kMaxDelayNs;
 }
 
 void ListingQueue::wait(uint64_t deadline_ns, Start start) {
-  waiting_.push_back({loop_->now_ns(), deadline_ns, std::move(start)});
+  const uint64_t left_ns = deadline_ns - std::min(deadline_ns, loop_->now_ns());
+  waiting_.push_back({loop_->now_ns(), deadline_ns - left_ns / kRunTimeDivisor, std::move(start)});
   if (timer_) return;
   timer_ = Ref<Timer>::adopt(loop_->make_timer(this));
   timer_->arm(loop_->now_ns() + kListingDeadlineCheckNs);
 }
 
-void ListingQueue::ended() {
+ListingQueue::Ticket ListingQueue::begun(uint32_t load) {
+  ++running_;
+  load_ += load;
+  return {load, write_offs_};
+}
+
+void ListingQueue::ended(Ticket ticket) {
   --running_;
+  if (ticket.write_offs == write_offs_) load_ -= ticket.load;
+  start_waiting();
+}
+
+void ListingQueue::start_waiting() {
   while (!waiting_.empty() && has_capacity()) {
     const Waiting next = std::move(waiting_.front());
     waiting_.pop_front();
-    next.start(next.deadline_ns > loop_->now_ns());
+    next.start(next.start_by_ns > loop_->now_ns());
   }
   if (waiting_.empty()) timer_ = {};
 }
@@ -35,7 +52,7 @@ void ListingQueue::ended() {
 void ListingQueue::run() noexcept {
   std::vector<Start> expired;
   for (Waiting& each : std::exchange(waiting_, {})) {
-    if (each.deadline_ns <= loop_->now_ns()) {
+    if (each.start_by_ns <= loop_->now_ns()) {
       expired.push_back(std::move(each.start));
     } else {
       waiting_.push_back(std::move(each));
@@ -47,6 +64,10 @@ void ListingQueue::run() noexcept {
     timer_->arm(loop_->now_ns() + kListingDeadlineCheckNs);
   }
   for (const Start& start : expired) start(false);
+  if (++idle_checks_ <= kIdleChecksBeforeWriteOff) return;
+  ++write_offs_;
+  load_ = idle_checks_ = 0;
+  start_waiting();
 }
 
 }  // namespace grey::kv

@@ -1,4 +1,6 @@
-// Admits the listings of one loop's clients. Each asks every shard, so only some run at a time.
+// Admits the listings and counts of one loop's clients. Each has a *load*, its cost in small shard
+// scans, and the load that runs at a time is limited. If no scan ends for a while, the running ones
+// wait for a leader or a distant node and cost nothing, so their load is written off.
 //
 // The others wait in order of arrival. Once that wait is long, new ones are refused, so that those
 // in the queue still finish in time.
@@ -16,11 +18,17 @@ namespace grey::kv {
 // On its loop.
 class ListingQueue final : private Task {
  public:
+  static constexpr uint32_t kMaxLoad = 512;
   static constexpr uint32_t kMaxRunning = 64;
   static constexpr size_t kMaxWaiting = 1024;
   static constexpr uint64_t kMaxDelayNs = 500'000'000;
 
-  // `admitted` is false if the deadline has passed. A listing that then runs calls begun().
+  struct Ticket {
+    uint32_t load;
+    uint64_t write_offs;
+  };
+
+  // `admitted` is false if too little time is left. A listing that then runs calls begun().
   using Start = std::function<void(bool admitted)>;
 
   explicit ListingQueue(Loop* loop) : loop_(loop) {}
@@ -32,24 +40,29 @@ class ListingQueue final : private Task {
   // Calls `start` once, later.
   void wait(uint64_t deadline_ns, Start start);
 
-  void begun() { ++running_; }
+  [[nodiscard]] Ticket begun(uint32_t load);
+  void scan_ended() { idle_checks_ = 0; }
   // Starts waiting listings inside the call.
-  void ended();
+  void ended(Ticket ticket);
 
   uint32_t size() const { return running_ + static_cast<uint32_t>(waiting_.size()); }
 
  private:
   struct Waiting {
     uint64_t since_ns;
-    uint64_t deadline_ns;
+    uint64_t start_by_ns;
     Start start;
   };
 
-  bool has_capacity() const { return running_ < kMaxRunning; }
+  bool has_capacity() const { return running_ < kMaxRunning && load_ < kMaxLoad; }
+  void start_waiting();
   void run() noexcept override;
 
   Loop* const loop_;
   uint32_t running_ = 0;
+  uint64_t load_ = 0;  // of the listings that began after the last write-off
+  uint64_t write_offs_ = 0;
+  uint32_t idle_checks_ = 0;
   std::deque<Waiting> waiting_;  // empty unless a listing runs
   Ref<Timer> timer_;             // only while listings wait
 };

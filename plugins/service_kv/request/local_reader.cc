@@ -335,7 +335,10 @@ void LocalReader::page_read(Operation* operation, Status status, const ScanItem*
     const auto left = [&](ByteView key, ShardTime expires) {
       return time_left_ms(*operation, key, expires);
     };
-    status = encode_scan_page(items, count, more, arguments, left, &hidden, &operation->value);
+    status = arguments.count_only ? encode_scan_count(items, count, more, left, &operation->value)
+                                  : encode_scan_page(items, count, more, arguments, left, &hidden,
+                                                     &operation->value);
+    host_->fetches()->spend(operation->value.size());
   }
   if (status.ok() && hidden && more) return read_behind(operation, arguments, items[count - 1].key);
   respond(operation, status);

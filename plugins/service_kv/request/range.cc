@@ -1,15 +1,15 @@
 #include "request/range.h"
 
 #include <algorithm>
-
-#include "layout/placement.h"
-#include "layout/slots.h"
-#include "shard/value_record.h"
+#include <cmath>
+#include <numeric>
+#include <utility>
 
 namespace grey::kv {
 namespace {
 
-constexpr uint32_t kWindow = 64;  // shards asked at a time
+constexpr uint32_t kWindow = 128;           // shards asked at a time
+constexpr uint32_t kItemsPerScanCost = 32;  // so many items cost about as much as an empty scan
 constexpr uint32_t kPartItems = 128;
 // Of one shard's first answer, so that all of them together stay near twice the page that is asked
 // for, however many shards there are.
@@ -20,74 +20,41 @@ constexpr uint64_t kProbePartBytes = 256 << 10;
 constexpr uint64_t kSmallestPartBytes = 1 << 10;
 constexpr uint64_t kItemBytes = 4 << 10;  // of a part for each item of the page
 
-std::string engine_start(ByteView key) {
-  std::string bound(1, static_cast<char>(kDataPrefix));
-  bound.append(text_of(key));
-  return bound;
-}
-
-std::string engine_end(ByteView key) {
-  return key.size != 0 ? engine_start(key) : std::string(1, static_cast<char>(kDataEnd));
-}
-
-void respond_without_keys(Router* router, KvCode code, KvRangeDone* done) {
-  router->count(OperationKind::scan, code);
-  done->done(code, usual_message(code), nullptr, 0, false, kAgeUnknown);
+// A shard's share of a page is about Poisson-distributed. With a margin of three standard
+// deviations, roughly one part in a thousand needs a refill.
+uint64_t first_part_items(uint32_t limit, uint32_t shards) {
+  const double mean = static_cast<double>(limit) / shards;
+  return static_cast<uint64_t>(mean + 3 * std::sqrt(mean)) + 2;
 }
 
 }  // namespace
 
-void RangeJob::start(RouterShared* shared, Router* router, Loop* loop,
-                     const KvRangeRequest& request, MemoryAccount* account, KvRangeDone* done) {
-  ListingQueue* queue = router->listings();
-  KvCode refusal = KvCode::ok;
-  if (!router->serving() || shared->draining.load()) refusal = KvCode::starting;
-  if (request.limit == 0) refusal = KvCode::bad_request;
-  if (queue->is_overloaded()) refusal = KvCode::busy;
-  const bool empty = request.end.size != 0 && text_of(request.start) >= text_of(request.end);
-  if (refusal != KvCode::ok || empty) {
-    return post(loop, [router, refusal, done] { respond_without_keys(router, refusal, done); });
-  }
-  KvRangeRequest timed = request;  // the bounds stay valid until `done`
-  if (timed.deadline_ns == 0) timed.deadline_ns = loop->now_ns() + kDefaultTimeoutNs;
-  if (queue->is_open()) return run(router, timed, account, done);
-  queue->wait(timed.deadline_ns,
-              [router, timed, payer = Ref<MemoryAccount>::share(account), done](bool admitted) {
-                if (!router->serving() || router->refusal() == KvCode::starting) {
-                  return respond_without_keys(router, KvCode::starting, done);
-                }
-                admitted ? run(router, timed, payer.get(), done)
-                         : respond_without_keys(router, KvCode::busy, done);
-              });
+void RangeJob::start(Router* router, const KvRangeRequest& request, MemoryAccount* account,
+                     KvDemand* demand, KvRangeDone* done) {
+  admit_range(
+      router, request, demand,
+      [router, payer = Ref<MemoryAccount>::share(account), demand, done](const auto& timed) {
+        (new RangeJob(router, timed, demand, done))->run(payer.get());
+      },
+      [done](KvCode code) {
+        done->done(code, usual_message(code), nullptr, 0, false, kAgeUnknown);
+      });
 }
 
-void RangeJob::run(Router* router, const KvRangeRequest& request, MemoryAccount* account,
-                   KvRangeDone* done) {
-  const auto only = shard_of_range(request.start, request.end, router->shards());
-  const uint32_t shards = only ? 1 : router->shards();
-  auto* job = new RangeJob(router, router->own_loop(), only.value_or(0), shards, request, done);
-  job->memory_.open(router->results(), account);
-  const bool is_scarce = !job->memory_.reserve_spare(job->full_parts_bytes());
-  job->ask_all(is_scarce ? std::max(kScarcePartsBytes / shards, kSmallestPartBytes) : UINT64_MAX);
-}
-
-RangeJob::RangeJob(Router* router, Loop* loop, uint32_t first_shard, uint32_t shards,
-                   const KvRangeRequest& request, KvRangeDone* done)
-    : router_(router),
-      loop_(loop),
+RangeJob::RangeJob(Router* router, const KvRangeRequest& request, KvDemand* demand,
+                   KvRangeDone* done)
+    : RangeScans(router, request, demand),
       done_(done),
-      first_shard_(first_shard),
       limit_(request.limit),
       max_bytes_(request.max_bytes),
-      consistency_(request.consistency),
-      deadline_ns_(request.deadline_ns),
-      start_(engine_start(request.start)),
-      end_(engine_end(request.end)),
-      part_bytes_(std::min(kPartBytes, kAllPartsBytes / shards) + 2 * max_bytes_ / shards),
+      part_bytes_(std::min(kPartBytes, kAllPartsBytes / part_count()) +
+                  2 * max_bytes_ / part_count()),
       first_part_bytes_(std::min({max_bytes_, part_bytes_, limit_ * kItemBytes})),
-      parts_(shards) {
-  router_->listings()->begun();
-  arguments_.limit = std::min(limit_, kPartItems + 2 * limit_ / shards);
+      refill_items_(std::min(limit_, kPartItems + 2 * limit_ / part_count())),
+      parts_(part_count()),
+      ticket_(router->listings()->begun(load())) {
+  arguments_.limit = static_cast<uint32_t>(
+      std::min<uint64_t>(refill_items_, first_part_items(limit_, part_count())));
   arguments_.reverse = request.reverse != 0;
   arguments_.keys_only = request.keys_only != 0;
   arguments_.start = view_of(start_);
@@ -95,65 +62,76 @@ RangeJob::RangeJob(Router* router, Loop* loop, uint32_t first_shard, uint32_t sh
 }
 
 RangeJob::~RangeJob() {
-  router_->listings()->ended();
+  router_->listings()->ended(ticket_);
+}
+
+void RangeJob::run(MemoryAccount* account) {
+  memory_.open(router_->results(), account);
+  const bool is_scarce = !memory_.reserve_spare(full_parts_bytes());
+  ask_all(is_scarce ? std::max(kScarcePartsBytes / part_count(), kSmallestPartBytes) : UINT64_MAX);
+}
+
+uint32_t RangeJob::load() const {
+  return std::min(part_count(), kWindow) + limit_ / kItemsPerScanCost;
 }
 
 uint64_t RangeJob::full_parts_bytes() const {
   return std::max(first_part_bytes_ * parts_.size(), held_bytes_);
 }
 
+void RangeJob::ask(std::vector<uint32_t> parts, const ScanArguments& arguments) {
+  round_arguments_ = encode_scan_arguments(arguments);
+  start_round(std::move(parts), kWindow);
+}
+
 void RangeJob::ask_all(uint64_t max_part_bytes) {
   arguments_.max_bytes = std::min(first_part_bytes_, max_part_bytes);
-  encoded_arguments_ = encode_scan_arguments(arguments_);
-  ask_more();
+  std::vector<uint32_t> all(part_count());
+  std::iota(all.begin(), all.end(), 0);
+  is_first_round_ = true;
+  ask(std::move(all), arguments_);
+}
+
+void RangeJob::refill(std::vector<uint32_t> parts) {
+  for (Part& part : parts_) part.next = 0;
+  items_.clear();
+  bytes_ = 0;
+  ScanArguments arguments = arguments_;
+  arguments.limit = refill_items_;
+  uint64_t bytes = held_bytes_;
+  for (const uint32_t part : parts) {
+    bytes += arguments.max_bytes - std::min(arguments.max_bytes, parts_[part].bytes.size());
+  }
+  with_memory(bytes, [this, parts = std::move(parts), arguments] { ask(parts, arguments); });
 }
 
 void RangeJob::restart_with_memory() {
   const uint64_t bytes = full_parts_bytes();
   std::ranges::fill(parts_, Part{});
   items_.clear();
-  held_bytes_ = bytes_ = asked_ = 0;
-  lacks_memory_ = more_ = false;
+  held_bytes_ = bytes_ = 0;
+  lacks_memory_ = false;
   memory_.trim(0);
   with_memory(bytes, [this] { ask_all(UINT64_MAX); });
 }
 
 // While it waits, another listing takes its place among those that run.
 void RangeJob::with_memory(uint64_t bytes, std::function<void()> next) {
-  if (loop_->now_ns() < deadline_ns_ && memory_.keep(bytes)) return next();
+  if (router_->own_loop()->now_ns() < deadline_ns_ && memory_.keep(bytes)) return next();
   memory_.reserve(bytes, &deadline_ns_, [this, next = std::move(next)](bool granted) {
-    router_->listings()->begun();
+    ticket_ = router_->listings()->begun(load());
     if (granted) return next();
-    code_ = KvCode::busy;
-    message_ = kNoResultMemory;
-    answer();
-    delete this;
+    fail(KvCode::busy, kNoResultMemory);
+    respond();
   });
-  router_->listings()->ended();
-}
-
-void RangeJob::ask_more() {
-  while (asked_ < parts_.size() && awaited_ < kWindow && code_ == KvCode::ok) {
-    ask(asked_++, encoded_arguments_);
-  }
-}
-
-void RangeJob::ask(uint32_t part, Buffer arguments) {
-  auto* operation = new Operation(OperationKind::scan);
-  operation->consistency = consistency_;
-  operation->group = group_of_shard(first_shard_ + part);
-  operation->deadline_ns = deadline_ns_;
-  operation->payload = std::move(arguments);
-  operation->sink = this;
-  ++awaited_;
-  router_->submit_internal(operation);
+  router_->listings()->ended(ticket_);
 }
 
 // As much as a part may have and the page still has room for, and one value at least. That needs
 // memory for the largest value, so before waiting for that it tries whether this one is small.
 void RangeJob::ask_whole(uint32_t part) {
   ScanArguments arguments = arguments_;
-  arguments.limit = std::min(arguments_.limit, limit_ - static_cast<uint32_t>(items_.size()));
+  arguments.limit = std::min(refill_items_, limit_ - static_cast<uint32_t>(items_.size()));
   arguments.max_bytes = std::min(part_bytes_, max_bytes_ - bytes_);
   uint64_t bytes =
       std::max(arguments.max_bytes, router_->max_key_bytes() + router_->max_value_bytes());
@@ -163,102 +141,94 @@ void RangeJob::ask_whole(uint32_t part) {
     probed_part_ = part;
     bytes = arguments.max_bytes = kProbePartBytes;
   }
-  with_memory(held_bytes_ + bytes,
-              [this, part, encoded = encode_scan_arguments(arguments)] { ask(part, encoded); });
+  with_memory(held_bytes_ + bytes, [this, part, arguments] { ask({part}, arguments); });
 }
 
-void RangeJob::operation_done(Operation* operation) noexcept {
-  --awaited_;
-  steps_.add(operation->group, operation->timeline);
-  if (operation->code != KvCode::ok) {
-    code_ = operation->code;
-    message_ = operation->message;
-  } else {
-    current_at_ns_ = std::min(current_at_ns_, operation->current_at_ns);
-    take(&parts_[operation->group - group_of_shard(first_shard_)], std::move(operation->value));
-  }
-  delete operation;
-  ask_more();
-  if (awaited_ != 0) return;
-  if (code_ == KvCode::ok && lacks_memory_) return restart_with_memory();
-  if (code_ == KvCode::ok && !merge()) return;
-  answer();
-  delete this;
-}
-
-void RangeJob::take(Part* part, Buffer bytes) {
-  held_bytes_ += bytes.size() - part->bytes.size();
+void RangeJob::scanned(uint32_t index, Buffer result) {
+  Part& part = parts_[index];
+  held_bytes_ += result.size() - part.bytes.size();
   lacks_memory_ = lacks_memory_ || !memory_.keep(held_bytes_);
   if (lacks_memory_) return;
-  *part = Part{std::move(bytes), {}, 0};
-  if (!decode_scan_page(part->bytes.view(), &part->page)) code_ = KvCode::internal;
+  part = Part{std::move(result), {}};
+  if (!decode_scan_page(part.bytes.view(), &part.page)) return fail(KvCode::internal);
+  // A part also has fewer items than its limit if some of its keys have expired.
+  const bool lacks_bytes =
+      part.page.items.size() < arguments_.limit && part.bytes.size() > arguments_.max_bytes / 2;
+  part.may_refill = is_first_round_ && arguments_.limit < refill_items_ && !lacks_bytes;
 }
 
-void RangeJob::answer() {
-  if (code_ != KvCode::ok) {
+void RangeJob::round_ended() {
+  is_first_round_ = false;
+  if (has_failed()) return respond();
+  if (lacks_memory_) return restart_with_memory();
+  uint32_t last_part = 0;
+  std::vector<uint32_t> refills;
+  const MergeEnd end = merge(&last_part, &refills);
+  if (!refills.empty()) return refill(std::move(refills));
+  if (end == MergeEnd::value_withheld) return ask_whole(last_part);
+  const bool is_scarce = arguments_.max_bytes != first_part_bytes_;
+  if (end == MergeEnd::part_exhausted && is_scarce) return restart_with_memory();
+  respond();
+}
+
+void RangeJob::respond() {
+  if (has_failed()) {
     items_.clear();
     more_ = false;
   }
-  router_->count(OperationKind::scan, code_);
-  router_->slow_log()->request_ended("range", code_, steps_, router_->exact_now_ns());
-  const char* message = *message_ != '\0' ? message_ : usual_message(code_);
-  if (code_ == KvCode::no_quorum && consistency_ == KvConsistency::stale) {
-    message =
-        "cannot list all keys: a shard has no reachable replica, or its replica restarted and no "
-        "leader has confirmed the end of its log. Ask another node, or save the keys with greyctl "
-        "snapshot create --consistency stale";
+  const Outcome outcome = conclude();
+  done_->done(outcome.code, outcome.message, items_.data(), static_cast<uint32_t>(items_.size()),
+              more_, outcome.age_ms);
+  delete this;
+}
+
+bool RangeJob::precedes(ByteView key, ByteView other) const {
+  return arguments_.reverse ? text_of(other) < text_of(key) : text_of(key) < text_of(other);
+}
+
+// Extends the page. It continues past parts that need a refill, so that one round can fetch them
+// all; the page then has gaps, and must be merged again.
+RangeJob::MergeEnd RangeJob::merge(uint32_t* last_part, std::vector<uint32_t>* refills) {
+  struct Head {
+    ByteView key;
+    uint32_t part;
+  };
+  const auto is_later = [this](const Head& a, const Head& b) { return precedes(b.key, a.key); };
+  std::vector<Head> heap;
+  for (uint32_t index = 0; index < part_count(); ++index) {
+    const Part& part = parts_[index];
+    if (part.next < part.page.items.size()) heap.push_back({part.page.items[part.next].key, index});
   }
-  done_->done(code_, message, items_.data(), static_cast<uint32_t>(items_.size()), more_,
-              age_ms(current_at_ns_, router_->exact_now_ns()));
-}
-
-// The part whose next item comes first in the order asked for; null when all are used up.
-RangeJob::Part* RangeJob::first_part() {
-  Part* best = nullptr;
-  for (Part& part : parts_) {
-    if (part.next == part.page.items.size()) continue;
-    if (!best) {
-      best = &part;
-      continue;
-    }
-    const int order =
-        text_of(part.page.items[part.next].key).compare(text_of(best->page.items[best->next].key));
-    if (arguments_.reverse ? order > 0 : order < 0) best = &part;
-  }
-  return best;
-}
-
-bool RangeJob::follows(ByteView key) const {
-  if (items_.empty()) return true;
-  const int order = text_of(key).compare(text_of(items_.back().key));
-  return arguments_.reverse ? order < 0 : order > 0;
-}
-
-// True when the page is complete; false when it waits for parts that were asked for again.
-bool RangeJob::merge() {
-  while (Part* part = first_part()) {
-    const KvItem& item = part->page.items[part->next];
-    // A part that was asked for again shows a later moment: what it has before the page's end was
-    // not there when the page passed.
-    more_ = items_.size() == limit_ || !follows(item.key);
+  std::ranges::make_heap(heap, is_later);
+  const bool has_time = router_->own_loop()->now_ns() < deadline_ns_;
+  more_ = true;
+  while (!heap.empty()) {
+    std::ranges::pop_heap(heap, is_later);
+    *last_part = heap.back().part;
+    heap.pop_back();
+    Part& part = parts_[*last_part];
+    const KvItem& item = part.page.items[part.next];
     const uint64_t size =
-        item.key.size + (part->page.withheld ? arguments_.max_bytes : item.value.size);
-    more_ = more_ || (bytes_ + size > max_bytes_ && !items_.empty());
-    if (more_) return true;
-    if (part->page.withheld) {
-      ask_whole(static_cast<uint32_t>(part - parts_.data()));
-      return false;
+        item.key.size + (part.page.withheld ? arguments_.max_bytes : item.value.size);
+    // A part from ask_whole() is newer than the page, and may have a key before the page's end.
+    if (!items_.empty() && (items_.size() == limit_ || bytes_ + size > max_bytes_ ||
+                            !precedes(items_.back().key, item.key))) {
+      return MergeEnd::page_complete;
     }
+    if (part.page.withheld) return MergeEnd::value_withheld;
     bytes_ += size;
     items_.push_back(item);
-    ++part->next;
-    more_ = part->next == part->page.items.size() && part->page.more;
-    if (!more_) continue;
-    if (items_.size() == limit_ || arguments_.max_bytes == first_part_bytes_) return true;
-    restart_with_memory();
-    return false;
+    if (++part.next < part.page.items.size()) {
+      heap.push_back({part.page.items[part.next].key, *last_part});
+      std::ranges::push_heap(heap, is_later);
+    } else if (part.page.more) {
+      if (items_.size() == limit_) return MergeEnd::page_complete;
+      if (!part.may_refill || !has_time) return MergeEnd::part_exhausted;
+      refills->push_back(*last_part);
+    }
   }
-  return true;
+  more_ = false;
+  return MergeEnd::page_complete;
 }
 
 }  // namespace grey::kv

@@ -8,8 +8,10 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint8_t kReverse = 1, kKeysOnly = 2, kWhole = 4;  // flags of arguments
+constexpr uint8_t kReverse = 1, kKeysOnly = 2, kWhole = 4, kCountOnly = 8;  // flags of arguments
 constexpr uint8_t kMore = 1, kWithheld = 2;                 // flags of a page
+constexpr uint64_t kPageHeaderBytes = 5;
+constexpr uint64_t kPageItemBytes = 24;  // beside its key and value
 
 uint8_t flag(bool set, uint8_t value) {
   return set ? value : 0;
@@ -25,6 +27,15 @@ uint32_t value_head(const ScanArguments& arguments) {
 
 Buffer buffer_of(const std::vector<uint8_t>& bytes) {
   return Buffer::copy_of(ByteView{bytes.data(), bytes.size()});
+}
+
+Status decode_scanned(const ScanItem& item, ValueRecord* record) {
+  if (item.key.size < 2) return make_status(StatusCode::corruption, "truncated storage engine key");
+  return decode_value_record(item.value, record);
+}
+
+ByteView client_key(const ScanItem& item) {
+  return {item.key.data + 1, item.key.size - 1};
 }
 
 }  // namespace
@@ -48,7 +59,7 @@ Buffer encode_scan_arguments(const ScanArguments& arguments) {
   writer.number<uint32_t>(arguments.limit);
   writer.number<uint64_t>(arguments.max_bytes);
   writer.number<uint8_t>(flag(arguments.reverse, kReverse) | flag(arguments.keys_only, kKeysOnly) |
-                         flag(arguments.whole, kWhole));
+                         flag(arguments.whole, kWhole) | flag(arguments.count_only, kCountOnly));
   writer.bytes(arguments.start);
   writer.bytes(arguments.end);
   return buffer_of(out);
@@ -62,11 +73,14 @@ bool decode_scan_arguments(ByteView bytes, ScanArguments* out) {
   out->reverse = (flags & kReverse) != 0;
   out->keys_only = (flags & kKeysOnly) != 0;
   out->whole = (flags & kWhole) != 0;
+  out->count_only = (flags & kCountOnly) != 0;
+  if (out->count_only && !out->keys_only) return false;
   out->start = reader.bytes();
   out->end = reader.bytes();
   // Bounds keep a scan among the users' keys.
-  return reader.done() && flags <= (kReverse | kKeysOnly | kWhole) && out->limit != 0 &&
-         out->start.size != 0 && out->start.data[0] == kDataPrefix && out->end.size != 0 &&
+  return reader.done() && flags <= (kReverse | kKeysOnly | kWhole | kCountOnly) &&
+         out->limit != 0 && out->start.size != 0 && out->start.data[0] == kDataPrefix &&
+         out->end.size != 0 &&
          (out->end.data[0] == kDataPrefix || (out->end.data[0] == kDataEnd && out->end.size == 1));
 }
 
@@ -78,14 +92,12 @@ Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
     ValueRecord record;
   };
   std::vector<Visible> all;
+  all.reserve(count);
   for (uint32_t i = 0; i < count; ++i) {
     ValueRecord record;
-    const Status status = decode_value_record(items[i].value, &record);
-    if (!status.ok()) return status;
-    if (items[i].key.size < 2)
-      return make_status(StatusCode::corruption, "truncated storage engine key");
+    if (const Status status = decode_scanned(items[i], &record); !status.ok()) return status;
     if (record.expires_ms != 0) {
-      record.expires_ms = left({items[i].key.data + 1, items[i].key.size - 1}, record.expires_ms);
+      record.expires_ms = left(client_key(items[i]), record.expires_ms);
       if (record.expires_ms == 0) continue;
     } else {
       record.expires_ms = lease_ttl_ms(record.lease);
@@ -103,14 +115,18 @@ Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
     more = more || all.size() > 1;
     all.resize(1);
   }
+  uint64_t size = kPageHeaderBytes;
+  for (const auto& [item, record] : all)
+    size += kPageItemBytes + item->key.size + record.value.size;
   std::vector<uint8_t> bytes;
+  bytes.reserve(size);
   WireWriter writer(&bytes);
   writer.number<uint8_t>(flag(more, kMore) | flag(withheld, kWithheld));
   writer.number(static_cast<uint32_t>(all.size()));
   for (const auto& [item, record] : all) {
     writer.number<uint64_t>(record.revision);
     writer.number<uint64_t>(record.expires_ms);
-    writer.bytes({item->key.data + 1, item->key.size - 1});
+    writer.bytes(client_key(*item));
     writer.bytes(arguments.keys_only || withheld ? ByteView{nullptr, 0} : record.value);
   }
   *out = buffer_of(bytes);
@@ -123,6 +139,7 @@ bool decode_scan_page(ByteView bytes, ScanPage* out) {
   out->more = (flags & kMore) != 0;
   out->withheld = (flags & kWithheld) != 0;
   const uint32_t count = reader.number<uint32_t>();
+  out->items.reserve(std::min<uint64_t>(count, bytes.size / kPageItemBytes));
   for (uint32_t i = 0; i < count && reader.ok(); ++i) {
     KvItem item{};
     item.revision = reader.number<uint64_t>();
@@ -132,6 +149,29 @@ bool decode_scan_page(ByteView bytes, ScanPage* out) {
     if (reader.ok()) out->items.push_back(item);
   }
   return reader.done() && flags <= (kMore | kWithheld) && (!out->withheld || count == 1);
+}
+
+Status encode_scan_count(const ScanItem* items, uint32_t count, bool more, const TimeLeft& left,
+                         Buffer* out) {
+  uint32_t keys = 0;
+  for (uint32_t i = 0; i < count; ++i) {
+    ValueRecord record;
+    if (const Status status = decode_scanned(items[i], &record); !status.ok()) return status;
+    if (record.expires_ms == 0 || left(client_key(items[i]), record.expires_ms) != 0) ++keys;
+  }
+  std::vector<uint8_t> bytes;
+  WireWriter writer(&bytes);
+  writer.number<uint32_t>(keys);
+  writer.bytes(more && count != 0 ? client_key(items[count - 1]) : ByteView{nullptr, 0});
+  *out = buffer_of(bytes);
+  return ok_status();
+}
+
+bool decode_scan_count(ByteView bytes, ScanCount* out) {
+  WireReader reader(bytes);
+  out->keys = reader.number<uint32_t>();
+  out->last = reader.bytes();
+  return reader.done();
 }
 
 }  // namespace grey::kv

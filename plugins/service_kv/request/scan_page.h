@@ -12,6 +12,9 @@
 
 namespace grey::kv {
 
+// From this feature level on, a scan may be `count_only`.
+inline constexpr uint32_t kShardCountLevel = 4;
+
 // `start` and `end` are engine keys, borrowed from what they were decoded from.
 //
 // A page never holds more than `max_bytes` and one key: where the first value is larger than that
@@ -22,6 +25,7 @@ struct ScanArguments {
   bool reverse = false;
   bool keys_only = false;
   bool whole = false;
+  bool count_only = false;  // the result is a ScanCount; requires keys_only
   ByteView start{nullptr, 0};
   ByteView end{nullptr, 0};
 };
@@ -49,6 +53,15 @@ struct ScanPage {
   bool withheld = false;  // the only item's value is too large for the page, and not in it
 };
 bool decode_scan_page(ByteView bytes, ScanPage* out);
+
+struct ScanCount {
+  uint32_t keys = 0;
+  ByteView last{nullptr, 0};  // the last key examined, if the range has more; borrowed
+};
+// As encode_scan_page(), for `count_only`.
+Status encode_scan_count(const ScanItem* items, uint32_t count, bool more, const TimeLeft& left,
+                         Buffer* out);
+bool decode_scan_count(ByteView bytes, ScanCount* out);
 
 }  // namespace grey::kv
 

@@ -43,6 +43,23 @@ TEST(ScanPage, ItemsComeBackWithoutPrefixAndHeader) {
   }
 }
 
+TEST(ScanPage, ACountSkipsAnExpiredKeyButMayEndAtIt) {
+  std::vector<uint8_t> record(kMaxValueHeaderBytes);
+  encode_value_record({7, 500, view_of("")}, record.data());
+  const ScanItem items[] = {{view_of("\x01live"), {record.data(), record.size()}},
+                            {view_of("\x01old"), {record.data(), record.size()}}};
+  const TimeLeft left = [](ByteView key, uint64_t) { return text_of(key) == "old" ? 0U : 1U; };
+  for (const bool more : {false, true}) {
+    Buffer bytes;
+    ASSERT_TRUE(encode_scan_count(items, 2, more, left, &bytes).ok());
+    ScanCount count;
+    ASSERT_TRUE(decode_scan_count(bytes.view(), &count));
+    EXPECT_EQ(count.keys, 1U);
+    EXPECT_EQ(text_of(count.last), more ? "old" : "");
+    EXPECT_FALSE(decode_scan_count({bytes.data(), bytes.size() - 1}, &count));
+  }
+}
+
 TEST(ScanPage, AValueThatIsTooLargeIsWithheldUnlessItIsAskedForWhole) {
   std::vector<uint8_t> record(kValueHeaderBytes + 5000);
   encode_value_record({7, 0, view_of(std::string(5000, 'v'))}, record.data());
