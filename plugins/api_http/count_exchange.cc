@@ -19,20 +19,35 @@ void CountExchange::start() {
 }
 
 void CountExchange::read_next() {
-  read_page(kCountStepKeys, kCountStepBytes, step_deadline_ns());
+  const auto service = ranges();
+  if (!service || range_.empty()) {
+    return read_page(kCountStepKeys, kCountStepBytes, step_deadline_ns());
+  }
+  const KvRangeRequest request = range_request(step_deadline_ns());
+  service->count(&request, this, this);
+}
+
+void CountExchange::counted(const KvCount* count) noexcept {
+  note_age(count->code, count->age_ms);
+  if (count->code != KvCode::ok) return page_failed(count->code, count->message);
+  add(count->keys, text_of(count->last));
 }
 
 void CountExchange::page_read(std::span<const KvItem> items, bool more) {
-  count_ += items.size();
-  if (!more) return respond(false);
-  last_key_ = text_of(items.back().key);
+  add(items.size(), more ? text_of(items.back().key) : "");
+}
+
+void CountExchange::add(uint64_t keys, std::string_view last) {
+  count_ += keys;
+  if (last.empty()) return respond(false);
+  last_key_ = last;
   range_.advance_past(last_key_);
   may_continue() ? read_next() : respond(true);
 }
 
 // After progress, the client gets a partial count. A lasting failure shows when it continues.
 void CountExchange::page_failed(KvCode code, const char* message) {
-  count_ > 0 ? respond(true) : finish(kv_error_response(code, message));
+  !last_key_.empty() ? respond(true) : finish(kv_error_response(code, message));
 }
 
 void CountExchange::respond(bool more) {

@@ -6,7 +6,7 @@
 
 namespace grey::http {
 
-class CountExchange final : public RangeWalk {
+class CountExchange final : public RangeWalk, private KvCountDone {
  public:
   using RangeWalk::RangeWalk;
 
@@ -14,6 +14,9 @@ class CountExchange final : public RangeWalk {
   void start() override;
   void page_read(std::span<const KvItem> items, bool more) override;
   void page_failed(KvCode code, const char* message) override;
+  void counted(const KvCount* count) noexcept override;
+  // `last` is empty at the end of the range.
+  void add(uint64_t keys, std::string_view last);
   void read_next();
   void respond(bool more);
 

@@ -1,5 +1,6 @@
 #include "prefix_delete_exchange.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
@@ -33,16 +34,22 @@ void PrefixDeleteExchange::start() {
   read_next();
 }
 
+uint32_t PrefixDeleteExchange::step_keys() const {
+  const auto service = ranges();
+  return service ? std::min(kDeleteStepKeys, service->delete_allowance()) : kDeleteStepKeys;
+}
+
 void PrefixDeleteExchange::read_next() {
-  read_page(kDeleteStepKeys, kDeleteStepBytes, step_deadline_ns());
+  read_page(step_keys(), kDeleteStepBytes, step_deadline_ns());
 }
 
 // A page is deleted even after the timeout, so that a short timeout still allows progress.
 void PrefixDeleteExchange::page_read(std::span<const KvItem> items, bool more) {
   if (items.empty()) more_ = false;
   if (items.empty() || !may_begin_more(loop_->now_ns())) return respond();
-  more_ = more;
-  in_flight_ = items.size();
+  in_flight_ = std::min<size_t>(items.size(), step_keys());
+  more_ = more || in_flight_ < items.size();
+  items = items.first(in_flight_);
   range_.advance_past(text_of(items.back().key));
   KvRequest request = {};
   request.struct_size = sizeof(request);

@@ -15,6 +15,7 @@ class PrefixDeleteExchange final : public RangeWalk, private KvDone {
   void page_read(std::span<const KvItem> items, bool more) override;
   void page_failed(KvCode code, const char* message) override;
   void done(const KvResponse* response) noexcept override;
+  uint32_t step_keys() const;
   void read_next();
   void respond();
 

@@ -18,29 +18,48 @@ void RangeWalk::run() {
   start();
 }
 
-void RangeWalk::read_page(uint32_t limit, uint64_t max_bytes, uint64_t deadline_ns) {
-  if (range_.empty()) return page_read({}, false);
+Ref<KvRanges> RangeWalk::ranges() const {
+  return context_->caller ? query_interface<KvRanges>(context_->caller) : Ref<KvRanges>();
+}
+
+// While the node stops, a step that has begun still ends normally.
+uint32_t RangeWalk::is_wanted() noexcept {
+  return may_begin_more(0) ? 1 : 0;
+}
+
+KvRangeRequest RangeWalk::range_request(uint64_t deadline_ns) const {
   KvRangeRequest request = {};
   request.struct_size = sizeof(request);
   request.consistency = range_.consistency;
   request.start = view_of(range_.start);
   if (range_.bounded) request.end = view_of(range_.end);
-  request.limit = limit;
   request.reverse = range_.reverse ? 1 : 0;
   request.keys_only = range_.keys_only ? 1 : 0;
-  request.max_bytes = max_bytes;
   request.deadline_ns = deadline_ns;
+  return request;
+}
+
+void RangeWalk::read_page(uint32_t limit, uint64_t max_bytes, uint64_t deadline_ns) {
+  if (range_.empty()) return page_read({}, false);
+  KvRangeRequest request = range_request(deadline_ns);
+  request.limit = limit;
+  request.max_bytes = max_bytes;
+  if (const auto service = ranges()) return service->list(&request, this, this);
   context_->kv->submit_range(loop_, &request, this);
 }
 
 void RangeWalk::done(KvCode code, const char* message, const KvItem* items, uint32_t count,
                      bool more, uint64_t age_ms) noexcept {
+  note_age(code, age_ms);
+  code == KvCode::ok ? page_read({items, count}, more && count > 0) : page_failed(code, message);
+}
+
+void RangeWalk::note_age(KvCode code, uint64_t age_ms) {
   const uint64_t now_ns = loop_->now_ns();
   if (age_ms_ && *age_ms_ != kAgeUnknown) *age_ms_ += (now_ns - aged_at_ns_ + 999'999) / 1'000'000;
   aged_at_ns_ = now_ns;
-  if (code != KvCode::ok) return page_failed(code, message);
+  if (code != KvCode::ok) return;
   age_ms_ = std::max(age_ms_.value_or(0), age_ms);  // kAgeUnknown is the greatest
-  page_read({items, count}, more && count > 0);
 }
 
 bool RangeWalk::may_continue() const {

@@ -6,11 +6,12 @@
 #include <span>
 
 #include "exchange.h"
+#include "grey/common/kv_ranges.h"
 #include "range_parameters.h"
 
 namespace grey::http {
 
-class RangeWalk : public Exchange, private KvRangeDone {
+class RangeWalk : public Exchange, protected KvDemand, private KvRangeDone {
  public:
   RangeWalk(const ApiContext* context, Loop* loop, RangeParameters range)
       : context_(context), loop_(loop), range_(std::move(range)) {}
@@ -19,6 +20,12 @@ class RangeWalk : public Exchange, private KvRangeDone {
   // Reads from the start of `range_`, then calls page_read() or page_failed(); for an empty range,
   // before it returns.
   void read_page(uint32_t limit, uint64_t max_bytes, uint64_t deadline_ns);
+  // Null if the service does not offer it.
+  Ref<KvRanges> ranges() const;
+  // For all of `range_`, whose bounds it borrows. The limits are not set.
+  KvRangeRequest range_request(uint64_t deadline_ns) const;
+  // A step has ended.
+  void note_age(KvCode code, uint64_t age_ms);
   // Whether another step may start: time is left, the client waits and the node is not stopping.
   bool may_continue() const;
   // When the request's timeout ends.
@@ -39,6 +46,7 @@ class RangeWalk : public Exchange, private KvRangeDone {
   virtual void page_failed(KvCode code, const char* message) = 0;
 
   void run() final;
+  uint32_t is_wanted() noexcept final;
   void done(KvCode code, const char* message, const KvItem* items, uint32_t count, bool more,
             uint64_t age_ms) noexcept final;
 

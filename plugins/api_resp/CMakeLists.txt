@@ -14,6 +14,7 @@ grey_add_plugin(api_resp ENTRY plugin.cc
           introspection/command_command.cc introspection/command_stats.cc introspection/config_command.cc
           introspection/info_command.cc introspection/info_text.cc introspection/slow_log.cc
           introspection/slowlog_command.cc introspection/wait_command.cc keyspace/flush_command.cc
+          keyspace/dbsize_command.cc
           keyspace/key_census.cc keyspace/key_counts.cc keyspace/keyspace_commands.cc keyspace/place_table.cc
           keyspace/random_key_search.cc notifications/notification_channels.cc
           notifications/notification_flags.cc notifications/notification_watch.cc

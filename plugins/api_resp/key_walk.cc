@@ -15,11 +15,12 @@ namespace {
 // The databases' prefixes are neighbours, so the read after a skipped one is often discarded too.
 constexpr uint32_t kKeysAfterSkip = 100;
 
-class PageRead final : public std::enable_shared_from_this<PageRead> {
+class PageRead final : public std::enable_shared_from_this<PageRead>, private KvRangeDone {
  public:
   PageRead(KeySource source, const KeyRange& range, const PageLimits& limits,
            std::function<void(KeyPage)> done)
-      : source_(std::move(source)),
+      : hold_(source.context->calls->hold()),
+        source_(std::move(source)),
         prefix_(source_.prefix()),
         limits_(limits),
         done_(std::move(done)),
@@ -39,15 +40,18 @@ class PageRead final : public std::enable_shared_from_this<PageRead> {
     request.keys_only = 1;
     request.max_bytes = limits_.bytes - bytes_;
     request.deadline_ns = limits_.deadline_ns;
-    source_.context->calls->submit(
-        source_.loop, source_.login.kv, request,
-        [self = shared_from_this()](KvCode code, const char* message, std::span<const KvItem> items,
-                                    bool more) {
-          code == KvCode::ok ? self->receive(items, more) : self->fail({code, message});
-        });
+    reading_ = shared_from_this();
+    if (const auto ranges = source_.ranges()) return ranges->list(&request, source_.demand, this);
+    source_.login.kv->submit_range(source_.loop, &request, this);
   }
 
  private:
+  void done(KvCode code, const char* message, const KvItem* items, uint32_t count, bool more,
+            uint64_t /*age_ms*/) noexcept override {
+    const auto self = std::move(reading_);
+    code == KvCode::ok ? receive({items, count}, more) : fail({code, message});
+  }
+
   void receive(std::span<const KvItem> items, bool more) {
     const bool may_hide = prefix_.empty() && source_.context->is_finalized(source_.loop);
     more_ = more && !items.empty();
@@ -115,6 +119,8 @@ class PageRead final : public std::enable_shared_from_this<PageRead> {
 
   void fail(StoreError error) { done_({std::move(error), {}, {}}); }
 
+  const std::shared_ptr<void> hold_;  // first, so that it is released last
+  std::shared_ptr<PageRead> reading_;
   const KeySource source_;
   const std::string prefix_;
   const PageLimits limits_;

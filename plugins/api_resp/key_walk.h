@@ -11,6 +11,7 @@
 
 #include "context.h"
 #include "databases.h"
+#include "grey/common/kv_ranges.h"
 
 namespace grey::resp {
 
@@ -23,6 +24,12 @@ struct KeySource {
   Login login;
   uint32_t database = 0;
   bool stale = false;
+  KvDemand* demand = nullptr;  // optional; outlives the reads
+
+  // Null if the service does not offer it.
+  Ref<KvRanges> ranges() const {
+    return login.caller ? query_interface<KvRanges>(login.caller.get()) : Ref<KvRanges>();
+  }
 
   // What the store has in front of the names that a walk uses.
   std::string prefix() const { return database == kAllDatabases ? "" : database_prefix(database); }

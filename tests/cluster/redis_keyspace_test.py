@@ -71,6 +71,30 @@ class Keyspace(RedisClusterTest):
         secret = self.cluster.create_identity(name, **rights)
         return self.select(database, secret=secret)
 
+    def test_dbsize_counts_around_the_other_databases(self):
+        contents = {0: numbered("A", 1500) + ["__db1", "__db1__0", "__db:"] + numbered("z", 1500),
+                    9: numbered("nine", 1200), 10: numbered("ten", 1100)}
+        for database, keys in contents.items():
+            fill(self.select(database), keys)
+        for database, keys in contents.items():
+            self.assertEqual(self.select(database, node=1)("DBSIZE"), len(keys))
+
+    def test_simultaneous_bulk_deletes_miss_no_key(self):
+        clients = [self.select(database) for database in range(1, 7)]
+        for number, client in enumerate(clients):
+            fill(client, numbered("k", 1500))
+            fill(self.select(0), numbered(f"p{number}/", 1500))
+
+        def delete_prefix(number):
+            return self.cluster.nodes[0].served(None, "DELETE", f"/v1/kv?prefix=p{number}/&timeout=30s").json()
+
+        with concurrent.futures.ThreadPoolExecutor(2 * len(clients)) as pool:
+            flushes = pool.map(lambda client: client("FLUSHDB"), clients)
+            deletes = pool.map(delete_prefix, range(len(clients)))
+        self.assertEqual(list(flushes), ["OK"] * len(clients))
+        self.assertEqual(list(deletes), [{"deleted": 1500, "more": False}] * len(clients))
+        self.assertEqual({client("DBSIZE") for client in [self.select(0), *clients]}, {0})
+
     def test_each_database_shows_only_its_own_keys(self):
         contents = {0: numbered("A", 150) + ["__db1", "__db1__0"] + numbered("z", 150), 1: numbered("one", 450),
                     2: ["__db1__/nested", "\xff"], 10: numbered("ten", 450), 11: []}

@@ -1,4 +1,5 @@
 // FLUSHDB and FLUSHALL: list a page of keys, delete them, and repeat.
+#include <algorithm>
 #include <utility>
 
 #include "command.h"
@@ -66,11 +67,16 @@ class FlushWork final : public KeyspaceWork, private Task {
 
   void erase_listed() {
     has_begun_deleting_ = true;
-    in_flight_ = listed_.size();
+    busy_error_.clear();
+    const auto ranges = source().ranges();
+    in_flight_ = std::min<size_t>(listed_.size(), ranges ? ranges->delete_allowance() : SIZE_MAX);
+    const auto end = listed_.begin() + static_cast<std::ptrdiff_t>(in_flight_);
+    const std::vector<Buffer> keys(listed_.begin(), end);
+    listed_.erase(listed_.begin(), end);
     KvRequest request{};
     request.struct_size = sizeof(request);
     request.operation = KvOperation::erase;
-    for (const Buffer& key : std::exchange(listed_, {})) {
+    for (const Buffer& key : keys) {
       request.key = key.ref();
       source().context->calls->submit(source().loop, source().login.kv, request,
                                       [this, self = shared_from_this(),
@@ -89,7 +95,7 @@ class FlushWork final : public KeyspaceWork, private Task {
     }
     if (--in_flight_ != 0) return;
     if (!error_.empty()) return fail(error_);
-    listed_.empty() ? step() : pause_or_fail(busy_error_);
+    busy_error_.empty() ? step() : pause_or_fail(busy_error_);
   }
 
   void pause_or_fail(std::string_view error) {

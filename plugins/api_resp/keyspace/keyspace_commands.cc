@@ -1,4 +1,4 @@
-// SCAN, KEYS, DBSIZE and RANDOMKEY.
+// SCAN, KEYS and RANDOMKEY.
 #include <algorithm>
 #include <utility>
 
@@ -132,23 +132,6 @@ class KeysWork final : public KeyspaceWork {
   MemoryHold memory_;
 };
 
-class DbsizeWork final : public KeyspaceWork {
- public:
-  using KeyspaceWork::KeyspaceWork;
-
- private:
-  void start() override { read({}, {}); }
-
-  void page_read(KeyPage page) override {
-    count_ += static_cast<int64_t>(page.entries.size());
-    if (page.rest) return read(*page.rest, {});
-    reply.number(count_);
-    finish();
-  }
-
-  int64_t count_ = 0;
-};
-
 class RandomKeyWork final : public KeyspaceWork {
  public:
   explicit RandomKeyWork(const Connection& connection)
@@ -211,10 +194,6 @@ Call start_scan(Connection* connection, const Arguments& words) {
 Call start_keys(Connection* connection, const Arguments& words) {
   if (words[1].size() > kMostPattern) return refuse_long_pattern(*connection);
   return keyspace_read(std::make_shared<KeysWork>(*connection, words[1].text()));
-}
-
-Call start_dbsize(Connection* connection, const Arguments& /*words*/) {
-  return keyspace_read(std::make_shared<DbsizeWork>(*connection));
 }
 
 Call start_randomkey(Connection* connection, const Arguments& /*words*/) {

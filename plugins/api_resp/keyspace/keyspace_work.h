@@ -13,12 +13,15 @@
 
 namespace grey::resp {
 
-class KeyspaceWork : public Work {
+class KeyspaceWork : public Work, private KvDemand {
  public:
   KeyspaceWork(const Connection& connection, uint32_t database, bool stale)
-      : Work(connection.protocol),
-        source_{connection.context, connection.loop, connection.authentication.login(), database,
-                stale} {}
+      : Work(connection.protocol), source_{connection.context,
+                                           connection.loop,
+                                           connection.authentication.login(),
+                                           database,
+                                           stale,
+                                           this} {}
   explicit KeyspaceWork(const Connection& connection)
       : KeyspaceWork(connection, connection.database, connection.stale) {}
 
@@ -35,6 +38,7 @@ class KeyspaceWork : public Work {
   void read(const KeyRange& range, const PageLimits& limits) {
     if (is_cancelled) return fail(kInterrupted);
     read_keys(source_, range, limits, [this, self = shared_from_this()](KeyPage page) {
+      if (page.error && is_cancelled) return fail(kInterrupted);
       page.error ? page_failed(*page.error) : page_read(std::move(page));
     });
   }
@@ -45,6 +49,7 @@ class KeyspaceWork : public Work {
   }
 
  private:
+  uint32_t is_wanted() noexcept final { return is_cancelled ? 0 : 1; }
   virtual void start() = 0;
   virtual void page_read(KeyPage page) = 0;
   virtual void page_failed(const StoreError& error) { fail(error.text); }
