@@ -7,16 +7,28 @@
 
 #include "grey/common/host_load.h"
 #include "host/borrowed.h"
+#include "host/system_clock.h"
 
 namespace greyd {
 
 class LoopMeter final : public Borrowed<grey::LoopLoad> {
  public:
+  // Of one iteration, for reading from clients and again for starting their requests.
+  static constexpr uint64_t kClientTimeNs = 25'000'000;
+
   void worked(uint64_t ns) { add(static_cast<double>(ns), 1); }
-  void waited(uint64_t ns) { add(static_cast<double>(ns), 0); }
+  void waited(uint64_t ns) {
+    add(static_cast<double>(ns), 0);
+    client_time_ends_ns_ = 0;
+  }
 
   uint64_t lag_ns() noexcept override { return static_cast<uint64_t>(lag_ns_); }
   uint32_t busy_percent() noexcept override { return static_cast<uint32_t>(100 * busy_); }
+  uint32_t has_client_time() noexcept override {
+    const uint64_t now_ns = monotonic_now_ns();
+    if (client_time_ends_ns_ == 0) client_time_ends_ns_ = now_ns + kClientTimeNs;
+    return now_ns < client_time_ends_ns_ ? 1 : 0;
+  }
 
  private:
   static constexpr double kLagHorizonNs = 50e6;
@@ -29,6 +41,7 @@ class LoopMeter final : public Borrowed<grey::LoopLoad> {
 
   double lag_ns_ = 0;
   double busy_ = 0;
+  uint64_t client_time_ends_ns_ = 0;
 };
 
 }  // namespace greyd

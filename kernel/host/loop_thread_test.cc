@@ -241,8 +241,13 @@ TEST(LoopThread, ReportsItsLoad) {
   ASSERT_TRUE(load);
   std::promise<uint32_t> busy;
   harness.on(0, [&] {
+    EXPECT_EQ(load->has_client_time(), 1U);
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
-    grey::post(harness.loop(), [&] { busy.set_value(load->busy_percent()); });
+    EXPECT_EQ(load->has_client_time(), 0U);
+    grey::post(harness.loop(), [&] {
+      EXPECT_EQ(load->has_client_time(), 1U);
+      busy.set_value(load->busy_percent());
+    });
   });
   EXPECT_GT(busy.get_future().get(), 0U);
 }

@@ -11,6 +11,7 @@
 
 #include "host/os_status.h"
 #include "host/socket_address.h"
+#include "host/system_clock.h"
 
 namespace greyd {
 namespace {
@@ -203,6 +204,10 @@ void SocketStream::read_some(Next next) {
     const ssize_t count =
         ::recv(watch_->fd(), loop_->read_buffer(), LoopThread::kReadBufferSize, MSG_DONTWAIT);
     next = take(loop_->read_buffer(), count < 0 ? -errno : count, LoopThread::kReadBufferSize);
+    if (next == Next::read_more && !priority_.is_high &&
+        monotonic_now_ns() - loop_->now_ns() > LoopMeter::kClientTimeNs) {
+      break;
+    }
   }
   if (next != Next::nothing) watch_->arm_read();
 }

@@ -104,6 +104,15 @@ TEST_F(SessionTest, AClientThatHasEndedItsSideStillGetsItsAnswers) {
   EXPECT_EQ(stream_.answers("Connection: close"), 1u) << stream_.sent;
 }
 
+TEST_F(SessionTest, RequestsBehindAFullPipelineSurviveAHalfClose) {
+  limits_.max_pipelined = 2;
+  open();
+  stream_.receive(pipelined_gets(9) + "GET /v1/kv/half HTTP/1.1\r\n");
+  EXPECT_TRUE(stream_.end());
+  EXPECT_TRUE(until([&] { return stream_.closed; }));
+  EXPECT_EQ(stream_.answers(), 9U);
+}
+
 // What is posted runs before what is deferred.
 TEST_F(SessionTest, AClientThatGoesInTheTurnOfItsRequestLeavesNothingToRunOn) {
   open();

@@ -107,6 +107,8 @@ void PipelinedConnection::schedule() {
 }
 
 void PipelinedConnection::run() noexcept {
+  const bool may_yield = loop_load_ && stream() && draining_since_ns_ == 0;
+  if (may_yield && loop_load_->has_client_time() == 0) return loop()->post(this);
   const auto self = std::move(scheduled_);
   if (is_running()) {
     advance();

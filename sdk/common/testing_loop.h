@@ -12,6 +12,7 @@ namespace grey {
 struct ManualLoad final : Implements<LoopLoad> {
   uint64_t lag_ns() noexcept override { return lag; }
   uint32_t busy_percent() noexcept override { return busy; }
+  uint32_t has_client_time() noexcept override { return 1; }
 
   uint64_t lag = 0;
   uint32_t busy = 0;

@@ -8,7 +8,7 @@
 
 namespace grey {
 
-// Of a Loop, and only on it. Both figures are moving averages over wall time.
+// Of a Loop, and only on it. The figures are moving averages over wall time.
 class LoopLoad : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.loop_load/1";
@@ -16,6 +16,9 @@ class LoopLoad : public Object {
   // The length of the iteration that an event meets when it arrives. An idle loop counts as 0.
   virtual uint64_t lag_ns() noexcept = 0;
   virtual uint32_t busy_percent() noexcept = 0;
+  // Whether client connections may go on working in this iteration. Their time starts with its
+  // first call, which returns 1.
+  virtual uint32_t has_client_time() noexcept = 0;
 
  protected:
   ~LoopLoad() = default;

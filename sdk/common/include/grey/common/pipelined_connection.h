@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "grey/common/host_load.h"
 #include "grey/glue/byte_budget.h"
 #include "grey/glue/server_session.h"
 
@@ -70,7 +71,7 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   // itself alive while it waits.
   virtual bool outlives_client() const { return false; }
 
-  // Calls advance() later, in this loop iteration unless it has run in that repeatedly.
+  // Calls advance() later, in this loop iteration unless that is already long.
   void schedule();
   // Reports load() to the budget.
   void account();
@@ -128,6 +129,7 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
 
   ByteBudget* const budget_;
   const Limits limits_;
+  const Ref<LoopLoad> loop_load_ = query_interface<LoopLoad>(loop());  // optional
   uint64_t accounted_bytes_ = 0;
   std::list<UnreadChunk> unread_;  // received behind a full pipeline
   uint64_t unread_bytes_ = 0;
