@@ -1,4 +1,5 @@
 // The writing half of GroupRoute: the queue of writes, and proposing them when this node leads.
+#include <algorithm>
 #include <unordered_set>
 #include <utility>
 
@@ -60,6 +61,9 @@ bool GroupRoute::propose(Operation* operation) {
       complete(operation, kKeyLocked);
       return true;
   }
+  if (!replica_.rewrites().admits(operation, host_->loop()->now_ns())) {
+    return wait_for_rewrites(operation);
+  }
   Buffer command = operation->payload;
   if (wants_stamp(command.view())) {
     const bool agreed = host_->topology().control->cluster.level >= kTimeLevel;
@@ -75,10 +79,23 @@ bool GroupRoute::propose(Operation* operation) {
   operation->timeline.enter(Phase::replication, host_->loop()->now_ns());
   order_.sent(*operation, host_->topology().own_number);
   locks.proposed(operation);
+  replica_.rewrites().proposed(*operation);
   const BufferRef payload = command.ref();
   replica_.group()->propose(&payload, operation);
   // Writes that wait for a lock can follow its resolve at once.
   if (operation->kind == OperationKind::txn_step && !waiting_writes_.empty()) host_->attend(this);
+  return true;
+}
+
+// It gives up before its deadline, so that the client gets a definite refusal.
+bool GroupRoute::wait_for_rewrites(Operation* operation) {
+  const uint64_t now_ns = host_->loop()->now_ns();
+  uint64_t& give_up_ns = operation->write().rewrite_by_ns;
+  if (give_up_ns == 0)
+    give_up_ns = now_ns + (std::max(operation->deadline_ns, now_ns) - now_ns) / 4 * 3;
+  if (now_ns < give_up_ns) return false;
+  operation->message = "the shard is busy rewriting large values; nothing was written. Retry later";
+  complete(operation, KvCode::busy);
   return true;
 }
 

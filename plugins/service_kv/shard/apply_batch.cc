@@ -11,6 +11,10 @@ namespace {
 constexpr uint64_t kNoSpaceRetryNs = 100'000'000;
 constexpr uint32_t kFetchesAtATime = 16;
 constexpr uint64_t kLargeBatchBytes = 8 << 20;
+constexpr uint64_t kLoopReadBytes = 4 << 20;
+constexpr uint64_t kLargeRecordBytes = 256 << 10;
+constexpr uint64_t kRememberedHeadBytes = 32 << 10;
+constexpr size_t kRememberedHeads = 32;
 
 // Keeps the first bytes of a value.
 class HeadSink final : public ValueSink {
@@ -51,6 +55,8 @@ void ApplyBatch::begin(uint64_t expected_bytes) {
   overlay_.clear();
   overlaid_ = 0;
   wanted_.clear();
+  large_heads_.clear();
+  unyielded_bytes_ = 0;
   end_entry();
 }
 
@@ -75,21 +81,45 @@ Status ApplyBatch::lookup(std::string key, uint64_t least, uint64_t most, Lookup
     if (ops_[overlaid_].kind == WriteKind::erase_range) continue;
     overlay_[text_of(ops_[overlaid_].key)] = overlaid_;
   }
-  HeadSink sink(most, out);
   if (const auto found = overlay_.find(out->key); found != overlay_.end()) {
     const WriteOp& op = ops_[found->second];
     out->exists = op.kind == WriteKind::put;
-    if (out->exists) sink.value(op.value);
+    if (out->exists) HeadSink(most, out).value(op.value);
     return ok_status();
   }
-  const Status status = engine_->storage()->try_get(engine_->partition(), view_of(out->key), &sink);
+  const auto head = large_heads_.find(out->key);
+  if (head == large_heads_.end() || most >= head->second.size ||
+      least > head->second.value.size()) {
+    return read_engine(out);
+  }
+  out->exists = true;
+  out->size = head->second.size;
+  out->value = head->second.value.substr(0, least);
+  return ok_status();
+}
+
+Status ApplyBatch::read_engine(Lookup* out) {
+  HeadSink sink(out->most, out);
+  const Status status =
+      unyielded_bytes_ < kLoopReadBytes
+          ? engine_->storage()->try_get(engine_->partition(), view_of(out->key), &sink)
+          : make_status(StatusCode::would_block);
   if (status.code == StatusCode::not_found) return ok_status();
   out->exists = status.ok();
+  unyielded_bytes_ += out->size;
+  remember_head(*out);
   if (status.code == StatusCode::would_block) wanted_.push_back(std::move(*out));
   return status;
 }
 
+void ApplyBatch::remember_head(const Lookup& lookup) {
+  if (lookup.size < kLargeRecordBytes || large_heads_.size() == kRememberedHeads) return;
+  large_heads_[lookup.key] = {
+      .key = {}, .size = lookup.size, .value = lookup.value.substr(0, kRememberedHeadBytes)};
+}
+
 void ApplyBatch::fetch() {
+  unyielded_bytes_ = 0;
   wait_ = Wait::reads;
   while (!wanted_.empty() && fetching_ < kFetchesAtATime) {
     auto* next = new Fetch(this, std::move(wanted_.back()));
@@ -128,6 +158,7 @@ void ApplyBatch::keep_fetched(Lookup lookup, bool exists, ByteView value) {
     HeadSink(fits_whole ? value.size : lookup.least, &lookup).value(value);
     fetched_bytes_ += lookup.value.size() - std::min<uint64_t>(lookup.value.size(), lookup.least);
   }
+  remember_head(lookup);
   std::string key = lookup.key;
   fetched_.emplace(std::move(key), std::move(lookup));
 }

@@ -111,6 +111,8 @@ class ApplyBatch final : private Task, private Completion {
 
   void fetched(Fetch* fetch, Status status, ByteView value);
   void keep_fetched(Lookup lookup, bool exists, ByteView value);
+  Status read_engine(Lookup* out);
+  void remember_head(const Lookup& lookup);
   Status try_write();
   Status after_write(Status status);
   void run() noexcept override;                    // the retry timer
@@ -136,6 +138,10 @@ class ApplyBatch final : private Task, private Completion {
   std::unordered_map<std::string, Lookup> fetched_;
   uint64_t fetched_bytes_ = 0;  // beyond each lookup's `least`
   uint64_t max_fetched_bytes_ = 16 << 20;
+
+  // The engine reads a whole record even for its header, and does not change during a batch.
+  std::unordered_map<std::string, Lookup> large_heads_;
+  uint64_t unyielded_bytes_ = 0;  // read on the loop since the batch began or last waited
 };
 
 }  // namespace grey::kv

@@ -15,7 +15,7 @@ namespace {
 
 constexpr uint64_t kViewPatienceNs = 500'000'000;
 constexpr uint64_t kStopPatienceNs = 3'000'000'000;
-constexpr uint64_t kMostBatchBytes = 32 << 20;
+constexpr uint64_t kMostBatchBytes = 8 << 20;
 
 std::optional<std::string_view> key_of_plain_put(ByteView payload) {
   Command command;

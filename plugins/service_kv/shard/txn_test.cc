@@ -231,5 +231,33 @@ TEST_F(TxnTest, WhatANewerNodeWroteStopsTheReplica) {
   }
 }
 
+TEST_F(TxnTest, ABatchReadsTheHeaderOfALargeValueOnceAndSeesItsOwnWrites) {
+  run({{}, {put("large", std::string(1 << 20, 'v'))}, {}});
+  const TxnCompare exists{CompareKind::exists, 0, view_of("large")};
+  const Buffer check = encode_txn({{exists}, {put("seen", "yes")}, {put("seen", "no")}});
+  const Buffer remove = encode_txn({{exists}, {erase("large"), put("removed", "yes")}, {}});
+  std::vector<CommittedEntry> entries;
+  for (int i = 0; i < 100; ++i) {
+    entries.push_back({++index, 1, now_ms, (i == 98 ? remove : check).ref(), nullptr});
+  }
+  storage.gets = 0;
+  Result later;
+  ASSERT_TRUE(machine->apply(entries.data(), 100, &later).ok());
+  EXPECT_LT(storage.gets, 10);
+  EXPECT_EQ(value_of("removed") + value_of("seen"), "yesno");
+}
+
+TEST_F(TxnTest, AnEntryReadsFewLargeValuesOnTheLoop) {
+  const std::string value(4 << 20, 'v');
+  Txn check;
+  for (const std::string_view key : {"a", "b", "c", "d", "e", "f"}) {
+    run({{}, {put(key, value)}, {}});
+    check.compares.push_back({CompareKind::exists, 0, view_of(key)});
+  }
+  storage.gets = 0;
+  EXPECT_TRUE(run(check).succeeded);
+  EXPECT_EQ(storage.gets, 1);
+}
+
 }  // namespace
 }  // namespace grey::kv
