@@ -14,6 +14,8 @@ constexpr size_t kMaxBatchJobs = 128;
 constexpr size_t kMaxSharedInputs = 16;
 constexpr uint32_t kTasksPerLoop = 2;
 constexpr uint64_t kPausePollNs = 10'000'000;
+constexpr char kExpiredInLane[] =
+    "the command timed out behind other commands on its key; nothing was written";
 
 // Its client does not read the replies that it already has.
 bool is_paused(const OptimisticJob& job) {
@@ -72,16 +74,27 @@ void OptimisticQueue::start_batch(const LaneId& lane) {
       waiting.pop_front();
     }
   };
-  const auto ended = [this, lane](OptimisticJobs rest) { batch_ended(lane, std::move(rest)); };
+  const auto ended = [this, lane, group = lanes_.at(lane).front().group](OptimisticJobs rest) {
+    batch_ended(lane, group, std::move(rest));
+  };
   std::make_shared<OptimisticBatch>(context_, loop_, take_jobs, ended)->start();
 }
 
-void OptimisticQueue::batch_ended(const LaneId& lane, OptimisticJobs unfinished) {
+void OptimisticQueue::batch_ended(const LaneId& lane, uint64_t group, OptimisticJobs unfinished) {
   OptimisticJobs& waiting = lanes_.at(lane);
   std::move(unfinished.rbegin(), unfinished.rend(), std::front_inserter(waiting));
   const auto delays_others = [](const OptimisticJob& job) { return job.is_long || is_paused(job); };
-  while (lane.second == 0 && !waiting.empty() && delays_others(waiting.front())) {
-    move_to_own_lane(&waiting);
+  while (lane.second == 0 && !waiting.empty()) {
+    OptimisticJob& next = waiting.front();
+    if (delays_others(next)) {
+      move_to_own_lane(&waiting);
+      continue;
+    }
+    // A pipeline that has begun may take as long as it makes progress.
+    if (next.group == group || loop_->now_ns() < next.work->deadline_ns) break;
+    next.work->reply.error(error_text(KvCode::busy, kExpiredInLane));
+    next.done();
+    waiting.pop_front();
   }
   if (!waiting.empty()) return start_batch(lane);
   lanes_.erase(lane);
