@@ -13,7 +13,7 @@ grey_add_plugin(storage_rocksdb ENTRY plugin.cc
           rocks_block_mask.cc rocks_integrity.cc rocks_iterator.cc rocks_quarantine.cc
           rocks_footer.cc rocks_key_counts.cc rocks_lookup.cc rocks_table_check.cc
           rocks_cold_gets.cc rocks_compactor.cc rocks_resident_pages.cc rocks_tombstones.cc
-          rocks_scan_batches.cc
+          rocks_large_blocks.cc rocks_scan_batches.cc
   LIBRARIES RocksDB::rocksdb-shared)
 
 if(NOT GREY_BUILD_TESTS)
@@ -23,7 +23,7 @@ grey_add_test(storage_rocksdb_test
   SOURCES rocks_descriptors_test.cc rocks_storage_test.cc rocks_import_faults_test.cc
           rocks_pace_test.cc rocks_page_cache_test.cc rocks_partitioner_test.cc rocks_random_test.cc
           rocks_scan_test.cc rocks_space_test.cc rocks_compactor_test.cc rocks_cold_gets_test.cc
-          rocks_key_counts_test.cc rocks_scan_batches_test.cc
+          rocks_key_counts_test.cc rocks_large_blocks_test.cc rocks_scan_batches_test.cc
   LIBRARIES storage_rocksdb_objects grey::testkit)
 grey_add_test(storage_rocksdb_corruption_test
   SOURCES rocks_corruption_test.cc

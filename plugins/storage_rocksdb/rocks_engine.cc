@@ -240,6 +240,14 @@ std::vector<const WriteOp*> in_order_of_keys(const WriteBatch& batch) {
   return ops;
 }
 
+// Usually enough for RocksDB's copy of the batch and the position record.
+size_t encoded_bytes(const WriteBatch& batch) {
+  return std::accumulate(batch.ops, batch.ops + batch.op_count, size_t{128},
+                         [](size_t sum, const WriteOp& op) {
+                           return sum + 2 * kDataPrefixBytes + op.key.size + op.value.size;
+                         });
+}
+
 }  // namespace
 
 void RocksEngine::set_flag(uint32_t partition, bool PartitionEntry::*flag, bool value) {
@@ -254,7 +262,7 @@ Status RocksEngine::write_now(const WriteBatch& batch, bool may_wait) {
   if (!find(batch.partition, &entry))
     return make_status(StatusCode::not_found, "no such partition");
   if (!fits(kLimits, batch)) return too_large();
-  rocksdb::WriteBatch ops;
+  rocksdb::WriteBatch ops(encoded_bytes(batch));  // growing it would copy large values
   std::string key = data_prefix(batch.partition, entry.position.generation);
   std::string end;
   for (const WriteOp* next : in_order_of_keys(batch)) {

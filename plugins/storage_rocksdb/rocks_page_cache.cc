@@ -12,6 +12,7 @@
 
 #include "rocks_descriptors.h"
 #include "rocks_footer.h"
+#include "rocks_large_blocks.h"
 #include "rocks_quota.h"
 #include "rocks_resident_pages.h"
 
@@ -45,6 +46,7 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
       non_blocking->read = true;
       return rocksdb::IOStatus::Busy();
     }
+    LargeBlockGuard::before_read(size);
     if (uncached_reads && read_uncached(offset, size, result, scratch)) {
       return rocksdb::IOStatus::OK();
     }

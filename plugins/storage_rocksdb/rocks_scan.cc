@@ -10,6 +10,7 @@
 
 #include "grey/glue/engine.h"
 #include "rocks_iterator.h"
+#include "rocks_large_blocks.h"
 #include "rocks_page_cache.h"
 
 namespace grey::rocks {
@@ -113,6 +114,7 @@ class Scan {
     options.snapshot = snapshot.snapshot();
     rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
     uint64_t& skipped = rocksdb::get_perf_context()->internal_delete_skipped_count = 0;
+    LargeBlockGuard guard;
     Cursor cursor(engine, options, lower_, upper_, request_.reverse != 0);
     KeyRange passed = fill(engine, cursor, page);
     engine->tombstones().record(std::move(passed), skipped);
@@ -127,6 +129,7 @@ class Scan {
     const UncachedReads uncached;
     page.reserve(std::min(request_.max_bytes, kMostReserved));
     const uint64_t now_ns = engine->options().env->NowNanos();
+    LargeBlockGuard guard(request_.max_bytes);
     std::unique_ptr<Cursor> cursor;
     if (!request_.reverse) cursor = kept->take(lower_, upper_, now_ns);
     if (!cursor) {
@@ -142,7 +145,7 @@ class Scan {
     if (engine->quarantine().has_ever_masked() && !engine->is_current(partition_, generation_)) {
       return replaced(StatusCode::expired);
     }
-    if (request_.reverse || !page.more) return page;
+    if (request_.reverse || !page.more || guard.has_read_large_block()) return page;
     cursor->next = lower_.substr(0, kDataPrefixBytes);
     cursor->next.append(page.last_key()).push_back('\0');
     cursor->bytes += page.bytes();

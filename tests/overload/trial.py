@@ -155,6 +155,7 @@ class Testbed:
         port = node.redis_port if entry.protocol.name == REDIS.name else node.api_port
         wait_until(self._leaders_are_preferred, PATIENCE_S, "every group has its preferred leader", 0.2)
         terms = self._terms()
+        log_sizes = [len(each.log()) for each in self.nodes]
         result.before_mib = memory_mib(node, "VmRSS")
         for each in self.nodes:
             pathlib.Path(f"/proc/{each.process.pid}/clear_refs").write_text("5")  # resets VmHWM
@@ -178,7 +179,7 @@ class Testbed:
         result.problems += [f"{each.id} used {peak} MiB" for each, peak in zip(self.nodes, result.peaks_mib)
                             if peak >= MAX_PEAK_MIB]
         if result.new_terms:
-            result.problems.append(f"{result.new_terms} new Raft terms")
+            result.problems.append(f"{result.new_terms} new Raft terms{self._disk_stalls(log_sizes)}")
         if failures := small_client.failures:
             result.problems.append(f"{len(failures)} requests of the small client failed: {failures[0]}")
         result.problems += outcome_problems(entry, result.connections, result.outcomes)
@@ -194,6 +195,10 @@ class Testbed:
                 for request in dataset.requests():
                     wait_until(lambda: stored(request), PATIENCE_S, "the test data is stored", 0.2)
                 self._stored.add(dataset)
+
+    def _disk_stalls(self, log_sizes: list[int]) -> str:
+        stalled = [node.id for node, size in zip(self.nodes, log_sizes) if "log writes stalled" in node.log()[size:]]
+        return f"; the disk stalled on {', '.join(stalled)}" if stalled else ""
 
     def _is_idle(self) -> bool:
         time.sleep(0.1)
