@@ -40,6 +40,8 @@ class Databases {
   // Call it for each command. Deleting the prefix over HTTP also deletes the marker, without which
   // a restarted node would take the keys for those of database 0; this puts it back.
   void note_use(Loop* loop, uint32_t database);
+  // Set while a flush of the database runs on this node; kDatabases stands for FLUSHALL.
+  std::atomic<bool>& flush_turn(uint32_t database) { return flush_turns_.at(database); }
 
  private:
   struct Request;
@@ -47,6 +49,7 @@ class Databases {
   Context* const context_;
   std::array<std::atomic<bool>, kDatabases> reserved_{};
   std::array<std::atomic<bool>, kDatabases> renewal_due_{};
+  std::array<std::atomic<bool>, kDatabases + 1> flush_turns_{};
 };
 
 }  // namespace grey::resp

@@ -88,11 +88,12 @@ class Keyspace(RedisClusterTest):
         def delete_prefix(number):
             return self.cluster.nodes[0].served(None, "DELETE", f"/v1/kv?prefix=p{number}/&timeout=30s").json()
 
+        clients += [self.select(1) for _ in range(3)]
         with concurrent.futures.ThreadPoolExecutor(2 * len(clients)) as pool:
             flushes = pool.map(lambda client: client("FLUSHDB"), clients)
-            deletes = pool.map(delete_prefix, range(len(clients)))
+            deletes = pool.map(delete_prefix, range(6))
         self.assertEqual(list(flushes), ["OK"] * len(clients))
-        self.assertEqual(list(deletes), [{"deleted": 1500, "more": False}] * len(clients))
+        self.assertEqual(list(deletes), [{"deleted": 1500, "more": False}] * 6)
         self.assertEqual({client("DBSIZE") for client in [self.select(0), *clients]}, {0})
 
     def test_each_database_shows_only_its_own_keys(self):

@@ -16,6 +16,7 @@ constexpr uint64_t kFlushStepBytes = 256 << 10;
 // without progress.
 constexpr uint64_t kFlushPauseNs = 100'000'000;
 constexpr uint32_t kMaxFlushPauses = 50;
+constexpr uint64_t kFlushTurnPollNs = 10'000'000;
 
 class FlushWork final : public KeyspaceWork, private Task {
  public:
@@ -41,10 +42,22 @@ class FlushWork final : public KeyspaceWork, private Task {
     step();
   }
 
+  // Simultaneous flushes of a database would each delete every key, so they take turns.
+  std::atomic<bool>& turn() const {
+    return source().context->databases->flush_turn(source().database);
+  }
+
+  void end_turn() {
+    if (std::exchange(has_turn_, false)) turn() = false;
+  }
+
   void step() {
     if (is_cancelled) return fail(kInterrupted);
+    has_turn_ = has_turn_ || !turn().exchange(true);
+    if (!has_turn_) return step_after(kFlushTurnPollNs);
     if (!listed_.empty()) return erase_listed();
     if (rest_) return read(*rest_, {kFlushStepKeys, kFlushStepBytes, reverse_});
+    end_turn();
     reply.simple("OK");
     finish();
   }
@@ -100,8 +113,13 @@ class FlushWork final : public KeyspaceWork, private Task {
 
   void pause_or_fail(std::string_view error) {
     if (++pauses_ > kMaxFlushPauses) return fail(error);
+    end_turn();
+    step_after(kFlushPauseNs);
+  }
+
+  void step_after(uint64_t delay_ns) {
     if (!timer_) timer_ = Ref<Timer>::adopt(source().loop->make_timer(this));
-    timer_->arm(source().loop->now_ns() + kFlushPauseNs);
+    timer_->arm(source().loop->now_ns() + delay_ns);
   }
 
   void run() noexcept override {
@@ -115,6 +133,7 @@ class FlushWork final : public KeyspaceWork, private Task {
     if (has_begun_deleting_) {
       text.insert(text.find(' '), " flush incomplete, some keys may have been deleted; last step:");
     }
+    end_turn();
     KeyspaceWork::fail(text);
   }
 
@@ -123,6 +142,7 @@ class FlushWork final : public KeyspaceWork, private Task {
   bool reverse_ = false;
   std::vector<Buffer> listed_;  // stored keys that wait for their delete
   size_t in_flight_ = 0;
+  bool has_turn_ = false;
   bool has_begun_deleting_ = false;
   uint32_t pauses_ = 0;  // since the last progress
   std::string error_;
