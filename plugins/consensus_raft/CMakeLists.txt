@@ -1,7 +1,7 @@
 if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
   cmake_minimum_required(VERSION 3.25)
   project(consensus_raft LANGUAGES CXX)
-  find_package(GreyDistributed REQUIRED)
+  find_package(GreyDistributed REQUIRED COMPONENTS common)
 endif()
 
 # Raft. core/ decides and does nothing, log/ keeps, driver/ connects both to the host.
@@ -22,7 +22,7 @@ grey_add_plugin(consensus_raft
     driver/snapshot_receiver.cc driver/snapshot_sender.cc driver/space_watch.cc driver/wire.cc
     driver/slow_disk_detector.cc driver/slow_disk_watch.cc log/lane_file_check.cc
     upkeep/lane_search.cc upkeep/lane_survey.cc upkeep/log_remains.cc upkeep/log_upkeep.cc upkeep/salt_search.cc
-  LIBRARIES raft_core)
+  LIBRARIES grey::common raft_core)
 
 if(GREY_BUILD_TESTS)
   # Several nodes in one thread: disk, links and clock are the test's.

@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kBatchEntries = 1024;
 constexpr uint64_t kBatchBytes = 4 << 20;
-// Such an entry is acknowledged once applied, so that its memory stays charged to its client.
+// From this size on, an entry is acknowledged once applied, so that it stays charged to its client.
 constexpr uint64_t kLargeEntryBytes = 1 << 20;
 
 // A tenth of a second adds little to what a stale read may miss anyway, and to a new leader's
