@@ -107,9 +107,11 @@ rocksdb::Options make_options(ConfigView* config) {
   // Each waits for the one before, or many would stand in the disk's queue.
   options.writable_file_max_buffer_size = options.bytes_per_sync = kPieceBytes;
   options.strict_bytes_per_sync = true;
-  const auto pace =
-      std::make_shared<CompactionPace>(config->size_bytes("compaction_rate", 32ull << 20),
-                                       memory_share(config, {32, 1 << 20, UINT64_MAX}));
+  const auto merge_memory =
+      std::make_shared<MergeMemory>(memory_share(config, {4, 64 << 20, UINT64_MAX}));
+  options.table_properties_collector_factories.push_back(merge_memory);
+  const auto pace = std::make_shared<CompactionPace>(
+      config->size_bytes("compaction_rate", 32ull << 20), merge_memory);
   options.rate_limiter = pace;
   options.delayed_write_rate = 16ull << 20;  // otherwise the limiter's
   options.listeners.push_back(pace);
@@ -129,9 +131,9 @@ rocksdb::Options make_options(ConfigView* config) {
   TableRewriter::configure(&options);
   options.level_compaction_dynamic_level_bytes = true;
   options.target_file_size_base = 64ull << 20;
-  // Four write buffers. Each further table of large values costs a merge or a scan a block of
-  // memory.
-  options.max_bytes_for_level_base = memory_share(config, {4, 16 << 20, 256 << 20});
+  // A small node merges level 0 sooner, because each table of large values costs it memory.
+  options.max_bytes_for_level_base = memory_share(
+      config, {4, std::min<uint64_t>(4 * options.write_buffer_size, 256 << 20), 256 << 20});
   // Each partition that is taken in or dropped ends with a flush, so while replicas move there are
   // many small tables in the first level; four of them would have all of the next one written anew.
   // Large ones go down by their size.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace grey::rocks {
 namespace {
@@ -13,15 +14,12 @@ constexpr uint64_t kSecondsForPending = 120;
 
 }  // namespace
 
-CompactionPace::CompactionPace(uint64_t bytes_per_second, uint64_t merge_bytes)
+CompactionPace::CompactionPace(uint64_t bytes_per_second, std::shared_ptr<MergeMemory> merge_memory)
     : least_(bytes_per_second),
-      merge_bytes_(merge_bytes),
+      merge_memory_(std::move(merge_memory)),
       limiter_(rocksdb::NewGenericRateLimiter(static_cast<int64_t>(least_), kRefillMicroseconds)) {}
 
-void CompactionPace::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) {
-  const rocksdb::TableProperties& table = info.table_properties;
-  block_bytes_ =
-      std::max<uint64_t>(table.data_size / (table.num_data_blocks + 1), block_bytes_ / 2);
+void CompactionPace::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) {
   adapt(db);
 }
 void CompactionPace::OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) {
@@ -37,8 +35,9 @@ void CompactionPace::adapt(rocksdb::DB* db) {
   db->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &tables);
   db->GetIntProperty(rocksdb::DB::Properties::kEstimatePendingCompactionBytes, &pending);
   const uint64_t count = std::strtoull(tables.c_str(), nullptr, 10);
-  hurries_ = count >= kTablesToHurry || 2 * count * block_bytes_ >= merge_bytes_;
-  limiter_->SetBytesPerSecond(static_cast<int64_t>(std::max(least_, pending / kSecondsForPending)));
+  hurries_ = count >= kTablesToHurry;
+  const uint64_t least = merge_memory_->set_tables(count) >= 0.5 ? 3 * least_ : least_;
+  limiter_->SetBytesPerSecond(static_cast<int64_t>(std::max(least, pending / kSecondsForPending)));
 }
 
 // RocksDB raises a compaction's priority itself once writes are slowed.

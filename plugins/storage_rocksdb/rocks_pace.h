@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <memory>
 
+#include "rocks_merge_memory.h"
+
 namespace grey::rocks {
 
 // Tables in the first level from which on they are merged, merged at full speed, and from which on
@@ -24,9 +26,10 @@ constexpr int kTablesToSlow = 36;
 // listener. Any thread.
 class CompactionPace final : public rocksdb::RateLimiter, public rocksdb::EventListener {
  public:
-  // The rate is above 0. Merging the first level holds a block of each table twice, and a block is
-  // as large as its largest value. Pacing also stops once that would need `merge_bytes`.
-  CompactionPace(uint64_t bytes_per_second, uint64_t merge_bytes);
+  // The rate is above 0. It is tripled while large values use much of the merge memory.
+  CompactionPace(uint64_t bytes_per_second, std::shared_ptr<MergeMemory> merge_memory);
+
+  MergeMemory& merge_memory() const { return *merge_memory_; }
 
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) override;
   void OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override;
@@ -49,10 +52,9 @@ class CompactionPace final : public rocksdb::RateLimiter, public rocksdb::EventL
   void adapt(rocksdb::DB* db);
 
   const uint64_t least_;
-  const uint64_t merge_bytes_;
+  const std::shared_ptr<MergeMemory> merge_memory_;
   const std::unique_ptr<rocksdb::RateLimiter> limiter_;
   std::atomic<bool> hurries_ = false;
-  std::atomic<uint64_t> block_bytes_ = 0;  // the mean of recently flushed tables
 };
 
 }  // namespace grey::rocks

@@ -16,6 +16,7 @@ class CompactionPaceTest : public testing::Test {
  protected:
   void SetUp() override {
     host_.settings["compaction_rate"] = "1TiB";  // counts without waiting
+    host_.settings["runtime.memory"] = "256MiB";
     options_ = rocks::make_options(host_.config());
     options_.disable_auto_compactions = true;
     rocksdb::DB* db = nullptr;
@@ -56,12 +57,27 @@ TEST_F(CompactionPaceTest, HoldsBackNothingWhereWritesWouldSoonBeSlowed) {
   EXPECT_TRUE(holds_back(Env::IO_LOW));
 }
 
-TEST_F(CompactionPaceTest, StopsPacingOnceTablesOfLargeValuesAccumulate) {
+TEST_F(CompactionPaceTest, ThrottlesLargeWritesWhileTablesOfLargeValuesWait) {
+  auto& memory = static_cast<rocks::CompactionPace&>(*options_.rate_limiter).merge_memory();
   const std::string value(8 << 20, 'v');
+  uint64_t now_ns = 0;
+  const auto admitted_in_10_s = [&] {
+    EXPECT_TRUE(db_->PauseBackgroundWork().ok());  // waits for the listeners
+    EXPECT_TRUE(db_->ContinueBackgroundWork().ok());
+    int count = 0;
+    for (int i = 0; i < 100; ++i)
+      count += memory.admit_large_write(value.size(), now_ns += 100'000'000);
+    return count;
+  };
+  make_tables(8);
+  make_tables(3, value);
+  EXPECT_EQ(admitted_in_10_s(), 100);
   make_tables(1, value);
-  EXPECT_TRUE(holds_back(Env::IO_LOW));
+  EXPECT_EQ(admitted_in_10_s(), 50);
   make_tables(4, value);
-  EXPECT_FALSE(holds_back(Env::IO_LOW));
+  EXPECT_EQ(admitted_in_10_s(), 7);
+  ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
+  EXPECT_EQ(admitted_in_10_s(), 100);
 }
 
 }  // namespace

@@ -17,6 +17,7 @@ RocksStorage::RocksStorage(Host* host)
   expose(StorageKeyCounts::kInterfaceId, &key_counts_);
   expose(StorageIntegrity::kInterfaceId, &integrity_);
   expose(StorageSpace::kInterfaceId, &space_);
+  expose(StorageThrottle::kInterfaceId, &throttle_);
   expose(Maintenance::kInterfaceId, &upkeep_);
   expose(Salvage::kInterfaceId, upkeep_.salvage());
 }
@@ -33,6 +34,7 @@ Status RocksStorage::start(ErrorText* error) noexcept {
     return status;
   }
   rocksdb::Options options = make_options(host()->config());
+  throttle_.pace = std::static_pointer_cast<CompactionPace>(options.rate_limiter);
   log_line(host(), LogLevel::info, "block_cache is ",
            size_text(block_cache_bytes(host()->config())), " and write_buffer is ",
            size_text(options.write_buffer_size));

@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_STORAGE_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_STORAGE_H_
 
+#include "grey/common/storage_throttle.h"
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
 #include "grey/storage_integrity.h"
@@ -10,6 +11,7 @@
 #include "rocks_compactor.h"
 #include "rocks_engine.h"
 #include "rocks_key_counts.h"
+#include "rocks_pace.h"
 #include "rocks_scan_batches.h"
 #include "rocks_space.h"
 #include "rocks_upkeep.h"
@@ -90,7 +92,17 @@ class RocksStorage final : public PluginBase {
     RocksEngine* engine_;
   };
 
+  struct Throttle final : InterfaceOf<StorageThrottle> {
+    using InterfaceOf::InterfaceOf;
+    uint32_t admit_large_write(uint64_t bytes, uint64_t now_ns) noexcept override {
+      return pace->merge_memory().admit_large_write(bytes, now_ns) ? 1 : 0;
+    }
+
+    std::shared_ptr<CompactionPace> pace;  // set by start()
+  };
+
   RocksEngine engine_;
+  Throttle throttle_{this};
   Face face_;
   Sizes sizes_;
   RocksKeyCounts key_counts_{this, &engine_};

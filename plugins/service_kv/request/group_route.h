@@ -78,7 +78,7 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   bool overtaken(const Operation& operation) const;
   void give_up(Operation* operation, const char* message);
   bool propose(Operation* operation);
-  bool wait_for_rewrites(Operation* operation);
+  bool wait_as_large_write(Operation* operation);
   bool wait_for_clock(Operation* operation);
   void protect_leases(const Operation& operation);
   void set_fence(Operation* operation);
@@ -134,7 +134,7 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   Operation* last_ = nullptr;
   uint64_t next_sequence_ = 1;
   std::deque<Operation*> waiting_reads_;
-  // In order of sequence. Those of other nodes wait for a hold, a lock, rewrites or the clock.
+  // In order of sequence. Those of other nodes wait for a hold, a lock, a gate or the clock.
   std::deque<Operation*> waiting_writes_;
   WriteOrder order_;
   bool stopping_ = false;

@@ -11,6 +11,7 @@ namespace grey::kv {
 
 // A write that has to wait holds back the later writes to its key, and no others.
 void GroupRoute::pump_writes() {
+  replica_.large_writes().begin_retries();
   if (waiting_writes_.empty() || is_held()) return;
   std::unordered_set<uint64_t> blocked;
   for (Operation* operation : std::exchange(waiting_writes_, {})) {
@@ -61,15 +62,18 @@ bool GroupRoute::propose(Operation* operation) {
       complete(operation, kKeyLocked);
       return true;
   }
-  if (!replica_.rewrites().admits(operation, host_->loop()->now_ns())) {
-    return wait_for_rewrites(operation);
+  if (!replica_.large_writes().try_enter(operation, host_->loop()->now_ns())) {
+    return wait_as_large_write(operation);
   }
   Buffer command = operation->payload;
   if (wants_stamp(command.view())) {
     const bool agreed = host_->topology().control->cluster.level >= kTimeLevel;
     const ShardTime now = agreed ? replica_.time_keeper()->stamp() : 0;
     operation->message = agreed ? "" : "the cluster is changing its feature level; retry";
-    if (now == 0) return wait_for_clock(operation);
+    if (now == 0) {
+      replica_.large_writes().resolved(*operation, host_->loop()->now_ns());
+      return wait_for_clock(operation);
+    }
     command = stamped(command, now);
   } else if (has_type(command.view(), CommandType::resolve) &&
              host_->topology().control->cluster.level >= kDeferredTtlLevel) {
@@ -79,7 +83,6 @@ bool GroupRoute::propose(Operation* operation) {
   operation->timeline.enter(Phase::replication, host_->loop()->now_ns());
   order_.sent(*operation, host_->topology().own_number);
   locks.proposed(operation);
-  replica_.rewrites().proposed(*operation);
   const BufferRef payload = command.ref();
   replica_.group()->propose(&payload, operation);
   // Writes that wait for a lock can follow its resolve at once.
@@ -88,13 +91,13 @@ bool GroupRoute::propose(Operation* operation) {
 }
 
 // It gives up before its deadline, so that the client gets a definite refusal.
-bool GroupRoute::wait_for_rewrites(Operation* operation) {
+bool GroupRoute::wait_as_large_write(Operation* operation) {
   const uint64_t now_ns = host_->loop()->now_ns();
-  uint64_t& give_up_ns = operation->write().rewrite_by_ns;
+  uint64_t& give_up_ns = operation->write().gate_limit_ns;
   if (give_up_ns == 0)
     give_up_ns = now_ns + (std::max(operation->deadline_ns, now_ns) - now_ns) / 4 * 3;
   if (now_ns < give_up_ns) return false;
-  operation->message = "the shard is busy rewriting large values; nothing was written. Retry later";
+  operation->message = "too many large values are being written; nothing was written. Retry later";
   complete(operation, KvCode::busy);
   return true;
 }

@@ -35,8 +35,8 @@ struct WriteClaims : Claimant {
 struct WriteProgress {
   bool doubtful = false;   // an earlier attempt may have been applied, or may still be
   bool abandoned = false;  // the client has its response, but the group still holds the proposal
-  bool rewrites = false;   // see RewriteWindow
-  uint64_t rewrite_by_ns = 0;  // when it stops waiting for that window; 0: it has not waited
+  bool rewrites = false;   // see LargeWriteGate
+  uint64_t gate_limit_ns = 0;  // when it stops waiting at that gate; 0: it has not waited
   uint64_t order_key = 0;  // see WriteOrder; 0: it is unordered
   std::unique_ptr<WriteClaims> claims;
 };

@@ -8,10 +8,10 @@
 #include <string>
 #include <utility>
 
+#include "request/large_write_gate.h"
 #include "request/lock_keeper.h"
 #include "request/replay_gate.h"
 #include "request/replica_health.h"
-#include "request/rewrite_window.h"
 #include "request/route_host.h"
 #include "request/time_keeper.h"
 #include "request/txn_shared.h"
@@ -69,7 +69,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   ReplicaHealth& health() { return health_; }
   WriteGate& gate() { return gate_; }
   LockQueue& lock_queue() { return lock_queue_; }
-  RewriteWindow& rewrites() { return rewrites_; }
+  LargeWriteGate& large_writes() { return large_writes_; }
   const StuckLocks& stuck_locks() const { return lock_keeper_.stuck(); }  // of a leader
   std::string problem() const;                                            // empty: none
   bool engine_is_full() const { return machine_ && machine_->engine_is_full(); }
@@ -99,10 +99,8 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
 
  private:
   void machine_changed() noexcept override;
-  void machine_applied(uint64_t bytes) noexcept override {
-    rewrites_.applied(bytes);
-    host_->applied(group_number_, bytes);
-  }
+  void machine_applied(uint64_t bytes) noexcept override { host_->applied(group_number_, bytes); }
+  void machine_rewrote(uint64_t bytes) noexcept override { large_writes_.applied(bytes); }
   TransitMemory* result_memory() noexcept override { return host_->transit_memory(); }
   void machine_sessions(const SessionCounts& counts) noexcept override;
   void machine_fenced(const FenceId& id, FencedView view) noexcept override;
@@ -133,7 +131,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   ReplicaHealth health_{host_, group_number_};
   WriteGate gate_;
   LockQueue lock_queue_{[this] { return host_->txn_shared()->current_age(); }};
-  RewriteWindow rewrites_;
+  LargeWriteGate large_writes_{query_interface<StorageThrottle>(host_->storage())};
   LockKeeper lock_keeper_{host_, group_number_, &lock_queue_};
   ReplayGate replay_;
   GroupStatus status_{};

@@ -56,7 +56,7 @@ void ApplyBatch::begin(uint64_t expected_bytes) {
   overlaid_ = 0;
   wanted_.clear();
   large_heads_.clear();
-  unyielded_bytes_ = 0;
+  unyielded_bytes_ = rewritten_bytes_ = 0;
   end_entry();
 }
 

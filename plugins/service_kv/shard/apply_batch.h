@@ -81,6 +81,9 @@ class ApplyBatch final : private Task, private Completion {
   uint8_t* allocate(uint64_t size) { return arena_.take(size); }
   ByteView copy(ByteView bytes);
   uint64_t bytes() const { return arena_.used(); }
+  // Bytes of values that the entries write without containing them.
+  void add_rewritten(uint64_t bytes) { rewritten_bytes_ += bytes; }
+  uint64_t rewritten_bytes() const { return rewritten_bytes_; }
 
   // The arguments must come from allocate() or copy().
   void put(ByteView key, ByteView value) { ops_.push_back({WriteKind::put, 0, key, value}); }
@@ -129,6 +132,7 @@ class ApplyBatch final : private Task, private Completion {
   std::vector<WriteOp> ops_;
   WriteBatch batch_{};
   Arena arena_;
+  uint64_t rewritten_bytes_ = 0;
   // From engine key to index in ops_. Built on demand, because plain puts read nothing.
   std::unordered_map<std::string_view, uint32_t> overlay_;
   uint32_t overlaid_ = 0;  // the ops below it are in overlay_

@@ -160,6 +160,7 @@ Status KvMachine::finish_batch() {
     proposal->value = std::move(outcomes_[i].value);
   }
   observer_->machine_applied(batch_.bytes());
+  observer_->machine_rewrote(batch_.rewritten_bytes());
   observer_->machine_sessions(sessions_.counts());
   usage_.batch_written();
   clock_.batch_written();

@@ -54,6 +54,10 @@ class EntryEvaluation {
       KvCode& code = effect.outcomes[i].code;
       if (operations[i].verb == TxnVerb::get && code == KvCode::too_large) code = KvCode::busy;
     }
+    uint64_t bytes = 0;
+    for (const KeyWrite& write : effect.writes)
+      bytes += write.record ? write.record->value.size : 0;
+    context_.batch->add_rewritten(bytes - std::min(bytes, context_.command().size));
     return effect;
   }
 

@@ -1,0 +1,48 @@
+// Holds large writes back at a shard's leader, where small ones can pass them. In the log they
+// could not.
+//
+// They wait while the storage engine throttles them. An append or touch is a small entry, but every
+// replica writes the whole value again. Its size is unknown until it is applied, so the number in
+// flight starts at one, doubles with each round, and returns to one after a large rewrite.
+#ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
+#define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
+
+#include <cstdint>
+#include <utility>
+
+#include "grey/common/storage_throttle.h"
+#include "grey/glue/ref.h"
+#include "request/operation.h"
+
+namespace grey::kv {
+
+// On the group's loop.
+class LargeWriteGate {
+ public:
+  // `throttle` may be null.
+  explicit LargeWriteGate(Ref<StorageThrottle> throttle) : throttle_(std::move(throttle)) {}
+
+  // If it returns true, the write may be proposed, and resolved() must follow in any case.
+  bool try_enter(Operation* operation, uint64_t now_ns);
+  void resolved(const Operation& operation, uint64_t now_ns);
+  // The waiting writes are about to try again, in order. Until then, new rewrites do not pass them.
+  void begin_retries() { has_waiting_rewrite_ = false; }
+  // The replica has applied a batch that wrote this many bytes again.
+  void applied(uint64_t rewritten_bytes);
+
+ private:
+  bool engine_admits(uint64_t bytes, uint64_t now_ns);
+
+  const Ref<StorageThrottle> throttle_;
+  // The other members are about rewrites.
+  uint32_t window_ = 1;
+  uint32_t in_flight_ = 0;
+  uint32_t peak_ = 0;            // of in_flight_; the window does not grow beyond twice that
+  uint64_t expected_bytes_ = 0;  // of the next one
+  uint64_t resolved_ns_ = 0;
+  bool has_waiting_rewrite_ = false;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
