@@ -107,7 +107,8 @@ bool is_balanced(const ControlState& state, const ScheduleView& latest) {
       return false;
     }
   }
-  return latest.plan.blockers.empty() && moving_groups(state, latest.seen, latest.plan) == 0;
+  return latest.plan.blockers.empty() && !latest.plan.leaders_wait &&
+         moving_groups(state, latest.seen, latest.plan) == 0;
 }
 
 }  // namespace

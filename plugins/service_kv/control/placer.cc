@@ -147,11 +147,13 @@ class Placer {
   }
 
   void balance_leaders() {
+    plan_.leaders_wait = memory_->node_is_catching_up();
+    if (plan_.leaders_wait) return;
     if (away_ != 0) {
       if (may_be_restarting()) return;
       const ClusterWish& cluster = state_.cluster;
       discount_failed_nodes(&draft_, away_, std::max(cluster.write_quorum, cluster.read_quorum));
-    } else if (memory_->node_is_catching_up() || (versions_differ() && replicas_are_uneven())) {
+    } else if (versions_differ() && replicas_are_uneven()) {
       return;
     }
     even_leads(&draft_);

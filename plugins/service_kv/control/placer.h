@@ -52,6 +52,7 @@ struct PlacerPlan {
   std::vector<Blocker> blockers;
   size_t moves_waiting = 0;  // replicas that are to be filled once others are
   std::string rests;         // why replicas are not balanced; empty if they may be
+  bool leaders_wait = false;  // for a node that has returned to catch up
 };
 
 // `seen` is one full round of reports of this leader's term. With too few groups in it nothing is

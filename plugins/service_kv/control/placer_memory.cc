@@ -47,7 +47,8 @@ void PlacerMemory::see_outages(const ControlState& state, const Observations& se
   }
   down_since_ns_ = std::move(down_since_ns);
   std::erase_if(returned_ns_, [&](const auto& each) {
-    return each.second + kCatchUpGraceNs <= now_ns_ || !has_lagging_replica(seen, each.first);
+    return each.second + kCatchUpGraceNs <= now_ns_ || down_since_ns_.contains(each.first) ||
+           !has_lagging_replica(seen, each.first);
   });
 }
 
