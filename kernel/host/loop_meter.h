@@ -13,7 +13,7 @@ namespace greyd {
 
 class LoopMeter final : public Borrowed<grey::LoopLoad> {
  public:
-  // Of one iteration, for reading from clients and again for starting their requests.
+  // An iteration spends this long on reading from clients, and as long on starting their requests.
   static constexpr uint64_t kClientTimeNs = 25'000'000;
 
   void worked(uint64_t ns) { add(static_cast<double>(ns), 1); }

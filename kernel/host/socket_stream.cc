@@ -18,7 +18,7 @@ namespace {
 
 // One stream reads at most so many buffers before others have their turn.
 constexpr int kReadsPerTurn = 4;
-constexpr int kPriorityReadsPerTurn = 256;
+constexpr int kPriorityReadsPerIteration = 256;
 constexpr char kBroken[] = "connection lost";
 
 std::string address_of_peer(int fd) {
@@ -199,7 +199,7 @@ void SocketStream::run() noexcept {
 }
 
 void SocketStream::read_some(Next next) {
-  const int reads = priority_.is_high ? kPriorityReadsPerTurn : kReadsPerTurn;
+  const int reads = priority_.is_high ? kPriorityReadsPerIteration : kReadsPerTurn;
   for (int i = 0; i < reads && next == Next::read_more; ++i) {
     const ssize_t count =
         ::recv(watch_->fd(), loop_->read_buffer(), LoopThread::kReadBufferSize, MSG_DONTWAIT);

@@ -36,7 +36,7 @@ void PrefixDeleteExchange::start() {
 
 uint32_t PrefixDeleteExchange::step_keys() const {
   const auto service = ranges();
-  return service ? std::min(kDeleteStepKeys, service->delete_allowance()) : kDeleteStepKeys;
+  return service ? std::min(kDeleteStepKeys, service->delete_batch_size()) : kDeleteStepKeys;
 }
 
 void PrefixDeleteExchange::read_next() {

@@ -83,6 +83,8 @@ bool Session::parse(ByteView* bytes) {
   std::shared_ptr<Exchange> exchange = route(context.get(), loop(), std::move(request));
   exchange->bound_context = context;
   exchange->received_ns = input_received_ns();
+  const bool is_pipelined = !pipeline_.empty() || input_received_ns() != loop()->now_ns();
+  if (!is_pipelined) exchange->max_queued_ns = UINT64_MAX;
   enqueue(std::move(exchange));
   return true;
 }
@@ -261,7 +263,7 @@ void Session::end_input() {
 
 // Enough to fill a turn, and to see how long the requests have waited.
 uint64_t Session::read_ahead_bytes() const {
-  return memory()->has_space() == 0 ? 0 : kSmallRequestBytes;
+  return blocked() || memory()->has_space() == 0 ? 0 : kSmallRequestBytes;
 }
 
 uint64_t Session::write_timeout_ns() const {
@@ -275,15 +277,15 @@ void Session::check_timeouts(uint64_t now_ns) {
     fail(408, "slow_client",
          "the request did not arrive within " +
              std::to_string(limits_->request_timeout_ns / 1'000'000) + " ms");
-  } else if (pipeline_.empty() && !body_ && unsent_bytes() == 0 && request_began_ns_ == 0 &&
-             idle_ns(now_ns) > limits_->idle_timeout_ns) {
+  } else if (pipeline_.empty() && !has_unread() && !body_ && unsent_bytes() == 0 &&
+             request_began_ns_ == 0 && idle_ns(now_ns) > limits_->idle_timeout_ns) {
     stream()->close();
   }
   check_drain(now_ns);
 }
 
 bool Session::can_be_spared(uint64_t now_ns) const {
-  if (!stream() || body_ || !pipeline_.empty() || stream()->unsent_bytes() != 0) return false;
+  if (!stream() || body_ || !pipeline_.empty() || has_unread() || unsent_bytes() != 0) return false;
   const bool has_begun = asked_ || request_began_ns_ != 0;
   return idle_ns(now_ns) > (has_begun ? kKeptNs : kKeptNewNs);
 }

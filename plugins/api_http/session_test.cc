@@ -288,7 +288,8 @@ TEST_F(SessionTest, TheTimeBehindAFullPipelineIsNotTheClients) {
   limits_.max_pipelined = 1;
   open();
   kv_.hold = true;
-  stream_.receive("GET /v1/kv/a HTTP/1.1\r\nHost: x\r\n\r\nGET /v1/kv/b HTT");
+  stream_.receive("GET /v1/kv/a HTTP/1.1\r\nHost: x\r\n\r\nGET /v1/kv/" +
+                  std::string(Session::kSmallRequestBytes, 'b') + " HTT");
   turn();
   EXPECT_TRUE(stream_.paused);
   session_->check_time(host_.loop(0)->now_ns() + 10 * limits_.request_timeout_ns);

@@ -236,12 +236,13 @@ void Session::check_timeouts(uint64_t now_ns) {
     return give_up();
   }
   const bool half_asked = parser_.in_command() || dialog_.transaction_bytes() > kSmallRequestBytes;
-  if (half_asked && pipeline_.calls().empty() && idle_ns(now_ns) > kPatienceNs) give_up();
+  if (half_asked && !has_unread() && pipeline_.calls().empty() && idle_ns(now_ns) > kPatienceNs)
+    give_up();
 }
 
 bool Session::can_be_spared(uint64_t now_ns) const {
-  return pipeline_.calls().empty() && unsent_bytes() == 0 && !dialog_.is_subscribed() &&
-         ServerSession::can_be_spared(now_ns);
+  return pipeline_.calls().empty() && !has_unread() && unsent_bytes() == 0 &&
+         !dialog_.is_subscribed() && ServerSession::can_be_spared(now_ns);
 }
 
 void Session::refuse() {

@@ -162,6 +162,7 @@ void PipelinedConnection::writable() {
 void PipelinedConnection::drain() {
   if (!stream() || draining_since_ns_ != 0) return;
   draining_since_ns_ = loop()->now_ns();
+  if (has_unread()) schedule();
   resume();  // it no longer waits for a turn
   if (!stream()) return;
   continue_drain();

@@ -81,11 +81,8 @@ class FlushWork final : public KeyspaceWork, private Task {
   void erase_listed() {
     has_begun_deleting_ = true;
     busy_error_.clear();
-    const auto ranges = source().ranges();
-    in_flight_ = std::min<size_t>(listed_.size(), ranges ? ranges->delete_allowance() : SIZE_MAX);
-    const auto end = listed_.begin() + static_cast<std::ptrdiff_t>(in_flight_);
-    const std::vector<Buffer> keys(listed_.begin(), end);
-    listed_.erase(listed_.begin(), end);
+    const std::vector<Buffer> keys = std::exchange(listed_, {});
+    in_flight_ = keys.size();
     KvRequest request{};
     request.struct_size = sizeof(request);
     request.operation = KvOperation::erase;

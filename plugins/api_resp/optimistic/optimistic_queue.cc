@@ -67,20 +67,23 @@ void OptimisticQueue::start_batch(const LaneId& lane) {
     for (OptimisticJob& job : jobs) job.work->deadline_ns += kPausePollNs;
     return call_later(loop_, kPausePollNs, [this, lane] { start_batch(lane); });
   }
-  const auto take_jobs = [this, lane](OptimisticJobs* batch) {
+  const auto last_group = std::make_shared<uint64_t>();
+  const auto take_jobs = [this, lane, last_group](OptimisticJobs* batch) {
     OptimisticJobs& waiting = lanes_.at(lane);
     while (!waiting.empty() && (batch->empty() || may_join(*batch, waiting.front()))) {
+      *last_group = waiting.front().group;
       batch->push_back(std::move(waiting.front()));
       waiting.pop_front();
     }
   };
-  const auto ended = [this, lane, group = lanes_.at(lane).front().group](OptimisticJobs rest) {
-    batch_ended(lane, group, std::move(rest));
+  const auto ended = [this, lane, last_group](OptimisticJobs rest) {
+    batch_ended(lane, *last_group, std::move(rest));
   };
   std::make_shared<OptimisticBatch>(context_, loop_, take_jobs, ended)->start();
 }
 
-void OptimisticQueue::batch_ended(const LaneId& lane, uint64_t group, OptimisticJobs unfinished) {
+void OptimisticQueue::batch_ended(const LaneId& lane, uint64_t last_group,
+                                  OptimisticJobs unfinished) {
   OptimisticJobs& waiting = lanes_.at(lane);
   std::move(unfinished.rbegin(), unfinished.rend(), std::front_inserter(waiting));
   const auto delays_others = [](const OptimisticJob& job) { return job.is_long || is_paused(job); };
@@ -91,7 +94,7 @@ void OptimisticQueue::batch_ended(const LaneId& lane, uint64_t group, Optimistic
       continue;
     }
     // A pipeline that has begun may take as long as it makes progress.
-    if (next.group == group || loop_->now_ns() < next.work->deadline_ns) break;
+    if (next.group <= last_group || loop_->now_ns() < next.work->deadline_ns) break;
     next.work->reply.error(error_text(KvCode::busy, kExpiredInLane));
     next.done();
     waiting.pop_front();

@@ -46,7 +46,7 @@ class OptimisticQueue {
 
   void enqueue(const LaneId& lane, OptimisticJobs jobs);
   void start_batch(const LaneId& lane);
-  void batch_ended(const LaneId& lane, uint64_t group, OptimisticJobs unfinished);
+  void batch_ended(const LaneId& lane, uint64_t last_group, OptimisticJobs unfinished);
   void move_to_own_lane(OptimisticJobs* waiting);
   void start_tasks();
 

@@ -101,7 +101,7 @@ class CallerRanges final : public InterfaceOf<KvRanges> {
   void count(const KvRangeRequest* request, KvDemand* demand, KvCountDone* done) noexcept override {
     submit_count_request(client_, *request, done, demand);
   }
-  uint32_t delete_allowance() noexcept override {
+  uint32_t delete_batch_size() noexcept override {
     constexpr uint32_t kBusyLoopRequests = 2048;
     constexpr uint32_t kMinDeletes = 32;
     return kBusyLoopRequests - std::min(client_->router()->live(), kBusyLoopRequests - kMinDeletes);

@@ -258,7 +258,7 @@ void BackupJob::take(uint32_t shard, ViewPage page) {
     if (!backup::read_part_head(view_of(page.part), &of, &totals) || of != shard) {
       return failed(shard, ViewPageStatus::failed);
     }
-    if (totals.bytes > kLargePartBytes) window_ = 1;
+    if (totals.bytes > kLargePartBytes) window_ = 2;
     each.totals.items += totals.items;
     each.totals.bytes += totals.bytes;
     std::string piece = writer_.part(view_of(page.part));

@@ -97,7 +97,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   std::vector<Shard> shards_;
   uint32_t first_open_ = 0;  // all shards before it are done
   uint32_t asked_ = 0;       // pages
-  size_t window_ = 1;        // of pages: it grows while they are small
+  size_t window_ = 2;        // the limit on pages read ahead, which grows while they are small
   backup::Totals totals_;
   std::deque<Buffer> ready_;
   uint64_t leased_ns_ = 0;

@@ -7,6 +7,7 @@
 #ifndef GREY_SERVICE_KV_REQUEST_LISTING_QUEUE_H_
 #define GREY_SERVICE_KV_REQUEST_LISTING_QUEUE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -42,6 +43,9 @@ class ListingQueue final : private Task {
 
   [[nodiscard]] Ticket begun(uint32_t load);
   void scan_ended() { idle_checks_ = 0; }
+  // A large limit costs nothing in a small range, so the load follows the size of recent pages.
+  void page_ended(uint32_t items) { page_items_ = std::max(items, page_items_ - page_items_ / 8); }
+  uint32_t recent_page_items() const { return page_items_; }
   // Starts waiting listings inside the call.
   void ended(Ticket ticket);
 
@@ -62,6 +66,7 @@ class ListingQueue final : private Task {
   uint32_t running_ = 0;
   uint64_t load_ = 0;  // of the listings that began after the last write-off
   uint64_t write_offs_ = 0;
+  uint32_t page_items_ = 10'000;
   uint32_t idle_checks_ = 0;
   std::deque<Waiting> waiting_;  // empty unless a listing runs
   Ref<Timer> timer_;             // only while listings wait

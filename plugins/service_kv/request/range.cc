@@ -62,6 +62,7 @@ RangeJob::RangeJob(Router* router, const KvRangeRequest& request, KvDemand* dema
 }
 
 RangeJob::~RangeJob() {
+  if (!has_failed()) router_->listings()->page_ended(static_cast<uint32_t>(items_.size()));
   router_->listings()->ended(ticket_);
 }
 
@@ -72,7 +73,8 @@ void RangeJob::run(MemoryAccount* account) {
 }
 
 uint32_t RangeJob::load() const {
-  return std::min(part_count(), kWindow) + limit_ / kItemsPerScanCost;
+  return std::min(part_count(), kWindow) +
+         std::min(limit_, router_->listings()->recent_page_items()) / kItemsPerScanCost;
 }
 
 uint64_t RangeJob::full_parts_bytes() const {

@@ -14,7 +14,7 @@ namespace {
 
 constexpr uint32_t kCountStepKeys = 65'536;
 constexpr uint32_t kMinPilotKeys = 256;
-constexpr uint32_t kMaxPilotKeys = 2048;
+constexpr uint32_t kMaxPilotKeys = 10'000;
 constexpr uint64_t kBytesPerCountedKey = 64;   // with the header of its value
 constexpr uint32_t kCountWindowKeys = 32'768;  // with twice the limits, 4 MiB of engine pages
 constexpr uint32_t kCountLoad = ListingQueue::kMaxLoad / 4;

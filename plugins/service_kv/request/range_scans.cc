@@ -24,8 +24,8 @@ void admit_range(Router* router, const KvRangeRequest& request, KvDemand* demand
                  std::function<void(const KvRangeRequest&)> run,
                  std::function<void(KvCode)> respond_empty) {
   ListingQueue* queue = router->listings();
-  auto respond = [router, respond_empty = std::move(respond_empty)](KvCode code) {
-    router->count(OperationKind::scan, code);
+  auto respond = [router, demand, respond_empty = std::move(respond_empty)](KvCode code) {
+    if (!is_unwanted(demand)) router->count(OperationKind::scan, code);
     respond_empty(code);
   };
   KvCode refusal = accepts_ranges(*router) ? KvCode::ok : KvCode::starting;
@@ -108,7 +108,8 @@ void RangeScans::operation_done(Operation* operation) noexcept {
 
 RangeScans::Outcome RangeScans::conclude() {
   const uint64_t now_ns = router_->exact_now_ns();
-  router_->count(OperationKind::scan, code_);
+  // A client that leaves is not a failure of the cluster.
+  if (!is_unwanted(demand_)) router_->count(OperationKind::scan, code_);
   router_->slow_log()->request_ended("range", code_, steps_, now_ns);
   const char* message = *message_ != '\0' ? message_ : usual_message(code_);
   if (code_ == KvCode::no_quorum && consistency_ == KvConsistency::stale) {

@@ -189,11 +189,11 @@ TEST_F(RangeScansTest, ListingsThatWaitForALeaderLetOthersRun) {
 
 TEST_F(RangeScansTest, BulkDeletesShrinkOnABusyLoop) {
   start();
-  EXPECT_GE(ranges->delete_allowance(), 1000U);
+  EXPECT_GE(ranges->delete_batch_size(), 1000U);
   std::deque<Answer> gets(3000);
   for (Answer& each : gets) submit(1, request_for(KvOperation::get, "k", ""), &each);
-  EXPECT_LT(ranges->delete_allowance(), 100U);
-  EXPECT_GT(ranges->delete_allowance(), 0U);
+  EXPECT_LT(ranges->delete_batch_size(), 100U);
+  EXPECT_GT(ranges->delete_batch_size(), 0U);
   world.run_for(3000);
 }
 

@@ -8,7 +8,7 @@
 
 namespace grey {
 
-// Of a Loop, and only on it. The figures are moving averages over wall time.
+// An optional interface of Loop; call it only on that loop. The figures are moving averages.
 class LoopLoad : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.loop_load/1";
@@ -24,7 +24,7 @@ class LoopLoad : public Object {
   ~LoopLoad() = default;
 };
 
-// Of a Stream, on its loop. A transport that wraps a stream should pass the query on.
+// An optional interface of Stream. A transport that wraps a stream should pass the query on.
 class StreamPriority : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.stream_priority/1";

@@ -51,7 +51,7 @@ class KvRanges : public Object {
   virtual void count(const KvRangeRequest* request, KvDemand* demand,
                      KvCountDone* done) noexcept = 0;
   // How many listed keys a bulk delete should submit now: fewer on a busy loop, but never 0.
-  virtual uint32_t delete_allowance() noexcept = 0;
+  virtual uint32_t delete_batch_size() noexcept = 0;
 
  protected:
   ~KvRanges() = default;
