@@ -13,7 +13,7 @@ namespace greyd {
 namespace {
 
 constexpr int64_t kAmpleMemoryBytes = 1 << 30;
-constexpr size_t kLargeBlockBytes = 512 << 10;
+constexpr size_t kLargeBlockBytes = 1 << 20;
 constexpr size_t kHugePageBytes = 2 << 20;
 constexpr int kKeepPagesMs = 1000;
 

@@ -76,7 +76,7 @@ void Applier::run_at_leisure() {
 
 uint64_t Applier::next_deadline_ns() const {
   if (busy_ || paused_ || stopped_ || next_ > until_) return UINT64_MAX;
-  return behind_since_ns_ + kGatherNs;
+  return std::min(behind_since_ns_ + kGatherNs, yielded_ns_);
 }
 
 void Applier::run() {
@@ -86,7 +86,20 @@ void Applier::run() {
   began_ns_ = host_->host()->clock()->monotonic_ns();
   busy_ = true;
   const Status status = machine_->apply(batch_.data(), static_cast<uint32_t>(batch_.size()), this);
+  host_->apply_share().worked(host_->loop()->now_ns(),
+                              host_->host()->clock()->monotonic_ns() - began_ns_);
   if (status.code != StatusCode::would_block) finish(status);
+}
+
+bool Applier::yields() {
+  const uint64_t now_ns = host_->loop()->now_ns();
+  if (next_deadline_ns() == UINT64_MAX ||
+      host_->apply_share().has_time(now_ns, yielded_ns_ < now_ns)) {
+    yielded_ns_ = UINT64_MAX;
+    return false;
+  }
+  yielded_ns_ = std::min(yielded_ns_, now_ns);
+  return true;
 }
 
 void Applier::complete(Status status) noexcept {

@@ -44,6 +44,8 @@ class Applier final : private Completion {
   // The same for when nobody here waits for it: lets some gather first, for a tenth of a second at
   // most. The engine takes a large batch, in the order of its keys, at a fraction of the cost.
   void run_at_leisure();
+  // True if this loop iteration has no time left to apply. The next deadline is then due at once.
+  bool yields();
   // When run_at_leisure() has to be called again; UINT64_MAX when there is nothing to apply.
   uint64_t next_deadline_ns() const;
 
@@ -107,6 +109,7 @@ class Applier final : private Completion {
   std::vector<Buffer> payloads_;  // which the batch borrows
   std::vector<Entry> fetched_;    // read back from the log; alive until applied
   uint64_t began_ns_ = 0;
+  uint64_t yielded_ns_ = UINT64_MAX;  // since when it has waited for time
   bool busy_ = false;  // the state machine or a read of the log will answer
   bool paused_ = false;
   bool stopped_ = false;

@@ -1,3 +1,4 @@
+#include "driver/apply_share.h"
 #include "testing/driver_fixture.h"
 
 namespace grey::raft::testing {
@@ -38,6 +39,17 @@ TEST_F(DriverTest, EntriesStayUntilASlowStateMachineHasAppliedThem) {
   EXPECT_EQ(owner.holders, 0);
 }
 
+TEST(ApplyShare, KeepsASecondSliceForGroupsThatHaveWaited) {
+  ApplyShare share;
+  share.worked(1, 30 * kMs);
+  EXPECT_FALSE(share.has_time(1, false));
+  EXPECT_TRUE(share.has_time(1, true));
+  share.worked(1, 30 * kMs);
+  EXPECT_FALSE(share.has_time(1, true));
+  share.worked(2, kMs);
+  EXPECT_TRUE(share.has_time(2, false));
+}
+
 // A cluster whose leader has nothing left to apply.
 struct ForetellTest : DriverTest {
   void SetUp() override {
@@ -69,6 +81,16 @@ TEST_F(ForetellTest, AResultThatDependsOnNothingIsToldBeforeItIsApplied) {
   machine.let_go();
   EXPECT_TRUE(world_.run_until([&] { return other.done && read.done; }, kSecond));
   EXPECT_TRUE(read.status.ok());
+}
+
+TEST_F(ForetellTest, ALargeEntryIsAcknowledgedOnceItIsApplied) {
+  Outcome large;
+  nodes_[leader_]->machines[1]->hold = true;
+  nodes_[leader_]->propose(1, "plain " + std::string(1 << 20, 'x'), &large);
+  world_.run_for(500 * kMs);
+  EXPECT_FALSE(large.done);
+  nodes_[leader_]->machines[1]->let_go();
+  EXPECT_TRUE(world_.run_until([&] { return large.done; }, kSecond));
 }
 
 TEST_F(ForetellTest, AnOrderlyEndAppliesWhatWasForetold) {

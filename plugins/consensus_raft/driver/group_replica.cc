@@ -125,6 +125,7 @@ void GroupReplica::step() {
 
 // Whoever reads here waits for the state machine, and so do proposers whose results it has to find.
 void GroupReplica::apply() {
+  if (applier_->yields()) return;
   if (!reads_.empty() || receiver_ || host_->draining()) return applier_->run();
   applier_->run_at_leisure();
 }
