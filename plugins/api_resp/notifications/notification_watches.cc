@@ -9,6 +9,8 @@ namespace grey::resp {
 namespace {
 
 constexpr uint64_t kNotificationOverheadBytes = 2 << 10;
+// Opening a watch can cost a log entry in every shard.
+constexpr size_t kMaxOpeningWatches = 16;
 
 bool is_outage(KvCode code) {
   return code == KvCode::no_quorum || code == KvCode::read_only || code == KvCode::starting;
@@ -31,18 +33,27 @@ void NotificationWatches::open(Topic topic, std::span<const std::string_view> na
   }
   if (needed.empty()) return done("");
   const Login& login = connection_->authentication.login();
-  const auto service = login.caller ? query_interface<KvWatches>(login.caller.get())
-                                    : query_interface<KvWatches>(login.kv);
-  if (!service) return done("ERR keyspace notifications need a key-value service with watches");
-  unopened_count_ = 0;
-  for (const auto& [name, keys] : needed) {
+  service_ = login.caller ? query_interface<KvWatches>(login.caller.get())
+                          : query_interface<KvWatches>(login.kv);
+  if (!service_) return done("ERR keyspace notifications need a key-value service with watches");
+  opening_count_ = 0;
+  for (auto& [name, keys] : needed) queued_.push_back(std::move(keys));
+  opened_ = std::move(done);
+  open_more();
+}
+
+void NotificationWatches::open_more() {
+  for (; !queued_.empty() && opening_count_ < kMaxOpeningWatches; queued_.pop_front()) {
+    const WatchedKeys& keys = queued_.front();
     if (watches_.contains(keys)) continue;
     Owner* owner = this;
-    watches_[keys] = std::make_shared<NotificationWatch>(connection_, owner, service, keys);
-    ++unopened_count_;
+    watches_[keys] = std::make_shared<NotificationWatch>(connection_, owner, service_, keys);
+    ++opening_count_;
   }
-  if (unopened_count_ == 0) return done("");
-  opened_ = std::move(done);
+  if (opening_count_ != 0) return;
+  const Opened done = std::exchange(opened_, nullptr);
+  done("");
+  close_unused();
 }
 
 void NotificationWatches::add(Topic topic, std::string_view name) {
@@ -77,10 +88,8 @@ uint64_t NotificationWatches::held_bytes() const {
 }
 
 void NotificationWatches::watch_opened() {
-  if (--unopened_count_ != 0) return;
-  const Opened done = std::exchange(opened_, nullptr);
-  done("");
-  close_unused();
+  --opening_count_;
+  open_more();
 }
 
 void NotificationWatches::watch_ended(const NotificationWatch& watch, KvCode code,
@@ -96,6 +105,8 @@ void NotificationWatches::watch_ended(const NotificationWatch& watch, KvCode cod
 }
 
 void NotificationWatches::close_unused() {
+  queued_.clear();
+  service_ = {};
   std::erase_if(watches_, [](const auto& entry) {
     if (entry.second->subscription_count() != 0) return false;
     entry.second->close();

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -45,13 +46,17 @@ class NotificationWatches final : private NotificationWatch::Owner {
  private:
   void watch_opened() override;
   void watch_ended(const NotificationWatch& watch, KvCode code, const char* message) override;
+  void open_more();
   void close_unused();
 
   Connection* const connection_;
   std::map<WatchedKeys, std::shared_ptr<NotificationWatch>> watches_;
   size_t subscription_count_ = 0;
-  Opened opened_;  // set while open() is in progress
-  size_t unopened_count_ = 0;
+  // These are set while open() is in progress.
+  Opened opened_;
+  Ref<KvWatches> service_;
+  std::list<WatchedKeys> queued_;
+  size_t opening_count_ = 0;
 };
 
 }  // namespace grey::resp

@@ -224,5 +224,16 @@ TEST_F(NotificationWatchesTest, TooManySubscriptionsOpenNoWatch) {
   EXPECT_EQ(kv_.watches.all.size(), 1U);
 }
 
+TEST_F(NotificationWatchesTest, ManyWatchesOpenAFewAtATime) {
+  std::string line = "SUBSCRIBE";
+  for (int i = 0; i < 40; ++i) line += " __keyspace@0__:" + std::to_string(i);
+  ask(line);
+  EXPECT_EQ(kv_.watches.open_count(), 16);
+  for (size_t i = 0; i < 39; ++i) watch(i).watcher->opened();
+  EXPECT_EQ(received(), "");
+  watch(39).watcher->opened();
+  EXPECT_TRUE(received().ends_with(":39 :40"));
+}
+
 }  // namespace
 }  // namespace grey::resp
