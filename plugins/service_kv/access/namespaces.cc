@@ -103,9 +103,16 @@ class NamespaceJob final : private KvDone, private KvRangeDone {
   // and still found a key that was written after it. A further read settles that.
   void done(KvCode code, const char* message, const KvItem* /*items*/, uint32_t count,
             bool /*more*/, uint64_t /*age_ms*/) noexcept override {
+    if (code == KvCode::busy)
+      return read_marker(KvConsistency::linearizable, &NamespaceJob::overload_read);
     if (code != KvCode::ok) return finish({code, message});
     if (count != 0) return read_marker(KvConsistency::linearizable, &NamespaceJob::conflict_read);
     write_marker();
+  }
+
+  // When many clients reserve at once, one listing is enough.
+  void overload_read(const KvResponse& response) {
+    is_marker(response) ? finish({}, KvNamespaceState::reserved) : finish({KvCode::busy});
   }
 
   void write_marker() {
