@@ -28,7 +28,7 @@ endif()
 grey_add_test(api_http_test
   SOURCES backup_exchange_test.cc batch_exchange_test.cc http_api_test.cc latency_window_test.cc preconditions_test.cc
           range_walk_test.cc
-          request_metrics_test.cc request_parser_test.cc routes_test.cc session_test.cc target_test.cc
+          request_metrics_test.cc request_parser_test.cc routes_test.cc session_overload_test.cc session_test.cc target_test.cc
           console_route_test.cc txn_exchange_test.cc web_page_test.cc lease_routes_test.cc watch_route_test.cc
           watch_stream_test.cc
           json_text_test.cc openapi_document_test.cc

@@ -83,7 +83,7 @@ bool Session::parse(ByteView* bytes) {
   std::shared_ptr<Exchange> exchange = route(context.get(), loop(), std::move(request));
   exchange->bound_context = context;
   exchange->received_ns = input_received_ns();
-  const bool is_pipelined = !pipeline_.empty() || input_received_ns() != loop()->now_ns();
+  const bool is_pipelined = !pipeline_.empty() || input_has_waited();
   if (!is_pipelined) exchange->max_queued_ns = UINT64_MAX;
   enqueue(std::move(exchange));
   return true;

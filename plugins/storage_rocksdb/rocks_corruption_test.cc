@@ -147,7 +147,8 @@ class CorruptTables : public testing::Test {
     if (view) {
       view->submit_scan(host_.loop(0), &request, &result);
     } else {
-      submit_scan(engine_.get(), host_.workers(), host_.loop(0), request, partition,
+      ScanBatches batches(host_.workers(), 1);
+      submit_scan(engine_.get(), &batches, host_.loop(0), request, partition,
                   position(partition).generation, &result);
     }
     EXPECT_TRUE(host_.fake_loop().run_until([&] { return result.done; }));

@@ -29,6 +29,7 @@ void PipelinedConnection::received(ByteView bytes) {
   mark_active();
   exchanged_bytes_ += bytes.size;
   if (!accepting_) return;
+  input_has_waited_ = false;
   keep(has_unread() ? bytes : read(bytes, active_ns_));
   if (draining_since_ns_ != 0) continue_drain();
   throttle();
@@ -78,6 +79,7 @@ void PipelinedConnection::keep(ByteView bytes) {
 void PipelinedConnection::resume() {
   if (!has_unread() || (accepting_ && full())) return;
   resuming();
+  input_has_waited_ = true;
   while (has_unread()) {
     const auto [bytes, received_ns] = std::move(unread_.front());
     unread_.pop_front();

@@ -16,7 +16,7 @@ LAST_BIT = 8 * VALUE_BYTES - 1
 YEAR_2100 = 4_102_444_800
 WORD_OVERHEAD = 64  # counts against limits.batch
 SLOW_PATTERN = "long*" + "a?" * 124 + "b*"  # almost matches at every position of a long key
-TOO_LARGE = r"^ERR (?!Protocol|.*time limit).*(exceed|too large|too many|more than|limit)"
+TOO_LARGE = r"^ERR (?!Protocol|.*time limit).*(exceed|too large|too many|more than|at most|limit)"
 SCRIPT_TIMEOUT = "^ERR the script exceeded its time limit"  # any script can get it on a busy machine
 NO_STATE_MEMORY = r"^(EXECABORT|ERR .*memory)"
 

@@ -94,6 +94,7 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   bool has_unread() const { return !unread_.empty(); }
   uint64_t unsent_bytes() const { return stream() ? stream()->unsent_bytes() : 0; }
   uint64_t idle_ns(uint64_t now_ns) const { return now_ns - active_ns_; }
+  bool input_has_waited() const { return input_has_waited_; }        // during parse()
   uint64_t input_received_ns() const { return input_received_ns_; }  // during parse()
   uint64_t unblocked_ns() const { return unblocked_ns_; }            // when blocked() last ended
   uint64_t draining_since_ns() const { return draining_since_ns_; }  // 0: not draining
@@ -141,6 +142,7 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   bool paused_ = false;
   bool blocked_ = false;
   bool woken_by_budget_ = false;
+  bool input_has_waited_ = false;
   bool is_input_held_ = false;
   uint64_t exchanged_bytes_ = 0;  // received or written
   uint64_t last_unsent_bytes_ = 0;
