@@ -16,11 +16,12 @@ struct BusyLoop final : testkit::Service<Loop> {
     uint32_t busy_percent() noexcept override { return 100; }
     uint32_t has_client_time() noexcept override { return 1; }
   } load;
+  uint64_t time_ns = 1;
 
   Object* query(const char* /*id*/) noexcept override { return &load; }
   uint32_t index() noexcept override { return 0; }
   bool is_current() noexcept override { return true; }
-  uint64_t now_ns() noexcept override { return 1; }
+  uint64_t now_ns() noexcept override { return time_ns; }
   void post(Task* /*task*/) noexcept override { ADD_FAILURE(); }
   void defer(TurnPhase /*phase*/, Task* /*task*/) noexcept override { ADD_FAILURE(); }
   Timer* make_timer(Task* /*task*/) noexcept override { return nullptr; }
@@ -38,6 +39,7 @@ std::string late_responses(int other_pipelines, std::vector<std::string>* read_k
   MemoryBudget budget(&loop, 64 << 20);
   std::vector<Ref<MemoryAccount>> others(other_pipelines);
   for (auto& other : others) (other = budget.open_account())->may_pipeline(1, nullptr);
+  for (; loop.time_ns < 5'000'000'000; loop.time_ns += 100'000'000) others[0]->is_overloaded();
   RequestMetrics metrics(&host, nullptr);
   testkit::FakeStream stream(host.loop(0));
   TestingSessions sessions(&host, &context, &metrics, &limits, &budget);

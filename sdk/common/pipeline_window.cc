@@ -14,6 +14,9 @@ constexpr uint32_t kInteractiveDepth = 4;
 constexpr uint64_t kRememberedNs = 500'000'000;
 // An overloaded loop also waits, for the workers and for other nodes.
 constexpr uint32_t kOverloadBusyPercent = 40;
+// A burst that ends within about the default timeout is served whole.
+constexpr uint64_t kBurstNs = 4'000'000'000;
+constexpr uint64_t kCongestionGapNs = 1'000'000'000;
 
 }  // namespace
 
@@ -60,9 +63,15 @@ void PipelineWindow::leave_queue(Client* client) {
   if (queue_.empty()) timer_ = {};
 }
 
-bool PipelineWindow::is_overloaded() const {
-  return std::max<size_t>(pipelines_, queue_.size()) >= kOverloadPipelines && load_ &&
-         load_->busy_percent() >= kOverloadBusyPercent;
+bool PipelineWindow::is_overloaded() {
+  if (std::max<size_t>(pipelines_, queue_.size()) < kOverloadPipelines || !load_ ||
+      load_->busy_percent() < kOverloadBusyPercent) {
+    return false;
+  }
+  const uint64_t now_ns = loop_->now_ns();
+  if (now_ns >= congested_until_ns_) congested_since_ns_ = now_ns;
+  congested_until_ns_ = now_ns + kCongestionGapNs;
+  return now_ns - congested_since_ns_ >= kBurstNs;
 }
 
 void PipelineWindow::adapt() {

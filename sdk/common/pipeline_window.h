@@ -40,7 +40,8 @@ class PipelineWindow final : private Task {
   bool admits(Client* client, uint32_t requests, Task* waiter);
   void leave_queue(Client* client);
   // Whether pipelines are slow because they compete, rather than because of a distant leader.
-  bool is_overloaded() const;
+  // It is asked for each late request, and is true only once those have kept coming for seconds.
+  bool is_overloaded();
 
  private:
   bool takes_turns() const { return size_ < kMaxRequests; }
@@ -57,6 +58,8 @@ class PipelineWindow final : private Task {
   uint32_t pipelines_ = 0;     // those of them that are pipelining
   uint64_t adapted_ns_ = 0;
   uint64_t interactive_until_ns_ = 0;
+  uint64_t congested_since_ns_ = 0;
+  uint64_t congested_until_ns_ = 0;
 
   std::multimap<uint64_t, Client*> queue_;  // by virtual time
   const Client* current_ = nullptr;         // has the turn

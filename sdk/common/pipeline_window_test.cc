@@ -102,11 +102,20 @@ TEST_F(PipelineWindowTest, AClientThatLeavesTheQueueGetsNoTurn) {
   EXPECT_EQ(gone.started, 1U);
 }
 
-TEST_F(PipelineWindowTest, OverloadNeedsManyPipelinesAndABusyLoop) {
-  run_steps(1);
-  EXPECT_FALSE(window.is_overloaded());
+TEST_F(PipelineWindowTest, OverloadNeedsManyPipelinesAndABusyLoopForSeconds) {
+  const auto is_overloaded_after = [this](int seconds) {
+    for (int i = 0; i < 2 * seconds; ++i) {
+      window.is_overloaded();
+      run_steps(50);
+    }
+    return window.is_overloaded();
+  };
+  EXPECT_FALSE(is_overloaded_after(5));
   loop->load->busy = 100;
-  EXPECT_TRUE(window.is_overloaded());
+  EXPECT_FALSE(is_overloaded_after(3));
+  run_steps(200);
+  EXPECT_FALSE(is_overloaded_after(3));
+  EXPECT_TRUE(is_overloaded_after(2));
   for (size_t i = PipelineWindow::kOverloadPipelines - 1; i < senders.size(); ++i) {
     senders[i].depth = 1;
   }
