@@ -14,7 +14,7 @@ struct SwitchedThrottle final : Implements<StorageThrottle> {
   uint32_t admits = 1;
 };
 
-struct LargeWriteGateTest : testing::Test {
+struct LargeWriteGateTest : ::testing::Test {
   // Proposes as many of 100 writes as it may, applies them, and returns their number.
   uint32_t round(TxnVerb verb, uint64_t value_bytes) {
     const std::string sent(verb == TxnVerb::put ? value_bytes : 0, 'v');

@@ -20,7 +20,7 @@ inline constexpr KvCode kResultWithheld{80};
 inline constexpr uint32_t kAllowanceLevel = 4;
 
 inline constexpr char kNoResultMemory[] =
-    "the timeout expired while the request waited for memory for its response; nothing was written";
+    "other clients hold the memory that the response needs; nothing was written. Retry later";
 
 class InternalCalls;
 

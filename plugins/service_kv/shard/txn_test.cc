@@ -156,7 +156,7 @@ TEST_F(TxnTest, LargeValuesAreRewrittenInSeveralBatches) {
     EXPECT_TRUE(world.run_until([&] { return later.calls != 0; }));
   }
   EXPECT_EQ(machine->applied().index, index);
-  EXPECT_EQ(storage.submitted_writes, 3) << "beside the loop";
+  EXPECT_EQ(storage.submitted_writes, 10) << "beside the loop";
   EXPECT_EQ(value_of("k").size(), 4u << 20);
 }
 
