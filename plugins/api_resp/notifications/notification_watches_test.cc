@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include "grey/common/memory_budget.h"
 #include "grey/testkit/fake_server.h"
 #include "pacer.h"
 #include "session.h"

@@ -37,7 +37,7 @@ struct WriteProgress {
   bool abandoned = false;  // the client has its response, but the group still holds the proposal
   bool rewrites = false;   // see LargeWriteGate
   uint64_t gate_limit_ns = 0;  // when it stops waiting at that gate; 0: it has not waited
-  uint64_t order_key = 0;  // see WriteOrder; 0: it is unordered
+  uint64_t order_key = 0;      // see WriteOrder; 0: it is unordered
   std::unique_ptr<WriteClaims> claims;
 };
 

@@ -25,7 +25,7 @@ class MachineObserver {
   virtual void machine_applied(uint64_t bytes) noexcept = 0;  // written to the engine
   // The bytes of that batch that appends and touches wrote again.
   virtual void machine_rewrote(uint64_t /*bytes*/) noexcept {}
-  virtual void machine_failed(Status status) noexcept = 0;    // of apply() or an engine read
+  virtual void machine_failed(Status status) noexcept = 0;  // of apply() or an engine read
   virtual void machine_sessions(const SessionCounts& counts) noexcept = 0;  // after each batch
   virtual void machine_fenced(const FenceId& id, FencedView view) noexcept = 0;
   // A batch has given keys a time to live; the soonest expires then.
