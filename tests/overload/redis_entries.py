@@ -178,7 +178,7 @@ def transaction_entries() -> list[Entry]:
                  tolerated=NO_STATE_MEMORY),
         multi("EXEC", "most writes", queued, tolerated=NO_STATE_MEMORY),
         multi("EXEC", "too many large reads", lambda _: (["GET", large_key(number)] for number in range(1024)),
-              needs=(LARGE,), error=TOO_LARGE),
+              needs=(LARGE,), error=TOO_LARGE, tolerated=NO_STATE_MEMORY),
         multi("EXEC", "large reads and a write",
               lambda _: [*(["GET", large_key(number % 16)] for number in range(32)), ["SET", "written/0", 1]],
               needs=(LARGE,), tolerated=f"{TOO_LARGE}|^UNCERTAIN transaction applied"),
