@@ -277,7 +277,9 @@ def connection_entries() -> list[Entry]:
         redis("CLIENT", "large attribute", lambda _: ["SETINFO", "LIB-NAME", text(FILL_BYTES)], tolerated="^ERR "),
         redis("COMMAND", "most names", lambda _: ["INFO", *repeated("get")], tolerated=TOO_LARGE),
         redis("CONFIG", "most patterns", lambda _: ["GET", *repeated("*?*?*x")], tolerated=TOO_LARGE),
-        redis("SLOWLOG", "all entries", lambda _: ["GET", -1], depth=1000),
+        # The log quotes arguments, and a negative number is not an error.
+        Entry("SLOWLOG", "all entries", dataclasses.replace(REDIS, error_pattern=re.compile(rb"\n-([A-Z][^\r]*)\r")),
+              lambda _: command("SLOWLOG", "GET", -1), depth=1000),
         cheap("LATENCY", "LATEST"), cheap("WAIT", 1, 0), *map(cheap, ("TIME", "RESET", "READONLY", "READWRITE")),
         Entry("QUIT", "constant cost", dataclasses.replace(REDIS, last_request=b"", last_response=b"+OK"),
               lambda _: command("QUIT")),
