@@ -82,6 +82,7 @@ struct Context {
   const std::string version;  // of greyd
   std::atomic<bool> stopping{false};
   std::atomic<bool> runs_long_script{false};
+  std::atomic<uint32_t> half_closed_readers{0};  // connections that may finish a long read
   const std::unique_ptr<RequestMetrics> metrics;
   const std::unique_ptr<KvCalls> calls;
   const std::vector<std::shared_ptr<Pacer>> pacers;  // by loop

@@ -22,6 +22,8 @@ constexpr uint64_t kReadAheadBytes = 1 << 20;
 constexpr uint64_t kDeadlockNs = 2'000'000'000;
 // A client that has left may be back with newer writes, so its commands do not start much later.
 constexpr uint64_t kAfterCloseNs = 5'000'000'000;
+constexpr uint64_t kLongReadNs = 2 * kCommandTimeoutNs;
+constexpr uint32_t kMaxHalfClosedReaders = 4;
 
 }  // namespace
 
@@ -39,6 +41,7 @@ Session::Session(Context* context, Ref<MemoryAccount> account, Stream* stream)
 
 // The members and the base class still use the plugin.
 Session::~Session() {
+  if (is_half_closed_reader_) --context_->half_closed_readers;
   post(loop(), [hold = std::move(hold_)] {});
 }
 
@@ -133,6 +136,10 @@ void Session::answered(Pending* pending) {
   if (may_be_left_out && bytes.size() > kCopyLimitBytes && memory()->may_keep(bytes.size()) == 0) {
     bytes = "-TRYAGAIN response buffers are full\r\n";
   }
+  if (pending->call.work->is_cancelled && bytes.starts_with('-')) {
+    bytes =
+        "-TRYAGAIN too many long reads on half-closed connections; keep the connection open\r\n";
+  }
   const uint64_t size = bytes.size();
   pending->done = true;
   reply_bytes_ += size;
@@ -224,7 +231,22 @@ uint64_t Session::read_ahead_bytes() const {
   return memory()->has_space() == 0 ? 0 : kReadAheadBytes;
 }
 
+// A closed connection looks half-closed until a write fails. Clients that time out and reconnect
+// would otherwise pile up commands without a deadline, such as KEYS.
+void Session::limit_long_reads(uint64_t now_ns) {
+  if (is_half_closed_reader_ || blocked()) return;
+  for (const auto& pending : pipeline_.calls()) {
+    if (!pending->begun || pending->done || pending->call.changes) continue;
+    if (now_ns - pending->since_ns < kLongReadNs) return;
+    is_half_closed_reader_ = ++context_->half_closed_readers <= kMaxHalfClosedReaders;
+    if (is_half_closed_reader_) return;
+    --context_->half_closed_readers;
+    pending->call.work->is_cancelled = true;
+  }
+}
+
 void Session::check_timeouts(uint64_t now_ns) {
+  if (is_half_closed()) limit_long_reads(now_ns);
   if (accepting() && blocked() && paused() && idle_ns(now_ns) > kDeadlockNs) {
     report_slow_client("its pipeline exceeds pipeline_limit or buffer_limit");
     return enqueue(dialog_.end(

@@ -54,6 +54,7 @@ class Session final : public AccountedConnection, private PipelineOwner {
   void enqueue(Call call);
   void answered(Pending* pending);
   void write_answers(bool even_if_blocked);
+  void limit_long_reads(uint64_t now_ns);
   void push(const Buffer& bytes);
   void disconnect(std::string_view reason);
   void report_slow_client(const char* why);
@@ -69,6 +70,7 @@ class Session final : public AccountedConnection, private PipelineOwner {
   uint64_t reply_bytes_ = 0;
   bool input_held_ = false;   // by a call
   bool retry_due_ = false;
+  bool is_half_closed_reader_ = false;  // counted in Context::half_closed_readers
   bool is_closing_ = false;            // the last reply is in the pipeline
   uint64_t start_by_ns_ = UINT64_MAX;  // for commands, once the client has gone
 };
