@@ -30,6 +30,7 @@ void CompactionPace::OnCompactionCompleted(rocksdb::DB* db, const rocksdb::Compa
 }
 
 void CompactionPace::adapt(rocksdb::DB* db) {
+  const std::lock_guard lock(adapt_mutex_);
   std::string tables;
   uint64_t pending = 0;
   db->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &tables);

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 
 #include "rocks_merge_memory.h"
 
@@ -54,6 +55,7 @@ class CompactionPace final : public rocksdb::RateLimiter, public rocksdb::EventL
   const uint64_t least_;
   const std::shared_ptr<MergeMemory> merge_memory_;
   const std::unique_ptr<rocksdb::RateLimiter> limiter_;
+  std::mutex adapt_mutex_;  // so that an older table count cannot replace a newer one
   std::atomic<bool> hurries_ = false;
 };
 

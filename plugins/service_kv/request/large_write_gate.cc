@@ -29,6 +29,11 @@ bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
   rewrites = rewrites || rewrites_values(*operation);
   if (!rewrites) return engine_admits(operation->payload.size(), now_ns);
   if (in_flight_ == 0 && now_ns - resolved_ns_ > kRewritesIdleNs) window_ = peak_ = 1;
+  if (now_ns - peak_since_ns_ > kRewritesIdleNs) {
+    window_ = std::clamp(2 * peak_, 1U, window_);
+    peak_ = in_flight_;
+    peak_since_ns_ = now_ns;
+  }
   has_waiting_rewrite_ = has_waiting_rewrite_ || in_flight_ >= window_ ||
                          !engine_admits(operation->payload.size() + expected_bytes_, now_ns);
   if (has_waiting_rewrite_) return false;

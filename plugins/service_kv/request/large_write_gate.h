@@ -39,6 +39,7 @@ class LargeWriteGate {
   uint32_t in_flight_ = 0;
   uint32_t peak_ = 0;            // of in_flight_; the window does not grow beyond twice that
   uint64_t expected_bytes_ = 0;  // of the next one
+  uint64_t peak_since_ns_ = 0;
   uint64_t resolved_ns_ = 0;
   bool has_waiting_rewrite_ = false;
 };

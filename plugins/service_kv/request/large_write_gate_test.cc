@@ -41,6 +41,17 @@ TEST_F(LargeWriteGateTest, SmallRewritesDoubleAndRestartAfterAPause) {
   EXPECT_EQ(round(TxnVerb::touch, 100), 1U);
 }
 
+TEST_F(LargeWriteGateTest, ATrickleDoesNotKeepTheWindowOfABurst) {
+  for (int i = 0; i < 8; ++i) round(TxnVerb::touch, 100);
+  Operation touch(OperationKind::txn);
+  touch.payload = encode_txn({{}, {}, {{TxnVerb::touch, view_of("key"), {}}}});
+  for (int second = 0; second < 30; ++second) {
+    ASSERT_TRUE(gate.try_enter(&touch, now_ns += 1'000'000'000));
+    gate.resolved(touch, now_ns);
+  }
+  EXPECT_EQ(round(TxnVerb::touch, 8 << 20), 2U);
+}
+
 TEST_F(LargeWriteGateTest, LargeRewritesGoSingly) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(round(TxnVerb::append, 8 << 20), 1U);
   for (const uint32_t size : {1, 2, 4}) EXPECT_EQ(round(TxnVerb::append, 100), size);

@@ -434,7 +434,10 @@ void Router::run() noexcept {
   ticking_ = false;
   bool again = !replies_.empty();
   double waiting = 0;
-  for (GroupRoute* next : here_) {
+  // The first shard that asks gets the engine's slot for a large write, so the order varies.
+  const uint64_t first = (loop_->now_ns() * 0x9E3779B97F4A7C15) >> 32;
+  for (size_t i = 0; i < here_.size(); ++i) {
+    GroupRoute* next = here_[(first + i) % here_.size()];
     if (next->idle()) continue;
     next->tick();
     waiting += static_cast<double>(next->delayed());
