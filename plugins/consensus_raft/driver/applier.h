@@ -46,6 +46,7 @@ class Applier final : private Completion {
   void run_at_leisure();
   // True if this loop iteration has no time left to apply. The next deadline is then due at once.
   bool yields();
+  uint64_t yielded_ns() const { return yielded_ns_; }
   // When run_at_leisure() has to be called again; UINT64_MAX when there is nothing to apply.
   uint64_t next_deadline_ns() const;
 

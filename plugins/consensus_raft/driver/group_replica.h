@@ -68,6 +68,7 @@ class GroupReplica final : public Implements<Group>,
   void messages_lost(uint32_t node);
   // The log lane in which the node keeps its replica is not said to be alive any more.
   void lane_silent(uint32_t node);
+  uint64_t apply_waits_since_ns() const { return applier_->yielded_ns(); }
   bool asleep() const { return core_.quiesced(); }
   // In the step phase: takes the core's effects and carries them out.
   void step();

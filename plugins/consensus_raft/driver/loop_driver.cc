@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "driver/restoration.h"
+#include "grey/common/host_load.h"
 #include "grey/glue/mark.h"
 #include "log/names.h"
 
@@ -148,6 +149,10 @@ void LoopDriver::schedule_step() {
 
 void LoopDriver::step() {
   stepping_.swap(queue_);
+  // Busy groups must not use up the time for applying in every iteration.
+  if (!std::ranges::is_sorted(stepping_, {}, &GroupReplica::apply_waits_since_ns)) {
+    std::ranges::stable_sort(stepping_, {}, &GroupReplica::apply_waits_since_ns);
+  }
   // What is woken from here on is for the next round of this phase.
   for (GroupReplica* replica : stepping_) {
     replica->in_step_queue = false;
@@ -228,8 +233,10 @@ void LoopDriver::slow_tick() {
 }
 
 void LoopDriver::watch_disk_speed() {
+  const auto load = query_interface<LoopLoad>(loop_);
   for (const OwnLane& own : lanes_) {
-    disks_->record_sync(own.lane->take_sync_ns(SlowDiskDetector::kTickNs / 2));
+    disks_->record_sync(own.lane->take_sync_ns(SlowDiskDetector::kTickNs / 2),
+                        load ? load->lag_ns() : 0);
   }
   if (loop_->index() != 0 || lanes_.empty()) return;
   std::vector<uint32_t> nodes;

@@ -27,9 +27,10 @@ void SlowDiskDetector::heard(uint64_t now_ns, uint32_t node, const DiskReport& r
   peers_[node] = {now_ns, report};
 }
 
-void SlowDiskDetector::tick(uint64_t now_ns, uint64_t sync_ns) {
+void SlowDiskDetector::tick(uint64_t now_ns, uint64_t sync_ns, uint64_t loop_lag_ns) {
   now_ns_ = now_ns;
-  if (sync_ns != 0) samples_.push_back({now_ns, sync_ns});
+  const uint64_t disk_ns = sync_ns - std::min(sync_ns, 2 * loop_lag_ns);
+  if (sync_ns != 0) samples_.push_back({now_ns, sync_ns, disk_ns});
   while (!samples_.empty() &&
          (samples_.size() > kKeptSamples || samples_.front().at_ns + kSampleLifeNs < now_ns)) {
     samples_.pop_front();
@@ -41,10 +42,10 @@ void SlowDiskDetector::tick(uint64_t now_ns, uint64_t sync_ns) {
 
 DiskCondition SlowDiskDetector::judge() {
   if (condition_ == DiskCondition::slow) {
-    if (is_slow(latency_ns())) last_slow_ns_ = now_ns_;
+    if (is_slow(latency_ns(&Sample::disk_ns))) last_slow_ns_ = now_ns_;
     return now_ns_ < last_slow_ns_ + cooldown_ns_ ? DiskCondition::slow : DiskCondition::normal;
   }
-  const auto is_slow_sample = [this](const Sample& sample) { return is_slow(sample.sync_ns); };
+  const auto is_slow_sample = [this](const Sample& sample) { return is_slow(sample.disk_ns); };
   if (std::ranges::count_if(samples_, is_slow_sample) >= kSlowSamples) {
     const uint64_t longest_ns = kMaxCooldownFactor * base_cooldown_ns_;
     const bool relapse = last_slow_ns_ != 0 && now_ns_ < last_slow_ns_ + cooldown_ns_ + longest_ns;
@@ -52,7 +53,7 @@ DiskCondition SlowDiskDetector::judge() {
     last_slow_ns_ = now_ns_;
     return DiskCondition::slow;
   }
-  const uint64_t last_ns = samples_.empty() ? 0 : samples_.back().sync_ns;
+  const uint64_t last_ns = samples_.empty() ? 0 : samples_.back().disk_ns;
   const bool suspect = peer_latency_ns() == 0 ? last_ns >= threshold_ns_ : is_slow(last_ns);
   return suspect ? DiskCondition::suspect : DiskCondition::normal;
 }
@@ -62,11 +63,11 @@ bool SlowDiskDetector::is_slow(uint64_t sync_ns) const {
   return peers_ns != 0 && sync_ns >= threshold_ns_ && sync_ns / kSlowFactor >= peers_ns;
 }
 
-uint64_t SlowDiskDetector::latency_ns() const {
+uint64_t SlowDiskDetector::latency_ns(uint64_t Sample::*field) const {
   std::vector<uint64_t> recent;
   for (size_t i = samples_.size() - std::min(samples_.size(), kSamplesPerLatency);
        i < samples_.size(); ++i) {
-    recent.push_back(samples_[i].sync_ns);
+    recent.push_back(samples_[i].*field);
   }
   return upper_median(std::move(recent));
 }

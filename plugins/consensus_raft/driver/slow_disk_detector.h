@@ -21,11 +21,13 @@ class SlowDiskDetector {
       : threshold_ns_(threshold_ns), base_cooldown_ns_(cooldown_ns), cooldown_ns_(cooldown_ns) {}
 
   // About every kTickNs, with the latency of the log's syncs since the last call; 0: none ran.
-  void tick(uint64_t now_ns, uint64_t sync_ns);
+  // Up to two loop iterations of that latency are not the disk's. A node subtracts them only to
+  // judge itself: the remainder is too low a baseline for its peers.
+  void tick(uint64_t now_ns, uint64_t sync_ns, uint64_t loop_lag_ns);
   void heard(uint64_t now_ns, uint32_t node, const DiskReport& report);
 
   // The rest describes the last tick.
-  DiskReport report() const { return {condition_, latency_ns()}; }
+  DiskReport report() const { return {condition_, latency_ns(&Sample::sync_ns)}; }
   bool owes_report_to(uint32_t node) const;
   // The log is idle, but a comparison needs a current latency.
   bool needs_probe() const;
@@ -37,13 +39,14 @@ class SlowDiskDetector {
   struct Sample {
     uint64_t at_ns;
     uint64_t sync_ns;
+    uint64_t disk_ns;  // without the loop's lag
   };
   struct Peer {
     uint64_t at_ns = 0;
     DiskReport report;
   };
 
-  uint64_t latency_ns() const;
+  uint64_t latency_ns(uint64_t Sample::*field) const;
   bool is_slow(uint64_t sync_ns) const;
   DiskCondition judge();
 

@@ -16,6 +16,7 @@ class SlowDiskTest : public ::testing::Test {
   struct Node {
     SlowDiskDetector detector{50 * kMs, 30'000 * kMs};
     bool idle = false;
+    uint64_t lag_ms = 0;
   };
 
   // One node for each latency. Returns the nodes that were slow at any time.
@@ -26,7 +27,7 @@ class SlowDiskTest : public ::testing::Test {
       for (uint32_t from = 0; from < sync_ms.size(); ++from) {
         SlowDiskDetector& detector = nodes_[from].detector;
         const bool syncs = !nodes_[from].idle || detector.needs_probe();
-        detector.tick(now_ns_, syncs ? sync_ms[from] * kMs : 0);
+        detector.tick(now_ns_, syncs ? sync_ms[from] * kMs : 0, nodes_[from].lag_ms * kMs);
         for (uint32_t to = 0; to < sync_ms.size(); ++to) {
           if (to == from || !detector.owes_report_to(to)) continue;
           nodes_[to].detector.heard(now_ns_, from, detector.report());
@@ -53,6 +54,13 @@ class SlowDiskTest : public ::testing::Test {
 TEST_F(SlowDiskTest, FastDisksExchangeNothingHoweverTheyDiffer) {
   EXPECT_EQ(run(60, {40, 1, 1}), Nodes{});
   EXPECT_EQ(reports_, 0U);
+}
+
+TEST_F(SlowDiskTest, LoopLagMakesNeitherThatNodeNorItsPeersSlow) {
+  nodes_[0].lag_ms = nodes_[1].lag_ms = 40;
+  EXPECT_EQ(run(10, {80, 80, 60}), Nodes{});
+  EXPECT_EQ(run(10, {80, 2, 2}), Nodes{});
+  EXPECT_EQ(run(10, {200, 2, 2}), Nodes{0});
 }
 
 TEST_F(SlowDiskTest, OneSlowDiskIsFoundAndItsPeersKnow) {

@@ -12,6 +12,12 @@ std::string rounded_up_ms(uint64_t ns) {
   return std::to_string((ns + 999'999) / 1'000'000) + " ms";
 }
 
+void raise_to(std::atomic<uint64_t>* maximum, uint64_t value) {
+  uint64_t seen = maximum->load();
+  while (value > seen && !maximum->compare_exchange_weak(seen, value)) {
+  }
+}
+
 }  // namespace
 
 SlowDiskWatch::SlowDiskWatch(Host* host, const DriverOptions& options)
@@ -22,10 +28,9 @@ SlowDiskWatch::SlowDiskWatch(Host* host, const DriverOptions& options)
           "1 while this node avoids leading because its disk is slower than its peers' disks.", "",
           nullptr, 0))) {}
 
-void SlowDiskWatch::record_sync(uint64_t sync_ns) {
-  uint64_t worst = worst_sync_ns_.load();
-  while (sync_ns > worst && !worst_sync_ns_.compare_exchange_weak(worst, sync_ns)) {
-  }
+void SlowDiskWatch::record_sync(uint64_t sync_ns, uint64_t loop_lag_ns) {
+  raise_to(&worst_sync_ns_, sync_ns);
+  raise_to(&worst_lag_ns_, loop_lag_ns);
 }
 
 bool SlowDiskWatch::peer_is_slow(uint32_t node) {
@@ -44,7 +49,7 @@ bool SlowDiskWatch::tick(const std::vector<uint32_t>& connected_nodes) {
   const uint64_t now_ns = host_->loop(0)->now_ns();
   if (now_ns < next_tick_ns_) return false;
   next_tick_ns_ = now_ns + SlowDiskDetector::kTickNs;
-  detector_.tick(now_ns, worst_sync_ns_.exchange(0));
+  detector_.tick(now_ns, worst_sync_ns_.exchange(0), worst_lag_ns_.exchange(0));
   ByteWriter report;
   put_disk_report(detector_.report(), &report);
   const ByteView bytes = report.view();

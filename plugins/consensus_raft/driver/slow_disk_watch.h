@@ -20,7 +20,7 @@ class SlowDiskWatch final : public PeerHandler {
   SlowDiskWatch(Host* host, const DriverOptions& options);
 
   // Any loop.
-  void record_sync(uint64_t sync_ns);
+  void record_sync(uint64_t sync_ns, uint64_t loop_lag_ns);
   bool own_is_slow() const { return slow_.load(std::memory_order_relaxed); }
   bool peer_is_slow(uint32_t node);
 
@@ -39,6 +39,7 @@ class SlowDiskWatch final : public PeerHandler {
   uint64_t next_tick_ns_ = 0;
   Ref<Instrument> gauge_;
   std::atomic<uint64_t> worst_sync_ns_{0};  // among the lanes, since the last tick
+  std::atomic<uint64_t> worst_lag_ns_{0};   // among their loops
   std::atomic<bool> slow_{false};
   std::mutex mutex_;
   std::set<uint32_t> slow_peers_;  // guarded by mutex_

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "grey/common/host_load.h"
 #include "grey/glue/crc32c.h"
 #include "grey/glue/mark.h"
 
@@ -106,20 +105,11 @@ uint64_t BatchWriter::waiting_since_ns() const {
   return under_way_ ? writing_.since_ns : gathering_.since_ns;
 }
 
-// A sync is timed from the start of one iteration to the start of a later one. On a lagging loop,
-// up to two iterations of that are not the disk's, and would make client load look like a slow
-// disk.
-uint64_t BatchWriter::disk_time_ns() const {
-  const uint64_t elapsed_ns = lane_->loop->now_ns() - writing_.since_ns;
-  const auto load = query_interface<LoopLoad>(lane_->loop);
-  return elapsed_ns - std::min(elapsed_ns, load ? 2 * load->lag_ns() : 0);
-}
-
 uint64_t BatchWriter::take_sync_ns(uint64_t long_ns) {
   const uint64_t mean_ns = syncs_ == 0 ? 0 : std::max<uint64_t>(syncs_total_ns_ / syncs_, 1);
   syncs_ = syncs_total_ns_ = 0;
   if (!under_way_ || write_refused_) return mean_ns;
-  const uint64_t running_ns = disk_time_ns();
+  const uint64_t running_ns = lane_->loop->now_ns() - writing_.since_ns;
   return running_ns >= long_ns ? std::max(mean_ns, running_ns) : mean_ns;
 }
 
@@ -212,7 +202,7 @@ void BatchWriter::written(Status status) {
   const uint64_t sync_ns = lane_->loop->now_ns() - writing_.since_ns;
   observe(lane_->metrics.sync_seconds, static_cast<double>(sync_ns) * 1e-9);
   ++syncs_;
-  syncs_total_ns_ += disk_time_ns();
+  syncs_total_ns_ += sync_ns;
   synced_ = end_;
   synced_generation_ = lane_->keeper.current().info.generation;
   finish_batch();

@@ -77,7 +77,6 @@ class BatchWriter {
   void wait_for_space(Status status);
   void written(Status status);
   void finish_batch();
-  uint64_t disk_time_ns() const;
   void take_in(const PendingRun& pending);
   void segment_ready(Status status);
   bool give_up_at_close();
