@@ -169,7 +169,7 @@ class Testbed:
         try:
             # Requests that were still in the sockets can start after a first low reading.
             wait_until(lambda: all(self._is_idle() for _ in range(3)), IDLE_WITHIN_S,
-                       "closed connections hold no memory")
+                       "the requests of closed connections have ended")
         except NotInTime as error:
             result.problems.append(str(error))
         result.seconds = time.monotonic() - start
@@ -204,7 +204,11 @@ class Testbed:
         time.sleep(0.1)
         values = re.findall(r"^grey_client_memory_bytes\S* (\S+)$", self.nodes[0].metrics(), re.MULTILINE)
         assert values, "the metric grey_client_memory_bytes is missing"
-        return sum(map(float, values)) < IDLE_CLIENT_BYTES
+        if sum(map(float, values)) >= IDLE_CLIENT_BYTES:
+            return False
+        # Counts hold no memory, but fill the queue of listings until their timeout.
+        with self.nodes[0].client(PATIENCE_S) as http:
+            return http.request("GET", "/v1/kv?prefix=probe&timeout=200ms").status == 200
 
     def _leaders_are_preferred(self) -> bool:
         """Otherwise a transfer would change a term."""
