@@ -21,6 +21,7 @@ grey_add_plugin(consensus_raft
     driver/overfill_guard.cc driver/raft_consensus.cc driver/read_queue.cc driver/restoration.cc driver/snapshot_limits.cc
     driver/snapshot_receiver.cc driver/snapshot_sender.cc driver/space_watch.cc driver/wire.cc
     driver/slow_disk_detector.cc driver/slow_disk_watch.cc log/lane_file_check.cc
+    sharing/log_handle.cc sharing/loop_logs.cc sharing/loop_map.cc
     upkeep/lane_search.cc upkeep/lane_survey.cc upkeep/log_remains.cc upkeep/log_upkeep.cc upkeep/salt_search.cc
   LIBRARIES grey::common raft_core)
 
@@ -32,6 +33,7 @@ if(GREY_BUILD_TESTS)
   grey_add_test(consensus_raft_log_test
     SOURCES log/lane_faults_test.cc log/lane_life_test.cc log/lane_set_test.cc log/lane_space_test.cc log/lane_test.cc
             log/names_test.cc log/recovered_group_test.cc log/replica_change_test.cc upkeep/lane_survey_test.cc
+            sharing/log_handle_test.cc sharing/loop_map_test.cc
     LIBRARIES consensus_raft_testing LABELS unit quick)
   grey_add_test(consensus_raft_driver_test
     SOURCES driver/applier_test.cc driver/disk_faults_test.cc driver/driver_test.cc
@@ -46,5 +48,9 @@ if(GREY_BUILD_TESTS)
   # the sanitizer that would count as leaks.
   set_tests_properties(consensus_raft_log_test consensus_raft_driver_test PROPERTIES
     ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
+  add_test(NAME consensus_raft_shared_lane_test COMMAND consensus_raft_driver_test)
+  set_tests_properties(consensus_raft_shared_lane_test PROPERTIES LABELS "unit;gtest"
+    ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0;GREY_TEST_SHARED_LANE=1")
+  grey_test_needs(consensus_raft_shared_lane_test consensus_raft_driver_test)
   grey_check_plugin(consensus_raft)
 endif()

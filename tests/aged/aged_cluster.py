@@ -15,7 +15,7 @@ from members_test import greyctl, members_of
 PREFIX = "aged/"
 VALUE_BYTES = 32 << 10
 KEYS_PER_FILL = 1024  # twice the log budget
-SMALL_LOG = "    raft: {log_budget: 16MiB, segment_size: 1MiB}\n"
+SMALL_LOG = "    raft: {lanes: 2, log_budget: 16MiB, segment_size: 1MiB}\n"
 WRITERS = 4
 
 

@@ -69,11 +69,8 @@ struct WantedSnapshot {
 
 enum class TransferOutcome : uint8_t { done = 0, timed_out = 1, abandoned = 2 };
 
-// Carry out in this order: write, send, the rest in any order. Sending need not wait for the write:
-// what must be durable first is held back inside the core until Raft::persisted.
-struct Effects {
-  // --- To the log, as one write and in the order of the batches.
-  //
+// For the log, as one write and in the order of the batches.
+struct LogWrite {
   // Nonzero when something here must be synced: call Raft::persisted(sequence) once this batch and
   // all before it are on stable storage. Rises by one with every such batch. When it is 0,
   // `hard_state` may still be set: only `commit` has moved, and writing it may wait.
@@ -83,7 +80,11 @@ struct Effects {
   std::optional<LogIndex> truncate_from;
   // Contiguous; directly after what remains.
   std::vector<Entry> append;
+};
 
+// Carry out in this order: write, send, the rest in any order. Sending need not wait for the write:
+// what must be durable first is held back inside the core until Raft::persisted.
+struct Effects : LogWrite {
   // --- To the peers; may be lost, repeated or reordered on the way.
   std::vector<Message> messages;
   std::vector<EntryFetch> fetches;

@@ -29,6 +29,15 @@ std::optional<Term> LogView::term_at(LogIndex index) const {
   return run_of(index).term;
 }
 
+LogView LogView::without_entries() const {
+  LogView copy(boundary(), last_timestamp_ms_);
+  copy.terms_ = terms_;
+  copy.last_ = last_;
+  copy.stable_ = stable_;
+  copy.window_first_ = last_ + 1;
+  return copy;
+}
+
 LogPosition LogView::last_possible_match(LogPosition near) const {
   LogIndex index = std::min(near.index, last_);
   if (index <= boundary_) return boundary();

@@ -41,6 +41,9 @@ class LogView {
   // that differ at `near` may be equal, skipping a term at a time. The boundary when there is none.
   LogPosition last_possible_match(LogPosition near) const;
 
+  // A copy with no entries in memory.
+  LogView without_entries() const;
+
   // Adds entries directly after last().
   void append(Entry entry);
 

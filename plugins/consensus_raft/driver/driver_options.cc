@@ -5,6 +5,14 @@
 #include "grey/glue/memory_share.h"
 
 namespace grey::raft {
+namespace {
+
+// Each lane syncs separately, and one loop encodes all its entries.
+constexpr uint32_t kLoopsPerLane = 16;
+constexpr uint64_t kLogBytesPerLoop = 128 << 20;
+constexpr uint64_t kMaxDefaultLogBytes = uint64_t{4} << 30;
+
+}  // namespace
 
 DriverOptions DriverOptions::from(Host* host) {
   ConfigView* config = host->config();
@@ -14,11 +22,13 @@ DriverOptions DriverOptions::from(Host* host) {
   options.heartbeat_interval_ns =
       config->duration_ns("consensus.heartbeat_interval", options.heartbeat_interval_ns);
   options.quiesce_after_ns = config->duration_ns("quiesce_after", options.quiesce_after_ns);
+  const uint32_t loops = host->loop_count();
   const int64_t lanes = config->integer("lanes", 0);
-  options.lanes = lanes > 0 ? static_cast<uint32_t>(lanes) : std::min(host->loop_count(), 4u);
+  options.lanes = lanes > 0 ? static_cast<uint32_t>(lanes) : (loops - 1) / kLoopsPerLane + 1;
   options.segment_size = config->size_bytes("segment_size", options.segment_size);
   options.commit_delay_ns = config->duration_ns("commit_delay", options.commit_delay_ns);
-  options.log_budget = config->size_bytes("log_budget", options.log_budget);
+  options.log_budget = config->size_bytes(
+      "log_budget", std::clamp(loops * kLogBytesPerLoop, options.log_budget, kMaxDefaultLogBytes));
   options.min_free = config->size_bytes("min_free", options.min_free);
   const auto groups = static_cast<uint64_t>(config->integer("storage.shards", 32)) + 1;
   const uint64_t group_share = memory_share(config, {7 * groups, 64 << 10, options.entry_cache});

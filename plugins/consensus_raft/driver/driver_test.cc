@@ -163,6 +163,8 @@ TEST_F(DriverTest, LanesAreFixedWhateverTheNumberOfLoops) {
     for (uint32_t number = 1; number <= 3; ++number) crash(number);
     settings_["lanes"] = 2;  // counts only for a new directory
     start_all(5, loops);
+    EXPECT_EQ(nodes_[1]->consensus.loop_of(5), 5 % loops);
+    EXPECT_NE(nodes_[1]->host.log_lines.at(0).find("lanes: 2 has no effect"), std::string::npos);
     ASSERT_TRUE(world_.run_until([&] { return all_led(5); }, kSecond));
     for (uint32_t group = 1; group <= 5; ++group) {
       put("loops " + std::to_string(loops), group);

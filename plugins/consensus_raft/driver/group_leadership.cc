@@ -126,7 +126,7 @@ void GroupReplica::watch_space() {
 }
 
 bool GroupReplica::short_of_space() const {
-  return lane_->short_of_space() || host_->disk_nearly_full();
+  return log_->lane().short_of_space() || host_->disk_nearly_full();
 }
 
 // A corrupt replica reports a full disk whatever its free space, see watch_space().

@@ -45,11 +45,10 @@ grey::Proposal* proposal_of(uint64_t id) {
 
 }  // namespace
 
-GroupReplica::GroupReplica(GroupHost* host, Lane* lane, LaneGroup* lane_group, Restoration restored,
+GroupReplica::GroupReplica(GroupHost* host, LogHandle* log, Restoration restored,
                            StateMachine* machine, const GroupOptions& options)
     : host_(host),
-      lane_(lane),
-      lane_group_(lane_group),
+      log_(log),
       machine_(machine),
       number_(options.group),
       self_(options.replica_id),
@@ -61,7 +60,7 @@ GroupReplica::GroupReplica(GroupHost* host, Lane* lane, LaneGroup* lane_group, R
       metrics_(GroupMetrics::make(host->host()->meter(), options.group)) {
   applier_ = std::make_unique<Applier>(host, machine, static_cast<ApplyTarget*>(this),
                                        LogIndex(machine->applied().index));
-  lane_group_->client = this;
+  log_->set_user(this);
   write_quorum_ = options.write_quorum;
   had_room_ = !short_of_space();
   core_.set_has_room(had_room_);
@@ -156,7 +155,7 @@ void GroupReplica::submit_proposals() {
 // Whether the log takes entries of so many bytes. An engine that stands still catches up without
 // them, and what it has not applied cannot go from the log.
 Status GroupReplica::room_for(uint64_t bytes, AppendFor purpose) const {
-  if (!lane_->has_room(bytes, purpose)) {
+  if (!log_->lane().has_room(bytes, purpose)) {
     GREY_MARK("space: a log without room");
     return make_status(StatusCode::no_space, "no disk space for the Raft log");
   }
@@ -167,12 +166,12 @@ Status GroupReplica::room_for(uint64_t bytes, AppendFor purpose) const {
 void GroupReplica::carry_out() {
   core_.take_effects(&effects_);
   if (new_log_ && (!effects_.append.empty() || effects_.truncate_from)) {
-    lane_->reset(lane_group_, *new_log_, [] {});
+    log_->reset(*new_log_, nullptr);
     give_up_old_log();
   }
-  if (!new_log_ && core_.damaged_until() != lane_group_->state.damaged_until) on_damage();
+  if (!new_log_ && core_.damaged_until() != log_->state().damaged_until) on_damage();
   const bool writes = effects_.sequence != 0 || effects_.hard_state || effects_.truncate_from;
-  if (writes) lane_->append(lane_group_, effects_);
+  if (writes) log_->append(&effects_);
   send_messages();
   for (const EntryFetch& fetch : effects_.fetches) {
     read_log(fetch.first, fetch.last, fetch.max_bytes,
@@ -346,20 +345,23 @@ uint64_t GroupReplica::next_deadline_ns() const {
 
 void GroupReplica::on_slow_tick() {
   if (stopping_) return;
-  const bool hangs = lane_->hangs(host_->options().election_timeout_ns);
+  const bool hangs =
+      log_->port().hangs(host_->loop()->now_ns(), host_->options().election_timeout_ns);
   if (hangs == log_progress_) {
     log_progress_ = !hangs;
     core().set_log_progress(log_progress_);
+    if (hangs) core_.wake();  // another lane may keep its slot in the liveness messages
     log_line(
         host_->host(), LogLevel::warning, group_name(),
         !hangs ? ": log writes have resumed"
-        : lane_->short_of_space()
+        : log_->lane().short_of_space()
             ? ": the log disk is full; this node cannot be leader"
             : ": log writes stalled for consensus.election_timeout; this node cannot be leader");
   }
   if (core_.removed() && !receiver_ && applier_->caught_up()) drop_log();
   if (rebuild_.corrupt()) host_->wake(this);
   watch_engine();
+  release_log();
   watch_space();
   overfill_.watch_followers();
   if (handed_over_ && core_.leader() != kNobody) finish_hand_over();
@@ -369,16 +371,15 @@ void GroupReplica::on_slow_tick() {
 }
 
 void GroupReplica::watch_engine() {
-  const uint64_t waiting =
-      lane_group_->runs.bytes_between(applier_->applied(), core_.commit_index());
-  const bool behind = waiting > lane_->budget_bytes();
+  const uint64_t waiting = log_->backlog_bytes(applier_->applied(), core_.commit_index());
+  const bool behind = waiting > log_->lane().budget_bytes();
   if (std::exchange(engine_behind_, behind) == behind) return;
   log_line(host_->host(), LogLevel::warning, group_name(),
            behind ? ": apply backlog is too large; rejecting new log entries"
                   : ": apply backlog has shrunk; accepting log entries again");
 }
 
-// --- LaneClient
+// --- LogUser
 
 void GroupReplica::log_persisted(uint64_t sequence) {
   if (!stopping_) core().persisted(sequence);
@@ -388,22 +389,21 @@ void GroupReplica::log_failed(Status status) {
   fail("the log cannot be written", status);
 }
 
-LogIndex GroupReplica::compactable() {
+bool GroupReplica::release_log() {
   LogIndex index = std::min(LogIndex(machine_->durable_index()), core_.applied_index());
   index = std::min(index, core_.log().stable());
-  return transfers_hold_too_much() ? index : std::min(index, log_needed_from());
+  if (!transfers_hold_too_much()) index = std::min(index, log_needed_from());
+  return log_->release(index, replicated(), core_.log(), core_.configurations());
 }
 
-SnapshotMeta GroupReplica::compact(LogIndex index) {
+void GroupReplica::log_compacted(LogIndex index) {
   drop_transfers_behind(index);
-  const SnapshotMeta meta = snapshot_meta({*core_.log().term_at(index), index});
   core().compacted(index);
-  return meta;
 }
 
-void GroupReplica::make_durable() {
+void GroupReplica::log_pinned() {
   const uint64_t durable = machine_->durable_index();
-  if (making_durable_ || stopping_) return;
+  if (stopping_ || release_log() || making_durable_) return;
   if (host_->now().monotonic_ns < durable_not_before_ns_) return;
   // Only if that is what holds the log: otherwise it would let go of nothing.
   LogIndex reachable = std::min(core_.applied_index(), core_.log().stable());
@@ -415,7 +415,8 @@ void GroupReplica::make_durable() {
     keep->making_durable_ = false;
     if (keep->stopping_) return keep->host_->wake(keep.get());
     if (status.ok() && keep->machine_->durable_index() > durable) {
-      return keep->lane_->reclaim();
+      keep->release_log();
+      return;
     }
     // The disk is full, or the engine keeps nothing. The log asks again as it grows.
     keep->durable_not_before_ns_ = keep->host_->now().monotonic_ns + kDurableAgainNs;
@@ -443,17 +444,17 @@ void GroupReplica::apply_failed(Status status) {
 
 void GroupReplica::read_log(LogIndex first, LogIndex last, uint64_t max_bytes, EntriesRead done) {
   ++log_reads_;
-  lane_->read(lane_group_, first, last, max_bytes,
-              [keep = Ref<GroupReplica>::share(this), done = std::move(done)](
-                  Status status, std::vector<Entry> entries) {
-                --keep->log_reads_;
-                if (!status.ok()) {
-                  log_line(keep->host_->host(), LogLevel::warning, keep->group_name(),
-                           ": cannot read log entries: ", describe(status));
-                }
-                done(status, std::move(entries));
-                keep->host_->wake(keep.get());
-              });
+  log_->read(first, last, max_bytes,
+             [keep = Ref<GroupReplica>::share(this), done = std::move(done)](
+                 Status status, std::vector<Entry> entries) {
+               --keep->log_reads_;
+               if (!status.ok()) {
+                 log_line(keep->host_->host(), LogLevel::warning, keep->group_name(),
+                          ": cannot read log entries: ", describe(status));
+               }
+               done(status, std::move(entries));
+               keep->host_->wake(keep.get());
+             });
 }
 
 }  // namespace grey::raft

@@ -22,19 +22,19 @@
 #include "driver/snapshot_receiver.h"
 #include "driver/snapshot_sender.h"
 #include "grey/consensus.h"
-#include "log/lane.h"
+#include "sharing/log_handle.h"
 
 namespace grey::raft {
 
 // Everything on the group's loop. Callbacks into the service come from step() and from completions,
 // never from inside a call of the service's.
 class GroupReplica final : public Implements<Group>,
-                           public LaneClient,
+                           public LogUser,
                            private ApplyTarget,
                            private SnapshotOwner {
  public:
-  GroupReplica(GroupHost* host, Lane* lane, LaneGroup* lane_group, Restoration restored,
-               StateMachine* machine, const GroupOptions& options);
+  GroupReplica(GroupHost* host, LogHandle* log, Restoration restored, StateMachine* machine,
+               const GroupOptions& options);
 
   uint32_t number() const { return number_; }
 
@@ -90,13 +90,11 @@ class GroupReplica final : public Implements<Group>,
   bool in_step_queue = false;          // the driver's, as is:
   uint64_t looked_at_ns = UINT64_MAX;  // when on_time() is called next
 
-  // --- LaneClient
+  // --- LogUser
   void log_persisted(uint64_t sequence) override;
   void log_failed(Status status) override;
-  LogIndex compactable() override;
-  LogIndex replicated() override;
-  SnapshotMeta compact(LogIndex index) override;
-  void make_durable() override;
+  void log_compacted(LogIndex index) override;
+  void log_pinned() override;
 
  protected:
   ~GroupReplica() override;
@@ -121,6 +119,7 @@ class GroupReplica final : public Implements<Group>,
   Status room_for(uint64_t bytes, AppendFor purpose) const;
   bool has_room_for(const Message& message) const;
   void watch_engine();
+  bool release_log();
   void carry_out();
   void send_messages();
   void resolve(const ProposalResult& result);
@@ -145,6 +144,7 @@ class GroupReplica final : public Implements<Group>,
   bool ready_to_lead(const Progress& peer) const;
   ReplicaId successor() const;  // the best of those who can; kNobody: none
   const Progress* peer(ReplicaId id) const;
+  LogIndex replicated();
   void rebalance();
   void watch_space();
   bool short_of_space() const;
@@ -191,8 +191,7 @@ class GroupReplica final : public Implements<Group>,
   void drop_transfers_behind(LogIndex index);
 
   GroupHost* host_;
-  Lane* lane_;
-  LaneGroup* lane_group_;
+  LogHandle* log_;
   StateMachine* machine_;
   const uint32_t number_;
   const ReplicaId self_;

@@ -94,7 +94,8 @@ LogIndex GroupReplica::log_needed_from() const {
 // A transfer that restarts for lack of log would never end under the same load, so the log may take
 // half of the spare disk space.
 bool GroupReplica::transfers_hold_too_much() const {
-  return lane_->used_bytes() > std::max(2 * lane_->budget_bytes(), host_->spare_bytes_per_lane());
+  return log_->lane().used_bytes() >
+         std::max(2 * log_->lane().budget_bytes(), host_->spare_bytes_per_lane());
 }
 
 // What follows their snapshots is about to go.
@@ -184,7 +185,7 @@ bool GroupReplica::may_install(LogPosition snapshot) {
 void GroupReplica::installed(const SnapshotMeta& meta) {
   if (stopping_) return host_->wake(this);
   if (install_keeps_log_) return finish_install(meta.position);
-  lane_->reset(lane_group_, meta, [keep = Ref<GroupReplica>::share(this), meta] {
+  log_->reset(meta, [keep = Ref<GroupReplica>::share(this), meta] {
     if (keep->stopping_) return;
     keep->core().snapshot_installed(meta);
     keep->finish_install(meta.position);

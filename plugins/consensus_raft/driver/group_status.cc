@@ -65,8 +65,7 @@ void GroupReplica::fail(const char* reason, Status status) {
 // It has lost something it had acknowledged, or has it again: durable with what the core writes
 // now.
 void GroupReplica::on_damage() {
-  lane_group_->state.damaged_until = core_.damaged_until();
-  lane_->put_state(lane_group_);
+  log_->put_state(core_.damaged_until(), std::nullopt);
   if (!core_.damaged()) {
     readable_from_ = core_.commit_index();
     return log_line(host_->host(), LogLevel::info, group_name(),
@@ -84,8 +83,7 @@ void GroupReplica::on_damage() {
 void GroupReplica::give_up_old_log() {
   GREY_MARK("recovery: a log whose engine was lost is given up");
   new_log_.reset();
-  lane_group_->state.damaged_until = core_.damaged_until();
-  lane_->put_state(lane_group_);
+  log_->put_state(core_.damaged_until(), std::nullopt);
 }
 
 void GroupReplica::status(GroupStatus* out) noexcept {
@@ -113,9 +111,9 @@ void GroupReplica::status(GroupStatus* out) noexcept {
         : older_copy_ ? "the data directory was rolled back; not voting until caught up"
                       : "the end of the log was lost; waiting to catch up from a leader. If a "
                         "majority has lost its log, stop those nodes and use greyctl recover";
-  } else if (!log_progress_ && !lane_->short_of_space()) {
+  } else if (!log_progress_ && !log_->lane().short_of_space()) {
     status.problem = "log writes are stalled; check the disk";
-  } else if (lane_->short_of_space()) {
+  } else if (log_->lane().short_of_space()) {
     status.problem = "the disk is full: the Raft log cannot accept writes";
   } else if (host_->disk_nearly_full()) {
     status.problem = "the disk is nearly full: writes other than deletes are refused";
@@ -237,7 +235,7 @@ void GroupReplica::continue_stop() {
     reads_.cancel_all(cancelled);
     finish_transfer(cancelled);
     change_.give_up();
-    lane_group_->client = nullptr;
+    log_->set_user(nullptr);
     if (core_.removed()) drop_log();
     for (const auto& sender : senders_) sender->stop();
     if (receiver_) receiver_->stop();
@@ -258,12 +256,12 @@ void GroupReplica::continue_stop() {
 
 // What is left tells that it was removed: it will not ask its peers again.
 void GroupReplica::drop_log() {
-  if (lane_group_->state.removed) return;
+  if (log_->state().removed) return;
   const LogIndex applied = core_.applied_index();
   SnapshotMeta last_known = snapshot_meta({*core_.log().term_at(applied), applied});
   // One that has applied nothing yet.
   if (last_known.configuration.voters.empty()) last_known.configuration = configuration();
-  lane_->retire(lane_group_, last_known);
+  log_->retire(last_known);
   host_->known_replicas().cut_to(number_, self_.value(), ReplicaLog::removed);
 }
 

@@ -9,10 +9,10 @@ namespace {
 
 // Whether nothing of its group can be lost with the replica: the group has removed it, or it has
 // taken nothing in. What it has voted does not matter, since it never votes again.
-bool may_go(const LaneGroup& group) {
-  const SnapshotMeta& boundary = group.state.boundary;
-  const bool empty = group.last == LogIndex(0) && boundary.configuration == Configuration{};
-  return group.state.removed || empty;
+bool may_go(const LogHandle& group) {
+  const SnapshotMeta& boundary = group.state().boundary;
+  const bool empty = group.last() == LogIndex(0) && boundary.configuration == Configuration{};
+  return group.state().removed || empty;
 }
 
 }  // namespace
@@ -21,10 +21,11 @@ void LogDrops::refuse(Completion* done, Status status) {
   post(loop_, [done, status] { done->complete(status); });
 }
 
-void LogDrops::drop(Lane* lane, uint32_t number, uint64_t replica_id, Completion* done) {
+void LogDrops::drop(LoopLogs* logs, uint32_t number, uint64_t replica_id, Completion* done) {
+  const Lane* lane = logs->port_of(number).lane;
   if (lane->failed()) return refuse(done, make_status(StatusCode::failed, "the log has failed"));
-  LaneGroup* group = lane->find(number);
-  const uint64_t known = group ? group->state.replica.value() : 0;
+  LogHandle* group = logs->find(number);
+  const uint64_t known = group ? group->state().replica.value() : 0;
   if (replica_id > known) {
     return refuse(done, make_status(StatusCode::not_found, "no such replica in the log"));
   }
@@ -35,7 +36,7 @@ void LogDrops::drop(Lane* lane, uint32_t number, uint64_t replica_id, Completion
   }
   const uint64_t ticket = ++last_;
   waiting_[ticket] = {lane, done};
-  lane->drop(group, [this, ticket, number, replica_id] {
+  group->drop([this, ticket, number, replica_id] {
     const auto found = waiting_.extract(ticket);
     if (found.empty()) return;
     known_->cut_to(number, replica_id, ReplicaLog::dropped);

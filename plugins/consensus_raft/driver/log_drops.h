@@ -5,6 +5,7 @@
 #include <map>
 
 #include "driver/known_replicas.h"
+#include "sharing/loop_logs.h"
 
 namespace grey::raft {
 
@@ -14,7 +15,7 @@ class LogDrops {
   LogDrops(Loop* loop, KnownReplicas* known) : loop_(loop), known_(known) {}
 
   // The group is not open.
-  void drop(Lane* lane, uint32_t group, uint64_t replica_id, Completion* done);
+  void drop(LoopLogs* logs, uint32_t group, uint64_t replica_id, Completion* done);
   // Ends those that wait for a lane that has failed since.
   void look_at_lanes();
   // The lanes are closed: whether what is left was written is not known.
@@ -22,7 +23,7 @@ class LogDrops {
 
  private:
   struct Waiting {
-    Lane* lane;
+    const Lane* lane;
     Completion* done;
   };
   void refuse(Completion* done, Status status);

@@ -21,18 +21,19 @@ constexpr uint64_t kFrameLimit = 4 << 20;  // a frame that has grown so large go
 // Whether the node's earlier replica is given up for the one that is asked for. That one's engine
 // holds something where damage took from the log how it had begun. What was applied is committed,
 // whoever applied it.
-bool may_replace(const LaneGroup& group, const GroupOptions& options, StateMachine* machine) {
-  const bool fits = machine->applied().index == 0 || group.state.damaged_until;
-  return options.replica_count == 0 && options.replica_id > group.state.replica.value() && fits;
+bool may_replace(const LogHandle& group, const GroupOptions& options, StateMachine* machine) {
+  const bool fits = machine->applied().index == 0 || group.state().damaged_until;
+  return options.replica_count == 0 && options.replica_id > group.state().replica.value() && fits;
 }
 
 }  // namespace
 
-LoopDriver::LoopDriver(Host* host, uint32_t index, const DriverOptions& options,
+LoopDriver::LoopDriver(Host* host, uint32_t index, LoopLogs* logs, const DriverOptions& options,
                        SnapshotLimits* snapshots, SpaceWatch* space, SlowDiskWatch* disks,
                        KnownReplicas* known, LoopGauges* gauges)
     : host_(host),
       loop_(host->loop(index)),
+      logs_(logs),
       options_(options),
       snapshots_(snapshots),
       space_(space),
@@ -53,12 +54,6 @@ void LoopDriver::start() {
   arm_timer(loop_->now_ns());
 }
 
-void LoopDriver::add_lane(Lane* lane, uint32_t number, uint32_t lanes) {
-  lane->attach(loop_, LaneMetrics::make(host_->meter(), number));
-  lanes_.push_back({lane, number});
-  lanes_in_all_ = lanes;
-}
-
 uint32_t LoopDriver::own_node() {
   if (own_node_ == 0) {
     Identity identity{};
@@ -71,26 +66,26 @@ uint32_t LoopDriver::own_node() {
 
 // --- Opening.
 
-Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Lane* lane, Group** out,
+Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Group** out,
                         ErrorText* error) {
   const std::string name = name_of_group(options.group);
   if (stopping_ || groups_.count(options.group) != 0) {
     set_error(error, name + (stopping_ ? ": the plugin is stopping" : " is already open"));
     return make_status(StatusCode::already_exists);
   }
-  if (lane->failed()) {
+  if (const Lane* lane = logs_->port_of(options.group).lane; lane->failed()) {
     set_error(error, name + ": its log lane has failed: " + lane->failure());
     return make_status(StatusCode::failed);
   }
-  LaneGroup* group = lane->find(options.group);
-  const bool another = group && group->state.replica.value() != options.replica_id;
+  LogHandle* group = logs_->find(options.group);
+  const bool another = group && group->state().replica.value() != options.replica_id;
   if (another && !may_replace(*group, options, machine)) {
     set_error(error, name + ": the log belongs to replica " +
-                         std::to_string(group->state.replica.value()) + ", not to " +
+                         std::to_string(group->state().replica.value()) + ", not to " +
                          std::to_string(options.replica_id));
     return make_status(StatusCode::failed_precondition);
   }
-  if (group && !another && group->state.dropped()) {
+  if (group && !another && group->state().dropped()) {
     set_error(error, name + ": replica " + std::to_string(options.replica_id) +
                          " was permanently dropped; a new replica needs a higher id");
     return make_status(StatusCode::failed_precondition);
@@ -102,19 +97,18 @@ Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Lane
       return make_status(StatusCode::invalid_argument);
     }
     if (another) {
-      lane->replace(group, *state);
+      group->replace(*state);
     } else {
-      group = lane->add(options.group, *state);
+      group = logs_->add(options.group, *state);
     }
   }
-  if (!group->restored) {
+  if (!group->restored()) {
     // Opened before in this process: what the core knew then is gone with it.
     set_error(error, name + " was stopped; restart the node to reopen it");
     return make_status(StatusCode::failed_precondition);
   }
-  auto replica =
-      make_ref<GroupReplica>(static_cast<GroupHost*>(this), lane, group,
-                             restore_replica(host_, lane, group, machine), machine, options);
+  auto replica = make_ref<GroupReplica>(static_cast<GroupHost*>(this), group,
+                                        restore_replica(host_, group, machine), machine, options);
   groups_.emplace(options.group, replica);
   known_->opened(options.group, options.replica_id);
   for (const auto& [node, peer] : peers_) {
@@ -124,8 +118,8 @@ Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Lane
   return ok_status();
 }
 
-void LoopDriver::drop(uint32_t group, uint64_t replica_id, Lane* lane, Completion* done) {
-  if (!stopping_ && groups_.count(group) == 0) return drops_.drop(lane, group, replica_id, done);
+void LoopDriver::drop(uint32_t group, uint64_t replica_id, Completion* done) {
+  if (!stopping_ && groups_.count(group) == 0) return drops_.drop(logs_, group, replica_id, done);
   const Status status = stopping_
                             ? make_status(StatusCode::cancelled, "the plugin is stopping")
                             : make_status(StatusCode::failed_precondition, "the replica is open");
@@ -217,15 +211,16 @@ void LoopDriver::slow_tick() {
   gauges_->lag.store(lag, std::memory_order_relaxed);
   gauges_->asleep.store(asleep, std::memory_order_relaxed);
   if ((leaderless != 0) != leaders_missing_) tell_of_leaders(leaderless);
-  for (const OwnLane& own : lanes_) {
-    if (space_->lane_files().has_missing_files(own.number)) {
-      own.lane->fail(make_status(StatusCode::corruption,
-                                 "log files were deleted; stop this node and run greyctl repair"));
+  for (const auto& [number, lane] : logs_->own_lanes()) {
+    if (space_->lane_files().has_missing_files(number)) {
+      lane->fail(make_status(StatusCode::corruption,
+                             "log files were deleted; stop this node and run greyctl repair"));
     }
-    own.lane->show_condition(options_.election_timeout_ns);
-    own.lane->save_commit_indexes();
-    own.lane->retain(space_->retention());
+    lane->show_condition(options_.election_timeout_ns);
+    lane->save_commit_indexes();
+    lane->retain(space_->retention());
   }
+  logs_->flush();
   drops_.look_at_lanes();
   if (loop_->index() == 0) space_->look();
   watch_disk_speed();
@@ -234,17 +229,20 @@ void LoopDriver::slow_tick() {
 
 void LoopDriver::watch_disk_speed() {
   const auto load = query_interface<LoopLoad>(loop_);
-  for (const OwnLane& own : lanes_) {
-    disks_->record_sync(own.lane->take_sync_ns(SlowDiskDetector::kTickNs / 2),
+  for (const auto& [number, lane] : logs_->own_lanes()) {
+    disks_->record_sync(lane->take_sync_ns(SlowDiskDetector::kTickNs / 2),
                         load ? load->lag_ns() : 0);
   }
-  if (loop_->index() != 0 || lanes_.empty()) return;
+  if (loop_->index() != 0) return;
   std::vector<uint32_t> nodes;
   for (const auto& [node, peer] : peers_) {
     if (peer.up) nodes.push_back(node);
   }
   // This lane holds the control group, of which every member has a replica.
-  if (disks_->tick(nodes) && !space_->nearly_full()) lanes_.front().lane->probe_disk();
+  LanePort& port = logs_->port_of(kControlGroup);
+  if (disks_->tick(nodes) && !space_->nearly_full()) {
+    port.requests.send([lane = port.lane] { lane->probe_disk(); });
+  }
 }
 
 void LoopDriver::tell_of_leaders(uint64_t missing) {
@@ -257,20 +255,16 @@ void LoopDriver::tell_of_leaders(uint64_t missing) {
 
 // --- Instead of heartbeats of groups that sleep.
 
-// One message a node for all lanes of this loop, in the same turns as the heartbeats of groups.
+// One message a node for all slots of this loop, in the same turns as the heartbeats of groups.
 void LoopDriver::say_alive() {
   const uint64_t now = loop_->now_ns();
   alive_at_ns_ = (now / options_.heartbeat_interval_ns + 1) * options_.heartbeat_interval_ns;
-  if (lanes_.empty()) return;
   Identity self{};
   self.struct_size = sizeof(self);
   host_->identity(&self);
-  LivenessMessage message{self.boot_nonce, 0, lanes_in_all_, {}};
-  for (const OwnLane& own : lanes_) {
-    if (!own.lane->failed() && !own.lane->hangs(options_.election_timeout_ns)) {
-      message.alive.push_back(own.number);
-    }
-  }
+  LivenessMessage message{self.boot_nonce, 0, logs_->slots(),
+                          logs_->live_slots(options_.election_timeout_ns)};
+  if (message.alive.empty()) return;
   for (auto& [node, peer] : peers_) {
     if (!peer.up) continue;
     message.losses = peer.losses;
@@ -430,7 +424,7 @@ void LoopDriver::stop(std::function<void()> done) {
   stopped_ = std::move(done);
   if (timer_) timer_->cancel();
   host_->peers()->remove_observer(loop_, this);
-  if (groups_.empty()) return close_lanes();
+  if (groups_.empty()) return finish_stop();
   for (const auto& [number, group] : groups_) {
     if (!group->stopping()) group->stop(completion([](Status) {}));
   }
@@ -444,21 +438,21 @@ void LoopDriver::closed(GroupReplica* replica) {
   if (replica->in_step_queue) std::erase(queue_, replica);
   deadlines_.erase({replica->looked_at_ns, replica->number()});
   if (groups_.empty() && stopped_) {
-    post(loop_, [this] { close_lanes(); });
+    post(loop_, [this] { finish_stop(); });
   }
 }
 
-void LoopDriver::close_lanes() {
+void LoopDriver::finish_stop() {
   if (!stopped_) return;
-  auto left = std::make_shared<size_t>(lanes_.size() + 1);
-  const auto one_less = [this, left] {
-    if (--*left != 0) return;
-    drops_.close();
-    std::exchange(stopped_, nullptr)();
-  };
-  for (const OwnLane& own : lanes_) own.lane->close(one_less);
   timer_ = {};
-  one_less();
+  logs_->deliver(std::exchange(stopped_, nullptr));
+}
+
+void LoopDriver::close(std::function<void()> done) {
+  logs_->close([this, done = std::move(done)] {
+    drops_.close();
+    done();
+  });
 }
 
 }  // namespace grey::raft

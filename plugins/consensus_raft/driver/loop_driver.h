@@ -28,20 +28,18 @@ struct LoopGauges {
 class LoopDriver final : public GroupHost, private PeerObserver {
  public:
   // `snapshots`, `space`, `disks` and `known` are shared with the other loops.
-  LoopDriver(Host* host, uint32_t index, const DriverOptions& options, SnapshotLimits* snapshots,
-             SpaceWatch* space, SlowDiskWatch* disks, KnownReplicas* known, LoopGauges* gauges);
+  LoopDriver(Host* host, uint32_t index, LoopLogs* logs, const DriverOptions& options,
+             SnapshotLimits* snapshots, SpaceWatch* space, SlowDiskWatch* disks,
+             KnownReplicas* known, LoopGauges* gauges);
   virtual ~LoopDriver();
 
   // Begins to listen to news of peers.
   void start();
-  // Lanes of this loop; attached here. `lanes`: how many this node has.
-  void add_lane(Lane* lane, uint32_t number, uint32_t lanes);
 
-  Status open(const GroupOptions& options, StateMachine* machine, Lane* lane, Group** out,
-              ErrorText* error);
+  Status open(const GroupOptions& options, StateMachine* machine, Group** out, ErrorText* error);
 
   // See Consensus::drop_group.
-  void drop(uint32_t group, uint64_t replica_id, Lane* lane, Completion* done);
+  void drop(uint32_t group, uint64_t replica_id, Completion* done);
 
   // Whether the node's process `boot_nonce` is over, or another has said hello since: what still
   // comes from it must not be read.
@@ -51,13 +49,15 @@ class LoopDriver final : public GroupHost, private PeerObserver {
   bool receive(uint32_t from_node, uint32_t group, Message message);
   // What `message` borrows lies in `frame`.
   void receive_snapshot(uint32_t from_node, const SnapshotMessage& message, const Buffer& frame);
-  // What loop `route` of the node says of its lanes. On every loop.
+  // What loop `route` of the node says of its slots. On the loops that run their groups.
   void receive_liveness(uint32_t from_node, uint32_t route, const LivenessMessage& message);
 
   // Hands all leaderships over and calls `done` when that is done or can go no further.
   void drain(std::function<void()> done);
-  // Stops all groups, then closes the lanes.
+  // Stops all groups, and delivers their last writes to the lanes.
   void stop(std::function<void()> done);
+  // After all lanes have closed.
+  void close(std::function<void()> done);
 
   // --- GroupHost
   Host* host() override { return host_; }
@@ -96,10 +96,6 @@ class LoopDriver final : public GroupHost, private PeerObserver {
     uint32_t losses = 0;  // see LivenessMessage
     ByteWriter frame;     // of this turn
   };
-  struct OwnLane {
-    Lane* lane;
-    uint32_t number;
-  };
 
   // --- PeerObserver
   void on_peer_up(const PeerInfo* info) noexcept override;
@@ -120,10 +116,11 @@ class LoopDriver final : public GroupHost, private PeerObserver {
   void node_gone(uint32_t node);
   void continue_drain();
   void drain_again();
-  void close_lanes();
+  void finish_stop();
 
   Host* host_;
   Loop* loop_;
+  LoopLogs* logs_;
   const DriverOptions options_;
   SnapshotLimits* snapshots_;
   SpaceWatch* space_;
@@ -134,8 +131,6 @@ class LoopDriver final : public GroupHost, private PeerObserver {
   uint32_t own_node_ = 0;
   std::map<uint32_t, Ref<GroupReplica>> groups_;  // by number
   std::map<uint32_t, PeerNode> peers_;            // by node number
-  std::vector<OwnLane> lanes_;
-  uint32_t lanes_in_all_ = 0;
   LaneLiveness liveness_;
   LogDrops drops_;
   std::vector<GroupReplica*> queue_;  // to be stepped in this turn

@@ -64,7 +64,8 @@ TEST_F(SleepTest, NodesSayOnlyThatTheyLiveHoweverManyGroupsSleep) {
   start_asleep();
   const uint64_t frames = world_.frames;
   world_.run_for(30 * kSecond);
-  EXPECT_LE(world_.frames - frames, 6 * (30 * kSecond / interval_ns_ + 1)) << "one to each peer";
+  EXPECT_LE(world_.frames - frames, 6 * default_loops() * (30 * kSecond / interval_ns_ + 1))
+      << "one to each peer";
   EXPECT_TRUE(all_asleep());
 }
 

@@ -1,10 +1,12 @@
 #include "driver/raft_consensus.h"
 
 #include <algorithm>
+#include <bit>
 #include <string>
 #include <utility>
 
 #include "grey/glue/memory_share.h"
+#include "grey/notices.h"
 #include "log/lane_set.h"
 #include "log/names.h"
 
@@ -69,6 +71,9 @@ Status RaftConsensus::start(ErrorText* error) {
       std::make_unique<SpaceWatch>(host_, options_.min_free, lanes_.size(), options_.segment_size);
   disks_ = std::make_unique<SlowDiskWatch>(host_, options_);
   const uint32_t loops = host_->loop_count();
+  report_ignored_lanes();
+  map_ = std::make_unique<LoopMap>(loops, static_cast<uint32_t>(lanes_.size()),
+                                   host_->config()->count("cluster.bootstrap_peers"));
   gauges_ = std::make_unique<LoopGauges[]>(loops);
   snapshot_limits_ =
       std::make_unique<SnapshotLimits>(options_.snapshot_rate, options_.snapshot_transfers);
@@ -79,40 +84,50 @@ Status RaftConsensus::start(ErrorText* error) {
       host_->meter()->instrument(MetricKind::counter, "grey_raft_refused_frames_total",
                                  "Invalid Raft messages received and dropped.", "", nullptr, 0));
   for (uint32_t i = 0; i < loops; ++i) {
-    drivers_.push_back(std::make_unique<LoopDriver>(host_, i, options_, snapshot_limits_.get(),
-                                                    space_.get(), disks_.get(), &known_,
-                                                    &gauges_[i]));
+    logs_.push_back(std::make_unique<LoopLogs>(host_, i, map_.get(), lanes_));
+    drivers_.push_back(std::make_unique<LoopDriver>(host_, i, logs_[i].get(), options_,
+                                                    snapshot_limits_.get(), space_.get(),
+                                                    disks_.get(), &known_, &gauges_[i]));
   }
   for (const auto& lane : lanes_) known_.add(*lane);
   host_->peers()->set_handler(kChannelConsensus, &messages_);
   host_->peers()->set_handler(kChannelSnapshot, &snapshots_);
   host_->peers()->set_handler(kChannelDiskReports, disks_.get());
-  for (uint32_t i = 0; i < loops; ++i) {
-    // A loop's tasks run in order, so groups are opened there only after this.
-    post(host_->loop(i), [this, i, loops] {
-      drivers_[i]->start();
-      for (uint32_t lane = i; lane < lanes_.size(); lane += loops) {
-        drivers_[i]->add_lane(lanes_[lane].get(), lane, static_cast<uint32_t>(lanes_.size()));
-      }
-    });
-  }
+  // Not posted: another loop's first write could overtake a task that loop 0 posts to itself.
+  logs_[0]->attach_lanes();
+  for (uint32_t i = 1; i < loops; ++i)
+    post(host_->loop(i), [this, i] { logs_[i]->attach_lanes(); });
+  // A loop's tasks run in order, so groups are opened there only after this.
+  for (uint32_t i = 0; i < loops; ++i) post(host_->loop(i), [this, i] { drivers_[i]->start(); });
   started_ = true;
   return ok_status();
 }
 
+void RaftConsensus::report_ignored_lanes() {
+  const int64_t wanted = host_->config()->integer("lanes", 0);
+  if (wanted == 0 || std::cmp_equal(wanted, lanes_.size())) return;
+  const std::string text = "plugins.options.raft.lanes: " + std::to_string(wanted) +
+                           " has no effect, because this data directory was created with " +
+                           std::to_string(lanes_.size()) +
+                           ". Remove the setting; event loops share the lanes";
+  log_line(host_, LogLevel::warning, text);
+  if (const auto notices = query_interface<Notices>(host_)) {
+    notices->set("raft.lanes", NoticeKind::notice, text.c_str());
+  }
+}
+
 uint32_t RaftConsensus::loop_of(uint32_t group) noexcept {
-  return lane_of(group) % host_->loop_count();
+  return map_->loop_of_group(group);
 }
 
 Status RaftConsensus::open_group(const GroupOptions* options, StateMachine* machine, Group** out,
                                  ErrorText* error) noexcept {
   LoopDriver& driver = *drivers_[loop_of(options->group)];
-  Lane* lane = lanes_[lane_of(options->group)].get();
-  return driver.open(*options, machine, lane, out, error);
+  return driver.open(*options, machine, out, error);
 }
 
 void RaftConsensus::drop_group(uint32_t group, uint64_t replica_id, Completion* done) noexcept {
-  drivers_[loop_of(group)]->drop(group, replica_id, lanes_[lane_of(group)].get(), done);
+  drivers_[loop_of(group)]->drop(group, replica_id, done);
 }
 
 // Said at most once a second. No link ends for it: whatever comes in may disturb only itself.
@@ -162,15 +177,18 @@ void RaftConsensus::MessageHandler::on_message(uint32_t from, uint32_t route,
     owner.refuse_frame(from, "a malformed frame or invalid Raft message");
 }
 
-// Any loop may have groups that sleep relying on it.
 void RaftConsensus::receive_liveness(uint32_t from, uint32_t route, WireReader* reader) {
   std::optional<LivenessMessage> message = get_liveness(reader);
-  // Lane i is on loop i mod loops, so the first lane of a loop that has any has the loop's number.
+  // A loop's first slot has the loop's number.
   if (!message || route >= message->lanes) {
     return refuse_frame(from, "a malformed lane liveness message");
   }
   const uint32_t here = route_loop(route);
-  for (uint32_t loop = 0; loop < drivers_.size(); ++loop) {
+  uint64_t loops = 0;
+  for (const uint32_t slot : message->alive)
+    loops |= map_->loops_of_peer_slot(slot, message->lanes);
+  for (; loops != 0; loops &= loops - 1) {
+    const auto loop = static_cast<uint32_t>(std::countr_zero(loops));
     LoopDriver* driver = drivers_[loop].get();
     if (loop == here) {
       driver->receive_liveness(from, route, *message);
@@ -227,7 +245,17 @@ void RaftConsensus::stop(Completion* done) {
   host_->peers()->set_handler(kChannelDiskReports, nullptr);
   if (MetricsHub* hub = host_->metrics_hub()) hub->remove_refresher(refresher_.get());
   on_every_loop([](LoopDriver* driver, std::function<void()> one) { driver->stop(std::move(one)); },
-                [this, done] { space_->close([done] { done->complete(ok_status()); }); });
+                [this, done] { close_log(done); });
+}
+
+void RaftConsensus::close_log(Completion* done) {
+  const auto close_lanes = [this](LoopDriver* driver, std::function<void()> one) {
+    logs_[driver->loop()->index()]->close_lanes(std::move(one));
+  };
+  on_every_loop(close_lanes, [this, done] {
+    on_every_loop(&LoopDriver::close,
+                  [this, done] { space_->close([done] { done->complete(ok_status()); }); });
+  });
 }
 
 }  // namespace grey::raft

@@ -59,7 +59,8 @@ class RaftConsensus final : public InterfaceOf<Consensus> {
   uint32_t route_loop(uint32_t route) const {
     return route % static_cast<uint32_t>(drivers_.size());
   }
-  uint32_t lane_of(uint32_t group) const { return group % static_cast<uint32_t>(lanes_.size()); }
+  void report_ignored_lanes();
+  void close_log(Completion* done);
   void refuse_frame(uint32_t from, const char* what);
   void receive_liveness(uint32_t from, uint32_t route, WireReader* reader);
   // Calls `function(driver, done)` on every driver's loop, then `all_done` on loop 0.
@@ -71,6 +72,8 @@ class RaftConsensus final : public InterfaceOf<Consensus> {
   // Before the lanes: what waits in their queues may hold a transfer's slot to the end.
   std::unique_ptr<SnapshotLimits> snapshot_limits_;
   std::vector<std::unique_ptr<Lane>> lanes_;
+  std::unique_ptr<const LoopMap> map_;
+  std::vector<std::unique_ptr<LoopLogs>> logs_;  // by loop
   std::unique_ptr<LoopGauges[]> gauges_;  // by loop
   std::unique_ptr<SpaceWatch> space_;
   std::unique_ptr<SlowDiskWatch> disks_;

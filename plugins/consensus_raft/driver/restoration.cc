@@ -20,8 +20,8 @@ RestoredState behind(SnapshotMeta start, const RestoredState& old) {
   return fresh;
 }
 
-RestoredState begin_at(SnapshotMeta start, const RestoredState& old, Lane* lane, LaneGroup* group) {
-  lane->reset(group, start, [] {});
+RestoredState begin_at(SnapshotMeta start, const RestoredState& old, LogHandle* group) {
+  group->reset(start, nullptr);
   return behind(std::move(start), old);
 }
 
@@ -81,9 +81,9 @@ std::optional<GroupState> first_state(const GroupOptions& options) {
   return state;
 }
 
-Restoration restore_replica(Host* host, Lane* lane, LaneGroup* group, StateMachine* machine) {
-  RestoredState restored = std::move(*group->restored);
-  group->restored.reset();
+Restoration restore_replica(Host* host, LogHandle* group, StateMachine* machine) {
+  RestoredState restored = std::move(*group->restored());
+  group->restored().reset();
   const AppliedState applied = machine->applied();
   const LogPosition engine{Term(applied.term), LogIndex(applied.index)};
   if (restored.removed) return {of_removed(restored, engine), std::nullopt};
@@ -97,15 +97,16 @@ Restoration restore_replica(Host* host, Lane* lane, LaneGroup* group, StateMachi
     restored.hard_state.commit = std::max(restored.hard_state.commit, engine.index);
   } else if (installed && installed->meta.position == engine && engine.index > boundary.index) {
     GREY_MARK("recovery: an install is finished");
-    restored = begin_at(std::move(installed->meta), restored, lane, group);
+    restored = begin_at(std::move(installed->meta), restored, group);
     restored.hard_state.term = std::max(restored.hard_state.term, engine.term);
     restored.hard_state.commit = engine.index;
-    group->state.hard_state = restored.hard_state;
+    group->put_state(restored.damaged_until, restored.hard_state);
   } else if (engine.index < boundary.index) {
     GREY_MARK("recovery: the engine is behind the log's beginning");
     log_line(
-        host, LogLevel::warning, name_of_group(group->number), ": the storage engine is at index ",
-        engine.index.value(), " but the log is compacted up to ", boundary.index.value(),
+        host, LogLevel::warning, name_of_group(group->number()),
+        ": the storage engine is at index ", engine.index.value(),
+        " but the log is compacted up to ", boundary.index.value(),
         "; waiting for a rebuild from other replicas. Check that the engine's disk is mounted");
     // The configuration at the boundary is committed. If it is of a later entry than the engine's,
     // that entry comes again.
@@ -113,22 +114,20 @@ Restoration restore_replica(Host* host, Lane* lane, LaneGroup* group, StateMachi
                            restored.configurations.at(boundary.index)};
     restored = behind(*new_log, restored);
     restored.hard_state.commit = engine.index;
-    mark_damaged(last, group->state.replica, &restored);
+    mark_damaged(last, group->state().replica, &restored);
   } else {
     GREY_MARK("recovery: the engine is ahead of the log");
-    log_line(host, LogLevel::warning, name_of_group(group->number),
+    log_line(host, LogLevel::warning, name_of_group(group->number()),
              ": the log is missing applied entries; recovering from other replicas");
     if (engine.index <= last.index) {
       // Another entry stands there: only what lies before the boundary is certain.
       restored = begin_at(
           {boundary, restored.log.last_timestamp_ms(), restored.configurations.at(boundary.index)},
-          restored, lane, group);
+          restored, group);
       restored.hard_state.commit = boundary.index;
     }
-    mark_damaged(reached_before_loss(restored, engine), group->state.replica, &restored);
-    group->state.damaged_until = restored.damaged_until;
-    group->state.hard_state = restored.hard_state;
-    lane->put_state(group);
+    mark_damaged(reached_before_loss(restored, engine), group->state().replica, &restored);
+    group->put_state(restored.damaged_until, restored.hard_state);
   }
   restored.applied = std::min(engine.index, restored.hard_state.commit);
   return {std::move(restored), std::move(new_log)};

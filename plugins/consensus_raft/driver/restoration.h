@@ -6,7 +6,7 @@
 
 #include "core/restored_state.h"
 #include "grey/consensus.h"
-#include "log/lane.h"
+#include "sharing/log_handle.h"
 
 namespace grey::raft {
 
@@ -14,7 +14,8 @@ namespace grey::raft {
 // contradict each other.
 std::optional<GroupState> first_state(const GroupOptions& options);
 
-// Takes `group->restored`. Where log and engine do not fit together it follows the one that knows:
+// Takes `group->restored()`. Where log and engine do not fit together it follows the one that
+// knows:
 //
 // - an install that a crash cut short is finished: the engine's label says what stands there;
 // - an engine behind the log's beginning lacks what it had, or its disk is not there: the replica
@@ -29,7 +30,7 @@ struct Restoration {
   // behind this.
   std::optional<SnapshotMeta> new_log;
 };
-Restoration restore_replica(Host* host, Lane* lane, LaneGroup* group, StateMachine* machine);
+Restoration restore_replica(Host* host, LogHandle* group, StateMachine* machine);
 
 }  // namespace grey::raft
 

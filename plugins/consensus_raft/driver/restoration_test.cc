@@ -38,7 +38,9 @@ class RestorationTest : public LaneTest {
   RestoredState restore(AppliedState engine) {
     engine_.now.applied = engine;
     TestMachine machine(host_->loop(0), &engine_);
-    Restoration restoration = restore_replica(host_.get(), lane_.get(), group_, &machine);
+    LanePort port(host_->loop(0), lane_.get(), host_->loop(0));
+    LogHandle log(&port, group_);
+    Restoration restoration = restore_replica(host_.get(), &log, &machine);
     new_log_ = restoration.new_log;
     return std::move(restoration.state);
   }

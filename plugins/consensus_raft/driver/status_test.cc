@@ -62,7 +62,7 @@ TEST_F(StatusTest, TheLogSaysOnceThatThereIsNoLeader) {
           return line.find("2 of 2 local Raft groups have no leader") != std::string::npos;
         });
   };
-  start_all(2);
+  start_all(2, 1);
   put("a");
   put("b", 2);
   world_.run_for(5 * kSecond);

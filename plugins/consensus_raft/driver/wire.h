@@ -31,7 +31,7 @@ struct LivenessMessage {
   // How often messages of this loop to the receiver may have been lost, as far as the sender knows:
   // links that closed, frames that none could take.
   uint32_t losses = 0;
-  uint32_t lanes = 1;           // that the sender has in all
+  uint32_t lanes = 1;           // the sender's number of slots; see LoopMap
   std::vector<uint32_t> alive;  // those of this loop whose writes make progress
 };
 void put_liveness(const LivenessMessage& message, ByteWriter* out);

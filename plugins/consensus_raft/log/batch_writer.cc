@@ -41,6 +41,8 @@ BatchWriter::BatchWriter(LaneContext* lane, Hooks hooks)
 void BatchWriter::go_on_at(const LogEnd& end) {
   end_ = synced_ = end;
   synced_generation_ = lane_->keeper.current().info.generation;
+  segment_bytes_ = lane_->keeper.current().info.size;
+  publish();
 }
 
 void BatchWriter::attach() {
@@ -76,6 +78,7 @@ void BatchWriter::add_drop() {
 void BatchWriter::gathered() {
   if (gathering_.empty()) return;
   if (gathering_.since_ns == 0) gathering_.since_ns = lane_->loop->now_ns();
+  publish();
   look_again();
 }
 
@@ -101,8 +104,10 @@ void BatchWriter::forget_notices(LaneGroup* group) {
   }
 }
 
-uint64_t BatchWriter::waiting_since_ns() const {
-  return under_way_ ? writing_.since_ns : gathering_.since_ns;
+void BatchWriter::publish() {
+  waiting_since_ns_.store(under_way_ ? writing_.since_ns : gathering_.since_ns,
+                          std::memory_order_relaxed);
+  filled_bytes_.store(end_.offset + gathering_.bytes.size(), std::memory_order_relaxed);
 }
 
 uint64_t BatchWriter::take_sync_ns(uint64_t long_ns) {
@@ -141,6 +146,7 @@ bool BatchWriter::make_room() {
     header.clear();
     put_segment_header(*lane_, here, &header.bytes);
     keeper.advance();
+    segment_bytes_ = keeper.current().info.size;
     end_ = {0, seed_crc(keeper.key()), 0};
     lane_->show_used_bytes();
   }
@@ -176,6 +182,7 @@ void BatchWriter::seal_and_write() {
 void BatchWriter::write_batch() {
   if (lane_->failed) return written(ok_status());
   writing_.since_ns = lane_->loop->now_ns();
+  publish();
   lane_->keeper.current().file->submit_write(write_offset_, &write_view_, 1, kWriteSync,
                                              &write_done_);
 }
@@ -184,7 +191,7 @@ void BatchWriter::write_batch() {
 // failed sync would prove nothing, but this batch is all that is unsynced, and all of it is written
 // again.
 void BatchWriter::wait_for_space(Status status) {
-  if (!std::exchange(write_refused_, true)) {
+  if (!write_refused_.exchange(true)) {
     log_line(lane_->host, LogLevel::warning, "log lane ", lane_->options.lane,
              " is waiting for disk space: ", describe(status));
   }
@@ -193,7 +200,9 @@ void BatchWriter::wait_for_space(Status status) {
 
 void BatchWriter::written(Status status) {
   if (status.code == StatusCode::no_space && !lane_->closing) return wait_for_space(status);
-  under_way_ = write_refused_ = false;
+  under_way_ = false;
+  if (write_refused_) write_refused_ = false;
+  publish();
   if (!status.ok()) lane_->fail(status);
   if (lane_->failed) {
     writing_.clear();
@@ -249,6 +258,7 @@ void BatchWriter::take_in(const PendingRun& pending) {
 void BatchWriter::stop() {
   gathering_.clear();
   if (!under_way_) writing_.clear();  // else the disk still reads it
+  publish();
   if (timer_) timer_->cancel();
 }
 
@@ -262,7 +272,7 @@ void BatchWriter::segment_ready(Status status) {
   if (lane_->failed) return;
   if (status.ok()) {
     retry_at_ns_ = 0;
-    if (std::exchange(short_of_space_, false)) {
+    if (short_of_space_.exchange(false)) {
       GREY_MARK("space: a lane has room again");
       log_line(lane_->host, LogLevel::info, "log lane ", lane_->options.lane,
                " has disk space again");
@@ -276,7 +286,7 @@ void BatchWriter::segment_ready(Status status) {
   // A full queue of the workers passes at once. A process without file descriptors may be so for as
   // long as a disk is full, and then the same holds for what is left of the segment.
   const bool passes = status.code == StatusCode::busy && status.os_error == 0;
-  if (!passes && !std::exchange(short_of_space_, true)) {
+  if (!passes && !short_of_space_.exchange(true)) {
     log_line(lane_->host, LogLevel::warning, "log lane ", lane_->options.lane,
              " cannot allocate the next segment: ", describe(status));
   }
@@ -300,9 +310,9 @@ bool BatchWriter::give_up_at_close() {
 bool BatchWriter::has_room(uint64_t bytes, AppendFor purpose) const {
   if (write_refused_) return false;
   if (!short_of_space_) return true;
-  const uint64_t size = lane_->keeper.segments().back().info.size;
+  const uint64_t size = segment_bytes_;
   const uint64_t kept = size / kKeptParts[static_cast<size_t>(purpose)];
-  return end_.offset + gathering_.bytes.size() + bytes + kept <= size;
+  return filled_bytes_ + bytes + kept <= size;
 }
 
 // A ready segment keeps the room that the current one need not, and its header takes a part of it.

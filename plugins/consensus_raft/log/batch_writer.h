@@ -3,6 +3,7 @@
 #ifndef GREY_CONSENSUS_RAFT_LOG_BATCH_WRITER_H_
 #define GREY_CONSENSUS_RAFT_LOG_BATCH_WRITER_H_
 
+#include <atomic>
 #include <functional>
 #include <vector>
 
@@ -50,7 +51,7 @@ class BatchWriter {
   void forget_notices(LaneGroup* group);
 
   // See the lane's.
-  uint64_t waiting_since_ns() const;
+  uint64_t waiting_since_ns() const { return waiting_since_ns_.load(std::memory_order_relaxed); }
   uint64_t take_sync_ns(uint64_t long_ns);
   bool short_of_space() const { return short_of_space_ || write_refused_; }
   bool has_room(uint64_t bytes, AppendFor purpose) const;
@@ -70,6 +71,7 @@ class BatchWriter {
   void stop();
 
  private:
+  void publish();
   void submit();
   bool make_room();
   void seal_and_write();
@@ -93,12 +95,10 @@ class BatchWriter {
   ByteView write_view_{};
   uint64_t write_offset_ = 0;
   bool under_way_ = false;
-  bool write_refused_ = false;  // the batch in progress is retried until the disk has space
   bool deferred_ = false;
   uint64_t syncs_ = 0;  // since take_sync_ns()
   uint64_t syncs_total_ns_ = 0;
   uint64_t next_write_ns_ = 0;  // see LaneOptions::commit_delay_ns
-  bool short_of_space_ = false;
   uint64_t retry_at_ns_ = 0;  // to prepare a segment, when there was no room
   size_t pending_drops_ = 0;  // segments whose drop waits for a batch
   FunctionCompletion write_done_;
@@ -107,6 +107,13 @@ class BatchWriter {
   Ref<Timer> timer_;
   FunctionTask rewrite_task_{[this] { write_batch(); }};
   Ref<Timer> rewrite_timer_;
+
+  // Other loops read these. The flags are read for every append, so they have their own cache line.
+  std::atomic<uint64_t> waiting_since_ns_{0};
+  std::atomic<uint64_t> segment_bytes_{0};
+  std::atomic<uint64_t> filled_bytes_{0};  // of that segment, with the next batch
+  alignas(64) std::atomic<bool> short_of_space_{false};
+  std::atomic<bool> write_refused_{false};  // the batch in progress is retried until there is space
 };
 
 }  // namespace grey::raft

@@ -24,6 +24,7 @@ void Lane::attach(Loop* loop, LaneMetrics metrics) {
   context_.loop = loop;
   context_.metrics = std::move(metrics);
   if (context_.failed) return;
+  context_.show_used_bytes();
   tail_.attach();
   writer_.attach();
 }
@@ -44,26 +45,37 @@ LaneGroup* Lane::add(uint32_t number, GroupState state) {
   return result;
 }
 
-// A replica that has no log in the lane. `lost`: how far it may have come, if damage may have taken
-// its log along.
+RestoredState start_replica(GroupState* state, std::optional<LogPosition> lost) {
+  if (lost) {
+    GREY_MARK("damage: a new replica where an old log may have been lost");
+    // Above all terms it may have voted in, for the reason that lane_recovery.cc gives.
+    state->hard_state.term = Term(lost->term.value() + 1);
+    state->hard_state.vote = state->replica;
+    state->damaged_until = lost;
+  }
+  RestoredState restored(state->boundary);
+  restored.hard_state = state->hard_state;
+  restored.damaged_until = state->damaged_until;
+  return restored;
+}
+
 void Lane::begin(LaneGroup* group, GroupState state, std::optional<LogPosition> lost) {
   group->last = state.boundary.position.index;
   group->state = std::move(state);
-  if (lost) GREY_MARK("damage: a new replica where an old log may have been lost");
-  if (lost) {
-    // Above all terms it may have voted in, for the reason that lane_recovery.cc gives.
-    group->state.hard_state.term = Term(lost->term.value() + 1);
-    context_.max_term = std::max(context_.max_term, group->state.hard_state.term.value());
-    group->state.hard_state.vote = group->state.replica;
-    group->state.damaged_until = lost;
-  }
-  group->restored.emplace(group->state.boundary);
-  group->restored->hard_state = group->state.hard_state;
-  group->restored->damaged_until = group->state.damaged_until;
+  group->restored = start_replica(&group->state, lost);
+  if (lost) context_.max_term = std::max(context_.max_term, group->state.hard_state.term.value());
   put_state(group);
 }
 
-void Lane::append(LaneGroup* group, const Effects& effects) {
+uint64_t Lane::reserve(const std::vector<Entry>& entries) {
+  if (!short_of_space()) return 0;
+  uint64_t bytes = 0;
+  for (const Entry& entry : entries) bytes += size_of(entry);
+  reserved_bytes_ += bytes;
+  return bytes;
+}
+
+void Lane::append(LaneGroup* group, const LogWrite& effects) {
   if (context_.failed) return;
   if (effects.hard_state) {
     group->state.hard_state = *effects.hard_state;
@@ -168,6 +180,10 @@ void Lane::after_batch() {
   continue_close();
 }
 
+void Lane::reclaim_soon() {
+  if (!std::exchange(reclaim_is_due_, true)) context_.loop->defer(TurnPhase::step, &reclaim_task_);
+}
+
 void Lane::retain(LogRetention retention) {
   reclaimer_.set_retention(retention);
   if (retention == LogRetention::budget || context_.failed || context_.closing) return;
@@ -175,9 +191,9 @@ void Lane::retain(LogRetention retention) {
   context_.keeper.remove_spare_files();
 }
 
-bool Lane::hangs(uint64_t limit_ns) const {
+bool Lane::hangs(uint64_t now_ns, uint64_t limit_ns) const {
   const uint64_t since = waiting_since_ns();
-  return since != 0 && context_.loop->now_ns() - since > limit_ns;
+  return since != 0 && now_ns > since + limit_ns;
 }
 
 void Lane::show_condition(uint64_t limit_ns) {
@@ -186,7 +202,7 @@ void Lane::show_condition(uint64_t limit_ns) {
   };
   const LaneMetrics& metrics = context_.metrics;
   show(metrics.failed, failed());
-  show(metrics.hung, !failed() && hangs(limit_ns));
+  show(metrics.hung, !failed() && hangs(context_.loop->now_ns(), limit_ns));
   show(metrics.short_of_space, short_of_space());
   show(metrics.damaged, !damage_.empty());
 }
@@ -194,8 +210,8 @@ void Lane::show_condition(uint64_t limit_ns) {
 void Lane::fail(Status status) {
   if (context_.failed) return;
   GREY_MARK("lane: failed, its replicas stop");
+  failure_ = describe(status);  // first: other loops read it once they see the flag
   context_.failed = true;
-  failure_ = describe(status);
   observe(context_.metrics.failures, 1);
   log_line(context_.host, LogLevel::error, "log lane ", context_.options.lane,
            " has failed and rejects writes: ", failure_);

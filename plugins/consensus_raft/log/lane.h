@@ -20,6 +20,10 @@
 
 namespace grey::raft {
 
+// What a replica without a log starts from. `lost`: how far it may have come, if corruption may
+// have destroyed its log; `state` is then marked as damaged.
+RestoredState start_replica(GroupState* state, std::optional<LogPosition> lost);
+
 class Lane {
  public:
   // Reads the lane, or makes it. Blocks. A lane that is damaged opens all the same, with its groups
@@ -42,8 +46,8 @@ class Lane {
   // damage may have taken groups along it counts as one of those. `restored` is set.
   LaneGroup* add(uint32_t group, GroupState state);
 
-  // The first part of Effects: what to write. log_persisted follows for a sequence that is not 0.
-  void append(LaneGroup* group, const Effects& effects);
+  // log_persisted follows for a sequence that is not 0.
+  void append(LaneGroup* group, const LogWrite& effects);
   // Writes the commit indexes that append() left out. A replica that restarts without a quorum can
   // replay its log, and serve stale reads, only up to the stored one.
   void save_commit_indexes();
@@ -72,14 +76,11 @@ class Lane {
 
   // Looks again for segments that can go.
   void reclaim() { reclaimer_.run(); }
+  // The same, once for all calls in this loop iteration.
+  void reclaim_soon();
   // Call periodically. Below LogRetention::budget the lane returns disk space to the file system.
   void retain(LogRetention retention);
 
-  // Since when, by the loop's clock, the oldest write that is not durable yet has been under way or
-  // waited; 0 when there is none.
-  uint64_t waiting_since_ns() const { return writer_.waiting_since_ns(); }
-  // Whether that is longer ago than `limit_ns`. A disk that refuses a write as full does not hang.
-  bool hangs(uint64_t limit_ns) const;
   // The mean latency of the syncs since the last call, or the age of the one in flight if that is
   // greater and at least `long_ns`. 0: neither exists.
   uint64_t take_sync_ns(uint64_t long_ns) { return writer_.take_sync_ns(long_ns); }
@@ -87,6 +88,19 @@ class Lane {
   void probe_disk();
   // Stops the lane and its replicas permanently.
   void fail(Status status);
+  // Shows in the metrics whether writes have been waiting for longer than `limit_ns`.
+  void show_condition(uint64_t limit_ns);
+
+  // Writes what is left, as far as there is room for it, and calls `done`, in any case.
+  void close(std::function<void()> done);
+
+  // --- Any thread.
+
+  // Since when, by the loop's clock, the oldest write that is not durable yet has been under way or
+  // waited; 0 when there is none.
+  uint64_t waiting_since_ns() const { return writer_.waiting_since_ns(); }
+  // Whether that is longer ago than `limit_ns`. A disk that refuses a write as full does not hang.
+  bool hangs(uint64_t now_ns, uint64_t limit_ns) const;
   bool failed() const { return context_.failed; }
   // Why, once it has failed.
   const std::string& failure() const { return failure_; }
@@ -95,15 +109,17 @@ class Lane {
   // Whether entries of so many bytes may be appended. While it is short of space, the very end of
   // the segment is kept for terms, votes and what lets old segments go.
   bool has_room(uint64_t bytes, AppendFor purpose) const {
-    return writer_.has_room(bytes, purpose);
+    return writer_.has_room(bytes + reserved_bytes_, purpose);
   }
-  // Shows in the metrics whether writes have been waiting for longer than `limit_ns`.
-  void show_condition(uint64_t limit_ns);
-  uint64_t used_bytes() const { return context_.keeper.used_bytes(); }
+  // While space is short, has_room() also counts the entries on their way from other loops.
+  // Pass the result to unreserve() after append().
+  uint64_t reserve(const std::vector<Entry>& entries);
+  void unreserve(uint64_t bytes) {
+    if (bytes != 0) reserved_bytes_ -= bytes;
+  }
+  std::optional<LogPosition> lost() const { return context_.lost; }
+  uint64_t used_bytes() const { return context_.used_bytes; }
   uint64_t budget_bytes() const { return context_.options.budget_bytes; }
-
-  // Writes what is left, as far as there is room for it, and calls `done`, in any case.
-  void close(std::function<void()> done);
 
  private:
   Lane(Host* host, const LaneOptions& options);
@@ -126,6 +142,12 @@ class Lane {
   std::string damage_;
   std::string failure_;
   std::function<void()> closed_;
+  std::atomic<uint64_t> reserved_bytes_{0};
+  bool reclaim_is_due_ = false;
+  FunctionTask reclaim_task_{[this] {
+    reclaim_is_due_ = false;
+    if (!context_.closing) reclaim();
+  }};
 };
 
 }  // namespace grey::raft

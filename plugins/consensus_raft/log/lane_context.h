@@ -2,6 +2,7 @@
 #ifndef GREY_CONSENSUS_RAFT_LOG_LANE_CONTEXT_H_
 #define GREY_CONSENSUS_RAFT_LOG_LANE_CONTEXT_H_
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -28,7 +29,8 @@ struct LaneContext {
   uint64_t max_term = 0;                                  // of any group
   Loop* loop = nullptr;                                   // once the lane is attached
   LaneMetrics metrics;
-  bool failed = false;   // nothing is written any more
+  std::atomic<uint64_t> used_bytes{0};
+  std::atomic<bool> failed{false};  // nothing is written any more
   bool closing = false;  // what has gathered is still written, and nothing new is begun
 
   // For the parts to call: a write, sync or read has failed; something of theirs has ended, which
@@ -36,8 +38,9 @@ struct LaneContext {
   std::function<void(Status)> fail;
   std::function<void()> ended;
 
-  void show_used_bytes() const {
-    if (metrics.used_bytes) metrics.used_bytes->set(static_cast<double>(keeper.used_bytes()));
+  void show_used_bytes() {
+    used_bytes = keeper.used_bytes();
+    if (metrics.used_bytes) metrics.used_bytes->set(static_cast<double>(used_bytes));
   }
 };
 

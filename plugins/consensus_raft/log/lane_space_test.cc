@@ -51,7 +51,7 @@ TEST_F(LaneSpaceTest, B27_WhatPinsTheLogTakesNoRoomFromVotes) {
     settle();
     EXPECT_TRUE(vote_is_written(group, &busy, 3)) << engine_catches_up;
     EXPECT_TRUE(vote_is_written(pins, &pinned, 3)) << engine_catches_up;
-    EXPECT_FALSE(lane_->hangs(kSecond));
+    EXPECT_FALSE(lane_->hangs(world_.now_ns(), kSecond));
     power_cut();
     open();
     EXPECT_EQ(last_of(1), 40u);
@@ -104,7 +104,7 @@ TEST_F(LaneSpaceTest, AnOverwriteRefusedForSpaceIsRetried) {
     ASSERT_FALSE(lane_->failed());
     EXPECT_LT(client.persisted, waiting.sequence);
     EXPECT_FALSE(lane_->has_room(1, AppendFor::proposals));
-    EXPECT_FALSE(lane_->hangs(kSecond));
+    EXPECT_FALSE(lane_->hangs(world_.now_ns(), kSecond));
     disk_.on_operation = nullptr;
     settle();
     EXPECT_EQ(client.persisted, waiting.sequence);

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <string>
@@ -16,14 +17,19 @@ namespace grey::raft::testing {
 
 inline constexpr uint64_t kMs = 1'000'000;
 
+// With three loops, group 1 and its lane are on different ones.
+inline uint32_t default_loops() {
+  return std::getenv("GREY_TEST_SHARED_LANE") ? 3 : 1;
+}
+
 class DriverTest : public ::testing::Test {
  protected:
-  void start(uint32_t number, uint32_t loops = 1) {
+  void start(uint32_t number, uint32_t loops = default_loops()) {
     nodes_[number] =
         std::make_unique<TestNode>(&world_, number, &states_[number], loops, settings_);
     ASSERT_TRUE(nodes_[number]->started.ok()) << nodes_[number]->start_error;
   }
-  void start_all(uint32_t groups = 1, uint32_t loops = 1) {
+  void start_all(uint32_t groups = 1, uint32_t loops = default_loops()) {
     for (uint32_t number = 1; number <= 3; ++number) {
       start(number, loops);
       open_groups(number, groups);
