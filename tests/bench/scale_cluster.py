@@ -66,13 +66,13 @@ class ScaleCluster(GreyCluster):
         self.grey_bench = os.path.join(build_dir, "bin", "grey_bench")
         self.token = ""  # of the load generator
 
-    def configure(self, memory: str, loops: int = 1, block_cache: str | None = None) -> None:
+    def configure(self, memory: str, loops: int = 1, block_cache: str | None = None, shards: int = 32) -> None:
         """Writes the files of three nodes and a spare one."""
         for node in (*NODES, 4):
             api, raft, gossip, metrics = self.ports(node)
             text = GREY_CONFIG.format(node=node, data=self.data(node), api=api, raft=raft, gossip=gossip,
                                       metrics=metrics, peers=self.peer_ports(), engine=self.engine,
-                                      plugins=self.plugins)
+                                      plugins=self.plugins).replace("shards: 32", f"shards: {shards}")
             if block_cache and self.engine == "rocksdb":
                 text += f"  options: {{rocksdb: {{block_cache: {block_cache}}}}}\n"
             text += f"runtime: {{memory: {memory}, loops: {loops}}}\n"
