@@ -177,7 +177,7 @@ grey_add_combined_mutant_test(ttl_starts_at_prepare "started before its write")
 grey_add_combined_mutant_test(sweep_lists_locked_keys "sweeps keep listing")
 grey_add_combined_mutant_test(revoke_needs_coordinator "left unfinished")
 grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target kv --clients combined
-  --require-mark "sim: combined:")
+  --require-mark "sim: combined:" --require-mark "sim: loops:")
 grey_test_needs(sim_smoke_combined api_resp)
 
 # The same seed gives the same run to the last byte, twice, and with the plugins as shipped.

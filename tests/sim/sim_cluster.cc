@@ -5,6 +5,7 @@
 #include <cstring>
 #include <iterator>
 
+#include "grey/glue/mark.h"
 #include "sim_variety.h"
 
 namespace grey::sim {
@@ -13,6 +14,18 @@ namespace {
 uint32_t machines_of(const SimOptions& options) {
   const bool more = scenario_of(options) != Scenario::fixed;
   return options.nodes + (more ? kNewcomers : 0);
+}
+
+uint32_t choose_loops(uint64_t seed, uint32_t machine, uint64_t start) {
+  const uint32_t loops = loop_count(seed, machine, start);
+  const uint32_t before = start > 1 ? loop_count(seed, machine, start - 1) : loops;
+  if (loops > before) GREY_MARK("sim: loops: more after a restart");
+  if (loops < before) GREY_MARK("sim: loops: fewer after a restart");
+  if (start == 1 && loops != loop_count(seed, 1, 1)) GREY_MARK("sim: loops: nodes differ");
+  if (loops > lane_count(seed, machine)) GREY_MARK("sim: loops: more than lanes");
+  if (loops < lane_count(seed, machine)) GREY_MARK("sim: loops: fewer than lanes");
+  if (loops >= 8) GREY_MARK("sim: loops: eight or more");
+  return loops;
 }
 
 }  // namespace
@@ -71,7 +84,9 @@ void SimCluster::boot(uint32_t number, const Judges& judges) {
   testkit::SimNode& machine = node(number);
   ++starts_[number - 1];
   errors_before_[number - 1] = machine.disk().errors_answered();
-  testkit::SimProcess* process = machine.boot(1 + static_cast<uint32_t>(options_.seed % 2));
+  const uint32_t loops = choose_loops(options_.seed, number, starts(number));
+  testkit::SimProcess* process = machine.boot(loops);
+  trace(machine.name() + " event loops: " + std::to_string(loops));
   daemons_[number - 1] =
       new SimDaemon(process, plugins_, options_, judges, &register_disks_[number - 1],
                     &engine_disks_[number], tls_.get(), bootstrap_peers(number));

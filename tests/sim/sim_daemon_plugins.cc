@@ -47,8 +47,8 @@ bool SimDaemon::start_consensus() {
   }
   if (options_.consensus) {
     consensus_ = start_given<Consensus>(plugins_.consensus, options_.consensus);
-  } else if (const Ref<Plugin> raft =
-                 start_plugin(plugins_.consensus, raft_options(options_.seed))) {
+  } else if (const Ref<Plugin> raft = start_plugin(
+                 plugins_.consensus, raft_options(options_.seed, process_->node()->number()))) {
     consensus_ = query_interface<Consensus>(raft.get());
   }
   if (!consensus_) return false;

@@ -18,7 +18,31 @@ bool leases(uint64_t seed) {
   return has(seed, 11, 25);
 }
 
+// Every loop has its own peer links, so seeds with many loops are slow.
+uint32_t most_loops(uint64_t seed) {
+  if (has(seed, 50, 35)) return has(seed, 51, 50) ? 1 : 2;
+  if (has(seed, 52, 50)) return 4;
+  return has(seed, 53, 85) ? 8 : 16;
+}
+
+bool has_equal_machines(uint64_t seed) {
+  return has(seed, 54, 25);
+}
+
 }  // namespace
+
+uint32_t loop_count(uint64_t seed, uint32_t machine, uint64_t start) {
+  if (has_equal_machines(seed)) return most_loops(seed);
+  testkit::SimRandom random(((seed * 64 + 55) * 64 + machine) * 1024 + start);
+  return static_cast<uint32_t>(random.between(1, most_loops(seed)));
+}
+
+// Mostly few, so that the three or four groups of a run share them.
+uint32_t lane_count(uint64_t seed, uint32_t machine) {
+  testkit::SimRandom random((seed * 64 + 56) * 64 + (has_equal_machines(seed) ? 0 : machine));
+  if (random.chance(55)) return 1;
+  return random.chance(80) ? 2 : 3;
+}
 
 // Long transfers, which other faults meet half-way.
 RegisterManner register_manner(uint64_t seed) {
@@ -30,10 +54,11 @@ RegisterManner register_manner(uint64_t seed) {
   return manner;
 }
 
-std::map<std::string, std::string> raft_options(uint64_t seed) {
+std::map<std::string, std::string> raft_options(uint64_t seed, uint32_t machine) {
   // Small segments and a small budget, so that recycling, cutting and snapshots happen at all.
   std::map<std::string, std::string> raft = {{"segment_size", "128KiB"}, {"log_budget", "640KiB"}};
   if (has(seed, 4, 40)) raft = {{"segment_size", "64KiB"}, {"log_budget", "192KiB"}};
+  raft["lanes"] = std::to_string(lane_count(seed, machine));
   // An append carries few entries, so that logs differ in the middle of one term.
   if (has(seed, 5, 50)) raft["max_append"] = "256B";
   // Peers that are behind get their entries from the disk.

@@ -19,8 +19,12 @@ struct RegisterManner {
 };
 
 RegisterManner register_manner(uint64_t seed);
+// The event loops of a machine's process; `start` counts its processes from 1.
+uint32_t loop_count(uint64_t seed, uint32_t machine, uint64_t start);
+// The lanes of a machine's Raft log, which may be fewer or more than its loops.
+uint32_t lane_count(uint64_t seed, uint32_t machine);
 // The options of the plugins.
-std::map<std::string, std::string> raft_options(uint64_t seed);
+std::map<std::string, std::string> raft_options(uint64_t seed, uint32_t machine);
 std::map<std::string, std::string> service_options(uint64_t seed);
 // How much faster or slower than true time a machine's clock may run.
 uint64_t most_drift_ppm(uint64_t seed);
