@@ -76,6 +76,9 @@ struct HeartbeatResponse {
 // A follower asks for a read point. `context` is unique for the sender, restarts included.
 struct ReadIndexRequest {
   uint64_t context = 0;
+  // The sender would acknowledge a heartbeat round. It counts only for the reads of this request,
+  // which began before it was sent.
+  bool confirms_leader = false;
 };
 
 struct ReadIndexResponse {

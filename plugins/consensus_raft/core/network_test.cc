@@ -85,7 +85,8 @@ TEST(NetworkTest, ThreeReplicasUnderFaults) {
   uint64_t reads = 0;
   uint64_t lost = 0;
   uint64_t committed = 0;
-  for (uint64_t seed = 1; seed <= 120; ++seed) {
+  // Few seeds lose proposals, so further ones run until enough have.
+  for (uint64_t seed = 1; seed <= 120 || (lost <= 10 && seed <= 600); ++seed) {
     NetworkOptions options{
         .seed = seed, .voters = 3, .spares = 0, .faults = all_faults(), .raft = {}};
     Network network(options);

@@ -88,7 +88,7 @@ void RaftState::forward_reads(Follower& follower) {
     return;
   }
   follower.reads.begin(++next_context_, now_.monotonic_ns);
-  send(follower.leader, ReadIndexRequest{next_context_});
+  send(follower.leader, ReadIndexRequest{next_context_, has_what_it_had() && log_progress_});
 }
 
 void RaftState::on_message(ReplicaId from, const ReadIndexRequest& request) {
@@ -99,6 +99,12 @@ void RaftState::on_message(ReplicaId from, const ReadIndexRequest& request) {
   }
   wake();
   leader->busy_ns = now_.monotonic_ns;
+  const auto confirms = [&](ReplicaId id) -> uint64_t { return id == self_ || id == from ? 1 : 0; };
+  if (request.confirms_leader && commit_ >= leader->term_start &&
+      quorum_value(configuration(), read_quorum_, confirms, &scratch_) != 0) {
+    GREY_MARK("read: confirmed by the follower that asks");
+    return answer_read({from, request.context}, commit_, true);
+  }
   leader->reads.add({from, request.context});
 }
 

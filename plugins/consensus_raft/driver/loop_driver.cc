@@ -16,6 +16,7 @@ constexpr uint64_t kSlowTickNs = 250'000'000;
 constexpr uint64_t kFillingDiskTickNs = 50'000'000;
 constexpr uint64_t kShortestNs = 500'000;
 constexpr uint64_t kDrainLimitNs = 2'000'000'000;
+constexpr uint32_t kConfirmingReadsLevel = 4;
 constexpr uint64_t kFrameLimit = 4 << 20;  // a frame that has grown so large goes out at once
 
 // Whether the node's earlier replica is given up for the one that is asked for. That one's engine
@@ -262,6 +263,7 @@ void LoopDriver::say_alive() {
   Identity self{};
   self.struct_size = sizeof(self);
   host_->identity(&self);
+  feature_level_ = self.level;
   LivenessMessage message{self.boot_nonce, 0, logs_->slots(),
                           logs_->live_slots(options_.election_timeout_ns)};
   if (message.alive.empty()) return;
@@ -300,6 +302,11 @@ void LoopDriver::messages_lost(uint32_t node) {
 // --- The network.
 
 void LoopDriver::send(uint32_t node, uint32_t group, const Message& message) {
+  const auto* read = std::get_if<ReadIndexRequest>(&message.body);
+  if (read && read->confirms_leader && feature_level_ < kConfirmingReadsLevel) {
+    return send(node, group,
+                {message.from, message.to, message.term, ReadIndexRequest{read->context}});
+  }
   const auto found = peers_.find(node);
   if (found == peers_.end() || !found->second.up) return;
   ByteWriter& frame = found->second.frame;

@@ -129,6 +129,7 @@ class LoopDriver final : public GroupHost, private PeerObserver {
   LoopGauges* gauges_;
   DriverMetrics metrics_;
   uint32_t own_node_ = 0;
+  uint32_t feature_level_ = 0;                    // every connected peer can read it
   std::map<uint32_t, Ref<GroupReplica>> groups_;  // by number
   std::map<uint32_t, PeerNode> peers_;            // by node number
   LaneLiveness liveness_;

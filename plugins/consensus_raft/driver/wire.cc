@@ -147,9 +147,11 @@ void get_body(WireReader* in, HeartbeatResponse* body) {
 }
 void put_body(const ReadIndexRequest& body, ByteWriter* out) {
   out->put(body.context);
+  if (body.confirms_leader) put_flag(true, out);
 }
 void get_body(WireReader* in, ReadIndexRequest* body) {
   body->context = in->number<uint64_t>();
+  body->confirms_leader = in->remaining() != 0 && get_flag(in);
 }
 void put_body(const ReadIndexResponse& body, ByteWriter* out) {
   out->put(body.context);

@@ -30,7 +30,7 @@ std::vector<MessageBody> one_of_each() {
           AppendResponse{true, LogIndex(9), kPosition, true},
           Heartbeat{{Term(3), LogIndex(8)}, 77, true, 5'000, LogIndex(9), LogIndex(12)},
           HeartbeatResponse{77, 5'001, true},
-          ReadIndexRequest{123},
+          ReadIndexRequest{123, true},
           ReadIndexResponse{123, LogIndex(5), true},
           TimeoutNow{},
           SnapshotOffer{kPosition},
