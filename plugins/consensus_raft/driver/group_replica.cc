@@ -110,6 +110,7 @@ void GroupReplica::step() {
   submit_proposals();
   if (const uint64_t request = reads_.begin_request()) core_.read_index(request);
   if (core_.has_effects()) carry_out();
+  log_->end_reservations();
   for (auto& [proposal, why] : std::exchange(refused_, {})) {
     proposal->resolved(grey::ProposalOutcome::not_proposed, why, 0);
   }
@@ -155,7 +156,7 @@ void GroupReplica::submit_proposals() {
 // Whether the log takes entries of so many bytes. An engine that stands still catches up without
 // them, and what it has not applied cannot go from the log.
 Status GroupReplica::room_for(uint64_t bytes, AppendFor purpose) const {
-  if (!log_->lane().has_room(bytes, purpose)) {
+  if (!log_->reserve(bytes, purpose)) {
     GREY_MARK("space: a log without room");
     return make_status(StatusCode::no_space, "no disk space for the Raft log");
   }
@@ -276,6 +277,7 @@ bool GroupReplica::receive(uint32_t from_node, Message message) {
   if (!homes_.accept(configuration(), message.from, from_node)) return true;
   if (!has_room_for(message) || !overfill_.admit(message)) {
     GREY_MARK("space: a follower without room takes no entries");
+    host_->wake(this);  // its step ends any reservation
     return true;  // as if it was lost: it is sent again
   }
   const auto* offer = std::get_if<SnapshotOffer>(&message.body);

@@ -67,12 +67,10 @@ void Lane::begin(LaneGroup* group, GroupState state, std::optional<LogPosition> 
   put_state(group);
 }
 
-uint64_t Lane::reserve(const std::vector<Entry>& entries) {
-  if (!short_of_space()) return 0;
-  uint64_t bytes = 0;
-  for (const Entry& entry : entries) bytes += size_of(entry);
-  reserved_bytes_ += bytes;
-  return bytes;
+bool Lane::reserve(uint64_t bytes, AppendFor purpose) {
+  if (has_room(reserved_bytes_ += bytes, purpose)) return true;
+  unreserve(bytes);
+  return false;
 }
 
 void Lane::append(LaneGroup* group, const LogWrite& effects) {

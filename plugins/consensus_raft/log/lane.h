@@ -109,14 +109,11 @@ class Lane {
   // Whether entries of so many bytes may be appended. While it is short of space, the very end of
   // the segment is kept for terms, votes and what lets old segments go.
   bool has_room(uint64_t bytes, AppendFor purpose) const {
-    return writer_.has_room(bytes + reserved_bytes_, purpose);
+    return writer_.has_room(bytes, purpose);
   }
-  // While space is short, has_room() also counts the entries on their way from other loops.
-  // Pass the result to unreserve() after append().
-  uint64_t reserve(const std::vector<Entry>& entries);
-  void unreserve(uint64_t bytes) {
-    if (bytes != 0) reserved_bytes_ -= bytes;
-  }
+  // Like has_room(), but other callers cannot get the same space until unreserve().
+  bool reserve(uint64_t bytes, AppendFor purpose);
+  void unreserve(uint64_t bytes) { reserved_bytes_ -= bytes; }
   std::optional<LogPosition> lost() const { return context_.lost; }
   uint64_t used_bytes() const { return context_.used_bytes; }
   uint64_t budget_bytes() const { return context_.options.budget_bytes; }

@@ -28,6 +28,16 @@ class LaneSpaceTest : public LaneTest {
   }
 };
 
+TEST_F(LaneSpaceTest, ReservedSpaceIsNotPromisedTwice) {
+  open();
+  Client client;
+  fill_up(add(1, &client), &client, 1);
+  ASSERT_TRUE(lane_->reserve(7000, AppendFor::replication));
+  EXPECT_FALSE(lane_->reserve(7000, AppendFor::replication));
+  lane_->unreserve(7000);
+  EXPECT_TRUE(lane_->reserve(7000, AppendFor::replication));
+}
+
 // A group without quorum lets go of nothing, and would take what is left if it was carried forward.
 TEST_F(LaneSpaceTest, B27_WhatPinsTheLogTakesNoRoomFromVotes) {
   for (const bool engine_catches_up : {false, true}) {

@@ -26,6 +26,7 @@ LogHandle::LogHandle(LanePort* port, uint32_t number, const GroupState& state)
 }
 
 void LogHandle::set_user(LogUser* user) {
+  end_reservations();
   user_ = user;
   compactable_ = replicated_ = LogIndex(0);
   port_->requests.send([this, is_open = user != nullptr, serial = ++user_serial_] {
@@ -36,16 +37,26 @@ void LogHandle::set_user(LogUser* user) {
   });
 }
 
+bool LogHandle::reserve(uint64_t bytes, AppendFor purpose) {
+  if (!lane().short_of_space()) return true;
+  if (!port_->lane->reserve(bytes, purpose)) return false;
+  reserved_bytes_ += bytes;
+  return true;
+}
+
+void LogHandle::end_reservations() {
+  if (reserved_bytes_ == 0) return;
+  port_->requests.send(
+      [this, bytes = std::exchange(reserved_bytes_, 0)] { port_->lane->unreserve(bytes); });
+}
+
 void LogHandle::append(LogWrite* write) {
   if (write->truncate_from) last_ = *write->truncate_from - 1;
   if (!write->append.empty()) last_ = write->append.back().index;
   if (port_->writes_lane()) return port_->lane->append(in_lane_.group, *write);
   const bool is_awaited = write->sequence != 0;
-  const uint64_t reserved_bytes = port_->lane->reserve(write->append);
-  port_->requests.add([this, reserved_bytes, taken = std::exchange(*write, {})] {
-    port_->lane->append(in_lane_.group, taken);
-    port_->lane->unreserve(reserved_bytes);
-  });
+  port_->requests.add(
+      [this, taken = std::exchange(*write, {})] { port_->lane->append(in_lane_.group, taken); });
   if (is_awaited) port_->requests.flush();
 }
 

@@ -45,6 +45,10 @@ class LogHandle final : private LaneClient {
   // Null: the replica has stopped. Events for an earlier user are discarded.
   void set_user(LogUser* user);
 
+  // Whether the lane has space for entries of this size. It is kept until end_reservations(), which
+  // must follow their append().
+  bool reserve(uint64_t bytes, AppendFor purpose);
+  void end_reservations();
   // May take the entries out of `write`.
   void append(LogWrite* write);
   // Writes the group's state. Without `hard_state`, the last appended one stays.
@@ -94,6 +98,7 @@ class LogHandle final : private LaneClient {
   uint64_t user_serial_ = 0;
   LogIndex compactable_;  // as last released
   LogIndex replicated_;
+  uint64_t reserved_bytes_ = 0;
   uint64_t backlog_bytes_ = 0;
   std::map<uint64_t, std::function<void()>> waiters_;
   uint64_t last_waiter_ = 0;
