@@ -20,7 +20,7 @@ GREY_PLUGIN_DESCRIPTOR({
              .default_text = "0",
              .allowed = "0..64",
              .documentation = "Number of log lanes (WAL streams), fixed when the data directory is "
-                              "created. 0: one per event loop, at most 4."},
+                              "created. 0: one per 16 event loops."},
             {.name = "segment_size",
              .type = "size",
              .default_text = "16MiB",
@@ -36,13 +36,12 @@ GREY_PLUGIN_DESCRIPTOR({
                  "entries to the lane's next write. Smaller writes cause no delay. 0: off."},
             {.name = "log_budget",
              .type = "size",
-             .default_text = "512MiB",
              .allowed = "16MiB..1TiB",
              .documentation =
-                 "Size budget for all log lanes. Half is retained for lagging followers; beyond "
-                 "that, entries durable in the storage engine are compacted. For a snapshot "
-                 "transfer the log may grow to twice the budget or, if that is more, to half of "
-                 "the spare disk space (up to 1,024 segments)."},
+                 "Size budget for all log lanes. Half is retained for lagging followers. For a "
+                 "snapshot transfer the log may grow to twice the budget or, if that is more, to "
+                 "half of the spare disk space (up to 1,024 segments). Default: 128MiB per event "
+                 "loop, from 512MiB to 4GiB."},
             {.name = "min_free",
              .type = "size",
              .default_text = "64MiB",
