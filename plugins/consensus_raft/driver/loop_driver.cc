@@ -283,7 +283,7 @@ void LoopDriver::receive_liveness(uint32_t from_node, uint32_t route,
   if (stopping_ || is_over(from_node, message.boot_nonce)) return;
   const bool whole = liveness_.heard(from_node, route, message, loop_->now_ns());
   if (!whole) messages_lost(from_node);
-  arm_timer(liveness_.next_deadline_ns());
+  arm_timer(loop_->now_ns() + options_.election_timeout_ns);
 }
 
 void LoopDriver::look_for_silence() {
