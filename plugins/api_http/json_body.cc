@@ -1,5 +1,6 @@
 #include "json_body.h"
 
+#include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/parser.hpp>
 #include <string_view>
@@ -14,15 +15,21 @@ struct Outline {
   size_t members = 0;  // of objects
 };
 
+// The offset of the quote that ends the string at `start`, or the size if there is none.
+size_t closing_quote(std::string_view json, size_t start) {
+  const size_t quote = std::min(json.find('"', start + 1), json.size());
+  if (json[quote - 1] != '\\') return quote;
+  size_t end = start + 1;
+  while (end < json.size() && json[end] != '"') end += json[end] == '\\' ? 2U : 1U;
+  return std::min(end, json.size());
+}
+
 Outline outline_of(ByteView body) {
   Outline outline;
-  bool in_text = false;
   for (uint64_t i = 0; i < body.size; ++i) {
     const uint8_t byte = body.data[i];
     if (byte == '"') {
-      in_text = !in_text;
-    } else if (in_text) {
-      if (byte == '\\') ++i;
+      i = closing_quote(text_of(body), i);
     } else if (byte == ',' || byte == '{' || byte == '[') {
       ++outline.parts;
     } else if (byte == ':') {
@@ -50,9 +57,8 @@ size_t duplicate_offset(std::string_view json) {
   size_t start = 0;                        // of the latest string
   for (size_t i = 0; i < json.size(); ++i) {
     if (json[i] == '"') {
-      for (start = i++; json[i] != '"'; ++i) {
-        if (json[i] == '\\') ++i;
-      }
+      start = i;
+      i = closing_quote(json, start);
     } else if (json[i] == '{') {
       names.emplace_back();
     } else if (json[i] == '}') {

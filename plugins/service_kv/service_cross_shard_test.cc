@@ -1,4 +1,6 @@
 // Transactions across shards through whole nodes, with the coordinator stopped between its steps.
+#include <set>
+
 #include "grey/kv_transactions.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
@@ -219,6 +221,38 @@ TEST_F(CrossShardTest, ABackupIncludesACommittedTransactionThatIsStillLocked) {
   Taker taker(servers[0].get());
   ASSERT_TRUE(world.run_until([&] { return taker.over; }));
   EXPECT_EQ(taker.items, (std::map<std::string, std::string>{{"a", "11"}, {"b", "21"}}));
+}
+
+TEST_F(CrossShardTest, ALargeTransactionIsPreparedOverSeveralIterations) {
+  const Buffer keys = Buffer::copy_of("abcdefghijklmnop");
+  const Buffer value = Buffer::copy_of(std::string(512 << 10, 'v'));
+  std::vector<KvTxnOperation> then;
+  std::map<uint32_t, size_t> unprepared;  // log sizes by group
+  ASSERT_EQ(run(1, KvTxnVerb::get).response.code, KvCode::ok);
+  for (size_t i = 0; i < keys.size(); ++i) {
+    then.push_back({KvTxnVerb::put, 0, 0, {}, {keys.view().data + i, 1, nullptr}, value.ref()});
+    unprepared[group_of(keys.text().substr(i, 1))] = log_size(keys.text().substr(i, 1));
+  }
+  unprepared.erase(group_of("a"));
+  KvTxnRequest request{};
+  request.struct_size = sizeof(request);
+  request.then_operations = then.data();
+  request.then_count = static_cast<uint32_t>(then.size());
+  const KvTxnOptions options{};
+  TransactionAnswer answer;
+  query_interface<KvTransactions>(servers[0]->plugin.get())
+      ->submit(servers[0]->loop(), &request, &options, &answer);
+  std::set<uint64_t> times_ns;
+  const auto has_grown = [this](const auto& log) {
+    return decree.groups[log.first].committed.size() > log.second;
+  };
+  ASSERT_TRUE(world.run_until([&] {
+    if (std::erase_if(unprepared, has_grown) != 0) times_ns.insert(world.now_ns);
+    return answer.calls != 0;
+  }));
+  EXPECT_EQ(answer.response.code, KvCode::ok) << answer.message;
+  EXPECT_TRUE(unprepared.empty());
+  EXPECT_GE(times_ns.size(), 3U);
 }
 
 TEST_F(CrossShardTest, AFullDiskRefusesNewTransactionsButResolvesOpenOnes) {

@@ -35,7 +35,14 @@ bool is_sound(const TxnOperation& operation) {
   return has_value || operation.value.size == 0;
 }
 
-void put_operations(const std::vector<TxnOperation>& operations, VectorWriter* writer) {
+struct ByteCounter {
+  using value_type = uint8_t;
+  void append(const uint8_t* /*data*/, uint64_t size) { bytes += size; }
+  uint64_t bytes = 0;
+};
+
+template <typename Bytes>
+void put_operations(const std::vector<TxnOperation>& operations, WireWriter<Bytes>* writer) {
   for (const TxnOperation& operation : operations) {
     const uint32_t kind =
         operation.gets_version ? kVersionGetKind : static_cast<uint8_t>(operation.verb);
@@ -50,6 +57,27 @@ void put_operations(const std::vector<TxnOperation>& operations, VectorWriter* w
     if (head_bytes != 0) writer->number(operation.most);
     writer->raw(operation.value);
   }
+}
+
+template <typename Bytes>
+void put_txn(const Txn& txn, Bytes* out) {
+  WireWriter writer(out);
+  writer.number(static_cast<uint8_t>(CommandType::txn));
+  writer.number(kTxnVersion);
+  writer.number(txn.is_stamped() ? kStamped : uint8_t{0});
+  writer.number(uint8_t{0});
+  if (txn.is_stamped()) writer.number(txn.stamp);
+  writer.number(static_cast<uint32_t>(txn.compares.size()));
+  writer.number(static_cast<uint32_t>(txn.then.size()));
+  writer.number(static_cast<uint32_t>(txn.otherwise.size()));
+  for (const TxnCompare& compare : txn.compares) {
+    writer.number(static_cast<uint8_t>(compare.kind));
+    writer.number(compare.revision);
+    writer.bytes(compare.key);
+    writer.bytes(compare.value);
+  }
+  put_operations(txn.then, &writer);
+  put_operations(txn.otherwise, &writer);
 }
 
 // False: something that only a newer build knows.
@@ -146,26 +174,12 @@ bool Txn::needs_txn_level() const {
 }
 
 Buffer encode_txn(const Txn& txn) {
-  std::vector<uint8_t> bytes;
-  bytes.reserve(kUsualEncodedBytes);
-  WireWriter writer(&bytes);
-  writer.number(static_cast<uint8_t>(CommandType::txn));
-  writer.number(kTxnVersion);
-  writer.number(txn.is_stamped() ? kStamped : uint8_t{0});
-  writer.number(uint8_t{0});
-  if (txn.is_stamped()) writer.number(txn.stamp);
-  writer.number(static_cast<uint32_t>(txn.compares.size()));
-  writer.number(static_cast<uint32_t>(txn.then.size()));
-  writer.number(static_cast<uint32_t>(txn.otherwise.size()));
-  for (const TxnCompare& compare : txn.compares) {
-    writer.number(static_cast<uint8_t>(compare.kind));
-    writer.number(compare.revision);
-    writer.bytes(compare.key);
-    writer.bytes(compare.value);
-  }
-  put_operations(txn.then, &writer);
-  put_operations(txn.otherwise, &writer);
-  return Buffer::copy_of(ByteView{bytes.data(), bytes.size()});
+  ByteCounter counter;
+  put_txn(txn, &counter);
+  Buffer encoded = Buffer::allocate(counter.bytes);
+  WireMemory memory(encoded.mutable_data());
+  put_txn(txn, &memory);
+  return encoded;
 }
 
 bool is_txn(ByteView command) {

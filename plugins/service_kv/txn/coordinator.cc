@@ -12,6 +12,8 @@ constexpr uint64_t kFirstBackoffNs = 2'000'000;
 constexpr uint32_t kBackoffDoublings = 3;
 // The time that a further attempt should have. One that runs into the deadline may end in doubt.
 constexpr uint64_t kAttemptNs = 100'000'000;
+// Each prepare is copied several times on its way to the log and the peers.
+constexpr uint64_t kPrepareBytesPerIteration = 2 << 20;
 
 constexpr char kNoResponse[] =
     "a shard of the transaction did not respond in time; nothing was written. Retry, and if this "
@@ -49,7 +51,10 @@ void Coordinator::start() {
   id_ = router_->txn_shared()->next_id(router_->current_topology()->own_number);
   if (age_ == 0) age_ = id_.birth;
   missing_ = home();
-  for (size_t part = 0; part < home(); ++part) prepare(part);
+  const uint64_t epoch = router_->current_topology()->control->cluster.epoch;
+  // This iteration has already parsed and encoded the transaction.
+  if (plan_->encoded().size() > kPrepareBytesPerIteration) return prepare_later(0, epoch);
+  prepare_from(0, epoch);
 }
 
 TxnPart Coordinator::part_for(size_t index, CommandType type) const {
@@ -79,9 +84,22 @@ void Coordinator::send(uint32_t group, Buffer command, bool idempotent,
       });
 }
 
-void Coordinator::prepare(size_t part) {
-  send(plan_->parts()[part].group, encode_txn_part(part_for(part, CommandType::prepare)), false,
-       [this, part](const Operation& answer) { prepared(part, answer); });
+void Coordinator::prepare_from(size_t first, uint64_t epoch) {
+  uint64_t bytes = 0;
+  for (size_t index = first; index < home(); ++index) {
+    if (bytes >= kPrepareBytesPerIteration) return prepare_later(index, epoch);
+    TxnPart part = part_for(index, CommandType::prepare);
+    part.epoch = epoch;
+    Buffer command = encode_txn_part(part);
+    bytes += command.size();
+    send(plan_->parts()[index].group, std::move(command), false,
+         [this, index](const Operation& answer) { prepared(index, answer); });
+  }
+}
+
+void Coordinator::prepare_later(size_t first, uint64_t epoch) {
+  router_->calls()->after(
+      1, [self = shared_from_this(), first, epoch] { self->prepare_from(first, epoch); });
 }
 
 void Coordinator::prepared(size_t part, const Operation& answer) {

@@ -43,7 +43,8 @@ class Coordinator final : public std::enable_shared_from_this<Coordinator> {
   TxnPart part_for(size_t index, CommandType type) const;
   void send(uint32_t group, Buffer command, bool idempotent,
             std::function<void(const Operation&)> done);
-  void prepare(size_t part);
+  void prepare_from(size_t first, uint64_t epoch);
+  void prepare_later(size_t first, uint64_t epoch);
   void prepared(size_t part, const Operation& answer);
   bool keep_reply(PartReply* reply);
   void commit();
