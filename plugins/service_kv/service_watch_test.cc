@@ -94,6 +94,34 @@ TEST_F(WatchTest, WatchersOnAllNodesAndLoopsGetTheirKeysOnly) {
   EXPECT_EQ(metric(2, "grey_kv_watches"), 0);
 }
 
+TEST_F(WatchTest, TheLoopsOfANodeShareTheirPolls) {
+  start();
+  const auto forwarded_in_ten_seconds = [this] {
+    world.run_for(3000);
+    const double before = metric(2, "grey_kv_forwarded_total");
+    world.run_for(10'000);
+    return metric(2, "grey_kv_forwarded_total") - before;
+  };
+  watch(2, "k/a");
+  watch(2, "k/b");
+  EXPECT_NEAR(forwarded_in_ten_seconds(), 80, 8);
+  clients.clear();
+  EXPECT_EQ(forwarded_in_ten_seconds(), 0);
+}
+
+TEST_F(WatchTest, AListingOfSmallPagesReadsManyShardsAtOnce) {
+  settings["storage.shards"] = "64";
+  start();
+  decree.lead_all(65, 1);
+  write_many(300, "v");
+  WatchClient& client = begin(2, "k/", kListing);
+  std::vector<double> forwarded;  // at the opening, and at each page
+  client.on_call = [&](auto&) { forwarded.push_back(metric(2, "grey_kv_forwarded_total")); };
+  ASSERT_TRUE(world.run_until([&] { return client.is_synced; }));
+  EXPECT_GE(forwarded.at(10) - forwarded[0], 32);
+  EXPECT_EQ(client.mirror, data);
+}
+
 TEST_F(WatchTest, ATokenResumesOnAnotherNodeAfterALeaderChange) {
   start();
   WatchClient& first = watch(2, "k/");

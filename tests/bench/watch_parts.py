@@ -3,6 +3,8 @@ import argparse
 import contextlib
 import json
 import os
+import pathlib
+import re
 import socket
 import statistics
 import subprocess
@@ -21,6 +23,8 @@ BASELINE, UNWATCHED, WATCHED_AREA, WATCHED_KEYS = "baseline", "no watchers", "wa
 PUT_CONNECTIONS = 256
 LEASE_HOLDERS = 256
 SETTLE_SECONDS = 3
+POLL_WATCHERS, POLL_SHARDS = 64, 256
+POLL_LOOPS = {"1 loop": 1, "16 loops": 16}
 
 Run = dict[str, Any]
 Rows = dict[str, list[Run]]
@@ -38,6 +42,17 @@ class NamedGrey(GreyCluster):
         for node in NODES:
             with open(self._config(node), "a", encoding="utf-8") as file:  # the last section is "plugins"
                 file.write(f"  options: {json.dumps({'http': {'max_connections': count}})}\n")
+
+    def resize(self, shards: int, loops: int) -> None:
+        for node in NODES:
+            config = pathlib.Path(self._config(node))
+            text = re.sub(r"shards: \d+", f"shards: {shards}", config.read_text(encoding="utf-8"))
+            config.write_text(f"runtime:\n  loops: {loops}\n{text}", encoding="utf-8")
+
+    def forwarded(self) -> float:
+        """Operations that the first node has sent to leaders on other nodes."""
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.ports(NODES[0])[3]}/metrics", timeout=10) as response:
+            return sum(float(line.split()[-1]) for line in response if line.startswith(b"grey_kv_forwarded_total"))
 
 
 class LoadProcess:
@@ -217,6 +232,21 @@ def discarding_watcher(cluster: Cluster, prefix: str) -> Iterator[None]:
             raise BenchError(f"the watch of {prefix} ended during the run")
         stream.shutdown(socket.SHUT_RDWR)
         reader.join()
+
+
+def polls(directory: str, options: argparse.Namespace) -> Rows:
+    rows: Rows = {}
+    for row, loops in POLL_LOOPS.items():
+        cluster = NamedGrey(directory, options.build_dir)
+        cluster.resize(POLL_SHARDS, loops)
+        with running(cluster), contextlib.ExitStack() as watchers:
+            for _ in range(POLL_WATCHERS):
+                watchers.enter_context(discarding_watcher(cluster, "idle/"))
+            time.sleep(SETTLE_SECONDS)
+            before, start = cluster.forwarded(), time.monotonic()
+            cost = idle_cost(cluster, options.idle_seconds)
+            record(rows, row, {"polls_per_s": (cluster.forwarded() - before) / (time.monotonic() - start), **cost})
+    return rows
 
 
 def puts(directory: str, options: argparse.Namespace) -> Rows:

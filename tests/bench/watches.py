@@ -21,6 +21,7 @@ SYSTEMS = ["grey", "etcd"]
 MIN_FAN_OUT_RATIO = 2
 MAX_IDLE_MIB = 200
 MAX_IDLE_PERCENT = 2
+MAX_POLL_RATIO = 1.2
 MIN_PUT_RATIO = 0.97  # identical builds differ by about this much
 
 Goals = list[tuple[str, bool]]
@@ -57,6 +58,13 @@ def idle_goals(rows: Rows) -> Goals:
                                        ("cpu_percent", "% of a core", MAX_IDLE_PERCENT))]
 
 
+def poll_goals(rows: Rows) -> Goals:
+    few, many = watch_parts.POLL_LOOPS
+    ratio = median(rows[many], "polls_per_s") / median(rows[few], "polls_per_s")
+    return [(f"{many} poll {ratio:.2f} times as often as {few} (goal: at most {MAX_POLL_RATIO})",
+             ratio <= MAX_POLL_RATIO)]
+
+
 def lease_goals(rows: Rows) -> Goals:
     return [(f"{run['keys']:,} of {run['leases']:,} leased keys survive, {run['early']} leases expire early and "
              f"{run['abandoned_expired']} of {run['abandoned']} abandoned ones expire (goal: all, none, all)",
@@ -83,6 +91,10 @@ PARTS = {
         "rss_mib": "RSS MiB", "rss_mib_before": "without watchers", "cpu_percent": "% of a core",
         "cpu_percent_before": "without watchers", "peers_cpu_percent": "other nodes, % of a core",
         "peers_cpu_percent_before": "without watchers"}),
+    "polls": Part(watch_parts.polls, poll_goals,
+                  f"{watch_parts.POLL_WATCHERS} idle watchers of {watch_parts.POLL_SHARDS} shards on one node", {
+                      "polls_per_s": "forwarded polls/s", "cpu_percent": "% of a core",
+                      "peers_cpu_percent": "other nodes, % of a core"}),
     "leases": Part(watch_parts.leases, lease_goals, "{leases:,} leases with a TTL of {ttl} s through kill -9", {
         "keys": "keys left", "lost": "leases lost", "early": "expired early", "abandoned_expired": "abandoned, expired",
         "grants_per_s": "grants with put/s", "keep_alives_per_s": "keep-alives/s",
@@ -147,7 +159,7 @@ def parse_arguments() -> argparse.Namespace:
                  ("--watchers", int, 1000, "fan-out: watchers"),
                  ("--writes", int, 1500, "fan-out: writes per run"),
                  ("--idle-watchers", int, 10000, "idle: watchers"),
-                 ("--idle-seconds", float, 10, "idle: measured time"),
+                 ("--idle-seconds", float, 10, "idle, polls: measured time"),
                  ("--leases", int, 100000, "leases: how many are kept alive"),
                  ("--ttl", int, 45, "leases: TTL in seconds"),
                  ("--put-rounds", int, 4, "puts: runs per row"),
@@ -173,7 +185,7 @@ def parse_arguments() -> argparse.Namespace:
 def build_load_generators(options: argparse.Namespace) -> None:
     if "puts" in options.parts:
         subprocess.run(["cmake", "--build", options.build_dir, "--target", "grey_bench"], stdout=sys.stderr, check=True)
-    if options.parts == ["puts"]:
+    if set(options.parts) <= {"puts", "polls"}:
         return
     if not shutil.which("go"):
         raise BenchError("go is missing (Debian: golang-go golang-etcd-server-dev etcd-server)")

@@ -194,7 +194,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   Host* host = parts.shared->host;
   parts_ = parts;
   access_ = std::make_unique<AccessShared>(host);
-  watch_shared_ = std::make_unique<WatchShared>(host);
+  watch_shared_ = std::make_unique<WatchShared>(host, parts.shared->consensus);
   samplers_.resize(host->loop_count());
   for (uint32_t i = 0; i < host->loop_count(); ++i) {
     hubs_.push_back(std::make_unique<WatchHub>(parts.shared->routers[i].get(), watch_shared_.get(),

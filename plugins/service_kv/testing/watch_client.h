@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -72,6 +73,7 @@ struct WatchClient final : KvWatcher {
     const std::string key = string_of(event.key);
     lines.push_back(describe(event));
     EXPECT_NE(event.serial, 0U);
+    EXPECT_TRUE(serials.insert(event.serial).second) << key;
     // A put shares its revision with the expiry that it reports.
     const uint64_t order = 2 * event.revision + (event.type == KvEventType::put ? 1 : 0);
     EXPECT_GT(order, std::exchange(last_order[key], order)) << key;
@@ -95,6 +97,7 @@ struct WatchClient final : KvWatcher {
   std::map<std::string, std::string> mirror;
   std::map<std::string, uint64_t> ttl_ms;
   std::map<std::string, uint64_t> last_order;
+  std::set<uint64_t> serials;
   int changes_while_listing = 0;
   Ref<KvWatch> watch;
 };

@@ -7,14 +7,7 @@ namespace {
 
 constexpr uint64_t kRunBytes = 32 << 10;
 constexpr uint64_t kRecentBytes = 256 << 10;
-// An idle shard replies this often, which keeps tokens and behind_ms current.
-constexpr uint32_t kPollWaitMs = 1'000;
-constexpr uint64_t kPollMarginNs = 3'000'000'000;
 constexpr uint64_t kPollRetryNs = 50'000'000;
-
-uint64_t footprint(const ReceivedSet& set) {
-  return sizeof(set) + set.bytes.size() + set.events.size() * sizeof(KvEvent);
-}
 
 }  // namespace
 
@@ -37,21 +30,15 @@ bool Feed::follow(HistoryPosition position, const std::string& prefix, uint64_t 
     prefix_ = prefix;
     restart();
   } else if (!prefix.starts_with(prefix_)) {
-    prefix_.erase(std::ranges::mismatch(prefix_, prefix).in1, prefix_.end());
+    keep_common_prefix(&prefix_, prefix);
     restart();
   }
   return true;
 }
 
-void Feed::forget_recent() {
-  recent_.clear();
-  recent_bytes_ = 0;
-  recent_after_ = position_;
-}
-
 // The poll is deferred, so that watches that open together share it.
 void Feed::restart() {
-  forget_recent();
+  recent_.reset(position_);
   calls_->soon([self = shared_from_this(), generation = ++generation_] {
     if (generation == self->generation_) self->poll();
   });
@@ -60,9 +47,9 @@ void Feed::restart() {
 void Feed::poll() {
   if (followers_ == 0) {
     polling_ = false;
-    return forget_recent();
+    recent_.reset(position_);
+    return exchange_->leave(key_);
   }
-  const uint64_t deadline_ns = calls_->loop()->now_ns() + kPollWaitMs * kNsPerMs + kPollMarginNs;
   const auto replied = [self = shared_from_this(), generation = generation_](ReceivedPage page) {
     const bool has_events = !page.sets.empty();
     auto deliver = [self, generation, page = std::move(page)] {
@@ -70,8 +57,7 @@ void Feed::poll() {
     };
     has_events ? self->observer_->pace(*self, std::move(deliver)) : deliver();
   };
-  reader_->read(OperationKind::watch_changes, key_.first,
-                {key_.second, {prefix_}, position_, UINT64_MAX, kPollWaitMs}, deadline_ns, replied);
+  exchange_->poll(key_, {prefix_, position_, replied});
 }
 
 void Feed::polled(const ReceivedPage& page) {
@@ -89,30 +75,20 @@ void Feed::polled(const ReceivedPage& page) {
     rest = rest.subspan(run.size());
     observer_->feed_advances(this, run);
     position_ = run.back().position;
-    remember(run);
+    for (const ReceivedSet& set : run) recent_.add(set);
+    recent_.trim(kRecentBytes);
   }
   position_ = std::max(position_, page.head.through);
   current_at_ns_ = std::max(current_at_ns_, page.current_at_ns);
-  if (page.sets.empty()) forget_recent();
+  if (page.sets.empty()) recent_.reset(position_);
   poll();
-}
-
-void Feed::remember(SetRun run) {
-  for (const ReceivedSet& set : run) {
-    recent_.push_back(set);
-    recent_bytes_ += footprint(set);
-  }
-  for (; recent_bytes_ > kRecentBytes; recent_.pop_front()) {
-    recent_after_ = recent_.front().position;
-    recent_bytes_ -= footprint(recent_.front());
-  }
 }
 
 std::optional<std::vector<ReceivedSet>> Feed::recent(HistoryPosition position,
                                                      const std::string& prefix) const {
-  if (position < recent_after_ || !prefix.starts_with(prefix_)) return std::nullopt;
-  return std::vector<ReceivedSet>(
-      std::ranges::upper_bound(recent_, position, {}, &ReceivedSet::position), recent_.end());
+  if (!recent_.reaches(position) || !prefix.starts_with(prefix_)) return std::nullopt;
+  const auto sets = recent_.after(position);
+  return std::vector<ReceivedSet>(sets.begin(), sets.end());
 }
 
 }  // namespace grey::kv

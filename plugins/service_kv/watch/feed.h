@@ -1,10 +1,8 @@
-// Follows one area of one shard for all watches of a loop, with one long poll at the shard's
-// leader.
+// Follows one area of one shard for all watches of a loop, by polling the node's NodeFeed.
 #ifndef GREY_SERVICE_KV_FEED_H_
 #define GREY_SERVICE_KV_FEED_H_
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,7 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "watch/area_directory.h"
+#include "watch/feed_exchange.h"
+#include "watch/recent_sets.h"
 
 namespace grey::kv {
 
@@ -42,8 +41,8 @@ class FeedObserver {
 class Feed : public std::enable_shared_from_this<Feed> {
  public:
   // The pointers outlive its last poll.
-  Feed(AreaKey key, InternalCalls* calls, WatchPageReader* reader, FeedObserver* observer)
-      : key_(std::move(key)), calls_(calls), reader_(reader), observer_(observer) {}
+  Feed(AreaKey key, InternalCalls* calls, FeedExchange* exchange, FeedObserver* observer)
+      : key_(std::move(key)), calls_(calls), exchange_(exchange), observer_(observer) {}
 
   const AreaKey& key() const { return key_; }
   uint64_t followers() const { return followers_; }
@@ -64,14 +63,12 @@ class Feed : public std::enable_shared_from_this<Feed> {
 
  private:
   void restart();
-  void forget_recent();
   void poll();
   void polled(const ReceivedPage& page);
-  void remember(SetRun run);
 
   const AreaKey key_;
   InternalCalls* const calls_;
-  WatchPageReader* const reader_;
+  FeedExchange* const exchange_;
   FeedObserver* const observer_;
   uint64_t followers_ = 0;
   bool polling_ = false;
@@ -79,9 +76,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
   uint64_t generation_ = 0;  // the reply to a poll of an earlier one is ignored
   HistoryPosition position_ = 0;
   uint64_t current_at_ns_ = 0;
-  std::deque<ReceivedSet> recent_;
-  HistoryPosition recent_after_ = 0;
-  uint64_t recent_bytes_ = 0;
+  RecentSets recent_;
 };
 
 }  // namespace grey::kv

@@ -19,6 +19,12 @@ void WatchPageReader::read(OperationKind kind, uint32_t shard, const WatchRead& 
                    const Operation& answer) { done(decode(answer, sent_ns)); });
 }
 
+void WatchPageReader::assign_serials(ReceivedPage* page) {
+  for (ReceivedSet& set : page->sets) {
+    for (KvEvent& event : set.events) event.serial = ++last_serial_;
+  }
+}
+
 void WatchPageReader::take_turn(uint32_t shard, std::function<bool()> start) {
   turns_[shard].waiting.push_back(std::move(start));
   start_turns(shard);
@@ -46,8 +52,8 @@ ReceivedPage WatchPageReader::decode(const Operation& answer, uint64_t sent_ns) 
     set.position = position;
     set.bytes = Buffer::copy_of(bytes);  // a slice would keep the whole peer message
     if (!decode_change_set(set.bytes.view(), &set)) return {KvCode::internal};
-    for (KvEvent& event : set.events) event.serial = ++last_serial_;
   }
+  assign_serials(&page);
   if (!page.head.more) {
     // The leader's clock measured the wait, and it may run faster than this node's.
     const uint64_t waited_ns = page.head.waited_ms * kNsPerMs * 2 / 3;

@@ -18,6 +18,10 @@ namespace grey::kv {
 struct ReceivedSet : ChangeSet {
   HistoryPosition position = 0;
   Buffer bytes;
+
+  uint64_t footprint() const {
+    return sizeof(*this) + bytes.size() + events.size() * sizeof(KvEvent);
+  }
 };
 
 // The fields after `message` are set only with `ok`.
@@ -39,6 +43,8 @@ class WatchPageReader {
   // `done` is called once, later.
   void read(OperationKind kind, uint32_t shard, const WatchRead& read, uint64_t deadline_ns,
             Done done);
+  // For a page that another loop has read, because KvEvent::serial is unique only within a loop.
+  void assign_serials(ReceivedPage* page);
 
   // Limits the pages in memory when many watches read at once. `start` is called when it is the
   // caller's turn, possibly inside the call. If it returns true, end_turn() must follow.

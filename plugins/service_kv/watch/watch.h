@@ -78,6 +78,7 @@ class Watch : public std::enable_shared_from_this<Watch> {
 
   // watch_catch_up.cc
   void catch_up();
+  uint64_t max_reads() const;
   bool try_to_follow(uint32_t index);
   void read(OperationKind kind, const Lag& lag, HistoryPosition until,
             std::function<void(ReceivedPage)> next);
@@ -113,6 +114,7 @@ class Watch : public std::enable_shared_from_this<Watch> {
   uint32_t unfinished_ = 0;      // shards that are still opening, or being listed
   std::vector<Lag> lagging_;     // without those whose reads are in flight
   uint32_t reading_ = 0;
+  uint64_t page_bytes_ = 64 << 10;  // an estimate for the next page of the listing
   bool paused_ = false;
   bool failed_ = false;  // a read has failed since the last tick
   bool matched_ = false;

@@ -8,17 +8,21 @@ namespace grey::kv {
 namespace {
 
 // Limits the pages that one watch has in memory.
-constexpr uint32_t kMaxReadsOfWatch = 4;
+constexpr uint64_t kMaxReadsOfWatch = 4;
+// A listing reads more shards at once while its pages together stay below this size.
+constexpr uint64_t kListingWindowBytes = 256 << 10;
+constexpr uint64_t kMaxListingReads = 32;
 
 }  // namespace
 
 void Watch::catch_up() {
   if (lagging_.empty() || paused_) return;
+  const uint64_t limit = max_reads();
   std::vector<Lag> waiting;
   for (const Lag& lag : std::exchange(lagging_, {})) {
     if (!hub_) return;
     if (!lag.listed && !paused_ && try_to_follow(lag.index)) continue;
-    if (!hub_ || paused_ || failed_ || reading_ == kMaxReadsOfWatch) {
+    if (!hub_ || paused_ || failed_ || reading_ >= limit) {
       waiting.push_back(lag);
       continue;
     }
@@ -31,6 +35,11 @@ void Watch::catch_up() {
     });
   }
   lagging_ = std::move(waiting);
+}
+
+uint64_t Watch::max_reads() const {
+  if (phase_ != Phase::listing) return kMaxReadsOfWatch;
+  return std::clamp(kListingWindowBytes / page_bytes_, kMaxReadsOfWatch, kMaxListingReads);
 }
 
 // A watch whose position is old must not start a feed there, since others would then wait for it.
@@ -86,6 +95,8 @@ void Watch::read_changes(const Lag& lag) {
 void Watch::read_listing(const Lag& lag) {
   read(OperationKind::watch_list, lag, 0, [this, lag](ReceivedPage page) {
     if (lag.listed == "") cursors_[lag.index].position = page.head.through;
+    const uint64_t bytes = page.sets.empty() ? 1 : page.sets.front().footprint();
+    page_bytes_ = std::max(bytes, page_bytes_ / 2);
     offer_listing(lag, std::make_shared<ReceivedPage>(std::move(page)));
   });
 }

@@ -20,6 +20,7 @@ constexpr uint64_t kMaxPauseNs = 100'000'000;
 
 void WatchHub::stop() {
   for (const auto& watch : all_watches()) watch->end(KvCode::starting);
+  exchange_.stop();
   tick_ = {};
 }
 
@@ -45,7 +46,7 @@ std::shared_ptr<Feed> WatchHub::feed(const AreaKey& key) {
   std::shared_ptr<Feed> feed = known.lock();
   if (feed) return feed;
   known = feed =
-      std::make_shared<Feed>(key, router_->calls(), &reader_, static_cast<FeedObserver*>(this));
+      std::make_shared<Feed>(key, router_->calls(), &exchange_, static_cast<FeedObserver*>(this));
   areas_.keep(key);
   return feed;
 }

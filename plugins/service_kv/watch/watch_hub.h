@@ -50,6 +50,7 @@ class WatchHub final : private FeedObserver, private Task {
   uint64_t visit_at_ns_ = 0;
   WatchPageReader reader_{router_->calls()};
   AreaDirectory areas_{router_, &reader_, shared_};
+  FeedExchange exchange_{router_->calls(), &reader_, shared_};
   std::map<uint64_t, Watch*> watches_;  // by id
   uint64_t last_id_ = 0;
   WatchIndex index_;

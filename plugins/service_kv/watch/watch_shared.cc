@@ -15,8 +15,10 @@ Ref<Instrument> watch_instrument(Host* host, MetricKind kind, const char* name, 
 
 }  // namespace
 
-WatchShared::WatchShared(Host* host)
-    : history_bytes(host->config()->size_bytes("watch_history", kDefaultHistoryBytes)),
+WatchShared::WatchShared(Host* host, Consensus* groups)
+    : consensus(groups),
+      exchanges(host->loop_count()),
+      history_bytes(host->config()->size_bytes("watch_history", kDefaultHistoryBytes)),
       retention_ms(host->config()->duration_ns("watch_retention", kDefaultRetentionNs) / kNsPerMs),
       max_watches(static_cast<uint64_t>(host->config()->integer("max_watches", kDefaultWatches))),
       watches(watch_instrument(host, MetricKind::gauge, "grey_kv_watches",

@@ -4,19 +4,25 @@
 
 #include <atomic>
 #include <cstdint>
+#include <vector>
 
+#include "grey/consensus.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
 #include "grey/kv_watch.h"
 
 namespace grey::kv {
 
+class FeedExchange;
+
 inline constexpr auto kCompacted = static_cast<KvCode>(kKvCompacted);
 
 struct WatchShared {
-  explicit WatchShared(Host* host);
+  WatchShared(Host* host, Consensus* groups);
 
-  const uint64_t history_bytes;  // of all shards
+  Consensus* const consensus;
+  std::vector<FeedExchange*> exchanges;  // by loop; constant once the service has started
+  const uint64_t history_bytes;          // of all shards
   const uint64_t retention_ms;
   const uint64_t max_watches;
   std::atomic<uint64_t> counted{0};  // against max_watches
