@@ -8,7 +8,7 @@
 
 namespace greyd {
 
-SystemRandom::SystemRandom() {
+SystemRandom::Generator::Generator() {
   ssize_t got = 0;
   do {
     got = getrandom(state_, sizeof(state_), 0);
@@ -18,7 +18,7 @@ SystemRandom::SystemRandom() {
 }
 
 // xoshiro256** by Blackman and Vigna.
-uint64_t SystemRandom::next() noexcept {
+uint64_t SystemRandom::Generator::next() {
   std::lock_guard lock(mutex_);
   const uint64_t result = std::rotl(state_[1] * 5, 7) * 9;
   const uint64_t shifted = state_[1] << 17;

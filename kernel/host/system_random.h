@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <mutex>
 
+#include "grey/common/striped_mutex.h"
 #include "grey/loop.h"
 #include "host/borrowed.h"
 
@@ -13,13 +14,20 @@ namespace greyd {
 // xoshiro256** seeded by getrandom(); aborts if the system has no randomness.
 class SystemRandom final : public Borrowed<grey::Random> {
  public:
-  SystemRandom();
-
-  uint64_t next() noexcept override;
+  uint64_t next() noexcept override { return generators_.of_this_thread().next(); }
 
  private:
-  std::mutex mutex_;
-  uint64_t state_[4];
+  class Generator {
+   public:
+    Generator();
+    uint64_t next();
+
+   private:
+    std::mutex mutex_;
+    uint64_t state_[4];
+  };
+
+  grey::Striped<Generator> generators_;
 };
 
 }  // namespace greyd

@@ -6,48 +6,66 @@
 
 namespace greyd {
 
-WorkerPool::WorkerPool(WorkerOptions options) : options_(std::move(options)) {}
+WorkerPool::WorkerPool(WorkerOptions options) : options_(std::move(options)) {
+  ::sem_init(&wakeups_, 0, 0);
+}
 
 WorkerPool::~WorkerPool() {
   {
-    std::lock_guard lock(mutex_);
+    const std::lock_guard lock(threads_mutex_);
     stopping_ = true;
   }
-  work_there_.notify_all();
+  for (size_t i = 0; i < threads_.size(); ++i) ::sem_post(&wakeups_);
   for (std::thread& thread : threads_) thread.join();
+  ::sem_destroy(&wakeups_);
 }
 
 bool WorkerPool::submit(grey::Task* task) noexcept {
+  size_t queued = queued_;
+  do {
+    if (queued >= options_.queue_limit) return false;
+  } while (!queued_.compare_exchange_weak(queued, queued + 1));
+  if (++unfinished_ > started_ && started_ < options_.threads) add_thread();
   {
-    std::lock_guard lock(mutex_);
-    if (queue_.size() >= options_.queue_limit) return false;
-    queue_.push_back(task);
-    if (idle_ < queue_.size() && threads_.size() < options_.threads) {
-      threads_.emplace_back([this] { work(); });
-    }
+    Queue& queue = queues_.of_this_thread();
+    const std::lock_guard lock(queue.mutex);
+    queue.tasks.push_back(task);
+    queue.has_tasks = true;
   }
-  work_there_.notify_one();
+  ::sem_post(&wakeups_);
   return true;
 }
 
-size_t WorkerPool::queued() {
-  std::lock_guard lock(mutex_);
-  return queue_.size();
+void WorkerPool::add_thread() {
+  const std::lock_guard lock(threads_mutex_);
+  if (stopping_ || threads_.size() == options_.threads) return;
+  threads_.emplace_back([this] { work(); });
+  ++started_;
+}
+
+grey::Task* WorkerPool::take(size_t* next_queue) {
+  while (::sem_wait(&wakeups_) != 0) {  // a signal has interrupted it
+  }
+  while (queued_ != 0) {
+    Queue& queue = queues_.of_key((*next_queue)++);
+    if (!queue.has_tasks) continue;
+    const std::lock_guard lock(queue.mutex);
+    if (queue.tasks.empty()) continue;
+    grey::Task* task = queue.tasks.front();
+    queue.tasks.pop_front();
+    queue.has_tasks = !queue.tasks.empty();
+    --queued_;
+    return task;
+  }
+  return nullptr;
 }
 
 void WorkerPool::work() {
   name_this_thread(options_.thread_name);
-  std::unique_lock lock(mutex_);
-  for (;;) {
-    ++idle_;
-    work_there_.wait(lock, [this] { return stopping_ || !queue_.empty(); });
-    --idle_;
-    if (queue_.empty()) return;
-    grey::Task* task = queue_.front();
-    queue_.pop_front();
-    lock.unlock();
+  size_t next_queue = 0;
+  while (grey::Task* task = take(&next_queue)) {
     task->run();
-    lock.lock();
+    --unfinished_;
   }
 }
 

@@ -2,7 +2,9 @@
 #ifndef GREY_KERNEL_HOST_WORKER_POOL_H_
 #define GREY_KERNEL_HOST_WORKER_POOL_H_
 
-#include <condition_variable>
+#include <semaphore.h>
+
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -11,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "grey/common/striped_mutex.h"
 #include "grey/loop.h"
 #include "host/borrowed.h"
 
@@ -23,6 +26,7 @@ struct WorkerOptions {
 };
 
 // Threads are made when they are first needed. Destruction waits for every task that was accepted.
+// Submitting threads use different queues, and every worker serves all queues in turn.
 class WorkerPool final : public Borrowed<grey::Workers> {
  public:
   explicit WorkerPool(WorkerOptions options = {});
@@ -31,17 +35,29 @@ class WorkerPool final : public Borrowed<grey::Workers> {
   bool submit(grey::Task* task) noexcept override;
 
   // Tasks that wait. Any thread.
-  size_t queued();
+  size_t queued() const { return queued_; }
 
  private:
+  struct Queue {
+    std::mutex mutex;
+    std::deque<grey::Task*> tasks;
+    std::atomic<bool> has_tasks{false};
+  };
+
+  void add_thread();
+  // Waits for a task. Null when the pool stops and none is left.
+  grey::Task* take(size_t* next_queue);
   void work();
 
+  grey::Striped<Queue> queues_;
   const WorkerOptions options_;
-  std::mutex mutex_;
-  std::condition_variable work_there_;
-  std::deque<grey::Task*> queue_;
+  // One per queued task, and one per thread at the end. libstdc++ 12's semaphore can lose wake-ups.
+  sem_t wakeups_{};
+  std::atomic<size_t> queued_{0};
+  std::atomic<size_t> unfinished_{0};  // queued or running
+  std::atomic<size_t> started_{0};     // threads
+  std::mutex threads_mutex_;           // guards the rest
   std::vector<std::thread> threads_;
-  size_t idle_ = 0;
   bool stopping_ = false;
 };
 

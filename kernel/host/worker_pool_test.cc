@@ -53,5 +53,39 @@ TEST(WorkerPool, UsesAllItsThreads) {
   EXPECT_EQ(here, 3);
 }
 
+TEST(WorkerPool, ABacklogOfOneThreadDoesNotDelayAnother) {
+  std::promise<void> go;
+  int runs = 0;
+  int runs_before_other = -1;
+  {
+    WorkerPool pool({.threads = 1});
+    std::thread([&] {
+      EXPECT_TRUE(grey::submit(&pool, [ready = go.get_future().share()] { ready.wait(); }));
+      for (int i = 0; i < 100; ++i) EXPECT_TRUE(grey::submit(&pool, [&] { ++runs; }));
+    }).join();
+    std::thread([&] {
+      EXPECT_TRUE(grey::submit(&pool, [&] { runs_before_other = runs; }));
+    }).join();
+    go.set_value();
+  }
+  EXPECT_EQ(runs_before_other, 0);
+}
+
+TEST(WorkerPool, RunsTheTasksOfManyThreadsAndOfItsOwn) {
+  std::atomic<int> runs{0};
+  {
+    WorkerPool pool({.queue_limit = 20'000});
+    const auto submit_another = [&] { EXPECT_TRUE(grey::submit(&pool, [&] { ++runs; })); };
+    std::vector<std::thread> threads(20);
+    for (std::thread& thread : threads) {
+      thread = std::thread([&] {
+        for (int i = 0; i < 500; ++i) EXPECT_TRUE(grey::submit(&pool, submit_another));
+      });
+    }
+    for (std::thread& thread : threads) thread.join();
+  }
+  EXPECT_EQ(runs, 10'000);
+}
+
 }  // namespace
 }  // namespace greyd

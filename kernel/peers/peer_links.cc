@@ -94,7 +94,7 @@ void PeerLinks::probe(const char* address, grey::ProbeDone* done) noexcept {
 }
 
 void PeerLinks::set_handler(uint32_t channel, grey::PeerHandler* handler) noexcept {
-  std::lock_guard lock(mutex_);
+  std::lock_guard lock(handlers_mutex_);
   if (handler) {
     handlers_[channel] = handler;
   } else {
@@ -355,7 +355,7 @@ bool PeerLinks::is_own(const Token& token) {
 }
 
 grey::PeerHandler* PeerLinks::handler(uint32_t channel) {
-  std::lock_guard lock(mutex_);
+  const std::shared_lock lock(handlers_mutex_);
   auto found = handlers_.find(channel);
   return found == handlers_.end() ? nullptr : found->second;
 }

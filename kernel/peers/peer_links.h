@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "grey/common/striped_mutex.h"
 #include "grey/glue/plugin.h"
 #include "grey/notices.h"
 #include "grey/peer_directory.h"
@@ -189,6 +190,9 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   ForeignContacts foreign_{this, world_.loops[0]};
   grey::ExpulsionObserver* expulsion_observer_ = nullptr;  // loop 0
 
+  grey::StripedMutex handlers_mutex_;
+  std::map<uint32_t, grey::PeerHandler*> handlers_;
+
   std::mutex mutex_;  // of what is below
   struct Entry {
     std::string address;
@@ -202,7 +206,6 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   std::map<uint32_t, Token> tokens_;                         // shown to each node of the directory
   std::map<std::array<uint8_t, 16>, std::string> expelled_;  // why, by data directory
   std::map<uint32_t, grey::PeerInfo> infos_;
-  std::map<uint32_t, grey::PeerHandler*> handlers_;
   uint32_t self_number_ = 0;
 
   grey::Ref<grey::Instrument> received_bytes_;

@@ -20,7 +20,7 @@ void MemberHosts::set_own_address(std::string_view address) {
 bool MemberHosts::contains(std::string_view name) const {
   name = without_final_dot(name);
   if (name.empty()) return false;
-  const std::lock_guard lock(mutex_);
+  const std::shared_lock lock(mutex_);
   return std::any_of(names_.begin(), names_.end(), [name](const auto& entry) {
     const std::string& known = entry.second;
     return known.size() == name.size() && strncasecmp(known.data(), name.data(), name.size()) == 0;

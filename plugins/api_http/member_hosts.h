@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "grey/common/striped_mutex.h"
 #include "grey/peers.h"
 
 namespace grey::http {
@@ -27,7 +28,7 @@ class MemberHosts final : public PeerObserver {
  private:
   void set(uint32_t number, std::string_view address);
 
-  mutable std::mutex mutex_;
+  mutable StripedMutex mutex_;
   std::map<uint32_t, std::string> names_;  // by member number; 0 is this node
 };
 

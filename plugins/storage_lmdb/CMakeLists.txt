@@ -1,7 +1,7 @@
 if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
   cmake_minimum_required(VERSION 3.25)
   project(storage_lmdb LANGUAGES CXX)
-  find_package(GreyDistributed REQUIRED)
+  find_package(GreyDistributed REQUIRED COMPONENTS common)
 endif()
 
 find_package(PkgConfig REQUIRED)
@@ -11,7 +11,7 @@ grey_add_plugin(storage_lmdb ENTRY plugin.cc
           lmdb_scan.cc lmdb_sizes.cc lmdb_start.cc lmdb_storage.cc lmdb_tree.cc mem_table.cc
           lmdb_cursor.cc lmdb_holes.cc lmdb_integrity.cc lmdb_mapped_read.cc lmdb_salvage.cc
           lmdb_key_counts.cc lmdb_state.cc lmdb_write_txn.cc
-  LIBRARIES PkgConfig::LMDB)
+  LIBRARIES grey::common PkgConfig::LMDB)
 
 if(NOT GREY_BUILD_TESTS)
   return()

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "fault_watch.h"
+#include "grey/common/striped_mutex.h"
 #include "grey/glue/engine.h"
 #include "lmdb_partition.h"
 #include "lmdb_start.h"
@@ -129,7 +130,7 @@ class LmdbEngine {
   FaultWatch faults_;
   std::atomic<bool> cancelled_{false};
 
-  std::shared_mutex partitions_mutex_;  // of the map; partitions have their own
+  StripedMutex partitions_mutex_;  // of the map; partitions have their own
   std::unordered_map<uint32_t, PartitionRef> partitions_;
   std::unordered_map<uint32_t, PartitionRef> stored_;  // found in the file, not opened yet
   std::atomic<uint32_t> next_space_{1};

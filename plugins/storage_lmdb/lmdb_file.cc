@@ -92,10 +92,11 @@ Status to_status(int code) {
 // The state is at most one commit older than the transaction, which still protects its pages.
 ReadNow::ReadNow(LmdbFile* file) : file_(file), open_(file->map_), guard_(&file->faulted_) {
   {
-    const std::lock_guard lock(file_->idle_mutex_);
-    if (!file_->idle_.empty()) {
-      txn_ = file_->idle_.back();
-      file_->idle_.pop_back();
+    auto& idle = file_->idle_.of_this_thread();
+    const std::lock_guard lock(idle.mutex);
+    if (!idle.txns.empty()) {
+      txn_ = idle.txns.back();
+      idle.txns.pop_back();
     }
   }
   if (txn_) {
@@ -112,8 +113,9 @@ ReadNow::ReadNow(LmdbFile* file) : file_(file), open_(file->map_), guard_(&file-
 ReadNow::~ReadNow() {
   if (!txn_) return;
   mdb_txn_reset(txn_);
-  const std::lock_guard lock(file_->idle_mutex_);
-  file_->idle_.push_back(txn_);
+  auto& idle = file_->idle_.of_this_thread();
+  const std::lock_guard lock(idle.mutex);
+  idle.txns.push_back(txn_);
 }
 
 // A crash in the first moments must leave nothing or a database: it is made beside its place.
@@ -234,15 +236,16 @@ int LmdbFile::load_state() {
 }
 
 std::shared_ptr<const FileState> LmdbFile::state() const {
-  const std::lock_guard lock(state_mutex_);
+  const std::shared_lock lock(state_mutex_);
   return state_;
 }
 
 void LmdbFile::close_environment() {
   if (!env_) return;
   if (pages_) ::munmap(std::exchange(pages_, nullptr), map_bytes_);
-  for (MDB_txn* txn : idle_) mdb_txn_abort(txn);
-  idle_.clear();
+  for (size_t i = 0; i < kStripes; ++i) {
+    for (MDB_txn* txn : std::exchange(idle_.of_key(i).txns, {})) mdb_txn_abort(txn);
+  }
   mdb_env_close(env_);
   env_ = nullptr;
 }

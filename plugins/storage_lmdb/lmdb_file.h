@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "grey/common/striped_mutex.h"
 #include "grey/host.h"
 #include "lmdb_mapped_read.h"
 #include "lmdb_salvage.h"
@@ -44,7 +45,7 @@ class ReadNow {
 
  private:
   LmdbFile* file_;
-  std::shared_lock<std::shared_mutex> open_;
+  std::shared_lock<StripedMutex> open_;
   MappedRead guard_;
   std::shared_ptr<const FileState> state_;
   MDB_txn* txn_ = nullptr;
@@ -143,15 +144,18 @@ class LmdbFile {
   std::atomic<uint64_t> page_bytes_{4096};  // the flush thread reads it during a reopen
 
   std::mutex writer_;
-  std::shared_mutex map_;  // alone while it is replaced
+  StripedMutex map_;  // alone while it is replaced
   MDB_env* env_ = nullptr;
   void* pages_ = nullptr;               // a map of our own, since liblmdb does not expose its map
   std::atomic<bool> faulted_{false};    // see MappedRead
   std::vector<std::string> originals_;  // guarded by writer_
-  mutable std::mutex state_mutex_;
+  mutable StripedMutex state_mutex_;
   std::shared_ptr<const FileState> state_;
-  std::mutex idle_mutex_;
-  std::vector<MDB_txn*> idle_;  // read transactions to be used again
+  struct IdleReaders {
+    std::mutex mutex;
+    std::vector<MDB_txn*> txns;  // to be used again
+  };
+  Striped<IdleReaders> idle_;
 
   std::mutex frozen_mutex_;
   std::vector<std::shared_ptr<Frozen>> frozen_;

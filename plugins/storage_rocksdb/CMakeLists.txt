@@ -13,7 +13,7 @@ grey_add_plugin(storage_rocksdb ENTRY plugin.cc
           rocks_block_mask.cc rocks_integrity.cc rocks_iterator.cc rocks_quarantine.cc
           rocks_footer.cc rocks_key_counts.cc rocks_lookup.cc rocks_table_check.cc
           rocks_cold_gets.cc rocks_compactor.cc rocks_resident_pages.cc rocks_tombstones.cc
-          rocks_large_blocks.cc rocks_merge_memory.cc rocks_scan_batches.cc
+          rocks_entries.cc rocks_large_blocks.cc rocks_merge_memory.cc rocks_scan_batches.cc
   LIBRARIES grey::common RocksDB::rocksdb-shared)
 
 if(NOT GREY_BUILD_TESTS)

@@ -206,14 +206,6 @@ Status RocksEngine::remove_leftovers(uint32_t partition, bool exists, PartitionE
   return to_status(status);
 }
 
-bool RocksEngine::find(uint32_t partition, PartitionEntry* entry) {
-  std::lock_guard lock(mutex_);
-  auto it = partitions_.find(partition);
-  if (it == partitions_.end()) return false;
-  *entry = it->second;
-  return true;
-}
-
 rocksdb::WriteOptions RocksEngine::write_options(bool may_wait) {
   rocksdb::WriteOptions options;
   options.disableWAL = true;
@@ -249,13 +241,6 @@ size_t encoded_bytes(const WriteBatch& batch) {
 }
 
 }  // namespace
-
-void RocksEngine::set_flag(uint32_t partition, bool PartitionEntry::*flag, bool value) {
-  std::lock_guard lock(mutex_);
-  if (const auto found = partitions_.find(partition); found != partitions_.end()) {
-    found->second.*flag = value;
-  }
-}
 
 Status RocksEngine::write_now(const WriteBatch& batch, bool may_wait) {
   PartitionEntry entry;
@@ -301,11 +286,14 @@ Status RocksEngine::write_now(const WriteBatch& batch, bool may_wait) {
     if (status.ok()) status = apply(&ops, may_wait);
   }
   if (!status.ok()) return to_status(status);
+  if (!overtakes) {
+    set_position(batch.partition, entry.position);
+    return ok_status();
+  }
   std::lock_guard lock(mutex_);
   PartitionEntry& stored = partitions_[batch.partition];
   stored.position = entry.position;
   stored.exists = true;
-  if (!overtakes) return ok_status();
   quarantine_.forget(generation_range(batch.partition, entry.position.generation + 1));
   stored.unfinished_index = 0;
   stored.leftovers = true;
@@ -392,7 +380,7 @@ uint64_t RocksEngine::durable_index(uint32_t partition) {
 }
 
 ByteView RocksEngine::import_label(uint32_t partition) {
-  std::lock_guard lock(mutex_);
+  std::lock_guard lock(mutex_.stripe(partition));
   const auto found = imported_.find(partition);
   return found == imported_.end() ? ByteView{nullptr, 0} : view_of(found->second.label);
 }

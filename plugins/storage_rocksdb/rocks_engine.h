@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "grey/common/striped_mutex.h"
 #include "grey/storage.h"
 #include "rocks_keys.h"
 #include "rocks_lookup.h"
@@ -134,6 +135,7 @@ class RocksEngine {
   rocksdb::Status load_records();
   Status write_now(const WriteBatch& batch, bool may_wait);
   void set_flag(uint32_t partition, bool PartitionEntry::*flag, bool value);
+  void set_position(uint32_t partition, const Position& position);
   Status flush_now();
   bool has_room_to_flush() const { return has_room_beside_flush(0); }
   bool has_room_beside_flush(uint64_t bytes, uint64_t soon = 0) const;
@@ -166,9 +168,9 @@ class RocksEngine {
   TombstoneTracker tombstones_;
   Quarantine quarantine_{this};
   std::unique_ptr<rocksdb::DB> db_;
-  std::shared_mutex records_;    // shared while a record and its copy in the maps may differ
-  std::shared_mutex taking_in_;  // alone while tables are taken in, which stops all writes
-  std::mutex mutex_;             // of the maps
+  StripedMutex records_;    // shared while a record and its copy in the maps may differ
+  StripedMutex taking_in_;  // alone while tables are taken in, which stops all writes
+  StripedMutex mutex_;      // of the maps; a partition's stripe is enough for its existing entry
   std::map<uint32_t, PartitionEntry> partitions_;
   std::map<uint32_t, ImportRecord> unfinished_;  // by partition
   std::map<uint32_t, ImportRecord> imported_;    // of the generations in force that were imported

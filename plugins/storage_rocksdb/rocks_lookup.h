@@ -6,7 +6,8 @@
 #include <rocksdb/db.h>
 
 #include <atomic>
-#include <shared_mutex>
+
+#include "grey/common/striped_mutex.h"
 
 namespace grey::rocks {
 
@@ -28,7 +29,7 @@ class KeyLookup {
   // A get that may read files waits for a thread that is opening its table. After meeting a closed
   // table, so many gets use only the block cache.
   std::atomic<int> cautious_gets_{0};
-  std::shared_mutex getting_;
+  StripedMutex getting_;
 };
 
 }  // namespace grey::rocks

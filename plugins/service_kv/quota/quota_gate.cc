@@ -70,7 +70,7 @@ std::optional<std::string> QuotaGate::refusal_of(const KvTxnRequest& request) co
 }
 
 std::optional<std::string> QuotaGate::refusal_of_key(std::string_view key) const {
-  const std::lock_guard lock(mutex_);
+  const std::shared_lock lock(mutex_);
   for (const auto& [prefix, message] : exceeded_) {
     if (key.starts_with(prefix)) return message;
   }

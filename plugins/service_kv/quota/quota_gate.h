@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "grey/common/striped_mutex.h"
 #include "grey/kv_transactions.h"
 #include "quota/quota_ledger.h"
 
@@ -29,7 +30,7 @@ class QuotaGate {
   std::optional<std::string> refusal_of_key(std::string_view key) const;
 
   std::atomic<bool> any_exceeded_{false};
-  mutable std::mutex mutex_;
+  mutable StripedMutex mutex_;
   std::vector<std::pair<std::string, std::string>> exceeded_;  // prefix and message
 };
 
