@@ -360,7 +360,9 @@ TEST_F(Doctor, ComparesPluginVersions) {
 }
 
 TEST_F(Doctor, IgnoresPerNodeKeysAndGradesTheOthers) {
-  for (const std::string key : {"node.zone", "security.tls.key_file", "runtime.loops"}) {
+  for (const std::string key :
+       {"node.zone", "security.tls.key_file", "runtime.loops", "plugins.options.raft.log_budget",
+        "plugins.options.rocksdb.background_jobs", "plugins.options.rocksdb.max_open_files"}) {
     set("/nodes/0/config/" + key, "one");
     set("/nodes/1/config/" + key, "other");
   }

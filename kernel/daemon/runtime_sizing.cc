@@ -48,4 +48,8 @@ uint32_t worker_threads(uint32_t loops) {
   return std::clamp(loops, 4U, 64U);
 }
 
+uint32_t worker_queue_limit(uint32_t loops) {
+  return std::max(256 * loops, 1024U);
+}
+
 }  // namespace greyd

@@ -19,6 +19,8 @@ RuntimeSizing size_runtime(const MachineLimits& machine, Config::Runtime* runtim
 
 // Workers read from the disk for the event loops, so their number grows with the loops.
 uint32_t worker_threads(uint32_t loops);
+// Twice the reads that the KV service lets clients have in the storage engine.
+uint32_t worker_queue_limit(uint32_t loops);
 
 }  // namespace greyd
 

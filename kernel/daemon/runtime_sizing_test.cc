@@ -23,6 +23,8 @@ TEST(RuntimeSizingTest, WorkersGrowWithTheLoops) {
   EXPECT_EQ(worker_threads(1), 4U);
   EXPECT_EQ(worker_threads(23), 23U);
   EXPECT_EQ(worker_threads(1024), 64U);
+  EXPECT_EQ(worker_queue_limit(1), 1024U);
+  EXPECT_EQ(worker_queue_limit(16), 4096U);
 }
 
 TEST(RuntimeSizingTest, AMemoryLimitBoundsTheLoops) {

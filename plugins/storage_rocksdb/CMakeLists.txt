@@ -24,6 +24,7 @@ grey_add_test(storage_rocksdb_test
           rocks_pace_test.cc rocks_page_cache_test.cc rocks_partitioner_test.cc rocks_random_test.cc
           rocks_scan_test.cc rocks_space_test.cc rocks_compactor_test.cc rocks_cold_gets_test.cc
           rocks_key_counts_test.cc rocks_large_blocks_test.cc rocks_scan_batches_test.cc
+          rocks_options_test.cc
   LIBRARIES storage_rocksdb_objects grey::testkit)
 grey_add_test(storage_rocksdb_corruption_test
   SOURCES rocks_corruption_test.cc

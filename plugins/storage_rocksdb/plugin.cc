@@ -19,7 +19,8 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "size",
           .allowed = "1MiB..4GiB",
           .documentation = "Size of one memtable; up to write_buffers of them are held. "
-                           "Default: 1/16 of runtime.memory, from 4MiB to 64MiB."},
+                           "Default: 1/16 of runtime.memory, from 4MiB to 64MiB; above four "
+                           "event loops, up to 16MiB per loop and 256MiB."},
          {.name = "write_buffers",
           .type = "integer",
           .default_text = "4",
@@ -27,9 +28,9 @@ GREY_PLUGIN_DESCRIPTOR(
           .documentation = "Memtables that may await a flush before writes are throttled."},
          {.name = "background_jobs",
           .type = "integer",
-          .default_text = "2",
           .allowed = "1..64",
-          .documentation = "Threads for flushes and compactions."},
+          .documentation = "Threads for flushes and compactions. "
+                           "Default: 2, plus one per four event loops, up to 16."},
          {.name = "compaction_rate",
           .type = "size",
           .default_text = "32MiB",
@@ -48,10 +49,10 @@ GREY_PLUGIN_DESCRIPTOR(
               "Bloom filter bits per key, to speed up reads of missing keys; 0 disables."},
          {.name = "max_open_files",
           .type = "integer",
-          .default_text = "4096",
           .allowed = "64..1000000",
           .documentation = "Maximum open table files, capped at one eighth of the file descriptor "
-                           "limit. With direct I/O, files read for a snapshot are opened twice."},
+                           "limit. With direct I/O, files read for a snapshot are opened twice. "
+                           "Default: one per MiB of runtime.memory, from 4096 to 32768."},
      }});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {

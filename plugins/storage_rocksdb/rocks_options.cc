@@ -86,6 +86,25 @@ rocksdb::BlockBasedTableOptions table_options(ConfigView* config) {
   return table;
 }
 
+// The write rate grows with the event loops, and the amount of data with the memory.
+void size_for_machine(ConfigView* config, rocksdb::Options* options) {
+  const int64_t loops = config->integer("runtime.loops", 1);
+  const auto max_buffer_bytes =
+      static_cast<uint64_t>(std::clamp<int64_t>(loops, 4, 16)) * (16 << 20);
+  const uint64_t buffer_bytes =
+      size_or_share(config, "write_buffer", {16, 4 << 20, max_buffer_bytes});
+  options->write_buffer_size = buffer_bytes;
+  options->max_write_buffer_number = static_cast<int>(config->integer("write_buffers", 4));
+  // A small node merges level 0 sooner, because each table of large values costs it memory.
+  options->max_bytes_for_level_base =
+      memory_share(config, {4, 4 * std::min(buffer_bytes, max_buffer_bytes), 4 * max_buffer_bytes});
+  options->max_background_jobs =
+      static_cast<int>(config->integer("background_jobs", std::min<int64_t>(2 + loops / 4, 16)));
+  // Each open table has a mapping, and Linux allows a process 65,530 by default.
+  const auto tables = static_cast<int64_t>(memory_share(config, {1 << 20, 4096, 32'768}));
+  options->max_open_files = most_open_tables(config->integer("max_open_files", tables));
+}
+
 }  // namespace
 
 uint64_t block_cache_bytes(ConfigView* config) {
@@ -96,10 +115,7 @@ rocksdb::Options make_options(ConfigView* config) {
   rocksdb::Options options;
   options.env = page_cache_env();
   options.create_if_missing = true;
-  options.write_buffer_size = size_or_share(config, "write_buffer", {16, 4 << 20, 64 << 20});
-  options.max_write_buffer_number = static_cast<int>(config->integer("write_buffers", 4));
-  options.max_background_jobs = static_cast<int>(config->integer("background_jobs", 2));
-  options.max_open_files = most_open_tables(config->integer("max_open_files", 4096));
+  size_for_machine(config, &options);
   options.memtable_insert_with_hint_prefix_extractor = std::make_shared<PositionHint>();
   options.sst_partitioner_factory = make_partitioner_factory();
   // Tables go to the disk in small pieces: a sync of the consensus log waits for the piece it meets
@@ -131,9 +147,6 @@ rocksdb::Options make_options(ConfigView* config) {
   TableRewriter::configure(&options);
   options.level_compaction_dynamic_level_bytes = true;
   options.target_file_size_base = 64ull << 20;
-  // A small node merges level 0 sooner, because each table of large values costs it memory.
-  options.max_bytes_for_level_base = memory_share(
-      config, {4, std::min<uint64_t>(4 * options.write_buffer_size, 256 << 20), 256 << 20});
   // Each partition that is taken in or dropped ends with a flush, so while replicas move there are
   // many small tables in the first level; four of them would have all of the next one written anew.
   // Large ones go down by their size.

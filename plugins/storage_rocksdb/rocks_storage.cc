@@ -37,7 +37,8 @@ Status RocksStorage::start(ErrorText* error) noexcept {
   throttle_.pace = std::static_pointer_cast<CompactionPace>(options.rate_limiter);
   log_line(host(), LogLevel::info, "block_cache is ",
            size_text(block_cache_bytes(host()->config())), " and write_buffer is ",
-           size_text(options.write_buffer_size));
+           size_text(options.write_buffer_size), "; background_jobs is ",
+           options.max_background_jobs, " and max_open_files is ", options.max_open_files);
   options.info_log = std::make_shared<HostLogger>(host()->log());
   if (read_only) return engine_.open_to_read(path, options, error);
   status = engine_.open(path, options, error);

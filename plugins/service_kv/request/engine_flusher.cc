@@ -1,11 +1,20 @@
 #include "request/engine_flusher.h"
 
+#include <algorithm>
+
+#include "grey/glue/memory_share.h"
+
 namespace grey::kv {
 namespace {
 
 constexpr uint64_t kFlushCheckNs = 1'000'000'000;
-constexpr uint64_t kFlushBytes = 64 << 20;
 constexpr uint64_t kFlushNs = 30'000'000'000;
+
+// At least RocksDB's default memtable, which an earlier flush would cut into small tables.
+uint64_t flush_threshold_bytes(Host* host) {
+  const uint64_t max_bytes = std::clamp<uint64_t>(host->loop_count(), 4, 16) * (16 << 20);
+  return memory_share(host->config(), {16, 64 << 20, max_bytes});
+}
 
 }  // namespace
 
@@ -13,6 +22,7 @@ EngineFlusher::EngineFlusher(RouterShared* shared, Object* plugin)
     : shared_(shared),
       plugin_(plugin),
       loop_(shared->host->loop(0)),
+      flush_bytes_(flush_threshold_bytes(shared->host)),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
   timer_->arm(loop_->now_ns() + kFlushCheckNs);
 }
@@ -22,7 +32,7 @@ void EngineFlusher::run() noexcept {
   timer_->arm(now_ns + kFlushCheckNs);
   const uint64_t bytes = shared_->unflushed_bytes.load();
   if (progress_->flushing || bytes == 0) return;
-  if (bytes - progress_->refused_bytes < kFlushBytes && now_ns - last_flush_ns_ < kFlushNs) return;
+  if (bytes - progress_->refused_bytes < flush_bytes_ && now_ns - last_flush_ns_ < kFlushNs) return;
   progress_->flushing = true;
   last_flush_ns_ = now_ns;
   const auto flushed = [plugin = Ref<Object>::share(plugin_), shared = shared_,

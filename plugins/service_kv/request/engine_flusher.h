@@ -29,6 +29,7 @@ class EngineFlusher final : public Component, private Task {
   RouterShared* const shared_;
   Object* const plugin_;
   Loop* const loop_;
+  const uint64_t flush_bytes_;
   Ref<Timer> timer_;
   uint64_t last_flush_ns_ = 0;
   const std::shared_ptr<Progress> progress_ = std::make_shared<Progress>();

@@ -15,6 +15,10 @@ constexpr uint64_t kWindowIdleNs = 1'000'000'000;
 
 }  // namespace
 
+uint32_t fetch_slots_per_loop(uint32_t loops) {
+  return std::max(512 / loops, 128U);
+}
+
 FetchQueue::FetchQueue(Loop* loop, uint32_t slots)
     : loop_(loop), slots_(slots), window_(std::min(slots, kInitialWindow)) {}
 

@@ -17,6 +17,9 @@
 
 namespace grey::kv {
 
+// Over all loops, this is half of what the workers queue.
+uint32_t fetch_slots_per_loop(uint32_t loops);
+
 // On its loop.
 class FetchQueue final : private Task {
  public:

@@ -27,7 +27,7 @@ Router::Router(RouterShared* shared, uint32_t index)
       index_(index),
       loop_(shared->host->loop(index)),
       served_clock_(loop_, shared_->host->clock()),
-      fetches_(loop_, std::max(shared->max_fetches / shared->host->loop_count(), 1U)),
+      fetches_(loop_, fetch_slots_per_loop(shared->host->loop_count())),
       results_{loop_, &calls_, shared->memory->of_loop(index),
                shared->memory->of_loop(index)->open_account()},
       outboxes_(shared->host->loop_count()),

@@ -45,9 +45,6 @@ struct RouterShared {
   uint64_t max_leases = 1'000'000;
   uint32_t max_operations = 65536;           // under way, of one loop's clients
   uint64_t max_operation_bytes = 256 << 20;  // of their keys and values
-  // Clients' reads that wait for the disk at once, of all loops together. It is half of what the
-  // workers queue, so that what the replicas themselves read always finds room.
-  uint32_t max_fetches = 512;
   uint64_t session_retention_ms = 86'400'000;  // what commands with a session carry
   Ref<NodeMemory> memory;
   TransitMemory transit{[this] { return memory->of_loop(0)->limit() / 2 * host->loop_count(); }};
