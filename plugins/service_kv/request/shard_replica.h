@@ -102,6 +102,11 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   void machine_applied(uint64_t bytes) noexcept override { host_->applied(group_number_, bytes); }
   void machine_rewrote(uint64_t bytes) noexcept override { large_writes_.applied(bytes); }
   TransitMemory* result_memory() noexcept override { return host_->transit_memory(); }
+  bool acquire_read_slot() noexcept override { return host_->fetches()->try_acquire(); }
+  void release_read_slot(uint64_t bytes) noexcept override {
+    host_->fetches()->spend(bytes);
+    host_->fetches()->release();
+  }
   void machine_sessions(const SessionCounts& counts) noexcept override;
   void machine_fenced(const FenceId& id, FencedView view) noexcept override;
   void machine_timed(ShardTime soonest) noexcept override { keeper_->timed(soonest); }

@@ -5,6 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "shard/machine_observer.h"
+
 namespace grey::kv {
 namespace {
 
@@ -15,6 +17,7 @@ constexpr uint64_t kLoopReadBytes = 4 << 20;
 constexpr uint64_t kLargeRecordBytes = 256 << 10;
 constexpr uint64_t kRememberedHeadBytes = 32 << 10;
 constexpr size_t kRememberedHeads = 32;
+constexpr uint64_t kPrefetchedHeadBytes = 4 << 10;
 
 // Keeps the first bytes of a value.
 class HeadSink final : public ValueSink {
@@ -34,15 +37,17 @@ class HeadSink final : public ValueSink {
 
 // Deletes itself when the engine has responded.
 struct ApplyBatch::Fetch final : ValueDone {
-  Fetch(ApplyBatch* owner, Lookup what)
-      : batch(owner), generation(owner->generation_), lookup(std::move(what)) {}
+  Fetch(ApplyBatch* owner, Lookup what, MachineObserver* slot_owner = nullptr)
+      : batch(owner), generation(owner->generation_), lookup(std::move(what)), slots(slot_owner) {}
   void got(Status status, ByteView value) noexcept override {
     const std::unique_ptr<Fetch> self(this);
+    if (slots) slots->release_read_slot(value.size);
     batch->fetched(this, status, value);
   }
   ApplyBatch* batch;
   const uint64_t generation;
   Lookup lookup;
+  MachineObserver* slots;  // only of a prefetch
 };
 
 ApplyBatch::ApplyBatch(EngineCalls* engine, BatchOwner* owner)
@@ -56,6 +61,7 @@ void ApplyBatch::begin(uint64_t expected_bytes) {
   overlaid_ = 0;
   wanted_.clear();
   large_heads_.clear();
+  forget_prefetched();
   unyielded_bytes_ = rewritten_bytes_ = 0;
   end_entry();
 }
@@ -87,6 +93,7 @@ Status ApplyBatch::lookup(std::string key, uint64_t least, uint64_t most, Lookup
     if (out->exists) HeadSink(most, out).value(op.value);
     return ok_status();
   }
+  if (find_prefetched(out)) return ok_status();
   const auto head = large_heads_.find(out->key);
   if (head == large_heads_.end() || most >= head->second.size ||
       least > head->second.value.size()) {
@@ -124,17 +131,57 @@ void ApplyBatch::fetch() {
   while (!wanted_.empty() && fetching_ < kFetchesAtATime) {
     auto* next = new Fetch(this, std::move(wanted_.back()));
     wanted_.pop_back();
-    ++fetching_;
-    engine_->begin();
-    engine_->storage()->submit_get(engine_->loop(), engine_->partition(), view_of(next->lookup.key),
-                                   next);
+    submit(next);
   }
+}
+
+void ApplyBatch::submit(Fetch* fetch) {
+  ++fetching_;
+  engine_->begin();
+  engine_->storage()->submit_get(engine_->loop(), engine_->partition(), view_of(fetch->lookup.key),
+                                 fetch);
+}
+
+bool ApplyBatch::prefetch(std::string key, MachineObserver* slots) {
+  if (overlay_.contains(key) || large_heads_.contains(key)) return true;
+  if (unyielded_bytes_ >= kLargeRecordBytes || !slots->acquire_read_slot()) return false;
+  Lookup head{.key = key, .value = {}};
+  HeadSink sink(kPrefetchedHeadBytes, &head);
+  const Status status = engine_->storage()->try_get(engine_->partition(), view_of(key), &sink);
+  if (status.code == StatusCode::would_block) {
+    submit(new Fetch(this, std::move(head), slots));
+    return true;
+  }
+  slots->release_read_slot(head.size);
+  unyielded_bytes_ += head.size;
+  head.exists = status.ok();
+  if (!status.ok() && status.code != StatusCode::not_found) return false;
+  prefetched_.emplace(std::move(key), std::move(head));
+  return true;
+}
+
+bool ApplyBatch::find_prefetched(Lookup* out) const {
+  const auto found = prefetched_.find(out->key);
+  if (found == prefetched_.end()) return false;
+  const Lookup& head = found->second;
+  if (head.value.size() < std::min(out->most, head.size)) return false;
+  out->exists = head.exists;
+  out->size = head.size;
+  out->value = head.value.substr(0, out->most);
+  return true;
 }
 
 void ApplyBatch::fetched(Fetch* fetch, Status status, ByteView value) {
   --fetching_;
   if (!engine_->end() || wait_ != Wait::reads) return;
-  if (fetch->generation == generation_) {
+  const bool current = fetch->generation == generation_;
+  if (current && fetch->slots) {
+    if (status.ok() || status.code == StatusCode::not_found) {
+      Lookup& head = prefetched_[fetch->lookup.key];
+      head.exists = status.ok();
+      if (head.exists) HeadSink(kPrefetchedHeadBytes, &head).value(value);
+    }
+  } else if (current) {
     if (status.code == StatusCode::busy) {
       wanted_.push_back(std::move(fetch->lookup));
       return retry_->arm(engine_->loop()->now_ns() + kEngineBusyRetryNs);

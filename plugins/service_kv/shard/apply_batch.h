@@ -19,6 +19,8 @@
 
 namespace grey::kv {
 
+class MachineObserver;
+
 // The record of an engine key: at least `least` bytes of it, and up to `most` if memory allows.
 struct Lookup {
   std::string key;
@@ -72,6 +74,10 @@ class ApplyBatch final : private Task, private Completion {
     return lookup(std::move(key), most, most, out);
   }
   void fetch();
+  // After fetch(): also reads a key that a later entry will look up, and the owner waits for both.
+  // Errors are left to that lookup. False if `slots` has none free, or enough has been read.
+  bool prefetch(std::string key, MachineObserver* slots);
+  void forget_prefetched() { prefetched_.clear(); }
   // Lowers the limit on what the lookups of one entry keep beyond their `least`.
   void limit_fetches(uint64_t bytes) { max_fetched_bytes_ = std::min(max_fetched_bytes_, bytes); }
   // Drops what was fetched for the entry that has just been applied.
@@ -114,6 +120,8 @@ class ApplyBatch final : private Task, private Completion {
 
   void fetched(Fetch* fetch, Status status, ByteView value);
   void keep_fetched(Lookup lookup, bool exists, ByteView value);
+  void submit(Fetch* fetch);
+  bool find_prefetched(Lookup* out) const;
   Status read_engine(Lookup* out);
   void remember_head(const Lookup& lookup);
   Status try_write();
@@ -145,6 +153,7 @@ class ApplyBatch final : private Task, private Completion {
 
   // The engine reads a whole record even for its header, and does not change during a batch.
   std::unordered_map<std::string, Lookup> large_heads_;
+  std::unordered_map<std::string, Lookup> prefetched_;
   uint64_t unyielded_bytes_ = 0;  // read on the loop since the batch began or last waited
 };
 

@@ -6,16 +6,21 @@
 #include "shard/lease_handler.h"
 #include "shard/sweep_handler.h"
 #include "shard/txn_handler.h"
+#include "shard/txn_steps.h"
 
 namespace grey::kv {
 namespace {
 
+// A put with a TTL reads too, so that a key that is renewed often has only one timer.
+bool reads_its_key(const Command& command, const Keyspace& keys) {
+  return command.condition != KvCondition::none || command.type == CommandType::erase ||
+         command.ttl_ms != 0 || keys.put_must_read(text_of(command.key));
+}
+
 Status write_key(const ApplyContext& context, const Command& command) {
   const bool erases = command.type == CommandType::erase;
   StoredKey current;
-  // A put with a TTL reads too, so that a key that is renewed often has only one timer.
-  if (command.condition != KvCondition::none || erases || command.ttl_ms != 0 ||
-      context.keys->put_must_read(text_of(command.key))) {
+  if (reads_its_key(command, *context.keys)) {
     const Status status = context.keys->read(command.key, 0, 0, &current);
     if (!status.ok()) return status;
   }
@@ -91,6 +96,23 @@ constexpr CommandHandler kCommandHandlers[] = {
 };
 
 }  // namespace
+
+std::vector<ByteView> keys_read_by(ByteView payload, const Keyspace& keys) {
+  constexpr uint64_t kMaxTxnBytes = 16 << 10;  // a larger one takes too long to decode again
+  std::vector<ByteView> read;
+  if (has_type(payload, CommandType::put) || has_type(payload, CommandType::erase)) {
+    Command command;
+    if (decode_command(payload, &command).ok() && reads_its_key(command, keys)) {
+      read.push_back(command.key);
+    }
+  } else if (TxnPart part; payload.size <= kMaxTxnBytes && decode_program(payload, &part)) {
+    for (const TxnCompare& compare : part.program.compares) read.push_back(compare.key);
+    for (const TxnOperation& each : part.program.then) {
+      if (each.verb != TxnVerb::put || needs_time_level(each)) read.push_back(each.key);
+    }
+  }
+  return read;
+}
 
 Status apply_command(const ApplyContext& context) {
   for (const CommandHandler& handler : kCommandHandlers) {

@@ -4,6 +4,7 @@
 #define GREY_SERVICE_KV_COMMAND_HANDLERS_H_
 
 #include <cstdint>
+#include <vector>
 
 #include "shard/applied_clock.h"
 #include "shard/keyspace.h"
@@ -33,6 +34,9 @@ struct ApplyContext {
 
 // Applies an entry that has a payload.
 Status apply_command(const ApplyContext& context);
+
+// The user keys that applying a command will probably read. They point into `payload`.
+std::vector<ByteView> keys_read_by(ByteView payload, const Keyspace& keys);
 
 }  // namespace grey::kv
 

@@ -39,6 +39,9 @@ class MachineObserver {
   // A batch has changed the watch history.
   virtual void machine_history_changed() noexcept {}
   virtual TransitMemory* result_memory() noexcept { return nullptr; }
+  // A slot for an optional engine read, if one is free. Release it with the bytes that were read.
+  virtual bool acquire_read_slot() noexcept { return false; }
+  virtual void release_read_slot(uint64_t /*bytes*/) noexcept {}
   // See GroupStatus::current_at_ns.
   virtual uint64_t current_at_ns() noexcept { return 0; }
 

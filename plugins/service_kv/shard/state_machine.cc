@@ -2,6 +2,7 @@
 
 #include <cassert>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "layout/revision_floor.h"
@@ -16,6 +17,7 @@ namespace {
 constexpr uint64_t kViewPatienceNs = 500'000'000;
 constexpr uint64_t kStopPatienceNs = 3'000'000'000;
 constexpr uint64_t kMostBatchBytes = 8 << 20;
+constexpr size_t kPrefetchedKeys = 31;
 
 std::optional<std::string_view> key_of_plain_put(ByteView payload) {
   Command command;
@@ -74,6 +76,7 @@ bool KvMachine::foretell(const CommittedEntry* entry) noexcept {
 void KvMachine::begin_batch() {
   batch_begin_ = next_;
   batch_end_ = next_;
+  prefetched_end_ = next_;
   uint64_t room = 0;
   for (bool fenced = false; batch_end_ < count_ && !fenced; ++batch_end_) {
     const BufferRef& payload = entries_[batch_end_].payload;
@@ -93,7 +96,10 @@ Status KvMachine::proceed() {
   if (awaits_txns_) return make_status(StatusCode::would_block);
   while (next_ < batch_end_) {
     const Status status = apply_next();
-    if (status.code == StatusCode::would_block) batch_.fetch();
+    if (status.code == StatusCode::would_block) {
+      batch_.fetch();
+      prefetch();
+    }
     if (!status.ok()) return status;
     history_.end_change_set();
     batch_.end_entry();
@@ -106,6 +112,24 @@ Status KvMachine::proceed() {
   txns_.save();
   history_.save();
   return usage_.measure(batch_.operations()) ? write_batch() : make_status(StatusCode::would_block);
+}
+
+// While one entry waits for the disk, the keys of the next ones are read too. Otherwise a shard
+// would apply one conditional write per disk access.
+void KvMachine::prefetch() {
+  if (next_ < prefetched_end_) return;
+  batch_.forget_prefetched();
+  std::set<std::string_view> requested;
+  for (const ByteView key : keys_read_by(view_of(entries_[next_].payload), keys_)) {
+    requested.insert(text_of(key));
+  }
+  for (prefetched_end_ = next_ + 1; prefetched_end_ < batch_end_; ++prefetched_end_) {
+    for (const ByteView key : keys_read_by(view_of(entries_[prefetched_end_].payload), keys_)) {
+      if (requested.size() > kPrefetchedKeys) return;
+      if (!requested.insert(text_of(key)).second) continue;
+      if (!batch_.prefetch(static_cast<char>(kDataPrefix) + string_of(key), observer_)) return;
+    }
+  }
 }
 
 Status KvMachine::write_batch() {

@@ -105,6 +105,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   void begin_batch();
   Status proceed();
   Status apply_next();
+  void prefetch();
   void enter_term(const CommittedEntry& entry);
   uint64_t revision(uint64_t term, uint64_t index) const;
   Status write_batch();
@@ -146,6 +147,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   uint32_t batch_begin_ = 0;
   uint32_t batch_end_ = 0;
   uint32_t next_ = 0;
+  uint32_t prefetched_end_ = 0;  // prefetch() has looked at the entries before it
   uint64_t term_ = 0;  // of the last entry that was begun
   Completion* later_ = nullptr;
   bool awaits_txns_ = false;

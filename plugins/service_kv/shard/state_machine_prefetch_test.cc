@@ -1,0 +1,85 @@
+#include <gmock/gmock.h>
+
+#include "shard/txn_steps.h"
+#include "testing/state_machine_fixture.h"
+
+namespace grey::kv {
+namespace {
+
+struct PrefetchTest : StateMachineTest {
+  PrefetchTest() {
+    for (int i = 0; i < 64; ++i) add(CommandType::put, std::to_string(i), "old");
+    add(CommandType::put, "large", large);
+    apply();
+    storage.gets_block = storage.holds_gets = true;
+    meanwhile = [this] {
+      if (!storage.held_gets.empty()) rounds.push_back(storage.held_gets.size());
+      for (const auto& get : std::exchange(storage.held_gets, {})) get();
+    };
+  }
+  ~PrefetchTest() override { EXPECT_EQ(used_slots, 0); }
+
+  bool acquire_read_slot() noexcept override {
+    if (used_slots == slots) return false;
+    ++used_slots;
+    return true;
+  }
+  void release_read_slot(uint64_t /*bytes*/) noexcept override { --used_slots; }
+
+  void replace_keys(size_t count) {
+    for (size_t i = 0; i < count; ++i) {
+      add(CommandType::put, std::to_string(i), "new", KvCondition::revision_is, revisions[i]);
+    }
+    EXPECT_THAT(apply(), ::testing::Each(KvCode::ok));
+  }
+
+  const std::string large = std::string(10'000, 'x');
+  int slots = 100;
+  int used_slots = 0;
+  std::vector<size_t> rounds;  // how many reads were in the engine together
+};
+
+TEST_F(PrefetchTest, ConditionalWritesShareTheirWaitForTheDisk) {
+  replace_keys(64);
+  EXPECT_THAT(rounds, ::testing::ElementsAre(32, 32));
+}
+
+TEST_F(PrefetchTest, UsesOnlyFreeSlots) {
+  slots = 2;
+  replace_keys(7);
+  EXPECT_THAT(rounds, ::testing::ElementsAre(3, 3, 1));
+}
+
+TEST_F(PrefetchTest, ARefusedReadDoesNotMeanThatTheKeyIsMissing) {
+  storage.holds_gets = false;
+  storage.refused_reads = 5;
+  replace_keys(8);
+}
+
+TEST_F(PrefetchTest, LaterWritesHideWhatWasPrefetched) {
+  add(CommandType::erase, "0", "");
+  add(CommandType::put, "fresh", "value");
+  for (const char* key : {"1", "1", "fresh", "missing"}) add(CommandType::erase, key, "");
+  EXPECT_THAT(apply(), ::testing::ElementsAre(KvCode::ok, KvCode::ok, KvCode::ok, KvCode::not_found,
+                                              KvCode::ok, KvCode::not_found));
+  EXPECT_THAT(rounds, ::testing::ElementsAre(4));
+  add(CommandType::erase, "1", "");
+  EXPECT_THAT(apply(), ::testing::ElementsAre(KvCode::not_found));
+}
+
+TEST_F(PrefetchTest, ATransactionRereadsAValueThatWasKeptOnlyInPart) {
+  add(CommandType::erase, "0", "");
+  TxnPart part;
+  part.shards = 1;
+  Txn& txn = part.program;
+  txn.compares = {{CompareKind::value_is, 0, view_of("1"), view_of("old")},
+                  {CompareKind::value_is, 0, view_of("large"), view_of(large)}};
+  txn.then = {{TxnVerb::put, view_of("2"), view_of("new")}};
+  commands.push_back(encode_txn_part(part));
+  apply();
+  EXPECT_EQ(value_of("2"), "new");
+  EXPECT_THAT(rounds, ::testing::ElementsAre(3, 1));
+}
+
+}  // namespace
+}  // namespace grey::kv
