@@ -67,8 +67,8 @@ class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
 
   void advance(ColdGet get) {
     // Waiting for a block that is on its way lets the blocks of the other gets arrive too.
-    const bool waits =
-        waiting_.empty() || get.prefetches == kPrefetchesPerGet || !get.missed.has_arrived();
+    const AwaitedBlock awaited(&get.missed);
+    const bool waits = waiting_.empty() || get.prefetches == kPrefetchesPerGet;
     get.status = engine_->get(get.partition, get.key.view(), !waits, &get);
     if (get.status.code != StatusCode::would_block) {
       finished_bytes_ += get.found.size();

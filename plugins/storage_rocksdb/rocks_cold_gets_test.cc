@@ -8,6 +8,7 @@
 
 #include "grey/testkit/fake_host.h"
 #include "rocks_options.h"
+#include "rocks_page_cache.h"
 #include "testing_page_cache.h"
 
 namespace grey::rocks {
@@ -102,6 +103,19 @@ TEST_F(ColdGetsTest, AFullWorkerQueueMakesEveryGetBusy) {
   submit_gets();
   wait_for_responses();
   for (const Get& get : gets_) EXPECT_EQ(get.code, StatusCode::busy);
+}
+
+TEST_F(ColdGetsTest, ALookupWaitsForTheAwaitedBlock) {
+  Get get;
+  const std::string key = key_of(10'500);
+  Status status = engine_.get(0, view_of(key), true, &get);
+  ASSERT_EQ(status.code, StatusCode::would_block);
+  for (int blocks = 0; blocks < 5 && !status.ok(); ++blocks) {
+    const MissedBlock missed = take_missed_block().value_or(MissedBlock{});
+    const AwaitedBlock awaited(&missed);
+    status = engine_.get(0, view_of(key), true, &get);
+  }
+  EXPECT_TRUE(status.ok());
 }
 
 }  // namespace

@@ -69,6 +69,7 @@ int cache_shard_bits(uint64_t cache_bytes) {
 // large the table is. They count against the cache, where they take priority over data.
 rocksdb::BlockBasedTableOptions table_options(ConfigView* config) {
   constexpr double kMetadataShareOfCache = 0.75;
+  constexpr uint64_t kMemoryToPinBytes = uint64_t{2} << 30;
   const uint64_t cache_bytes = block_cache_bytes(config);
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = rocksdb::NewLRUCache(cache_bytes, cache_shard_bits(cache_bytes), false,
@@ -76,6 +77,10 @@ rocksdb::BlockBasedTableOptions table_options(ConfigView* config) {
   table.cache_index_and_filter_blocks = true;
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.pin_top_level_index_and_filter = false;  // with long keys it would outgrow the cache
+  // Every get probes every table of level 0, and that level's size is limited.
+  if (config->size_bytes("runtime.memory", 0) >= kMemoryToPinBytes) {
+    table.metadata_cache_options.top_level_index_pinning = rocksdb::PinningTier::kFlushedAndSimilar;
+  }
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
   table.partition_filters = true;
   table.index_block_restart_interval = 8;  // all keys of a shard share a prefix

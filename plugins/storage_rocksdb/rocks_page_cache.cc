@@ -24,6 +24,7 @@ constexpr int kDontCache = 0x80;  // RWF_DONTCACHE
 thread_local bool uncached_reads = false;
 thread_local NonBlockingReads::Refused* non_blocking = nullptr;
 thread_local std::optional<MissedBlock> missed_block;
+thread_local const MissedBlock* awaited_block = nullptr;
 
 // Has a descriptor of its own for uncached reads, from the first of them on: RocksDB does not tell
 // the one that it uses.
@@ -40,7 +41,7 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   rocksdb::IOStatus Read(uint64_t offset, size_t size, const rocksdb::IOOptions& options,
                          rocksdb::Slice* result, char* scratch,
                          rocksdb::IODebugContext* debug) const override {
-    if (non_blocking && (non_blocking->read || !resident_->contain(offset, size))) {
+    if (non_blocking && (non_blocking->read || !may_read(offset, size))) {
       if (!non_blocking->read && resident_->covers(offset, size))
         missed_block = MissedBlock{resident_, offset, size};
       non_blocking->read = true;
@@ -54,6 +55,12 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   }
 
  private:
+  bool may_read(uint64_t offset, size_t size) const {
+    const bool awaited = awaited_block && awaited_block->offset == offset &&
+                         awaited_block->file.lock() == resident_;
+    return awaited || resident_->contain(offset, size);
+  }
+
   void open() const {
     file_ = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
     if (file_ < 0) return;
@@ -132,6 +139,14 @@ NonBlockingReads::NonBlockingReads() {
 
 NonBlockingReads::~NonBlockingReads() {
   non_blocking = nullptr;
+}
+
+AwaitedBlock::AwaitedBlock(const MissedBlock* block) {
+  awaited_block = block;
+}
+
+AwaitedBlock::~AwaitedBlock() {
+  awaited_block = nullptr;
 }
 
 std::optional<MissedBlock> take_missed_block() {

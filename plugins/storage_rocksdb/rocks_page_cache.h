@@ -45,6 +45,15 @@ class NonBlockingReads {
   Refused refused_;
 };
 
+// While it lives, this thread's NonBlockingReads wait for one block, which has been prefetched.
+class AwaitedBlock {
+ public:
+  explicit AwaitedBlock(const MissedBlock* block);
+  ~AwaitedBlock();
+  AwaitedBlock(const AwaitedBlock&) = delete;
+  AwaitedBlock& operator=(const AwaitedBlock&) = delete;
+};
+
 // The first block that this thread's latest NonBlockingReads missed, if prefetching it would help.
 std::optional<MissedBlock> take_missed_block();
 

@@ -77,9 +77,4 @@ void MissedBlock::prefetch() const {
   if (const auto pages = file.lock()) pages->prefetch(offset, size);
 }
 
-bool MissedBlock::has_arrived() const {
-  const auto pages = file.lock();
-  return pages && pages->contain(offset, size);
-}
-
 }  // namespace grey::rocks

@@ -40,7 +40,6 @@ struct MissedBlock {
   size_t size = 0;
 
   void prefetch() const;
-  [[nodiscard]] bool has_arrived() const;
 };
 
 }  // namespace grey::rocks
