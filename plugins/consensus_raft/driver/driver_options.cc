@@ -3,12 +3,11 @@
 #include <algorithm>
 
 #include "grey/glue/memory_share.h"
+#include "sharing/loop_map.h"
 
 namespace grey::raft {
 namespace {
 
-// Each lane syncs separately, and one loop encodes all its entries.
-constexpr uint32_t kLoopsPerLane = 16;
 constexpr uint64_t kLogBytesPerLoop = 128 << 20;
 constexpr uint64_t kMaxDefaultLogBytes = uint64_t{4} << 30;
 
@@ -24,7 +23,7 @@ DriverOptions DriverOptions::from(Host* host) {
   options.quiesce_after_ns = config->duration_ns("quiesce_after", options.quiesce_after_ns);
   const uint32_t loops = host->loop_count();
   const int64_t lanes = config->integer("lanes", 0);
-  options.lanes = lanes > 0 ? static_cast<uint32_t>(lanes) : (loops - 1) / kLoopsPerLane + 1;
+  options.lanes = lanes > 0 ? static_cast<uint32_t>(lanes) : LoopMap::default_lanes(loops);
   options.segment_size = config->size_bytes("segment_size", options.segment_size);
   options.commit_delay_ns = config->duration_ns("commit_delay", options.commit_delay_ns);
   options.log_budget = config->size_bytes(

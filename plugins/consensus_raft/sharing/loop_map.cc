@@ -4,14 +4,23 @@
 #include <numeric>
 
 namespace grey::raft {
+namespace {
+
+// From this many loops, writing a lane costs about as much as a loop's share of the groups.
+constexpr uint32_t kMinLoopsForWriters = 8;
+
+}  // namespace
 
 // If loops and founders have a common factor, each round over the loops starts one loop later.
-// Without space for a second round, giving up a loop costs less than the collision.
-LoopMap::LoopMap(uint32_t loops, uint32_t lanes, uint32_t founders) : lanes_(lanes) {
+// Without space for all rounds, giving up a loop costs less than the collision.
+LoopMap::LoopMap(uint32_t loops, uint32_t lanes, uint32_t founders)
+    : lanes_(lanes),
+      writers_(loops < kMinLoopsForWriters ? 0 : default_lanes(loops)),
+      first_writer_(loops - writers_) {
   founders = std::max(founders, 1U);
-  loops = std::clamp(loops, 1U, kMaxSlots);
-  while (2 * loops > kMaxSlots && std::gcd(loops, founders) > 1) --loops;
-  const uint32_t period = loops * std::min(std::gcd(loops, founders), kMaxSlots / loops);
+  loops = std::clamp(first_writer_, 1U, kMaxSlots);
+  while (loops * std::gcd(loops, founders) > kMaxSlots) --loops;
+  const uint32_t period = loops * std::gcd(loops, founders);
   const uint32_t one_lane_each = std::lcm(period, lanes);
   loop_by_slot_.resize(one_lane_each <= kMaxSlots ? one_lane_each : period);
   for (uint32_t slot = 0; slot < slots(); ++slot) {
@@ -19,8 +28,9 @@ LoopMap::LoopMap(uint32_t loops, uint32_t lanes, uint32_t founders) : lanes_(lan
   }
 }
 
-// Counts from the last slot, because loop 0 also runs the control group and gossip.
 uint32_t LoopMap::loop_of_lane(uint32_t lane) const {
+  if (lane < writers_) return first_writer_ + lane;
+  // Counts from the last slot, because loop 0 also runs the control group and gossip.
   return loop_of_group((slots() - 1) * lanes_ + lane);
 }
 

@@ -13,6 +13,8 @@ namespace grey::raft {
 class LoopMap {
  public:
   static constexpr uint32_t kMaxSlots = 64;  // the limit of a liveness message
+  // Each lane syncs separately, and one loop encodes all its entries.
+  static constexpr uint32_t default_lanes(uint32_t loops) { return (loops + 15) / 16; }
 
   // `founders` is the number of nodes at bootstrap. Each of them leads every founders-th shard,
   // which must not put all its leaders on a few loops.
@@ -21,7 +23,7 @@ class LoopMap {
   uint32_t slots() const { return static_cast<uint32_t>(loop_by_slot_.size()); }
   uint32_t loop_of_group(uint32_t group) const { return loop_by_slot_[group % slots()]; }
   uint32_t lane_of_group(uint32_t group) const { return group % lanes_; }
-  // The loop that writes the lane. It runs some of the lane's groups.
+  // The loop that writes the lane. On a large node, the loops of the default lanes run no groups.
   uint32_t loop_of_lane(uint32_t lane) const;
   bool slot_uses_lane(uint32_t slot, uint32_t lane) const;
   // A bit for each loop that can run a group of another node's slot.
@@ -29,6 +31,8 @@ class LoopMap {
 
  private:
   uint32_t lanes_;
+  uint32_t writers_;  // the last loops, which run no groups
+  uint32_t first_writer_;
   std::vector<uint32_t> loop_by_slot_;
 };
 

@@ -19,6 +19,13 @@ TEST(LoopMapTest, EachFounderLeadsOnMostOfItsLoops) {
   }
 }
 
+TEST(LoopMapTest, ALargeNodeRunsNoGroupsOnTheLoopsOfItsLanes) {
+  const LoopMap map(31, LoopMap::default_lanes(31), 5);
+  EXPECT_EQ(map.loop_of_lane(0), 29U);
+  EXPECT_EQ(map.loop_of_lane(1), 30U);
+  for (uint32_t group = 0; group < 100; ++group) EXPECT_EQ(map.loop_of_group(group), group % 29);
+}
+
 TEST(LoopMapTest, ALanePerLoopNeedsNoOtherLoop) {
   const LoopMap map(4, 4, 3);
   for (uint32_t group = 0; group < 40; ++group) {
