@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "grey/common/thread_priority.h"
 #include "host/thread_name.h"
 
 namespace greyd {
@@ -62,6 +63,7 @@ grey::Task* WorkerPool::take(size_t* next_queue) {
 
 void WorkerPool::work() {
   name_this_thread(options_.thread_name);
+  grey::lower_thread_priority();
   size_t next_queue = 0;
   while (grey::Task* task = take(&next_queue)) {
     task->run();

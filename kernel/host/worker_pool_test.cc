@@ -1,6 +1,7 @@
 #include "host/worker_pool.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <atomic>
 #include <future>
@@ -17,6 +18,15 @@ TEST(WorkerPool, RunsEverythingItAccepted) {
     for (int i = 0; i < 500; ++i) ASSERT_TRUE(grey::submit(&pool, [&] { ++runs; }));
   }
   EXPECT_EQ(runs, 500);
+}
+
+TEST(WorkerPool, RunsBelowTheMainThreadsPriority) {
+  const int before = ::getpriority(PRIO_PROCESS, 0);
+  std::promise<int> nice;
+  WorkerPool pool;
+  ASSERT_TRUE(grey::submit(&pool, [&] { nice.set_value(::getpriority(PRIO_PROCESS, 0)); }));
+  EXPECT_EQ(nice.get_future().get(), std::min(before + 7, 19));
+  EXPECT_EQ(::getpriority(PRIO_PROCESS, 0), before);
 }
 
 TEST(WorkerPool, RefusesBeyondItsLimitAndRecovers) {

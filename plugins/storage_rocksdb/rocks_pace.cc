@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "grey/common/thread_priority.h"
+
 namespace grey::rocks {
 namespace {
 
@@ -19,10 +21,15 @@ CompactionPace::CompactionPace(uint64_t bytes_per_second, std::shared_ptr<MergeM
       merge_memory_(std::move(merge_memory)),
       limiter_(rocksdb::NewGenericRateLimiter(static_cast<int64_t>(least_), kRefillMicroseconds)) {}
 
+// RocksDB's own setting offers only nice 19, at which busy loops would starve flushes.
+void CompactionPace::OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo&) {
+  lower_thread_priority();
+}
 void CompactionPace::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) {
   adapt(db);
 }
 void CompactionPace::OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) {
+  lower_thread_priority();
   adapt(db);
 }
 void CompactionPace::OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) {
