@@ -56,8 +56,8 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
 
  private:
   bool may_read(uint64_t offset, size_t size) const {
-    const bool awaited = awaited_block && awaited_block->offset == offset &&
-                         awaited_block->file.lock() == resident_;
+    const bool awaited =
+        awaited_block && awaited_block->offset == offset && awaited_block->file.lock() == resident_;
     return awaited || resident_->contain(offset, size);
   }
 
