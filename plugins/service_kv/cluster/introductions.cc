@@ -86,6 +86,14 @@ bool Introductions::on_message(uint32_t from, const PeerInfo* info, ByteView pay
     answer(from);
   } else if (message.record.cluster_id == topology_->record.cluster_id) {
     control_->meet(message.record.members);
+    // A founder beyond kMaxControlVoters starts without a replica of the control group, so it
+    // cannot read the control state that assigns one to it.
+    const ControlState& known = *topology_->control;
+    const auto& assigned = message.record.admission;
+    if (known.revision == 0 && assigned.number == topology_->own_number &&
+        !known.groups[kControlGroup].on(assigned.number)) {
+      control_->replace_control_replica(assigned.control_replica);
+    }
   }
   return true;
 }

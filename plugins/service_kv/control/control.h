@@ -46,8 +46,8 @@ class Control final : public Component, private ControlObserver {
   // does not know yet; that they are members it has to say itself.
   void meet(const std::vector<ClusterMember>& members);
 
-  // A committed configuration of the control group has a newer replica on this node. The removed
-  // one cannot learn that from the control state. Takes one step; repeat until the new one is open.
+  // The control group has a newer replica on this node, or a first one. The node cannot learn that
+  // from its own control state. Takes one step; repeat until the new replica is open.
   void replace_control_replica(uint64_t replica_id);
 
   ControlWriter* writer() { return writer_.get(); }
