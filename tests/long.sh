@@ -53,6 +53,12 @@ campaign_simulation() {
     build/release/bin/greysim --seeds "1{}000..1{}999" --nodes both --target both
 }
 
+campaign_traffic() {
+  for nodes in 7 25 64; do
+    build/release/bin/greysim traffic --nodes "$nodes" --shards 1024 --loops 4 --rate 100000 --requests 100000
+  done
+}
+
 campaign_combined() {
   seq 1 5 | xargs -P "$(nproc)" -I {} \
     build/release/bin/greysim --seeds "{}000..{}999" --nodes both --target kv --clients combined

@@ -34,7 +34,7 @@ if(mimalloc_FOUND AND NOT GREY_SANITIZE)
   list(APPEND GREY_SIM_LIBRARIES mimalloc)
 endif()
 
-add_library(greysim_main OBJECT greysim.cc)
+add_library(greysim_main OBJECT greysim.cc traffic.cc)
 target_link_libraries(greysim_main PRIVATE greysim_parts)
 add_executable(greysim $<TARGET_OBJECTS:greysim_main>)
 target_link_libraries(greysim PRIVATE ${GREY_SIM_LIBRARIES})
@@ -78,6 +78,8 @@ foreach(scenario careless recovery)
   grey_add_sim_test(sim_smoke_${scenario}
     greysim --seeds 1..4 --nodes both --target kv --scenario ${scenario})
 endforeach()
+# Nine founders: two start without a replica of the control group, and the run fails unless they get one.
+grey_add_sim_test(sim_traffic greysim traffic --nodes 9 --shards 8 --loops 2 --requests 500)
 # Of a seed whose clients hardly came to anything nothing is known.
 grey_add_sim_test(sim_fails_below_its_minima
   greysim --seed 1 --min-operations 100000 --expect "operations came to an end")
@@ -199,4 +201,4 @@ foreach(clients txn watch)
   grey_add_sim_test(sim_quick_${clients} greysim --seeds 101..104 --nodes both --target kv --clients ${clients})
 endforeach()
 grey_label_tests(quick sim_smoke sim_smoke_kv sim_smoke_careless sim_smoke_recovery sim_smoke_tls
-                 sim_quick_txn sim_quick_watch)
+                 sim_quick_txn sim_quick_watch sim_traffic)

@@ -8,6 +8,7 @@
 
 #include "batch.h"
 #include "plugin_plan.h"
+#include "traffic.h"
 
 namespace {
 
@@ -19,6 +20,7 @@ constexpr char kUsage[] =
     "        [--sim-seconds S] [--trace] [--debug] [--scenario NAME]\n"
     "        [--clients NAME] [--focus NAME] [--require-mark PREFIX]...\n"
     "        [--min-operations N] [--require-marks] [--lying-disk] [--tls] [--expect TEXT]...\n"
+    "greysim traffic [FLAGS]    counts messages between nodes; see greysim traffic --help\n"
     "\n"
     "Simulates clusters with injected faults, one run per seed, and checks the results.\n"
     "\n"
@@ -160,6 +162,9 @@ int main(int count, char** arguments) {
   if (count == 2 && std::strcmp(arguments[1], "--help") == 0) {
     std::fputs(kUsage, stdout);
     return 0;
+  }
+  if (count >= 2 && std::strcmp(arguments[1], "traffic") == 0) {
+    return grey::sim::run_traffic({arguments + 2, arguments + count});
   }
   CommandLine line;
   if (!parse(count, arguments, &line)) {

@@ -100,7 +100,8 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
     links.known_hosts.push_back("10.0.0." + std::to_string(number));
   }
   peers_ = make_ref<greyd::PeerLinks>(std::move(world), std::move(links));
-  process_->peers = peers_.get();
+  counting_peers_ = std::make_unique<CountingPeers>(peers_.get());
+  process_->peers = counting_peers_.get();
 
   if (truncates_logs(options_) && options_.storage.empty()) {
     durable_engine_ = std::make_unique<DurableEngine>(process_, &engine_disk_->flushed);
@@ -117,7 +118,7 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
   if (!start_consensus() || !start_membership()) return false;
 
   if (options_.target != Target::kv) return true;
-  if (!start_plugin(plugins.service, service_options(options_.seed))) return false;
+  if (!start_plugin(plugins.service, service_options(options_))) return false;
   kv_ = query_interface<KvService>(loaded_.back().plugin.get());
   if (!plugins.redis.descriptor) return true;
   process_->interfaces[KvService::kInterfaceId] = kv_.get();

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "counting_peers.h"
 #include "durable_engine.h"
 #include "grey/kv.h"
 #include "grey/membership.h"
@@ -95,6 +96,7 @@ class SimDaemon final : private PeerObserver {
   // Calls `function` on a random loop. The service is null unless the daemon is serving.
   void on_service(std::function<void(Loop*, KvService*)> function);
 
+  const CountingPeers& sent() const { return *counting_peers_; }
   Storage* storage() { return storage_.get(); }
   testkit::SimProcess* process() { return process_; }
   Net* net() { return net_; }  // for clients on this machine
@@ -157,6 +159,7 @@ class SimDaemon final : private PeerObserver {
   Net* net_ = nullptr;
   Ref<Transport> transport_;
   Ref<greyd::PeerLinks> peers_;
+  std::unique_ptr<CountingPeers> counting_peers_;
   std::unique_ptr<DurableEngine> durable_engine_;
   Ref<Storage> storage_;
   std::unique_ptr<MisreadingStorage> misreading_storage_;

@@ -48,7 +48,7 @@ bool SimDaemon::start_consensus() {
   if (options_.consensus) {
     consensus_ = start_given<Consensus>(plugins_.consensus, options_.consensus);
   } else if (const Ref<Plugin> raft = start_plugin(
-                 plugins_.consensus, raft_options(options_.seed, process_->node()->number()))) {
+                 plugins_.consensus, raft_options(options_, process_->node()->number()))) {
     consensus_ = query_interface<Consensus>(raft.get());
   }
   if (!consensus_) return false;

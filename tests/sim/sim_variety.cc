@@ -54,7 +54,9 @@ RegisterManner register_manner(uint64_t seed) {
   return manner;
 }
 
-std::map<std::string, std::string> raft_options(uint64_t seed, uint32_t machine) {
+std::map<std::string, std::string> raft_options(const SimOptions& options, uint32_t machine) {
+  if (!options.varies_plugins) return {{"segment_size", "1MiB"}};  // simulated files use memory
+  const uint64_t seed = options.seed;
   // Small segments and a small budget, so that recycling, cutting and snapshots happen at all.
   std::map<std::string, std::string> raft = {{"segment_size", "128KiB"}, {"log_budget", "640KiB"}};
   if (has(seed, 4, 40)) raft = {{"segment_size", "64KiB"}, {"log_budget", "192KiB"}};
@@ -89,7 +91,7 @@ uint64_t first_slowness(uint64_t seed, uint32_t number) {
 }
 
 bool truncates_logs(const SimOptions& options) {
-  return options.target == Target::kv && has(options.seed, 15, 70);
+  return options.target == Target::kv && options.varies_plugins && has(options.seed, 15, 70);
 }
 
 bool has_watch_clients(const SimOptions& options) {
@@ -162,7 +164,9 @@ TxnFocus focus_of(const SimOptions& options) {
 
 // Short, so that sessions are forgotten while clients are at work, but not within the time for
 // which a client tries one write.
-std::map<std::string, std::string> service_options(uint64_t seed) {
+std::map<std::string, std::string> service_options(const SimOptions& options) {
+  if (!options.varies_plugins) return {};
+  const uint64_t seed = options.seed;
   return {{"session_retention", has(seed, 10, 50) ? "25s" : "180s"},
           {"watch_history", has_small_history(seed) ? "96KiB" : "256MiB"},
           {"watch_retention", std::to_string(watch_retention_ms(seed)) + "ms"}};

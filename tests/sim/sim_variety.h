@@ -24,8 +24,8 @@ uint32_t loop_count(uint64_t seed, uint32_t machine, uint64_t start);
 // The lanes of a machine's Raft log, which may be fewer or more than its loops.
 uint32_t lane_count(uint64_t seed, uint32_t machine);
 // The options of the plugins.
-std::map<std::string, std::string> raft_options(uint64_t seed, uint32_t machine);
-std::map<std::string, std::string> service_options(uint64_t seed);
+std::map<std::string, std::string> raft_options(const SimOptions& options, uint32_t machine);
+std::map<std::string, std::string> service_options(const SimOptions& options);
 // How much faster or slower than true time a machine's clock may run.
 uint64_t most_drift_ppm(uint64_t seed);
 // With TLS: whether one node has not learned it yet, so that the others speak both.
