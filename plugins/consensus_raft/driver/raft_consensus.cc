@@ -116,6 +116,14 @@ void RaftConsensus::report_ignored_lanes() {
   }
 }
 
+Object* RaftConsensus::query(const char* interface_id) noexcept {
+  if (std::string_view(interface_id) != SnapshotThrottle::kInterfaceId) {
+    return InterfaceOf::query(interface_id);
+  }
+  retain();
+  return &throttle_;
+}
+
 uint32_t RaftConsensus::loop_of(uint32_t group) noexcept {
   return map_->loop_of_group(group);
 }

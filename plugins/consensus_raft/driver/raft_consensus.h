@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "driver/loop_driver.h"
+#include "grey/common/snapshot_throttle.h"
 #include "grey/glue/plugin.h"
 #include "grey/peers.h"
 
@@ -24,6 +25,7 @@ class RaftConsensus final : public InterfaceOf<Consensus> {
   void stop(Completion* done);
 
   // --- grey::Consensus
+  Object* query(const char* interface_id) noexcept override;
   uint32_t loop_of(uint32_t group) noexcept override;
   uint64_t replica_of(uint32_t group, ReplicaLog* left) noexcept override {
     return known_.find(group, left);
@@ -55,6 +57,19 @@ class RaftConsensus final : public InterfaceOf<Consensus> {
    private:
     RaftConsensus* owner_;
   };
+  class Throttle final : public InterfaceOf<SnapshotThrottle> {
+   public:
+    explicit Throttle(RaftConsensus* owner) : InterfaceOf(owner), consensus_(owner) {}
+    void override_rate(uint64_t bytes_per_second) noexcept override {
+      consensus_->snapshot_limits_->override_rate(bytes_per_second);
+    }
+    void set_extra_transfers(uint32_t count) noexcept override {
+      consensus_->snapshot_limits_->set_extra_transfers(count);
+    }
+
+   private:
+    RaftConsensus* consensus_;
+  };
 
   uint32_t route_loop(uint32_t route) const {
     return route % static_cast<uint32_t>(drivers_.size());
@@ -81,6 +96,7 @@ class RaftConsensus final : public InterfaceOf<Consensus> {
   std::vector<std::unique_ptr<LoopDriver>> drivers_;
   MessageHandler messages_;
   SnapshotHandler snapshots_;
+  Throttle throttle_{this};
   std::unique_ptr<class GaugeRefresher> refresher_;
   Ref<Instrument> refused_frames_;
   std::atomic<uint64_t> refused_second_{UINT64_MAX};  // in which the last was logged

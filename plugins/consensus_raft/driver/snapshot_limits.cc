@@ -4,12 +4,24 @@
 
 namespace grey::raft {
 
-uint64_t SnapshotLimits::reserve(SnapshotDirection direction, uint64_t bytes, uint64_t now_ns) {
+void SnapshotLimits::override_rate(uint64_t bytes_per_second) {
+  const uint64_t rate = bytes_per_second != 0 ? bytes_per_second : configured_rate_;
   const std::lock_guard lock(mutex_);
-  uint64_t& free_at_ns = lane(direction).free_at_ns;
-  const uint64_t at = std::max(free_at_ns, now_ns);
-  free_at_ns = at + bytes * 1'000'000'000 / bytes_per_second_;
-  return at;
+  if (bytes_per_second_.exchange(rate) == rate) return;
+  ++generation_;
+  for (Lane& each : lanes_) each.free_at_ns = 0;
+}
+
+uint64_t SnapshotLimits::reserve(SnapshotDirection direction, uint64_t bytes, uint64_t now_ns,
+                                 SnapshotReservation* reservation) {
+  constexpr uint64_t kRecheckNs = 1'000'000'000;  // in case the rate changes
+  const std::lock_guard lock(mutex_);
+  if (reservation->generation != generation_) {
+    uint64_t& free_at_ns = lane(direction).free_at_ns;
+    *reservation = {generation_, std::max(free_at_ns, now_ns)};
+    free_at_ns = reservation->at_ns + bytes * 1'000'000'000 / bytes_per_second_;
+  }
+  return std::min(reservation->at_ns, now_ns + kRecheckNs);
 }
 
 uint64_t SnapshotLimits::silence_ns() const {

@@ -2,6 +2,7 @@
 #ifndef GREY_CONSENSUS_RAFT_DRIVER_SNAPSHOT_LIMITS_H_
 #define GREY_CONSENSUS_RAFT_DRIVER_SNAPSHOT_LIMITS_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <mutex>
@@ -11,15 +12,30 @@ namespace grey::raft {
 
 enum class SnapshotDirection : uint8_t { sending = 0, receiving = 1 };
 
+// One chunk's share of the rate.
+struct SnapshotReservation {
+  uint64_t generation = 0;  // of the rate at which it was made; 0: not made yet
+  uint64_t at_ns = 0;
+};
+
 // Any thread.
 class SnapshotLimits {
  public:
   SnapshotLimits(uint64_t bytes_per_second, uint32_t transfers)
-      : bytes_per_second_(bytes_per_second), transfers_(transfers) {}
+      : configured_rate_(bytes_per_second),
+        configured_transfers_(transfers),
+        bytes_per_second_(bytes_per_second),
+        transfers_(transfers) {}
 
-  // When `bytes` may leave or be taken in, which are counted now. Nobody saves up: what was not
-  // used is gone. A process that many leaders fill at once is filled no faster than by one.
-  uint64_t reserve(SnapshotDirection direction, uint64_t bytes, uint64_t now_ns);
+  // As in grey::SnapshotThrottle. A different rate cancels all reservations.
+  void override_rate(uint64_t bytes_per_second);
+  void set_extra_transfers(uint32_t count) { transfers_ = configured_transfers_ + count; }
+
+  // Counts `bytes` unless `reservation` is still valid. They may pass if the result is not after
+  // `now_ns`; otherwise it is the time to call again, at most a second ahead. Unused bandwidth is
+  // not saved up, and all transfers in one direction share the rate.
+  uint64_t reserve(SnapshotDirection direction, uint64_t bytes, uint64_t now_ns,
+                   SnapshotReservation* reservation);
 
   // How long a transfer may hear nothing: some time, and what all others' next chunks may take.
   uint64_t silence_ns() const;
@@ -35,9 +51,12 @@ class SnapshotLimits {
   };
   Lane& lane(SnapshotDirection direction) { return lanes_[static_cast<size_t>(direction)]; }
 
-  const uint64_t bytes_per_second_;
-  const uint32_t transfers_;
+  const uint64_t configured_rate_;
+  const uint32_t configured_transfers_;
+  std::atomic<uint64_t> bytes_per_second_;  // written under the mutex
+  std::atomic<uint32_t> transfers_;
   std::mutex mutex_;
+  uint64_t generation_ = 1;
   Lane lanes_[2];
 };
 

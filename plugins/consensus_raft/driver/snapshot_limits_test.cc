@@ -10,15 +10,46 @@ constexpr uint64_t kSecond = 1'000'000'000;
 TEST(SnapshotLimitsTest, RateIsSharedAndNothingIsSavedUp) {
   SnapshotLimits limits(1000, 1);
   const auto reserve = [&](uint64_t bytes, uint64_t seconds) {
-    return limits.reserve(SnapshotDirection::sending, bytes, seconds * kSecond);
+    SnapshotReservation reservation;
+    limits.reserve(SnapshotDirection::sending, bytes, seconds * kSecond, &reservation);
+    return reservation.at_ns;
   };
   EXPECT_EQ(reserve(500, 10), 10 * kSecond);
   EXPECT_EQ(reserve(500, 10), 10 * kSecond + kSecond / 2);
   EXPECT_EQ(reserve(1000, 10), 11 * kSecond);
-  EXPECT_EQ(limits.reserve(SnapshotDirection::receiving, 1000, 10 * kSecond), 10 * kSecond)
+  SnapshotReservation other;
+  EXPECT_EQ(limits.reserve(SnapshotDirection::receiving, 1000, 10 * kSecond, &other), 10 * kSecond)
       << "directions do not share";
   EXPECT_EQ(reserve(1000, 60), 60 * kSecond);
   EXPECT_EQ(reserve(1000, 60), 61 * kSecond) << "50 s of idleness count nothing";
+}
+
+TEST(SnapshotLimitsTest, OnlyADifferentRateCancelsReservations) {
+  SnapshotLimits limits(10, 1);
+  SnapshotReservation first, second;
+  const auto reserve_both = [&] {
+    EXPECT_EQ(limits.reserve(SnapshotDirection::sending, 1000, 0, &first), 0u);
+    EXPECT_LE(limits.reserve(SnapshotDirection::sending, 1000, 0, &second), kSecond);
+    return second.at_ns;
+  };
+  EXPECT_EQ(reserve_both(), 100 * kSecond);
+  limits.override_rate(10);
+  EXPECT_EQ(limits.reserve(SnapshotDirection::sending, 1000, 0, &second), kSecond);
+  limits.override_rate(2000);
+  EXPECT_EQ(reserve_both(), kSecond / 2);
+  limits.override_rate(0);
+  EXPECT_EQ(reserve_both(), 100 * kSecond);
+}
+
+TEST(SnapshotLimitsTest, ExtraTransfersCanBeWithdrawn) {
+  SnapshotLimits limits(1, 1);
+  SnapshotSlot a(&limits, SnapshotDirection::sending), b(&limits, SnapshotDirection::sending);
+  EXPECT_TRUE(a.take());
+  limits.set_extra_transfers(1);
+  EXPECT_TRUE(b.take());
+  limits.set_extra_transfers(0);
+  a.give_back();
+  EXPECT_FALSE(a.take());
 }
 
 TEST(SnapshotLimitsTest, ASlowRateIsNotTakenForSilence) {

@@ -129,11 +129,9 @@ void SnapshotReceiver::on_chunk(const SnapshotChunk& chunk, const Buffer& frame)
 void SnapshotReceiver::write_next() {
   if (busy() || chunks_.empty() || state_ == State::ended || now() < write_at_ns_) return;
   Chunk& chunk = chunks_.front();
-  if (!std::exchange(chunk.reserved, true)) {
-    write_at_ns_ = owner_->group_host()->snapshot_limits().reserve(SnapshotDirection::receiving,
-                                                                   chunk.bytes.size, now());
-    if (now() < write_at_ns_) return owner_->wake_at(write_at_ns_);
-  }
+  write_at_ns_ = owner_->group_host()->snapshot_limits().reserve(
+      SnapshotDirection::receiving, chunk.bytes.size, now(), &chunk.reservation);
+  if (now() < write_at_ns_) return owner_->wake_at(write_at_ns_);
   self_ = shared_from_this();
   writer_->write(chunk.bytes, chunk.checksum, this);
 }

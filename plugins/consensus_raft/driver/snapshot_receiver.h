@@ -53,7 +53,7 @@ class SnapshotReceiver final : public std::enable_shared_from_this<SnapshotRecei
     Buffer frame;  // in which they lie
     uint32_t checksum;
     bool last;
-    bool reserved = false;  // its bytes are counted: it may be written at write_at_ns_
+    SnapshotReservation reservation{};
   };
 
   void complete(Status status) noexcept override;

@@ -175,9 +175,9 @@ void SnapshotSender::pump() {
 bool SnapshotSender::send_next() {
   GroupHost* host = owner_->group_host();
   Chunk& chunk = chunks_[next_];
-  if (!std::exchange(chunk.reserved, true)) {
-    free_at_ns_ =
-        host->snapshot_limits().reserve(SnapshotDirection::sending, chunk.bytes.size(), now());
+  if (chunk.reservation.generation == 0 || now() >= free_at_ns_) {
+    free_at_ns_ = host->snapshot_limits().reserve(SnapshotDirection::sending, chunk.bytes.size(),
+                                                  now(), &chunk.reservation);
   }
   if (now() < free_at_ns_) {
     owner_->wake_at(free_at_ns_);
@@ -192,7 +192,7 @@ bool SnapshotSender::send_next() {
     return false;
   }
   observe(host->metrics().snapshot_sent_bytes, static_cast<double>(chunk.bytes.size()));
-  chunk.reserved = false;  // for when it is asked for again
+  chunk.reservation = {};  // for when it is asked for again
   ++next_;
   return true;
 }
@@ -276,7 +276,7 @@ void SnapshotSender::on_time() {
   if (state_ == State::overtaken) {
     log_line(owner_->group_host()->host(), LogLevel::warning, owner_->group_name(),
              ": restarting a snapshot transfer because the log kept for it is too large; add disk "
-             "space, or raise raft.snapshot_rate or raft.log_budget");
+             "space, or raise snapshot_rate (greyctl cluster set) or raft.log_budget");
     return give_up();
   }
   if (now() - heard_ns_ >= owner_->group_host()->snapshot_limits().silence_ns()) {
@@ -302,7 +302,9 @@ uint64_t SnapshotSender::next_deadline_ns() const {
   uint64_t deadline = heard_ns_ + owner_->group_host()->snapshot_limits().silence_ns();
   deadline = std::min(deadline, next_offer_ns());
   if (read_at_ns_ != 0) deadline = std::min(deadline, read_at_ns_);
-  if (wanted() && chunks_[next_].reserved) deadline = std::min(deadline, free_at_ns_);
+  if (wanted() && chunks_[next_].reservation.generation != 0) {
+    deadline = std::min(deadline, free_at_ns_);
+  }
   return deadline;
 }
 

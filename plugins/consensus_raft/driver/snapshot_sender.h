@@ -55,7 +55,7 @@ class SnapshotSender final : public std::enable_shared_from_this<SnapshotSender>
     uint32_t checksum;  // of the snapshot up to its end
     bool last;
     Buffer bytes;
-    bool reserved = false;  // it may leave at free_at_ns_
+    SnapshotReservation reservation{};  // if made, the chunk waits until free_at_ns_
     uint64_t end() const { return offset + bytes.size(); }
   };
   // Where a chunk ended: a follower may go on from there after a restart.

@@ -67,9 +67,11 @@ bool read_count(const json::object& fields, const char* name, uint32_t most, con
 std::string change_settings(const json::object& fields, uint32_t members, ClusterWish* cluster) {
   for (const auto& field : fields) {
     const std::string_view name = field.key();
-    if (name != "replication_factor" && name != "write_quorum" && name != "read_quorum") {
+    if (name != "replication_factor" && name != "write_quorum" && name != "read_quorum" &&
+        name != kSnapshotRate.name && name != kConcurrentMoves.name) {
       return "unknown setting \"" + std::string(name) +
-             "\" (available: replication_factor, write_quorum, read_quorum)";
+             "\" (available: replication_factor, write_quorum, read_quorum, snapshot_rate, "
+             "concurrent_moves)";
     }
   }
   std::string refusal;
@@ -95,6 +97,34 @@ std::string change_settings(const json::object& fields, uint32_t members, Cluste
     if (*quorum == majority) *quorum = 0;
   }
   return "";
+}
+
+// Returns "" or why a value is invalid. Null restores the default.
+std::string change_move_settings(const json::object& fields,
+                                 std::map<std::string, std::string>* settings) {
+  for (const MoveSetting& setting : {kSnapshotRate, kConcurrentMoves}) {
+    const json::value* value = fields.if_contains(setting.name);
+    if (!value) continue;
+    if (value->is_null()) {
+      settings->erase(setting.name);
+    } else if (value->is_int64() && setting.allows(static_cast<uint64_t>(value->get_int64()))) {
+      (*settings)[setting.name] = std::to_string(value->get_int64());
+    } else {
+      return std::string("\"") + setting.name + "\" is " + json::serialize(*value) +
+             ", but must be a number from " + std::to_string(setting.min) + " to " +
+             std::to_string(setting.max) + setting.unit;
+    }
+  }
+  return "";
+}
+
+Document move_settings_unavailable(const ControlState& state) {
+  const std::string needs = "snapshot_rate and concurrent_moves require feature level 4";
+  if (state.revision == 0 || state.cluster.next_level >= kMoveSettingsLevel) {
+    return error_document(503, "starting", needs + ", which is not active yet; retry later", true);
+  }
+  return error_document(501, "not_implemented",
+                        needs + "; upgrade all nodes, then run greyctl cluster finalize", false);
 }
 
 // The planner postpones moves while a member is unreachable, so an empty plan is not enough.
@@ -234,24 +264,31 @@ void ClusterVerbs::rotate_key(const VerbRequest& request, Done done) {
 
 void ClusterVerbs::set(const VerbRequest& request, Done done) {
   const json::object fields = fields_of(request.body);
-  auto refusal = std::make_shared<std::string>();
-  auto settings = std::make_shared<json::object>();
-  const auto edit = [fields, refusal, settings](ControlState* state) {
+  auto response = std::make_shared<Document>();
+  const auto edit = [fields, response](ControlState* state) {
     const auto members = static_cast<uint32_t>(
         std::count_if(state->members.begin(), state->members.end(), [](const auto& each) {
           return each.second.belongs() && each.second.state != MemberPhase::draining;
         }));
-    ClusterWish changed = state->cluster;
-    *refusal = change_settings(fields, members, &changed);
-    if (refusal->empty()) *settings = settings_of(changed);
-    if (!refusal->empty() || changed == state->cluster) return false;
-    state->cluster = changed;
-    return true;
+    ClusterWish cluster = state->cluster;
+    std::map<std::string, std::string> settings = state->settings;
+    std::string refusal = change_settings(fields, members, &cluster);
+    if (refusal.empty()) refusal = change_move_settings(fields, &settings);
+    if (!refusal.empty()) {
+      *response = error_document(400, "bad_request", refusal, false);
+      return false;
+    }
+    if (settings != state->settings && cluster.level < kMoveSettingsLevel) {
+      *response = move_settings_unavailable(*state);
+      return false;
+    }
+    const bool differs = cluster != state->cluster || settings != state->settings;
+    state->cluster = cluster;
+    state->settings = std::move(settings);
+    *response = {200, json::serialize(settings_of(*state))};
+    return differs;
   };
-  const auto changed = [refusal, settings, done](KvCode) {
-    if (!refusal->empty()) return done(error_document(400, "bad_request", *refusal, false));
-    done({200, json::serialize(*settings)});
-  };
+  const auto changed = [response, done](KvCode) { done(*response); };
   change(edit, request.deadline_ns, changed, done);
 }
 

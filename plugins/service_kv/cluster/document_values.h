@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/cluster_view.h"
+#include "layout/move_settings.h"
 
 namespace grey::kv {
 
@@ -74,12 +75,16 @@ inline boost::json::value progress_name(ReplicaProgress progress) {
   return nullptr;
 }
 
-inline boost::json::object settings_of(const ClusterWish& cluster) {
+inline boost::json::object settings_of(const ControlState& state) {
+  const ClusterWish& cluster = state.cluster;
   const uint32_t majority = cluster.replication_factor / 2 + 1;
   boost::json::object out;
   out["replication_factor"] = cluster.replication_factor;
   out["write_quorum"] = cluster.write_quorum == 0 ? majority : cluster.write_quorum;
   out["read_quorum"] = cluster.read_quorum == 0 ? majority : cluster.read_quorum;
+  out[kSnapshotRate.name] = nullptr;
+  if (const uint64_t rate = kSnapshotRate.value_in(state)) out[kSnapshotRate.name] = rate;
+  out[kConcurrentMoves.name] = kConcurrentMoves.value_in(state);
   return out;
 }
 

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "control/membership.h"
+#include "grey/common/snapshot_throttle.h"
 #include "grey/glue/address.h"
 #include "grey/peer_directory.h"
 #include "layout/access_rules.h"
 #include "layout/engine_owner.h"
 #include "layout/growth_marker.h"
+#include "layout/move_settings.h"
 
 namespace grey::kv {
 namespace {
@@ -31,6 +33,16 @@ bool founder_has_company(const Topology& topology) {
     }
   }
   return false;
+}
+
+// Each move beyond the default gets a transfer slot, so that moves leave as many for catching up.
+void apply_move_settings(const ControlState& state, Consensus* consensus) {
+  const auto throttle = query_interface<SnapshotThrottle>(consensus);
+  if (!throttle) return;
+  throttle->override_rate(kSnapshotRate.value_in(state));
+  const uint64_t usual = kConcurrentMoves.default_value;
+  const uint64_t moves = std::max(kConcurrentMoves.value_in(state), usual);
+  throttle->set_extra_transfers(static_cast<uint32_t>(moves - usual));
 }
 
 }  // namespace
@@ -126,6 +138,7 @@ void Control::read(Status status, const std::shared_ptr<const ControlState>& sta
     prepare_levels();
     meet_members();
     hand_on_keys();
+    apply_move_settings(*state, shared_->consensus);
   }
   if (status.ok()) writer_->set_state(state);
   if (following_) {

@@ -7,6 +7,7 @@
 #include "control/control_group.h"
 #include "control/next_target.h"
 #include "control/placer_steps.h"
+#include "layout/move_settings.h"
 #include "layout/placement.h"
 
 namespace grey::kv {
@@ -178,7 +179,9 @@ class Placer {
     const DraftShard& shard = draft_.shards[move.shard];
     if (shard.voters & only(move.to)) return true;  // it has the data
     const bool balance = move.why == MoveReason::replicas || move.why == MoveReason::bytes;
-    const uint32_t limit = balance ? kFillsOfNode / 2 : kFillsOfNode;
+    // Balancing leaves half of the slots to repairs.
+    const uint64_t moves = kConcurrentMoves.value_in(state_);
+    const uint64_t limit = balance ? (moves + 1) / 2 : moves;
     const uint32_t* out = fills_out_of(shard);
     return fills_in_[move.to] < limit && (!out || *out < limit);
   }

@@ -24,10 +24,6 @@
 
 namespace grey::kv {
 
-// So many replicas are filled at once into a node, and out of one (by a leader). Half of them may
-// be for the sake of balance.
-inline constexpr uint32_t kFillsOfNode = 2;
-
 struct NewTarget {
   uint32_t group = 0;
   GroupTarget target;

@@ -45,10 +45,21 @@ TEST(PlacerTest, ADrainingNodeStopsLeadingAtOnceAndIsEmptiedByTurns) {
     }
   }
   EXPECT_GE(into.size(), 5u) << "many take some at the same time";
-  for (const auto& [node, fills] : into) EXPECT_LE(fills, kFillsOfNode) << node;
-  for (const auto& [node, fills] : out_of) EXPECT_LE(fills, kFillsOfNode) << node;
+  for (const auto& [node, fills] : into) EXPECT_LE(fills, 2u) << node;
+  for (const auto& [node, fills] : out_of) EXPECT_LE(fills, 2u) << node;
   EXPECT_EQ(cluster.moves - before + plan.moves_waiting, 375u);
   EXPECT_THAT(cluster.look().targets, IsEmpty()) << "until some have arrived";
+}
+
+TEST(PlacerTest, BalancingUsesHalfOfTheConcurrentMovesAndAtLeastOne) {
+  for (const auto& [setting, expected] : {std::pair{"1", 1u}, {"8", 4u}, {"invalid", 1u}}) {
+    PlacedCluster cluster(3, 64, 3);
+    cluster.settle();
+    cluster.state.settings["concurrent_moves"] = setting;
+    const uint32_t added = cluster.add();
+    cluster.look();
+    EXPECT_EQ(held(cluster, added), expected) << setting;
+  }
 }
 
 TEST(PlacerTest, DrainingNeverLeavesAGroupWithFewerReplicas) {

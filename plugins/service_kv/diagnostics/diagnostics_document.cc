@@ -171,7 +171,7 @@ Document diagnostics_document(const SurveyedCluster& cluster) {
   out["settings"] = nullptr;
   json::array nodes;
   if (topology) {
-    out["settings"] = settings_of(topology->control->cluster);
+    out["settings"] = settings_of(*topology->control);
     for (const Member* member : topology->members) {
       nodes.push_back(node_diagnostics(cluster, *member));
     }

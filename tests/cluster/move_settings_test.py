@@ -1,0 +1,60 @@
+#!/usr/bin/env python3
+"""The cluster settings snapshot_rate and concurrent_moves."""
+from __future__ import annotations
+
+from access_fixture import PATIENCE_S, AccessCluster
+from harness import ClusterTest, main, wait_until
+
+SETTINGS = "/v1/cluster/settings"
+DEFAULTS = {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2, "snapshot_rate": None, "concurrent_moves": 2}
+
+
+class MoveSettings(ClusterTest):
+    def start(self) -> AccessCluster:
+        raft = {"log_budget": "16MiB", "segment_size": "1MiB", "snapshot_transfers": 1, "snapshot_rate": "64KiB"}
+        cluster = AccessCluster(3, 4, {"raft": raft})
+        self.addCleanup(cluster.close)
+        cluster.start().wait_healthy(PATIENCE_S)
+        return cluster
+
+    def test_values_are_checked_stored_and_reset(self) -> None:
+        first, second, _ = self.start().nodes
+        for name, values in (("snapshot_rate", (0, -1, 65535, (64 << 30) + 1, "1MiB")),
+                             ("concurrent_moves", (0, 65, 1.5, True))):
+            for value in values:
+                response = first.served(None, "PATCH", SETTINGS, {"write_quorum": 3, name: value})
+                self.assertEqual(response.status, 400, value)
+                self.assertRegex(response.body.decode(), name + ".* must be a number from")
+        self.assertEqual(first.served(None, "PATCH", SETTINGS, {"write_quorum": 9, "concurrent_moves": 5}).status, 400)
+        self.assertEqual(first.served(None, "PATCH", SETTINGS, {}).json(), DEFAULTS)
+
+        first.served(None, "PATCH", SETTINGS, {"concurrent_moves": 8})
+        first.greyctl(None, "cluster", "set", "snapshot_rate=5GiB")
+        self.assertEqual(second.served(None, "PATCH", SETTINGS, {}).json(),
+                         {**DEFAULTS, "snapshot_rate": 5 << 30, "concurrent_moves": 8})
+        first.greyctl(None, "cluster", "set", "snapshot_rate=default", "concurrent_moves=default")
+        self.assertEqual(second.served(None, "PATCH", SETTINGS, {}).json(), DEFAULTS)
+
+    def test_a_running_rebuild_follows_both_settings(self) -> None:
+        cluster = self.start()
+        first, _, third = cluster.nodes
+        first.served(None, "PATCH", SETTINGS, {"concurrent_moves": 2})
+        third.kill()
+        for number in range(400):  # 25 minutes at the configured rate
+            cluster.put(f"key-{number}", "v" * 250_000)
+        third.start()
+        wait_until(third.has_started, PATIENCE_S, "the restart")
+
+        def receives(count: int) -> None:
+            wait_until(lambda: f"grey_raft_snapshots_receiving {count}\n" in third.metrics(), PATIENCE_S,
+                       f"{count} incoming snapshots", 0.1)
+
+        receives(1)
+        first.served(None, "PATCH", SETTINGS, {"concurrent_moves": 4})
+        receives(3)
+        first.served(None, "PATCH", SETTINGS, {"snapshot_rate": 1 << 30})
+        cluster.wait_caught_up(limit_s=PATIENCE_S)
+
+
+if __name__ == "__main__":
+    main()
