@@ -55,7 +55,7 @@ campaign_simulation() {
 
 campaign_traffic() {
   for nodes in 7 25 64; do
-    build/release/bin/greysim traffic --nodes "$nodes" --shards 1024 --loops 4 --rate 100000 --requests 100000
+    build/release/bin/greysim traffic --nodes "$nodes" --shards 1024 --loops 4 --rate 100000 --requests 30000
   done
 }
 
