@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from access_fixture import PATIENCE_S, AccessCluster
 from harness import ClusterTest, main, wait_until
+from members_test import as_documented
 
 SETTINGS = "/v1/cluster/settings"
 DEFAULTS = {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2, "snapshot_rate": None, "concurrent_moves": 2}
@@ -32,7 +33,7 @@ class MoveSettings(ClusterTest):
         first.greyctl(None, "cluster", "set", "snapshot_rate=5GiB")
         self.assertEqual(second.served(None, "PATCH", SETTINGS, {}).json(),
                          {**DEFAULTS, "snapshot_rate": 5 << 30, "concurrent_moves": 8})
-        first.greyctl(None, "cluster", "set", "snapshot_rate=default", "concurrent_moves=default")
+        as_documented("Speed of moves and rebuilds", first)  # ends with a reset
         self.assertEqual(second.served(None, "PATCH", SETTINGS, {}).json(), DEFAULTS)
 
     def test_a_running_rebuild_follows_both_settings(self) -> None:

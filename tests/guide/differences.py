@@ -136,5 +136,6 @@ ELSEWHERE = {
     "Force-removing a dead node": "tests/cluster/members_test.py",
     "Replacing a node": "tests/cluster/returns_test.py",
     "Replicas and quorums": "tests/cluster/members_test.py",
+    "Speed of moves and rebuilds": "tests/cluster/move_settings_test.py",
     "Upgrades": "tests/cluster/levels_test.py",
 }
