@@ -8,7 +8,8 @@ namespace {
 // A subscriber that is further behind gets its own reads until it has caught up.
 constexpr uint64_t kMaxLagBytes = 512 << 10;
 // While only the keys of others change, a subscriber gets an empty page after this time.
-constexpr uint64_t kProgressAfterNs = 500'000'000;
+constexpr uint64_t kProgressAfterNs = 150'000'000;
+constexpr uint64_t kUnsharedNs = 10'000'000'000;
 
 bool has_key_with(const ReceivedSet& set, const std::string& prefix) {
   return std::ranges::any_of(
@@ -26,7 +27,7 @@ void NodeFeed::poll(uint32_t subscriber, FeedPoll poll) {
   }
   Subscriber& entry = subscribers_[subscriber];
   entry = {std::move(poll), loop_->now_ns() + kProgressAfterNs};
-  if (recent_.reaches(entry.poll.after)) {
+  if (loop_->now_ns() >= unshared_until_ns_ && recent_.reaches(entry.poll.after)) {
     serve(&entry, false);
   } else {
     ask_leader_({entry.poll.prefix, entry.poll.after, std::exchange(entry.poll.done, nullptr)});
@@ -76,8 +77,13 @@ void NodeFeed::polled(ReceivedPage page) {
   for (ReceivedSet& set : page.sets) recent_.add(std::move(set));
   position_ = std::max(position_, page.head.through);
   current_at_ns_ = std::max(current_at_ns_, page.current_at_ns);
+  // The backlog may be of keys that nobody watches, which separate polls leave at the leader.
+  const auto wants_all = [this](const auto& each) { return each.second.poll.prefix == prefix_; };
+  const bool unshares = page.head.more && std::ranges::none_of(subscribers_, wants_all);
+  if (unshares) unshared_until_ns_ = loop_->now_ns() + kUnsharedNs;
   for (auto& [id, each] : subscribers_) {
-    if (each.poll.done) serve(&each, page.sets.empty() || loop_->now_ns() >= each.reply_at_ns);
+    if (!each.poll.done) continue;
+    serve(&each, unshares || page.sets.empty() || loop_->now_ns() >= each.reply_at_ns);
   }
   trim();
   poll_leader();

@@ -1,5 +1,5 @@
 // Follows one area of one shard for all loops of a node, with one long poll at the shard's leader.
-// Loops ask for each page, so nothing queues for a slow loop, and it delays no other.
+// Loops ask for each page, so nothing queues for a slow loop.
 #ifndef GREY_SERVICE_KV_NODE_FEED_H_
 #define GREY_SERVICE_KV_NODE_FEED_H_
 
@@ -58,6 +58,7 @@ class NodeFeed : public std::enable_shared_from_this<NodeFeed> {
   RecentSets recent_;   // complete for prefix_, up to position_
   HistoryPosition position_ = 0;
   uint64_t current_at_ns_ = 0;
+  uint64_t unshared_until_ns_ = 0;  // each subscriber's poll goes to the leader
   bool caught_up_ = false;  // the last reply has reached the end of the history
   bool polling_ = false;
   uint64_t generation_ = 0;  // the reply to a poll of an earlier one is ignored

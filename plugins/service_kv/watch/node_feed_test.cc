@@ -99,6 +99,24 @@ TEST_F(NodeFeedTest, PagesOfANarrowerPrefixAreNotUsedForAWiderOne) {
   EXPECT_EQ(polls(), Lines{"ka after 13"});
 }
 
+TEST_F(NodeFeedTest, ABacklogOfUnwatchedKeysSuspendsSharing) {
+  poll(0, "ka", 10);
+  poll(1, "kb", 10);
+  at_leader.pop_front();  // for "ka" alone
+  ReceivedPage backlog = change(11, "kc");
+  backlog.head.more = true;
+  respond(std::move(backlog));
+  EXPECT_EQ(replies(), (Lines{"0: to 11", "1: to 11"}));
+  poll(0, "ka", 11);
+  poll(1, "kb", 11);
+  EXPECT_EQ(polls(), (Lines{"ka after 11", "kb after 11"}));
+  at_leader.clear();
+  world.run_for(11'000);
+  poll(0, "ka", 90);
+  poll(1, "kb", 90);
+  EXPECT_EQ(polls(), Lines{"k after 90"});
+}
+
 TEST_F(NodeFeedTest, ChangesToOtherKeysOnlyCauseOccasionalProgress) {
   poll(0, "k", 10);
   poll(1, "kb", 10);

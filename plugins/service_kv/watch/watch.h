@@ -115,6 +115,7 @@ class Watch : public std::enable_shared_from_this<Watch> {
   std::vector<Lag> lagging_;     // without those whose reads are in flight
   uint32_t reading_ = 0;
   uint64_t page_bytes_ = 64 << 10;  // an estimate for the next page of the listing
+  uint64_t largest_page_bytes_ = 0;
   bool paused_ = false;
   bool failed_ = false;  // a read has failed since the last tick
   bool matched_ = false;

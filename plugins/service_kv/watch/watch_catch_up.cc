@@ -96,7 +96,8 @@ void Watch::read_listing(const Lag& lag) {
   read(OperationKind::watch_list, lag, 0, [this, lag](ReceivedPage page) {
     if (lag.listed == "") cursors_[lag.index].position = page.head.through;
     const uint64_t bytes = page.sets.empty() ? 1 : page.sets.front().footprint();
-    page_bytes_ = std::max(bytes, page_bytes_ / 2);
+    largest_page_bytes_ = std::max(largest_page_bytes_, bytes);
+    page_bytes_ = std::max(largest_page_bytes_, page_bytes_ / 2);
     offer_listing(lag, std::make_shared<ReceivedPage>(std::move(page)));
   });
 }
