@@ -47,13 +47,17 @@ void Coordinator::start() {
   ++attempts_;
   refusal_.reset();
   reply_bytes_ = 0;
-  if (home() == 0) return commit();
+  // This iteration has already parsed and encoded the transaction.
+  const bool yields = plan_->encoded().size() > kPrepareBytesPerIteration;
+  if (home() == 0) {
+    if (!yields) return commit();
+    return router_->calls()->after(1, [self = shared_from_this()] { self->commit(); });
+  }
   id_ = router_->txn_shared()->next_id(router_->current_topology()->own_number);
   if (age_ == 0) age_ = id_.birth;
   missing_ = home();
   const uint64_t epoch = router_->current_topology()->control->cluster.epoch;
-  // This iteration has already parsed and encoded the transaction.
-  if (plan_->encoded().size() > kPrepareBytesPerIteration) return prepare_later(0, epoch);
+  if (yields) return prepare_later(0, epoch);
   prepare_from(0, epoch);
 }
 
