@@ -83,7 +83,8 @@ GREY_PLUGIN_DESCRIPTOR({
              .default_text = "56MiB",
              .allowed = "64KiB..64GiB",
              .documentation =
-                 "Snapshot bandwidth limit per node and direction, in bytes per second."},
+                 "Snapshot bandwidth limit per node and direction, in bytes per second. The "
+                 "cluster setting of the same name overrides it."},
             {.name = "snapshot_transfers",
              .type = "integer",
              .default_text = "4",
