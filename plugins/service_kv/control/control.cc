@@ -5,6 +5,7 @@
 
 #include "control/membership.h"
 #include "grey/common/snapshot_throttle.h"
+#include "grey/glue/memory_share.h"
 #include "grey/glue/address.h"
 #include "grey/peer_directory.h"
 #include "layout/access_rules.h"
@@ -36,13 +37,16 @@ bool founder_has_company(const Topology& topology) {
 }
 
 // Each move beyond the default gets a transfer slot, so that moves leave as many for catching up.
-void apply_move_settings(const ControlState& state, Consensus* consensus) {
+void apply_move_settings(const ControlState& state, ConfigView* config, Consensus* consensus) {
+  // A transfer buffers up to 16 MiB in both directions together; they may take an eighth.
+  constexpr uint64_t kMemoryPerTransfer = 128 << 20;
   const auto throttle = query_interface<SnapshotThrottle>(consensus);
   if (!throttle) return;
   throttle->override_rate(kSnapshotRate.value_in(state));
   const uint64_t usual = kConcurrentMoves.default_value;
   const uint64_t moves = std::max(kConcurrentMoves.value_in(state), usual);
-  throttle->set_extra_transfers(static_cast<uint32_t>(moves - usual));
+  const uint64_t extra = memory_share(config, {kMemoryPerTransfer, 0, moves - usual});
+  throttle->set_extra_transfers(static_cast<uint32_t>(extra));
 }
 
 }  // namespace
@@ -138,7 +142,7 @@ void Control::read(Status status, const std::shared_ptr<const ControlState>& sta
     prepare_levels();
     meet_members();
     hand_on_keys();
-    apply_move_settings(*state, shared_->consensus);
+    apply_move_settings(*state, host_->config(), shared_->consensus);
   }
   if (status.ok()) writer_->set_state(state);
   if (following_) {

@@ -43,8 +43,8 @@ struct RouterShared {
   uint64_t max_leased_key_bytes = UINT64_MAX;
   uint64_t max_leased_value_bytes = UINT64_MAX;
   uint64_t max_leases = 1'000'000;
-  uint32_t max_operations = 65536;           // under way, of one loop's clients
-  uint64_t max_operation_bytes = 256 << 20;  // of their keys and values
+  uint32_t max_operations = 65536;             // under way, of one loop's clients
+  uint64_t max_operation_bytes = 256 << 20;    // of their keys and values
   uint64_t session_retention_ms = 86'400'000;  // what commands with a session carry
   Ref<NodeMemory> memory;
   TransitMemory transit{[this] { return memory->of_loop(0)->limit() / 2 * host->loop_count(); }};

@@ -59,7 +59,7 @@ class NodeFeed : public std::enable_shared_from_this<NodeFeed> {
   HistoryPosition position_ = 0;
   uint64_t current_at_ns_ = 0;
   uint64_t unshared_until_ns_ = 0;  // each subscriber's poll goes to the leader
-  bool caught_up_ = false;  // the last reply has reached the end of the history
+  bool caught_up_ = false;          // the last reply has reached the end of the history
   bool polling_ = false;
   uint64_t generation_ = 0;  // the reply to a poll of an earlier one is ignored
 };
