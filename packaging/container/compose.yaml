@@ -17,7 +17,7 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   ulimits:
-    nofile: 65536
+    nofile: 262144
 
 x-environment: &environment
   GREY_BOOTSTRAP_PEERS: node-1:9080,node-2:9080,node-3:9080
