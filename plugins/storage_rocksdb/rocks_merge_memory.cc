@@ -12,6 +12,8 @@ constexpr size_t kRememberedTables = 128;
 constexpr double kThrottledBytesPerSecond = 48 << 20;
 // Writes never stop, because only they start a compaction. A lone client stays within its timeout.
 constexpr double kMaxWriteGapSeconds = 1.5;
+// With one more, RocksDB delays all writes by default, and replicas hold their batches in memory.
+constexpr uint64_t kLaggingMemtables = 2;
 
 }  // namespace
 
@@ -59,8 +61,13 @@ double MergeMemory::set_tables(uint64_t count) {
 
 bool MergeMemory::admit_large_write(uint64_t bytes, uint64_t now_ns) {
   const std::lock_guard lock(mutex_);
+  const bool flushes_lag = unflushed_memtables_ >= kLaggingMemtables;
+  if (flushes_lag && now_ns < last_write_ns_ + static_cast<uint64_t>(1e9 * kMaxWriteGapSeconds)) {
+    return false;
+  }
+  if (share_ >= 1 && now_ns < next_write_ns_) return false;
+  last_write_ns_ = now_ns;
   if (share_ < 1) return true;
-  if (now_ns < next_write_ns_) return false;
   const double gap_seconds =
       static_cast<double>(bytes) / kThrottledBytesPerSecond * std::exp2(4 * (share_ - 1));
   next_write_ns_ = now_ns + static_cast<uint64_t>(1e9 * std::min(gap_seconds, kMaxWriteGapSeconds));

@@ -7,6 +7,7 @@
 
 #include <rocksdb/table_properties.h>
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <mutex>
@@ -23,6 +24,9 @@ class MergeMemory final : public rocksdb::TablePropertiesCollectorFactory {
 
   // Level 0 now consists of the latest `count` tables. Returns the share of the budget they need.
   double set_tables(uint64_t count);
+  // Large writes also wait while flushes lag.
+  void memtable_sealed() { ++unflushed_memtables_; }
+  void set_unflushed_memtables(uint64_t count) { unflushed_memtables_ = count; }
   // See StorageThrottle.
   bool admit_large_write(uint64_t bytes, uint64_t now_ns);
 
@@ -34,6 +38,8 @@ class MergeMemory final : public rocksdb::TablePropertiesCollectorFactory {
   std::deque<uint64_t> largest_values_;  // one size for each recent table, the latest first
   double share_ = 0;
   uint64_t next_write_ns_ = 0;
+  uint64_t last_write_ns_ = 0;
+  std::atomic<uint64_t> unflushed_memtables_{0};
 };
 
 }  // namespace grey::rocks

@@ -21,15 +21,14 @@ CompactionPace::CompactionPace(uint64_t bytes_per_second, std::shared_ptr<MergeM
       merge_memory_(std::move(merge_memory)),
       limiter_(rocksdb::NewGenericRateLimiter(static_cast<int64_t>(least_), kRefillMicroseconds)) {}
 
-// RocksDB's own setting offers only nice 19, at which busy loops would starve flushes.
-void CompactionPace::OnFlushBegin(rocksdb::DB*, const rocksdb::FlushJobInfo&) {
-  lower_thread_priority();
+void CompactionPace::OnMemTableSealed(const rocksdb::MemTableInfo&) {
+  merge_memory_->memtable_sealed();
 }
 void CompactionPace::OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) {
   adapt(db);
 }
 void CompactionPace::OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) {
-  lower_thread_priority();
+  lower_thread_priority();  // RocksDB's own setting, nice 19, would let busy loops starve it
   adapt(db);
 }
 void CompactionPace::OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) {
@@ -42,6 +41,9 @@ void CompactionPace::adapt(rocksdb::DB* db) {
   uint64_t pending = 0;
   db->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &tables);
   db->GetIntProperty(rocksdb::DB::Properties::kEstimatePendingCompactionBytes, &pending);
+  uint64_t unflushed = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &unflushed);
+  merge_memory_->set_unflushed_memtables(unflushed);
   const uint64_t count = std::strtoull(tables.c_str(), nullptr, 10);
   hurries_ = count >= kTablesToHurry;
   const uint64_t least = merge_memory_->set_tables(count) >= 0.5 ? 3 * least_ : least_;

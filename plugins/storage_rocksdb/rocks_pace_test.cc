@@ -78,6 +78,11 @@ TEST_F(CompactionPaceTest, ThrottlesLargeWritesWhileTablesOfLargeValuesWait) {
   EXPECT_EQ(admitted_in_10_s(), 7);
   ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
   EXPECT_EQ(admitted_in_10_s(), 100);
+  memory.memtable_sealed();
+  memory.memtable_sealed();
+  EXPECT_EQ(admitted_in_10_s(), 6) << "flushes lag";
+  make_tables(1);
+  EXPECT_EQ(admitted_in_10_s(), 100);
 }
 
 }  // namespace
