@@ -52,6 +52,11 @@ void FetchQueue::spend(uint64_t bytes) {
       std::min(window_, static_cast<uint32_t>(std::max(kWindowBytes / bytes, kSmallestWindow)));
 }
 
+bool FetchQueue::may_evaluate(uint64_t bytes) {
+  if (std::exchange(evaluated_ns_, loop_->now_ns()) != loop_->now_ns()) evaluated_bytes_ = 0;
+  return std::exchange(evaluated_bytes_, evaluated_bytes_ + bytes) < kIterationBytes;
+}
+
 FetchQueue::Lane& FetchQueue::lane_of(const Operation& operation) {
   return lanes_.at(operation.kind == OperationKind::get ? 0 : 1);
 }

@@ -35,6 +35,9 @@ class FetchQueue final : private Task {
   void spend(uint64_t bytes);
   // Whether further reads must wait for another loop iteration.
   bool is_spent() const { return spent_bytes_ >= kIterationBytes && spent_ns_ == loop_->now_ns(); }
+  // Whether a replica may go on in this iteration with values that it has fetched. Replicas have
+  // their own limit, so that clients cannot starve them.
+  bool may_evaluate(uint64_t bytes);
 
   // Calls read_resumed() of the operation's engine handler when try_acquire() would succeed.
   void wait(Operation* operation);
@@ -58,6 +61,8 @@ class FetchQueue final : private Task {
   uint32_t used_ = 0;
   uint64_t spent_bytes_ = 0;
   uint64_t spent_ns_ = 0;  // the loop's time, which identifies the iteration
+  uint64_t evaluated_bytes_ = 0;
+  uint64_t evaluated_ns_ = 0;
   // Gets and other reads take turns, so that a get never waits behind whole listings.
   std::array<Lane, 2> lanes_;
   size_t next_lane_ = 0;

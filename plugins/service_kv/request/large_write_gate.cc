@@ -35,7 +35,7 @@ bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
     peak_since_ns_ = now_ns;
   }
   has_waiting_rewrite_ = has_waiting_rewrite_ || in_flight_ >= window_ ||
-                         !engine_admits(operation->payload.size() + expected_bytes_, now_ns);
+                         !node_admits_rewrite(operation->payload.size(), now_ns);
   if (has_waiting_rewrite_) return false;
   expected_bytes_ = 0;
   peak_ = std::max(peak_, ++in_flight_);
@@ -46,9 +46,21 @@ bool LargeWriteGate::engine_admits(uint64_t bytes, uint64_t now_ns) {
   return bytes < kLargeWriteBytes || !throttle_ || throttle_->admit_large_write(bytes, now_ns) != 0;
 }
 
+bool LargeWriteGate::node_admits_rewrite(uint64_t payload_bytes, uint64_t now_ns) {
+  if (expected_bytes_ == 0) return engine_admits(payload_bytes, now_ns);
+  if (!budget_->try_acquire(this, expected_bytes_, now_ns)) return false;
+  if (!engine_admits(payload_bytes + expected_bytes_, now_ns)) {
+    budget_->release(expected_bytes_);
+    return false;
+  }
+  acquired_bytes_ += expected_bytes_;
+  return true;
+}
+
 void LargeWriteGate::resolved(const Operation& operation, uint64_t now_ns) {
   if (!operation.write().rewrites) return;
   --in_flight_;
+  if (acquired_bytes_ != 0) budget_->release(std::exchange(acquired_bytes_, 0));
   resolved_ns_ = now_ns;
   if (window_ < 2 * peak_) ++window_;
 }

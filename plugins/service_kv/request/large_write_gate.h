@@ -13,6 +13,7 @@
 #include "grey/common/storage_throttle.h"
 #include "grey/glue/ref.h"
 #include "request/operation.h"
+#include "request/rewrite_budget.h"
 
 namespace grey::kv {
 
@@ -20,7 +21,8 @@ namespace grey::kv {
 class LargeWriteGate {
  public:
   // `throttle` may be null.
-  explicit LargeWriteGate(Ref<StorageThrottle> throttle) : throttle_(std::move(throttle)) {}
+  LargeWriteGate(Ref<StorageThrottle> throttle, RewriteBudget* budget)
+      : throttle_(std::move(throttle)), budget_(budget) {}
 
   // If it returns true, the write may be proposed, and resolved() must follow in any case.
   bool try_enter(Operation* operation, uint64_t now_ns);
@@ -32,9 +34,12 @@ class LargeWriteGate {
 
  private:
   bool engine_admits(uint64_t bytes, uint64_t now_ns);
+  bool node_admits_rewrite(uint64_t payload_bytes, uint64_t now_ns);
 
   const Ref<StorageThrottle> throttle_;
   // The other members are about rewrites.
+  RewriteBudget* const budget_;
+  uint64_t acquired_bytes_ = 0;
   uint32_t window_ = 1;
   uint32_t in_flight_ = 0;
   uint32_t peak_ = 0;            // of in_flight_; the window does not grow beyond twice that

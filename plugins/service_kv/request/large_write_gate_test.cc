@@ -30,7 +30,8 @@ struct LargeWriteGateTest : ::testing::Test {
   }
 
   Ref<SwitchedThrottle> throttle = make_ref<SwitchedThrottle>();
-  LargeWriteGate gate{Ref<StorageThrottle>::share(throttle.get())};
+  RewriteBudget budget{[] { return 8 << 20; }};
+  LargeWriteGate gate{Ref<StorageThrottle>::share(throttle.get()), &budget};
   uint64_t now_ns = 1;
 };
 
@@ -55,6 +56,24 @@ TEST_F(LargeWriteGateTest, ATrickleDoesNotKeepTheWindowOfABurst) {
 TEST_F(LargeWriteGateTest, LargeRewritesGoSingly) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(round(TxnVerb::append, 8 << 20), 1U);
   for (const uint32_t size : {1, 2, 4}) EXPECT_EQ(round(TxnVerb::append, 100), size);
+}
+
+TEST_F(LargeWriteGateTest, ShardsTakeTurnsAtLargeRewrites) {
+  LargeWriteGate other{{}, &budget};
+  Operation touch(OperationKind::txn);
+  touch.payload = encode_txn({{}, {}, {{TxnVerb::touch, view_of("key"), {}}}});
+  const auto enters = [&](LargeWriteGate* shard) {
+    shard->applied(8 << 20);
+    shard->begin_retries();
+    return shard->try_enter(&touch, now_ns);
+  };
+  EXPECT_TRUE(enters(&gate));
+  EXPECT_FALSE(enters(&other));
+  gate.resolved(touch, now_ns);
+  EXPECT_FALSE(enters(&gate));
+  EXPECT_TRUE(enters(&other));
+  now_ns += 2'000'000'000;
+  EXPECT_TRUE(enters(&gate)) << "the other shard may have lost its quorum";
 }
 
 TEST_F(LargeWriteGateTest, TheEngineThrottlesOnlyLargeWrites) {

@@ -16,6 +16,7 @@ namespace grey::kv {
 class CorruptionMarks;
 class GroupRoute;
 class InternalCalls;
+class RewriteBudget;
 class TxnResolver;
 class TxnShared;
 
@@ -39,6 +40,7 @@ class RouteHost {
   virtual FetchQueue* fetches() = 0;
   virtual LargeValues* large_values() = 0;
   virtual TransitMemory* transit_memory() = 0;
+  virtual RewriteBudget* rewrite_budget() = 0;
   // Whether many responses already wait for the link to the node that has forwarded the operation.
   virtual bool has_reply_backlog(const Operation& operation) = 0;
   virtual void applied(uint32_t group, uint64_t bytes) = 0;

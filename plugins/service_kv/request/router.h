@@ -145,6 +145,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   FetchQueue* fetches() override { return &fetches_; }
   LargeValues* large_values() override { return &large_values_; }
   TransitMemory* transit_memory() override { return &shared_->transit; }
+  RewriteBudget* rewrite_budget() override { return &shared_->rewrites; }
   bool has_reply_backlog(const Operation& operation) override;
   void applied(uint32_t group, uint64_t bytes) override;
   void sessions(int64_t change, const SessionCounts& counts) override;

@@ -13,6 +13,7 @@
 #include "grey/consensus.h"
 #include "grey/membership_keys.h"
 #include "request/corruption_marks.h"
+#include "request/rewrite_budget.h"
 #include "request/txn_shared.h"
 #include "shard/fence.h"
 #include "shard/transit_memory.h"
@@ -48,6 +49,7 @@ struct RouterShared {
   uint64_t session_retention_ms = 86'400'000;  // what commands with a session carry
   Ref<NodeMemory> memory;
   TransitMemory transit{[this] { return memory->of_loop(0)->limit() / 2 * host->loop_count(); }};
+  RewriteBudget rewrites{[this] { return memory->of_loop(0)->limit() / 8 * host->loop_count(); }};
   std::vector<std::unique_ptr<Router>> routers;  // by loop
   std::unique_ptr<CorruptionMarks> corrupt;
   std::function<void(uint32_t group)> save_replica;  // any loop; see RouteHost

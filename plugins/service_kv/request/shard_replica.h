@@ -107,6 +107,9 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
     host_->fetches()->spend(bytes);
     host_->fetches()->release();
   }
+  bool may_evaluate(uint64_t bytes) noexcept override {
+    return host_->fetches()->may_evaluate(bytes);
+  }
   void machine_sessions(const SessionCounts& counts) noexcept override;
   void machine_fenced(const FenceId& id, FencedView view) noexcept override;
   void machine_timed(ShardTime soonest) noexcept override { keeper_->timed(soonest); }
@@ -136,7 +139,8 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   ReplicaHealth health_{host_, group_number_};
   WriteGate gate_;
   LockQueue lock_queue_{[this] { return host_->txn_shared()->current_age(); }};
-  LargeWriteGate large_writes_{query_interface<StorageThrottle>(host_->storage())};
+  LargeWriteGate large_writes_{query_interface<StorageThrottle>(host_->storage()),
+                               host_->rewrite_budget()};
   LockKeeper lock_keeper_{host_, group_number_, &lock_queue_};
   ReplayGate replay_;
   GroupStatus status_{};

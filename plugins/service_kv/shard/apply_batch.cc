@@ -192,7 +192,14 @@ void ApplyBatch::fetched(Fetch* fetch, Status status, ByteView value) {
     }
     keep_fetched(std::move(fetch->lookup), status.ok(), value);
   }
-  if (fetching_ != 0 || !wanted_.empty()) return this->fetch();
+  continue_reads();
+}
+
+void ApplyBatch::continue_reads() {
+  if (fetching_ != 0 || !wanted_.empty()) return fetch();
+  if (fetched_bytes_ >= kLargeRecordBytes && !owner_->may_evaluate(fetched_bytes_)) {
+    return retry_->arm(engine_->loop()->now_ns() + 1);
+  }
   wait_ = Wait::nothing;
   owner_->batch_fetched();
 }
@@ -257,7 +264,7 @@ void ApplyBatch::run() noexcept {
     wait_ = Wait::nothing;
     return owner_->batch_cancelled();
   }
-  if (wait_ == Wait::reads) return fetch();
+  if (wait_ == Wait::reads) return continue_reads();
   const Status status = try_write();
   if (status.code != StatusCode::would_block) owner_->batch_ended(status);
 }

@@ -50,6 +50,8 @@ class BatchOwner {
  public:
   // The reads have arrived: apply the current entry again.
   virtual void batch_fetched() = 0;
+  // False postpones batch_fetched() for these large values to a later loop iteration.
+  virtual bool may_evaluate(uint64_t /*bytes*/) { return true; }
   // The batch was written, or a read or the write failed.
   virtual void batch_ended(Status status) = 0;
   // See ApplyBatch::limit_retries().
@@ -119,6 +121,7 @@ class ApplyBatch final : private Task, private Completion {
   struct Fetch;
 
   void fetched(Fetch* fetch, Status status, ByteView value);
+  void continue_reads();
   void keep_fetched(Lookup lookup, bool exists, ByteView value);
   void submit(Fetch* fetch);
   bool find_prefetched(Lookup* out) const;

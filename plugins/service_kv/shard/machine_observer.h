@@ -42,6 +42,8 @@ class MachineObserver {
   // A slot for an optional engine read, if one is free. Release it with the bytes that were read.
   virtual bool acquire_read_slot() noexcept { return false; }
   virtual void release_read_slot(uint64_t /*bytes*/) noexcept {}
+  // See FetchQueue::may_evaluate().
+  virtual bool may_evaluate(uint64_t /*bytes*/) noexcept { return true; }
   // See GroupStatus::current_at_ns.
   virtual uint64_t current_at_ns() noexcept { return 0; }
 

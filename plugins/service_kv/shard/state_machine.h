@@ -121,6 +121,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   void batch_fetched() override { resume(proceed()); }
   void batch_ended(Status status) override { resume(status.ok() ? finish_batch() : status); }
   void batch_cancelled() override;
+  bool may_evaluate(uint64_t bytes) override { return observer_->may_evaluate(bytes); }
 
   AppliedState applied_;
   uint64_t position_ = revision_at(applied_.term, applied_.index);

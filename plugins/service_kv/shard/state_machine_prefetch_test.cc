@@ -25,6 +25,8 @@ struct PrefetchTest : StateMachineTest {
     return true;
   }
   void release_read_slot(uint64_t /*bytes*/) noexcept override { --used_slots; }
+  bool may_evaluate(uint64_t /*bytes*/) noexcept override { return ++evaluation_requests == 3; }
+  void machine_rewrote(uint64_t bytes) noexcept override { rewritten_bytes += bytes; }
 
   void replace_keys(size_t count) {
     for (size_t i = 0; i < count; ++i) {
@@ -36,6 +38,8 @@ struct PrefetchTest : StateMachineTest {
   const std::string large = std::string(10'000, 'x');
   int slots = 100;
   int used_slots = 0;
+  uint64_t rewritten_bytes = 0;
+  int evaluation_requests = 0;
   std::vector<size_t> rounds;  // how many reads were in the engine together
 };
 
@@ -65,6 +69,28 @@ TEST_F(PrefetchTest, LaterWritesHideWhatWasPrefetched) {
   EXPECT_THAT(rounds, ::testing::ElementsAre(4));
   add(CommandType::erase, "1", "");
   EXPECT_THAT(apply(), ::testing::ElementsAre(KvCode::not_found));
+}
+
+TEST_F(PrefetchTest, OnlyLargeValuesWaitForTheirLoopIteration) {
+  add(CommandType::put, "huge", std::string(1 << 20, 'x'));
+  apply();
+  for (const auto& [key, requests] : {std::pair("large", 0), {"huge", 3}}) {
+    Txn txn;
+    txn.then = {{TxnVerb::get, view_of(key), {}}};
+    commands.push_back(encode_txn(txn));
+    EXPECT_THAT(apply(), ::testing::ElementsAre(KvCode::ok));
+    EXPECT_EQ(evaluation_requests, requests);
+  }
+}
+
+TEST_F(PrefetchTest, ARefusedRewriteReportsTheSizeOfItsValue) {
+  Txn txn;
+  txn.then = {{TxnVerb::append, view_of("large"), view_of("x")}};
+  txn.then[0].most = 100;
+  commands.push_back(encode_txn(txn));
+  apply();
+  EXPECT_EQ(value_of("large"), large);
+  EXPECT_GT(rewritten_bytes, large.size() / 2);
 }
 
 TEST_F(PrefetchTest, ATransactionRereadsAValueThatWasKeptOnlyInPart) {
