@@ -24,6 +24,7 @@ constexpr uint64_t kDeadlockNs = 2'000'000'000;
 constexpr uint64_t kAfterCloseNs = 5'000'000'000;
 constexpr uint64_t kLongReadNs = 2 * kCommandTimeoutNs;
 constexpr uint32_t kMaxHalfClosedReaders = 4;
+constexpr uint64_t kMaxHalfClosedReadNs = 30'000'000'000;
 
 }  // namespace
 
@@ -137,8 +138,7 @@ void Session::answered(Pending* pending) {
     bytes = "-TRYAGAIN response buffers are full\r\n";
   }
   if (pending->call.work->is_cancelled && bytes.starts_with('-')) {
-    bytes =
-        "-TRYAGAIN too many long reads on half-closed connections; keep the connection open\r\n";
+    bytes = "-TRYAGAIN the read took too long for a half-closed connection; keep it open\r\n";
   }
   const uint64_t size = bytes.size();
   pending->done = true;
@@ -234,13 +234,16 @@ uint64_t Session::read_ahead_bytes() const {
 // A closed connection looks half-closed until a write fails. Clients that time out and reconnect
 // would otherwise pile up commands without a deadline, such as KEYS.
 void Session::limit_long_reads(uint64_t now_ns) {
-  if (is_half_closed_reader_ || blocked()) return;
+  if (blocked()) return;
   for (const auto& pending : pipeline_.calls()) {
     if (!pending->begun || pending->done || pending->call.changes) continue;
-    if (now_ns - pending->since_ns < kLongReadNs) return;
-    is_half_closed_reader_ = ++context_->half_closed_readers <= kMaxHalfClosedReaders;
-    if (is_half_closed_reader_) return;
-    --context_->half_closed_readers;
+    const uint64_t age_ns = now_ns - pending->since_ns;
+    if (age_ns < kLongReadNs) return;
+    if (!is_half_closed_reader_) {
+      is_half_closed_reader_ = ++context_->half_closed_readers <= kMaxHalfClosedReaders;
+      if (!is_half_closed_reader_) --context_->half_closed_readers;
+    }
+    if (is_half_closed_reader_ && age_ns < kMaxHalfClosedReadNs) return;
     pending->call.work->is_cancelled = true;
   }
 }
