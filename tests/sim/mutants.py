@@ -77,7 +77,9 @@ SERVICE_MUTANTS = {
     "resend_prepare": (
         "txn/coordinator.cc", "const bool succeeded = replies_[part].take(answer);",
         "if (BUG && answer.code == KvCode::unknown_outcome && !router_->calls()->stopping() &&"
-        " router_->calls()->loop()->now_ns() < settings_.deadline_ns) return prepare(part); OLD"),
+        " router_->calls()->loop()->now_ns() < settings_.deadline_ns) return send(answer.group,"
+        " encode_txn_part(part_for(part, CommandType::prepare)), false,"
+        " [this, part](const Operation& again) { prepared(part, again); }); OLD"),
     "time_goes_on_under_locks": (
         "shard/txn_handler.cc", "lock.time = context.clock->now();",
         "OLD if (BUG) lock.time = ~ShardTime{0};"),
