@@ -2,21 +2,36 @@
 """All features at once, through what the simulator lacks: HTTP, real engines, restores and a strict write quorum.
 
 With --build-dir build/tsan or build/asan, a sanitizer report in any log fails the test.
+GREY_RELEASED_GREYD names a greyd of release bde5898d that creates the data directories.
 """
 import json
+import os
 import pathlib
 import shutil
 import time
 
-from mixed_load import PATIENCE_S, TAGS, MixedLoad, mixed_cluster
+from mixed_load import PATIENCE_S, TAGS, MixedLoad, mixed_cluster, set_loops
 from harness import ClusterTest, Settings, main, wait_until
 
 LEASE_TTL_S = 6
+OLD_KEYS = [f"old/{number:02}" for number in range(50)]
 
 
 class Combined(ClusterTest):
     def greyctl(self, *arguments):
         return self.cluster.running()[0].greyctl(self.cluster.admin, *arguments)
+
+    def create_with_one_loop(self):
+        cluster = self.cluster
+        configure, cluster.configure = cluster.configure, None  # the release lacks some of the options
+        set_loops(cluster, 1)
+        cluster.greyd = os.environ.get("GREY_RELEASED_GREYD", Settings.greyd())
+        cluster.start().wait_healthy(PATIENCE_S)
+        for key in OLD_KEYS:
+            cluster.put(key, "kept")
+        for node in cluster.nodes:
+            node.kill()
+        cluster.configure, cluster.greyd = configure, Settings.greyd()
 
     def restore(self, nodes):
         for node in nodes:
@@ -69,7 +84,11 @@ class Combined(ClusterTest):
     def exercise(self, engine):
         self.cluster = cluster = mixed_cluster(engine)
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
+        self.create_with_one_loop()
+        set_loops(cluster, 8)
         cluster.start().wait_healthy(PATIENCE_S)
+        self.greyctl("cluster", "finalize")
+        set_loops(cluster, 3)
         load = MixedLoad(cluster, pause_s=0.1)
         with load.running():
             self.greyctl("snapshot", "create", "--output", "backup", "--timeout", "30s")
@@ -83,6 +102,7 @@ class Combined(ClusterTest):
             with load.running():
                 self.greyctl("cluster", "verify")
         wait_until(lambda: not cluster.administer("GET", "/v1/kv?prefix=receipt/")["items"], PATIENCE_S, "expiry", 0.2)
+        self.assertEqual([item["key"] for item in cluster.administer("GET", "/v1/kv?prefix=old/")["items"]], OLD_KEYS)
         for node in cluster.nodes:
             status = node.stop(PATIENCE_S)
             self.assertEqual([line for line in node.log().splitlines() if "Sanitizer" in line], [])

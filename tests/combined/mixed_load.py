@@ -49,10 +49,15 @@ def mixed_cluster(engine: str) -> AccessCluster:
 
     cluster = AccessCluster(3, SHARDS, configure=configure)
     cluster.replace["engine: rocksdb"] = f"engine: {engine}"
-    cluster.more = "\nruntime: {loops: 4, memory: 256MiB}\n"
+    set_loops(cluster, 4)
+    return cluster
+
+
+def set_loops(cluster: AccessCluster, loops: int) -> None:
+    """Takes effect at each node's next start."""
+    cluster.more = f"\nruntime: {{loops: {loops}, memory: 256MiB}}\n"
     for node in cluster.nodes:
         node.write_config()
-    return cluster
 
 
 class MixedLoad:
