@@ -197,7 +197,9 @@ void ApplyBatch::fetched(Fetch* fetch, Status status, ByteView value) {
 
 void ApplyBatch::continue_reads() {
   if (fetching_ != 0 || !wanted_.empty()) return fetch();
-  if (fetched_bytes_ >= kLargeRecordBytes && !owner_->may_evaluate(fetched_bytes_)) {
+  uint64_t bytes = 0;
+  for (const auto& [key, lookup] : fetched_) bytes += lookup.value.size();
+  if (bytes >= kLargeRecordBytes && !owner_->may_evaluate(bytes)) {
     return retry_->arm(engine_->loop()->now_ns() + 1);
   }
   wait_ = Wait::nothing;

@@ -76,7 +76,8 @@ TEST_F(PrefetchTest, OnlyLargeValuesWaitForTheirLoopIteration) {
   apply();
   for (const auto& [key, requests] : {std::pair("large", 0), {"huge", 3}}) {
     Txn txn;
-    txn.then = {{TxnVerb::get, view_of(key), {}}};
+    txn.then = {{TxnVerb::append, view_of(key), view_of("x")}};
+    txn.then[0].most = 2 << 20;
     commands.push_back(encode_txn(txn));
     EXPECT_THAT(apply(), ::testing::ElementsAre(KvCode::ok));
     EXPECT_EQ(evaluation_requests, requests);

@@ -227,6 +227,8 @@ TxnEvaluation::TxnEvaluation(const Txn* program, uint64_t result_bytes)
       key.needed = key.needed || operation.verb != TxnVerb::put || needs_time_level(operation);
       if (operation.lease != kNoLease) leases_alive_[operation.lease] = false;
       key.asked = key.asked || (operation.verb == TxnVerb::get && !operation.gets_version);
+      key.is_rewrite_target = key.is_rewrite_target || operation.verb == TxnVerb::append ||
+                              operation.verb == TxnVerb::touch;
       key.version_asked = key.version_asked || operation.gets_version;
       key.least =
           std::max(key.least, operation.verb == TxnVerb::add ? kMostDigits : operation.most);
@@ -347,6 +349,12 @@ BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedC
 uint64_t TxnEvaluation::stored_bytes() const {
   uint64_t bytes = 0;
   for (const auto& [name, key] : keys_) bytes += key.stored.value_size;
+  return bytes;
+}
+
+uint64_t TxnEvaluation::rewrite_target_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [name, key] : keys_) bytes += key.is_rewrite_target ? key.stored.value_size : 0;
   return bytes;
 }
 

@@ -51,6 +51,8 @@ class TxnEvaluation {
 
   // After read(): the whole size of all stored values.
   uint64_t stored_bytes() const;
+  // The same for the keys that an append or touch of either branch names.
+  uint64_t rewrite_target_bytes() const;
   // Of a key that the program reads.
   uint64_t value_size(ByteView key) const { return keys_.at(text_of(key)).stored.value_size; }
 
@@ -59,6 +61,7 @@ class TxnEvaluation {
 
  private:
   struct Key {
+    bool is_rewrite_target = false;
     uint64_t least = 0;   // bytes of the value that the effect depends on
     bool asked = false;   // the value is part of the result
     bool needed = false;  // something other than a plain put uses it

@@ -58,10 +58,7 @@ class EntryEvaluation {
     for (const KeyWrite& write : effect.writes)
       bytes += write.record ? write.record->value.size : 0;
     // A refused rewrite counts too, or it would tell the leader that the values are small.
-    const bool rewrites = std::ranges::any_of(operations, [](const TxnOperation& each) {
-      return each.verb == TxnVerb::append || each.verb == TxnVerb::touch;
-    });
-    if (rewrites && effect.fails) bytes = std::max(bytes, evaluation_.stored_bytes());
+    bytes = std::max(bytes, evaluation_.rewrite_target_bytes());
     context_.batch->add_rewritten(bytes - std::min(bytes, context_.command().size));
     return effect;
   }
