@@ -119,7 +119,7 @@ def _set_all(keys: list[str], per_command: int) -> Iterator[Parts]:
         yield command("MSET", *(word for key in keys[first:first + per_command] for word in (key, 1)))
 
 
-# One value of the largest size in each shard. Entries only read them.
+# One value of the largest size in each shard. Entries keep these values.
 LARGE = Dataset(lambda: (command("SET", large_key(number), text()) for number in range(SHARDS)))
 # Values of the largest size that entries change.
 SCRATCH = Dataset(lambda: (command("SET", scratch_key(number), text()) for number in range(SCRATCH_KEYS)))

@@ -109,6 +109,11 @@ def transaction_entries() -> list[Entry]:
     def txn(form: str, operations: Callable[[], list[object]], **fields: Any) -> Entry:
         return post("/v1/txn", form, lambda: {"then": operations()}, **fields)
 
+    def small_then_large_rewrites(number: int) -> Parts:
+        small, large = (http("POST", "/v1/txn", {"then": [{"append": {"key": key, "value": ""}}]})
+                        for key in (f"small-{large_key(number)}", large_key(number)))
+        return small * 8 + large * 2
+
     write: list[object] = [{"put": {"key": "written/0", "value": ""}}]
     conditions = [{"key": key, "value": "x"} for key in large_keys(TXN_OPERATIONS)]
     return [
@@ -122,6 +127,8 @@ def transaction_entries() -> list[Entry]:
         txn("small puts", lambda: puts(TXN_OPERATIONS), depth=4),
         txn("rewrites", lambda: [{"touch": {"key": scratch_key(number), "ttl": "1d"}} for number in range(2)],
             depth=8, needs=(SCRATCH,)),
+        route("POST /v1/txn", "large rewrites after small ones", small_then_large_rewrites, variants=SHARDS,
+              needs=(LARGE,)),
         txn("too many rewrites", lambda: [{"append": {"key": scratch_key(number), "value": ""}}
                                           for number in range(TXN_OPERATIONS)], needs=(SCRATCH,), error=TOO_LARGE),
         post("/v1/txn", "conditions on large values", lambda: {"if": conditions}, needs=(LARGE,)),

@@ -59,9 +59,14 @@ def read(name: str, *words: object, depth: int = PIPELINE, **fields: Any) -> Ent
                  needs=(LARGE,), **fields)
 
 
-def rewrite(name: str, *words: object, **fields: Any) -> Entry:
+def rewrite(name: str, *words: object) -> Entry:
+    """Writes the same value again, in every shard."""
+    return read(name, *words, depth=8)
+
+
+def change(name: str, *words: object) -> Entry:
     return redis(name, "large values", lambda number: [scratch_key(number), *words], depth=8, variants=SCRATCH_KEYS,
-                 needs=(SCRATCH,), **fields)
+                 needs=(SCRATCH,), destroys=True)
 
 
 def string_entries() -> list[Entry]:
@@ -73,8 +78,8 @@ def string_entries() -> list[Entry]:
         read("GET"), read("STRLEN"), read("GETRANGE", 0, -1), read("SUBSTR", 0, -1),
         rewrite("SET", text(), "GET", "EX", 86400), rewrite("SETNX", text()), rewrite("GETSET", text()),
         rewrite("SETEX", 86400, text()), rewrite("PSETEX", 86_400_000, text()), rewrite("GETEX", "EX", 86400),
-        rewrite("GETDEL", destroys=True), rewrite("DELIFEQ", text(), destroys=True), rewrite("APPEND", ""),
-        rewrite("SETRANGE", VALUE_BYTES - 1, "x", destroys=True),
+        change("GETDEL"), change("DELIFEQ", text()), rewrite("APPEND", ""),
+        change("SETRANGE", VALUE_BYTES - 1, "x"),
         redis("SET", "small values", lambda number: [f"written/{number}", text(16_000)], depth=1024, variants=SHARDS),
         redis("SET", "compared values", lambda number: [scratch_key(number), text(), "IFEQ", text(VALUE_BYTES - 4096)],
               depth=4, variants=SCRATCH_KEYS, needs=(SCRATCH,)),
@@ -102,7 +107,7 @@ def bit_entries() -> list[Entry]:
     key = scratch_key(0)
     unfit = f"{TOO_LARGE}|{NO_STATE_MEMORY}"
     return [
-        read("GETBIT", LAST_BIT), read("BITCOUNT", 1, -2, "BIT"), rewrite("SETBIT", LAST_BIT, 1, destroys=True),
+        read("GETBIT", LAST_BIT), read("BITCOUNT", 1, -2, "BIT"), change("SETBIT", LAST_BIT, 1),
         sequence("BITPOS", "only zeros", lambda _: [["SETBIT", "zeros", LAST_BIT, 0], *[["BITPOS", "zeros", 1]] * 64]),
         redis("BITOP", "large values", lambda number: ["XOR", f"written/{number}", *[large_key(number)] * 500],
               variants=SHARDS, needs=(LARGE,), tolerated=TOO_LARGE),
@@ -135,9 +140,9 @@ def key_entries() -> list[Entry]:
         *map(read, ("TYPE", "TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME")),
         rewrite("EXPIRE", 86400), rewrite("PEXPIRE", 86_400_000), rewrite("EXPIREAT", YEAR_2100),
         rewrite("PEXPIREAT", 1000 * YEAR_2100),
-        sequence("PERSIST", "large values", lambda number: [["EXPIRE", scratch_key(number), 86400],
-                                                            ["PERSIST", scratch_key(number)]],
-                 depth=4, variants=SCRATCH_KEYS, needs=(SCRATCH,)),
+        sequence("PERSIST", "large values", lambda number: [["EXPIRE", large_key(number), 86400],
+                                                            ["PERSIST", large_key(number)]],
+                 depth=4, variants=SHARDS, needs=(LARGE,)),
         move("RENAME"), move("RENAMENX"),
         redis("COPY", "large values", lambda number: [large_key(number), f"written/{number}", "REPLACE"], depth=8,
               variants=SHARDS, needs=(LARGE,)),

@@ -18,6 +18,7 @@ struct InternalCall {
   uint64_t deadline_ns;
   bool idempotent = false;  // a write that may be sent again after an unknown outcome
   uint64_t allowance_bytes = UINT64_MAX;
+  KvConsistency consistency = KvConsistency::linearizable;
 };
 
 // On one loop. Callbacks never run inside the call.

@@ -2,16 +2,20 @@
 // could not.
 //
 // They wait while the storage engine throttles them. An append or touch is a small entry, but every
-// replica writes the whole value again. Its size is unknown until it is applied, so the number in
-// flight starts at one, doubles with each round, and returns to one after a large rewrite.
+// replica writes the whole value again, so the gate first measures the stored values. Large
+// rewrites share the node's budget. A measurement misses the entries that are not yet applied, so
+// the number of small rewrites in flight starts at one, doubles with each round, and returns to one
+// after a large write.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 
 #include <cstdint>
+#include <functional>
 #include <utility>
 
 #include "grey/common/storage_throttle.h"
 #include "grey/glue/ref.h"
+#include "request/internal_calls.h"
 #include "request/operation.h"
 #include "request/rewrite_budget.h"
 
@@ -20,33 +24,40 @@ namespace grey::kv {
 // On the group's loop.
 class LargeWriteGate {
  public:
-  // `throttle` may be null.
-  LargeWriteGate(Ref<StorageThrottle> throttle, RewriteBudget* budget)
-      : throttle_(std::move(throttle)), budget_(budget) {}
+  // `throttle` may be null. `retry` asks for the waiting writes to try again.
+  LargeWriteGate(Ref<StorageThrottle> throttle, RewriteBudget* budget, InternalCalls* calls,
+                 std::function<void()> retry)
+      : throttle_(std::move(throttle)), budget_(budget), calls_(calls), retry_(std::move(retry)) {}
 
   // If it returns true, the write may be proposed, and resolved() must follow in any case.
   bool try_enter(Operation* operation, uint64_t now_ns);
   void resolved(const Operation& operation, uint64_t now_ns);
-  // The waiting writes are about to try again, in order. Until then, new rewrites do not pass them.
-  void begin_retries() { has_waiting_rewrite_ = false; }
+  // The waiting writes are about to try again, in order. Until then, new rewrites do not pass
+  // those of their size.
+  void begin_retries() { has_waiting_small_ = has_waiting_large_ = false; }
   // The replica has applied a batch that wrote this many bytes again.
   void applied(uint64_t rewritten_bytes);
 
  private:
   bool engine_admits(uint64_t bytes, uint64_t now_ns);
-  bool node_admits_rewrite(uint64_t payload_bytes, uint64_t now_ns);
+  bool window_admits(uint64_t now_ns);
+  void narrow_window();
+  bool try_enter_large(Operation* operation, uint64_t now_ns);
+  void start_probe(Operation* operation);
 
   const Ref<StorageThrottle> throttle_;
   // The other members are about rewrites.
   RewriteBudget* const budget_;
-  uint64_t acquired_bytes_ = 0;
+  InternalCalls* const calls_;
+  const std::function<void()> retry_;
+  uint32_t probes_ = 0;
   uint32_t window_ = 1;
-  uint32_t in_flight_ = 0;
-  uint32_t peak_ = 0;            // of in_flight_; the window does not grow beyond twice that
-  uint64_t expected_bytes_ = 0;  // of the next one
+  uint32_t in_flight_ = 0;  // small ones
+  uint32_t peak_ = 0;       // of in_flight_; the window does not grow beyond twice that
   uint64_t peak_since_ns_ = 0;
   uint64_t resolved_ns_ = 0;
-  bool has_waiting_rewrite_ = false;
+  bool has_waiting_small_ = false;
+  bool has_waiting_large_ = false;
 };
 
 }  // namespace grey::kv

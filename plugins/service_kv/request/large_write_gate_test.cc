@@ -1,11 +1,18 @@
 #include "request/large_write_gate.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <deque>
+#include <map>
+
+#include "grey/testkit/fake_host.h"
 #include "shard/txn.h"
 
 namespace grey::kv {
 namespace {
+
+constexpr uint64_t kLargestValueBytes = 8 << 20;
 
 struct SwitchedThrottle final : Implements<StorageThrottle> {
   uint32_t admit_large_write(uint64_t /*bytes*/, uint64_t /*now_ns*/) noexcept override {
@@ -15,73 +22,139 @@ struct SwitchedThrottle final : Implements<StorageThrottle> {
 };
 
 struct LargeWriteGateTest : ::testing::Test {
-  // Proposes as many of 100 writes as it may, applies them, and returns their number.
-  uint32_t round(TxnVerb verb, uint64_t value_bytes) {
-    const std::string sent(verb == TxnVerb::put ? value_bytes : 0, 'v');
-    Operation operation(OperationKind::txn);
-    operation.payload = encode_txn({{}, {}, {{verb, view_of("key"), view_of(sent)}}});
-    gate.begin_retries();
-    uint32_t count = 0;
-    while (count < 100 && gate.try_enter(&operation, now_ns)) ++count;
-    gate.applied(count * (value_bytes - sent.size()));
-    for (uint32_t i = 0; i < count; ++i) gate.resolved(operation, now_ns);
-    EXPECT_TRUE(count == 100 || !gate.try_enter(&operation, now_ns)) << "it passed a waiting write";
-    return count;
+  LargeWriteGate make_gate() {
+    return {Ref<StorageThrottle>::share(throttle.get()), &budget, &calls, [] {}};
+  }
+  Operation* write(const std::vector<TxnOperation>& operations) {
+    Operation& operation = writes.emplace_back(OperationKind::txn);
+    operation.payload = encode_txn({{}, {}, operations});
+    operation.deadline_ns = UINT64_MAX;
+    return &operation;
+  }
+  Operation* touch(const char* key) { return write({{TxnVerb::touch, view_of(key), {}}}); }
+  Operation* put(uint64_t bytes) {
+    return write({{TxnVerb::put, view_of("key"), view_of(std::string(bytes, 'v'))}});
   }
 
+  // Responds to the probes until none is left.
+  void serve_gets() {
+    for (; !gets.empty(); gets.pop_front(), ++served_gets) {
+      Operation* get = gets.front();
+      const auto found = sizes.find(string_of(get->key));
+      get->code = found == sizes.end() ? KvCode::not_found : kResultWithheld;
+      get->revision = found == sizes.end() ? 0 : found->second;
+      get->sink->operation_done(get);
+    }
+  }
+  // Retries the writes as a route does, and returns those that have entered.
+  std::vector<Operation*> enter(LargeWriteGate* shard, std::vector<Operation*> waiting) {
+    std::vector<Operation*> entered;
+    do {
+      serve_gets();
+      shard->begin_retries();
+      std::erase_if(waiting, [&](Operation* each) {
+        return shard->try_enter(each, now_ns) && entered.emplace_back(each);
+      });
+    } while (!gets.empty());
+    return entered;
+  }
+  bool enters(LargeWriteGate* shard, Operation* operation) {
+    return !enter(shard, {operation}).empty();
+  }
+  // Proposes as many of 100 touches as it may, resolves them, and returns their number.
+  size_t round(const char* key) {
+    std::vector<Operation*> waiting(100);
+    std::ranges::generate(waiting, [&] { return touch(key); });
+    const std::vector<Operation*> entered = enter(&gate, waiting);
+    for (const Operation* each : entered) gate.resolved(*each, now_ns);
+    return entered.size();
+  }
+  void widen_window() {
+    for (const size_t size : {1, 2, 4, 8, 16, 32, 64, 100}) EXPECT_EQ(round("small"), size);
+  }
+
+  testkit::FakeHost host;
+  std::map<std::string, uint64_t> sizes{{"small", 100}, {"large", kLargestValueBytes}};
+  std::deque<Operation> writes;
+  std::deque<Operation*> gets;
+  size_t served_gets = 0;
+  InternalCalls calls{host.loop(0), [this](Operation* get) { gets.push_back(get); }};
   Ref<SwitchedThrottle> throttle = make_ref<SwitchedThrottle>();
-  RewriteBudget budget{[] { return 8 << 20; }};
-  LargeWriteGate gate{Ref<StorageThrottle>::share(throttle.get()), &budget};
+  RewriteBudget budget{[] { return kLargestValueBytes; }};
+  LargeWriteGate gate = make_gate();
   uint64_t now_ns = 1;
 };
 
 TEST_F(LargeWriteGateTest, SmallRewritesDoubleAndRestartAfterAPause) {
-  for (const uint32_t size : {1, 2, 4, 8, 16, 32, 64, 100})
-    EXPECT_EQ(round(TxnVerb::touch, 100), size);
+  widen_window();
   now_ns += 60'000'000'000;
-  EXPECT_EQ(round(TxnVerb::touch, 100), 1U);
+  EXPECT_EQ(round("small"), 1U);
 }
 
 TEST_F(LargeWriteGateTest, ATrickleDoesNotKeepTheWindowOfABurst) {
-  for (int i = 0; i < 8; ++i) round(TxnVerb::touch, 100);
-  Operation touch(OperationKind::txn);
-  touch.payload = encode_txn({{}, {}, {{TxnVerb::touch, view_of("key"), {}}}});
+  widen_window();
   for (int second = 0; second < 30; ++second) {
-    ASSERT_TRUE(gate.try_enter(&touch, now_ns += 1'000'000'000));
-    gate.resolved(touch, now_ns);
+    now_ns += 1'000'000'000;
+    Operation* operation = touch("small");
+    ASSERT_TRUE(enters(&gate, operation));
+    gate.resolved(*operation, now_ns);
   }
-  EXPECT_EQ(round(TxnVerb::touch, 8 << 20), 2U);
+  EXPECT_EQ(round("small"), 2U);
 }
 
-TEST_F(LargeWriteGateTest, LargeRewritesGoSingly) {
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(round(TxnVerb::append, 8 << 20), 1U);
-  for (const uint32_t size : {1, 2, 4}) EXPECT_EQ(round(TxnVerb::append, 100), size);
+TEST_F(LargeWriteGateTest, LargeRewritesGoSinglyAfterSmallOnes) {
+  widen_window();
+  EXPECT_EQ(round("large"), 1U);
 }
 
-TEST_F(LargeWriteGateTest, ShardsTakeTurnsAtLargeRewrites) {
-  LargeWriteGate other{{}, &budget};
-  Operation touch(OperationKind::txn);
-  touch.payload = encode_txn({{}, {}, {{TxnVerb::touch, view_of("key"), {}}}});
-  const auto enters = [&](LargeWriteGate* shard) {
-    shard->applied(8 << 20);
-    shard->begin_retries();
-    return shard->try_enter(&touch, now_ns);
-  };
-  EXPECT_TRUE(enters(&gate));
-  EXPECT_FALSE(enters(&other));
-  gate.resolved(touch, now_ns);
-  EXPECT_FALSE(enters(&gate));
-  EXPECT_TRUE(enters(&other));
-  now_ns += 2'000'000'000;
-  EXPECT_TRUE(enters(&gate)) << "the other shard may have lost its quorum";
+TEST_F(LargeWriteGateTest, AnUnappliedLargeValueNarrowsTheWindow) {
+  widen_window();
+  ASSERT_TRUE(enters(&gate, put(1 << 20)));
+  EXPECT_EQ(round("key"), 1U);
 }
 
-TEST_F(LargeWriteGateTest, TheEngineThrottlesOnlyLargeWrites) {
-  EXPECT_EQ(round(TxnVerb::put, 1 << 20), 100U);
+TEST_F(LargeWriteGateTest, AValueThatGrowsWhileItsRewriteWaitsIsMeasuredAgain) {
+  const std::vector<Operation*> touches{touch("small"), touch("small")};
+  ASSERT_EQ(enter(&gate, touches).size(), 1U);
+  gate.resolved(*touches[0], now_ns);
+  sizes["small"] = kLargestValueBytes;
   throttle->admits = 0;
-  EXPECT_EQ(round(TxnVerb::put, 1 << 20), 0U);
-  for (const uint32_t size : {1, 0}) EXPECT_EQ(round(TxnVerb::touch, 8 << 20), size);
-  EXPECT_EQ(round(TxnVerb::put, 100), 100U);
+  EXPECT_FALSE(enters(&gate, touches[1]));
+}
+
+TEST_F(LargeWriteGateTest, ShardsTakeTurnsFromTheirFirstLargeRewrite) {
+  LargeWriteGate other = make_gate();
+  Operation* first = touch("large");
+  EXPECT_TRUE(enters(&gate, first));
+  EXPECT_FALSE(enters(&other, touch("large")));
+  gate.resolved(*first, now_ns);
+  EXPECT_FALSE(enters(&gate, touch("large")));
+  EXPECT_TRUE(enters(&other, touch("large")));
+  now_ns += 2'000'000'000;
+  EXPECT_TRUE(enters(&gate, touch("large"))) << "the other shard may have lost its quorum";
+}
+
+TEST_F(LargeWriteGateTest, SmallWritesPassThoseThatTheEngineThrottles) {
+  throttle->admits = 0;
+  const std::vector<Operation*> small{touch("small"), put(100)};
+  EXPECT_THAT(enter(&gate, {put(1 << 20), touch("large"), small[0], small[1]}),
+              ::testing::UnorderedElementsAreArray(small));
+  throttle->admits = 1;
+  EXPECT_EQ(enter(&gate, {put(1 << 20), touch("large")}).size(), 2U);
+}
+
+TEST_F(LargeWriteGateTest, ManyKeysAreMeasuredOnceEachAndAFewAtATime) {
+  std::vector<TxnOperation> operations;
+  for (int number = 0; number < 200; ++number) {
+    const std::string& key = sizes.emplace(std::to_string(number % 100), 20'000).first->first;
+    operations.push_back({TxnVerb::touch, view_of(key), {}});
+  }
+  throttle->admits = 0;
+  Operation* operation = write(operations);
+  EXPECT_FALSE(gate.try_enter(operation, now_ns));
+  EXPECT_EQ(gets.size(), 16U);
+  EXPECT_FALSE(enters(&gate, operation)) << "the values add up to a large write";
+  EXPECT_EQ(served_gets, 100U);
 }
 
 }  // namespace

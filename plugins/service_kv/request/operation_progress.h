@@ -19,6 +19,7 @@
 namespace grey::kv {
 
 class EngineReadHandler;
+class RewriteProbe;
 struct Operation;
 
 // The keys that a write needs, once its leader has compared them with locks (lock_queue.h).
@@ -39,6 +40,7 @@ struct WriteProgress {
   uint64_t gate_limit_ns = 0;  // when it stops waiting at that gate; 0: it has not waited
   uint64_t order_key = 0;      // see WriteOrder; 0: it is unordered
   std::unique_ptr<WriteClaims> claims;
+  std::shared_ptr<RewriteProbe> probe;
 };
 
 struct GetProgress {

@@ -16,8 +16,9 @@ class RewriteBudget {
   explicit RewriteBudget(std::function<uint64_t()> limit) : limit_(std::move(limit)) {}
 
   // The first shard that was refused goes next, as long as it keeps asking. One rewrite of any size
-  // fits, and a shard that cannot commit only slows the others.
-  bool try_acquire(const void* shard, uint64_t bytes, uint64_t now_ns) {
+  // fits, and a shard that cannot commit only slows the others. `engine_admits` has the last word.
+  template <typename Admits>
+  bool try_acquire(const void* shard, uint64_t bytes, uint64_t now_ns, Admits engine_admits) {
     const std::lock_guard lock(mutex_);
     if (shard != next_shard_ && now_ns < turn_ends_ns_) return false;
     if (used_ != 0 && used_ + bytes > limit_() && now_ns < acquired_ns_ + kMaxGapNs) {
@@ -25,6 +26,7 @@ class RewriteBudget {
       turn_ends_ns_ = now_ns + kTurnNs;
       return false;
     }
+    if (!engine_admits()) return false;
     used_ += bytes;
     acquired_ns_ = now_ns;
     turn_ends_ns_ = 0;

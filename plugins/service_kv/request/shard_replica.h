@@ -140,7 +140,8 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   WriteGate gate_;
   LockQueue lock_queue_{[this] { return host_->txn_shared()->current_age(); }};
   LargeWriteGate large_writes_{query_interface<StorageThrottle>(host_->storage()),
-                               host_->rewrite_budget()};
+                               host_->rewrite_budget(), host_->calls(),
+                               [this] { observer_->replica_unblocked(); }};
   LockKeeper lock_keeper_{host_, group_number_, &lock_queue_};
   ReplayGate replay_;
   GroupStatus status_{};
