@@ -42,7 +42,6 @@ void InternalCalls::call(InternalCall call, Done done) {
   operation->session = call.idempotent;
   operation->allowance_bytes = call.allowance_bytes;
   operation->consistency = call.consistency;
-  if (call.kind == OperationKind::get) operation->key = user_key(operation->payload);
   operation->sink = new Sink(this, std::move(done));
   ++outstanding_;
   submit_(operation);

@@ -4,7 +4,7 @@
 // They wait while the storage engine throttles them. An append or touch is a small entry, but every
 // replica writes the whole value again, so the gate first measures the stored values. Large
 // rewrites share the node's budget. A measurement misses the entries that are not yet applied, so
-// the number of small rewrites in flight starts at one, doubles with each round, and returns to one
+// the number of rewrites in flight starts at one, doubles with each round, and returns to one
 // after a large write.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
@@ -33,31 +33,31 @@ class LargeWriteGate {
   bool try_enter(Operation* operation, uint64_t now_ns);
   void resolved(const Operation& operation, uint64_t now_ns);
   // The waiting writes are about to try again, in order. Until then, new rewrites do not pass
-  // those of their size.
-  void begin_retries() { has_waiting_small_ = has_waiting_large_ = false; }
+  // them, except that small ones pass those that wait for the budget or the engine.
+  void begin_retries() { has_waiting_ = has_waiting_large_ = false; }
   // The replica has applied a batch that wrote this many bytes again.
   void applied(uint64_t rewritten_bytes);
 
  private:
   bool engine_admits(uint64_t bytes, uint64_t now_ns);
-  bool window_admits(uint64_t now_ns);
-  void narrow_window();
-  bool try_enter_large(Operation* operation, uint64_t now_ns);
-  void start_probe(Operation* operation);
+  uint32_t window(uint64_t now_ns);
+  void measure(const Operation& operation);
+  void values_may_have_grown();
 
   const Ref<StorageThrottle> throttle_;
   // The other members are about rewrites.
   RewriteBudget* const budget_;
   InternalCalls* const calls_;
   const std::function<void()> retry_;
-  uint32_t probes_ = 0;
+  uint64_t generation_ = 1;  // measurements of an earlier one are repeated
   uint32_t window_ = 1;
-  uint32_t in_flight_ = 0;  // small ones
-  uint32_t peak_ = 0;       // of in_flight_; the window does not grow beyond twice that
+  uint32_t probes_ = 0;
+  uint32_t in_flight_ = 0;
+  uint32_t peak_ = 0;  // of in_flight_; the window does not grow beyond twice that
   uint64_t peak_since_ns_ = 0;
   uint64_t resolved_ns_ = 0;
-  bool has_waiting_small_ = false;
-  bool has_waiting_large_ = false;
+  bool has_waiting_ = false;        // for the window
+  bool has_waiting_large_ = false;  // for the budget or the engine
 };
 
 }  // namespace grey::kv

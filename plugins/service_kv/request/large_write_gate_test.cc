@@ -7,7 +7,7 @@
 #include <map>
 
 #include "grey/testkit/fake_host.h"
-#include "shard/txn.h"
+#include "request/txn_read.h"
 
 namespace grey::kv {
 namespace {
@@ -36,26 +36,27 @@ struct LargeWriteGateTest : ::testing::Test {
     return write({{TxnVerb::put, view_of("key"), view_of(std::string(bytes, 'v'))}});
   }
 
-  // Responds to the probes until none is left.
-  void serve_gets() {
-    for (; !gets.empty(); gets.pop_front(), ++served_gets) {
-      Operation* get = gets.front();
-      const auto found = sizes.find(string_of(get->key));
-      get->code = found == sizes.end() ? KvCode::not_found : kResultWithheld;
-      get->revision = found == sizes.end() ? 0 : found->second;
-      get->sink->operation_done(get);
+  void serve_probes() {
+    for (; !probes.empty(); probes.pop_front(), ++served_probes) {
+      Operation* probe = probes.front();
+      TxnReadRequest read;
+      ASSERT_TRUE(decode_txn_read(probe->payload.view(), &read));
+      for (const TxnOperation& get : read.program.then)
+        probe->revision += sizes[string_of(get.key)];
+      probe->code = probe_code;
+      probe->sink->operation_done(probe);
     }
   }
   // Retries the writes as a route does, and returns those that have entered.
   std::vector<Operation*> enter(LargeWriteGate* shard, std::vector<Operation*> waiting) {
     std::vector<Operation*> entered;
     do {
-      serve_gets();
+      serve_probes();
       shard->begin_retries();
       std::erase_if(waiting, [&](Operation* each) {
         return shard->try_enter(each, now_ns) && entered.emplace_back(each);
       });
-    } while (!gets.empty());
+    } while (!probes.empty());
     return entered;
   }
   bool enters(LargeWriteGate* shard, Operation* operation) {
@@ -76,9 +77,10 @@ struct LargeWriteGateTest : ::testing::Test {
   testkit::FakeHost host;
   std::map<std::string, uint64_t> sizes{{"small", 100}, {"large", kLargestValueBytes}};
   std::deque<Operation> writes;
-  std::deque<Operation*> gets;
-  size_t served_gets = 0;
-  InternalCalls calls{host.loop(0), [this](Operation* get) { gets.push_back(get); }};
+  std::deque<Operation*> probes;
+  size_t served_probes = 0;
+  KvCode probe_code = kResultWithheld;
+  InternalCalls calls{host.loop(0), [this](Operation* probe) { probes.push_back(probe); }};
   Ref<SwitchedThrottle> throttle = make_ref<SwitchedThrottle>();
   RewriteBudget budget{[] { return kLargestValueBytes; }};
   LargeWriteGate gate = make_gate();
@@ -113,13 +115,16 @@ TEST_F(LargeWriteGateTest, AnUnappliedLargeValueNarrowsTheWindow) {
   EXPECT_EQ(round("key"), 1U);
 }
 
-TEST_F(LargeWriteGateTest, AValueThatGrowsWhileItsRewriteWaitsIsMeasuredAgain) {
-  const std::vector<Operation*> touches{touch("small"), touch("small")};
-  ASSERT_EQ(enter(&gate, touches).size(), 1U);
-  gate.resolved(*touches[0], now_ns);
-  sizes["small"] = kLargestValueBytes;
+TEST_F(LargeWriteGateTest, AWaitingRewriteIsMeasuredAgainAfterALargeWrite) {
+  ASSERT_TRUE(budget.try_acquire(this, kLargestValueBytes, now_ns, [] { return true; }));
+  sizes["key"] = 64 << 10;
+  Operation* waiting = touch("key");
+  ASSERT_FALSE(enters(&gate, waiting));
+  ASSERT_TRUE(enters(&gate, put(1 << 20)));
+  sizes["key"] = 1 << 20;
+  budget.release(kLargestValueBytes);
   throttle->admits = 0;
-  EXPECT_FALSE(enters(&gate, touches[1]));
+  EXPECT_FALSE(enters(&gate, waiting));
 }
 
 TEST_F(LargeWriteGateTest, ShardsTakeTurnsFromTheirFirstLargeRewrite) {
@@ -139,22 +144,26 @@ TEST_F(LargeWriteGateTest, SmallWritesPassThoseThatTheEngineThrottles) {
   const std::vector<Operation*> small{touch("small"), put(100)};
   EXPECT_THAT(enter(&gate, {put(1 << 20), touch("large"), small[0], small[1]}),
               ::testing::UnorderedElementsAreArray(small));
+  gate.resolved(*small[0], now_ns);
   throttle->admits = 1;
   EXPECT_EQ(enter(&gate, {put(1 << 20), touch("large")}).size(), 2U);
 }
 
-TEST_F(LargeWriteGateTest, ManyKeysAreMeasuredOnceEachAndAFewAtATime) {
-  std::vector<TxnOperation> operations;
-  for (int number = 0; number < 200; ++number) {
-    const std::string& key = sizes.emplace(std::to_string(number % 100), 20'000).first->first;
-    operations.push_back({TxnVerb::touch, view_of(key), {}});
-  }
+TEST_F(LargeWriteGateTest, AnUnknownSizeCountsAsLarge) {
+  probe_code = KvCode::busy;
   throttle->admits = 0;
-  Operation* operation = write(operations);
-  EXPECT_FALSE(gate.try_enter(operation, now_ns));
-  EXPECT_EQ(gets.size(), 16U);
-  EXPECT_FALSE(enters(&gate, operation)) << "the values add up to a large write";
-  EXPECT_EQ(served_gets, 100U);
+  Operation* operation = touch("small");
+  EXPECT_FALSE(enters(&gate, operation));
+  throttle->admits = 1;
+  EXPECT_TRUE(enters(&gate, operation));
+}
+
+TEST_F(LargeWriteGateTest, OnlyRewritesWithAPlaceAreMeasuredAndEachKeyCountsOnce) {
+  sizes["medium"] = 600'000;
+  const TxnOperation medium{TxnVerb::append, view_of("medium"), {}};
+  throttle->admits = 0;
+  EXPECT_EQ(enter(&gate, {write({medium, medium}), touch("small"), touch("small")}).size(), 1U);
+  EXPECT_EQ(served_probes, 1U);
 }
 
 }  // namespace

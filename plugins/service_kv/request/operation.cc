@@ -1,10 +1,8 @@
 #include "request/operation.h"
 
 #include <algorithm>
-#include <cstring>
 
 #include "shard/txn_steps.h"
-#include "shard/value_record.h"
 
 namespace grey::kv {
 
@@ -21,13 +19,6 @@ bool Operation::may_put() const {
   if (kind == OperationKind::put) return true;
   TxnPart part;
   return decode_program(payload.view(), &part) && part.program.puts();
-}
-
-Buffer data_key(ByteView key) {
-  Buffer buffer = Buffer::allocate(key.size + 1);
-  buffer.mutable_data()[0] = kDataPrefix;
-  std::memcpy(buffer.mutable_data() + 1, key.data, key.size);
-  return buffer;
 }
 
 uint64_t age_ms(uint64_t current_at_ns, uint64_t now_ns) {

@@ -146,12 +146,6 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone, Operation
   }
 };
 
-// The payload of a get, and the user's key in it.
-Buffer data_key(ByteView key);
-inline ByteView user_key(const Buffer& payload) {
-  return {payload.data() + 1, payload.size() - 1};
-}
-
 // How old a state is, rounded up, in which all is that was committed by a moment of this process's
 // loops; the moment before which one of that age was complete. 0 and kAgeUnknown: not known.
 uint64_t age_ms(uint64_t current_at_ns, uint64_t now_ns);

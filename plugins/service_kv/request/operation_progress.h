@@ -19,7 +19,6 @@
 namespace grey::kv {
 
 class EngineReadHandler;
-class RewriteProbe;
 struct Operation;
 
 // The keys that a write needs, once its leader has compared them with locks (lock_queue.h).
@@ -33,14 +32,20 @@ struct WriteClaims : Claimant {
   uint64_t give_up_ns = 0;  // when it stops waiting for locks; 0: it has not waited
 };
 
+// The stored values that a write rewrites, as its leader's LargeWriteGate has measured them.
+struct RewriteSize {
+  uint64_t bytes = 0;
+  uint64_t generation = 0;  // of the gate; 0: not measured yet
+  bool is_being_measured = false;
+};
+
 struct WriteProgress {
   bool doubtful = false;   // an earlier attempt may have been applied, or may still be
   bool abandoned = false;  // the client has its response, but the group still holds the proposal
-  bool rewrites = false;   // see LargeWriteGate
-  uint64_t gate_limit_ns = 0;  // when it stops waiting at that gate; 0: it has not waited
+  uint64_t gate_limit_ns = 0;  // when it stops waiting at the LargeWriteGate; 0: it has not waited
   uint64_t order_key = 0;      // see WriteOrder; 0: it is unordered
   std::unique_ptr<WriteClaims> claims;
-  std::shared_ptr<RewriteProbe> probe;
+  std::shared_ptr<RewriteSize> rewrite;  // null unless it appends or touches
 };
 
 struct GetProgress {

@@ -4,40 +4,18 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
-#include <vector>
 
 #include "request/internal_calls.h"
 
 namespace grey::kv {
 
-// The distinct keys that a command rewrites, in either branch. They point into the command.
-std::vector<ByteView> rewritten_keys(ByteView command);
+// A rewrite that cannot be measured in time counts as this large.
+inline constexpr uint64_t kUnknownRewriteBytes = 8 << 20;
 
-// On the group's loop.
-class RewriteProbe : public std::enable_shared_from_this<RewriteProbe> {
- public:
-  // `write` must rewrite a key. `ended` is called once, later, even if the probe has been released.
-  static std::shared_ptr<RewriteProbe> start(InternalCalls* calls, const Operation& write,
-                                             std::function<void()> ended);
-  RewriteProbe(InternalCalls* calls, const Operation& write, std::function<void()> ended);
-
-  [[nodiscard]] bool has_ended() const { return reading_ == 0; }
-  // A key that could not be read counts as missing.
-  [[nodiscard]] uint64_t bytes() const { return bytes_; }
-
- private:
-  void read_next();
-
-  InternalCalls* const calls_;
-  const Buffer command_;
-  const uint32_t group_;
-  const uint64_t deadline_ns_;
-  const std::function<void()> ended_;
-  std::vector<ByteView> unread_keys_;
-  uint32_t reading_ = 0;
-  uint64_t bytes_ = 0;
-};
+bool rewrites_values(const Operation& write);
+// Covers both branches. `done` gets the bytes later, and may outlive the write.
+void probe_rewrite(InternalCalls* calls, const Operation& write,
+                   std::function<void(uint64_t)> done);
 
 }  // namespace grey::kv
 

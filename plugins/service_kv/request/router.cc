@@ -6,11 +6,19 @@
 
 #include "layout/placement.h"
 #include "layout/slots.h"
+#include "shard/value_record.h"
 
 namespace grey::kv {
 namespace {
 
 constexpr uint64_t kTickNs = 20'000'000;
+
+Buffer data_key(ByteView key) {
+  Buffer buffer = Buffer::allocate(key.size + 1);
+  buffer.mutable_data()[0] = kDataPrefix;
+  std::memcpy(buffer.mutable_data() + 1, key.data, key.size);
+  return buffer;
+}
 
 }  // namespace
 
@@ -167,7 +175,7 @@ KvCode Router::fill(const KvRequest& request, bool over_quota, Operation* operat
     fill_write(request, over_quota, operation);
   } else {
     operation->payload = data_key(key);
-    operation->key = user_key(operation->payload);
+    operation->key = {operation->payload.data() + 1, key.size};
   }
   operation->key_hash = std::hash<std::string_view>{}(text_of(key));
   operation->group = group_of_shard(shard_of(key, topology_->shards()));

@@ -78,7 +78,8 @@ class FirstRead final : private BatchOwner {
       if (!usable || (branch == Branch::then && !reply.holds)) continue;
       reply.outcomes.at(index_of(branch)) = evaluation_.run(branch, 0, machine->clock()).outcomes;
     }
-    if (usable && wanted_bytes > operation_->allowance_bytes) {
+    const bool only_measures = operation_->allowance_bytes == 0;
+    if ((usable || only_measures) && wanted_bytes > operation_->allowance_bytes) {
       operation_->read().withheld_bytes = wanted_bytes;
     } else {
       operation_->value = encode_txn_reply(reply);
