@@ -236,6 +236,20 @@ TEST_F(LeaseTest, ConcurrentKeepAlivesShareLogEntries) {
   EXPECT_EQ(log.size() - before, 2U);
 }
 
+TEST_F(LeaseTest, AKeepAliveOutlastsAFullProposalQueue) {
+  start();
+  const LeaseId id = hold_both().id;
+  for (const uint32_t server : {1, 2}) {
+    LeaseHolder holder = holder_at(server, id);
+    decree.refuse = make_status(StatusCode::busy);
+    holder.submit(KvLeaseVerb::keep_alive);
+    EXPECT_EQ(put(server, "a", "shed").code, KvCode::busy);
+    world.run_for(200);
+    decree.refuse = ok_status();
+    EXPECT_EQ(holder.await(), KvCode::ok) << holder.message;
+  }
+}
+
 TEST_F(LeaseTest, AStoppingNodeRespondsToARevokeInFlight) {
   start();
   LeaseHolder holder = hold_both();

@@ -38,15 +38,14 @@ void GroupRoute::proposal_resolved(Operation* operation, ProposalOutcome outcome
     case ProposalOutcome::not_proposed:
       break;
   }
-  switch (why.code) {
-    case StatusCode::busy:
-    case StatusCode::no_space:
-    case StatusCode::too_large:
-      return complete(operation, answer_of(why.code));
-    default:
-      local_not_before_ns_ = host_->loop()->now_ns() + kTurnedDownNs;
-      return ended(operation, Ending::not_taken);
+  // A keep-alive is not shed with the writes that fill the queue, but retried until its deadline.
+  const bool is_shed = why.code == StatusCode::busy && operation->kind != OperationKind::lease;
+  if (is_shed || why.code == StatusCode::no_space || why.code == StatusCode::too_large) {
+    return complete(operation, answer_of(why.code));
   }
+  if (why.code == StatusCode::busy) protect_leases(*operation);
+  local_not_before_ns_ = host_->loop()->now_ns() + kTurnedDownNs;
+  ended(operation, Ending::not_taken);
 }
 
 void GroupRoute::ended(Operation* operation, Ending ending) {
