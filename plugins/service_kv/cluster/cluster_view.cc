@@ -111,6 +111,16 @@ const char* state_name(ClusterState state) {
   return "unavailable";
 }
 
+std::vector<uint32_t> members_without_control(const ClusterView& view) {
+  std::vector<uint32_t> numbers;
+  for (const auto& [number, node] : view.reports) {
+    const Member* member = view.topology->control->member(number);
+    const bool has_replica = !node.groups.empty() && node.groups.front().group == kControlGroup;
+    if (member && member->state == MemberPhase::active && !has_replica) numbers.push_back(number);
+  }
+  return numbers;
+}
+
 GroupSummary summarize(const ClusterView& view, uint32_t group) {
   GroupSummary out;
   out.group = group;
@@ -126,6 +136,7 @@ GroupSummary summarize(const ClusterView& view, uint32_t group) {
   } else {
     out.good_voters = std::min(out.readable, out.voters);
   }
+  if (group == kControlGroup && !members_without_control(view).empty()) out.rebuilding = true;
   // Those that are still to be made count as missing, also where there is no node for them.
   const uint32_t wanted = view.topology->control->cluster.replication_factor;
   if (group != kControlGroup) out.voters = std::max(out.voters, wanted);

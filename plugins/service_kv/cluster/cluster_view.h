@@ -67,6 +67,9 @@ inline constexpr uint64_t kMaxHealthyLag = 1000;
 
 // Whether the replica is connected and up to date, as its leader sees it.
 bool is_whole(const GroupReport& leader, const ReplicaReport& replica);
+// The active members that respond but have no replica of the control group, not even a learner.
+// They cannot follow changes of membership, placement or access rules.
+std::vector<uint32_t> members_without_control(const ClusterView& view);
 GroupSummary summarize(const ClusterView& view, uint32_t group);
 ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& groups);
 // Whether every shard has a leader with a write quorum. A full disk does not count against it:

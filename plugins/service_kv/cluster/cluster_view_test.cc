@@ -63,5 +63,27 @@ TEST(ClusterViewTest, WhileTheVotersChangeBothHalvesCount) {
   EXPECT_EQ(seen({kVoter, kOutgoing, kOutgoing, kOutgoing, kOutgoing}).fault_tolerance, 0u);
 }
 
+TEST(ClusterViewTest, AMemberWithoutAControlReplicaIsNotHealthy) {
+  auto control = std::make_shared<ControlState>();
+  control->groups.resize(1);
+  control->members[2].number = 2;
+  control->members[2].state = MemberPhase::active;
+  auto topology = std::make_shared<Topology>();
+  topology->control = control;
+  ClusterView view;
+  view.topology = topology;
+  GroupReport leader;
+  leader.role = GroupRole::leader;
+  leader.quorum_reachable = leader.installed = true;
+  leader.replicas = {{1, 1, kVoter, ReplicaProgress::replicate, true, 0}};
+  view.reports[1].number = 1;
+  view.reports[1].groups = {leader};
+  view.reports[2].number = 2;
+  const auto state = [&] { return state_of(view, {summarize(view, kControlGroup)}); };
+  EXPECT_EQ(state(), ClusterState::degraded);
+  view.reports[2].groups.emplace_back().installed = true;
+  EXPECT_EQ(state(), ClusterState::healthy);
+}
+
 }  // namespace
 }  // namespace grey::kv

@@ -128,6 +128,9 @@ class ProblemFinder {
         problem->nodes.insert(replica.node_number);
       }
     }
+    if (group.group == kControlGroup) {
+      for (const uint32_t node : members_without_control(view_)) problem->nodes.insert(node);
+    }
     if (!group.leader) return;
     for (const ReplicaReport& replica : group.leader->replicas) {
       if (replica.node != group.leader_number && !is_whole(*group.leader, replica)) {
