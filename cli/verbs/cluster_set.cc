@@ -21,8 +21,9 @@ json::object settings_of(const Context& context) {
     const std::optional<uint64_t> number = parse_byte_size(value);
     if (equals == std::string::npos || equals == 0 || (!number && value != "default")) {
       throw Failure(kUsage,
-                    "a setting must be NAME=VALUE, such as replication_factor=3, "
-                    "snapshot_rate=200MiB or snapshot_rate=default");
+                    "invalid setting '" + text +
+                        "': use NAME=VALUE with a whole number or a size without /s, such as "
+                        "replication_factor=3, snapshot_rate=200MiB or snapshot_rate=default");
     }
     out[text.substr(0, equals)] = number ? json::value(*number) : json::value();
   }
