@@ -7,7 +7,7 @@ endif()
 find_package(Boost 1.81 REQUIRED COMPONENTS json url)
 grey_add_plugin(api_http ENTRY plugin.cc
   SOURCES admin_routes.cc backup_exchange.cc batch_exchange.cc body_reader.cc call.cc
-          connection_identity.cc count_exchange.cc cursor.cc key_routes.cc route_table.cc
+          connection_identity.cc connection_reserve.cc count_exchange.cc cursor.cc key_routes.cc route_table.cc
           document_exchange.cc exchange.cc head_reader.cc
           http_api.cc json_body.cc json_text.cc kv_exchange.cc latency_window.cc pipeline.cc plain_request.cc preconditions.cc
           prefix_delete_exchange.cc range_parameters.cc range_walk.cc

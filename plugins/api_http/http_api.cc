@@ -11,7 +11,7 @@ HttpApi::HttpApi(Host* host)
     : PluginBase(host), face_(this), server_(host, [this](Stream* stream) {
         auto account = Ref<MemoryAccount>::adopt(memory_->open_account(stream->loop()));
         return std::make_shared<Session>(&context_, metrics_.get(), &limits_, std::move(account),
-                                         stream);
+                                         stream, &reserves_[stream->loop()->index()]);
       }) {
   expose(ClientApi::kInterfaceId, &face_);
 }
@@ -42,6 +42,7 @@ Status HttpApi::start(ErrorText* error) noexcept {
   limits_.request_timeout_ns = config->duration_ns("request_timeout", limits_.request_timeout_ns);
   limits_.idle_timeout_ns = config->duration_ns("idle_timeout", limits_.idle_timeout_ns);
   server_.limit(static_cast<uint64_t>(config->integer("max_connections", 30000)));
+  reserves_.resize(host()->loop_count());
   metrics_ = std::make_unique<RequestMetrics>(host(), host()->metrics_hub());
 
   memory_ = join_client_memory(host(), context_.kv);

@@ -39,6 +39,7 @@ class HttpApi final : public PluginBase {
   std::unique_ptr<RequestMetrics> metrics_;
   Ref<ClientMemory> memory_;
   std::vector<std::shared_ptr<WatchMemory>> watch_memory_;  // by loop
+  std::vector<ConnectionReserve> reserves_;                 // by loop
   Server server_;
 };
 

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+
 #include "grey/testkit/fake_kv.h"
 #include "grey/testkit/fake_net.h"
 #include "testing_requests.h"
@@ -75,10 +77,69 @@ TEST_F(HttpApiTest, OneConnectionTooManyIsToldSo) {
   FakeStream second(host_.loop(0)), third(host_.loop(0));
   transport_.acceptor->on_accept(&second);
   transport_.acceptor->on_accept(&third);
+  third.receive(pipelined_gets(1));
   EXPECT_TRUE(third.closed);
   EXPECT_TRUE(third.sent.starts_with("HTTP/1.1 429")) << third.sent;
   EXPECT_EQ(stream_.sent + second.sent, "");
   stop();
+}
+
+// Both regular connections have a request in flight.
+class HttpReserveTest : public HttpApiTest {
+ protected:
+  HttpReserveTest() {
+    stream_.receive(pipelined_gets(1));
+    connect(pipelined_gets(1));
+    EXPECT_TRUE(until([&] { return kv_.held.size() == 2; }));
+  }
+  ~HttpReserveTest() override {
+    stop();
+    for (const auto& respond : kv_.held) respond();
+  }
+  FakeStream& connect(const std::string& bytes = "") {
+    FakeStream& stream = streams_.emplace_back(host_.loop(0));
+    transport_.acceptor->on_accept(&stream);
+    if (!bytes.empty()) stream.receive(bytes);
+    return stream;
+  }
+  static bool is_refused(const FakeStream& stream) {
+    return stream.closed && stream.sent.starts_with("HTTP/1.1 429");
+  }
+  void expect_healthy() {
+    FakeStream& probe = connect("GET /healthz HTTP/1.1\r\n\r\nGET /healthz HTTP/1.1\r\n\r\n");
+    EXPECT_TRUE(until([&] { return probe.closed; }));
+    EXPECT_EQ(probe.answers(), 1U) << probe.sent;
+  }
+
+  std::deque<FakeStream> streams_;
+};
+
+TEST_F(HttpReserveTest, AnAnsweredRequestFreesItsSlot) {
+  for (size_t i = 0; i <= ConnectionReserve::kMaxRunning; ++i) expect_healthy();
+}
+
+TEST_F(HttpReserveTest, RefusesADataRequestBeforeItsBody) {
+  EXPECT_TRUE(is_refused(
+      connect("PUT /v1/kv/a HTTP/1.1\r\nContent-Length: 1000000\r\nExpect: 100-continue\r\n\r\n")));
+}
+
+TEST_F(HttpReserveTest, ANewConnectionDisplacesTheOldestSilentOne) {
+  const FakeStream& oldest = connect();
+  const FakeStream& next = connect();
+  for (size_t i = 2; i < ConnectionReserve::kMaxReading; ++i) connect();
+  EXPECT_FALSE(oldest.closed);
+  expect_healthy();
+  EXPECT_TRUE(is_refused(oldest));
+  EXPECT_FALSE(next.closed);
+}
+
+TEST_F(HttpReserveTest, RequestsInFlightAreLimitedPerClass) {
+  const std::string status = "GET /v1/cluster/status HTTP/1.1\r\n\r\n";
+  for (size_t i = 0; i < ConnectionReserve::kMaxRunning; ++i) {
+    EXPECT_FALSE(is_refused(connect(status)));
+  }
+  EXPECT_TRUE(is_refused(connect(status)));
+  expect_healthy();
 }
 
 // The service is stopped next: whoever asks it for more then asks something that is gone.

@@ -16,7 +16,8 @@ GREY_PLUGIN_DESCRIPTOR(
           .allowed = "1..1000000",
           .documentation =
               "Maximum client connections, including watches. At the limit, a new connection "
-              "evicts the longest-idle connection on its event loop, or gets 429 if none is idle."},
+              "evicts the longest-idle connection on its event loop. If none is idle, it may send "
+              "one health check, lease keep-alive or administration request; others get 429."},
          {.name = "max_pipelined",
           .type = "integer",
           .default_text = "128",

@@ -36,6 +36,10 @@ bool RequestParser::in_request() const {
   return state_->head.got_some();
 }
 
+const Request* RequestParser::head() const {
+  return state_->head.is_header_done() ? &state_->head.request() : nullptr;
+}
+
 uint64_t RequestParser::buffered() const {
   return state_->pending.capacity() + state_->head.request().target.capacity() +
          state_->body.held_bytes();

@@ -35,6 +35,8 @@ class RequestParser {
 
   // Whether a request has begun that is not whole yet. Empty lines before it are none of it.
   bool in_request() const;
+  // That request without its body, or null while its header is incomplete.
+  const Request* head() const;
   // How much memory a request that is not whole takes here.
   uint64_t buffered() const;
   // The size of that request, as far as it has been announced.

@@ -64,6 +64,18 @@ ExchangePtr serve(const Route& route, Call& call) {
   return route.handle(call);
 }
 
+RouteClass class_of(const Route& route) {
+  if (route.permission == KvPermission::none) return RouteClass::health;
+  if (route.operation && std::string_view(route.operation) == "lease_keep_alive") {
+    return RouteClass::keep_alive;
+  }
+  const bool administers = route.permission == KvPermission::cluster_read ||
+                           route.permission == KvPermission::cluster_write ||
+                           route.permission == KvPermission::admin ||
+                           route.path == "/v1/access/whoami";
+  return administers ? RouteClass::administration : RouteClass::data;
+}
+
 ExchangePtr route_path(Call& call) {
   const std::string& path = call.target->path;
   if (path == "/" && call.context->has_console)
@@ -116,6 +128,16 @@ ExchangePtr route(const ApiContext* context, Loop* loop, Request request) {
   exchange->keep_alive = request.keep_alive;
   exchange->request_bytes = request_bytes;
   return exchange;
+}
+
+RouteClass classify(const Request& request) {
+  const auto target = parse_target(request.target);
+  if (!target) return RouteClass::data;
+  const Method method = request.method == Method::head ? Method::get : request.method;
+  for (const Route& route : all_routes()) {
+    if (route.method == method && match(route, target->path)) return class_of(route);
+  }
+  return RouteClass::data;
 }
 
 }  // namespace grey::http

@@ -27,11 +27,12 @@ constexpr char kClientClosed[] = "the client closed its side of the connection, 
 }  // namespace
 
 Session::Session(const ApiContext* context, RequestMetrics* metrics, const SessionLimits* limits,
-                 Ref<MemoryAccount> account, Stream* stream)
+                 Ref<MemoryAccount> account, Stream* stream, ConnectionReserve* reserve)
     : AccountedConnection(stream, std::move(account), {limits->max_pipelined, limits->held_bytes}),
       context_(context),
       metrics_(metrics),
       limits_(limits),
+      reserve_(reserve),
       parser_(limits->parser),
       pipeline_(limits->held_bytes) {
   metrics_->connections(1);
@@ -72,6 +73,10 @@ bool Session::parse(ByteView* bytes) {
     return false;
   }
   if (outcome == RequestParser::Outcome::need_more) {
+    if (is_reserved() && parser_.head() && !reserve_serves(*parser_.head())) {
+      turn_away();
+      return false;
+    }
     if (request_began_ns_ == 0 && parser_.in_request()) request_began_ns_ = loop()->now_ns();
     // A large body needs its memory first.
     parser_.expected_bytes() > kSmallRequestBytes ? schedule() : allow_body();
@@ -79,6 +84,13 @@ bool Session::parse(ByteView* bytes) {
   }
   request_began_ns_ = 0;
   Request request = parser_.take_request();
+  if (is_reserved()) {
+    if (!reserve_serves(request) || !reserve_->begin(this, *route_class_)) {
+      turn_away();
+      return false;
+    }
+    request.keep_alive = false;
+  }
   const auto& context = identity_.context_for(stream(), request.authorization);
   std::shared_ptr<Exchange> exchange = route(context.get(), loop(), std::move(request));
   exchange->bound_context = context;
@@ -123,6 +135,7 @@ void Session::answered(Exchange& exchange) {
   metrics_->answered(loop()->index(), exchange.operation, exchange.response().status, now_ns,
                      now_ns - exchange.arrived_ns);
   pipeline_.answered(exchange);
+  leave_reserve();
   account();
   schedule();
 }
@@ -228,17 +241,38 @@ void Session::drop_body() {
   if (body_) post(loop(), [dropped = std::move(body_)] {});
 }
 
-// No request was read: it does not count as one.
 void Session::refuse() {
+  if (!reserve_) return turn_away();
+  if (!stream()) return;
+  reserve_deadline_ns_ = loop()->now_ns() + ConnectionReserve::kTimeoutNs;
+  if (Session* displaced = reserve_->enter(this)) displaced->turn_away();
+}
+
+bool Session::reserve_serves(const Request& head) {
+  if (!route_class_) route_class_ = classify(head);
+  return *route_class_ != RouteClass::data;
+}
+
+void Session::leave_reserve() {
+  if (is_reserved()) reserve_->leave(this);
+}
+
+// The metrics do not count this as a request.
+void Session::turn_away() {
+  leave_reserve();
+  if (!accepting()) return;
   stop_accepting();
+  request_began_ns_ = 0;
   const Response response = error_response(429, "busy", "too many connections to this node");
   append_head(response, false, context_->host->clock()->wall_ms(), &output());
   output().append(response.text);
   flush();
+  account();
   close();
 }
 
 void Session::abandon_requests() {
+  leave_reserve();
   drop_body();
   pipeline_.abandon();
   if (endless_) std::exchange(endless_, nullptr)->interrupt(KvCode::bad_request, kClientClosed);
@@ -267,10 +301,12 @@ uint64_t Session::read_ahead_bytes() const {
 }
 
 uint64_t Session::write_timeout_ns() const {
+  if (is_reserved()) return ConnectionReserve::kTimeoutNs;
   return streamed_ ? limits_->streamed_write_timeout_ns : limits_->write_timeout_ns;
 }
 
 void Session::check_timeouts(uint64_t now_ns) {
+  if (is_reserved() && accepting() && now_ns >= reserve_deadline_ns_) return turn_away();
   if (request_began_ns_ != 0 && !paused() && !has_unread() &&
       now_ns - request_began_ns_ > limits_->request_timeout_ns) {
     request_began_ns_ = 0;
@@ -285,6 +321,8 @@ void Session::check_timeouts(uint64_t now_ns) {
 }
 
 bool Session::can_be_spared(uint64_t now_ns) const {
+  // Its successor would be a regular connection beyond max_connections.
+  if (is_reserved()) return false;
   if (!stream() || body_ || !pipeline_.empty() || has_unread() || unsent_bytes() != 0) return false;
   const bool has_begun = asked_ || request_began_ns_ != 0;
   return idle_ns(now_ns) > (has_begun ? kKeptNs : kKeptNewNs);

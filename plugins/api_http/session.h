@@ -6,9 +6,11 @@
 #define GREY_PLUGINS_API_HTTP_SESSION_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "connection_identity.h"
+#include "connection_reserve.h"
 #include "exchange.h"
 #include "grey/common/accounted_connection.h"
 #include "pipeline.h"
@@ -32,14 +34,16 @@ struct SessionLimits {
 // All on its loop.
 class Session final : public AccountedConnection, private ExchangeOwner, private BodySink {
  public:
+  // Without a `reserve`, which is that of the stream's loop, refuse() responds at once.
   Session(const ApiContext* context, RequestMetrics* metrics, const SessionLimits* limits,
-          Ref<MemoryAccount> account, Stream* stream);
+          Ref<MemoryAccount> account, Stream* stream, ConnectionReserve* reserve = nullptr);
   ~Session() override;
 
   bool half_closed() override;
   // It waits for its client, and has done so for a while, which is longer for one that has asked
   // for something before.
   bool can_be_spared(uint64_t now_ns) const override;
+  // Moves the connection to the reserve.
   void refuse() override;
 
  private:
@@ -69,6 +73,11 @@ class Session final : public AccountedConnection, private ExchangeOwner, private
   void ask_again() override;
   uint64_t backlog_bytes() const override { return unsent_bytes(); }
 
+  bool is_reserved() const { return reserve_deadline_ns_ != 0; }
+  bool reserve_serves(const Request& head);
+  void leave_reserve();
+  void turn_away();
+
   void allow_body();
   void end_input();
   void enqueue(std::shared_ptr<Exchange> exchange);
@@ -84,6 +93,9 @@ class Session final : public AccountedConnection, private ExchangeOwner, private
   const ApiContext* context_;
   RequestMetrics* metrics_;
   const SessionLimits* limits_;
+  ConnectionReserve* reserve_;
+  uint64_t reserve_deadline_ns_ = 0;       // for the request; 0: within max_connections
+  std::optional<RouteClass> route_class_;  // of a reserved connection's request
 
   ConnectionIdentity identity_{context_, memory()};
   RequestParser parser_;
