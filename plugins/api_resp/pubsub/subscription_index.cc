@@ -18,14 +18,18 @@ size_t wildcard_bytes_of(std::string_view pattern) {
 
 }  // namespace
 
-std::shared_lock<std::shared_mutex> SubscriptionIndex::lock_to_read() const {
+std::shared_lock<StripedMutex> SubscriptionIndex::lock_to_read() const {
+  if (waiting_writers_ == 0) return std::shared_lock(mutex_);
   const std::lock_guard turn(turnstile_);
   return std::shared_lock(mutex_);
 }
 
-std::unique_lock<std::shared_mutex> SubscriptionIndex::lock_to_write() {
+std::unique_lock<StripedMutex> SubscriptionIndex::lock_to_write() {
+  ++waiting_writers_;
   const std::lock_guard turn(turnstile_);
-  return std::unique_lock(mutex_);
+  std::unique_lock lock(mutex_);
+  --waiting_writers_;
+  return lock;
 }
 
 bool SubscriptionIndex::add(Topic topic, std::string_view name, uint32_t loop) {

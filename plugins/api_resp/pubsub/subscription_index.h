@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_API_RESP_SUBSCRIPTION_INDEX_H_
 #define GREY_PLUGINS_API_RESP_SUBSCRIPTION_INDEX_H_
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -11,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "grey/common/striped_mutex.h"
 #include "pubsub/pubsub_limits.h"
 
 namespace grey::resp {
@@ -41,12 +43,14 @@ class SubscriptionIndex {
  private:
   using Names = std::map<std::string, std::map<uint32_t, uint32_t>, std::less<>>;
 
-  std::shared_lock<std::shared_mutex> lock_to_read() const;
-  std::unique_lock<std::shared_mutex> lock_to_write();
+  std::shared_lock<StripedMutex> lock_to_read() const;
+  std::unique_lock<StripedMutex> lock_to_write();
 
-  // Held while waiting for `mutex_`. Otherwise overlapping readers could block a loop indefinitely.
+  // While a writer waits for `mutex_`, new readers queue here. Otherwise overlapping readers could
+  // block its loop indefinitely.
   mutable std::mutex turnstile_;
-  mutable std::shared_mutex mutex_;
+  std::atomic<uint32_t> waiting_writers_{0};
+  mutable StripedMutex mutex_;
   Names channels_;
   Names patterns_;
   size_t wildcard_bytes_ = 0;

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <atomic>
+#include <thread>
 
 #include "pubsub/pubsub_query.h"
 
@@ -44,6 +46,24 @@ TEST(SubscriptionIndex, LimitsTheWorkAndTheSizeOfAListing) {
   EXPECT_EQ(index.list(Topic::channel, "7:*").value_or(std::vector<std::string>{}).size(), 1U);
   const auto query = encode_pubsub_query(PubSubQuery::channels, std::array{std::string_view("*")});
   EXPECT_FALSE(merge_names(std::array{answer_pubsub_query(index, query)}));
+}
+
+TEST(SubscriptionIndex, OverlappingReadersDoNotStarveAWriter) {
+  constexpr int kMaxReads = 2000;
+  SubscriptionIndex index;
+  for (int n = 0; n < 20'000; ++n) ASSERT_TRUE(index.add(Topic::channel, std::to_string(n), 0));
+  std::atomic<int> reads{0};
+  std::atomic<bool> has_written{false};
+  std::array<std::jthread, 8> readers;
+  for (std::jthread& reader : readers) {
+    reader = std::jthread([&] {
+      while (!has_written && ++reads < kMaxReads) EXPECT_TRUE(index.list(Topic::channel, "*x"));
+    });
+  }
+  while (reads < 50) std::this_thread::yield();
+  EXPECT_TRUE(index.add(Topic::channel, "new", 0));
+  has_written = true;
+  EXPECT_LT(reads, kMaxReads);
 }
 
 TEST(PubSubQuery, MergesTheAnswersOfNodesAndIgnoresMalformedOnes) {
