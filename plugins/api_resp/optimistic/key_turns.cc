@@ -32,7 +32,6 @@ void KeyTurns::update(const Change& change) {
   table_.expire(now_ns);
   change(now_ns);
   for (const uint64_t id : table_.take_granted()) wake(id);
-  has_claims_.store(!table_.empty(), std::memory_order_relaxed);
 }
 
 KeyTurns::KeyTurns(Context* context) : context_(context) {
@@ -64,7 +63,7 @@ uint64_t KeyTurns::hash(std::string_view key) {
 }
 
 bool KeyTurns::contended(std::span<const uint64_t> keys) const {
-  if (!has_claims_.load(std::memory_order_relaxed)) return false;
+  if (!table_.may_be_claimed(keys)) return false;
   const std::lock_guard lock(mutex_);
   return table_.is_claimed(keys);
 }

@@ -3,7 +3,6 @@
 #ifndef GREY_PLUGINS_API_RESP_KEY_TURNS_H_
 #define GREY_PLUGINS_API_RESP_KEY_TURNS_H_
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -45,8 +44,7 @@ class KeyTurns {
   void release(Loop* loop, uint64_t id, const std::shared_ptr<void>& hold);
 
   Context* const context_;
-  std::atomic<bool> has_claims_{false};
-  mutable std::mutex mutex_;  // guards the rest
+  mutable std::mutex mutex_;  // guards the rest, except for TurnTable::may_be_claimed()
   TurnTable table_;
   std::unordered_map<uint64_t, std::unique_ptr<Waiter>> waiters_;  // by id
 };

@@ -28,7 +28,10 @@ bool TurnTable::add(uint32_t node, TurnClaim claim, uint64_t now_ns) {
   highest_ticket_ = std::max(highest_ticket_, claim.ticket);
   const uint64_t id = claim.id;
   if (claims_.size() == kMaxTurnClaims || claims_.contains(id)) return false;
-  for (const uint64_t key : claim.keys) queues_[key].emplace(claim.ticket, id);
+  for (const uint64_t key : claim.keys) {
+    queues_[key].emplace(claim.ticket, id);
+    ++claims_by_bucket_.at(key % kKeyBuckets);
+  }
   claims_.emplace(id, Entry{node, std::move(claim), std::nullopt});
   begin_if_first(id, now_ns);
   return true;
@@ -56,6 +59,7 @@ void TurnTable::erase(uint64_t id, uint64_t now_ns) {
   const Entry& entry = removed.mapped();
   if (entry.began_ns) running_.erase({*entry.began_ns, id});
   for (const uint64_t key : entry.claim.keys) {
+    --claims_by_bucket_.at(key % kKeyBuckets);
     Order& queue = queues_.at(key);
     queue.erase({entry.claim.ticket, id});
     if (queue.empty()) {
@@ -83,6 +87,11 @@ void TurnTable::expire(uint64_t now_ns) {
 bool TurnTable::is_claimed(std::span<const uint64_t> keys) const {
   return std::any_of(keys.begin(), keys.end(),
                      [this](uint64_t key) { return queues_.contains(key); });
+}
+
+bool TurnTable::may_be_claimed(std::span<const uint64_t> keys) const {
+  return std::any_of(keys.begin(), keys.end(),
+                     [this](uint64_t key) { return claims_by_bucket_.at(key % kKeyBuckets) != 0; });
 }
 
 }  // namespace grey::resp

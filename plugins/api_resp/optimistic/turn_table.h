@@ -3,6 +3,8 @@
 #ifndef GREY_PLUGINS_API_RESP_TURN_TABLE_H_
 #define GREY_PLUGINS_API_RESP_TURN_TABLE_H_
 
+#include <array>
+#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -44,9 +46,14 @@ class TurnTable {
   std::vector<uint64_t> take_granted() { return std::exchange(granted_, {}); }
 
   bool is_claimed(std::span<const uint64_t> keys) const;
+  // Like is_claimed(), with rare false positives. Only this method may run concurrently with
+  // changes.
+  bool may_be_claimed(std::span<const uint64_t> keys) const;
   bool empty() const { return claims_.empty(); }
 
  private:
+  static constexpr size_t kKeyBuckets = 4096;
+
   using Order = std::set<std::pair<uint64_t, uint64_t>>;  // a ticket or a time, then an id
   struct Entry {
     uint32_t node;
@@ -60,6 +67,7 @@ class TurnTable {
   uint64_t highest_ticket_ = 0;
   std::unordered_map<uint64_t, Entry> claims_;  // by id
   std::unordered_map<uint64_t, Order> queues_;  // by key
+  std::array<std::atomic<uint32_t>, kKeyBuckets> claims_by_bucket_{};
   Order running_;
   std::vector<uint64_t> granted_;
 };

@@ -27,6 +27,19 @@ TEST(TurnTable, TurnsFollowTicketsAndThenIds) {
   EXPECT_TRUE(table.empty());
 }
 
+TEST(TurnTable, AContendedKeyDoesNotMakeOtherKeysLookClaimed) {
+  TurnTable table;
+  table.add(2, {1, 1, {7, 8}}, 0);
+  table.add(3, {2, 2, {7}}, 0);
+  EXPECT_FALSE(table.may_be_claimed(TurnIds{6, 9}));
+  EXPECT_TRUE(table.may_be_claimed(TurnIds{6, 8}));
+  table.remove(2, 1, 0);
+  EXPECT_FALSE(table.may_be_claimed(TurnIds{8}));
+  EXPECT_TRUE(table.may_be_claimed(TurnIds{7}));
+  table.expire(kTurnLeaseNs);
+  EXPECT_FALSE(table.may_be_claimed(TurnIds{7}));
+}
+
 TEST(TurnTable, AClaimWaitsForAllItsKeysAndIsNotOvertaken) {
   TurnTable table;
   table.add(2, {1, 1, {7}}, 0);
