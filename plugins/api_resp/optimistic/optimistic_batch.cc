@@ -153,25 +153,51 @@ void OptimisticBatch::compute() {
 }
 
 void OptimisticBatch::compute_on_worker(bool may_merge) {
-  const auto self = shared_from_this();
   run_ = {};
+  if (jobs_.front().is_long) return start_long_run(may_merge, memory_.bytes());
+  run_on_worker(may_merge, [] {});
+}
+
+// It needs the node's one long run, and memory for a script's heap. It never keeps the former while
+// it waits for the latter, because the account that has overdrawn may be waiting for its own run.
+void OptimisticBatch::start_long_run(bool may_merge, uint64_t held_bytes) {
+  const auto self = shared_from_this();
+  const auto retry = [self, may_merge, held_bytes] { self->start_long_run(may_merge, held_bytes); };
+  if (context_->runs_long_script.exchange(true)) {
+    if (context_->stopping || loop_->now_ns() >= first().deadline_ns) {
+      memory_.resize(held_bytes);
+      return refuse(KvCode::busy, "other long scripts are running; nothing was written");
+    }
+    turn_ = nullptr;
+    return call_later(loop_, kLongScriptPollNs, retry);
+  }
+  // The whole budget already stops other large requests. More would disconnect other clients.
+  const uint64_t heap_bytes =
+      std::min(context_->settings.script_memory_bytes, memory_.account()->limit_bytes());
+  const uint64_t bytes =
+      std::max(held_bytes, snapshot_bytes_ + (first().plan().runs_script ? heap_bytes : 0));
+  if (!memory_.try_resize(bytes)) {
+    context_->runs_long_script = false;
+    return wait_for_memory(bytes, retry);
+  }
+  run_on_worker(may_merge, [this, held_bytes] {
+    context_->runs_long_script = false;
+    // A result takes over the heap's memory, so that it need not queue again.
+    if (run_.replies.empty()) memory_.resize(held_bytes);
+  });
+}
+
+void OptimisticBatch::run_on_worker(bool may_merge, std::function<void()> ended) {
   const auto run = [this, may_merge, by_ns = run_by_ns()] {
     has_expired_ = context_->host->clock()->monotonic_ns() > by_ns;
     if (!has_expired_) run_ = run_on_overlay(context_, snapshot_, jobs_, may_merge, RunsOn::worker);
   };
-  const bool is_long = jobs_.front().is_long;
-  if (is_long && context_->runs_long_script.exchange(true)) {
-    if (context_->stopping || loop_->now_ns() >= first().deadline_ns) {
-      return refuse(KvCode::busy, "other long scripts are running; nothing was written");
-    }
-    turn_ = nullptr;
-    return call_later(loop_, kLongScriptPollNs, [self] { self->compute(); });
-  }
-  context_->queues[loop_->index()]->run_on_worker(is_long, run, [self, is_long](bool ran) {
-    if (is_long) self->context_->runs_long_script = false;
+  const auto done = [self = shared_from_this(), ended = std::move(ended)](bool ran) {
+    ended();
     if (self->has_expired_) return self->refuse(KvCode::busy, kWaitedTooLong);
     ran ? self->computed() : self->refuse(KvCode::busy, "all workers are busy");
-  });
+  };
+  context_->queues[loop_->index()]->run_on_worker(jobs_.front().is_long, run, done);
 }
 
 void OptimisticBatch::computed() {
@@ -209,14 +235,20 @@ void OptimisticBatch::commit_with_memory() {
   if (memory_.try_resize(bytes)) return commit();
   run_ = {};
   snapshot_.keys.clear();
-  turn_ = nullptr;
   memory_.resize(snapshot_bytes_ = 0);
+  wait_for_memory(bytes, [this] { read(); });
+}
+
+void OptimisticBatch::wait_for_memory(uint64_t bytes, std::function<void()> granted) {
+  turn_ = nullptr;
   const uint64_t left_ns = first().deadline_ns - std::min(first().deadline_ns, loop_->now_ns());
-  memory_.wait(bytes, left_ns, [self = shared_from_this()](bool granted) {
-    if (granted && self->loop_->now_ns() < self->first().deadline_ns) return self->read();
-    self->reply_to_first(
-        error_reply(KvCode::busy, "request buffers are full; nothing was written"));
-  });
+  const auto ended = [this, self = shared_from_this(), held_bytes = memory_.bytes(),
+                      granted = std::move(granted)](bool has_memory) {
+    if (has_memory && loop_->now_ns() < first().deadline_ns) return granted();
+    memory_.resize(held_bytes);
+    reply_to_first(error_reply(KvCode::busy, "request buffers are full; nothing was written"));
+  };
+  memory_.wait(bytes, left_ns, ended);
 }
 
 // Adds the keys of the latest pattern. Keys that are created after this are not noticed.

@@ -55,8 +55,13 @@ class OptimisticBatch final : public std::enable_shared_from_this<OptimisticBatc
   void read_failed(KvCode code, const char* message);
   void compute();
   void compute_on_worker(bool may_merge);
+  // `held_bytes` is the size of `memory_` without the heap.
+  void start_long_run(bool may_merge, uint64_t held_bytes);
+  // `ended` runs on the loop, before the result is used.
+  void run_on_worker(bool may_merge, std::function<void()> ended);
   void computed();
   void commit_with_memory();
+  void wait_for_memory(uint64_t bytes, std::function<void()> granted);
   void list(const KeyRange& range);
   void commit();
   bool prepare_shared_commit(std::vector<Step>* steps) const;
