@@ -49,6 +49,8 @@ struct Settings {
   uint64_t max_connections = 10'000;
   uint64_t script_timeout_ns = 1'000'000'000;
   uint64_t script_memory_bytes = 64 << 20;
+  uint64_t script_cache_bytes = 64 << 20;  // these two follow runtime.memory
+  uint64_t message_queue_bytes = 64 << 20;
   uint64_t slowlog_ns = 100'000'000;
   bool strict_order = true;
   bool cross_shard_pipelines = true;

@@ -1,6 +1,8 @@
 #include "scripting/script_cache.h"
 
 #include <algorithm>
+#include <mutex>
+#include <shared_mutex>
 #include <utility>
 
 #include "bus/node_bus.h"
@@ -13,7 +15,8 @@ constexpr size_t kScriptHashDigits = 40;
 }  // namespace
 
 // Nodes send sources without hashes, so a script can only be stored under its true hash.
-ScriptCache::ScriptCache(Context* context) : context_(context) {
+ScriptCache::ScriptCache(Context* context)
+    : context_(context), scripts_(context->settings.script_cache_bytes) {
   NodeBus* bus = context->bus.get();
   bus->handle(BusType::script_add, [this](Loop*, uint32_t, std::string_view source) {
     if (source.size() <= kMaxScriptBytes) add(std::make_shared<const Script>(source));
@@ -27,8 +30,8 @@ ScriptCache::ScriptCache(Context* context) : context_(context) {
   });
 }
 
-ScriptCache::Entry ScriptCache::find(const std::string& sha1) {
-  const std::lock_guard lock(mutex_);
+ScriptCache::Entry ScriptCache::find(const std::string& sha1) const {
+  const std::shared_lock lock(mutex_);
   return scripts_.find(sha1);
 }
 
@@ -53,7 +56,7 @@ void ScriptCache::fetch(Loop* loop, std::vector<std::string> sha1s, std::functio
   sha1s.erase(std::unique(sha1s.begin(), sha1s.end()), sha1s.end());
   std::string request;
   for (const std::string& sha1 : sha1s) append_text(&request, sha1);
-  std::unique_lock lock(mutex_);
+  std::shared_lock lock(mutex_);
   const uint64_t flushes = flushes_;
   lock.unlock();
   context_->bus->call(loop, BusType::script_fetch, request,
@@ -105,12 +108,12 @@ void ScriptCache::clear() {
 }
 
 size_t ScriptCache::count() const {
-  const std::lock_guard lock(mutex_);
+  const std::shared_lock lock(mutex_);
   return scripts_.count();
 }
 
 uint64_t ScriptCache::bytes() const {
-  const std::lock_guard lock(mutex_);
+  const std::shared_lock lock(mutex_);
   return scripts_.bytes();
 }
 

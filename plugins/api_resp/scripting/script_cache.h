@@ -5,16 +5,22 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "context.h"
+#include "grey/common/striped_mutex.h"
+#include "grey/glue/memory_share.h"
 #include "scripting/script.h"
 #include "scripting/script_lru.h"
 
 namespace grey::resp {
+
+// Of the sources on one node.
+inline uint64_t script_cache_limit(ConfigView* config) {
+  return memory_share(config, {32, 4 << 20, 64 << 20});
+}
 
 // Any thread. `loop` is the current one, and each `done` runs once on it, possibly before the call
 // returns. Hashes are in lower case.
@@ -28,7 +34,7 @@ class ScriptCache {
 
   explicit ScriptCache(Context* context);
 
-  Entry find(const std::string& sha1);
+  Entry find(const std::string& sha1) const;
   void add(Entry script);
   // Adds the script on all nodes.
   void share(Loop* loop, const Entry& script, std::function<void()> done);
@@ -46,7 +52,7 @@ class ScriptCache {
                    uint64_t flushes);
 
   Context* const context_;
-  mutable std::mutex mutex_;  // guards the rest
+  mutable StripedMutex mutex_;  // guards the rest
   ScriptLru scripts_;
   uint64_t flushes_ = 0;
 };

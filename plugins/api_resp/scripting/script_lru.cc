@@ -4,23 +4,30 @@
 
 namespace grey::resp {
 
-ScriptLru::Entry ScriptLru::find(std::string_view sha1) {
+ScriptLru::Entry ScriptLru::find(std::string_view sha1) const {
   const auto found = by_sha1_.find(sha1);
   if (found == by_sha1_.end()) return nullptr;
-  order_.splice(order_.begin(), order_, found->second);
-  return order_.front();
+  const Slot& slot = *found->second;
+  if (!slot.is_used) slot.is_used = true;  // a store on every hit would contend for the cache line
+  return slot.script;
 }
 
 void ScriptLru::add(Entry script) {
   if (find(script->sha1)) return;
   bytes_ += script->source.size();
-  order_.push_front(std::move(script));
-  by_sha1_.emplace(order_.front()->sha1, order_.begin());
-  while (order_.size() > kMaxCount || bytes_ > kMaxBytes) {
-    bytes_ -= order_.back()->source.size();
-    by_sha1_.erase(order_.back()->sha1);
-    order_.pop_back();
+  while (!order_.empty() && (order_.size() == kMaxCount || bytes_ > max_bytes_)) evict_one();
+  const Slot& slot = order_.emplace_back(std::move(script));
+  by_sha1_.emplace(slot.script->sha1, &slot);
+}
+
+void ScriptLru::evict_one() {
+  while (order_.front().is_used.exchange(false)) {
+    order_.splice(order_.end(), order_, order_.begin());
   }
+  const Script& script = *order_.front().script;
+  bytes_ -= script.source.size();
+  by_sha1_.erase(script.sha1);
+  order_.pop_front();
 }
 
 void ScriptLru::clear() {

@@ -1,12 +1,15 @@
-// A bounded set of scripts that evicts the least recently used.
+// A bounded set of scripts that evicts the least recently used, approximately: a use only marks a
+// script, and eviction gives a marked one a second chance.
 #ifndef GREY_PLUGINS_API_RESP_SCRIPT_LRU_H_
 #define GREY_PLUGINS_API_RESP_SCRIPT_LRU_H_
 
+#include <atomic>
 #include <cstdint>
 #include <list>
 #include <memory>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 
 #include "scripting/script.h"
 
@@ -17,10 +20,11 @@ class ScriptLru {
   using Entry = std::shared_ptr<const Script>;
 
   static constexpr size_t kMaxCount = 10'000;
-  static constexpr uint64_t kMaxBytes = 64 << 20;
 
-  // Both count as a use.
-  Entry find(std::string_view sha1);
+  explicit ScriptLru(uint64_t max_bytes) : max_bytes_(max_bytes) {}
+
+  // Both count as a use of a known script. The const methods may run concurrently.
+  Entry find(std::string_view sha1) const;
   void add(Entry script);
   void clear();
 
@@ -28,8 +32,18 @@ class ScriptLru {
   uint64_t bytes() const { return bytes_; }  // of the sources
 
  private:
-  std::list<Entry> order_;  // the most recently used first
-  std::unordered_map<std::string_view, std::list<Entry>::iterator> by_sha1_;
+  struct Slot {
+    explicit Slot(Entry entry) : script(std::move(entry)) {}
+
+    const Entry script;
+    mutable std::atomic<bool> is_used{false};
+  };
+
+  void evict_one();
+
+  const uint64_t max_bytes_;
+  std::list<Slot> order_;  // the next candidate for eviction first
+  std::unordered_map<std::string_view, const Slot*> by_sha1_;
   uint64_t bytes_ = 0;
 };
 

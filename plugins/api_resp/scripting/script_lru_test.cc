@@ -8,8 +8,10 @@
 namespace grey::resp {
 namespace {
 
+constexpr uint64_t kCacheBytes = 2 << 20;
+
 TEST(ScriptLru, EvictsTheLeastRecentlyUsedAtTheCountLimit) {
-  ScriptLru scripts;
+  ScriptLru scripts(kCacheBytes);
   const auto add = [&](size_t n) { scripts.add(std::make_shared<Script>(std::to_string(n))); };
   for (size_t n = 0; n < ScriptLru::kMaxCount; ++n) add(n);
   EXPECT_TRUE(scripts.find(sha1_of("0")));
@@ -21,8 +23,19 @@ TEST(ScriptLru, EvictsTheLeastRecentlyUsedAtTheCountLimit) {
   EXPECT_FALSE(scripts.find(sha1_of("2")));
 }
 
+TEST(ScriptLru, AUseGivesOneSecondChanceAndNeverDisplacesTheNewScript) {
+  ScriptLru scripts(2);
+  const auto add = [&](const char* source) { scripts.add(std::make_shared<Script>(source)); };
+  for (const char* source : {"a", "b", "a", "b", "c"}) add(source);
+  EXPECT_FALSE(scripts.find(sha1_of("a")));
+  add("d");
+  EXPECT_FALSE(scripts.find(sha1_of("b")));
+  EXPECT_TRUE(scripts.find(sha1_of("c")));
+  EXPECT_TRUE(scripts.find(sha1_of("d")));
+}
+
 TEST(ScriptLru, EvictsAtTheByteLimit) {
-  ScriptLru scripts;
+  ScriptLru scripts(kCacheBytes);
   const auto add = [&](std::string source, size_t bytes) {
     source.resize(bytes);
     const auto script = std::make_shared<Script>(source);
@@ -32,17 +45,17 @@ TEST(ScriptLru, EvictsAtTheByteLimit) {
   std::vector<std::string> kept = {add("oldest, but used again", kMaxScriptBytes)};
   const std::string first_half = add("first half", kMaxScriptBytes / 2);
   const std::string second_half = add("second half", kMaxScriptBytes / 2);
-  for (size_t n = 2; n < ScriptLru::kMaxBytes / kMaxScriptBytes; ++n) {
+  for (size_t n = 2; n < kCacheBytes / kMaxScriptBytes; ++n) {
     kept.push_back(add(std::to_string(n), kMaxScriptBytes));
   }
-  EXPECT_EQ(scripts.bytes(), ScriptLru::kMaxBytes);
+  EXPECT_EQ(scripts.bytes(), kCacheBytes);
   EXPECT_TRUE(scripts.find(kept.front()));
 
   kept.push_back(add("needs the space of both halves", kMaxScriptBytes));
   EXPECT_FALSE(scripts.find(first_half));
   EXPECT_FALSE(scripts.find(second_half));
   for (const std::string& sha1 : kept) EXPECT_TRUE(scripts.find(sha1)) << sha1;
-  EXPECT_EQ(scripts.bytes(), ScriptLru::kMaxBytes);
+  EXPECT_EQ(scripts.bytes(), kCacheBytes);
   scripts.clear();
   EXPECT_EQ(scripts.bytes() + scripts.count(), 0U);
 }
