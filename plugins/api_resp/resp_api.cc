@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "grey/common/memory_budget.h"
+#include "pubsub/pubsub_limits.h"
+#include "scripting/script_cache.h"
 #include "session.h"
 
 namespace grey::resp {
@@ -19,6 +21,8 @@ Settings read_settings(Host* host) {
   settings.max_connections = static_cast<uint64_t>(config->integer("max_connections", 10000));
   settings.script_timeout_ns = config->duration_ns("script_timeout", settings.script_timeout_ns);
   settings.script_memory_bytes = config->size_bytes("script_memory", settings.script_memory_bytes);
+  settings.script_cache_bytes = script_cache_limit(config);
+  settings.message_queue_bytes = message_queue_limit(config, settings.most_bytes);
   settings.slowlog_ns = config->duration_ns("slowlog_threshold", settings.slowlog_ns);
   const char* order = config->text("pipeline_order");
   settings.strict_order = !order || std::string_view(order) != "per_key";

@@ -8,8 +8,6 @@
 namespace grey::resp {
 namespace {
 
-// Leaves space for the other senders' calls in flight beside one message of the largest size.
-constexpr uint64_t kMaxInboxBytes = 64 << 20;
 constexpr uint64_t kInboxWarningIntervalNs = 10'000'000'000;
 
 // The cost of these depends on this node's subscriptions, which the sender does not know.
@@ -92,12 +90,13 @@ void NodeBus::on_message(uint32_t from, uint32_t route, const BufferRef* payload
   if (!needs_pacing(bytes)) return loops_[loop]->receive(from, route, bytes);
   Inbox& inbox = inboxes_[loop];
   if (context_->stopping) return;
-  if (inbox.bytes >= kMaxInboxBytes) {
+  const uint64_t limit_bytes = context_->settings.message_queue_bytes;
+  if (inbox.bytes >= limit_bytes) {
     const uint64_t now_ns = host_->loop(loop)->now_ns();
     if (now_ns < inbox.next_warning_ns) return;
     inbox.next_warning_ns = now_ns + kInboxWarningIntervalNs;
     return log_line(host_, LogLevel::warning,
-                    "dropping pub/sub messages from other nodes: ", kMaxInboxBytes >> 20,
+                    "dropping pub/sub messages from other nodes: ", limit_bytes >> 20,
                     " MiB are already waiting. Publish less");
   }
   inbox.bytes += sizeof(Received) + bytes.size();

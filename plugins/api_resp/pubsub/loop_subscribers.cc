@@ -45,7 +45,7 @@ bool LoopSubscribers::enqueue(std::shared_ptr<const PublishedMessage> publicatio
   for (const std::string& pattern : patterns) bytes += sizeof(std::string) + pattern.size();
   {
     const std::lock_guard lock(mutex_);
-    if (mailbox_bytes_ + bytes > kMaxMailboxBytes) return false;
+    if (mailbox_bytes_ >= mailbox_limit_bytes_) return false;
     mailbox_bytes_ += bytes;
     mailbox_.push_back({std::move(publication), std::move(patterns), bytes, next_number_++});
     if (std::exchange(is_delivering_, true)) return true;

@@ -44,8 +44,9 @@ Buffer encode_delivery(uint32_t protocol, Topic topic, std::string_view name,
 // cannot overtake earlier ones from another loop.
 class LoopSubscribers : public std::enable_shared_from_this<LoopSubscribers> {
  public:
-  LoopSubscribers(Loop* loop, std::shared_ptr<Pacer> pacer)
-      : loop_(loop), pacer_(std::move(pacer)) {}
+  // The mailbox is full once it holds `mailbox_limit_bytes`.
+  LoopSubscribers(Loop* loop, std::shared_ptr<Pacer> pacer, uint64_t mailbox_limit_bytes)
+      : loop_(loop), pacer_(std::move(pacer)), mailbox_limit_bytes_(mailbox_limit_bytes) {}
 
   // The recipient gets none of the messages that are already queued.
   void add(Topic topic, std::string_view name, Recipient* recipient);
@@ -77,6 +78,7 @@ class LoopSubscribers : public std::enable_shared_from_this<LoopSubscribers> {
 
   Loop* const loop_;
   const std::shared_ptr<Pacer> pacer_;
+  const uint64_t mailbox_limit_bytes_;
   Names channels_;
   Names patterns_;
   uint64_t removals_ = 0;

@@ -38,7 +38,7 @@ class LoopSubscribersTest : public testing::Test {
   testkit::FakeLoop loop_;
   ManualClock clock_;
   std::shared_ptr<LoopSubscribers> subscribers_ =
-      std::make_shared<LoopSubscribers>(&loop_, std::make_shared<Pacer>(&loop_, &clock_));
+      std::make_shared<LoopSubscribers>(&loop_, std::make_shared<Pacer>(&loop_, &clock_), 24 << 20);
   std::array<RecordingRecipient, 3> recipients_;
 };
 
@@ -91,6 +91,13 @@ TEST_F(LoopSubscribersTest, ANewSubscriberGetsNoEarlierMessage) {
   ASSERT_TRUE(enqueue("n"));
   run_posted();
   EXPECT_EQ(recipients_[0].received, "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nn\r\n");
+}
+
+TEST_F(LoopSubscribersTest, ASmallMailboxTakesTheLargestMessageBehindOthers) {
+  const std::string largest(16 << 20, 'x');
+  EXPECT_TRUE(enqueue(largest) && enqueue("m") && enqueue(largest));
+  EXPECT_FALSE(enqueue("m"));
+  run_posted();
 }
 
 TEST_F(LoopSubscribersTest, AFullMailboxRefusesMessagesUntilItIsEmptied) {

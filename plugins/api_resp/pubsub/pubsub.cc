@@ -20,8 +20,8 @@ bool is_publishable(std::string_view channel, std::string_view message) {
 
 PubSub::PubSub(Context* context) : context_(context), listings_(context->host->loop_count()) {
   for (uint32_t index = 0; index < context->host->loop_count(); ++index) {
-    loops_.push_back(
-        std::make_shared<LoopSubscribers>(context->host->loop(index), context->pacers[index]));
+    loops_.push_back(std::make_shared<LoopSubscribers>(
+        context->host->loop(index), context->pacers[index], context->settings.message_queue_bytes));
   }
   context->bus->handle(BusType::publish, [this](Loop* loop, uint32_t, std::string_view body) {
     std::string reply;
@@ -89,7 +89,8 @@ uint64_t PubSub::publish_here(Loop* loop, std::string_view channel, std::string_
 void PubSub::warn_of_drop(Loop* loop) {
   if (loop->now_ns() < next_warning_ns_.load()) return;
   next_warning_ns_ = loop->now_ns() + kDropWarningIntervalNs;
-  log_line(context_->host, LogLevel::warning, "dropping pub/sub messages: ", kMaxMailboxBytes >> 20,
+  log_line(context_->host, LogLevel::warning,
+           "dropping pub/sub messages: ", context_->settings.message_queue_bytes >> 20,
            " MiB are already waiting for an event loop. Publish less, or spread the subscribers "
            "over more nodes");
 }

@@ -2,8 +2,11 @@
 #ifndef GREY_PLUGINS_API_RESP_PUBSUB_LIMITS_H_
 #define GREY_PLUGINS_API_RESP_PUBSUB_LIMITS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+
+#include "grey/glue/memory_share.h"
 
 namespace grey::resp {
 
@@ -24,8 +27,13 @@ inline constexpr size_t kMaxNotifiedSubscriptions = 1000;
 inline constexpr size_t kMaxPatterns = 4096;
 inline constexpr size_t kMaxWildcardBytes = 16 << 10;
 
-// Per event loop, of messages that wait for it.
-inline constexpr size_t kMaxMailboxBytes = 64 << 20;
+// Per event loop, of the messages in its mailbox, and again in its bus inbox. It is not divided
+// among the loops, because each must hold the largest message and other senders' calls in flight.
+inline uint64_t message_queue_limit(ConfigView* config, uint64_t max_command_bytes) {
+  constexpr uint64_t kOtherSendersBytes = 8 << 20;
+  const uint64_t largest_bytes = std::min<uint64_t>(max_command_bytes, kMaxPublishBytes);
+  return memory_share(config, {32, largest_bytes + kOtherSendersBytes, 64 << 20});
+}
 
 // Per PUBSUB command.
 inline constexpr size_t kMaxCountedChannels = 10'000;
