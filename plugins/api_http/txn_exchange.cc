@@ -17,6 +17,9 @@ namespace {
 constexpr char kForms[] = "revision, exists, value, at_least or at_most";
 constexpr size_t kQuotedKeyBytes = 100;
 constexpr size_t kTailBytes = 64;  // of the response, after its results
+// What a condition or operation takes beside its key and value, here and in the service.
+constexpr uint64_t kPartMemoryBytes = 640;
+constexpr uint64_t kUnchargedPartsBytes = 16 << 10;  // like a small request
 
 void parse_bound(const boost::json::value& bound, KvIntegerCompare kind, TxnCompare* out,
                  std::string* error) {
@@ -249,7 +252,22 @@ std::optional<TxnDocument> parse_txn(ByteView body, std::string* error, bool* to
   return txn;
 }
 
+// A short body can have many parts, so they are charged before it is parsed.
 void TxnExchange::run() {
+  const uint64_t timeout_ns = timeout_ms * 1'000'000;
+  deadline_ns_ = loop_->now_ns() + timeout_ns;
+  const auto braces = static_cast<uint64_t>(std::ranges::count(body_.text(), '{'));
+  const uint64_t bytes = std::min<uint64_t>(braces, kMaxTxnParts) * kPartMemoryBytes;
+  if (!context_->memory || bytes <= kUnchargedPartsBytes) return parse_and_submit();
+  parts_memory_.open(context_->memory.get());
+  if (parts_memory_.try_resize(bytes)) return parse_and_submit();
+  parts_memory_.wait(bytes, timeout_ns, [this](bool granted) {
+    if (granted) return parse_and_submit();
+    finish(error_response(429, "busy", "request buffers are full; nothing was written"));
+  });
+}
+
+void TxnExchange::parse_and_submit() {
   std::string error;
   bool too_many = false;
   auto txn = parse_txn(body_.view(), &error, &too_many);
@@ -271,7 +289,7 @@ void TxnExchange::run() {
   const std::vector<KvTxnOperation> otherwise = operations_of(txn_.otherwise);
   KvTxnRequest request{};
   request.struct_size = sizeof(request);
-  request.deadline_ns = loop_->now_ns() + timeout_ms * 1'000'000;
+  request.deadline_ns = deadline_ns_;
   request.compares = compares.data();
   request.compare_count = static_cast<uint32_t>(compares.size());
   request.then_operations = then.data();

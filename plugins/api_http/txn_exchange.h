@@ -7,6 +7,7 @@
 
 #include "batch_exchange.h"
 #include "exchange.h"
+#include "grey/common/memory_hold.h"
 #include "grey/kv_transactions.h"
 
 namespace grey::http {
@@ -42,6 +43,7 @@ class TxnExchange final : public Exchange, private KvTransactionDone {
 
  private:
   void run() override;
+  void parse_and_submit();
   void done(const KvTxnResponse* response) noexcept override;
   void append_results(const std::vector<TxnStep>& operations, const KvTxnResponse& response,
                       std::string* text) const;
@@ -53,6 +55,8 @@ class TxnExchange final : public Exchange, private KvTransactionDone {
   KvTxnOptions options_;
   Buffer body_;
   TxnDocument txn_;
+  MemoryHold parts_memory_;
+  uint64_t deadline_ns_ = 0;
 };
 
 }  // namespace grey::http

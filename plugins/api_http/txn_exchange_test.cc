@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "grey/common/memory_budget.h"
 #include "grey/glue/plugin.h"
 #include "grey/testkit/fake_kv.h"
 #include "routes.h"
@@ -86,6 +87,25 @@ TEST_F(Txn, ComparesAndOperationsReachTheService) {
       R"({"error":{"code":"not_found")"))
       << response.text;
   EXPECT_NE(response.text.find("too_large"), std::string::npos) << response.text;
+}
+
+TEST_F(Txn, ManyOperationsNeedMemoryAndFewDoNot) {
+  MemoryBudget budget(host_.loop(0), 64 << 10);
+  context_.memory = budget.open_account();
+  MemoryHold other_client;
+  other_client.open(budget.open_account().get());
+  ASSERT_TRUE(other_client.try_resize(2 << 20));
+  const auto gets = [](int count) {
+    std::string body = R"({"then":[)";
+    while (count-- > 0) body.append(R"({"get":{"key":"a"}})").append(count == 0 ? "]}" : ",");
+    return body;
+  };
+  EXPECT_EQ(ask(gets(100)).status, 429);
+  EXPECT_EQ(txns_.asked, "");
+  EXPECT_EQ(ask(gets(10)).status, 200);
+  other_client.close();
+  EXPECT_EQ(ask(gets(100)).status, 200);
+  context_.memory = {};
 }
 
 TEST_F(Txn, TheOtherBranchIsAnsweredWithItsOwnOperations) {

@@ -14,6 +14,7 @@ constexpr uint32_t kMostTries = 100;  // each of which somebody else has spoiled
 // After so many, a value of this size is left to a transaction, whose answer has room for it.
 constexpr uint32_t kFewTries = 8;
 constexpr uint64_t kSmallValue = 16 << 10;
+constexpr uint64_t kTxnStepBytes = 384;
 
 }  // namespace
 
@@ -50,7 +51,24 @@ void PlanWork::begin(std::function<void()> done) {
   outcomes_.resize(plan_.steps.size());
   if (plan_.steps.empty() && plan_.conditions.empty()) return finish();
   if (plan_.reads_first) return read_first();
-  is_direct(plan_) ? submit_more() : submit_steps(0);
+  is_direct(plan_) ? submit_more() : submit_with_memory();
+}
+
+// A transaction's operations take far more memory in the service than in the command. One with too
+// many is refused there, and then runs key by key.
+void PlanWork::submit_with_memory() {
+  const uint64_t bytes = plan_.steps.size() * kTxnStepBytes;
+  if (bytes <= kSmallValue || plan_.steps.size() > kMaxTxnParts || !login_.memory) {
+    return submit_steps(0);
+  }
+  steps_.open(login_.memory);
+  if (steps_.try_resize(bytes)) return submit_steps(0);
+  const uint64_t left_ns = deadline_ns - std::min(deadline_ns, loop_->now_ns());
+  steps_.wait(bytes, left_ns, [this, self = shared_from_this()](bool granted) {
+    if (granted && !is_cancelled) return submit_steps(0);
+    fail(KvCode::busy, "request buffers are full; nothing was written");
+    finish();
+  });
 }
 
 void PlanWork::conclude(std::span<const KvTxnResult> results, std::function<void()> done) {
@@ -208,6 +226,7 @@ void PlanWork::finish() {
   error_.empty() ? plan_.answer(outcomes_, &reply) : reply.error(error_);
   outcomes_.clear();
   plan_ = {};
+  steps_.close();
   std::exchange(done_, nullptr)();
   values_.close();
 }

@@ -36,6 +36,7 @@ class PlanWork final : public Work {
 
  private:
   void read_first();
+  void submit_with_memory();
   // Of the steps from `first` on.
   void submit_steps(size_t first);
   void take_results(size_t first, std::span<const KvTxnResult> results);
@@ -55,6 +56,7 @@ class PlanWork final : public Work {
   Before before_;
   std::function<void()> done_;
   std::vector<Outcome> outcomes_;
+  MemoryHold steps_;    // open if they are many
   MemoryHold values_;   // open once they are large
   uint64_t bytes_ = 0;  // of values that have come
   size_t next_ = 0;     // step

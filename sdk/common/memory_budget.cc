@@ -149,8 +149,10 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
 
   void wait(MemoryClaim* claim, uint64_t bytes, uint64_t timeout_ns,
             MemoryWaiter* waiter) noexcept override {
-    // Waiting requests hold memory too, so there cannot be any number of them.
-    const bool is_crowded = budget_->traffic_.small() > limit_bytes() && !paused_since_ns_;
+    // Waiting requests hold memory too, so there cannot be any number of them. The margin is for
+    // admitted ones, which can fill the budget and overdraw it.
+    const uint64_t crowded_bytes = limit_bytes() + limit_bytes() / 8;
+    const bool is_crowded = budget_->traffic_.small() > crowded_bytes && !paused_since_ns_;
     claim->waiter = waiter;
     claim->wanted_bytes = bytes;
     claim->expires_ns = clock_ns() + (is_crowded ? 0 : timeout_ns);

@@ -154,8 +154,13 @@ TEST_F(MemoryBudgetTest, ACrowdOfSmallHoldersStarvesAClientThatIsRefused) {
   while (open().hold.try_resize(60 << 10)) {
   }
   MemoryAccount* holder = requests.front().hold.account();
+  Request& patient = requests.back();
+  patient.wait(60 << 10);
+  loop->advance();
+  EXPECT_EQ(patient.granted, std::nullopt) << "admitted holders alone are no crowd";
   EXPECT_EQ(holder->starves_others(), 0U);
-  requests.back().wait(60 << 10);
+  while (budget.used() < 2 * budget.limit()) open().hold.resize(60 << 10);
+  open().wait(60 << 10);
   loop->advance();
   EXPECT_EQ(requests.back().granted, false);
   EXPECT_EQ(holder->starves_others(), 1U);
