@@ -1,14 +1,17 @@
 #include "rocks_cold_gets.h"
 
 #include <deque>
+#include <optional>
 #include <utility>
 
 #include "grey/glue/engine.h"
+#include "rocks_large_blocks.h"
 #include "rocks_page_cache.h"
 
 namespace grey::rocks {
 namespace {
 
+constexpr uint64_t kAmpleMemoryBytes = 1 << 30;
 constexpr size_t kGetsPerBatch = 32;
 constexpr uint64_t kHeldValueBytes = 1 << 20;  // more is returned before the batch ends
 constexpr int kPrefetchesPerGet = 3;           // a filter, an index and a data block
@@ -30,19 +33,12 @@ struct ColdGet final : ValueSink {
   Buffer found;
 };
 
-void get_alone(Workers* workers, RocksEngine* engine, Loop* loop, uint32_t partition, Buffer key,
-               ValueDone* done) {
-  get_on_worker(workers, loop, done, [engine, partition, key = std::move(key)](ValueSink* sink) {
-    return engine->get(partition, key.view(), false, sink);
-  });
-}
-
 }  // namespace
 
 class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
  public:
-  Batch(Loop* loop, Workers* workers, RocksEngine* engine)
-      : loop_(loop), workers_(workers), engine_(engine) {}
+  Batch(Loop* loop, const ColdGets* owner)
+      : loop_(loop), owner_(owner), workers_(owner->host_->workers()), engine_(owner->engine_) {}
 
   [[nodiscard]] bool accepts_more() const { return !started_ && waiting_.size() < kGetsPerBatch; }
   void add(ColdGet get) { waiting_.push_back(std::move(get)); }
@@ -79,7 +75,7 @@ class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
       ++get.prefetches;
       waiting_.push_back(std::move(get));
     } else {  // a large value or a closed table
-      get_alone(workers_, engine_, loop_, get.partition, std::move(get.key), get.done);
+      owner_->get_alone(loop_, get.partition, std::move(get.key), get.done);
     }
   }
 
@@ -90,6 +86,7 @@ class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
   }
 
   Loop* const loop_;
+  const ColdGets* const owner_;
   Workers* const workers_;
   RocksEngine* const engine_;
   bool started_ = false;  // loop only
@@ -100,16 +97,31 @@ class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
 };
 
 ColdGets::ColdGets(Host* host, RocksEngine* engine)
-    : host_(host), engine_(engine), gathering_(host->loop_count()) {}
+    : host_(host),
+      engine_(engine),
+      has_little_memory_(host->config()->size_bytes("runtime.memory", kAmpleMemoryBytes) <
+                         kAmpleMemoryBytes),
+      gathering_(host->loop_count()) {}
+
+// A large value is held up to three times while it is read, so a small node reads one at a time.
+void ColdGets::get_alone(Loop* loop, uint32_t partition, Buffer key, ValueDone* done) const {
+  auto read = [engine = engine_, takes_turns = has_little_memory_, partition,
+               key = std::move(key)](ValueSink* sink) {
+    std::optional<LargeBlockGuard> guard;
+    if (takes_turns) guard.emplace();
+    return engine->get(partition, key.view(), false, sink);
+  };
+  get_on_worker(host_->workers(), loop, done, std::move(read));
+}
 
 void ColdGets::submit(Loop* loop, uint32_t partition, ByteView key, ValueDone* done) {
   std::optional<MissedBlock> missed = take_missed_block();
   if (!missed || !loop->is_current()) {
-    return get_alone(host_->workers(), engine_, loop, partition, Buffer::copy_of(key), done);
+    return get_alone(loop, partition, Buffer::copy_of(key), done);
   }
   std::shared_ptr<Batch>& batch = gathering_[loop->index()];
   if (!batch || !batch->accepts_more()) {
-    batch = std::make_shared<Batch>(loop, host_->workers(), engine_);
+    batch = std::make_shared<Batch>(loop, this);
     auto start = [batch] { batch->start(); };
     loop->defer(TurnPhase::flush, new OnceTask<decltype(start)>(std::move(start)));
   }

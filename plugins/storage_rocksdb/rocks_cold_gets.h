@@ -24,8 +24,11 @@ class ColdGets {
  private:
   class Batch;
 
+  void get_alone(Loop* loop, uint32_t partition, Buffer key, ValueDone* done) const;
+
   Host* const host_;
   RocksEngine* const engine_;
+  const bool has_little_memory_;
   std::vector<std::shared_ptr<Batch>> gathering_;  // by loop, and used only on that loop
 };
 

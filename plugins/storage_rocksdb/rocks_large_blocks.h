@@ -9,7 +9,7 @@
 
 namespace grey::rocks {
 
-// Covers one scan on the current thread, and must outlive its iterator.
+// Covers one scan or get on the current thread, and must outlive its iterator.
 class LargeBlockGuard {
  public:
   explicit LargeBlockGuard(uint64_t readahead_bytes = 0);
