@@ -92,6 +92,8 @@ def string_entries() -> list[Entry]:
               needs=(LARGE,), error=TOO_LARGE),
         redis("MGET", "too many large values, key by key", lambda _: [large_key(number) for number in range(2000)],
               needs=(LARGE,), error=TOO_LARGE),
+        redis("MGET", "most keys in one transaction", lambda _: [small_key(number) for number in range(TXN_OPERATIONS)],
+              depth=8, needs=(SMALL,)),
         redis("MGET", "most keys", lambda _: [small_key(number) for number in most(64)], needs=(SMALL,)),
         redis("MSET", "large values", lambda _: pairs(2), depth=4),
         redis("MSET", "most keys", lambda _: pairs(TXN_OPERATIONS), depth=4),

@@ -9,6 +9,9 @@
 namespace grey::kv {
 namespace {
 
+// Looking a key up takes about as long as copying this much.
+constexpr uint64_t kLookupCostBytes = 1024;
+
 bool any_changed(KvMachine* machine, const std::vector<KeyClaim>& keys, uint64_t position) {
   return std::ranges::any_of(keys, [&](const KeyClaim& claim) {
     return machine->changes().changed_since(claim.key, position);
@@ -84,7 +87,8 @@ class FirstRead final : private BatchOwner {
     } else {
       operation_->value = encode_txn_reply(reply);
     }
-    host_->fetches()->spend(evaluation_.stored_bytes() + operation_->value.size());
+    host_->fetches()->spend(evaluation_.stored_bytes() + operation_->value.size() +
+                            keys_.size() * kLookupCostBytes);
     return ok_status();
   }
 
