@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "target.h"
+
 namespace grey::http {
 namespace {
 
@@ -93,6 +95,17 @@ std::optional<boost::json::value> parse_body(ByteView body, size_t max_parts, st
   *error =
       "a field is given twice at byte offset " + std::to_string(duplicate_offset(text_of(body)));
   return std::nullopt;
+}
+
+std::optional<uint64_t> parse_revision(const boost::json::value& value) {
+  if (value.is_uint64()) return value.get_uint64();
+  if (value.is_int64() && value.get_int64() >= 0) return static_cast<uint64_t>(value.get_int64());
+  if (!value.is_string()) return std::nullopt;
+  std::string_view text(value.get_string().data(), value.get_string().size());
+  if (text.size() >= 2 && text.front() == '"' && text.back() == '"') {
+    text = text.substr(1, text.size() - 2);
+  }
+  return parse_number(text);
 }
 
 }  // namespace grey::http

@@ -3,6 +3,7 @@
 #define GREY_PLUGINS_API_HTTP_JSON_BODY_H_
 
 #include <boost/json/value.hpp>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -16,6 +17,9 @@ namespace grey::http {
 // members of one name, of which one would be lost.
 std::optional<boost::json::value> parse_body(ByteView body, size_t max_parts, std::string* error,
                                              bool* too_many);
+
+// A decimal string, with or without an ETag's quotes, or a non-negative integer.
+std::optional<uint64_t> parse_revision(const boost::json::value& value);
 
 }  // namespace grey::http
 
