@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <optional>
+#include <utility>
 
 #include "api_failure.h"
 #include "encoding.h"
@@ -68,7 +69,7 @@ bool settles_earlier_attempts(const Failure& failure) {
 }  // namespace
 
 Api::Api(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> identity,
-         std::chrono::milliseconds timeout, std::string token, std::stop_token stop)
+         std::chrono::milliseconds timeout, BearerToken token, std::stop_token stop)
     : client_(std::move(endpoints), std::move(identity), timeout, std::move(stop)),
       timeout_(timeout),
       token_(std::move(token)) {}
@@ -77,14 +78,40 @@ std::unique_ptr<Api> Api::clone(std::chrono::milliseconds timeout, std::stop_tok
   auto api = std::make_unique<Api>(client_.endpoints(), client_.identity(), timeout, token_,
                                    std::move(stop));
   api->has_responded_ = has_responded_;
+  api->is_token_in_use_ = is_token_in_use_;
   return api;
 }
 
-HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
+// A secret is kept for as long as it works: the file may have been given another identity's token,
+// which cannot renew this one's leases. A 401 means that nothing was done, so repeating is safe.
+HttpOutcome Api::exchange_with_token(const HttpRequest& request) {
+  // After a rotation without overlap, the file is updated a moment later than the cluster.
+  constexpr std::chrono::seconds kFileGrace{3};
+  constexpr std::chrono::milliseconds kFilePoll{50};
+  const bool may_wait = std::exchange(is_token_in_use_, true) && !token_.path().empty();
   HttpRequest authenticated = request;
-  if (!token_.empty()) authenticated.headers["Authorization"] = "Bearer " + token_;
-  HttpOutcome outcome = client_.exchange(authenticated);
-  if (client_.stop_token().stop_requested()) throw Cancelled();
+  std::optional<std::chrono::steady_clock::time_point> deadline;
+  while (true) {
+    if (!token_.secret().empty()) {
+      authenticated.headers["Authorization"] = "Bearer " + token_.secret();
+    }
+    HttpOutcome outcome = client_.exchange(authenticated);
+    if (client_.stop_token().stop_requested()) throw Cancelled();
+    if (outcome.kind != HttpOutcome::Kind::answered || outcome.response.status != 401) {
+      return outcome;
+    }
+    if (!deadline) deadline = std::chrono::steady_clock::now() + kFileGrace;
+    const auto is_late = [&] { return std::chrono::steady_clock::now() >= *deadline; };
+    bool has_changed = !is_late() && token_.reread();
+    for (; !has_changed && may_wait && !is_late(); has_changed = token_.reread()) wait(kFilePoll);
+    if (has_changed) continue;
+    is_token_in_use_ = false;
+    return outcome;
+  }
+}
+
+HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
+  HttpOutcome outcome = exchange_with_token(request);
   switch (outcome.kind) {
     case HttpOutcome::Kind::unreachable:
       throw Failure(kUnreachable,
@@ -104,7 +131,7 @@ HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
   has_responded_ = true;
   if (outcome.response.status == 401 || outcome.response.status == 403) {
     std::string message = failure_of(outcome.response, on_404).what();
-    if (outcome.response.status == 401 && token_.empty()) {
+    if (outcome.response.status == 401 && token_.secret().empty()) {
       message += "; pass a token with --token-file FILE, GREY_TOKEN or GREY_TOKEN_FILE";
     }
     throw ResponseFailure(Failure(kFailed, message).denied(), outcome.response);

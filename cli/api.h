@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "bearer_token.h"
 #include "http_client.h"
 
 namespace greyctl {
@@ -26,8 +27,9 @@ struct Cancelled {};
 class Api {
  public:
   // As HttpClient's. `token` is sent with every request as a bearer token, unless it is empty.
+  // When the cluster rejects it, the request is repeated with a newer secret from its file.
   Api(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> identity,
-      std::chrono::milliseconds timeout, std::string token, std::stop_token stop = {});
+      std::chrono::milliseconds timeout, BearerToken token, std::stop_token stop = {});
 
   // Another client, for another thread or timeout. It starts at this one's current endpoint.
   std::unique_ptr<Api> clone(std::chrono::milliseconds timeout, std::stop_token stop = {}) const;
@@ -65,9 +67,12 @@ class Api {
   std::string timeout_parameter() const;
 
  private:
+  HttpOutcome exchange_with_token(const HttpRequest& request);
+
   HttpClient client_;
   std::chrono::milliseconds timeout_;
-  std::string token_;
+  BearerToken token_;
+  bool is_token_in_use_ = false;  // It was sent before, and not rejected.
   bool has_responded_ = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 
 #include "duration.h"
 #include "encoding.h"
@@ -10,6 +11,32 @@
 #include "token.h"
 
 namespace greyctl {
+namespace {
+
+std::optional<NamedFile> tls_file(const Context& context, const std::string& flag,
+                                  const char* variable) {
+  if (const auto path = context.flag(flag)) return NamedFile{*path, "--" + flag};
+  const char* path = context.variable(variable);
+  if (path == nullptr || *path == '\0') return std::nullopt;
+  return NamedFile{path, variable};
+}
+
+TlsFlags tls_files(const Context& context) {
+  TlsFlags files = {tls_file(context, "cacert", "GREY_CACERT"),
+                    tls_file(context, "cert", "GREY_CERT"), tls_file(context, "key", "GREY_KEY")};
+  // GREY_KEY belongs to the certificate that --cert replaces.
+  if (context.has("cert") && !context.has("key")) files.key.reset();
+  return files;
+}
+
+// The program may change its directory. Links stay, because a rotation may redirect them.
+std::string path_variable(const std::string& name, const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path absolute = std::filesystem::absolute(path, error);
+  return name + "=" + (error ? path : absolute.string());
+}
+
+}  // namespace
 
 Context::Context(const Arguments& arguments, const Environment& environment)
     : arguments_(arguments), environment_(environment) {
@@ -29,6 +56,10 @@ Context::Context(const Arguments& arguments, const Environment& environment)
     }
     timeout_ = *timeout;
   }
+}
+
+std::ostream& Context::out() const {
+  return json_ && environment_.out_is_terminal ? terminal_json_ : environment_.out;
 }
 
 std::optional<std::string> Context::flag(const std::string& name) const {
@@ -70,12 +101,13 @@ void Context::refuse_idle_certificates(const std::vector<Endpoint>& endpoints) c
 Api& Context::api() {
   if (!api_) {
     const std::string config = config_path();
-    endpoints_ = choose_endpoints(all("endpoint"), environment_.variable, config);
+    const TlsFlags tls = tls_files(*this);
+    endpoints_ = choose_endpoints(all("endpoint"), environment_.variable, config,
+                                  tls.cacert || tls.cert || tls.key);
     refuse_idle_certificates(endpoints_);
     if (std::any_of(endpoints_.begin(), endpoints_.end(),
                     [](const Endpoint& e) { return e.tls; })) {
-      identity_ = TlsIdentity::load({flag("cacert"), flag("cert"), flag("key")},
-                                    read_node_config(config, environment_.variable));
+      identity_ = TlsIdentity::load(tls, read_node_config(config, environment_.variable));
     }
     token_ = choose_token({.file = flag("token-file"), .local = has("local-token")},
                           environment_.variable);
@@ -96,7 +128,29 @@ const std::shared_ptr<const TlsIdentity>& Context::identity() {
 
 const std::string& Context::token() {
   (void)api();
-  return token_;
+  return token_.secret();
+}
+
+std::vector<std::string> Context::connection_variables() {
+  (void)api();
+  std::vector<std::string> variables;
+  if (has("endpoint")) {
+    std::string urls;
+    for (const Endpoint& endpoint : endpoints_) urls += (urls.empty() ? "" : ",") + endpoint.url();
+    variables.push_back("GREY_ENDPOINTS=" + urls);
+  }
+  const TlsFlags tls = tls_files(*this);
+  if (tls.cacert) variables.push_back(path_variable("GREY_CACERT", tls.cacert->path));
+  if (tls.cert) {
+    variables.push_back(path_variable("GREY_CERT", tls.cert->path));
+    variables.push_back(tls.key ? path_variable("GREY_KEY", tls.key->path) : "GREY_KEY=");
+  }
+  // The secret itself is never put in the environment, where it would also miss rotations.
+  if (!token_.path().empty()) {
+    variables.push_back(path_variable("GREY_TOKEN_FILE", token_.path()));
+    variables.emplace_back("GREY_TOKEN=");
+  }
+  return variables;
 }
 
 void Context::print_verbatim(const std::string& document) const {

@@ -34,9 +34,7 @@ class Context {
   // common flag has a value that it cannot have.
   Context(const Arguments& arguments, const Environment& environment);
 
-  std::ostream& out() const {
-    return json_ && environment_.out_is_terminal ? terminal_json_ : environment_.out;
-  }
+  std::ostream& out() const;
   std::istream& in() const { return environment_.in; }
   std::ostream& err() const { return environment_.err; }
   bool json() const { return json_; }
@@ -67,6 +65,8 @@ class Context {
   const std::shared_ptr<const TlsIdentity>& identity();
   // The secret of the caller's access token; empty if there is none.
   const std::string& token();
+  // "NAME=VALUE" for each connection flag, so that a greyctl that this one runs connects alike.
+  std::vector<std::string> connection_variables();
 
   // Prints a document of the API as it came, with a line break at its end. Throws Failure(kFailed)
   // when it is not JSON: then it may hold anything, and a terminal obeys.
@@ -84,7 +84,7 @@ class Context {
   std::chrono::milliseconds timeout_{5000};
   std::vector<Endpoint> endpoints_;
   std::shared_ptr<const TlsIdentity> identity_;
-  std::string token_;
+  BearerToken token_;
   std::unique_ptr<Api> api_;
 };
 

@@ -74,8 +74,9 @@ std::string Endpoint::url() const {
   return (tls ? "https://" : "http://") + authority();
 }
 
-Endpoint parse_endpoint(std::string_view text) {
+Endpoint parse_endpoint(std::string_view text, bool prefers_tls) {
   Endpoint endpoint;
+  endpoint.tls = prefers_tls;
   std::string_view rest = text;
   if (const size_t colon = rest.find("://"); colon != std::string_view::npos) {
     const std::string_view scheme = rest.substr(0, colon);
@@ -120,13 +121,13 @@ std::optional<Endpoint> endpoint_from_config(const std::string& path,
 
 std::vector<Endpoint> choose_endpoints(const std::vector<std::string>& flags,
                                        const EnvironmentLookup& environment,
-                                       const std::string& config_file) {
+                                       const std::string& config_file, bool prefers_tls) {
   std::vector<std::string> texts = flags;
   if (texts.empty()) {
     if (const char* variable = environment("GREY_ENDPOINTS")) texts = split_list(variable);
   }
   std::vector<Endpoint> endpoints;
-  for (const std::string& text : texts) endpoints.push_back(parse_endpoint(text));
+  for (const std::string& text : texts) endpoints.push_back(parse_endpoint(text, prefers_tls));
   if (endpoints.empty()) {
     if (const auto configured = endpoint_from_config(config_file, environment)) {
       endpoints.push_back(*configured);

@@ -27,7 +27,8 @@ inline constexpr uint16_t kDefaultApiPort = 8080;
 
 // Reads `http://host:port`, `https://host:port`, `host:port` or `[v6]:port`; without a port it is
 // 8080. Throws Failure(kUsage) with a sentence that names the text and the fault.
-Endpoint parse_endpoint(std::string_view text);
+// `prefers_tls` makes https the scheme of a text that has none.
+Endpoint parse_endpoint(std::string_view text, bool prefers_tls = false);
 
 // Splits a comma-separated list, dropping spaces around the entries and empty entries.
 std::vector<std::string> split_list(std::string_view text);
@@ -43,7 +44,7 @@ std::optional<Endpoint> endpoint_from_config(const std::string& path,
 // configuration file, else http://127.0.0.1:8080. Never empty. Throws Failure(kUsage).
 std::vector<Endpoint> choose_endpoints(const std::vector<std::string>& flags,
                                        const EnvironmentLookup& environment,
-                                       const std::string& config_file);
+                                       const std::string& config_file, bool prefers_tls = false);
 
 }  // namespace greyctl
 

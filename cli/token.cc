@@ -1,8 +1,5 @@
 #include "token.h"
 
-#include <algorithm>
-#include <string_view>
-
 #include "encoding.h"
 #include "failure.h"
 #include "read_file.h"
@@ -10,32 +7,14 @@
 namespace greyctl {
 namespace {
 
-constexpr size_t kMaxTokenFileBytes = 4096;
-
-// `source` names the file or variable in errors.
-std::string parse_token(std::string_view text, const std::string& source) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  constexpr std::string_view kWhitespace = " \t\r\n\v\f";
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
-  const size_t first = text.find_first_not_of(kWhitespace);
-  if (first == std::string_view::npos) throw Failure(kUsage, source + " is empty");
-  text = text.substr(first, text.find_last_not_of(kWhitespace) - first + 1);
-  if (!std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; })) {
-    throw Failure(kUsage, source +
-                              " must contain only the token's secret, but has whitespace, control "
-                              "or non-ASCII characters inside");
-  }
-  return std::string(text);
-}
-
-std::string read_token_file(const std::string& path, const std::string& given_by) {
+BearerToken read_token_file(const std::string& path, const std::string& given_by) {
   const std::string source = "token file '" + escape_for_display(path) + "' (" + given_by + ")";
-  const FileText file = read_file(path, kMaxTokenFileBytes);
+  const FileText file = read_file(path, BearerToken::kMaxFileBytes);
   if (!file.error.empty()) throw Failure(kUsage, "cannot read " + source + ": " + file.error);
-  return parse_token(file.text, source);
+  return BearerToken::parse(file.text, source, path);
 }
 
-std::string read_local_token(const EnvironmentLookup& environment) {
+BearerToken read_local_token(const EnvironmentLookup& environment) {
   const std::string config_file = config_path(environment);
   const std::optional<NodeConfig> config = read_node_config(config_file, environment);
   const std::string data_dir = config ? config->data_dir : kDefaultDataDir;
@@ -47,8 +26,8 @@ std::string read_local_token(const EnvironmentLookup& environment) {
   }
   const std::string path = data_dir + "/service_kv/admin.token";
   const std::string source = "the local token '" + escape_for_display(path) + "'";
-  const FileText file = read_file(path, kMaxTokenFileBytes);
-  if (file.error.empty()) return parse_token(file.text, source);
+  const FileText file = read_file(path, BearerToken::kMaxFileBytes);
+  if (file.error.empty()) return BearerToken::parse(file.text, source, path);
   std::string message = "cannot read " + source + ": " + file.error;
   if (file.is_missing) message += "; a node creates it once the cluster has any access rule";
   if (file.is_forbidden) message += "; run greyctl as root or as the user that runs greyd";
@@ -61,17 +40,17 @@ std::string read_local_token(const EnvironmentLookup& environment) {
 
 }  // namespace
 
-std::string choose_token(const TokenFlags& flags, const EnvironmentLookup& environment) {
+BearerToken choose_token(const TokenFlags& flags, const EnvironmentLookup& environment) {
   if (flags.file && flags.local) {
     throw Failure(kUsage, "--token-file and --local-token cannot be used together");
   }
   if (flags.file) return read_token_file(*flags.file, "--token-file");
   if (flags.local) return read_local_token(environment);
   const char* secret = environment("GREY_TOKEN");
-  if (secret != nullptr && *secret != '\0') return parse_token(secret, "GREY_TOKEN");
+  if (secret != nullptr && *secret != '\0') return BearerToken::parse(secret, "GREY_TOKEN");
   const char* path = environment("GREY_TOKEN_FILE");
   if (path != nullptr && *path != '\0') return read_token_file(path, "GREY_TOKEN_FILE");
-  return "";
+  return {};
 }
 
 }  // namespace greyctl

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "bearer_token.h"
 #include "node_config.h"
 
 namespace greyctl {
@@ -15,10 +16,9 @@ struct TokenFlags {
 };
 
 // The secret from the flags, else from GREY_TOKEN, else from the file named by GREY_TOKEN_FILE.
-// Empty if none is given; an empty variable counts as unset. A UTF-8 byte order mark and
-// surrounding whitespace are removed. Throws Failure(kUsage) if the source is unreadable or is not
-// a single word of printable ASCII. The error never includes the content.
-std::string choose_token(const TokenFlags& flags, const EnvironmentLookup& environment);
+// Empty if none is given; an empty variable counts as unset. Throws Failure(kUsage) if the source
+// is unreadable or malformed.
+BearerToken choose_token(const TokenFlags& flags, const EnvironmentLookup& environment);
 
 }  // namespace greyctl
 

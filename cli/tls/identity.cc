@@ -16,18 +16,6 @@ namespace {
 
 using namespace grey::credentials;
 
-struct NamedFile {
-  std::string path;
-  std::string origin;  // The flag or the key of the configuration that names it.
-
-  std::string shown() const { return "'" + escape_for_display(path) + "' (" + origin + ")"; }
-};
-
-NamedFile file_of(const std::optional<std::string>& flag, const char* flag_name,
-                  const std::string& configured, const char* key) {
-  return flag ? NamedFile{*flag, flag_name} : NamedFile{configured, key};
-}
-
 std::string cannot_read(const NamedFile& file, const FileText& read) {
   return file.shown() + " cannot be read: " + read.error;
 }
@@ -99,14 +87,18 @@ void load_own_node(const NamedFile& certificate, TlsIdentity* identity) {
 
 }  // namespace
 
+std::string NamedFile::shown() const {
+  return "'" + escape_for_display(path) + "' (" + origin + ")";
+}
+
 std::shared_ptr<const TlsIdentity> TlsIdentity::load(const TlsFlags& flags,
                                                      const std::optional<NodeConfig>& config) {
   const NodeConfig node = config && config->tls ? *config : NodeConfig();
   const NamedFile authorities =
-      file_of(flags.cacert, "--cacert", node.ca_file, "security.tls.ca_file");
+      flags.cacert.value_or(NamedFile{node.ca_file, "security.tls.ca_file"});
   const NamedFile own = {node.cert_file, "security.tls.cert_file"};
   if (flags.key && !flags.cert) {
-    throw Failure(kUsage, "--key requires --cert");
+    throw Failure(kUsage, flags.key->origin + " requires --cert or GREY_CERT");
   }
   auto identity = std::make_shared<TlsIdentity>();
   if (!authorities.path.empty()) {
@@ -120,9 +112,7 @@ std::shared_ptr<const TlsIdentity> TlsIdentity::load(const TlsFlags& flags,
         kUsage, "an https endpoint needs --cacert FILE, the CA that signed the node certificates");
   }
   if (flags.cert) {
-    const NamedFile certificate = {*flags.cert, "--cert"};
-    load_client(certificate, flags.key ? NamedFile{*flags.key, "--key"} : certificate,
-                identity.get());
+    load_client(*flags.cert, flags.key.value_or(*flags.cert), identity.get());
     if (!identity->client) throw Failure(kFailed, identity->why_no_client);
   } else if (!own.path.empty() && !node.key_file.empty()) {
     load_client(own, {node.key_file, "security.tls.key_file"}, identity.get());

@@ -13,10 +13,18 @@
 
 namespace greyctl {
 
+struct NamedFile {
+  std::string path;
+  std::string origin;  // The flag, variable or key of the configuration that names it.
+
+  std::string shown() const;
+};
+
+// From the flags or their variables.
 struct TlsFlags {
-  std::optional<std::string> cacert;
-  std::optional<std::string> cert;
-  std::optional<std::string> key;
+  std::optional<NamedFile> cacert;
+  std::optional<NamedFile> cert;
+  std::optional<NamedFile> key;
 };
 
 // Immutable once it is loaded. Texts are for sentences, safe on a terminal.
