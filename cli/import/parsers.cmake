@@ -1,0 +1,2 @@
+# The sources of this directory that belong to greyctl_parsers.
+set(import_parsers import/json_records.cc import/json_stream.cc import/resp_reader.cc)
