@@ -42,7 +42,7 @@ target_link_libraries(greyctl_parsers PUBLIC grey::common Boost::json Boost::hea
 
 # External sorting and the merge of continuous backups, which the simulator links too.
 add_library(greyctl_chain STATIC
-  chain/external_sort.cc chain/scratch.cc)
+  chain/chain_merge.cc chain/external_sort.cc chain/latest_changes.cc chain/scratch.cc)
 target_include_directories(greyctl_chain PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(greyctl_chain PUBLIC grey::backup)
 

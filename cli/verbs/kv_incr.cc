@@ -26,7 +26,7 @@ int kv_incr(Context& context) {
   json::object txn = {{"on_error", "abort"}};
   txn["then"].emplace_array().push_back(txn_operation("add", context.values()[0], fields));
   const json::value response = run_transaction(context, json::serialize(txn));
-  if (is_true(response, "repeated")) {
+  if (member(response, "results") == nullptr) {
     // Reading the key now could return another client's number.
     context.err() << "greyctl: warning: the key was incremented once, but the response with the "
                      "new value was lost\n";
@@ -49,7 +49,7 @@ Command kv_incr_command() {
           .details =
               "A missing key counts as 0. Exits 1 if the value is not a 64-bit integer or would\n"
               "overflow. After a network or node failure greyctl retries, and N is added at\n"
-              "most once. If the first response was lost, it prints a warning and no value.",
+              "most once. Below feature level 4, a lost response gives a warning and no value.",
           .flags = {{.name = "by", .value = "N", .help = "the amount (default: 1); same as N"},
                     {.name = "ttl", .value = "TIME", .help = "the TTL, if this creates the key"}},
           .examples = {{"greyctl kv incr visits", "add 1"},

@@ -12,7 +12,7 @@
 namespace greyctl {
 
 // Sends the transaction in a new session and retries it until the outcome is known. Returns the
-// response, which has "repeated" in place of "results" if an earlier attempt was applied. Throws
+// response, which has "repeated", and may lack "results", if an earlier attempt was applied. Throws
 // Failure.
 boost::json::value run_transaction(Context& context, const std::string& body);
 

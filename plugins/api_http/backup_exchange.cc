@@ -22,11 +22,11 @@ class BackupExchange::Body final : public BodySource, private KvBackupSink {
   // What comes waits until the session asks for it. Whoever is told may destroy this.
   void piece(const BufferRef* bytes) noexcept override {
     ready_ = Buffer(*bytes);
-    if (exchange_) return std::exchange(exchange_, nullptr)->began(KvCode::ok, "");
+    if (exchange_) return std::exchange(exchange_, nullptr)->began();
     tell();
   }
   void ended(KvCode code, const char* message) noexcept override {
-    if (exchange_) return std::exchange(exchange_, nullptr)->began(code, message);
+    if (exchange_) return std::exchange(exchange_, nullptr)->ended_early(code, message);
     end_ = code;
     tell();
   }
@@ -55,9 +55,13 @@ void BackupExchange::run() {
   body_ = std::make_shared<Body>(this, open_);
 }
 
-void BackupExchange::began(KvCode code, const char* message) {
+void BackupExchange::ended_early(KvCode code, const char* message) {
   const std::shared_ptr<Body> body = std::move(body_);
-  if (code != KvCode::ok) return finish(kv_error_response(code, message));
+  finish(ended_(code, message));
+}
+
+void BackupExchange::began() {
+  const std::shared_ptr<Body> body = std::move(body_);
   Response response = backup_head(in_chunks_);
   response.source = body;
   finish(std::move(response));

@@ -16,16 +16,21 @@ namespace grey::http {
 class BackupExchange final : public Exchange {
  public:
   using Open = std::function<KvBackup*(KvBackupSink*)>;
+  // The response for a backup that ends before its first piece.
+  using Ended = std::function<Response(KvCode, const char* message)>;
 
-  BackupExchange(Open open, bool in_chunks) : open_(std::move(open)), in_chunks_(in_chunks) {}
+  BackupExchange(Open open, bool in_chunks, Ended ended = kv_error_response)
+      : open_(std::move(open)), ended_(std::move(ended)), in_chunks_(in_chunks) {}
 
  private:
   class Body;
 
   void run() override;
-  void began(KvCode code, const char* message);
+  void began();
+  void ended_early(KvCode code, const char* message);
 
   Open open_;
+  Ended ended_;
   const bool in_chunks_;
   std::shared_ptr<Body> body_;
 };

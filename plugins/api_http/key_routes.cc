@@ -2,17 +2,16 @@
 
 #include <algorithm>
 
-#include "backup_exchange.h"
 #include "batch_exchange.h"
 #include "count_exchange.h"
 #include "cursor.h"
 #include "grey/common/client_identity.h"
 #include "grey/glue/prefix.h"
 #include "grey/glue/ref.h"
-#include "grey/kv_stale_backup.h"
 #include "kv_exchange.h"
 #include "prefix_delete_exchange.h"
 #include "range_exchange.h"
+#include "session_headers.h"
 #include "txn_exchange.h"
 
 namespace grey::http {
@@ -33,35 +32,6 @@ bool read_conditions(Call& call) {
   }
   call.if_match = std::move(*if_match);
   call.if_none_match = std::move(*if_none_match);
-  return true;
-}
-
-// Both headers or neither. Reads ignore them.
-template <typename RequestOrOptions>
-bool read_session(Call& call, RequestOrOptions* request) {
-  const Request& sent = *call.request;
-  if (!sent.client_id && !sent.serial) return true;
-  if (!sent.client_id || !sent.serial) {
-    call.error =
-        sent.serial ? "Grey-Serial requires Grey-Client-Id" : "Grey-Client-Id requires Grey-Serial";
-    return false;
-  }
-  if (sent.client_id->size() != 32 ||
-      sent.client_id->find_first_not_of("0123456789abcdefABCDEF") != std::string::npos) {
-    call.error = "Grey-Client-Id must be 16 bytes in hex: 32 digits";
-    return false;
-  }
-  const auto serial = parse_number(*sent.serial);
-  if (!serial || *serial == 0) {
-    call.error = "Grey-Serial must be a number from 1 to 18446744073709551615";
-    return false;
-  }
-  for (size_t i = 0; i < 16; ++i) {
-    request->session_id[i] =
-        static_cast<uint8_t>(std::stoul(sent.client_id->substr(2 * i, 2), nullptr, 16));
-  }
-  request->serial = *serial;
-  request->has_session = 1;
   return true;
 }
 
@@ -252,26 +222,6 @@ ExchangePtr run_txn(Call& call) {
                                                 std::move(call.request->body));
   exchange->timeout_ms = call.timeout_ms;
   return over_many_keys(call, std::move(exchange));
-}
-
-ExchangePtr take_backup(Call& call) {
-  KvConsistency consistency = KvConsistency::linearizable;
-  if (!call.read_consistency(&consistency)) return bad_request(call.error);
-  KvBackups* backups = call.context->backups;
-  if (!backups) return not_implemented("GET /v1/snapshot");
-  Ref<KvStaleBackups> stale;
-  if (consistency == KvConsistency::stale) {
-    stale = query_interface<KvStaleBackups>(backups);
-    if (!stale) return not_implemented("a stale backup");
-  }
-  const auto open = [backups, stale, loop = call.loop](KvBackupSink* sink) {
-    return stale ? stale->open(loop, sink) : backups->open(loop, sink);
-  };
-  if (!call.request->takes_chunks) call.request->keep_alive = false;  // it ends with the connection
-  if (call.request->method == Method::head) return fixed(backup_head(call.request->takes_chunks));
-  auto exchange = std::make_shared<BackupExchange>(open, call.request->takes_chunks);
-  exchange->operation = call.operation;
-  return exchange;
 }
 
 }  // namespace grey::http

@@ -13,7 +13,6 @@ ExchangePtr list_keys(Call& call);
 ExchangePtr delete_prefix(Call& call);
 ExchangePtr run_batch(Call& call);
 ExchangePtr run_txn(Call& call);
-ExchangePtr take_backup(Call& call);
 
 }  // namespace grey::http
 

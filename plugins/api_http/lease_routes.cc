@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
+#include "grey/common/kv_retries.h"
 #include "json_text.h"
 #include "lease_id.h"
+#include "session_headers.h"
 
 namespace grey::http {
 namespace {
@@ -18,11 +20,19 @@ class LeaseExchange final : public Exchange, private KvLeaseDone {
         request_(request),
         near_key_(std::move(near_key)) {}
 
+  // False: the service has no sessions for leases.
+  bool use_session(const KvSession& session) {
+    session_ = session;
+    sessions_ = query_interface<KvLeaseSessions>(leases_);
+    return static_cast<bool>(sessions_);
+  }
+
  private:
   void run() override {
     request_.struct_size = sizeof(request_);
     request_.deadline_ns = loop_->now_ns() + timeout_ms_ * 1'000'000;
     request_.near_key = view_of(near_key_);
+    if (sessions_) return sessions_->submit(loop_, &request_, &session_, this);
     leases_->submit(loop_, &request_, this);
   }
   void done(const KvLeaseResponse* response) noexcept override { finish(response_for(*response)); }
@@ -33,6 +43,8 @@ class LeaseExchange final : public Exchange, private KvLeaseDone {
   const uint64_t timeout_ms_;
   KvLeaseRequest request_;
   const std::string near_key_;
+  Ref<KvLeaseSessions> sessions_;  // null without a session
+  KvSession session_{};
 };
 
 Response LeaseExchange::response_for(const KvLeaseResponse& lease) const {
@@ -58,24 +70,28 @@ Response LeaseExchange::response_for(const KvLeaseResponse& lease) const {
   return response;
 }
 
-ExchangePtr make_lease_exchange(const Call& call, const KvLeaseRequest& request,
+ExchangePtr make_lease_exchange(Call& call, const KvLeaseRequest& request,
                                 std::string near_key = {}) {
   if (!call.context->leases) return not_implemented("/v1/leases");
   if (call.request->if_match || call.request->if_none_match) {
     return bad_request("a lease request cannot use conditional headers");
   }
   // The other requests are idempotent, so they can ignore a session.
-  if (request.verb == KvLeaseVerb::grant && (call.request->client_id || call.request->serial)) {
-    return not_implemented("a lease grant in a session");
+  KvSession session{};
+  if (request.verb == KvLeaseVerb::grant && !read_session(call, &session)) {
+    return bad_request(call.error);
   }
   auto exchange = std::make_shared<LeaseExchange>(call, request, std::move(near_key));
+  if (session.has_session != 0 && !exchange->use_session(session)) {
+    return not_implemented("a lease grant in a session");
+  }
   exchange->operation = call.operation;
   // A revoke deletes keys. The others count as reads of no key, and so wait only for such requests.
   exchange->access = request.verb == KvLeaseVerb::revoke ? Access::everything : Access::read;
   return exchange;
 }
 
-ExchangePtr use_lease(const Call& call, KvLeaseVerb verb) {
+ExchangePtr use_lease(Call& call, KvLeaseVerb verb) {
   const auto id = parse_lease_id(call.path_parameter);
   if (!id) return bad_request(kBadLeaseId);
   KvLeaseRequest request = {};

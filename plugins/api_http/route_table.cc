@@ -1,6 +1,7 @@
 #include "route_table.h"
 
 #include "admin_routes.h"
+#include "backup_routes.h"
 #include "console_route.h"
 #include "key_routes.h"
 #include "lease_routes.h"
@@ -38,7 +39,11 @@ constexpr Route kRoutes[] = {
      "lease_keep_alive"},
     {Method::erase, "/v1/leases/{id}", Needs::connect, "timeout", Body::none, revoke_lease,
      "lease_revoke"},
-    {Method::get, "/v1/snapshot", Needs::read_all, "consistency", Body::none, take_backup,
+    {Method::get, "/v1/snapshot", Needs::read_all, "consistency format max_pause", Body::none,
+     take_backup, "backup"},
+    {Method::post, "/v1/snapshot/chains/{id}", Needs::read_all, "after max_pause limit retention",
+     Body::none, advance_chain, "backup"},
+    {Method::erase, "/v1/snapshot/chains/{id}", Needs::read_all, "", Body::none, close_chain,
      "backup"},
     {Method::get, "/healthz", Needs::none, "timeout", Body::none, report_alive, nullptr},
     {Method::get, "/readyz", Needs::none, "scope timeout", Body::none, report_readiness, "readyz"},

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "grey/common/client_identity.h"
+#include "grey/common/kv_retries.h"
 #include "grey/common/text.h"
 #include "json_body.h"
 #include "json_text.h"
@@ -298,6 +299,7 @@ void TxnExchange::parse_and_submit() {
   request.else_count = static_cast<uint32_t>(otherwise.size());
   options_.struct_size = sizeof(options_);
   options_.abort_on_error = txn_.abort_on_error ? 1 : 0;
+  options_.reserved = kKvRecallResults;
   context_->txns->submit(loop_, &request, &options_, this);
 }
 
@@ -311,11 +313,10 @@ void TxnExchange::done(const KvTxnResponse* response) noexcept {
   const std::vector<TxnStep>& operations = response->held != 0 ? txn_.then : txn_.otherwise;
   if (response->aborted != 0) return finish(aborted_response(operations, *response));
   std::string text = response->held != 0 ? R"({"succeeded":true,)" : R"({"succeeded":false,)";
-  if (response->repeated != 0) {
-    text.append(R"("repeated":true)");
-  } else {
-    append_results(operations, *response, &text);
-  }
+  const bool repeated = response->repeated != 0;
+  const bool has_results = !repeated || response->result_count != 0;
+  if (repeated) text.append(has_results ? R"("repeated":true,)" : R"("repeated":true)");
+  if (has_results) append_results(operations, *response, &text);
   text.append("}\n");
   finish(json_response(200, std::move(text)));
 }
@@ -331,6 +332,8 @@ void TxnExchange::append_results(const std::vector<TxnStep>& operations,
     if (i != 0) text->push_back(',');
     const bool has_value = verb == KvTxnVerb::get && result.code == KvCode::ok;
     if (!has_value) text->append(result_text(operations[i], result));
+    // A session does not remember values, but the first attempt has read them.
+    if (response.repeated != 0 && verb == KvTxnVerb::get) continue;
     if (has_value ? !append_value(result, text) : has_failed(verb, result.code)) ++failed;
   }
   text->append(R"(],"failed_operations":)").append(std::to_string(failed));

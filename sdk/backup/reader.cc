@@ -52,6 +52,20 @@ void read_partial_transactions(WireReader* reader, Staleness* staleness) {
   }
 }
 
+Link read_link(WireReader* reader, uint32_t shards) {
+  Link link;
+  const auto is_base = reader->number<uint8_t>();
+  if (is_base > 1) reader->spoil();
+  link.is_base = is_base != 0;
+  read_id(reader, &link.follows);
+  while (link.shards.size() < shards && reader->ok()) {
+    link.shards.push_back(
+        {reader->number<uint64_t>(), reader->number<uint64_t>(), reader->number<uint64_t>()});
+    if (link.shards.back().after > link.shards.back().through) reader->spoil();
+  }
+  return link;
+}
+
 void add(Totals* to, const Totals& totals) {
   to->items += totals.items;
   to->bytes += totals.bytes;
@@ -59,7 +73,10 @@ void add(Totals* to, const Totals& totals) {
 
 }  // namespace
 
-Reader::Reader(ReaderHandler* handler) : handler_(handler), wanted_(kPreambleBytes) {}
+Reader::Reader(ReaderHandler* handler) : Reader(handler, Accept::backups) {}
+
+Reader::Reader(ReaderHandler* handler, Accept accept)
+    : handler_(handler), accept_(accept), wanted_(kPreambleBytes) {}
 
 bool Reader::feed(ByteView bytes) {
   while (bytes.size != 0 && !failed_) {
@@ -105,9 +122,12 @@ bool Reader::read_preamble() {
   }
   WireReader reader(view_of(std::string_view(held_).substr(sizeof(kMagic))));
   version_ = reader.number<uint32_t>();
-  if (version_ < kBackupVersion || version_ > kRulesBackupVersion) {
+  if (version_ < kBackupVersion || version_ > kLinkBackupVersion) {
     return fail("has format " + std::to_string(version_) + "; this version reads up to format " +
-                std::to_string(kRulesBackupVersion) + "; use a newer greyctl");
+                std::to_string(kLinkBackupVersion) + "; use a newer greyctl");
+  }
+  if (version_ == kLinkBackupVersion && accept_ != Accept::links) {
+    return fail("is one part of a continuous backup; get a whole one with greyctl backup fetch");
   }
   checksum_ = crc32c(view_of(held_));
   want(Stage::head, kBlockHeadBytes);
@@ -175,6 +195,10 @@ bool Reader::read_heading(ByteView body) {
     if (stale) read_partial_transactions(&reader, &*heading.stale);
     const bool has_partial = stale && heading.stale->partial_count != 0;
     if (heading.access_rules.empty() && !has_partial) reader.spoil();
+  }
+  if (version_ == kLinkBackupVersion) {
+    heading.access_rules = reader.text();
+    heading.link = read_link(&reader, std::min(heading.shards, kMaxShards));
   }
   if (!reader.done() || heading.shards == 0 || heading.shards > kMaxShards) {
     return damaged("invalid header");

@@ -34,6 +34,16 @@ void write_partial_transactions(const Staleness& staleness, WireWriter<>* writer
   }
 }
 
+void write_link(const Link& link, WireWriter<>* writer) {
+  writer->number(static_cast<uint8_t>(link.is_base));
+  writer->raw({link.follows.data(), link.follows.size()});
+  for (const LinkShard& shard : link.shards) {
+    writer->number(shard.after);
+    writer->number(shard.through);
+    writer->number(shard.time_ms);
+  }
+}
+
 }  // namespace
 
 std::string Writer::head(BlockType type, ByteView body) {
@@ -50,8 +60,9 @@ std::string Writer::begin(const Heading& heading) {
   std::string preamble(kMagic, sizeof(kMagic));
   const bool extended =
       !heading.access_rules.empty() || (heading.stale && heading.stale->partial_count != 0);
-  const uint32_t version = heading.stale ? kStaleBackupVersion : kBackupVersion;
-  WireWriter(&preamble).number(extended ? kRulesBackupVersion : version);
+  uint32_t version = heading.stale ? kStaleBackupVersion : kBackupVersion;
+  if (extended) version = kRulesBackupVersion;
+  WireWriter(&preamble).number(heading.link ? kLinkBackupVersion : version);
   checksum_ = crc32c(view_of(preamble));
   std::string body;
   WireWriter writer(&body);
@@ -65,7 +76,10 @@ std::string Writer::begin(const Heading& heading) {
   writer.number(heading.read_quorum);
   writer.number(heading.highest_index);
   writer.number(heading.held_us);
-  if (extended) {
+  if (heading.link) {
+    writer.text(heading.access_rules);
+    write_link(*heading.link, &writer);
+  } else if (extended) {
     writer.text(heading.access_rules);
     writer.number(static_cast<uint8_t>(heading.stale.has_value()));
   }

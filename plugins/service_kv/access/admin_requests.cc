@@ -78,6 +78,12 @@ void serve_action(ClientContext* client, const AdminOperation& operation,
   responder(client->loop, done)(denial_document(authorizer.denial()));
 }
 
+const char* audit_detail(const BackupRequest& request) {
+  if (request.is(KvChainVerb::start)) return "start of a continuous backup";
+  if (request.is(KvChainVerb::close)) return "end of a continuous backup";
+  return request.consistency == KvConsistency::stale ? "stale" : "linearizable";
+}
+
 // Checks the permission before each piece, so that revocation ends a download.
 class GuardedBackup final : public Implements<KvBackup> {
  public:
@@ -85,13 +91,15 @@ class GuardedBackup final : public Implements<KvBackup> {
     void begin() {
       if (!sink) return;
       Authorizer& authorizer = client->authorizer;
-      const bool stale = consistency == KvConsistency::stale;
+      const bool stale = request.consistency == KvConsistency::stale;
       const KvCode unavailable =
           client->access->active.loaded ? KvCode::no_quorum : KvCode::starting;
       if (!authorizer.rules_suffice(stale, unavailable) || !allowed()) return refuse();
-      authorizer.record_action("backup", stale ? "stale" : "linearizable", "started");
-      backup =
-          Ref<KvBackup>::adopt((*client->service->backups)->open(client->loop, consistency, sink));
+      // A record for each restore point would displace all others.
+      if (!request.is(KvChainVerb::advance)) {
+        authorizer.record_action("backup", audit_detail(request), "started");
+      }
+      backup = Ref<KvBackup>::adopt((*client->service->backups)->open(client->loop, request, sink));
       if (wanted) backup->next();
     }
     bool allowed() const { return client->authorizer.allow(KvPermission::read_all, "backup", ""); }
@@ -111,16 +119,16 @@ class GuardedBackup final : public Implements<KvBackup> {
     }
 
     ClientContext* client = nullptr;
-    KvConsistency consistency = KvConsistency::linearizable;
+    BackupRequest request;
     KvBackupSink* sink = nullptr;  // null: released or ended
     Ref<KvBackup> backup;
     bool wanted = false;
   };
 
-  GuardedBackup(ClientContext* client, KvConsistency consistency, KvBackupSink* sink)
+  GuardedBackup(ClientContext* client, const BackupRequest& request, KvBackupSink* sink)
       : owner_(Ref<Object>::share(client->owner)) {
     state_->client = client;
-    state_->consistency = consistency;
+    state_->request = request;
     state_->sink = sink;
   }
   void next() noexcept override { state_->next(); }
@@ -177,10 +185,10 @@ void request_action(ClientContext* client, VerbRequest request, KvDocumentDone* 
   client->hold(request.deadline_ns, [=] { serve_action(client, *operation, request, done); });
 }
 
-KvBackup* open_backup(ClientContext* client, KvConsistency consistency, KvBackupSink* sink) {
-  auto* backup = new GuardedBackup(client, consistency, sink);
+KvBackup* open_backup(ClientContext* client, const BackupRequest& request, KvBackupSink* sink) {
+  auto* backup = new GuardedBackup(client, request, sink);
   const auto begin = [state = backup->state()] { state->begin(); };
-  if (client->rules_are_in_doubt(consistency == KvConsistency::stale) &&
+  if (client->rules_are_in_doubt(request.consistency == KvConsistency::stale) &&
       client->router()->serving()) {
     client->hold(client->loop->now_ns() + kDefaultTimeoutNs, begin);
   } else {

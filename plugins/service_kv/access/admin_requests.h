@@ -10,7 +10,7 @@ namespace grey::kv {
 // As the methods of KvService and KvBackups.
 void request_document(ClientContext* client, const char* name, KvDocumentDone* done);
 void request_action(ClientContext* client, VerbRequest request, KvDocumentDone* done);
-KvBackup* open_backup(ClientContext* client, KvConsistency consistency, KvBackupSink* sink);
+KvBackup* open_backup(ClientContext* client, const BackupRequest& request, KvBackupSink* sink);
 
 }  // namespace grey::kv
 

@@ -33,8 +33,9 @@ void serve_lease(ClientContext* client, const LeaseRequest& request, KvLeaseDone
 
 }  // namespace
 
-void submit_lease_request(ClientContext* client, const KvLeaseRequest& request, KvLeaseDone* done) {
-  LeaseRequest copy(request);
+void submit_lease_request(ClientContext* client, const KvLeaseRequest& request,
+                          const KvSession& session, KvLeaseDone* done) {
+  LeaseRequest copy(request, session);
   copy.deadline_ns = client->deadline_of(request.deadline_ns);
   if (!client->must_wait(false)) return serve_lease(client, copy, done);
   client->hold(copy.deadline_ns, [client, copy, done] { serve_lease(client, copy, done); });

@@ -3,13 +3,15 @@
 #define GREY_SERVICE_KV_LEASE_REQUESTS_H_
 
 #include "access/client_context.h"
+#include "grey/common/kv_retries.h"
 #include "grey/kv_leases.h"
 #include "txn/lease_attach.h"
 
 namespace grey::kv {
 
 // As KvLeases::submit().
-void submit_lease_request(ClientContext* client, const KvLeaseRequest& request, KvLeaseDone* done);
+void submit_lease_request(ClientContext* client, const KvLeaseRequest& request,
+                          const KvSession& session, KvLeaseDone* done);
 
 // Empty if no operation has a lease.
 OwnerCheck owner_check_for(ClientContext* client, const KvTxnRequest& request);

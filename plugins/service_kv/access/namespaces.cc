@@ -83,8 +83,8 @@ class NamespaceJob final : private KvDone, private KvRangeDone {
   void look_for_keys() {
     if (router_->refusal() != KvCode::ok) return finish({router_->refusal()});
     if (control().cluster.level < kTxnLevel) {
-      const Refusal refusal = wait_for_txn_level(router_, deadline_ns_, kNamespacesNeedLevel,
-                                                 [this] { look_for_keys(); });
+      const Refusal refusal = wait_for_level(router_, kTxnLevel, deadline_ns_, kNamespacesNeedLevel,
+                                             [this] { look_for_keys(); });
       if (refusal.code != KvCode::ok) finish(refusal);
       return;
     }

@@ -31,7 +31,9 @@ class ServiceInterfaces {
         transactions_(owner, source),
         watches_(owner, source),
         leases_(owner, source),
+        lease_sessions_(owner, source),
         backups_(owner, source),
+        chains_(owner, source),
         stale_(owner, source) {}
 
   // Not retained; null for other ids.
@@ -42,6 +44,8 @@ class ServiceInterfaces {
     if (std::strcmp(interface_id, KvWatches::kInterfaceId) == 0) return &watches_;
     if (std::strcmp(interface_id, KvLeases::kInterfaceId) == 0) return &leases_;
     if (std::strcmp(interface_id, KvBackups::kInterfaceId) == 0) return &backups_;
+    if (std::strcmp(interface_id, KvLeaseSessions::kInterfaceId) == 0) return &lease_sessions_;
+    if (std::strcmp(interface_id, KvBackupChains::kInterfaceId) == 0) return &chains_;
     return std::strcmp(interface_id, KvStaleBackups::kInterfaceId) == 0 ? &stale_ : nullptr;
   }
 
@@ -108,7 +112,23 @@ class ServiceInterfaces {
   struct Leases final : Face<KvLeases> {
     using Face::Face;
     void submit(Loop* loop, const KvLeaseRequest* request, KvLeaseDone* done) noexcept override {
-      submit_lease_request(client(loop), *request, done);
+      submit_lease_request(client(loop), *request, {}, done);
+    }
+  };
+
+  struct LeaseSessions final : Face<KvLeaseSessions> {
+    using Face::Face;
+    void submit(Loop* loop, const KvLeaseRequest* request, const KvSession* session,
+                KvLeaseDone* done) noexcept override {
+      submit_lease_request(client(loop), *request, *session, done);
+    }
+  };
+
+  struct Chains final : Face<KvBackupChains> {
+    using Face::Face;
+    KvBackup* open(Loop* loop, const KvChainRequest* request,
+                   KvBackupSink* sink) noexcept override {
+      return open_backup(client(loop), {KvConsistency::linearizable, *request}, sink);
     }
   };
 
@@ -116,7 +136,7 @@ class ServiceInterfaces {
   struct Opener final : Face<Interface> {
     using Face<Interface>::Face;
     KvBackup* open(Loop* loop, KvBackupSink* sink) noexcept override {
-      return open_backup(this->client(loop), kConsistency, sink);
+      return open_backup(this->client(loop), {kConsistency}, sink);
     }
   };
 
@@ -125,7 +145,9 @@ class ServiceInterfaces {
   Transactions transactions_;
   Watches watches_;
   Leases leases_;
+  LeaseSessions lease_sessions_;
   Opener<KvBackups, KvConsistency::linearizable> backups_;
+  Chains chains_;
   Opener<KvStaleBackups, KvConsistency::stale> stale_;
 };
 

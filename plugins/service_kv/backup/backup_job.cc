@@ -3,11 +3,13 @@
 #include <algorithm>
 
 #include "backup/frozen_views.h"
+#include "backup/journal_page.h"
 #include "backup/revision_bound.h"
 #include "grey/backup/part.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/string_buffer.h"
 #include "layout/placement.h"
+#include "shard/journal_records.h"
 
 namespace grey::kv {
 namespace {
@@ -48,21 +50,46 @@ BackupJob::BackupJob(Host* host, Router* router, PeerRpc* rpc, BackupHost* backu
       shards_(topology_->shards()),
       hold_ns_(kFirstHoldNs) {}
 
-void BackupJob::start(KvConsistency consistency) {
+void BackupJob::start(const BackupRequest& request) {
+  request_ = request;
   started_ns_ = host_->loop(0)->now_ns();
-  if (consistency != KvConsistency::stale) return make_cut();
+  if (request.chain) return start_link(*request.chain);
+  if (request.consistency != KvConsistency::stale) return make_cut();
   fence_ = new_fence_id(host_->random());
   survey_.emplace(topology_, started_ns_);
   survey();
 }
 
+void BackupJob::start_link(const KvChainRequest& request) {
+  const ChainOutcome checked = check_chain_request(request, *router_->current_topology()->control);
+  if (checked.code != KvCode::ok) return end(checked.code, checked.message);
+  hold_ns_ = request.max_pause_ms * kNsPerMs;
+  if (request.verb == KvChainVerb::base) return make_cut();
+  marked_rules_ = backups_->access_rules();
+  mark_ = journal_mark_of(request, marked_rules_);
+  if (request.verb == KvChainVerb::start) return make_cut();
+  cutting_ = true;
+  const bool closes = request.verb == KvChainVerb::close;
+  const auto asked = [self = shared_from_this(), closes](const ChainOutcome& outcome) {
+    const bool ends = self->over_ || closes || outcome.code != KvCode::ok || outcome.unchanged;
+    ends ? self->end(outcome.code, outcome.message) : self->make_cut();
+  };
+  closes ? close_chain(router_, mark_->reader, asked) : probe_chain(router_, *mark_, asked);
+}
+
+PageForm BackupJob::form() const {
+  if (mark_) return PageForm::increment;
+  return request_.chain ? PageForm::base : PageForm::backup;
+}
+
 void BackupJob::make_cut() {
   cutting_ = true;
-  Cut::make(router_, host_->random(), hold_ns_, [self = shared_from_this()](const CutResult& cut) {
+  const auto made = [self = shared_from_this()](const CutResult& cut) {
     self->cutting_ = false;
     if (!self->over_) return self->cut_made(cut);
     self->backups_->lease(cut.id, 0);
-  });
+  };
+  Cut::make(router_, host_->random(), hold_ns_, mark_, made);
 }
 
 // After one that failed tick() makes the next: the cluster may be slow, or choosing a leader.
@@ -70,7 +97,15 @@ void BackupJob::cut_made(const CutResult& cut) {
   if (cut.code != KvCode::ok) {
     backups_->lease(cut.id, 0);
     held_before_us_ += cut.held_us;
-    if (cut.held_us != 0) hold_ns_ = std::min(2 * hold_ns_, kLongestHoldNs);
+    // Restore points are frequent, so the client's next attempt is soon enough.
+    if (mark_) {
+      const bool broke =
+          cut.code == KvCode::condition_failed || cut.code == KvCode::unknown_outcome;
+      return end(broke ? KvCode::no_quorum : cut.code,
+                 "cannot make a restore point: " +
+                     (broke ? "not all shards paused within the allowed time" : cut.message));
+    }
+    if (cut.held_us != 0 && !request_.chain) hold_ns_ = std::min(2 * hold_ns_, kLongestHoldNs);
     const bool late = host_->loop(0)->now_ns() - started_ns_ > kCutNs;
     if (!late && cut.code != KvCode::starting) return;
     std::string why = "cannot take a consistent backup: " + cut.message;
@@ -93,8 +128,14 @@ void BackupJob::cut_made(const CutResult& cut) {
   backup::Heading heading;
   heading.highest_index = cut.highest_index;
   heading.held_us = held_before_us_ + cut.held_us;
-  log_line(host_, LogLevel::info, "backup started; writes were paused for ", heading.held_us,
-           " us");
+  if (request_.chain) {
+    heading.link = {!mark_, mark_ ? mark_->after : kNoJournalId,
+                    std::vector<backup::LinkShard>(shards_.size())};
+  }
+  if (is_full()) {
+    log_line(host_, LogLevel::info, "backup started; writes were paused for ", heading.held_us,
+             " us");
+  }
   begin_reading(std::move(heading));
 }
 
@@ -137,10 +178,27 @@ void BackupJob::begin_reading(backup::Heading heading) {
   ask_more();
 }
 
-void BackupJob::listed(uint32_t shard, const ViewPage& page) {
-  if (!txns_.add(group_of_shard(shard), view_of(page.part))) {
-    return failed(shard, ViewPageStatus::failed);
+// False: the job has ended, or asks another replica.
+bool BackupJob::take_link_listing_of(uint32_t shard, ByteView* listing) {
+  LinkListing journal;
+  if (!take_link_listing(listing, &journal) || !pending_heading_ || !pending_heading_->link) {
+    failed(shard, ViewPageStatus::failed);
+    return false;
   }
+  pending_heading_->link->shards[shard] = {journal.after, 0, journal.time};
+  if (!mark_) return true;
+  shards_[shard].after = journal_key_after(journal.after);
+  shards_[shard].unchanged = !journal.changed;
+  if (journal.is_point) return true;
+  const ChainOutcome missing = missing_point(*mark_, shard);
+  end(missing.code, missing.message);
+  return false;
+}
+
+void BackupJob::listed(uint32_t shard, const ViewPage& page) {
+  ByteView listing = view_of(page.part);
+  if (request_.chain && !take_link_listing_of(shard, &listing)) return;
+  if (!txns_.add(group_of_shard(shard), listing)) return failed(shard, ViewPageStatus::failed);
   shards_[shard].listed = true;
   shards_[shard].failing_since_ns = 0;
   if (!pending_heading_ || !std::ranges::all_of(shards_, &Shard::listed)) return;
@@ -167,10 +225,15 @@ void BackupJob::begin_file(backup::Heading heading) {
   heading.replication_factor = settings.replication_factor;
   heading.write_quorum = settings.write_quorum;
   heading.read_quorum = settings.read_quorum;
-  heading.access_rules = backups_->access_rules();
+  heading.access_rules = mark_ ? marked_rules_ : backups_->access_rules();
+  for (uint32_t shard = 0; heading.link && shard < shards_.size(); ++shard) {
+    heading.link->shards[shard].through = txns_.position_of(group_of_shard(shard));
+  }
   put(writer_.begin(heading));
   for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
-    if (heading.stale && shards_[shard].nodes.empty()) finish_shard(shard);
+    const Shard& each = shards_[shard];
+    const bool is_idle = each.unchanged && txns_.committed_in(group_of_shard(shard)).empty();
+    if (is_idle || (heading.stale && each.nodes.empty())) finish_shard(shard);
   }
   ask_more();
 }
@@ -218,8 +281,8 @@ void BackupJob::ask(uint32_t shard) {
   }
   const auto encode = [&](uint64_t id) {
     const uint32_t group = group_of_shard(shard);
-    return encode_view_page_request(
-        {id, fence_, group, each.after, pending_heading_.has_value(), txns_.committed_in(group)});
+    return encode_view_page_request({id, fence_, group, each.after, pending_heading_.has_value(),
+                                     txns_.committed_in(group), form()});
   };
   const auto replied = [this, shard](ByteView reply) {
     uint64_t id = 0;

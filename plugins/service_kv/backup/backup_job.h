@@ -1,5 +1,6 @@
 // One backup: a cut, then page by page what the views behind its fences hold, from whichever
-// replica has one. A stale backup surveys the reachable replicas instead of making a cut.
+// replica has one. A stale backup surveys the reachable replicas instead of making a cut. An
+// increment of continuous backup reads only the journals in its views.
 #ifndef GREY_SERVICE_KV_BACKUP_JOB_H_
 #define GREY_SERVICE_KV_BACKUP_JOB_H_
 
@@ -10,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "backup/backup_request.h"
+#include "backup/chain_calls.h"
 #include "backup/cut.h"
 #include "backup/open_txns.h"
 #include "backup/stale_survey.h"
@@ -43,7 +46,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   BackupJob(Host* host, Router* router, PeerRpc* rpc, BackupHost* backups,
             std::shared_ptr<const Topology> topology, Deliver deliver, Ended ended);
 
-  void start(KvConsistency consistency);
+  void start(const BackupRequest& request);
   void next();
   void offered(uint32_t node, const StaleOffer& offer);
   // About once a second: asks again what failed, and keeps the views.
@@ -51,6 +54,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   // Ends it and calls `ended`, unless it is over already.
   void end(KvCode code, const std::string& why);
   bool over() const { return over_; }
+  bool is_full() const { return request_.is_full(); }
 
  private:
   struct Shard {
@@ -63,14 +67,18 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
     uint64_t failed_ns = 0;         // most recently
     uint64_t not_before_ns = 0;
     bool listed = false;  // its open transactions are known
+    bool unchanged = false;  // of an increment: its journal has nothing new
     bool done = false;
   };
 
+  void start_link(const KvChainRequest& request);
+  PageForm form() const;
   void make_cut();
   void cut_made(const CutResult& cut);
   void survey();
   void begin_reading(backup::Heading heading);
   void listed(uint32_t shard, const ViewPage& page);
+  bool take_link_listing_of(uint32_t shard, ByteView* listing);
   void begin_file(backup::Heading heading);
   void ask_more();
   void ask(uint32_t shard);
@@ -88,6 +96,9 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   std::shared_ptr<const Topology> topology_;
   Deliver deliver_;
   Ended ended_;
+  BackupRequest request_;
+  std::optional<JournalMark> mark_;  // of an increment
+  std::string marked_rules_;         // the access rules that the mark refers to
   FenceId fence_{};
   std::optional<StaleSurvey> survey_;  // of a stale backup
   // Set while the open transactions are listed, which precedes the file.

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "backup/journal_page.h"
 #include "backup/open_txns.h"
 #include "backup/restored_file.h"
 #include "grey/glue/plugin.h"
@@ -17,12 +18,14 @@ namespace {
 constexpr uint64_t kJobTickNs = 200'000'000;
 // Each holds some MiB and reads all that there is.
 constexpr int kMostBackups = 2;
+constexpr int kMostIncrements = kMaxJournalReaders;
 
 }  // namespace
 
 // Between the loop of whoever takes a backup and loop 0.
 struct Backups::Line {
   Loop* loop;
+  const BackupRequest request;
   KvBackupSink* sink;              // on `loop`; null: it wants to hear nothing any more
   std::shared_ptr<BackupJob> job;  // on loop 0
 };
@@ -58,6 +61,7 @@ Backups::Backups(RouterShared* shared, LastBackup* last_backup)
       loop_(host_->loop(0)),
       views_(host_, shared->consensus),
       stale_views_(shared, &views_),
+      journal_guard_(shared),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
   const auto make = [this](MetricKind kind, const char* name, const char* help,
                            const char* labels) {
@@ -92,21 +96,23 @@ void Backups::let_go() {
   if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, [] {})();
 }
 
-KvBackup* Backups::open(Loop* loop, KvConsistency consistency, KvBackupSink* sink) {
-  auto line = std::make_shared<Line>(Line{loop, sink, nullptr});
-  post(loop_, [this, line, consistency] { begin(line, consistency); });
+KvBackup* Backups::open(Loop* loop, const BackupRequest& request, KvBackupSink* sink) {
+  auto line = std::make_shared<Line>(Line{loop, request, sink, nullptr});
+  post(loop_, [this, line] { begin(line); });
   return new Handle(loop_, std::move(line));
 }
 
-void Backups::begin(const std::shared_ptr<Line>& line, KvConsistency consistency) {
+void Backups::begin(const std::shared_ptr<Line>& line) {
+  const BackupRequest& request = line->request;
   // A stale backup finds the replicas by asking all members.
   const bool ready =
-      topology_ && (consistency == KvConsistency::stale || topology_->knows_placement());
+      topology_ && (request.consistency == KvConsistency::stale || topology_->knows_placement());
   if (!ready || stop_done_ || shared_->draining.load()) {
     return ended(line, KvCode::starting, usual_message(KvCode::starting));
   }
-  const auto running = [](const auto& job) { return !job->over(); };
-  if (std::count_if(jobs_.begin(), jobs_.end(), running) >= kMostBackups) {
+  const bool is_full = request.is_full();
+  const auto competes = [&](const auto& job) { return !job->over() && job->is_full() == is_full; };
+  if (std::ranges::count_if(jobs_, competes) >= (is_full ? kMostBackups : kMostIncrements)) {
     return ended(line, KvCode::busy,
                  "too many backups in progress on this node; retry later or use another node");
   }
@@ -120,13 +126,15 @@ void Backups::begin(const std::shared_ptr<Line>& line, KvConsistency consistency
       host_, shared_->routers[0].get(), shared_->rpc, static_cast<BackupHost*>(this), topology_,
       deliver, [this, line](KvCode code, std::string why) { ended(line, code, std::move(why)); });
   jobs_.push_back(line->job);
-  line->job->start(consistency);
-  timer_->arm(loop_->now_ns() + kJobTickNs);
+  if (jobs_.size() == 1) timer_->arm(loop_->now_ns() + kJobTickNs);
+  jobs_.back()->start(request);
 }
 
 void Backups::ended(const std::shared_ptr<Line>& line, KvCode code, std::string message) {
   line->job = nullptr;  // jobs_ has it until the next tick
-  if (code == KvCode::ok) {
+  if (!line->request.is_full()) {
+    if (code != KvCode::ok) log_line(host_, LogLevel::info, "continuous backup: ", message);
+  } else if (code == KvCode::ok) {
     made_->add(1);
     last_backup_->record();
     log_line(host_, LogLevel::info, "backup completed");
@@ -174,18 +182,26 @@ void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> d
       if (health->is_current(view)) health->report(page.fault);
       answer(std::move(page));
     };
-    if (wanted.lists_txns) return list_open_txns(home, *kept, read);
+    if (wanted.lists_txns) {
+      return wanted.form == PageForm::backup ? list_open_txns(home, *kept, read)
+                                             : list_for_link(home, *kept, wanted.fence, read);
+    }
     const auto read_from = [this, home, wanted, read, view = *kept](Ref<StorageView> source) {
-      read_view_page(host_, home, {std::move(source), view.time}, shard_of_group(wanted.group),
-                     wanted.after, read);
+      const FencedView fenced{std::move(source), view.time};
+      const uint32_t shard = shard_of_group(wanted.group);
+      if (wanted.form == PageForm::increment) {
+        return read_journal_page(host_, home, fenced, shard, wanted.after, read);
+      }
+      read_view_page(host_, home, fenced, shard, wanted.after, read, wanted.form);
     };
     if (wanted.committed.empty()) return read_from(kept->view);
     if (const auto& cached = *views_.resolved(wanted.group, wanted.fence)) return read_from(cached);
-    resolve_view(home, *kept, wanted.committed, [=, this](Status status, Ref<StorageView> view) {
+    const auto resolved = [=, this](Status status, Ref<StorageView> view) {
       if (!status.ok()) return read({status_of(status.code), false, {}, {}, status});
       if (auto* cache = views_.resolved(wanted.group, wanted.fence)) *cache = view;
       read_from(std::move(view));
-    });
+    };
+    resolve_view(home, *kept, wanted.committed, wanted.form, resolved);
   });
 }
 
@@ -234,7 +250,8 @@ void Backups::stop(Stopped stopped) {
   for (const auto& job : jobs) job->end(KvCode::starting, "this node is shutting down");
   timer_ = {};
   stop_done_ = std::move(stopped);
-  ++under_way_;
+  under_way_ += 2;
+  journal_guard_.stop([this] { let_go(); });
   stale_views_.stop([this] { let_go(); });
 }
 

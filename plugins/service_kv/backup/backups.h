@@ -8,6 +8,7 @@
 
 #include "backup/backup_job.h"
 #include "backup/frozen_views.h"
+#include "backup/journal_guard.h"
 #include "backup/last_backup.h"
 #include "backup/stale_views.h"
 #include "grey/kv_backup.h"
@@ -24,7 +25,7 @@ class Backups final : public Component, private BackupHost, private Task {
   FrozenViews* views() { return &views_; }
 
   // See KvBackups::open. On `loop`.
-  KvBackup* open(Loop* loop, KvConsistency consistency, KvBackupSink* sink);
+  KvBackup* open(Loop* loop, const BackupRequest& request, KvBackupSink* sink);
 
   void listen(PeerRpc* rpc) override;
 
@@ -37,7 +38,7 @@ class Backups final : public Component, private BackupHost, private Task {
 
   void forget_restore();
   void let_go();
-  void begin(const std::shared_ptr<Line>& line, KvConsistency consistency);
+  void begin(const std::shared_ptr<Line>& line);
   void ended(const std::shared_ptr<Line>& line, KvCode code, std::string message);
   void read_page(ViewPageRequest request, std::function<void(ViewPage)> done);
   void offered(uint32_t node, const StaleOffer& offer);
@@ -55,6 +56,7 @@ class Backups final : public Component, private BackupHost, private Task {
   std::shared_ptr<const Topology> topology_;
   FrozenViews views_;
   StaleViews stale_views_;
+  JournalGuard journal_guard_;
   std::vector<std::shared_ptr<BackupJob>> jobs_;
   Ref<Timer> timer_;
   Ref<Instrument> made_;

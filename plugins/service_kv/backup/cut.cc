@@ -13,8 +13,9 @@ constexpr uint64_t kLookNs = 2'000'000'000;  // for a leader of each shard
 
 // Nobody waits before every shard has shown that it has a leader.
 void Cut::make(Router* router, Random* random, uint64_t hold_ns,
-               std::function<void(CutResult)> done) {
+               const std::optional<JournalMark>& mark, std::function<void(CutResult)> done) {
   auto* cut = new Cut(router, hold_ns, std::move(done));
+  cut->mark_ = mark;
   cut->result_.id = new_fence_id(random);
   cut->ask_all(Stage::look, kLookNs);
 }
@@ -24,7 +25,7 @@ void Cut::ask_all(Stage stage, uint64_t limit_ns) {
   missing_ = router_->shards();
   const uint64_t now_ns = router_->own_loop()->now_ns();
   if (stage == Stage::hold) hold_began_ns_ = now_ns;
-  const Buffer payload = stage == Stage::hold ? encode_fence({result_.id, true})
+  const Buffer payload = stage == Stage::hold ? encode_fence({result_.id, true, mark_})
                                               : Buffer::copy_of(bytes_of(result_.id));
   for (uint32_t shard = 0; shard < router_->shards(); ++shard) {
     auto* operation =

@@ -23,8 +23,9 @@ struct CutResult {
 class Cut final : private OperationSink {
  public:
   // `done` once, within some seconds, never inside the call. Writes wait for `hold_ns` at most.
+  // With a mark, the cut is a point of the shards' journals.
   static void make(Router* router, Random* random, uint64_t hold_ns,
-                   std::function<void(CutResult)> done);
+                   const std::optional<JournalMark>& mark, std::function<void(CutResult)> done);
 
  private:
   Cut(Router* router, uint64_t hold_ns, std::function<void(CutResult)> done)
@@ -39,6 +40,7 @@ class Cut final : private OperationSink {
   Router* router_;
   const uint64_t hold_ns_;
   std::function<void(CutResult)> done_;
+  std::optional<JournalMark> mark_;
   CutResult result_;
   Stage stage_ = Stage::look;
   uint64_t hold_began_ns_ = 0;

@@ -62,7 +62,7 @@ void FrozenViews::stop(Loop* loop) {
 }
 
 void FrozenViews::Shelf::add(Kept kept) {
-  if (stopped_) return;
+  if (stopped_ || std::ranges::count(released_, kept.id) != 0) return;
   const auto of_group = [&](const Kept& other) { return other.group == kept.group; };
   if (std::count_if(kept_.begin(), kept_.end(), of_group) >= static_cast<int>(kMostViews)) {
     // The one whose lease ends first: whoever needs a view renews it.
@@ -88,6 +88,8 @@ FrozenViews::Kept* FrozenViews::Shelf::find(uint32_t group, const FenceId& id) {
 void FrozenViews::Shelf::lease(const FenceId& id, uint64_t duration_ns) {
   if (duration_ns == 0) {
     std::erase_if(kept_, [&](const Kept& kept) { return kept.id == id; });
+    if (released_.size() == kMostViews) released_.pop_front();
+    released_.push_back(id);
     return;
   }
   for (Kept& kept : kept_) {

@@ -2,6 +2,7 @@
 #ifndef GREY_SERVICE_KV_FROZEN_VIEWS_H_
 #define GREY_SERVICE_KV_FROZEN_VIEWS_H_
 
+#include <deque>
 #include <memory>
 #include <vector>
 
@@ -61,6 +62,7 @@ class FrozenViews final : public FenceObserver {
     Loop* loop_;
     Ref<Timer> timer_;
     std::vector<Kept> kept_;  // the oldest first
+    std::deque<FenceId> released_;  // lately; a follower may apply such a fence only afterwards
     bool stopped_ = false;
   };
 

@@ -1,10 +1,13 @@
 #include "backup/open_txns.h"
 
 #include <algorithm>
+#include <deque>
+#include <optional>
 #include <utility>
 
 #include "backup/overlay_view.h"
 #include "grey/glue/mark.h"
+#include "shard/journal_records.h"
 #include "shard/revision.h"
 #include "shard/txn_steps.h"
 #include "shard/txn_table.h"
@@ -22,13 +25,17 @@ void load_from_view(Loop* loop, const FencedView& view, TxnTableLoaded done) {
       std::move(done));
 }
 
-std::string encode_listing(StorageView* view, const TxnTable& table) {
+uint64_t revision_of_view(StorageView* view, const TxnTable& table) {
   uint64_t index = 0;
   uint64_t term = 0;
   view->position(&index, &term);
+  return revision_at(term, index) + table.revision_offset;
+}
+
+std::string encode_listing(StorageView* view, const TxnTable& table) {
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);
-  writer.number(revision_at(term, index) + table.revision_offset);
+  writer.number(revision_of_view(view, table));
   writer.number(static_cast<uint32_t>(table.locks.size()));
   for (const auto& [id, lock] : table.locks) {
     write_txn_id(id, &writer);
@@ -44,17 +51,35 @@ std::string encode_listing(StorageView* view, const TxnTable& table) {
   return {bytes.begin(), bytes.end()};
 }
 
-void overlay_write(OverlayView* overlay, const KeyWrite& write) {
-  const std::string key = static_cast<char>(kDataPrefix) + std::string(write.key);
-  std::vector<uint8_t> record(write.record ? write.record->encoded_bytes() : 0);
-  if (write.record) encode_value_record(*write.record, record.data());
-  const WriteOp op{write.record ? WriteKind::put : WriteKind::erase, 0, view_of(key),
-                   ByteView{record.data(), record.size()}};
+void overlay_operation(OverlayView* overlay, const WriteOp& operation) {
   WriteBatch batch{};
   overlay->position(&batch.applied_index, &batch.applied_term);
-  batch.ops = &op;
+  batch.ops = &operation;
   batch.op_count = 1;
   overlay->write(batch);
+}
+
+// With `journal_revision`, the writes become journal records of that entry.
+void overlay_writes(OverlayView* overlay, const std::vector<KeyWrite>& writes,
+                    std::optional<uint64_t> journal_revision) {
+  std::deque<std::string> keys;
+  std::deque<std::vector<uint8_t>> records;
+  std::vector<WriteOp> operations;
+  for (const KeyWrite& write : writes) {
+    const auto& key = keys.emplace_back(static_cast<char>(kDataPrefix) + std::string(write.key));
+    auto& record = records.emplace_back(write.record ? write.record->encoded_bytes() : 0);
+    if (write.record) encode_value_record(*write.record, record.data());
+    operations.push_back({write.record ? WriteKind::put : WriteKind::erase, 0, view_of(key),
+                          ByteView{record.data(), record.size()}});
+    if (journal_revision) continue;
+    overlay_operation(overlay, operations.back());
+    records.clear();
+  }
+  if (!journal_revision) return;
+  write_journal_pieces(*journal_revision, operations,
+                       [overlay](ByteView key, ByteView value, bool) {
+                         overlay_operation(overlay, {WriteKind::put, 0, key, value});
+                       });
 }
 
 }  // namespace
@@ -68,19 +93,20 @@ void list_open_txns(Loop* loop, const FencedView& view, std::function<void(ViewP
 }
 
 void resolve_view(Loop* loop, const FencedView& view, std::vector<Resolution> committed,
-                  std::function<void(Status, Ref<StorageView>)> done) {
-  const auto loaded = [view, committed = std::move(committed), done = std::move(done)](
+                  PageForm form, std::function<void(Status, Ref<StorageView>)> done) {
+  const auto loaded = [view, form, committed = std::move(committed), done = std::move(done)](
                           Status status, const TxnTable& table) {
     if (!status.ok()) return done(status, {});
     GREY_MARK("txn: a backup includes the writes of a committed lock");
     const Ref<OverlayView> overlay = make_ref<OverlayView>(view.view);
+    std::vector<KeyWrite> writes;
     for (const auto& [id, branch] : committed) {
       const Lock* lock = table.open_lock(id);
       if (!lock || branch == Branch::none) return done(make_status(StatusCode::not_found), {});
-      for (const KeyWrite& write : lock->writes_at(branch, view.time)) {
-        overlay_write(overlay.get(), write);
-      }
+      for (const KeyWrite& write : lock->writes_at(branch, view.time)) writes.push_back(write);
     }
+    const std::optional revision = revision_of_view(view.view.get(), table);
+    overlay_writes(overlay.get(), writes, form == PageForm::increment ? revision : std::nullopt);
     done(status, Ref<StorageView>::share(overlay.get()));
   };
   load_from_view(loop, view, loaded);

@@ -17,9 +17,10 @@ namespace grey::kv {
 // These two run on the view's loop and call `done` once.
 // The page's part lists the view's locks and decisions, for OpenTxns::add().
 void list_open_txns(Loop* loop, const FencedView& view, std::function<void(ViewPage)> done);
-// Makes a view in which the writes of the `committed` locks are applied.
+// Makes a view in which the writes of the `committed` locks are applied. For an increment, they are
+// in its journal instead, as if the fence had made them.
 void resolve_view(Loop* loop, const FencedView& view, std::vector<Resolution> committed,
-                  std::function<void(Status, Ref<StorageView>)> done);
+                  PageForm form, std::function<void(Status, Ref<StorageView>)> done);
 
 // The listings of all shards.
 class OpenTxns {
@@ -27,6 +28,8 @@ class OpenTxns {
   // False: the listing is malformed.
   bool add(uint32_t group, ByteView listing);
 
+  // The revision of the last entry in the group's view. Its listing must have been added.
+  uint64_t position_of(uint32_t group) const { return positions_.at(group); }
   // The group's locks whose transaction has committed.
   std::vector<Resolution> committed_in(uint32_t group) const;
   // For views that are not of one point in time: the transactions that some shards may have and

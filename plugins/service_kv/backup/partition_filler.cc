@@ -8,6 +8,8 @@
 
 #include "grey/glue/plugin.h"
 #include "shard/history_table.h"
+#include "shard/journal_records.h"
+#include "shard/journal_table.h"
 #include "shard/shard_clock.h"
 #include "shard/value_record.h"
 
@@ -73,6 +75,8 @@ Status PartitionFiller::add(uint32_t partition, const backup::Item& item, uint64
 
 void PartitionFiller::erase_history(uint32_t partition) {
   keep(partition, history_table_key(), history_end_key());
+  ops_[partition].back().kind = WriteKind::erase_range;
+  keep(partition, journal_table_key(), journal_end_key());
   ops_[partition].back().kind = WriteKind::erase_range;
 }
 

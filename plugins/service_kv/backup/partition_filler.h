@@ -22,7 +22,7 @@ class PartitionFiller {
   Status open(uint32_t partition);
   // Copies the item. Writes when much has gathered.
   Status add(uint32_t partition, const backup::Item& item, uint64_t revision);
-  // Erases the watch history, so that all earlier tokens are compacted.
+  // Erases the watch history and the change journal, so that their readers notice the gap.
   void erase_history(uint32_t partition);
   // Writes what has gathered, also the position of partitions without items, and makes it durable.
   Status finish();

@@ -35,9 +35,11 @@ std::string encode_request(MessageType type, const ViewPageRequest& request) {
   writer.raw(bytes_of(request.fence));
   writer.number(request.group);
   writer.text(request.after);
-  if (!request.lists_txns && request.committed.empty()) return out;
+  const bool is_for_link = request.form != PageForm::backup;
+  if (!request.lists_txns && request.committed.empty() && !is_for_link) return out;
   writer.number(static_cast<uint8_t>(request.lists_txns));
   write_resolutions(request.committed, &writer);
+  if (is_for_link) writer.number(static_cast<uint8_t>(request.form));
   return out;
 }
 
@@ -50,6 +52,10 @@ bool decode_request(MessageType type, ByteView message, ViewPageRequest* out) {
   if (reader.remaining() != 0) {
     out->lists_txns = reader.number<uint8_t>() != 0;
     out->committed = read_resolutions(&reader);
+  }
+  if (reader.remaining() != 0) {
+    out->form = static_cast<PageForm>(reader.number<uint8_t>());
+    if (out->form != PageForm::base && out->form != PageForm::increment) return false;
   }
   return reader.done();
 }

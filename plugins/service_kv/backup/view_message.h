@@ -21,6 +21,7 @@ struct ViewPageRequest {
   // From feature level 3; see open_txns.h.
   bool lists_txns = false;
   std::vector<Resolution> committed = {};
+  PageForm form = PageForm::backup;
 };
 std::string encode_view_page_request(const ViewPageRequest& request);
 bool decode_view_page_request(ByteView message, ViewPageRequest* out);

@@ -1,5 +1,6 @@
 #include "backup/view_page.h"
 
+#include <memory>
 #include <utility>
 
 #include "grey/glue/plugin.h"
@@ -14,13 +15,14 @@ constexpr uint32_t kItemsOfPage = 16384;
 // Deletes itself after its answer.
 class PageReader final : private ScanDone {
  public:
-  PageReader(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
+  PageReader(Host* host, Loop* loop, const FencedView& view, uint32_t shard, PageForm form,
              std::function<void(ViewPage)> done)
       : host_(host),
         loop_(loop),
         view_(view.view),
         now_(view.time),
         shard_(shard),
+        form_(form),
         done_(std::move(done)) {}
 
   void start(std::string after) {
@@ -49,21 +51,10 @@ class PageReader final : private ScanDone {
       return scan();
     }
     view_ = {};
-    if (page_.status != ViewPageStatus::ok || builder_.items() == 0) return answer();
-    page_.last = string_of(items[count - 1].key);
-    const bool queued = submit(host_->workers(), [this] {
-      if (auto packed = builder_.pack(shard_)) {
-        page_.part = std::move(*packed);
-      } else {
-        log_line(host_, LogLevel::warning, "cannot compress shard ", shard_,
-                 " for a backup; check this node's free memory");
-        page_.status = ViewPageStatus::failed;
-      }
-      post(loop_, [this] { answer(); });
-    });
-    if (queued) return;
-    page_ = {ViewPageStatus::busy, false, {}, {}};
-    answer();
+    if (page_.status != ViewPageStatus::ok) builder_ = {};
+    if (builder_.items() != 0) page_.last = string_of(items[count - 1].key);
+    pack_view_page(host_, loop_, shard_, std::move(builder_), std::move(page_), std::move(done_));
+    delete this;
   }
 
   void take(const ScanItem& item) {
@@ -75,15 +66,11 @@ class PageReader final : private ScanDone {
     }
     const ShardTime expires = record.expires_ms;
     if (expires != 0 && expires <= now_) return;
+    if (form_ == PageForm::base) return builder_.add(link_item(item.key, record));
     builder_.add({{item.key.data + 1, item.key.size - 1},
                   record.value,
                   record.revision,
                   expires == 0 ? lease_ttl_ms(record.lease) : expires - now_});
-  }
-
-  void answer() {
-    done_(std::move(page_));
-    delete this;
   }
 
   Host* host_;
@@ -91,6 +78,7 @@ class PageReader final : private ScanDone {
   Ref<StorageView> view_;
   const ShardTime now_;
   const uint32_t shard_;
+  const PageForm form_;
   std::function<void(ViewPage)> done_;
   std::string start_;
   const std::string end_ = std::string(1, static_cast<char>(kDataEnd));
@@ -114,8 +102,43 @@ ViewPageStatus status_of(StatusCode code) {
 }
 
 void read_view_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                    std::string after, std::function<void(ViewPage)> done) {
-  (new PageReader(host, loop, view, shard, std::move(done)))->start(std::move(after));
+                    std::string after, std::function<void(ViewPage)> done, PageForm form) {
+  (new PageReader(host, loop, view, shard, form, std::move(done)))->start(std::move(after));
+}
+
+backup::Item link_item(ByteView engine_key, const ValueRecord& record) {
+  const uint64_t leased = backup::kLeasedItem | lease_ttl_ms(record.lease);
+  return {{engine_key.data + 1, engine_key.size - 1},
+          record.value,
+          record.revision,
+          record.lease == kNoLease ? record.expires_ms : leased};
+}
+
+void pack_view_page(Host* host, Loop* loop, uint32_t shard, backup::PartBuilder builder,
+                    ViewPage page, std::function<void(ViewPage)> done) {
+  if (builder.items() == 0) return done(std::move(page));
+  // Only the loop may destroy `done`, which holds a view.
+  struct Packing {
+    backup::PartBuilder builder;
+    ViewPage page;
+    std::function<void(ViewPage)> done;
+    void finish() { std::exchange(done, nullptr)(std::move(page)); }
+  };
+  const auto packing =
+      std::make_shared<Packing>(Packing{std::move(builder), std::move(page), std::move(done)});
+  const bool queued = submit(host->workers(), [host, loop, shard, packing] {
+    if (auto packed = packing->builder.pack(shard)) {
+      packing->page.part = std::move(*packed);
+    } else {
+      log_line(host, LogLevel::warning, "cannot compress shard ", shard,
+               " for a backup; check this node's free memory");
+      packing->page.status = ViewPageStatus::failed;
+    }
+    post(loop, [packing] { packing->finish(); });
+  });
+  if (queued) return;
+  packing->page = {ViewPageStatus::busy, false, {}, {}};
+  packing->finish();
 }
 
 }  // namespace grey::kv

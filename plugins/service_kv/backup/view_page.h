@@ -8,6 +8,7 @@
 #include "grey/backup/part.h"
 #include "grey/host.h"
 #include "shard/fence.h"
+#include "shard/value_record.h"
 
 namespace grey::kv {
 
@@ -18,6 +19,9 @@ enum class ViewPageStatus : uint8_t {
   busy = 2,     // ask again later
   failed = 3,   // the engine cannot read it
 };
+
+// The kind of file that a page is for. Numbers of the wire; the last two need feature level 4.
+enum class PageForm : uint8_t { backup = 0, base = 1, increment = 2 };
 
 // What the engine's status for a scan of a view means.
 ViewPageStatus status_of(StatusCode code);
@@ -33,7 +37,14 @@ struct ViewPage {
 // Reads what stands behind the engine key `after` ("": from the beginning), about half a MiB of it
 // or one value. Packed on a worker. `done` once, on `loop`, perhaps inside the call.
 void read_view_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                    std::string after, std::function<void(ViewPage)> done);
+                    std::string after, std::function<void(ViewPage)> done,
+                    PageForm form = PageForm::backup);
+
+// A key as a base or an increment has it. It borrows from the arguments.
+backup::Item link_item(ByteView engine_key, const ValueRecord& record);
+// Makes the builder's items the page's part, on a worker. `done` as for read_view_page().
+void pack_view_page(Host* host, Loop* loop, uint32_t shard, backup::PartBuilder builder,
+                    ViewPage page, std::function<void(ViewPage)> done);
 
 }  // namespace grey::kv
 

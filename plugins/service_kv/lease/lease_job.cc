@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "grey/glue/crc32c.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
 #include "txn/level_wait.h"
@@ -12,6 +13,9 @@ namespace {
 
 constexpr char kLeasesNeedLevel[] =
     "leases require feature level 3; upgrade all nodes, then run greyctl cluster finalize";
+constexpr char kGrantSessionsNeedLevel[] =
+    "a lease grant in a session requires feature level 4; upgrade all nodes, then run greyctl "
+    "cluster finalize, or omit the session";
 constexpr uint32_t kGrantAttempts = 4;
 constexpr uint64_t kGrantMarginNs = 50'000'000;
 // After this time, the home's leader assumes that this node will not finish its revoke.
@@ -20,11 +24,12 @@ constexpr uint64_t kRevokePollNs = 30'000'000;
 
 }  // namespace
 
-LeaseRequest::LeaseRequest(const KvLeaseRequest& request)
+LeaseRequest::LeaseRequest(const KvLeaseRequest& request, const KvSession& of_session)
     : verb(request.verb),
       id(lease_id_at(request.lease)),
       ttl_ms(request.ttl_ms),
-      deadline_ns(request.deadline_ns) {
+      deadline_ns(request.deadline_ns),
+      session(verb == KvLeaseVerb::grant ? of_session : KvSession{}) {
   if (request.near_key.size != 0) slot = slot_of(request.near_key);
 }
 
@@ -46,6 +51,9 @@ void LeaseJob::start(RouterShared* shared, Router* router, const LeaseRequest& r
       (request.ttl_ms < kMinLeaseTtlMs || request.ttl_ms > kMaxLeaseTtlMs)) {
     refusal = {KvCode::bad_request, "a lease's TTL must be between 1s and 24h"};
   }
+  if (request.session.has_session != 0 && request.session.serial == 0) {
+    refusal = {KvCode::bad_request, "session serials start at 1"};
+  }
   if (refusal.code == KvCode::ok) {
     return (new LeaseJob(shared, router, request, std::move(client), done))->run();
   }
@@ -65,13 +73,16 @@ LeaseJob::~LeaseJob() {
 
 void LeaseJob::run() {
   const uint32_t level = router_->current_topology()->control->cluster.level;
-  if (level < kTxnLevel) {
+  const bool has_session = request_.session.has_session != 0;
+  const uint32_t needed = has_session ? kGrantSessionLevel : kTxnLevel;
+  if (level < needed) {
     const Refusal refusal =
-        wait_for_txn_level(router_, request_.deadline_ns, kLeasesNeedLevel, [this] { run(); });
+        wait_for_level(router_, needed, request_.deadline_ns,
+                       has_session ? kGrantSessionsNeedLevel : kLeasesNeedLevel, [this] { run(); });
     if (refusal.code == KvCode::ok) return;
     return router_->calls()->soon([this, refusal] { respond(refusal.code, refusal.message); });
   }
-  if (request_.verb == KvLeaseVerb::grant) return grant();
+  if (request_.verb == KvLeaseVerb::grant) return has_session ? grant_once() : grant();
   LeaseStep step{LeaseVerb::look, request_.id, 0, client_.only_own ? client_.identity : ""};
   if (request_.verb == KvLeaseVerb::keep_alive) step.verb = LeaseVerb::refresh;
   if (request_.verb == KvLeaseVerb::revoke) {
@@ -90,11 +101,46 @@ void LeaseJob::grant() {
   const uint64_t random_bits = random->next();
   request_.id = make_lease_id(static_cast<uint16_t>(slot), static_cast<uint32_t>(request_.ttl_ms),
                               random_bits, static_cast<uint16_t>(random->next()));
-  const uint32_t shards = router_->shards();
-  const uint64_t limit = (shared_->max_leases + shards - 1) / shards;
   router_->lease_calls()->call(
-      home_of(request_.id, shards), {LeaseVerb::grant, request_.id, limit, client_.identity},
-      request_.deadline_ns, [this](const LeaseReply& reply) { granted(reply); });
+      home_of(request_.id, router_->shards()),
+      {LeaseVerb::grant, request_.id, leases_per_shard(), client_.identity}, request_.deadline_ns,
+      [this](const LeaseReply& reply) { granted(reply); });
+}
+
+uint64_t LeaseJob::leases_per_shard() const {
+  return (shared_->max_leases + router_->shards() - 1) / router_->shards();
+}
+
+// Every attempt must reach the shard that has the session, and can recall only the id's nonce. The
+// rest of the id therefore follows from the request.
+void LeaseJob::grant_once() {
+  CommandSession session{{}, request_.session.serial, shared_->session_retention_ms};
+  std::ranges::copy(request_.session.session_id, session.client.begin());
+  const std::string serial = std::to_string(session.serial);
+  const uint32_t hash =
+      crc32c(view_of(serial), crc32c({session.client.data(), session.client.size()}));
+  const auto id_with = [this, hash](uint64_t nonce) {
+    return make_lease_id(static_cast<uint16_t>(request_.slot.value_or(hash % kSlots)),
+                         static_cast<uint32_t>(request_.ttl_ms), nonce,
+                         static_cast<uint16_t>(hash >> 16));
+  };
+  session.fingerprint = crc32c(view_of(client_.identity), crc32c(view_of_lease(id_with(0))));
+  const LeaseId id = id_with(shared_->host->random()->next());
+  const auto replied = [this, id, id_with](const LeaseReply& reply) {
+    if (reply.is(LeaseOutcome::serial_expired)) return respond(KvCode::session_expired);
+    if (reply.is(LeaseOutcome::serial_reused)) {
+      return respond(KvCode::bad_request,
+                     "another write already used this session serial; no lease was granted");
+    }
+    request_.id = id_with(reply.pending);
+    if (!reply.is(LeaseOutcome::done) || request_.id == id) return granted(reply);
+    result_ = static_cast<const LeaseResult&>(reply);
+    respond(KvCode::ok);
+  };
+  router_->lease_calls()->call(
+      home_of(id, router_->shards()),
+      {LeaseVerb::grant, id, leases_per_shard(), client_.identity, session}, request_.deadline_ns,
+      replied);
 }
 
 // Another shard may have a quorum or space for it. An unacknowledged lease has no keys and expires.
@@ -105,7 +151,8 @@ void LeaseJob::granted(const LeaseReply& reply) {
     return respond(KvCode::ok);
   }
   const bool may_help = !request_.slot || reply.code == KvCode::unknown_outcome;
-  if (may_help && ++attempts_ < kGrantAttempts && !router_->calls()->stopping() &&
+  if (may_help && request_.session.has_session == 0 && ++attempts_ < kGrantAttempts &&
+      !router_->calls()->stopping() &&
       router_->own_loop()->now_ns() + kGrantMarginNs < request_.deadline_ns) {
     return grant();
   }

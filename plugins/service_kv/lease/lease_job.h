@@ -7,13 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "grey/common/kv_retries.h"
 #include "grey/kv_leases.h"
 #include "txn/lease_attach.h"
 
 namespace grey::kv {
 
 struct LeaseRequest {
-  explicit LeaseRequest(const KvLeaseRequest& request);
+  LeaseRequest(const KvLeaseRequest& request, const KvSession& of_session);
 
   // Neither load nor a rate limit may cost a client its lease, or keep it from releasing a lock.
   bool has_priority() const {
@@ -25,6 +26,7 @@ struct LeaseRequest {
   uint64_t ttl_ms;
   uint64_t deadline_ns;
   std::optional<uint32_t> slot;  // in which a grant must store the lease
+  KvSession session;             // of a grant
 };
 
 struct LeaseClient {
@@ -46,7 +48,9 @@ class LeaseJob {
   ~LeaseJob();
 
   void run();
+  uint64_t leases_per_shard() const;
   void grant();
+  void grant_once();
   void granted(const LeaseReply& reply);
   void found(const LeaseReply& reply);
   void end_in(uint32_t group);

@@ -20,6 +20,9 @@ uint32_t home_of(const LeaseId& id, uint32_t shards) {
 }
 
 void LeaseCalls::call(uint32_t group, LeaseStep step, uint64_t deadline_ns, Done done) {
+  if (step.session) {
+    return send({group, true, 0}, {{std::move(step)}, {std::move(done)}, deadline_ns});
+  }
   if (batches_.empty()) {
     calls_->soon([this] {
       for (auto& [key, batch] : std::exchange(batches_, {})) send(key, std::move(batch));

@@ -4,6 +4,7 @@
 
 #include "request/lock_settler.h"
 #include "request/outcomes.h"
+#include "request/record_scan.h"
 #include "request/txn_read.h"
 #include "request/watch_listing.h"
 #include "shard/value_record.h"
@@ -276,6 +277,7 @@ void LocalReader::read(Operation* operation) {
   if (operation->kind == OperationKind::get) return read_value(operation);
   if (host_->fetches()->is_spent()) return wait_for_engine(operation);
   if (operation->is_watch_read()) return read_for_watch(operation);
+  if (operation->kind == OperationKind::records) return read_records(operation);
   operation->kind == OperationKind::scan ? read_page(operation) : read_for_txn(operation);
 }
 
@@ -324,10 +326,27 @@ void LocalReader::read_page(Operation* operation) {
   host_->storage()->submit_scan(host_->loop(), &request, operation);
 }
 
+void LocalReader::read_records(Operation* operation) {
+  RecordScan scan;
+  if (!decode_record_scan(operation->payload.view(), &scan)) {
+    return routing_->complete(operation, KvCode::bad_request);
+  }
+  if (!operation->read().read_at) return read_later(operation);
+  if (!host_->fetches()->try_acquire()) return wait_for_engine(operation);
+  const ScanRequest request = record_scan_request(replica_->group_number(), scan);
+  host_->storage()->submit_scan(host_->loop(), &request, operation);
+}
+
 void LocalReader::page_read(Operation* operation, Status status, const ScanItem* items,
                             uint32_t count, bool more) noexcept {
   host_->fetches()->release();
   if (replica_is_gone(*operation)) return read_later(operation);
+  if (operation->kind == OperationKind::records) {
+    const ShardTime time = operation->read().read_at.value_or(0);
+    if (status.ok()) operation->value = encode_record_page({{items, items + count}, more, time});
+    host_->fetches()->spend(operation->value.size());
+    return respond(operation, status);
+  }
   ScanArguments arguments;
   decode_scan_arguments(operation->payload.view(), &arguments);
   bool hidden = false;  // every key of the page has expired

@@ -45,6 +45,7 @@ class LocalReader final : private EngineReadHandler {
   void respond_or_repeat(Operation* operation, Status status);
   void read_value(Operation* operation);
   void read_page(Operation* operation);
+  void read_records(Operation* operation);
   void read_behind(Operation* operation, ScanArguments arguments, ByteView last);
   void respond(Operation* operation, Status status);
   void read_failed(Operation* operation, Status status);

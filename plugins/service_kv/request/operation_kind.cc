@@ -6,6 +6,7 @@
 #include "layout/placement.h"
 #include "layout/slots.h"
 #include "request/operation.h"
+#include "request/record_scan.h"
 #include "request/scan_page.h"
 #include "request/txn_read.h"
 #include "request/watch_message.h"
@@ -109,6 +110,17 @@ bool validate_lease(Operation* operation, uint32_t) {
          decode_lease_steps(operation->payload.view(), &stamp, &steps).ok();
 }
 
+bool validate_record_scan(Operation* operation, uint32_t) {
+  RecordScan scan;
+  return is_for_shard_leader(*operation) && decode_record_scan(operation->payload.view(), &scan);
+}
+
+bool validate_journal_close(Operation* operation, uint32_t) {
+  JournalId reader{};
+  return is_for_shard_leader(*operation) &&
+         decode_journal_close(operation->payload.view(), &reader).ok();
+}
+
 }  // namespace
 
 constexpr std::array<OperationTraits, kOperationKindCount> kOperationKinds = {{
@@ -127,6 +139,8 @@ constexpr std::array<OperationTraits, kOperationKindCount> kOperationKinds = {{
     {OperationKind::watch_changes, OperationClass::watch_read, nullptr, validate_watch_read},
     {OperationKind::area, OperationClass::write, nullptr, validate_area},
     {OperationKind::lease, OperationClass::write, "lease update", validate_lease},
+    {OperationKind::records, OperationClass::read, nullptr, validate_record_scan},
+    {OperationKind::close_journal, OperationClass::write, nullptr, validate_journal_close},
 }};
 
 static_assert(std::ranges::all_of(kOperationKinds, [](const OperationTraits& row) {

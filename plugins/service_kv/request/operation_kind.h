@@ -27,11 +27,13 @@ enum class OperationKind : uint8_t {
   watch_start = 10,
   watch_list = 11,
   watch_changes = 12,
-  area = 13,   // see shard/history_table.h
-  lease = 14,  // see shard/lease_command.h; the outcome's value has the results
+  area = 13,           // see shard/history_table.h
+  lease = 14,          // see shard/lease_command.h; the outcome's value has the results
+  records = 15,        // see record_scan.h; the outcome's value is a RecordPage
+  close_journal = 16,  // see shard/journal_table.h
 };
 
-inline constexpr size_t kOperationKindCount = 15;
+inline constexpr size_t kOperationKindCount = 17;
 
 enum class OperationClass : uint8_t {
   read,        // any current replica serves it

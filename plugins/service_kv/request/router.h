@@ -149,6 +149,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   bool has_reply_backlog(const Operation& operation) override;
   void applied(uint32_t group, uint64_t bytes) override;
   void sessions(int64_t change, const SessionCounts& counts) override;
+  void journal_resized(int64_t change_bytes) override { shared_->journal_resized(change_bytes); }
   void failed(uint32_t group, Status status) override;
   ServedClock* served_clock() override { return &served_clock_; }
   void expired(uint64_t keys) override { shared_->expired->add(static_cast<double>(keys)); }

@@ -77,7 +77,16 @@ Status apply_area(const ApplyContext& context) {
 Status apply_fence(const ApplyContext& context) {
   Fence fence;
   context.outcome->revision = context.revision();
-  return decode_fence(context.command(), &fence);
+  const Status status = decode_fence(context.command(), &fence);
+  if (status.ok() && fence.mark) context.journal->add_point(fence.id, *fence.mark);
+  return status;
+}
+
+Status apply_journal_close(const ApplyContext& context) {
+  JournalId reader{};
+  const Status status = decode_journal_close(context.command(), &reader);
+  if (status.ok()) context.journal->close(reader);
+  return status;
 }
 
 struct CommandHandler {
@@ -92,7 +101,7 @@ constexpr CommandHandler kCommandHandlers[] = {
     {CommandType::prepare, apply_prepare}, {CommandType::commit, apply_commit},
     {CommandType::resolve, apply_resolve}, {CommandType::verdict, apply_verdict},
     {CommandType::finish, apply_finish},   {CommandType::lease, apply_leases},
-    {CommandType::area, apply_area},
+    {CommandType::area, apply_area},       {CommandType::close_journal, apply_journal_close},
 };
 
 }  // namespace

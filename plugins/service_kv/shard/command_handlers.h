@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "shard/applied_clock.h"
+#include "shard/applied_journal.h"
 #include "shard/keyspace.h"
 #include "shard/revision.h"
 #include "shard/sessions.h"
@@ -22,6 +23,7 @@ struct ApplyContext {
   AppliedClock* clock;
   AppliedTxns* txns;
   AppliedHistory* history;
+  AppliedJournal* journal;
   ApplyBatch* batch;
   TransitMemory* result_memory;  // null: transaction results are not limited
 

@@ -22,6 +22,7 @@ enum class CommandType : uint8_t {
   lease = 11,
   area = 12,
   fence = 13,
+  close_journal = 14,
 };
 
 inline bool has_type(ByteView command, CommandType type) {

@@ -9,7 +9,7 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint8_t kFenceVersion = 1;
+constexpr uint8_t kFenceVersion = 2;  // written only with a journal mark
 
 }  // namespace
 
@@ -21,13 +21,14 @@ FenceId new_fence_id(Random* random) {
 }
 
 Buffer encode_fence(const Fence& fence) {
-  std::vector<uint8_t> bytes;
+  std::string bytes;
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(CommandType::fence));
-  writer.number(kFenceVersion);
+  writer.number(fence.mark ? kFenceVersion : uint8_t{1});
   writer.number(static_cast<uint8_t>(fence.holds));
   writer.raw({fence.id.data(), fence.id.size()});
-  return Buffer::copy_of(ByteView{bytes.data(), bytes.size()});
+  if (fence.mark) write_journal_mark(*fence.mark, &writer);
+  return Buffer::copy_of(bytes);
 }
 
 bool is_fence(ByteView command) {
@@ -37,12 +38,15 @@ bool is_fence(ByteView command) {
 Status decode_fence(ByteView bytes, Fence* out) {
   WireReader reader(bytes);
   reader.number<uint8_t>();
-  if (reader.number<uint8_t>() != kFenceVersion) {
+  const auto version = reader.number<uint8_t>();
+  if (version == 0 || version > kFenceVersion) {
     return make_status(StatusCode::incompatible,
                        "the log contains a fence entry from a newer version; upgrade this node");
   }
   const uint8_t holds = reader.number<uint8_t>();
   const ByteView id = reader.raw(out->id.size());
+  out->mark.reset();
+  if (version == kFenceVersion) out->mark = read_journal_mark(&reader);
   if (!reader.done() || holds > 1)
     return make_status(StatusCode::corruption, "malformed fence entry");
   out->holds = holds != 0;

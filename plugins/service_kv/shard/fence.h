@@ -7,12 +7,14 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 
 #include "grey/glue/bytes.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
 #include "grey/status.h"
 #include "grey/storage.h"
+#include "shard/journal_table.h"
 #include "shard/shard_clock.h"
 
 namespace grey::kv {
@@ -29,6 +31,7 @@ struct Fence {
   FenceId id{};
   // The leader proposes no write behind it until it is released or its time is over.
   bool holds = false;
+  std::optional<JournalMark> mark = std::nullopt;
 };
 
 Buffer encode_fence(const Fence& fence);

@@ -15,7 +15,8 @@ Buffer encode_lease_steps(const std::vector<LeaseStep>& steps) {
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(CommandType::lease));
   writer.number(kLeaseCommandVersion);
-  writer.number(uint16_t{kStamped});
+  const auto session = steps.size() == 1 ? steps.front().session : std::nullopt;
+  writer.number(static_cast<uint16_t>(kStamped | (session ? kWithSession : 0)));
   writer.number(ShardTime{0});
   writer.number(static_cast<uint32_t>(steps.size()));
   for (const LeaseStep& step : steps) {
@@ -24,6 +25,11 @@ Buffer encode_lease_steps(const std::vector<LeaseStep>& steps) {
     writer.number(step.amount);
     writer.text(step.identity);
   }
+  if (session) {
+    uint8_t encoded[kSessionBytes];
+    write_session(*session, encoded);
+    writer.raw({encoded, kSessionBytes});
+  }
   return Buffer::copy_of(bytes);
 }
 
@@ -31,7 +37,8 @@ Status decode_lease_steps(ByteView bytes, ShardTime* stamp, std::vector<LeaseSte
   WireReader reader(bytes);
   reader.number<uint8_t>();
   bool known = reader.number<uint8_t>() == kLeaseCommandVersion;
-  known = reader.number<uint16_t>() == kStamped && known;
+  const auto flags = reader.number<uint16_t>();
+  known = known && (flags & ~kWithSession) == kStamped;
   *stamp = reader.number<uint64_t>();
   const auto count = reader.number<uint32_t>();
   if (count > kMaxLeaseSteps || !has_type(bytes, CommandType::lease)) reader.spoil();
@@ -40,6 +47,12 @@ Status decode_lease_steps(ByteView bytes, ShardTime* stamp, std::vector<LeaseSte
     steps->push_back({static_cast<LeaseVerb>(reader.number<uint8_t>()), read_lease_id(&reader),
                       reader.number<uint64_t>(), std::string(reader.text())});
     known = steps->back().verb <= LeaseVerb::enable;
+  }
+  if (known && (flags & kWithSession) != 0) {
+    const CommandSession session = read_session(&reader);
+    const bool is_grant = steps->size() == 1 && steps->front().verb == LeaseVerb::grant;
+    if (!is_grant || session.serial == 0 || session.retention_ms == 0) reader.spoil();
+    if (reader.ok()) steps->front().session = session;
   }
   if (!known && reader.ok()) {
     return make_status(StatusCode::incompatible,
@@ -69,7 +82,7 @@ bool decode_lease_results(ByteView bytes, std::vector<LeaseResult>* results) {
     results->push_back({static_cast<LeaseOutcome>(reader.number<uint8_t>()),
                         reader.number<uint64_t>(), std::string(reader.text()), read_groups(&reader),
                         reader.number<uint64_t>()});
-    if (results->back().outcome > LeaseOutcome::not_owner) reader.spoil();
+    if (results->back().outcome > LeaseOutcome::serial_expired) reader.spoil();
   }
   return reader.done();
 }

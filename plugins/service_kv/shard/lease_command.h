@@ -3,9 +3,11 @@
 #define GREY_SERVICE_KV_LEASE_COMMAND_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "shard/command.h"
 #include "shard/shard_clock.h"
 
 namespace grey::kv {
@@ -14,8 +16,10 @@ inline constexpr uint64_t kLeaseStampOffset = 4;
 inline constexpr uint32_t kMaxLeaseSteps = 256;  // in one command
 // The feature level from which a close may have an amount.
 inline constexpr uint32_t kSweptRevokeLevel = 4;
+// The feature level from which a grant may have a session.
+inline constexpr uint32_t kGrantSessionLevel = 4;
 
-// All but a grant can be repeated.
+// All but a grant without a session can be repeated.
 enum class LeaseVerb : uint8_t {
   // In the home shard.
   grant = 0,    // `amount`: how many leases the shard may have
@@ -38,9 +42,17 @@ struct LeaseStep {
   uint64_t amount = 0;
   // Of a grant: the owner. Otherwise the identity that must be the owner, or empty.
   std::string identity = {};
+  std::optional<CommandSession> session = std::nullopt;  // of a grant that is alone in its command
 };
 
-enum class LeaseOutcome : uint8_t { done = 0, missing = 1, full = 2, not_owner = 3 };
+enum class LeaseOutcome : uint8_t {
+  done = 0,
+  missing = 1,
+  full = 2,
+  not_owner = 3,
+  serial_reused = 4,
+  serial_expired = 5,
+};
 
 struct LeaseResult {
   LeaseOutcome outcome = LeaseOutcome::missing;
@@ -49,6 +61,7 @@ struct LeaseResult {
   std::string owner = {};
   std::vector<uint32_t> groups = {};  // not for a refresh
   // Of a join: LeaseRecord::created while the reference is pending, and otherwise 0.
+  // Of a grant with a session: lease_nonce() of the lease that the first attempt created.
   uint64_t pending = 0;
 };
 

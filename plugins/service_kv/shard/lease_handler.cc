@@ -89,6 +89,41 @@ class LeaseRun {
   uint64_t count_;
 };
 
+Status run_lease_steps(const ApplyContext& context, const std::vector<LeaseStep>& steps,
+                       std::vector<LeaseResult>* results) {
+  LeaseEdits leases(context.batch, context.keys);
+  for (const LeaseStep& step : steps) leases.add(step.id);
+  const Status status = leases.load();
+  if (!status.ok()) return status;
+  LeaseRun run(context.revision(), context.clock->now(), leases.stored_count());
+  results->reserve(steps.size());
+  for (const LeaseStep& step : steps) results->push_back(run.perform(step, &leases.at(step.id)));
+  leases.save();
+  return status;
+}
+
+// The session remembers the lease's nonce as its revision. A refusal is not the entry's code,
+// because a refused lease command pauses the shard's clock.
+Status grant_once(const ApplyContext& context, const LeaseStep& step, const CommandSession& session,
+                  LeaseResult* result) {
+  EntryOutcome outcome;
+  const auto grant = [&] {
+    std::vector<LeaseResult> results;
+    const Status status = run_lease_steps(context, {step}, &results);
+    if (status.ok() && results.front().outcome != LeaseOutcome::done) outcome.code = KvCode::busy;
+    outcome.revision = lease_nonce(step.id);
+    return status;
+  };
+  const Status status = context.sessions->run_once(session, *context.entry, grant, &outcome);
+  *result = {LeaseOutcome::full};
+  if (outcome.code == KvCode::bad_request) *result = {LeaseOutcome::serial_reused};
+  if (outcome.code == KvCode::session_expired) *result = {LeaseOutcome::serial_expired};
+  if (outcome.code == KvCode::ok) {
+    *result = {LeaseOutcome::done, lease_ttl_ms(step.id), step.identity, {}, outcome.revision};
+  }
+  return status;
+}
+
 }  // namespace
 
 Status apply_leases(const ApplyContext& context) {
@@ -97,15 +132,11 @@ Status apply_leases(const ApplyContext& context) {
   Status status = decode_lease_steps(context.command(), &stamp, &steps);
   if (!status.ok()) return status;
   context.advance_clock(stamp);
-  LeaseEdits leases(context.batch, context.keys);
-  for (const LeaseStep& step : steps) leases.add(step.id);
-  status = leases.load();
-  if (!status.ok()) return status;
-  LeaseRun run(context.revision(), context.clock->now(), leases.stored_count());
   std::vector<LeaseResult> results;
-  results.reserve(steps.size());
-  for (const LeaseStep& step : steps) results.push_back(run.perform(step, &leases.at(step.id)));
-  leases.save();
+  const auto session = steps.empty() ? std::nullopt : steps.front().session;
+  status = session ? grant_once(context, steps.front(), *session, &results.emplace_back())
+                   : run_lease_steps(context, steps, &results);
+  if (!status.ok()) return status;
   if (context.entry->proposal) context.outcome->value = encode_lease_results(results);
   return status;
 }

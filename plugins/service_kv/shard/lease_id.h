@@ -56,6 +56,12 @@ inline uint16_t lease_slot(const LeaseId& id) {
   return WireReader(view_of_lease(id)).number<uint16_t>();
 }
 
+// The argument `random` of make_lease_id().
+inline uint64_t lease_nonce(const LeaseId& id) {
+  constexpr size_t kOffset = sizeof(uint16_t) + sizeof(uint32_t);
+  return WireReader({id.data() + kOffset, sizeof(uint64_t)}).number<uint64_t>();
+}
+
 // 0 for kNoLease.
 inline uint64_t lease_ttl_ms(const LeaseId& id) {
   return WireReader({id.data() + sizeof(uint16_t), sizeof(uint32_t)}).number<uint32_t>();

@@ -38,6 +38,8 @@ class MachineObserver {
   virtual void machine_txns_changed() noexcept {}
   // A batch has changed the watch history.
   virtual void machine_history_changed() noexcept {}
+  // The size of the change journal after a batch.
+  virtual void machine_journal(uint64_t /*bytes*/) noexcept {}
   virtual TransitMemory* result_memory() noexcept { return nullptr; }
   // A slot for an optional engine read, if one is free. Release it with the bytes that were read.
   virtual bool acquire_read_slot() noexcept { return false; }

@@ -13,7 +13,7 @@ constexpr uint8_t kTableKind = 0x01;
 constexpr uint8_t kRecordKind = 0x02;
 constexpr uint8_t kNamesKind = 0x03;
 constexpr uint8_t kTableVersion = 2;  // version 1 had no names
-constexpr uint8_t kRecordVersion = 1;
+constexpr uint8_t kRecordVersion = 2;  // written only if an outcome has results
 constexpr uint64_t kLeastStepMs = 60'000;
 
 Status newer() {
@@ -143,7 +143,9 @@ Status decode_session_table(ByteView bytes, SessionTable* out) {
 std::vector<uint8_t> encode_session_record(const SessionRecord& record) {
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);
-  writer.number<uint8_t>(kRecordVersion);
+  const bool has_results = std::ranges::any_of(
+      record.outcomes, [](const SessionOutcome& outcome) { return !outcome.results.empty(); });
+  writer.number<uint8_t>(has_results ? kRecordVersion : 1);
   writer.number<uint64_t>(record.floor);
   writer.number<uint64_t>(record.active_ms);
   writer.number<uint32_t>(static_cast<uint32_t>(record.outcomes.size()));
@@ -152,6 +154,8 @@ std::vector<uint8_t> encode_session_record(const SessionRecord& record) {
     writer.number<uint32_t>(outcome.fingerprint);
     writer.number<uint8_t>(static_cast<uint8_t>(outcome.code));
     writer.number<uint64_t>(outcome.revision);
+    if (has_results) writer.number(static_cast<uint16_t>(outcome.results.size()));
+    writer.raw(view_of(outcome.results));
   }
   return bytes;
 }
@@ -159,7 +163,8 @@ std::vector<uint8_t> encode_session_record(const SessionRecord& record) {
 Status decode_session_record(ByteView bytes, SessionRecord* out) {
   *out = SessionRecord{};
   WireReader reader(bytes);
-  if (reader.number<uint8_t>() != kRecordVersion && reader.ok()) return newer();
+  const auto version = reader.number<uint8_t>();
+  if ((version == 0 || version > kRecordVersion) && reader.ok()) return newer();
   out->floor = reader.number<uint64_t>();
   out->active_ms = reader.number<uint64_t>();
   const uint32_t count = reader.number<uint32_t>();
@@ -171,9 +176,11 @@ Status decode_session_record(ByteView bytes, SessionRecord* out) {
     outcome.fingerprint = reader.number<uint32_t>();
     outcome.code = static_cast<KvCode>(reader.number<uint8_t>());
     outcome.revision = reader.number<uint64_t>();
-    good = reader.ok() && outcome.serial > below && is_outcome_of_a_write(outcome.code);
+    if (version > 1) outcome.results = text_of(reader.raw(reader.number<uint16_t>()));
+    good = reader.ok() && outcome.serial > below && is_outcome_of_a_write(outcome.code) &&
+           outcome.results.size() <= kMaxRecalledBytes;
     below = outcome.serial;
-    out->outcomes.push_back(outcome);
+    out->outcomes.push_back(std::move(outcome));
   }
   if (!good || !reader.done()) {
     *out = SessionRecord{};

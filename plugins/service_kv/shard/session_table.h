@@ -14,6 +14,7 @@
 
 #include "grey/kv.h"
 #include "grey/status.h"
+#include "shard/recalled_results.h"
 
 namespace grey::kv {
 
@@ -30,6 +31,7 @@ struct SessionOutcome {
   uint32_t fingerprint = 0;  // of the write, so that a serial used twice is noticed
   KvCode code = KvCode::ok;  // ok, not_found or condition_failed
   uint64_t revision = 0;
+  std::string results = {};  // of a transaction; see recalled_results.h
 
   bool operator==(const SessionOutcome&) const = default;
 };
@@ -88,7 +90,8 @@ struct SessionTable {
   bool operator==(const SessionTable&) const = default;
 };
 
-inline constexpr uint64_t kMaxSessionRecordBytes = 1 + 8 + 8 + 4 + kSessionWindow * (8 + 4 + 1 + 8);
+inline constexpr uint64_t kMaxSessionRecordBytes =
+    1 + 8 + 8 + 4 + kSessionWindow * (8 + 4 + 1 + 8 + 2 + kMaxRecalledBytes);
 
 std::string session_table_key();
 std::string session_record_key(uint64_t generation, const ClientId& client);

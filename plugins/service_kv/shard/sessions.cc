@@ -66,12 +66,15 @@ Status Sessions::run_once(const CommandSession& tag, const CommittedEntry& entry
       }
       status = execute();
       if (!status.ok()) return status;
-      record.remember({tag.serial, tag.fingerprint, outcome->code, outcome->revision});
+      if (outcome->code == KvCode::busy) break;
+      record.remember(
+          {tag.serial, tag.fingerprint, outcome->code, outcome->revision, outcome->recalled});
       break;
     case SessionVerdict::repeated:
       GREY_MARK("session: a write sent twice is done once");
       outcome->code = known->code;
       outcome->revision = known->revision;
+      outcome->recalled = known->results;
       if (entry.proposal) ++counts_.repeated;
       break;
     case SessionVerdict::forgotten:

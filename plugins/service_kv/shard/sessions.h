@@ -19,6 +19,7 @@ struct EntryOutcome {
   KvCode code = KvCode::ok;
   uint64_t revision = 0;
   Buffer value = {};
+  std::string recalled = {};  // what a session remembers beside the code and the revision
 };
 
 // On the group's loop. Methods that return a status may return would_block, as
@@ -33,7 +34,8 @@ class Sessions {
   void batch_begins();
   // Call it before each entry. Drops the clients that have been idle too long.
   Status advance(uint64_t timestamp_ms);
-  // Calls `execute`, which fills `outcome`, unless the serial has been seen before.
+  // Calls `execute`, which fills `outcome`, unless the serial has been seen before. The code `busy`
+  // is not remembered, so that the client can retry with the same serial.
   Status run_once(const CommandSession& tag, const CommittedEntry& entry,
                   const std::function<Status()>& execute, EntryOutcome* outcome);
   // Adds the table to the batch if it has changed.

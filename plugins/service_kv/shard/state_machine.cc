@@ -102,6 +102,7 @@ Status KvMachine::proceed() {
     }
     if (!status.ok()) return status;
     history_.end_change_set();
+    journal_.entry_ends(entries_[next_]);
     batch_.end_entry();
     ++next_;
     // A small entry may have a large value written again: those behind it are another batch.
@@ -111,6 +112,7 @@ Status KvMachine::proceed() {
   clock_.save();
   txns_.save();
   history_.save();
+  journal_.save();
   return usage_.measure(batch_.operations()) ? write_batch() : make_status(StatusCode::would_block);
 }
 
@@ -165,11 +167,12 @@ Status KvMachine::apply_next() {
   const uint64_t entry_revision = revision(entry.term, entry.index);
   Status status = clock_.load();
   if (status.ok()) status = history_.entry_begins(entry, entry_revision);
+  if (status.ok()) status = journal_.entry_begins(entry, entry_revision);
   if (status.ok()) status = sessions_.advance(entry.timestamp_ms);
   if (!status.ok() || entry.payload.size == 0) return status;  // empty: the consensus's own entry
   keys_.entry_begins(entry_revision);
   return apply_command({&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &txns_, &history_,
-                        &batch_, observer_->result_memory()});
+                        &journal_, &batch_, observer_->result_memory()});
 }
 
 Status KvMachine::finish_batch() {
@@ -186,6 +189,7 @@ Status KvMachine::finish_batch() {
   observer_->machine_applied(batch_.bytes());
   observer_->machine_rewrote(batch_.rewritten_bytes());
   observer_->machine_sessions(sessions_.counts());
+  observer_->machine_journal(journal_.stored_bytes());
   usage_.batch_written();
   clock_.batch_written();
   txns_.batch_written();
@@ -242,6 +246,7 @@ void KvMachine::abort_batch(Status status) {
   clock_.invalidate();
   txns_.invalidate();
   history_.invalidate();
+  journal_.invalidate();
   usage_.reset();
   observer_->machine_failed(status);
 }
@@ -344,6 +349,7 @@ void KvMachine::installed(AppliedState state) noexcept {
   clock_.invalidate();
   txns_.invalidate();
   history_.invalidate();
+  journal_.invalidate();
   usage_.reset();
   changes_ = RecentChanges(position());
   report_installed_sessions();

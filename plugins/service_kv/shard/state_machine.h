@@ -13,6 +13,7 @@
 #include "grey/glue/ref.h"
 #include "grey/storage.h"
 #include "shard/applied_clock.h"
+#include "shard/applied_journal.h"
 #include "shard/apply_batch.h"
 #include "shard/command.h"
 #include "shard/due_scan.h"
@@ -134,6 +135,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
                     [this](Status status) { txns_loaded(status); }};
   RecentChanges changes_{position()};
   AppliedHistory history_{engine_.loop(), &batch_, applied_.index == 0};
+  AppliedJournal journal_{&batch_, applied_.index == 0};
   Keyspace keys_{&batch_, &clock_, &txns_, &changes_, &history_};
   Sessions sessions_{&batch_, applied_.index == 0};
   PrefixUsage usage_{&engine_, [this] { resume(write_batch()); }};

@@ -123,12 +123,27 @@ Status decide(const ApplyContext& context, const TxnPart& part) {
   context.outcome->code = holds ? KvCode::ok : KvCode::condition_failed;
   context.outcome->revision = aborts ? 0 : context.revision();
   if (aborts) return status;
+  context.outcome->recalled = complete_recalled_results(
+      view_of(part.recalled.at(branch)), holds ? part.program.then : part.program.otherwise,
+      reply.outcomes.at(branch));
   write_all(context, effect.writes);
   if (!part.participants.empty()) {
     context.history->end_change_set({part.shards, part.id});
     context.txns->add_decision(part.id, decision_for(part, std::move(reply), context.clock->now()));
   }
   return status;
+}
+
+// Its outcomes, if it has any, are those of the whole transaction. They borrow from `outcome`.
+TxnReply repeated_reply(const EntryOutcome& outcome) {
+  const TxnState state = outcome.revision == 0 ? TxnState::aborted : TxnState::committed;
+  TxnReply reply{state, outcome.code == KvCode::ok, true};
+  RecalledResults results;
+  if (!decode_recalled_results(view_of(outcome.recalled), &results)) return reply;
+  for (const std::optional<TxnOutcome>& result : results) {
+    reply.outcomes.at(index_of(branch_for(reply.holds))).push_back(result.value_or(TxnOutcome{}));
+  }
+  return reply;
 }
 
 // Reads the watched keys that a resolve writes, and finds the leases that have ended meanwhile.
@@ -254,10 +269,7 @@ Status apply_commit(const ApplyContext& context) {
   if (!status.ok() || (outcome.code != KvCode::ok && outcome.code != KvCode::condition_failed)) {
     return status;
   }
-  if (!fresh) {
-    const TxnState state = outcome.revision == 0 ? TxnState::aborted : TxnState::committed;
-    set_reply(context, {state, outcome.code == KvCode::ok, true});
-  }
+  if (!fresh) set_reply(context, repeated_reply(outcome));
   outcome.code = KvCode::ok;
   return status;
 }

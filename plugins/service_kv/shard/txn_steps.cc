@@ -93,6 +93,9 @@ Buffer encode_txn_part(const TxnPart& part) {
     write_session(*part.session, session);
     writer.raw({session, kSessionBytes});
   }
+  if (!part.recalled[0].empty() || !part.recalled[1].empty()) {
+    for (const std::string& results : part.recalled) writer.text(results);
+  }
   return buffer_from(bytes);
 }
 
@@ -116,6 +119,8 @@ Status decode_txn_part(ByteView bytes, TxnPart* out) {
   out->others_fail = {(flags & kThenFails) != 0, (flags & kElseFails) != 0};
   out->session.reset();
   if ((flags & kWithSession) != 0) out->session = read_session(&reader);
+  const bool recalls = out->session && reader.remaining() != 0;
+  for (std::string& results : out->recalled) results = recalls ? reader.text() : "";
   const bool bad_session =
       out->session && (out->session->serial == 0 || out->session->retention_ms == 0);
   if (!reader.done() || !is_txn_part(bytes) || !is_txn(program) || bad_session ||

@@ -38,6 +38,8 @@ struct TxnPart {
   std::array<bool, 2> others_fail{};  // by branch: an operation of a participant fails
   std::vector<Participant> participants;
   std::optional<CommandSession> session;
+  // By branch: the encoded RecalledResults that the session should remember, or nothing.
+  std::array<std::string, 2> recalled;
 };
 
 // Resolve, verdict and finish. Only a resolve uses the branches, and a verdict has one item.

@@ -150,6 +150,12 @@ void Coordinator::commit() {
       part.others_fail.at(index_of(branch)) |= plan_->fails(i, branch, replies_[i]);
     }
   }
+  if (settings_.recalls_results &&
+      router_->current_topology()->control->cluster.level >= kRecalledResultsLevel) {
+    for (const Branch branch : {Branch::then, Branch::otherwise}) {
+      part.recalled.at(index_of(branch)) = plan_->recalled(branch, replies_);
+    }
+  }
   send(part.home, encode_txn_part(part), part.session && home() == 0,
        [this](const Operation& answer) { commit_ended(answer); });
 }
@@ -188,6 +194,9 @@ void Coordinator::decided() {
   }
   TxnAnswer answer = reply.repeated ? TxnAnswer{.held = reply.holds, .repeated = true}
                                     : plan_->merge(reply.holds, replies_);
+  if (reply.repeated && settings_.recalls_results) {
+    answer.outcomes = reply.outcomes.at(index_of(branch_for(reply.holds)));
+  }
   answer.aborted = reply.state == TxnState::aborted;
   done_(answer);
 }

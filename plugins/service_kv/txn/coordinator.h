@@ -21,6 +21,7 @@ struct TxnSettings {
   uint64_t deadline_ns = 0;
   bool abort_on_error = false;
   std::optional<CommandSession> session;
+  bool recalls_results = false;  // see kKvRecallResults
   // It aborts, unless its session has the result of an earlier attempt.
   bool must_not_write = false;
   // These two outlive the response.

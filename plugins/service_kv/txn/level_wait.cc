@@ -24,11 +24,10 @@ bool expects_txn_level(const ControlState& control) {
   return level == 0 || level >= kTxnLevel;
 }
 
-Refusal wait_for_txn_level(Router* router, uint64_t deadline_ns, const char* too_low,
-                           std::function<void()> retry) {
-  if (!expects_txn_level(*router->current_topology()->control)) {
-    return {KvCode::not_implemented, too_low};
-  }
+Refusal wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns, const char* too_low,
+                       std::function<void()> retry) {
+  const uint32_t expected = expected_level(*router->current_topology()->control);
+  if (expected != 0 && expected < level) return {KvCode::not_implemented, too_low};
   InternalCalls* calls = router->calls();
   if (calls->stopping() || calls->loop()->now_ns() + kLevelPollNs >= deadline_ns) {
     return {KvCode::read_only, kLevelIsChanging};

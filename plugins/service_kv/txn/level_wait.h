@@ -1,4 +1,4 @@
-// Holds back requests that need feature level 3 while the cluster is activating it.
+// Holds back requests that need a feature level while the cluster is activating it.
 #ifndef GREY_SERVICE_KV_LEVEL_WAIT_H_
 #define GREY_SERVICE_KV_LEVEL_WAIT_H_
 
@@ -14,10 +14,10 @@ uint32_t expected_level(const ControlState& control);
 // False if the cluster stays below level 3 until the operator finalizes it.
 bool expects_txn_level(const ControlState& control);
 
-// For a request that has found a level below 3. Returns ok if `retry` will be called shortly, and
+// For a request that has found a lower level. Returns ok if `retry` will be called shortly, and
 // otherwise the response; `too_low` is the message for a cluster that is not activating the level.
-Refusal wait_for_txn_level(Router* router, uint64_t deadline_ns, const char* too_low,
-                           std::function<void()> retry);
+Refusal wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns, const char* too_low,
+                       std::function<void()> retry);
 
 }  // namespace grey::kv
 

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/common/kv_retries.h"
 #include "grey/glue/crc32c.h"
 #include "txn/atomic_read.h"
 #include "txn/level_wait.h"
@@ -106,6 +107,7 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
     settings.abort_on_error = options.abort_on_error != 0;
     if (options.has_session != 0) settings.session = session_for(draft->txn(), options, *shared);
     if (settings.session) settings.session->over_quota = over_quota;
+    settings.recalls_results = settings.session && (options.reserved & kKvRecallResults) != 0;
   }
   job->memory_.open(router->results(), account);
   job->run_with_memory();
@@ -140,7 +142,7 @@ void TxnJob::run() {
   if (enabled && attaches_leases()) return;
   if (enabled) return coordinate();
   const Refusal refusal =
-      wait_for_txn_level(router_, settings_.deadline_ns, kLevelIsTooLow, [this] { run(); });
+      wait_for_level(router_, kTxnLevel, settings_.deadline_ns, kLevelIsTooLow, [this] { run(); });
   if (refusal.code == KvCode::ok) return;
   router_->calls()->soon([this, refusal] { respond({refusal.code, refusal.message}); });
 }

@@ -79,6 +79,21 @@ bool TxnPlan::fails(size_t part, Branch branch, const TxnReply& reply) const {
   return false;
 }
 
+std::string TxnPlan::recalled(Branch branch, const std::vector<PartReply>& replies) const {
+  const auto& operations = operations_of(txn_, branch);
+  if (!is_recalled(operations)) return {};
+  RecalledResults results(operations.size());
+  for (size_t part = 0; part + 1 < parts_.size(); ++part) {
+    const auto& positions = parts_[part].positions.at(index_of(branch));
+    const auto& outcomes = replies[part].outcomes.at(index_of(branch));
+    if (outcomes.size() != positions.size()) return {};
+    for (size_t i = 0; i < positions.size(); ++i) {
+      results[positions[i]] = recalled_outcome(operations[positions[i]], outcomes[i]);
+    }
+  }
+  return encode_recalled_results(results);
+}
+
 TxnAnswer TxnPlan::merge(bool held, const std::vector<PartReply>& replies) const {
   const Branch branch = branch_for(held);
   const auto& operations = operations_of(txn_, branch);

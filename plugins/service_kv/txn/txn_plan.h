@@ -58,6 +58,9 @@ class TxnPlan {
 
   // Whether a failed operation of this part would abort the branch.
   bool fails(size_t part, Branch branch, const TxnReply& reply) const;
+  // The encoded RecalledResults of the branch, from the replies of all parts but the home. Empty
+  // if the branch is not remembered or cannot run.
+  std::string recalled(Branch branch, const std::vector<PartReply>& replies) const;
   // `replies` is by part. The code is unknown_outcome if one does not fit its part.
   TxnAnswer merge(bool held, const std::vector<PartReply>& replies) const;
 

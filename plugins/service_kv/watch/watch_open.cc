@@ -41,8 +41,8 @@ void Watch::open() {
   Router* router = hub_->router();
   const std::shared_ptr<const Topology> topology = router->current_topology();
   if (topology->control->cluster.level < kTxnLevel) {
-    const Refusal refusal = wait_for_txn_level(router, deadline_ns_, kWatchesNeedLevel,
-                                               [self = shared_from_this()] { self->open(); });
+    const Refusal refusal = wait_for_level(router, kTxnLevel, deadline_ns_, kWatchesNeedLevel,
+                                           [self = shared_from_this()] { self->open(); });
     if (refusal.code != KvCode::ok) end(refusal.code, refusal.message);
     return;
   }

@@ -18,6 +18,8 @@ inline constexpr uint32_t kStaleBackupVersion = 2;
 // Only backups with access rules or partial transactions have it, so that an older release cannot
 // restore one unprotected or without a warning.
 inline constexpr uint32_t kRulesBackupVersion = 3;
+// Only the files of a chain have it. They cannot be restored until they have been merged.
+inline constexpr uint32_t kLinkBackupVersion = 4;
 
 using Id = std::array<uint8_t, 16>;
 
@@ -45,6 +47,26 @@ struct Staleness {
   std::vector<PartialTransaction> partial{};  // the first of them, up to kListedTransactions
 };
 
+// The revisions of one shard that a file of a chain covers.
+struct LinkShard {
+  uint64_t after = 0;  // 0 in a base
+  uint64_t through = 0;
+  uint64_t time_ms = 0;  // the shard's own time at `through`
+};
+
+// Makes a file part of a continuous backup. A base has all keys. An increment has changes, in the
+// order in which each shard made them.
+struct Link {
+  bool is_base = false;
+  Id follows{};                   // the previous increment; zeros in a base and at a chain's start
+  std::vector<LinkShard> shards;  // one per shard
+};
+
+// In a file with a link, Item::ttl_ms is the shard time of the expiry, or this bit with the TTL of
+// the key's lease. An item with this revision deletes its key.
+inline constexpr uint64_t kLeasedItem = uint64_t{1} << 63;
+inline constexpr uint64_t kDeletedRevision = 0;
+
 struct Heading {
   Id id{};                // random: two files with the same one are the same
   Id cluster_id{};        // of the cluster it was taken from
@@ -58,6 +80,7 @@ struct Heading {
   uint64_t held_us = 0;            // for how long writes waited, at most
   std::optional<Staleness> stale;  // none: a point-in-time backup
   std::string access_rules;        // as the service encodes them; empty: the cluster has none
+  std::optional<Link> link{};      // excludes `stale`
 };
 
 struct Item {

@@ -22,9 +22,14 @@ class ReaderHandler {
   ~ReaderHandler() = default;
 };
 
+// Files with a link (format.h) have other items, so a handler gets them only if it asks.
+enum class Accept : uint8_t { backups, links };
+
 class Reader {
  public:
   explicit Reader(ReaderHandler* handler);
+  // `links` accepts ordinary backups too.
+  Reader(ReaderHandler* handler, Accept accept);
 
   // Takes the next bytes. False, now and for good: it is damaged, or no backup, or the handler has
   // ended it.
@@ -56,6 +61,7 @@ class Reader {
   bool damaged(const char* what);
 
   ReaderHandler* handler_;
+  Accept accept_;
   Stage stage_ = Stage::preamble;
   std::string held_;       // of what is being read
   uint64_t wanted_;        // bytes of it

@@ -1,0 +1,63 @@
+// A shard's change journal as of the entries that this replica has applied. While it has a reader,
+// each entry's writes are also stored under its revision, in the batch of the data.
+#ifndef GREY_SERVICE_KV_APPLIED_JOURNAL_H_
+#define GREY_SERVICE_KV_APPLIED_JOURNAL_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "shard/apply_batch.h"
+#include "shard/journal_table.h"
+
+namespace grey::kv {
+
+// On the group's loop. The batch outlives it.
+class AppliedJournal {
+ public:
+  // `empty`: the partition has no data.
+  AppliedJournal(ApplyBatch* batch, bool empty) : batch_(batch), known_(empty) {}
+
+  // 0 until the first entry has been applied.
+  uint64_t stored_bytes() const { return table_.stored_bytes(); }
+  // The stored table may differ from the cached one: discards that.
+  void invalidate();
+
+  // This comes first for each entry, and may return would_block.
+  Status entry_begins(const CommittedEntry& entry, uint64_t revision);
+  // Makes the entry a point of the mark's reader. It has no effect if the reader lacks the mark's
+  // previous point, or if there is no place for a new reader.
+  void add_point(const JournalId& point, const JournalMark& mark);
+  // kNoJournalId closes all readers.
+  void close(const JournalId& reader);
+  // Journals what the entry has added to the batch.
+  void entry_ends(const CommittedEntry& entry) {
+    if (!table_.readers.empty()) record_entry(entry);
+  }
+  // Adds the table to the batch if it has changed.
+  void save();
+
+ private:
+  void record_entry(const CommittedEntry& entry);
+  // Calls `change`, and erases the records that no reader needs afterwards.
+  template <typename Change>
+  void change_readers(Change change);
+  template <typename Predicate>
+  void drop_readers(Predicate predicate);
+
+  ApplyBatch* const batch_;
+  bool known_;
+  JournalTable table_;
+  bool changed_ = false;
+
+  // Of the entry that is being applied.
+  uint64_t revision_ = 0;
+  uint64_t timestamp_ms_ = 0;
+  uint64_t epoch_ = 0;
+  size_t first_operation_ = 0;
+  std::vector<WriteOp> pieces_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_APPLIED_JOURNAL_H_
