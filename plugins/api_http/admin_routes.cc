@@ -19,11 +19,11 @@ ExchangePtr act(Call& call, std::string arguments) {
   return exchange;
 }
 
+}  // namespace
+
 ExchangePtr act_with(Call& call, const boost::json::object& arguments) {
   return act(call, boost::json::serialize(arguments));
 }
-
-}  // namespace
 
 ExchangePtr report_alive(Call& /*call*/) {
   return fixed(json_response(200, "{\"alive\":true}\n"));

@@ -2,9 +2,14 @@
 #ifndef GREY_PLUGINS_API_HTTP_ADMIN_ROUTES_H_
 #define GREY_PLUGINS_API_HTTP_ADMIN_ROUTES_H_
 
+#include <boost/json/object.hpp>
+
 #include "call.h"
 
 namespace grey::http {
+
+// Calls the route's operation in the service.
+ExchangePtr act_with(Call& call, const boost::json::object& arguments);
 
 ExchangePtr report_alive(Call& call);
 ExchangePtr report_readiness(Call& call);

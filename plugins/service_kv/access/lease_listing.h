@@ -1,0 +1,17 @@
+// Serves the actions leases/list and leases/keys: pages of the live leases, and of one's keys.
+#ifndef GREY_SERVICE_KV_LEASE_LISTING_H_
+#define GREY_SERVICE_KV_LEASE_LISTING_H_
+
+#include "access/authorizer.h"
+#include "cluster/admin_operations.h"
+#include "request/router_shared.h"
+#include "runtime/component.h"
+
+namespace grey::kv {
+
+void add_lease_listing(RouterShared* shared, AccessShared* access, Components* components,
+                       AdminTable* actions);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_LEASE_LISTING_H_
