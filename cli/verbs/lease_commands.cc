@@ -1,9 +1,9 @@
 #include "context.h"
 #include "coordination/lease.h"
-#include "duration.h"
 #include "json_view.h"
 #include "table.h"
 #include "verbs/kv_conditions.h"
+#include "verbs/lease_list.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
@@ -21,11 +21,10 @@ HttpResponse call_existing_lease(Context& context, const char* method) {
 void print_lease(const Context& context, const HttpResponse& response) {
   if (context.json()) return context.print_verbatim(response.body);
   const boost::json::value document = parse_document(response.body);
-  const auto remaining = parse_duration(field(document, "remaining"));
   FieldList fields;
   fields.add("Lease", field(document, "lease"));
   fields.add("TTL", ttl_field(document));
-  fields.add("Remaining", remaining ? duration_text(*remaining) : "");
+  fields.add("Remaining", remaining_field(document));
   fields.add("Owner", field(document, "owner"));
   fields.print(context.out(), context.colour());
 }
@@ -77,7 +76,16 @@ int lease_revoke(Context& context) {
 }
 
 int lease_show(Context& context) {
-  print_lease(context, call_existing_lease(context, "GET"));
+  const HttpResponse response = call_existing_lease(context, "GET");
+  if (!context.has("with-keys")) {
+    print_lease(context, response);
+    return kDone;
+  }
+  if (!context.json()) {
+    print_lease(context, response);
+    context.out() << '\n';
+  }
+  print_lease_keys(context, parse_document(response.body));
   return kDone;
 }
 
@@ -134,8 +142,11 @@ Command lease_show_command() {
           .max_arguments = 1,
           .summary = "Show a lease's TTL, remaining time and owner",
           .details = "Exits 4 if the lease does not exist. lease timetolive is an alias.",
-          .flags = {},
-          .examples = {{"greyctl lease show \"$lease\"", "inspect a lease"}},
+          .flags = {{.name = "with-keys",
+                     .value = "",
+                     .help = "also list its keys that you may read\n(requires feature level 4)"}},
+          .examples = {{"greyctl lease show \"$lease\"", "inspect a lease"},
+                       {"greyctl lease show \"$lease\" --with-keys", "list its keys too"}},
           .run = lease_show};
 }
 
