@@ -1,0 +1,93 @@
+// Keys and values, and their representation in the HTTP API.
+
+export type Data = string | Uint8Array;
+
+/** An item, event or result in a response. */
+export interface Fields {
+  key?: string;
+  key_base64?: string;
+  value?: string;
+  value_base64?: string;
+  revision: string;
+}
+
+/** A stored key. If it is not UTF-8, `key` has U+DC80 to U+DCFF for the bytes above 127. */
+export class Item {
+  constructor(
+    readonly key: string,
+    readonly value: Buffer,
+    readonly revision: number,
+  ) {}
+
+  get text(): string {
+    return this.value.toString();
+  }
+}
+
+/** A change. Only a put has a value. A deletion that a new listing revealed has revision 0. */
+export class WatchEvent extends Item {
+  constructor(
+    item: Item,
+    readonly type: "put" | "delete" | "expired",
+  ) {
+    super(item.key, item.value, item.revision);
+  }
+}
+
+const ESCAPED_BYTE = /([\udc80-\udcff])/u;
+
+export function toBytes(data: Data): Buffer {
+  if (data instanceof Uint8Array) return Buffer.from(data);
+  if (typeof data !== "string") {
+    throw new TypeError(`a key or value must be a string or a Uint8Array, not ${typeof data}`);
+  }
+  const encode = (part: string, index: number) => Buffer.from(part, index % 2 ? "latin1" : "utf8");
+  return Buffer.concat(data.split(ESCAPED_BYTE).map(encode));
+}
+
+export function keyText(key: Data): string {
+  const bytes = toBytes(key);
+  const text = bytes.toString();
+  if (Buffer.from(text).equals(bytes)) return text;
+  const escape = (byte: string) => String.fromCharCode(0xdc00 + byte.charCodeAt(0));
+  return bytes.toString("latin1").replace(/[\x80-\xff]/g, escape);
+}
+
+export function percentEncode(data: Data): string {
+  const escape = (byte: string) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
+  return toBytes(data)
+    .toString("latin1")
+    .replace(/[^\w.~-]/g, escape);
+}
+
+export function encodeField(name: "key" | "value", data: Data): object {
+  return { [`${name}_base64`]: toBytes(data).toString("base64") };
+}
+
+export function decodeField(fields: Fields, name: "key" | "value"): Buffer | undefined {
+  const [text, base64] = [fields[name], fields[`${name}_base64`]];
+  if (base64 !== undefined) return Buffer.from(base64, "base64");
+  return text === undefined ? undefined : Buffer.from(text);
+}
+
+export function decodeItem(fields: Fields): Item {
+  const value = decodeField(fields, "value") ?? Buffer.alloc(0);
+  return new Item(keyText(decodeField(fields, "key") ?? ""), value, Number(fields.revision));
+}
+
+export function duration(ms: number): string {
+  return `${Math.round(ms)}ms`;
+}
+
+export interface Expiry {
+  ttlMs?: number;
+  lease?: { id: string };
+}
+
+/** The parameters or fields that make a key expire. */
+export function expiry({ ttlMs, lease }: Expiry): Record<string, string> {
+  return {
+    ...(ttlMs !== undefined && { ttl: duration(ttlMs) }),
+    ...(lease && { lease: lease.id }),
+  };
+}

@@ -1,0 +1,121 @@
+// Leases that are kept alive in the background.
+import { type Api, FIRST_ATTEMPT_MS } from "./api.js";
+import { duration } from "./data.js";
+import { GreyError, ignore, LockLost, NotFound, Unavailable } from "./errors.js";
+import { keyPath } from "./keys.js";
+import { now, sleep } from "./timing.js";
+
+/** Its keys are deleted when it is closed, or one TTL after this process stops renewing it. */
+export interface Lease {
+  readonly id: string;
+  /** True once the lease is known to have ended. Renewals continue during an outage. */
+  readonly lost: boolean;
+  /** Aborts when `lost` becomes true. */
+  readonly signal: AbortSignal;
+  /** Revokes the lease. If that fails, the lease expires. */
+  close(): Promise<void>;
+}
+
+export class LeaseKeeper implements Lease {
+  readonly #ended = new AbortController();
+  readonly signal: AbortSignal = this.#ended.signal;
+  #isStrict = false;
+  #deadlineTimer?: NodeJS.Timeout;
+  #closing?: Promise<void>;
+
+  /** @param renewedAt when the last successful request was sent */
+  private constructor(
+    private readonly api: Api,
+    readonly id: string,
+    private readonly ttlMs: number,
+    private renewedAt: number,
+    private readonly lockPrefix?: string,
+  ) {}
+
+  static async grant(api: Api, ttlMs: number, lockPrefix?: string): Promise<LeaseKeeper> {
+    const query = { ttl: duration(ttlMs), ...(lockPrefix && { key: lockPrefix }) };
+    const request = { method: "POST", path: "/v1/leases", query };
+    const sentAt = now();
+    const response = await api.call({ ...request, isWrite: true }).catch((error) => {
+      if (!(error instanceof GreyError && error.code === "not_implemented")) throw error;
+      // Below feature level 4, a grant takes no session. A duplicate has no keys and expires.
+      return api.call(request);
+    });
+    const { lease } = response.json<{ lease: string }>();
+    const keeper = new LeaseKeeper(api, lease, ttlMs, sentAt, lockPrefix);
+    api.adopt(keeper);
+    keeper.#keepAlive().catch((error) => keeper.end(String(error)));
+    return keeper;
+  }
+
+  /** Reads the clock, so it is right even just after the event loop was blocked. */
+  get lost(): boolean {
+    if (this.#isStrict && this.#msToDeadline() <= 0) {
+      this.end("no keep-alive succeeded for two thirds of the TTL");
+    }
+    return this.signal.aborted;
+  }
+
+  end(reason: string): void {
+    clearTimeout(this.#deadlineTimer);
+    this.#ended.abort(
+      this.lockPrefix
+        ? new LockLost(`${this.lockPrefix}${this.id} no longer holds the lock: ${reason}`)
+        : new GreyError(`lease ${this.id} has ended: ${reason}`),
+    );
+  }
+
+  /** From now on, end before the cluster can expire the lease. False if a renewal is overdue. */
+  makeStrict(): boolean {
+    this.#isStrict = !this.lost && now() < this.renewedAt + this.ttlMs / 2;
+    if (this.#isStrict) this.#watchDeadline();
+    return this.#isStrict;
+  }
+
+  async renew(signal?: AbortSignal, timeoutMs?: number): Promise<void> {
+    // Short attempts get past a node that hangs while there is still time.
+    const attemptMs = Math.min(Math.max(this.ttlMs / 8, 250), FIRST_ATTEMPT_MS);
+    const request = { method: "POST", path: `/v1/leases/${this.id}`, isUrgent: true };
+    const options = { signal, timeoutMs, attemptMs };
+    const response = await this.api.call(request, options).catch(ignore(NotFound));
+    if (!response) this.end("the lease has expired or was revoked");
+    else if (!this.lost) this.renewedAt = Math.max(this.renewedAt, response.sentAt);
+  }
+
+  close(): Promise<void> {
+    this.end("it was released");
+    return (this.#closing ??= this.#revoke().finally(() => this.api.disown(this)));
+  }
+
+  #msToDeadline(): number {
+    return this.renewedAt + (this.ttlMs * 2) / 3 - now();
+  }
+
+  #watchDeadline(): void {
+    if (this.lost) return;
+    this.#deadlineTimer = setTimeout(() => this.#watchDeadline(), Math.ceil(this.#msToDeadline()));
+  }
+
+  async #keepAlive(): Promise<void> {
+    while (!this.lost) {
+      await sleep(this.renewedAt + this.ttlMs / 3 - now(), this.signal);
+      try {
+        await this.renew(this.signal, this.ttlMs);
+      } catch (error) {
+        if (now() > this.renewedAt + this.ttlMs && !(error instanceof Unavailable)) throw error;
+        await sleep(Math.min(this.ttlMs / 8, 1000), this.signal);
+      }
+    }
+  }
+
+  async #revoke(): Promise<void> {
+    const remainingMs = Math.max(this.renewedAt + this.ttlMs - now(), FIRST_ATTEMPT_MS);
+    const deadline = now() + Math.min(this.api.timeoutMs, remainingMs);
+    // Deleting a lock's key first is faster, and also removes a key that was overwritten.
+    const keys = this.lockPrefix ? [keyPath(this.lockPrefix + this.id)] : [];
+    for (const path of [...keys, `/v1/leases/${this.id}`]) {
+      const request = { method: "DELETE", path, isUrgent: true };
+      await this.api.call(request, { timeoutMs: deadline - now() }).catch(ignore(GreyError));
+    }
+  }
+}

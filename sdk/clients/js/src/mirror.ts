@@ -1,0 +1,66 @@
+// A local copy of the keys under a prefix.
+import type { Api } from "./api.js";
+import { type Data, keyText } from "./data.js";
+import { GreyError } from "./errors.js";
+import { follow, type Line } from "./watch.js";
+
+/**
+ * Maps whole keys to values, and keeps the last state during an outage.
+ * Once it can no longer follow the cluster, for example after close(), reading it throws.
+ */
+export class Mirror {
+  readonly #values = new Map<string, Buffer>();
+  readonly #stop = new AbortController();
+
+  private constructor(private readonly api: Api) {}
+
+  /** @internal */
+  static async open(api: Api, prefix: Data): Promise<Mirror> {
+    const mirror = new Mirror(api);
+    const lines = follow(api, { prefix }, true, mirror.#stop.signal);
+    while (!mirror.#apply((await lines.next()).value));
+    mirror.#follow(lines).catch((error) => mirror.#end(error));
+    api.adopt(mirror);
+    return mirror;
+  }
+
+  get size(): number {
+    return this.#current().size;
+  }
+
+  get(key: Data): Buffer | undefined {
+    return this.#current().get(keyText(key));
+  }
+
+  /** A copy that does not change. */
+  snapshot(): Map<string, Buffer> {
+    return new Map(this.#current());
+  }
+
+  close(): void {
+    this.#end(new GreyError("the mirror is closed"));
+  }
+
+  #current(): Map<string, Buffer> {
+    this.#stop.signal.throwIfAborted();
+    return this.#values;
+  }
+
+  #end(reason: unknown): void {
+    this.#stop.abort(reason);
+    this.api.disown(this);
+  }
+
+  async #follow(lines: AsyncIterable<Line>): Promise<void> {
+    for await (const line of lines) this.#apply(line);
+  }
+
+  /** Returns whether the line completes the listing. */
+  #apply(line: Line): boolean {
+    for (const { type, key, value } of line.events) {
+      if (type === "put") this.#values.set(key, value);
+      else this.#values.delete(key);
+    }
+    return line.isSynced;
+  }
+}

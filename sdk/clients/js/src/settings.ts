@@ -1,0 +1,82 @@
+// Endpoints and credentials, from options or from the environment variables that greyctl reads.
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+
+export type Endpoints = string | readonly string[];
+
+export interface Credentials {
+  token?: string;
+  /** Read again for each request, so that the token can be rotated. */
+  tokenFile?: string;
+  /** The CA bundle (PEM). With it or `certFile`, an endpoint without a scheme uses HTTPS. */
+  caFile?: string;
+  certFile?: string;
+  keyFile?: string;
+}
+
+export interface Endpoint {
+  isTls: boolean;
+  host: string;
+  port: number;
+  name: string;
+}
+
+const DEFAULT_PORT = 8080;
+
+// The URL class would drop an explicit port 80 or 443.
+const ENDPOINT = /^(?:(https?):\/\/)?(?:\[([^\]]+)\]|([^:/?#@[\]]+))(?::(\d+))?\/?$/i;
+
+function parseEndpoint(text: string, defaultScheme: string): Endpoint {
+  const [, scheme = defaultScheme, ipv6, host = ipv6, port = DEFAULT_PORT] =
+    ENDPOINT.exec(text) ?? [];
+  if (!host || Number(port) < 1 || Number(port) > 65535) {
+    throw new TypeError(`endpoint '${text}' must have the form [http[s]://]HOST[:PORT]`);
+  }
+  return { isTls: scheme.toLowerCase() === "https", host, port: Number(port), name: text };
+}
+
+function checkedToken(text: string): string {
+  if (/^[!-~]+$/.test(text.trim())) return text.trim();
+  throw new TypeError("the token must be one word of printable ASCII characters");
+}
+
+export class Settings {
+  readonly endpoints: Endpoint[];
+  readonly tls: { ca?: Buffer; cert?: Buffer; key?: Buffer };
+  readonly tokenFile?: string;
+  #token?: string;
+
+  constructor(endpoints: Endpoints | undefined, credentials: Credentials) {
+    const { env } = process;
+    const read = (file?: string) => (file ? readFileSync(file) : undefined);
+    const ca = read(credentials.caFile ?? env.GREY_CACERT);
+    const cert = read(credentials.certFile ?? env.GREY_CERT);
+    const key = read(credentials.keyFile ?? (credentials.certFile ? "" : env.GREY_KEY));
+    if (key && !cert) throw new TypeError("keyFile requires certFile");
+    this.tls = { ca, cert, key: key ?? cert };
+
+    const list = String(endpoints ?? (env.GREY_ENDPOINTS || "127.0.0.1"));
+    const texts = [...new Set(list.match(/[^,\s]+/g))];
+    this.endpoints = texts.map((text) => parseEndpoint(text, ca || cert ? "https" : "http"));
+    if (texts.length === 0) throw new TypeError("the list of endpoints is empty");
+
+    let { token, tokenFile } = credentials;
+    if (token && tokenFile) throw new TypeError("pass either token or tokenFile");
+    if (!token && !tokenFile) [token, tokenFile] = [env.GREY_TOKEN, env.GREY_TOKEN_FILE];
+    if (token) {
+      this.#token = checkedToken(token);
+    } else if (tokenFile) {
+      this.tokenFile = resolve(tokenFile);
+      this.#token = checkedToken(readFileSync(this.tokenFile, "utf8"));
+    }
+  }
+
+  token(): string | undefined {
+    try {
+      if (this.tokenFile) this.#token = checkedToken(readFileSync(this.tokenFile, "utf8"));
+    } catch {
+      // Keep the last token while the file is being replaced.
+    }
+    return this.#token;
+  }
+}

@@ -1,0 +1,128 @@
+"""The retry policy: failover, backoff, and telling "not applied" from "unknown"."""
+import os
+import weakref
+from dataclasses import replace
+from typing import Protocol
+
+from .errors import Error, Unavailable, UnknownOutcome, error_for
+from .scope import Scope, backoff, current_scope, now
+from .sessions import Sessions
+from .settings import Endpoint, Settings
+from .transport import Failure, Request, Response, Transport
+
+FIRST_ATTEMPT_TIMEOUT = 2.0
+SHORTEST_ATTEMPT_TIMEOUT = 0.25
+LONGEST_ATTEMPT_TIMEOUT = 30.0
+TOKEN_GRACE = 3.0  # a rotated token may reach its file a moment after the old one has ended
+TRANSIENT_STATUSES = (0, 408, 429, 500, 502, 503, 504)
+# These responses also settle earlier attempts: the session recorded them, or every attempt gets them.
+CONCLUSIVE_CODES = ("not_found", "condition_failed", "txn_aborted", "bad_request", "too_large", "not_implemented")
+
+
+class Resource(Protocol):
+    def close(self) -> None:
+        """Stops the background work."""
+
+
+class Api:
+    def __init__(self, settings: Settings, timeout: float) -> None:
+        if not timeout > 0:
+            raise ValueError("timeout must be positive")
+        self.timeout = timeout
+        self._settings = settings
+        self._transport = Transport(settings)
+        self._endpoints = list(dict.fromkeys(settings.endpoints))
+        self._preferred = self._endpoints[0]
+        self._is_closed = False
+        self._sessions = Sessions()
+        self._resources: list[weakref.ref[Resource]] = []
+        _instances.add(self)
+
+    def call(self, request: Request, scope: Scope | None = None, timeout: float | None = None,
+             attempt_timeout: float = FIRST_ATTEMPT_TIMEOUT) -> Response:
+        scope = scope or current_scope()
+        deadline = now() + (timeout or self.timeout)
+        if not request.is_write:
+            return self._retry(request, scope, deadline, attempt_timeout)
+        while True:
+            try:
+                with self._sessions.reserve() as session:
+                    request = replace(request, headers={**request.headers, **session})
+                    return self._retry(request, scope, deadline, attempt_timeout)
+            except Error as error:
+                # No attempt was applied, so the write can start again in a new session.
+                if error.code != "session_expired" or isinstance(error, UnknownOutcome) or now() > deadline:
+                    raise
+
+    def fail_over(self, failed: Endpoint) -> None:
+        if self._preferred == failed:
+            self._preferred = self._endpoints[(self._endpoints.index(failed) + 1) % len(self._endpoints)]
+
+    def adopt(self, resource: Resource) -> None:
+        """Makes close() close the resource too."""
+        self._resources.append(weakref.ref(resource, self._resources.remove))
+        if self._is_closed:
+            resource.close()
+            raise Error("the client is closed", "closed")
+
+    def close(self) -> None:
+        self._is_closed = True
+        for reference in self._resources.copy():
+            if (resource := reference()) is not None:
+                resource.close()
+        self._transport.close_idle()
+
+    def reset_after_fork(self) -> None:
+        """Sharing a client id with the parent would make the cluster drop writes as duplicates."""
+        self._sessions = Sessions()
+        self._resources = []
+        self._transport.close_idle()
+
+    def _retry(self, request: Request, scope: Scope, deadline: float, attempt_timeout: float) -> Response:
+        began, pauses = now(), backoff(min(1.0, attempt_timeout / 2))
+        may_have_applied, slow_attempts = False, 0
+        rejecting: set[Endpoint] = set()
+        while True:
+            scope.check()
+            if self._is_closed and not request.is_cleanup:
+                raise final_error(Failure("the client is closed", "closed"), may_have_applied, is_transient=False)
+            endpoint, sent_at = self._preferred, now()
+            # Every endpoint gets a short attempt before any gets a longer one.
+            timeout = attempt_timeout * 2 ** min(slow_attempts // len(self._endpoints), 8)
+            timeout = max(min(timeout, deadline - sent_at, LONGEST_ATTEMPT_TIMEOUT), SHORTEST_ATTEMPT_TIMEOUT)
+            try:
+                return self._transport.send(endpoint, request, timeout, scope)
+            except Failure as failure:
+                may_have_applied |= request.is_write and failure.may_have_applied
+                slow_attempts += now() - sent_at >= 0.75 * timeout
+                if failure.code == "tls":
+                    rejecting.add(endpoint)
+                is_transient = failure.status in TRANSIENT_STATUSES or failure.code == "no_space"
+                awaits_token = failure.status == 401 and self._settings.token_file and now() - began < TOKEN_GRACE
+                if is_transient:
+                    self.fail_over(endpoint)
+                pause = max(next(pauses), failure.retry_after)
+                is_hopeless = len(rejecting) == len(self._endpoints) or now() + pause >= deadline
+                if is_hopeless or not (is_transient or awaits_token):
+                    raise final_error(failure, may_have_applied, is_transient) from failure.__cause__
+            scope.sleep(pause)
+
+
+def final_error(last: Failure, may_have_applied: bool, is_transient: bool) -> Error:
+    if may_have_applied and last.code not in CONCLUSIVE_CODES:
+        return UnknownOutcome(f"the write may or may not have been applied; last error: {last}", last.code, last.status)
+    if is_transient:
+        return Unavailable(f"no node served the request; last error: {last}", last.code, last.status)
+    return error_for(str(last), last.code, last.status)
+
+
+_instances: weakref.WeakSet[Api] = weakref.WeakSet()
+
+
+def _reset_after_fork() -> None:
+    for api in _instances:
+        api.reset_after_fork()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_reset_after_fork)

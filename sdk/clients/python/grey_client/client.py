@@ -1,0 +1,118 @@
+"""The synchronous client."""
+from __future__ import annotations
+
+import os
+import socket
+import time
+from collections.abc import Callable, Iterable, Iterator
+from itertools import chain
+from typing import overload
+
+from . import keys
+from .api import Api
+from .data import Data, HasId, Item, expiry, to_bytes
+from .lease import Lease, LeaseKeeper
+from .lock import Lock, acquire, read_queue
+from .mirror import Mirror
+from .settings import Endpoints, File, Settings
+from .txn import If, Op, TxnResult, conflict_pauses, run_txn, swap
+from .watch import Watch
+
+
+class Client:
+    """A client of one cluster. Threads can share it, and it keeps working after a fork.
+
+    `endpoints` is a list, or a comma-separated string, of [http[s]://]HOST[:PORT]. Each call fails over
+    and retries for up to `timeout` seconds, and applies a write at most once. Missing arguments come
+    from GREY_ENDPOINTS, GREY_TOKEN, GREY_TOKEN_FILE, GREY_CACERT, GREY_CERT and GREY_KEY."""
+
+    def __init__(self, endpoints: Endpoints | None = None, *, timeout: float = 30, token: str | None = None,
+                 token_file: File | None = None, ca_file: File | None = None, cert_file: File | None = None,
+                 key_file: File | None = None) -> None:
+        self._api = Api(Settings(endpoints, token, token_file, ca_file, cert_file, key_file), timeout)
+
+    def get(self, key: Data) -> Item | None:
+        return keys.get(self._api, key)
+
+    @overload
+    def put(self, key: Data, value: Data, *, ttl: float | None = None, if_revision: int | None = None) -> int:
+        ...
+
+    @overload
+    def put(self, key: Data, value: Data, *, lease: HasId, if_revision: int | None = None) -> None:
+        ...
+
+    def put(self, key: Data, value: Data, *, ttl: float | None = None, lease: HasId | None = None,
+            if_revision: int | None = None) -> int | None:
+        """Returns the new revision, except with a lease, where a retry could not recover it.
+
+        Raises ConditionFailed unless the key has `if_revision`; 0 means that it must not exist."""
+        response = keys.put(self._api, key, value, expiry(ttl, lease), if_revision)
+        return None if lease else response.revision()
+
+    def delete(self, key: Data, *, if_revision: int | None = None) -> bool:
+        """Returns whether the key existed."""
+        return keys.delete(self._api, key, if_revision)
+
+    def scan(self, prefix: Data = "", *, start: Data = "", end: Data = "", reverse: bool = False) -> Iterator[Item]:
+        """Iterates in key order from `start` to before `end`, fetching pages as needed."""
+        return chain.from_iterable(keys.pages(self._api, prefix, start, end, reverse))
+
+    def incr(self, key: Data, by: int = 1, *, ttl: float | None = None) -> int:
+        """Returns the new value. A missing key counts as 0, and gets `ttl`."""
+        result = self.txn(then=[Op.add(key, by, ttl=ttl)]).result(0)
+        assert result and result.value
+        return int(result.value)
+
+    def txn(self, when: Iterable[If] = (), then: Iterable[Op] = (), otherwise: Iterable[Op] = ()) -> TxnResult:
+        """Atomically runs `then` if all conditions hold, and `otherwise` if not.
+
+        If an operation fails, nothing is written and TxnAborted is raised."""
+        return run_txn(self._api, when, then, otherwise)
+
+    def update(self, key: Data, change: Callable[[bytes | None], Data]) -> bytes:
+        """Stores and returns change(current value), keeping the TTL. After a conflict, calls it again."""
+        pauses = conflict_pauses(key, self._api.timeout)
+        while True:
+            time.sleep(next(pauses))
+            item = self.get(key)
+            value = to_bytes(change(item.value if item else None))
+            if self.txn(*swap(key, item, value)):
+                return value
+
+    def watch(self, key: Data | None = None, *, prefix: Data | None = None, initial: bool = False) -> Watch:
+        """Reports every change after this call. With `initial`, the existing keys come first.
+
+        If missed events are no longer stored, the watch raises Compacted. With `initial`, it lists the
+        keys again instead, and reports the differences."""
+        return Watch(self._api, key, prefix, initial)
+
+    def mirror(self, prefix: Data) -> Mirror:
+        """Loads the keys under `prefix`, and keeps the copy current."""
+        return Mirror(self._api, prefix)
+
+    def lease(self, ttl: float = 15) -> Lease:
+        """Grants a lease, and renews it until it is closed."""
+        return Lease(LeaseKeeper(self._api, ttl))
+
+    def lock(self, name: str, *, ttl: float = 15, wait: float | None = None) -> Lock:
+        """Waits for the lock, which is not reentrant. Raises LockBusy after `wait` seconds."""
+        return self.elect(name, f"{socket.gethostname()}:{os.getpid()}", ttl=ttl, wait=wait)
+
+    def elect(self, name: str, value: Data, *, ttl: float = 15, wait: float | None = None) -> Lock:
+        """Waits to become the leader. An election is a lock whose holder publishes `value`."""
+        return acquire(self._api, name, value, ttl, wait)
+
+    def leader(self, name: str) -> Item | None:
+        """The key, value and fencing token (as the revision) of the current leader or lock holder."""
+        return next(iter(read_queue(self._api, name)), None)
+
+    def close(self) -> None:
+        """Ends the watches and mirrors, revokes the leases and releases the locks."""
+        self._api.close()
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()

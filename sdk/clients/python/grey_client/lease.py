@@ -1,0 +1,142 @@
+"""Leases that a thread keeps alive."""
+from __future__ import annotations
+
+import math
+import threading
+from contextlib import suppress
+
+from .api import FIRST_ATTEMPT_TIMEOUT, Api
+from .data import Data, duration
+from .errors import Error, NotFound, Unavailable
+from .keys import key_path
+from .scope import Cancelled, Scope, current_scope, now, spawn
+from .transport import Request
+
+LONGEST_SLEEP = 1.0  # a sleep does not count the time for which the machine is suspended
+
+
+def grant(api: Api, ttl: float, near_key: Data | None) -> str:
+    query: dict[str, Data] = {"ttl": duration(ttl), **({"key": near_key} if near_key else {})}
+    try:
+        response = api.call(Request("POST", "/v1/leases", query, is_write=True))
+    except Error as error:
+        if error.code != "not_implemented":
+            raise
+        # Below feature level 4, a grant takes no session. A duplicate has no keys and expires.
+        response = api.call(Request("POST", "/v1/leases", query))
+    return str(response.json()["lease"])
+
+
+class LeaseKeeper:
+    """Renews a lease until it ends. `lock_prefix` is given for the lease of a lock."""
+
+    def __init__(self, api: Api, ttl: float, lock_prefix: str | None = None) -> None:
+        self._api = api
+        self._lock_prefix = lock_prefix
+        self._renewed_at = now()  # when the last successful request was sent
+        self._is_strict = False
+        self._is_revoked = False
+        self._mutex = threading.RLock()
+        self._closing = threading.Lock()
+        self._reason = ""
+        self.scope = Scope()  # cancelled when the lease ends
+        self.ttl = ttl
+        self.id = grant(api, ttl, lock_prefix)
+        api.adopt(self)
+        spawn(self._keep_alive)
+
+    def end_reason(self) -> str:
+        """Empty until the lease ends. It reads the clock, so it is right even just after a pause."""
+        if self.scope.is_inherited:
+            return "it belongs to the parent process"
+        with self._mutex:
+            if now() >= self._deadline():
+                self.end("no keep-alive succeeded for two thirds of the TTL")
+            return self._reason
+
+    def end(self, reason: str) -> None:
+        with self._mutex:
+            self._reason = self._reason or reason
+            self.scope.cancel()
+
+    def make_strict(self) -> bool:
+        """From now on, end before the cluster can expire the lease. False if a renewal is overdue."""
+        with self._mutex:
+            self._is_strict = not self._reason and now() < self._renewed_at + self.ttl / 2
+            return self._is_strict
+
+    def wait_ended(self, timeout: float | None) -> bool:
+        until, caller, wakeup = now() + (math.inf if timeout is None else timeout), current_scope(), Scope()
+        with suppress(Cancelled), caller.on_cancel(wakeup.cancel), self.scope.on_cancel(wakeup.cancel):
+            while not self.end_reason() and now() < until:
+                wakeup.sleep(min(until - now(), self._deadline() - now(), LONGEST_SLEEP))
+        return bool(self.end_reason())
+
+    def renew(self, scope: Scope, timeout: float | None = None) -> None:
+        # Short attempts get past a node that hangs while there is still time.
+        attempt_timeout = min(max(self.ttl / 8, 0.25), FIRST_ATTEMPT_TIMEOUT)
+        try:
+            response = self._api.call(Request("POST", f"/v1/leases/{self.id}"), scope, timeout, attempt_timeout)
+        except NotFound:
+            return self.end("its lease has expired or was revoked")
+        with self._mutex:
+            if not self.end_reason():
+                self._renewed_at = max(self._renewed_at, response.sent_at)
+
+    def close(self) -> None:
+        """Revokes the lease. If that fails, the lease expires."""
+        if self.scope.is_inherited:
+            return
+        self.end("it was released")
+        # Deleting a lock's key first is faster, and also removes a key that was overwritten.
+        paths = [key_path(self._lock_prefix + self.id)] if self._lock_prefix else []
+        with self._closing:
+            if self._is_revoked:
+                return
+            self._is_revoked = True
+            deadline = now() + min(self._api.timeout, max(self._renewed_at + self.ttl - now(), FIRST_ATTEMPT_TIMEOUT))
+            for path in (*paths, f"/v1/leases/{self.id}"):
+                with suppress(Error):
+                    self._api.call(Request("DELETE", path, is_cleanup=True), Scope(), max(deadline - now(), 0.1))
+
+    def _deadline(self) -> float:
+        return self._renewed_at + self.ttl * 2 / 3 if self._is_strict else math.inf
+
+    def _keep_alive(self) -> None:
+        with suppress(Cancelled):
+            while not self.end_reason():
+                if (due_in := self._renewed_at + self.ttl / 3 - now()) > 0:
+                    self.scope.sleep(min(due_in, LONGEST_SLEEP))
+                    continue
+                try:
+                    self.renew(self.scope, self.ttl)
+                except Error as error:
+                    if now() > self._renewed_at + self.ttl and not isinstance(error, Unavailable):
+                        self.end(f"its renewal is refused: {error}")
+                    self.scope.sleep(min(self.ttl / 8, LONGEST_SLEEP))
+
+
+class Lease:
+    """Its keys are deleted when it is closed, or one TTL after this process stops renewing it."""
+
+    def __init__(self, keeper: LeaseKeeper) -> None:
+        self._keeper = keeper
+        self.id = keeper.id
+
+    @property
+    def lost(self) -> bool:
+        """True once the lease is known to have ended. Renewals continue during an outage."""
+        return bool(self._keeper.end_reason())
+
+    def wait_lost(self, timeout: float | None = None) -> bool:
+        """Waits until `lost` is true or the timeout passes, and returns `lost`."""
+        return self._keeper.wait_ended(timeout)
+
+    def close(self) -> None:
+        self._keeper.close()
+
+    def __enter__(self) -> Lease:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()

@@ -1,0 +1,74 @@
+"""Endpoints and credentials, from arguments or from the environment variables that greyctl reads."""
+import os
+import re
+import ssl
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.parse import urlsplit
+
+Endpoints = str | Sequence[str]
+File = str | os.PathLike[str]
+DEFAULT_PORT = 8080
+
+
+@dataclass(frozen=True)
+class Endpoint:
+    is_tls: bool
+    host: str
+    port: int
+
+    def __str__(self) -> str:
+        return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+
+
+def parse_endpoint(text: str, default_scheme: str) -> Endpoint:
+    url = urlsplit(text if "://" in text else f"{default_scheme}://{text}")
+    if url.scheme not in ("http", "https") or not url.hostname or url.path.strip("/") or url.query or url.username:
+        raise ValueError(f"endpoint {text!r} must have the form [http[s]://]HOST[:PORT]")
+    return Endpoint(url.scheme == "https", url.hostname, url.port or DEFAULT_PORT)
+
+
+def checked_token(text: str) -> str:
+    if not re.fullmatch(r"[!-~]+", text.strip()):
+        raise ValueError("the token must be one word of printable ASCII characters")
+    return text.strip()
+
+
+class Settings:
+    def __init__(self, endpoints: Endpoints | None, token: str | None, token_file: File | None,
+                 ca_file: File | None, cert_file: File | None, key_file: File | None) -> None:
+        ca_file = ca_file or os.getenv("GREY_CACERT") or None
+        if not cert_file:
+            cert_file, key_file = os.getenv("GREY_CERT"), key_file or os.getenv("GREY_KEY") or None
+        if key_file and not cert_file:
+            raise ValueError("key_file requires cert_file")
+        if endpoints is None:
+            endpoints = os.getenv("GREY_ENDPOINTS") or "127.0.0.1"
+        texts = (endpoints if isinstance(endpoints, str) else ",".join(endpoints)).replace(",", " ").split()
+        self.endpoints = [parse_endpoint(text, "https" if ca_file or cert_file else "http") for text in texts]
+        if not self.endpoints:
+            raise ValueError("the list of endpoints is empty")
+
+        self.tls: ssl.SSLContext | None = None
+        if any(endpoint.is_tls for endpoint in self.endpoints):
+            self.tls = ssl.create_default_context(cafile=ca_file)
+            if cert_file:
+                self.tls.load_cert_chain(cert_file, key_file)
+
+        if token and token_file:
+            raise ValueError("pass either token or token_file")
+        if not token and not token_file:
+            token, token_file = os.getenv("GREY_TOKEN"), os.getenv("GREY_TOKEN_FILE")
+        self.token_file = Path(token_file).absolute() if token_file and not token else None
+        self._token = checked_token(token) if token else None
+        if self.token_file:
+            self._token = checked_token(self.token_file.read_text())
+
+    def token(self) -> str | None:
+        """Rereads the token file, and keeps the last token while the file is being replaced."""
+        if self.token_file:
+            with suppress(OSError, ValueError):
+                self._token = checked_token(self.token_file.read_text())
+        return self._token
