@@ -1,0 +1,11 @@
+#!/usr/bin/env python3
+"""Runs all tests of the client libraries: clients_test.py [--build-dir DIR] [Class[.test]]."""
+import fixture  # noqa: F401 (it makes the harness importable)
+import harness
+from examples_test import Examples, Packaging  # noqa: F401
+from faults_test import Faults  # noqa: F401
+from python_test import PythonOnly  # noqa: F401
+from scenarios_test import Compaction, Coordination, Keys, Retries, Security, Watches  # noqa: F401
+
+if __name__ == "__main__":
+    harness.main()

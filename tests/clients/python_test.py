@@ -1,0 +1,105 @@
+"""What only the Python clients have: forks, and asyncio's cancellation."""
+import asyncio
+import importlib
+import os
+import sys
+import textwrap
+from unittest import mock
+
+from fault_proxy import FaultProxy
+from fixture import ClientTest, address, installed
+from packages import run
+from remote import PATIENCE_S
+
+
+async def eventually(condition):
+    async with asyncio.timeout(PATIENCE_S):
+        while not await condition():
+            await asyncio.sleep(0.02)
+
+
+class PythonOnly(ClientTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.start_shared_cluster(1).nodes[0]
+        with mock.patch.object(sys, "path", [str(installed().site), *sys.path]):
+            cls.grey = importlib.import_module("grey_client")
+        cls.enterClassContext(mock.patch.dict(os.environ))
+        for name in [name for name in os.environ if name.startswith("GREY_")]:
+            del os.environ[name]
+
+    def test_a_child_has_its_own_session_and_leaves_the_parents_lock(self):
+        program = textwrap.dedent("""
+            import os, sys
+            from grey_client import Client, Error
+
+            with Client() as client, client.lock("fork") as held, client.mirror("fork") as mirror:
+                client.incr("fork")
+                if os.fork() == 0:
+                    print(client.incr("fork"), held.lost)
+                    try:
+                        len(mirror)
+                    except Error as error:
+                        print(error)
+                    sys.exit()
+                os.wait()
+                print(client.incr("fork"), client.leader("fork").key == held.key)
+            """)
+        output = run(installed().site, sys.executable, "-c", program, GREY_ENDPOINTS=address(self.node))
+        self.assertEqual(output, "2 True\na mirror cannot be used after a fork; open another one\n3 True\n")
+
+    def test_a_cancelled_waiter_leaves_the_queue(self):
+        async def main():
+            async def has_contenders(count):
+                return len([item async for item in client.scan("lock/{cancel}/")]) == count
+
+            async def hold():
+                async with client.lock("cancel", ttl=600):
+                    await asyncio.sleep(600)
+
+            async with self.grey.AsyncClient(address(self.node)) as client:
+                tasks = []
+                for _ in range(3):
+                    tasks.append(asyncio.create_task(hold()))
+                    await eventually(lambda: has_contenders(len(tasks)))
+                while tasks:
+                    tasks.pop().cancel()
+                    await eventually(lambda: has_contenders(len(tasks)))
+
+        asyncio.run(main())
+
+    def test_cancelling_interrupts_a_request_and_a_watch(self):
+        async def main():
+            async def has_connections(count):
+                return proxy.connections == count
+
+            async def follow():
+                async for _ in client.watch(prefix="followed/"):
+                    pass
+
+            client = self.grey.AsyncClient(proxy.endpoint, timeout=600)
+            for start in (follow, lambda: client.put("cancelled", "")):
+                task = asyncio.create_task(start())
+                await eventually(lambda: has_connections(1))
+                await asyncio.sleep(0.3)
+                task.cancel()
+                await eventually(lambda: has_connections(0))
+                proxy.is_silent = True
+            attempts = len(proxy.seen)
+            await asyncio.sleep(0.5)
+            self.assertEqual(len(proxy.seen), attempts)
+            await client.close()
+
+        proxy = FaultProxy(self.node.api_port)
+        self.addCleanup(proxy.close)
+        asyncio.run(main())
+
+    def test_a_timed_out_wait_loses_no_event(self):
+        async def main():
+            async with self.grey.AsyncClient(address(self.node)) as client, client.watch("waited") as watch:
+                with self.assertRaises(TimeoutError):
+                    await asyncio.wait_for(anext(watch), 0.1)
+                await client.put("waited", "1")
+                self.assertEqual((await asyncio.wait_for(anext(watch), PATIENCE_S)).text, "1")
+
+        asyncio.run(main())
