@@ -2,7 +2,8 @@
 """Lints every file added since the baseline release. Older files are exempt, also when moved.
 
 C++: clang-format and clang-tidy. Python: flake8, and mypy unless it is a *_test.py. Shell: shellcheck.
-JavaScript and TypeScript: Prettier and ESLint, and tsc for the web console. CSS and HTML: Prettier.
+JavaScript and TypeScript: Prettier and ESLint, and tsc for the web console and the client.
+CSS and HTML: Prettier.
 Recently changed C++ sources, old or new, must also compile alone, which a unity build does not prove.
 Exit status: 0 clean, 1 findings, 2 the check could not run.
 """
@@ -22,6 +23,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "npm"))
 import npm_tools  # noqa: E402
 
 CONSOLE = "plugins/api_http/console/"
+PYTHON_CLIENT = "sdk/clients/python/"
+JS_CLIENT = "sdk/clients/js/"
 BASELINE = "c485336ebcaf14022cedb02603f021b998461913"
 LAST_BUILD_WITHOUT_UNITY = "bde5898d"
 BUILD_DIR = Path("build/lint")
@@ -69,7 +72,10 @@ def is_script(path: str, suffix: str, interpreter: bytes) -> bool:
 
 def python_commands(files: list[str]) -> list[Command]:
     commands = [["flake8", "--max-line-length=120", *files]] if files else []
-    sources = [path for path in files if not path.endswith("_test.py")]
+    if any(path.startswith(PYTHON_CLIENT) for path in files):
+        commands.append(["mypy", "--strict", "--python-version=3.10", f"--cache-dir={BUILD_DIR}/mypy/{PYTHON_CLIENT}",
+                         f"{PYTHON_CLIENT}grey_client"])
+    sources = [path for path in files if not path.endswith("_test.py") and not path.startswith(PYTHON_CLIENT)]
     # One run per directory, because scripts import their siblings by bare name.
     for directory in sorted({os.path.dirname(path) for path in sources}):
         commands.append(["mypy", "--strict", "--allow-untyped-calls", "--allow-subclassing-any", "--no-warn-return-any",
@@ -92,6 +98,9 @@ def web_commands(files: list[str], rewrite: bool) -> list[Command]:
         commands.append([str(tools / "eslint"), "--config=tests/lint/eslint.config.mjs", "--max-warnings=0", *scripts])
     if any(path.startswith(CONSOLE) for path in scripts):
         commands.append([str(tools / "tsc"), "--project", "tests/lint/tsconfig.json"])
+    if any(path.startswith(JS_CLIENT) for path in scripts):
+        commands.append([str(tools / "tsc"), "--project", JS_CLIENT, "--noEmit",
+                         "--typeRoots", str(tools.parent / "@types")])
     return commands
 
 

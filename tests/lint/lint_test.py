@@ -16,7 +16,7 @@ import pass_cache
 HERE = Path(__file__).resolve().parent
 CONSOLE = "plugins/api_http/console"
 SETTINGS = (".clang-format", ".clang-tidy", ".gitignore", ".prettierrc.json", "tests/lint/console_globals.d.ts",
-            "tests/lint/eslint.config.mjs", "tests/lint/tsconfig.json")
+            "tests/lint/eslint.config.mjs", "tests/lint/tsconfig.json", "sdk/clients/js/tsconfig.json")
 FAULTS = {
     "layout.cc": ("clang-format", "int   misaligned;\n"),
     "pointer.cc": ("clang-tidy", "int* pointer = 0;\n"),
@@ -29,6 +29,9 @@ FAULTS = {
     "layout.mjs": ("prettier", "export const   one = 1;\n"),
     "loose.ts": ("eslint", "export var one: number = 1;\n"),
     f"{CONSOLE}/untyped.js": ("tsc", "export const identity = (value) => value;\n"),
+    "sdk/clients/js/src/untyped.ts": ("tsc", "export const identity = (value) => value;\n"),
+    # Scripts may return Any, but the client may not.
+    "sdk/clients/python/grey_client/loose.py": ("mypy", "def one() -> int:\n    return eval('1')\n"),
 }
 BANNED = (
     'document.body.innerHTML = "<p>";',
