@@ -4,9 +4,13 @@ The program is named by the environment variable GREYCTL. tests/cluster/data_com
 """
 
 import base64
+import bz2
+import gzip
 import json
+import lzma
 import os
 import pathlib
+import re
 import tempfile
 import unittest
 
@@ -84,6 +88,24 @@ class TransactionTest(ScriptedTest):
             result = run("kv", "txn", "--endpoint", self.node.url, stdin=txn)
             self.assertEqual((result.returncode, b"some operations may have failed" in result.stderr), (0, warns))
 
+    def test_a_repeated_response_prints_its_results(self):
+        repeated = ok(succeeded=True, repeated=True, results=[{"value": "7", "revision": "3"}])
+        self.script("POST", "/v1/txn", LOST, repeated)
+        self.assertRegex(self.run_ok("kv", "txn", "--then", "add n 1"), rb"\nadd +n +3 +7\n$")
+
+    def test_a_file_may_be_utf16(self):
+        self.script("POST", "/v1/txn", ok(succeeded=True, results=[{}]))
+        self.run_ok("kv", "txn", stdin='{"then":[{"delete":{"key":"é"}}]}'.encode("utf-16"))
+        self.assertEqual(json.loads(self.node.requests[0][3])["then"], [{"delete": {"key": "é"}}])
+
+    def test_a_huge_input_is_refused(self):
+        with tempfile.NamedTemporaryFile() as file:
+            file.truncate(1 << 40)
+            self.assertIn("too large: limits.batch", self.run_failing(1, "kv", "txn", file.name))
+            self.assertIn("too large: limits.value", self.run_failing(1, "kv", "put", "k", "--file", file.name))
+        self.assertIn("too large", self.run_failing(1, "kv", "put", "k", "-", stdin=bytes((32 << 20) + 1)))
+        self.assertEqual(self.node.requests, [])
+
     def test_a_repeated_failed_condition_is_4(self):
         self.script("POST", "/v1/txn", error(504, "unknown_outcome", "x"), ok(succeeded=False, repeated=True))
         result = run("kv", "txn", "--if", "a exists", "--else", "get a", "--endpoint", self.node.url)
@@ -107,7 +129,9 @@ class TransactionTest(ScriptedTest):
                       ("ttl", "a", "1s", "--remove"), ("del",), ("del", "a", "--dry-run"), ("del", "--prefix", "a"),
                       ("del", "--prefix", "", "--yes"), ("del", "--prefix", "--yes"), ("del", "a", "--all", "--yes"),
                       ("del", "--prefix", "a", "--yes", "--if-match", "1"), ("count", "a", "--prefix", "b"),
-                      ("import", "--format", "csv")):
+                      ("import", "--format", "csv"), ("import", "--replace"), ("import", "--replace", "--prefix", ""),
+                      *(("import", "--replace", "--prefix", "a/b", *more)
+                        for more in (["--if-absent"], ["--skip-invalid"], ["--into", "a/"], ["--into", ""]))):
             with self.subTest(words):
                 self.run_failing(2, "kv", *words)
         self.assertEqual(self.node.requests, [])
@@ -246,6 +270,103 @@ class BulkTest(ScriptedTest):
         records = [(f"k{i}", "v") for i in range(8)]
         self.run_ok("kv", "import", stdin=lines(*records))
         self.assertEqual(accepted, records)
+
+
+class ImportFileTest(ScriptedTest):
+    def setUp(self):
+        super().setUp()
+        self.node.answers["POST", "/v1/batch"] = lambda request: ok(results=[{}] * len(puts_of(request)))
+
+    def imported(self, data, *words):
+        """The keys and values that the node receives, and the warnings."""
+        self.node.requests.clear()
+        result = run("kv", "import", *words, "--endpoint", self.node.url, stdin=data)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        return [put for request in self.node.requests for put in puts_of(request)], result.stderr.decode()
+
+    def test_utf16(self):
+        pairs = [("é€", "😀"), ("b", "x" * 40_000)]
+        text = "".join(json.dumps({"key": key, "value": value}, ensure_ascii=False) + "\r\n" for key, value in pairs)
+        for encoding in ("utf-16-le", "utf-16-be"):
+            for mark in ("", "\ufeff"):
+                self.assertEqual(self.imported((mark + text).encode(encoding)), (pairs, ""))
+        for broken in ("\ud83d", "\ude00"):
+            data = text.replace("€", broken).encode("utf-16", "surrogatepass")
+            self.assertIn("line 1: invalid JSON", self.run_failing(1, "kv", "import", stdin=data))
+
+    def test_lists_are_identified_by_their_fields(self):
+        def listing(key, value="value", **more):
+            return json.dumps([{key: name, value: "b24=", **more} for name in ("YWJj", "ZGVm")]).encode()
+
+        etcd, consul, unknown = listing("key", mod_revision=2), listing("Key", "Value", Flags=0), listing("key")
+        self.assertEqual(self.imported(etcd)[0], [("abc", "on"), ("def", "on")])
+        self.assertEqual(self.imported(consul)[0], [("YWJj", "on"), ("ZGVm", "on")])
+        self.assertEqual(self.imported(unknown, "--format", "jsonl")[0], [("YWJj", "b24="), ("ZGVm", "b24=")])
+        self.node.requests.clear()
+        self.assertRegex(self.run_failing(1, "kv", "import", stdin=unknown), "jsonl.*consul.*etcd")
+        for data, name in ((etcd, "consul"), (consul, "etcd"), (listing("key", "value_base64"), "consul")):
+            self.assertIn("omit --format", self.run_failing(1, "kv", "import", "--format", name, stdin=data))
+        self.assertEqual(self.node.requests, [])
+
+    def test_other_file_types_are_named(self):
+        text = lines(("a", "1"))
+        for data, name in ((gzip.compress(text), "gunzip"), (bz2.compress(text), "bunzip2"),
+                           (lzma.compress(text), "unxz"),
+                           (b"PK\3\4" + text, "zip archive"), (b"a".ljust(257, b"\0") + b"ustar\0", "tar archive"),
+                           (b"REDIS0010\xfa", "RDB.*redis://"), (bytes(16) + b"\xed\xda\x0c\xed", "etcd snapshot"),
+                           (text.decode().encode("utf-32"), "UTF-32"), (b"\1\0\2\3", "binary file"),
+                           (b"key,value\na,1\n", "CSV"), ("key\tvalue\n".encode("utf-16"), "TSV"),
+                           (b"# a, b\nname: a,b\n", "YAML"), (b"A=1,2\n", r"\.env"), (b"<html>", "HTML"),
+                           (b"a\n1\n", "-w json"), (b"GREYS", "backup")):
+            with self.subTest(name):
+                self.assertRegex(self.run_failing(1, "kv", "import", "--skip-invalid", stdin=data),
+                                 f"^greyctl: standard input .*{name}.*Nothing was imported")
+
+    def test_skipping_reports_each_bad_line_and_loses_no_other(self):
+        bad = [b"title", b'{"key":"x","value":', b'{"key":"x"}', b'{"key":"x","value":"\xff"}',
+               b'{"key":"x","value":"1"']
+        data = b"".join(line + b"\n" + lines((f"k{i}", "v")) for i, line in enumerate(bad))
+        puts, warnings = self.imported(data + b'{\n  "key": "k5",\n  "value": "v"\n}\n', "--skip-invalid")
+        self.assertEqual(puts, [(f"k{i}", "v") for i in range(6)])
+        self.assertEqual(re.findall(r"line (\d+): .*\(skipped\)", warnings), ["1", "3", "5", "7", "9"])
+        result = run("kv", "import", "--skip-invalid", "--dry-run", stdin=b'{"name":"a"}\n')
+        self.assertEqual((result.returncode, b"has no valid record" in result.stderr), (1, True))
+
+    def test_a_dry_run_checks_the_default_limits_offline(self):
+        data = lines(("k" * (32 << 10), "v" * (8 << 20)), ("k" * ((32 << 10) + 1), ""), ("a", "v" * ((8 << 20) + 1)))
+        result = run("kv", "import", "--dry-run", "--endpoint", self.node.url, stdin=data)
+        self.assertEqual((result.returncode, self.node.requests), (1, []))
+        self.assertRegex(result.stderr.decode(), r"^.*line 2.*limits.key.*\n.*line 3.*limits.value.*\n.*reject 2 keys")
+
+    def test_a_failed_export_fails_the_import(self):
+        self.script("GET", "/v1/kv", ok(items=[{"key": "a", "value": "1"}], next="c"), error(500, "internal", "x"))
+        exported = run("kv", "export", "--endpoint", self.node.url).stdout
+        for words in ([], ["--skip-invalid"], ["--replace", "--prefix", "a"]):
+            self.assertIn("line 2: the command that wrote this input failed",
+                          self.run_failing(1, "kv", "import", "--dry-run", *words, stdin=exported))
+
+
+class ConditionalImportTest(ScriptedTest):
+    def test_an_unknown_outcome_is_counted_once(self):
+        missing, written = failed("not_found", False), {"value": "1", "revision": "5"}
+        self.script("POST", "/v1/batch", ok(results=[missing]), ok(results=[missing] * 2), ok(results=[written]))
+        self.script("POST", "/v1/txn", LOST, ok(succeeded=False))
+        self.assertEqual(self.run_ok("kv", "import", "--if-absent", stdin=lines(("a", "1"), ("b", "1"))),
+                         b"Added 2 keys, changed 0, deleted 0, left 0 unchanged\n")
+
+    def test_a_cluster_without_cross_shard_transactions_gets_single_writes(self):
+        self.script("POST", "/v1/batch", ok(results=[failed("not_found", False), {"value": "0", "revision": "5"}]))
+        self.script("POST", "/v1/txn", error(501, "not_implemented", "x"))
+        self.node.answers["PUT", "/v1/kv/a"] = self.node.answers["PUT", "/v1/kv/b"] = ok()
+        self.run_ok("kv", "import", "--prefix", "", stdin=lines(("a", "1"), ("b", "1")))
+        a, b = (request[2] for request in self.node.requests[-2:])
+        self.assertEqual((a["If-None-Match"], b["If-Match"]), ("*", '"5"'))
+
+    def test_a_key_that_keeps_changing_is_skipped(self):
+        self.script("POST", "/v1/batch", ok(results=[{"value": "0", "revision": "5"}]))
+        self.script("PUT", "/v1/kv/a", error(412, "condition_failed", "x"))
+        result = run("kv", "import", "--prefix", "a", "--endpoint", self.node.url, stdin=lines(("a", "1")))
+        self.assertRegex(result.stdout + result.stderr, b"skipped 1\n.*other clients kept writing")
 
 
 if __name__ == "__main__":

@@ -29,10 +29,20 @@ size_t InputFile::read(char* into, size_t size) {
   return count;
 }
 
-std::string InputFile::read_all() {
+std::string InputFile::read_all(size_t max_mib, const std::string& limit) {
+  const auto check = [&](uint64_t size) {
+    if (size <= max_mib << 20) return;
+    throw Failure(kFailed, name_ + " is too large: " + limit + " is at most " +
+                               std::to_string(max_mib) +
+                               " MiB in any cluster. To load many keys, use greyctl kv import");
+  };
+  check(size_);
   std::string bytes;
   char piece[16 << 10];
-  while (const size_t count = read(piece, sizeof piece)) bytes.append(piece, count);
+  while (const size_t count = read(piece, sizeof piece)) {
+    check(bytes.size() + count);
+    bytes.append(piece, count);
+  }
   return bytes;
 }
 

@@ -19,7 +19,8 @@ class InputFile {
 
   // Reads up to `size` bytes; 0 at the end. Throws Failure(kFailed) after a read error.
   size_t read(char* into, size_t size);
-  std::string read_all();
+  // Throws Failure(kFailed) above `max_mib`, which is the highest value of the setting `limit`.
+  std::string read_all(size_t max_mib, const std::string& limit);
 
   // The fraction that has been read; negative if the size is unknown.
   double part() const;

@@ -23,6 +23,8 @@ class KeyProgress {
 
   // `part` is the completed fraction, or negative if unknown.
   void show(uint64_t keys, double part = -1);
+  // Before other output.
+  void clear() { line_.clear(); }
 
  private:
   std::ostream& err_;

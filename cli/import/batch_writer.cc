@@ -9,6 +9,7 @@
 #include "api_failure.h"
 #include "failure.h"
 #include "grey/common/base64.h"
+#include "import/key_reader.h"
 #include "import/leased_keys.h"
 #include "json_view.h"
 #include "verbs/kv_conditions.h"
@@ -17,14 +18,6 @@ namespace greyctl {
 namespace {
 
 constexpr size_t kBatchBytes = 512 << 10;  // Of keys and values.
-
-// Always base64: JSON escapes could make a value six times as long.
-void append_put_fields(const ImportRecord& record, std::string* body) {
-  body->append(R"("key_base64":")").append(grey::to_base64(record.key));
-  body->append(R"(","value_base64":")").append(grey::to_base64(record.value));
-  if (record.ttl_ms != 0) body->append(R"(","ttl":")" + std::to_string(record.ttl_ms) + "ms");
-  body->push_back('"');
-}
 
 std::string batch_body(std::span<const ImportRecord> records) {
   std::string body = R"({"ops":[)";
@@ -52,6 +45,23 @@ Failure failure_of_put(const boost::json::value& error) {
 }
 
 }  // namespace
+
+// Always base64: JSON escapes could make a value six times as long.
+void append_put_fields(const ImportRecord& record, std::string* body) {
+  body->append(R"("key_base64":")").append(grey::to_base64(record.key));
+  body->append(R"(","value_base64":")").append(grey::to_base64(record.value));
+  if (record.ttl_ms != 0) body->append(R"(","ttl":")" + std::to_string(record.ttl_ms) + "ms");
+  body->push_back('"');
+}
+
+HttpRequest put_request(const Api& api, const ImportRecord& record) {
+  std::string target = kv_target(record.key) + "?" + api.timeout_parameter();
+  if (record.ttl_ms != 0) target += "&ttl=" + std::to_string(record.ttl_ms) + "ms";
+  return {.method = "PUT",
+          .target = target,
+          .headers = {{"Content-Type", "application/octet-stream"}},
+          .body = record.value};
+}
 
 void BatchWriter::add(ImportRecord record) {
   const size_t bytes = record.key.size() + record.value.size();
@@ -116,23 +126,30 @@ bool BatchWriter::send_keeping_lease(const ImportRecord& record) {
   }
 }
 
+// Returns false if the record is skipped.
+bool BatchWriter::send_plain(const ImportRecord& record) {
+  try {
+    call(put_request(api_, record), 1);
+    return true;
+  } catch (const Failure& failure) {
+    if (!skip_ || !is_size_refusal(failure)) throw;
+    skip_(record_text(record) + ": " + without_no_change_claim(failure));
+    return false;
+  }
+}
+
 // A large value is always alone. In base64 it might exceed limits.batch.
 void BatchWriter::send_single() {
   const ImportRecord& record = pending_[0];
   const bool is_leased = leased_.contains(record.key);
-  if (!is_leased || !send_keeping_lease(record)) {
-    std::string target = kv_target(record.key) + "?" + api_.timeout_parameter();
-    if (record.ttl_ms != 0) target += "&ttl=" + std::to_string(record.ttl_ms) + "ms";
-    call({.method = "PUT",
-          .target = target,
-          .headers = {{"Content-Type", "application/octet-stream"}},
-          .body = record.value},
-         1);
+  if (is_leased && send_keeping_lease(record)) {
+    ++written_;
+  } else if (send_plain(record)) {
+    ++written_;
     if (is_leased) ++detached_;
   }
   if (uncertain_records_ > 0) --uncertain_records_;
   pending_.erase(pending_.begin());
-  ++written_;
 }
 
 // Returns if it made progress, so that a slow cluster gets a new retry period.
@@ -159,9 +176,15 @@ void BatchWriter::send_batch(size_t count) {
   std::vector<ImportRecord> remaining;
   std::set<std::string> failed_keys;
   const boost::json::value* first_error = nullptr;
+  size_t skipped = 0;
   const size_t were_uncertain = std::exchange(uncertain_records_, 0);
   for (size_t i = 0; i < pending_.size(); ++i) {
     const boost::json::value* error = i < count ? member(results[i], "error") : nullptr;
+    if (error != nullptr && skip_ && field(*error, "code") == "too_large") {
+      skip_(record_text(pending_[i]) + ": " + failure_of_put(*error).what());
+      ++skipped;
+      continue;
+    }
     if (first_error == nullptr) first_error = error;
     if (error != nullptr) failed_keys.insert(pending_[i].key);
     // A later record for a failed key is sent again, or the retry would overwrite it.
@@ -172,7 +195,7 @@ void BatchWriter::send_batch(size_t count) {
     }
   }
   const size_t acknowledged = pending_.size() - remaining.size();
-  written_ += acknowledged;
+  written_ += acknowledged - skipped;
   pending_ = std::move(remaining);
   if (first_error == nullptr) return;
   const Failure failure = failure_of_put(*first_error);

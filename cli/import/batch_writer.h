@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "api.h"
@@ -12,12 +13,18 @@
 
 namespace greyctl {
 
+// Appends the JSON fields of a put, without braces.
+void append_put_fields(const ImportRecord& record, std::string* body);
+// An unconditional PUT of the record.
+HttpRequest put_request(const Api& api, const ImportRecord& record);
+
 // Holds at most one batch. Retries transient errors; of two records with the same key, the later
 // one wins. add() and flush() throw Failure, after which the writer only reports its state.
 // A key stays attached to its lease if the record has that lease's TTL.
 class BatchWriter {
  public:
-  explicit BatchWriter(Api& api) : api_(api) {}
+  // `skip`, if set, takes the records that the cluster rejects for their size.
+  BatchWriter(Api& api, InvalidRecordSink skip) : api_(api), skip_(std::move(skip)) {}
 
   void add(ImportRecord record);
   // Returns when the cluster has acknowledged every record.
@@ -36,10 +43,12 @@ class BatchWriter {
   HttpResponse call(const HttpRequest& request, size_t count);
   void find_leased_keys();
   bool send_keeping_lease(const ImportRecord& record);
+  bool send_plain(const ImportRecord& record);
   void send_single();
   void send_batch(size_t count);
 
   Api& api_;
+  const InvalidRecordSink skip_;
   std::vector<ImportRecord> pending_;
   std::set<std::string> leased_;  // Keys of `pending_` that must keep their TTL or lease.
   size_t batch_records_ = 4000;

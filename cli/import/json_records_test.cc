@@ -97,8 +97,13 @@ TEST(JsonRecords, DoesNotGuess) {
   EXPECT_EQ(imported(R"({"key":"a","value":"1"})", ImportFormat::etcd),
             "line 1: the document has no \"kvs\"");
   EXPECT_EQ(imported("", ImportFormat::etcd), "line 1: the input is empty");
-  EXPECT_THAT(imported("\xFF\xFE{"), testing::HasSubstr("UTF-16"));
   EXPECT_THAT(imported("\x1F\x8B"), testing::HasSubstr("compressed"));
+}
+
+TEST(JsonRecords, DecodesUtf16AcrossReads) {
+  const std::u16string text = u"\uFEFF{\"key\":\"\u00E9\u20AC\",\"value\":\"\U0001F600\"}";
+  EXPECT_EQ(imported({reinterpret_cast<const char*>(text.data()), 2 * text.size()}),
+            "\u00E9\u20AC=\U0001F600|");
 }
 
 TEST(JsonRecords, LimitsTheMemoryOfOneRecord) {

@@ -54,16 +54,25 @@ void JsonStream::expect(std::string_view token) {
                     escape_for_display(peek().substr(0, 1)) + "'");
 }
 
-boost::json::value JsonStream::value() {
+void JsonStream::skip_line() {
+  do {
+    consume(std::min(unread().find('\n'), unread().size()));
+  } while (unread().empty() && refill());
+}
+
+boost::json::value JsonStream::parse(bool stops_at_line_end) {
   parser_.reset(&memory_);
   while (!parser_.done()) {
     if (unread().empty() && !refill()) throw SourceError(kTruncated);
+    const std::string_view piece =
+        stops_at_line_end ? unread().substr(0, unread().find('\n')) : unread();
+    if (piece.empty()) throw SourceError("the line ends in the middle of the JSON");
     boost::json::error_code error;
-    consume(parser_.write_some(unread().data(), unread().size(), error));
+    consume(parser_.write_some(piece.data(), piece.size(), error));
     if (!error) continue;
     const bool is_ascii = unread().empty() || static_cast<uint8_t>(unread()[0]) < 0x80;
     throw SourceError("invalid JSON: " + error.message() +
-                      (is_ascii ? "" : "; the text must be UTF-8"));
+                      (is_ascii ? "" : "; the text must be UTF-8 or UTF-16"));
   }
   return parser_.release();
 }

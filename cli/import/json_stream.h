@@ -27,7 +27,11 @@ class JsonStream {
   void expect(std::string_view token);
 
   // Consumes one value, which must not outlive the stream.
-  boost::json::value value();
+  boost::json::value value() { return parse(false); }
+  // The same, but it never reads past the end of the line.
+  boost::json::value value_in_line() { return parse(true); }
+  // Consumes the rest of the current line, whatever it holds.
+  void skip_line();
 
   // The line of the next unread byte, counted from 1.
   uint64_t line() const { return line_; }
@@ -43,6 +47,7 @@ class JsonStream {
   };
 
   std::string_view unread() const { return std::string_view(buffer_).substr(offset_); }
+  boost::json::value parse(bool stops_at_line_end);
   bool refill();
   void consume(size_t count);
 

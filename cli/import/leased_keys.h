@@ -20,9 +20,6 @@ bool is_lease_ttl(uint64_t ttl_ms);
 // Whether it is a contender's key of a lock or an election: lock/{NAME}/LEASE, with a TTL.
 bool is_lock_key(std::string_view key, uint64_t ttl_ms);
 
-// The member "ttl" of a response's item in milliseconds, or 0.
-uint64_t ttl_ms_of(const boost::json::value& item);
-
 // The TTL that each key reports now. It is 0 for a key that is missing, has no TTL or may not be
 // read. Retries transient errors, and then throws Failure.
 std::vector<uint64_t> read_ttls(Api& api, const std::vector<std::string>& keys);

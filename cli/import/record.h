@@ -27,7 +27,22 @@ inline std::string key_text(std::string_view key) {
   return "key '" + escape_for_display(key.substr(0, kShown)) + (key.size() > kShown ? "...'" : "'");
 }
 
+// For messages: "line 7, key 'a'".
+inline std::string record_text(const ImportRecord& record) {
+  return (record.position.empty() ? "" : record.position + ", ") + key_text(record.key);
+}
+
+// Adds a full stop, unless the message is a question.
+inline std::string as_sentence(const std::string& message) {
+  return message.ends_with('?') ? message : message + '.';
+}
+
+inline constexpr std::string_view kUtf8Bom = "\xEF\xBB\xBF";
+
 using RecordSink = std::function<void(ImportRecord)>;
+
+// Takes the position and the problem of a record that is skipped. Without one, a source throws.
+using InvalidRecordSink = std::function<void(const std::string&)>;
 
 // Fills a buffer with up to `size` bytes and returns their number; 0 at the end of the input.
 using ByteSource = std::function<size_t(char* into, size_t size)>;
@@ -36,12 +51,20 @@ using ByteSource = std::function<size_t(char* into, size_t size)>;
 struct ImportNotes {
   uint64_t skipped = 0;  // Keys that were left out.
   std::vector<std::string> warnings;
+  std::string gap;        // Why the records may lack keys of the source; empty if they do not.
+  uint64_t taken_ms = 0;  // The Unix time at which the TTLs were measured; 0 if unknown.
 };
 
 // The source is malformed or has failed. The records before the error are valid.
 class SourceError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
+};
+
+// Concerns the whole file. The message continues a sentence that begins with the file's name.
+class FileError : public SourceError {
+ public:
+  using SourceError::SourceError;
 };
 
 }  // namespace greyctl

@@ -26,8 +26,13 @@ std::string redis_command(std::initializer_list<std::string_view> words) {
   return text;
 }
 
+std::string oversized_string_text(const RespReply& reply) {
+  return "a string of " + std::to_string(reply.number) + " bytes exceeds Grey's size limit";
+}
+
 RespReply require_reply(RespReply reply, ReplyKind kind, const std::string& command) {
   if (reply.kind == kind) return reply;
+  if (reply.kind == ReplyKind::oversized) throw SourceError(oversized_string_text(reply));
   if (reply.kind != ReplyKind::error) throw SourceError("unexpected reply to " + command);
   if (reply.text.starts_with("NOAUTH")) {
     throw SourceError("a password is required; put it in the URL or in REDISCLI_AUTH");
@@ -37,9 +42,12 @@ RespReply require_reply(RespReply reply, ReplyKind kind, const std::string& comm
 
 class RedisCopy {
  public:
-  RedisCopy(const RedisUrl& url, const RecordSink& sink)
+  RedisCopy(const RedisUrl& url, const std::string& prefix, const RecordSink& sink,
+            const InvalidRecordSink& skip_invalid)
       : url_(url),
+        prefix_(prefix),
         sink_(sink),
+        skip_invalid_(skip_invalid),
         link_(url.server, nullptr),
         replies_([this](char* into, size_t size) { return receive(into, size); }) {}
 
@@ -82,6 +90,7 @@ class RedisCopy {
     send(redis_command({"INFO", "cluster"}));
     if (replies_.next().text.find("cluster_enabled:1") != std::string::npos) {
       notes_.warnings.emplace_back("this is one node of a Redis Cluster; import each primary");
+      notes_.gap = "this is only one node of a Redis Cluster";
     }
   }
 
@@ -96,6 +105,7 @@ class RedisCopy {
     if (count > kMostKeysPerScan) throw SourceError("unexpected reply to SCAN");
     std::vector<std::string> keys(static_cast<size_t>(count));
     for (std::string& key : keys) key = next(ReplyKind::text).text;
+    std::erase_if(keys, [this](const std::string& key) { return !key.starts_with(prefix_); });
     return keys;
   }
 
@@ -110,6 +120,9 @@ class RedisCopy {
       }
       const bool is_gone = value.kind == ReplyKind::nil || (ttl_ms <= 0 && ttl_ms != kNoTtl);
       if (is_gone) return;
+      if (value.kind == ReplyKind::oversized && skip_invalid_) {
+        return skip_invalid_(key_text(key) + ": " + oversized_string_text(value));
+      }
       record.value = require_reply(std::move(value), ReplyKind::text, "GET").text;
       record.ttl_ms = ttl_ms == kNoTtl ? 0 : static_cast<uint64_t>(ttl_ms);
     } catch (const SourceError& error) {
@@ -121,6 +134,7 @@ class RedisCopy {
   }
 
   void skip(const std::string& key, const char* why) {
+    if (notes_.gap.empty()) notes_.gap = key_text(key) + " is skipped: " + why;
     if (++notes_.skipped > kSkippedKeysNamed) return;
     notes_.warnings.push_back("skipped " + key_text(key) + ": " + why);
   }
@@ -138,7 +152,9 @@ class RedisCopy {
   }
 
   const RedisUrl& url_;
+  const std::string& prefix_;
   const RecordSink& sink_;
+  const InvalidRecordSink& skip_invalid_;
   Link link_;
   RespReader replies_;
   std::string cursor_ = "0";
@@ -147,8 +163,9 @@ class RedisCopy {
 
 }  // namespace
 
-ImportNotes read_redis_records(const RedisUrl& url, const RecordSink& sink) {
-  return RedisCopy(url, sink).run();
+ImportNotes read_redis_records(const RedisUrl& url, const std::string& prefix,
+                               const RecordSink& sink, const InvalidRecordSink& skip_invalid) {
+  return RedisCopy(url, prefix, sink, skip_invalid).run();
 }
 
 }  // namespace greyctl

@@ -7,9 +7,10 @@
 
 namespace greyctl {
 
-// Passes the strings of one database to `sink`, with their remaining TTLs, and skips other types.
-// Only reads from the server. SCAN may return a key twice. Throws SourceError.
-ImportNotes read_redis_records(const RedisUrl& url, const RecordSink& sink);
+// Passes the strings with `prefix` in one database to `sink`, with their remaining TTLs, and skips
+// other types. Only reads from the server. SCAN may return a key twice. Throws SourceError.
+ImportNotes read_redis_records(const RedisUrl& url, const std::string& prefix,
+                               const RecordSink& sink, const InvalidRecordSink& skip_invalid);
 
 }  // namespace greyctl
 

@@ -1,5 +1,6 @@
 #include "import/resp_reader.h"
 
+#include <algorithm>
 #include <charconv>
 #include <string_view>
 
@@ -35,7 +36,10 @@ RespReply RespReader::next() {
   if (number == -1) return {};
   if (type == '*') return {Kind::array, "", number};
   if (number > kLongestRespString) {
-    throw SourceError("a string of " + rest + " bytes exceeds Grey's size limit");
+    for (auto left = static_cast<size_t>(number) + 2; left > 0;) {
+      left -= take(std::min(left, kRespReadBytes)).size();
+    }
+    return {Kind::oversized, "", number};
   }
   std::string text = take(static_cast<size_t>(number));
   if (take(2) != "\r\n") throw SourceError(kNotResp);

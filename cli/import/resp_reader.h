@@ -11,18 +11,18 @@
 namespace greyctl {
 
 struct RespReply {
-  enum class Kind { text, error, integer, array, nil };
+  enum class Kind { text, error, integer, array, nil, oversized };
   Kind kind = Kind::nil;
   std::string text;    // Of a simple string, a bulk string or an error.
-  int64_t number = 0;  // An integer, or the length of an array.
+  int64_t number = 0;  // An integer, or the length of an array or an oversized string.
 };
 
 class RespReader {
  public:
   explicit RespReader(ByteSource source) : source_(std::move(source)) {}
 
-  // The elements of an array follow it as separate replies. Throws SourceError if the input ends,
-  // is not RESP, or has a string too long for any cluster.
+  // The elements of an array follow it as separate replies. A string too long for any cluster is
+  // discarded. Throws SourceError if the input ends or is not RESP.
   RespReply next();
 
  private:

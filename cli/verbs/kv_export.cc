@@ -5,6 +5,8 @@
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
+#include "import/json_records.h"
+#include "import/key_reader.h"
 #include "import/leased_keys.h"
 #include "json_view.h"
 #include "key_progress.h"
@@ -77,12 +79,15 @@ void export_to_stdout(Context& context) {
   TerminalJsonBuffer escaping(context.out());
   std::ostream terminal(&escaping);
   std::ostream& out = context.out_is_terminal() ? terminal : context.out();
+  bool has_records = false;
   try {
-    export_lines(context, !context.out_is_terminal(), [&out](const std::string& lines) {
+    export_lines(context, !context.out_is_terminal(), [&](const std::string& lines) {
+      has_records = has_records || !lines.empty();
       if (!(out << lines)) throw Failure(kFailed, "cannot write to standard output");
     });
   } catch (const Failure& failure) {
     if (failure.exit_code() == kUsage) throw;
+    if (has_records) out << kFailedExportLine << '\n';
     throw Failure(failure.exit_code(), std::string("the export is incomplete: ") + failure.what());
   }
 }
@@ -116,12 +121,13 @@ Command kv_export_command() {
           .details =
               "The export is not a point-in-time view; for that, use snapshot create. With\n"
               "--output, FILE is replaced only when the export is complete and synced, and only\n"
-              "its owner can read it. On standard output, check the exit code.",
+              "its owner can read it. On standard output, check the exit code; an export that\n"
+              "fails partway also ends with an \"error\" line, which kv import rejects.",
           .flags = range_flags(
               {{.name = "output", .value = "FILE", .help = "output file (default: stdout)"}}),
           .examples = {{"greyctl kv export config/ --output config.jsonl", "export a prefix"},
-                       {"greyctl kv export | greyctl kv import --endpoint http://other:8080",
-                        "copy to another cluster; first 'set -o pipefail' to catch export errors"}},
+                       {"greyctl kv export > all && greyctl kv import all --endpoint other:8080",
+                        "copy to another cluster"}},
           .run = kv_export};
 }
 

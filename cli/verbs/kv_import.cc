@@ -3,55 +3,13 @@
 
 #include "api_failure.h"
 #include "context.h"
-#include "encoding.h"
 #include "failure.h"
 #include "import/batch_writer.h"
-#include "import/json_records.h"
-#include "import/leased_keys.h"
-#include "import/redis_records.h"
-#include "input_file.h"
-#include "key_progress.h"
+#include "import/staged_import.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
 namespace {
-
-// A file or a Redis server, as the command line names it.
-class ImportSource {
- public:
-  explicit ImportSource(const Context& context) {
-    const std::string format = context.flag("input-format").value_or("auto");
-    const auto known = parse_import_format(format);
-    if (!known) {
-      throw Failure(kUsage, "the input format must be auto, jsonl, scan, etcd or consul, not '" +
-                                escape_for_display(format) + "'");
-    }
-    format_ = *known;
-    const std::string source = input_argument(context, "pass a file, a Redis URL, or - for stdin");
-    if (source.find("://") == std::string::npos) {
-      file_.emplace(context, source);
-      return;
-    }
-    if (format_ != ImportFormat::detect) throw Failure(kUsage, "a Redis URL has no input format");
-    redis_ = parse_redis_url(source);
-    const char* password = context.variable("REDISCLI_AUTH");
-    if (redis_.password.empty() && password != nullptr) redis_.password = password;
-  }
-
-  std::string name() const { return file_ ? file_->name() : redis_.name(); }
-  double part() const { return file_ ? file_->part() : -1; }
-
-  ImportNotes read(const RecordSink& sink) {
-    if (!file_) return read_redis_records(redis_, sink);
-    return read_json_records([this](char* into, size_t size) { return file_->read(into, size); },
-                             format_, sink);
-  }
-
- private:
-  ImportFormat format_ = ImportFormat::detect;
-  std::optional<InputFile> file_;
-  RedisUrl redis_;
-};
 
 // A failure of the cluster, with the record to continue from.
 Failure interrupted_import(const Failure& failure, const ImportSource& source,
@@ -59,8 +17,7 @@ Failure interrupted_import(const Failure& failure, const ImportSource& source,
   const bool may_have_written = writer.written() > 0 || writer.is_uncertain();
   std::string message = may_have_written ? without_no_change_claim(failure) : failure.what();
   if (const ImportRecord* record = writer.first_pending()) {
-    const std::string position = record->position.empty() ? "" : record->position + ", ";
-    message = source.name() + ", " + position + key_text(record->key) + ": " + message;
+    message = source.name() + ", " + record_text(*record) + ": " + message;
   }
   message += ". Imported " + keys_text(writer.written());
   if (writer.written() > 0) message += ", including all records before this one";
@@ -68,53 +25,47 @@ Failure interrupted_import(const Failure& failure, const ImportSource& source,
   return Failure(may_have_written ? kFailed : failure.exit_code(), message);
 }
 
-struct ImportResult {
+// Writes each record as it is read, and returns their number. Without a writer, it only reads.
+uint64_t import_records(const ImportOptions& options, ImportSource& source, RecordFilter& filter,
+                        ImportReport& report, BatchWriter* writer) {
+  report.begin_phase(writer != nullptr ? "Imported" : "Checked");
   uint64_t keys = 0;
   ImportNotes notes;
-};
-
-// Without a writer, it only reads.
-ImportResult import_records(const Context& context, ImportSource& source, BatchWriter* writer) {
-  KeyProgress progress(context, writer != nullptr ? "Imported" : "Checked");
-  ImportResult result;
-  uint64_t lock_keys = 0;
   std::string error;
   try {
-    result.notes = source.read([&](ImportRecord record) {
-      if (is_lock_key(record.key, record.ttl_ms)) {
-        ++lock_keys;
-        return;
-      }
-      ++result.keys;
+    notes = source.read(options, report, [&](ImportRecord record) {
+      if (!filter.admit(&record)) return;
+      ++keys;
       if (writer != nullptr) writer->add(std::move(record));
-      progress.show(writer != nullptr ? writer->written() : result.keys, source.part());
+      report.progress(writer != nullptr ? writer->written() : keys, source.part());
     });
   } catch (const SourceError& failure) {
-    error = source.name() + ", " + failure.what();
+    error = as_sentence(failure.what());
   }
-  if (writer != nullptr) writer->flush();
-  if (lock_keys > 0) {
-    result.notes.skipped += lock_keys;
-    result.notes.warnings.push_back("skipped " + keys_text(lock_keys) +
-                                    " of locks or elections, which belong to a contender's lease");
+  if (writer != nullptr) {
+    writer->flush();
+    keys = writer->written();
   }
+  if (!error.empty()) {
+    throw SourceError(error + (writer == nullptr || keys == 0
+                                   ? " Nothing was imported"
+                                   : " Imported " + keys_text(keys) + " before this error"));
+  }
+  report.add(notes);
+  filter.finish();
   if (writer != nullptr && writer->detached() > 0) {
-    result.notes.warnings.push_back("detached the lease of " + keys_text(writer->detached()) +
-                                    ", because the value in base64 exceeds limits.batch");
+    report.warn("detached the lease of " + keys_text(writer->detached()) +
+                ", because the value in base64 exceeds limits.batch");
   }
-  if (error.empty()) return result;
-  if (!error.ends_with('?')) error += '.';
-  throw SourceError(error + (writer == nullptr || result.keys == 0
-                                 ? " Nothing was imported"
-                                 : " Imported " + keys_text(result.keys) + " before this error"));
+  return keys;
 }
 
-ImportResult run_import(Context& context) {
-  ImportSource source(context);
+uint64_t run_streaming_import(Context& context, const ImportOptions& options, ImportSource& source,
+                              RecordFilter& filter, ImportReport& report) {
   std::optional<BatchWriter> writer;
-  if (!context.has("dry-run")) writer.emplace(context.api());
+  if (!options.dry_run) writer.emplace(context.api(), report.invalid_record_sink());
   try {
-    return import_records(context, source, writer ? &*writer : nullptr);
+    return import_records(options, source, filter, report, writer ? &*writer : nullptr);
   } catch (const SourceError& error) {
     throw Failure(kFailed, error.what());
   } catch (const Failure& failure) {
@@ -123,22 +74,48 @@ ImportResult run_import(Context& context) {
   }
 }
 
-int kv_import(Context& context) {
-  const auto [keys, notes] = run_import(context);
+// Only a staged import has `counts`.
+void print_import_result(Context& context, const ImportReport& report, uint64_t keys,
+                         const std::optional<ImportCounts>& counts) {
   const bool is_dry_run = context.has("dry-run");
-  for (const std::string& warning : notes.warnings) {
-    context.err() << "greyctl: warning: " << warning << '\n';
-  }
   if (context.json()) {
-    const boost::json::object result = {
-        {is_dry_run ? "would_import" : "imported", keys},
-        {"skipped", notes.skipped},
-        {"warnings", boost::json::array(notes.warnings.begin(), notes.warnings.end())}};
+    boost::json::object result;
+    result[is_dry_run ? "would_import" : "imported"] = keys;
+    if (counts) {
+      result["added"] = counts->added;
+      result["changed"] = counts->changed;
+      result["deleted"] = counts->deleted;
+      result["unchanged"] = counts->unchanged;
+    }
+    result["skipped"] = report.skipped();
+    result["warnings"] = boost::json::array(report.warnings().begin(), report.warnings().end());
     context.out() << boost::json::serialize(result) << '\n';
-  } else {
-    context.out() << (is_dry_run ? "Would import " : "Imported ") << keys_text(keys)
-                  << (notes.skipped > 0 ? ", skipped " + std::to_string(notes.skipped) : "")
-                  << '\n';
+    return;
+  }
+  context.out() << (counts ? import_counts_text(*counts, is_dry_run)
+                           : (is_dry_run ? "Would import " : "Imported ") + keys_text(keys));
+  if (report.skipped() > 0) {
+    context.out() << (counts && is_dry_run ? ", skip " : ", skipped ") << report.skipped();
+  }
+  context.out() << '\n';
+}
+
+int kv_import(Context& context) {
+  const ImportOptions options(context);
+  ImportSource source(context);
+  ImportReport report(context, source.name(), options.skip_invalid);
+  RecordFilter filter(options, report);
+  std::optional<ImportCounts> counts;
+  if (source.is_backup() || options.needs_staging) {
+    counts = run_staged_import(context, options, source, filter, report);
+  }
+  const uint64_t keys = counts ? counts->added + counts->changed
+                               : run_streaming_import(context, options, source, filter, report);
+  report.end_phase();
+  print_import_result(context, report, keys, counts);
+  if (filter.oversized() > 0) {
+    throw Failure(kFailed, "the default size limits would reject " + keys_text(filter.oversized()) +
+                               "; raise the cluster's limits, or pass --skip-invalid");
   }
   return kDone;
 }
@@ -150,20 +127,43 @@ Command kv_import_command() {
       .words = {"kv", "import"},
       .arguments = "[FILE | URL]",
       .max_arguments = 1,
-      .summary = "Load keys from an export, etcd, Consul or a Redis server",
+      .summary = "Load keys from a backup, an export, etcd, Consul or a Redis server",
       .details =
-          "Reads FILE or standard input: the output of kv export, kv scan -o json,\n"
-          "etcdctl get -w json or consul kv export. With a URL, it copies the strings of a\n"
-          "Redis database: redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE]. The password\n"
-          "may be in REDISCLI_AUTH instead.\n"
+          "Reads FILE or standard input: a backup, or the output of kv export, kv scan\n"
+          "-o json, etcdctl get -w json or consul kv export. With a URL, it copies the\n"
+          "strings of a Redis database: redis://[[USER]:PASSWORD@]HOST[:PORT][/DATABASE].\n"
+          "The password may be in REDISCLI_AUTH instead.\n"
           "Existing keys are overwritten. The import is not atomic: it stops at the first\n"
-          "bad record, reports its line and how many keys were written, and exits 1.",
-      .flags = {{.name = "input-format",
-                 .value = "NAME",
-                 .help = "auto (default), jsonl, scan, etcd or consul; --format\nalso takes these"},
-                {.name = "dry-run", .value = "", .help = "parse the input without writing"}},
+          "bad record, reports its line and how many keys were written, and exits 1.\n"
+          "With a backup, --prefix, --into, --if-absent or --replace, it first verifies the\n"
+          "whole input and sorts it in TMPDIR (default: /var/tmp). It then writes only the\n"
+          "keys that differ, and never overwrites or deletes a key with a live lease.",
+      .flags =
+          {{.name = "prefix", .value = "TEXT", .help = "import only the keys with this prefix"},
+           {.name = "into", .value = "TEXT", .help = "replace --prefix with TEXT in each key"},
+           {.name = "if-absent", .value = "", .help = "leave existing keys unchanged"},
+           {.name = "replace",
+            .value = "",
+            .help = "also delete the prefix's keys that the input lacks"},
+           {.name = "yes", .value = "", .help = "do not ask before deleting", .letter = 'y'},
+           {.name = "skip-invalid",
+            .value = "",
+            .help = "report malformed and oversized records, and continue"},
+           {.name = "input-format",
+            .value = "NAME",
+            .help =
+                "auto (default), backup, jsonl, scan, etcd or consul;\n--format also takes these"},
+           {.name = "dry-run",
+            .value = "",
+            .help = "check the input and count, without writing; exits 1 if\n"
+                    "a record exceeds the default size limits"}},
       .examples = {{"greyctl kv import config.jsonl", "load an export"},
-                   {"greyctl kv import <(etcdctl get '' --prefix -w json)", "copy from etcd"},
+                   {"greyctl kv import grey.snap --prefix app/ --if-absent",
+                    "bring back deleted keys from a backup"},
+                   {"greyctl kv import grey.snap --prefix app/ --replace --dry-run",
+                    "count what a rollback of the prefix would add, change and delete"},
+                   {"etcdctl get '' --prefix -w json > etcd.json && greyctl kv import etcd.json",
+                    "copy from etcd"},
                    {"greyctl kv import redis://cache.internal:6379/0", "copy from Redis"}},
       .run = kv_import};
 }

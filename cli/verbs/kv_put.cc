@@ -20,7 +20,9 @@ std::string value_of(const Context& context) {
     throw Failure(kUsage, "the value is missing: pass an argument, --file, or '-' for stdin");
   }
   const std::string& source = file ? *file : context.values()[1];
-  return file || source == "-" ? InputFile(context, source).read_all() : source;
+  if (!file && source != "-") return source;
+  constexpr size_t kLargestValueMiB = 32;
+  return InputFile(context, source).read_all(kLargestValueMiB, "limits.value");
 }
 
 int kv_put(Context& context) {

@@ -5,6 +5,7 @@
 #include "coordination/lease.h"
 #include "encoding.h"
 #include "failure.h"
+#include "import/utf16.h"
 #include "input_file.h"
 #include "json_view.h"
 #include "table.h"
@@ -49,8 +50,9 @@ std::string txn_from_flags(const Context& context) {
 // The text is sent as it is, so that the node can reject duplicate fields.
 std::string txn_from_file(const Context& context) {
   InputFile file(context, input_argument(context, "pass a file, - for stdin, or --if and --then"));
-  std::string text = file.read_all();
-  if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
+  constexpr size_t kLargestRequestMiB = 256;
+  std::string text = decode_if_utf16(file.read_all(kLargestRequestMiB, "limits.batch"));
+  if (text.starts_with(kUtf8Bom)) text.erase(0, kUtf8Bom.size());
   json::error_code error;
   json::parser parser;
   const size_t offset = parser.write(text, error);
@@ -76,11 +78,15 @@ std::string txn_result_text(const json::value& result) {
   return has_value ? escape_for_display(bytes_field(result, "value")) : "";
 }
 
+bool has_lost_results(const json::value& response) {
+  return is_true(response, "repeated") && member(response, "results") == nullptr;
+}
+
 void print_txn_results(Context& context, const json::value& txn, const json::value& response) {
   const bool succeeded = is_true(response, "succeeded");
   context.out() << (succeeded ? "Succeeded" : "Condition failed") << '\n';
   const char* const branch = succeeded ? "then" : "else";
-  if (member(txn, branch) == nullptr || is_true(response, "repeated")) return;
+  if (member(txn, branch) == nullptr || has_lost_results(response)) return;
   const json::array& operations = array_field(txn, branch);
   const json::array& results = array_field(response, "results");
   if (results.empty()) return;
@@ -107,7 +113,7 @@ int kv_txn(Context& context) {
   } else {
     print_txn_results(context, txn, response);
   }
-  if (is_true(response, "repeated")) {
+  if (has_lost_results(response)) {
     context.err() << "greyctl: warning: the transaction ran once, but the response with its "
                      "results was lost"
                   << (field(txn, "on_error") == "abort" ? "" : "; some operations may have failed")

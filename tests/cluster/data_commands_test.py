@@ -207,6 +207,13 @@ class DataCommandsTest(ClusterTest):
         self.assertEqual([self.client.get(key).body for key in ("r/599", "r/ttl")], [b"599", b"\xff\r\n"])
         self.assertAlmostEqual(self.ttl_ms("r/ttl"), HOUR_MS, delta=HOUR_MS / 4)
         self.assertEqual(self.ttl_ms("r/0"), 0)
+        redis("SET far/never 1 EXAT 253402300799\nSETRANGE far/huge 34000000 x\nSET far/z 1\n")
+        url = f"redis://:{REDIS_PASSWORD}@127.0.0.1:{port}"
+        self.assertIn("exceeds Grey's size limit", self.error(1, "import", url, "--prefix", "far/"))
+        done = self.greyctl("kv", "import", url, "--prefix", "far/", "--skip-invalid")
+        self.assertRegex(done.stderr, b"'far/huge'.*skipped.*\n.*shortened the TTL of 1 key")
+        self.assertEqual(list(self.values("far/")), ["far/never", "far/z"])
+        self.assertIn("complete input", self.error(1, "import", url + "/2", "--prefix", "r/", "--replace"))
         self.assertIn("password is required", self.error(1, "import", f"redis://127.0.0.1:{port}"))
         wrong = f"redis://:wrong-s3cret@127.0.0.1:{port}"
         self.assertNotIn("s3cret", self.error(1, "import", wrong) + self.error(2, "import", "extra", wrong))

@@ -1,0 +1,74 @@
+#include "import/record_filter.h"
+
+#include <string>
+
+#include "import/leased_keys.h"
+#include "import/namespaces.h"
+
+namespace greyctl {
+namespace {
+
+constexpr size_t kDefaultKeyLimit = 32 << 10;
+constexpr size_t kDefaultValueLimit = 8 << 20;
+// The API allows 366 days for each of the 100 years. A shortened TTL leaves a margin, because a
+// leader change can lengthen it.
+constexpr uint64_t kHundredDaysMs = uint64_t{100} * 24 * 3'600'000;
+constexpr uint64_t kLongestTtlMs = 366 * kHundredDaysMs;
+constexpr uint64_t kShortenedTtlMs = 365 * kHundredDaysMs;
+
+}  // namespace
+
+bool RecordFilter::admit(ImportRecord* record) {
+  if (!record->key.starts_with(options_.prefix)) return false;
+  if (is_lock_key(record->key, record->ttl_ms)) {
+    ++lock_keys_;
+    return false;
+  }
+  const bool was_marker = is_namespace_marker(record->key, record->value);
+  record->key.replace(0, options_.prefix.size(), options_.destination);
+  if (was_marker && !is_namespace_marker(record->key, record->value)) {
+    ++markers_;
+    return false;
+  }
+  if (record->key.empty() || is_lock_key(record->key, record->ttl_ms)) {
+    ++(record->key.empty() ? empty_keys_ : lock_keys_);
+    return false;
+  }
+  if (record->ttl_ms > kLongestTtlMs) {
+    record->ttl_ms = kShortenedTtlMs;
+    ++shortened_ttls_;
+  }
+  return !options_.dry_run || check_default_limits(*record);
+}
+
+bool RecordFilter::check_default_limits(const ImportRecord& record) {
+  std::string problem;
+  if (record.key.size() > kDefaultKeyLimit) {
+    problem = "the key is too large: it has " + std::to_string(record.key.size()) +
+              " bytes, and limits.key is 32 KiB by default";
+  } else if (record.value.size() > kDefaultValueLimit) {
+    problem = "the value is too large: it has " + std::to_string(record.value.size()) +
+              " bytes, and limits.value is 8 MiB by default";
+  } else {
+    return true;
+  }
+  if (options_.skip_invalid) {
+    report_.skip_invalid(record_text(record) + ": " + problem);
+    return false;
+  }
+  report_.warn_about_record(record_text(record) + ": " + problem);
+  ++oversized_;
+  return true;
+}
+
+void RecordFilter::finish() {
+  report_.skip(lock_keys_, "of locks or elections, which belong to a contender's lease");
+  report_.skip(markers_, "whose only purpose is to reserve a namespace at the source");
+  report_.skip(empty_keys_, "that --into would make empty");
+  if (shortened_ttls_ > 0) {
+    report_.warn("shortened the TTL of " + keys_text(shortened_ttls_) +
+                 " to the limit of 100 years");
+  }
+}
+
+}  // namespace greyctl

@@ -1,0 +1,40 @@
+// Selects, renames and checks the records of kv import.
+#ifndef GREY_CLI_IMPORT_RECORD_FILTER_H_
+#define GREY_CLI_IMPORT_RECORD_FILTER_H_
+
+#include <cstdint>
+
+#include "import/import_options.h"
+#include "import/import_report.h"
+#include "import/record.h"
+
+namespace greyctl {
+
+class RecordFilter {
+ public:
+  RecordFilter(const ImportOptions& options, ImportReport& report)
+      : options_(options), report_(report) {}
+
+  // Whether to import the record, which then has its destination key.
+  bool admit(ImportRecord* record);
+  // Reports what admit() has left out or altered.
+  void finish();
+
+  // The records that a dry run has admitted although they exceed a default limit.
+  uint64_t oversized() const { return oversized_; }
+
+ private:
+  bool check_default_limits(const ImportRecord& record);
+
+  const ImportOptions& options_;
+  ImportReport& report_;
+  uint64_t lock_keys_ = 0;
+  uint64_t markers_ = 0;
+  uint64_t empty_keys_ = 0;
+  uint64_t shortened_ttls_ = 0;
+  uint64_t oversized_ = 0;
+};
+
+}  // namespace greyctl
+
+#endif  // GREY_CLI_IMPORT_RECORD_FILTER_H_

@@ -1,0 +1,216 @@
+#include "import/staged_import.h"
+
+#include <optional>
+#include <utility>
+
+#include "api_failure.h"
+#include "encoding.h"
+#include "import/namespaces.h"
+#include "import/sorted_records.h"
+#include "json_view.h"
+#include "verbs/kv_range.h"
+
+namespace greyctl {
+namespace {
+
+constexpr size_t kKeySortBytes = 16 << 20;
+
+// /tmp is often memory.
+ScratchFactory staging_files(const Context& context) {
+  const char* directory = context.variable("TMPDIR");
+  return scratch_files(directory != nullptr && *directory != '\0' ? directory : "/var/tmp");
+}
+
+class StagedImport {
+ public:
+  StagedImport(Context& context, const ImportOptions& options, ImportReport& report)
+      : context_(context),
+        options_(options),
+        report_(report),
+        records_(staging_files(context)),
+        input_keys_(staging_files(context), kKeySortBytes),
+        extra_keys_(staging_files(context), kKeySortBytes) {}
+
+  // Everything that precedes the first write.
+  void prepare(ImportSource& source, RecordFilter& filter) {
+    const ImportNotes notes = stage(source, filter);
+    taken_ms_ = notes.taken_ms;
+    const std::string no_keys = "has no keys with " + import_prefix_text(options_.prefix);
+    if (options_.replace && !notes.gap.empty()) {
+      throw Failure(kFailed, "--replace needs complete input, but " + notes.gap);
+    }
+    if (options_.replace && staged_ == 0) {
+      throw Failure(kFailed, source.name() + " " + no_keys +
+                                 "; to delete all of them, use greyctl kv del --prefix");
+    }
+    filter.finish();
+    report_.add(notes);
+    if (staged_ == 0 && !options_.prefix.empty()) report_.warn("the input " + no_keys);
+    if (staged_ > 0 && !options_.skip_invalid) check_longest_key();
+    if (!options_.replace) return;
+    find_extra_keys();
+    if (extra_ > 0 && !options_.dry_run && !context_.has("yes")) confirm_deletion();
+  }
+
+  ImportCounts apply() {
+    ConditionalWriter writer(context_.api(), options_, report_, taken_ms_);
+    try {
+      write_all(writer);
+    } catch (const Failure& failure) {
+      throw interrupted(failure, writer);
+    }
+    const ImportCounts& counts = writer.counts();
+    report_.skip(counts.leased, "with a live lease");
+    report_.skip(counts.markers, "whose present value reserves a namespace");
+    report_.skip(counts.contended, "that other clients kept writing; stop them and import again");
+    if (staged_ > 0 && !has_marker_) check_namespace();
+    return counts;
+  }
+
+ private:
+  ImportNotes stage(ImportSource& source, RecordFilter& filter) {
+    const std::string_view reserved = namespace_of(options_.destination);
+    uint64_t read = 0;
+    report_.begin_phase("Read");
+    return source.read(options_, report_, [&](ImportRecord record) {
+      report_.progress(++read, source.part());
+      if (!filter.admit(&record)) return;
+      ++staged_;
+      records_.add(record);
+      if (options_.replace) input_keys_.add(record.key, "");
+      if (record.key == reserved && is_namespace_marker(record.key, record.value)) {
+        has_marker_ = true;
+      }
+      if (record.key.size() > longest_key_.size()) longest_key_ = std::move(record.key);
+    });
+  }
+
+  // --into can lengthen a key beyond limits.key, which only the cluster knows.
+  void check_longest_key() {
+    read_keys(context_.api(), {longest_key_}, [this](size_t, const KeyState& state) {
+      if (!state.refusal) return;
+      throw Failure(kFailed, "cannot compare " + key_text(longest_key_) +
+                                 " with the cluster's: " + state.refusal->what());
+    });
+  }
+
+  // Merges two ascending sequences: the input's keys and the cluster's.
+  void find_extra_keys() {
+    const RecordSource input = input_keys_.finish();
+    std::optional<SortRecord> wanted = input->next();
+    RangePages pages(
+        context_.api(),
+        "&prefix=" + percent_encode(options_.destination) + "&keys_only=true&limit=10000",
+        RangePages::Retries::yes);
+    uint64_t listed = 0;
+    report_.begin_phase("Listed");
+    while (const auto page = pages.next()) {
+      for (const boost::json::value& item : array_field(page->document, "items")) {
+        const std::string key = bytes_field(item, "key");
+        while (wanted && wanted->key < key) wanted = input->next();
+        ++listed;
+        if (wanted && wanted->key == key) continue;
+        extra_keys_.add(key, "");
+        ++extra_;
+      }
+      report_.progress(listed, -1);
+    }
+    report_.end_phase();
+  }
+
+  void confirm_deletion() {
+    const std::string keys = "up to " + keys_text(extra_) + " with " +
+                             import_prefix_text(options_.destination) + " that the input lacks";
+    if (!context_.in_is_terminal()) {
+      return report_.warn("deleting " + keys + "; --yes hides this warning");
+    }
+    context_.err() << "Import, and delete " << keys << "? [y/N] " << std::flush;
+    std::string reply;
+    std::getline(context_.in(), reply);
+    if (reply != "y" && reply != "Y" && reply != "yes") throw Failure(kFailed, "cancelled");
+  }
+
+  void write_all(ConditionalWriter& writer) {
+    uint64_t done = 0;
+    const auto advance = [&] {
+      ++done;
+      report_.progress(done, static_cast<double>(done) / static_cast<double>(staged_ + extra_));
+    };
+    report_.begin_phase(options_.dry_run ? "Compared" : "Processed");
+    records_.drain([&](ImportRecord record) {
+      writer.put(std::move(record));
+      advance();
+    });
+    writer.flush();
+    const RecordSource extra = extra_keys_.finish();
+    while (const auto record = extra->next()) {
+      writer.erase(std::string(record->key));
+      advance();
+    }
+    writer.flush();
+  }
+
+  Failure interrupted(const Failure& failure, const ConditionalWriter& writer) const {
+    const ImportCounts& counts = writer.counts();
+    const bool has_written = counts.added + counts.changed + counts.deleted > 0;
+    if (options_.dry_run || (!has_written && !writer.is_uncertain())) {
+      return {failure.exit_code(), without_no_change_claim(failure) + ". Nothing was imported"};
+    }
+    return {kFailed, without_no_change_claim(failure) + ". " + import_counts_text(counts, false) +
+                         " before this error" +
+                         (writer.is_uncertain() ? ", and possibly more" : "") +
+                         "; run the import again to finish it"};
+  }
+
+  // A client API refuses to reserve a namespace that already has keys.
+  void check_namespace() {
+    const std::string marker(namespace_of(options_.destination));
+    if (marker.empty()) return;
+    try {
+      read_keys(context_.api(), {marker}, [&](size_t, const KeyState& state) {
+        if (state.refusal || is_namespace_marker(marker, state.value)) return;
+        report_.warn("the namespace " + marker + " is not reserved, so Redis clients cannot " +
+                     "select it; run: greyctl kv put " + marker + " reserved");
+      });
+    } catch (const Failure& failure) {
+      report_.warn("cannot check whether " + marker + " is reserved: " + failure.what());
+    }
+  }
+
+  Context& context_;
+  const ImportOptions& options_;
+  ImportReport& report_;
+  SortedRecords records_;
+  ExternalSort input_keys_;  // Only for --replace.
+  ExternalSort extra_keys_;  // In the cluster, but not in the input.
+  uint64_t staged_ = 0;
+  uint64_t extra_ = 0;
+  uint64_t taken_ms_ = 0;
+  std::string longest_key_;
+  bool has_marker_ = false;  // The input reserves the destination's namespace.
+};
+
+}  // namespace
+
+ImportCounts run_staged_import(Context& context, const ImportOptions& options, ImportSource& source,
+                               RecordFilter& filter, ImportReport& report) {
+  context.api();  // Rejects a bad endpoint or token before a long read.
+  StagedImport staged(context, options, report);
+  try {
+    staged.prepare(source, filter);
+  } catch (const SourceError& error) {
+    throw Failure(kFailed, as_sentence(error.what()) + " Nothing was imported");
+  } catch (const Failure& failure) {
+    throw Failure(failure.exit_code(), without_no_change_claim(failure) + ". Nothing was imported");
+  }
+  return staged.apply();
+}
+
+std::string import_counts_text(const ImportCounts& counts, bool is_dry_run) {
+  return (is_dry_run ? "Would add " : "Added ") + keys_text(counts.added) +
+         (is_dry_run ? ", change " : ", changed ") + std::to_string(counts.changed) +
+         (is_dry_run ? ", delete " : ", deleted ") + std::to_string(counts.deleted) +
+         (is_dry_run ? ", leave " : ", left ") + std::to_string(counts.unchanged) + " unchanged";
+}
+
+}  // namespace greyctl
