@@ -5,16 +5,18 @@ if(NOT TARGET grey_sdk)  # built outside the repository, against the installed S
 endif()
 
 find_package(RocksDB REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash>=0.8.0)
 grey_add_plugin(storage_rocksdb ENTRY plugin.cc
   SOURCES rocks_descriptors.cc rocks_engine.cc rocks_import.cc rocks_log.cc rocks_options.cc
           rocks_pace.cc rocks_page_cache.cc rocks_partitioner.cc rocks_room.cc rocks_scan.cc
           rocks_storage.cc rocks_table.cc rocks_upkeep.cc
-          rocks_quota.cc rocks_space.cc rocks_table_rewriter.cc
+          rocks_flush.cc rocks_quota.cc rocks_space.cc rocks_table_rewriter.cc
           rocks_block_mask.cc rocks_integrity.cc rocks_iterator.cc rocks_quarantine.cc
           rocks_footer.cc rocks_key_counts.cc rocks_lookup.cc rocks_table_check.cc
           rocks_cold_gets.cc rocks_compactor.cc rocks_resident_pages.cc rocks_tombstones.cc
           rocks_entries.cc rocks_large_blocks.cc rocks_merge_memory.cc rocks_scan_batches.cc
-  LIBRARIES grey::common RocksDB::rocksdb-shared)
+  LIBRARIES grey::common RocksDB::rocksdb-shared PkgConfig::XXHASH)
 
 if(NOT GREY_BUILD_TESTS)
   return()
@@ -24,7 +26,7 @@ grey_add_test(storage_rocksdb_test
           rocks_pace_test.cc rocks_page_cache_test.cc rocks_partitioner_test.cc rocks_random_test.cc
           rocks_scan_test.cc rocks_space_test.cc rocks_compactor_test.cc rocks_cold_gets_test.cc
           rocks_key_counts_test.cc rocks_large_blocks_test.cc rocks_scan_batches_test.cc
-          rocks_options_test.cc
+          rocks_flush_test.cc rocks_options_test.cc
   LIBRARIES storage_rocksdb_objects grey::testkit)
 grey_add_test(storage_rocksdb_corruption_test
   SOURCES rocks_corruption_test.cc

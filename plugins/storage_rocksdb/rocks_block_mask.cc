@@ -1,15 +1,9 @@
 #include "rocks_block_mask.h"
 
-#include <rocksdb/table.h>
+#include <xxhash.h>
 
 #include <cstring>
 #include <utility>
-
-namespace rocksdb {
-// Exported by the library, but declared in a header that it does not install.
-// NOLINTNEXTLINE(readability-identifier-naming)
-uint32_t ComputeBuiltinChecksum(ChecksumType type, const char* data, size_t size);
-}  // namespace rocksdb
 
 namespace grey::rocks {
 namespace {
@@ -22,8 +16,9 @@ thread_local std::pair<uint64_t, size_t> latest_table_read;
 void write_empty_block(char* block, size_t size) {
   const size_t checked = size - sizeof(uint32_t);
   std::memset(block, 0, checked);
-  const uint32_t checksum =
-      rocksdb::ComputeBuiltinChecksum(rocksdb::BlockBasedTableOptions().checksum, block, checked);
+  // The table format's kXXH3 checksum hashes all but the compression type, and then mixes that in
+  // by a step that changes nothing for type 0.
+  const auto checksum = static_cast<uint32_t>(XXH3_64bits(block, checked - 1));
   std::memcpy(block + checked, &checksum, sizeof(checksum));
 }
 

@@ -321,37 +321,6 @@ Status RocksEngine::get(uint32_t partition, ByteView key, bool from_memory, Valu
   return ok_status();
 }
 
-Status RocksEngine::flush() {
-  if (!has_room_to_flush()) {
-    return make_status(StatusCode::no_space, "not enough disk space for a flush");
-  }
-  return flush_now();
-}
-
-Status RocksEngine::flush_now() {
-  std::map<uint32_t, uint64_t> reached;
-  {
-    std::lock_guard lock(mutex_);
-    for (const auto& [partition, entry] : partitions_) {
-      reached[partition] = entry.position.applied_index;
-    }
-  }
-  rocksdb::FlushOptions options;
-  options.wait = true;
-  options.allow_write_stall = true;
-  const uint64_t tombstones = tombstones_written_;
-  const rocksdb::Status status = db_->Flush(options);
-  if (!status.ok()) return to_status(status);
-  tombstones_flushed_ = tombstones;
-  std::lock_guard lock(mutex_);
-  for (const auto& [partition, index] : reached) {
-    auto it = partitions_.find(partition);
-    if (it == partitions_.end()) continue;
-    it->second.durable_index = std::max(it->second.durable_index, index);
-  }
-  return ok_status();
-}
-
 Status RocksEngine::drop(uint32_t partition) {
   const std::shared_lock changing(records_);
   {

@@ -163,6 +163,9 @@ class RocksEngine {
       std::make_shared<std::atomic<uint64_t>>(0);
   // Counts of batches with range tombstones.
   std::atomic<uint64_t> tombstones_begun_{0}, tombstones_written_{0}, tombstones_flushed_{0};
+  std::mutex flush_mutex_;  // held for a whole flush; taken before `mutex_`
+  std::atomic<uint64_t> flushes_begun_{0};
+  uint64_t last_successful_flush_ = 0;  // its value of `flushes_begun_`; under `flush_mutex_`
   std::atomic<uint64_t> views_{0};
   KeyLookup lookup_;
   TombstoneTracker tombstones_;

@@ -86,6 +86,7 @@ rocksdb::BlockBasedTableOptions table_options(ConfigView* config) {
   table.index_block_restart_interval = 8;  // all keys of a shard share a prefix
   table.block_size = 8 << 10;
   table.format_version = kTableFormatVersion;
+  table.checksum = rocksdb::kXXH3;  // BlockMask computes it
   const int64_t bits = config->integer("bloom_bits", 10);
   if (bits > 0) table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(static_cast<double>(bits)));
   return table;
