@@ -60,7 +60,8 @@ TEST_F(InterpreterTest, ConvertsResults) {
       {"return {1e30, 0/0}", "*2|:-9223372036854775808|:-9223372036854775808"},
       {"return {1, {err='a b'}, {ok='x'}, nil, 2}", "*3|:1|-a b|+x"},
       {R"(return {{err='a\r\nb\r\n'}, {ok='a\nb\0c'}, {ok=1}})", "*3|-a  b|+a b|*0"},
-      {"return {{double=0.1}, {double=1/0}}", "*2|$19|0.10000000000000001|$3|inf"},
+      {"return {{double=0.1}, {double=1/0}}", "*2|$3|0.1|$3|inf"},
+      {"return {{double=-tonumber('0')}, {double=0/0}, {double=-(0/0)}}", "*3|$2|-0|$3|nan|$3|nan"},
       {"return {{map={a=1}}, {set={a=1}}}", "*2|*2|$1|a|:1|*1|$1|a"},
       {"return {{big_number='1'}, {verbatim_string={format='md', string='x'}}}", "*2|$1|1|$1|x"},
       {"redis.setresp(3) return {true, false}", "*2|:1|:0"},
@@ -99,9 +100,19 @@ TEST_F(InterpreterTest, ConvertsCommandReplies) {
 TEST_F(InterpreterTest, FormatsNumberArguments) {
   expect_replies({
       {"return redis.call('ECHO', 3)", "$1|3"},
-      {"return redis.call('ECHO', 0.1)", "$19|0.10000000000000001"},
+      {"return redis.call('ECHO', 0.1)", "$3|0.1"},
+      {"return redis.call('ECHO', 19.99)", "$5|19.99"},
+      {"return redis.call('ECHO', 0.1 + 0.2)", "$19|0.30000000000000004"},
+      {"return redis.call('ECHO', -tonumber('0'))", "$1|0"},
+      {"return redis.call('ECHO', 1e-6)", "$8|0.000001"},
+      {"return redis.call('ECHO', -1e-7)", "$5|-1e-7"},
+      {"return redis.call('ECHO', 1234.1234567)", "$12|1234.1234567"},
+      {"return redis.call('ECHO', 12345.1234567)", "$16|1.23451234567e+4"},
       {"return redis.call('ECHO', 1e15)", "$16|1000000000000000"},
-      {"return redis.call('ECHO', 1e17)", "$5|1e+17"},
+      {"return redis.call('ECHO', 1e17)", "$18|100000000000000000"},
+      {"return redis.call('ECHO', 2^62)", "$19|4611686018427387904"},
+      {"return redis.call('ECHO', -2^63)", "$20|-9223372036854776000"},
+      {"return redis.call('ECHO', 1e19)", "$5|1e+19"},
       {"return redis.call('ECHO', -1/0)", "$4|-inf"},
   });
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <limits>
 
 namespace grey::resp::lua {
@@ -26,12 +27,36 @@ std::string_view without_line_end(std::string_view text) {
   return text.substr(0, text.find_last_not_of("\r\n") + 1);
 }
 
+// The shortest digits that convert back to the same finite number. Redis 7.2 uses an exponent,
+// without leading zeros, for more than seven trailing zeros and for some long fractions.
+char* write_shortest(double number, char* begin, char* limit) {
+  char* const end = std::to_chars(begin, limit, number, std::chars_format::scientific).ptr;
+  char* const mark = std::find(begin, end, 'e');
+  int magnitude = 0;
+  std::from_chars(mark + 2, end, magnitude);
+  const auto digits = std::count_if(begin, mark, [](char c) { return c >= '0' && c <= '9'; });
+  const auto decimals = digits - 1 - (mark[1] == '-' ? -magnitude : magnitude);
+  if (decimals <= 0 && decimals >= -7) {
+    return std::fill_n(std::remove(begin, mark, '.'), -decimals, '0');
+  }
+  if (decimals > 0 && (decimals < 7 || magnitude < 4)) {
+    return std::to_chars(begin, limit, number, std::chars_format::fixed).ptr;
+  }
+  return std::to_chars(mark + 2, limit, magnitude).ptr;
+}
+
 }  // namespace
 
 NumberText::NumberText(double number) {
   char* const begin = digits_.data();
-  size_ = std::to_chars(begin, begin + digits_.size(), number, std::chars_format::general, 17).ptr -
-          begin;
+  char* const limit = begin + digits_.size();
+  if (!std::isfinite(number)) {
+    size_ = std::to_chars(begin, limit, number).ptr - begin;
+  } else if (std::abs(number) <= 0x1p62 && number == std::trunc(number)) {
+    size_ = std::to_chars(begin, limit, static_cast<int64_t>(number)).ptr - begin;
+  } else {
+    size_ = write_shortest(number, begin, limit) - begin;
+  }
 }
 
 ResultWriter::ResultWriter(lua_State* state, uint32_t script_protocol, uint64_t max_bytes,
@@ -100,7 +125,13 @@ bool ResultWriter::write_line_field(int table, const char* name,
 
 bool ResultWriter::write_double(int table) {
   if (!push_field(state_, table, "double", LUA_TNUMBER)) return false;
-  reply_->real(NumberText(lua_tonumber(state_, -1)).text());
+  // Unlike an argument, a reply keeps the sign of zero and drops that of NaN.
+  const double number = lua_tonumber(state_, -1);
+  if (number == 0 && std::signbit(number)) {
+    reply_->real("-0");
+  } else {
+    reply_->real(NumberText(std::isnan(number) ? std::abs(number) : number).text());
+  }
   return true;
 }
 

@@ -11,7 +11,7 @@
 
 namespace grey::resp::lua {
 
-// A number as Redis formats it for a command argument or a double reply.
+// A number as Redis 7.2 formats it for a command argument.
 class NumberText {
  public:
   explicit NumberText(double number);
