@@ -1,9 +1,11 @@
-// The limits that follow runtime.memory.
+// The limits that follow runtime.memory, and commands that wait for memory.
 #include <gtest/gtest.h>
 
 #include <memory>
 #include <string>
 
+#include "grey/common/memory_hold.h"
+#include "plan_work.h"
 #include "pubsub/pubsub_limits.h"
 #include "scripting/script_cache.h"
 #include "testing_session.h"
@@ -28,6 +30,35 @@ TEST_F(MemoryLimitsTest, FollowTheNodesMemoryUpToTwoGibibytes) {
 TEST_F(MemoryLimitsTest, AMessageQueueGrowsWithTheLargestMessage) {
   host_.settings["runtime.memory"] = "256MiB";
   EXPECT_EQ(message_queue_limit(host_.config(), 256 << 20), kMaxPublishBytes + (8 << 20));
+}
+
+TEST_F(MemoryLimitsTest, ATransactionThatWaitedForMemoryGetsTimeForAnAttempt) {
+  const Ref<MemoryAccount> other = budget_.open_account();
+  MemoryHold everything;
+  everything.open(other.get());
+  ASSERT_TRUE(everything.try_resize(2 * budget_.limit()));
+  const Ref<MemoryAccount> own = budget_.open_account();
+  MemoryHold request;
+  request.open(own.get());
+  request.resize(2 * MemoryPool::kSmallHolderBytes);
+
+  Plan plan;
+  plan.steps.assign(100, {KvTxnVerb::put, Buffer::copy_of("key")});
+  plan.together = true;
+  plan.tell = [](std::span<const Outcome> /*outcomes*/, Reply* reply) { reply->simple("OK"); };
+  Login login;
+  login.txns = &txns_;
+  login.memory = own.get();
+  Loop* loop = host_.loop(0);
+  const auto work = std::make_shared<PlanWork>(&context_, login, loop, 2, false, std::move(plan));
+  const uint64_t attempt_ends_ns = deadline_from(0, loop->now_ns());
+  work->deadline_ns = attempt_ends_ns - 1;
+  bool done = false;
+  work->begin([&done] { done = true; });
+  EXPECT_TRUE(txns_.asked.empty());
+  everything.close();
+  ASSERT_TRUE(host_.fake_loop().run_until([&done] { return done; }));
+  EXPECT_GE(txns_.last_deadline_ns, attempt_ends_ns);
 }
 
 }  // namespace

@@ -65,6 +65,7 @@ void PlanWork::submit_with_memory() {
   if (steps_.try_resize(bytes)) return submit_steps(0);
   const uint64_t left_ns = deadline_ns - std::min(deadline_ns, loop_->now_ns());
   steps_.wait(bytes, left_ns, [this, self = shared_from_this()](bool granted) {
+    deadline_ns = deadline_from(deadline_ns, loop_->now_ns());  // it may have been paused
     if (granted && !is_cancelled) return submit_steps(0);
     fail(KvCode::busy, "request buffers are full; nothing was written");
     finish();

@@ -40,6 +40,7 @@ class FakeTransactions final : public testkit::Service<KvTransactions> {
       text += "if" + std::to_string(static_cast<uint32_t>(compare.kind)) + " " +
               string_of(view_of(compare.key)) + ";";
     }
+    last_deadline_ns = request->deadline_ns;
     bool declines = false;
     for (const KvTxnOperation& each : std::span(request->then_operations, request->then_count)) {
       declines = declines || (each.flags & declined_flags) != 0;
@@ -75,6 +76,7 @@ class FakeTransactions final : public testkit::Service<KvTransactions> {
   std::vector<std::function<void()>> waiting;
   std::vector<KvTxnResult> results;
   std::vector<std::string> asked;  // one per transaction
+  uint64_t last_deadline_ns = 0;
 };
 
 class FakeNamespaces final : public testkit::Service<KvNamespaces> {
