@@ -126,6 +126,11 @@ class ProxiesTest(ClusterTest):
                        f"http {{\naccess_log off;\n{temporary}{ended}}}\n{passed}")
         log_file = self.start(program, ["-p", self.directory, "-c", path], "nginx")
         self.check_both(more.get("8080"), ports["8443"], log_file)
+        # A page's request is same-origin only if the node sees the browser's Host, with its port.
+        host = f"localhost:{ports['8443']}"
+        with Client(ports["8443"], tls=ClientTls(self.ca_file, "public")) as browser:
+            response = browser.put("page", "v", headers={"Host": host, "Origin": f"https://{host}"})
+        self.assertEqual(response.status, 200, response)
 
 
 if __name__ == "__main__":
