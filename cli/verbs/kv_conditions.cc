@@ -51,13 +51,15 @@ std::string kv_target(const std::string& key) {
   return "/v1/kv/" + percent_encode(checked_key(key));
 }
 
+std::string unquoted_revision(const std::string& text) {
+  const bool is_quoted = text.size() >= 2 && text.front() == '"' && text.back() == '"';
+  return is_quoted ? text.substr(1, text.size() - 2) : text;
+}
+
 std::map<std::string, std::string> condition_headers(const Context& context) {
   std::map<std::string, std::string> headers;
   if (const auto match = context.flag("if-match")) {
-    std::string revision = *match;
-    if (revision.size() >= 2 && revision.front() == '"' && revision.back() == '"') {
-      revision = revision.substr(1, revision.size() - 2);
-    }
+    const std::string revision = unquoted_revision(*match);
     bool possible = !revision.empty();
     for (const char c : revision) possible = possible && c > 0x20 && c < 0x7F && c != '"';
     if (!possible) {
@@ -79,9 +81,7 @@ std::map<std::string, std::string> condition_headers(const Context& context) {
 std::string revision_of(const HttpResponse& response) {
   const auto found = response.headers.find("etag");
   if (found == response.headers.end()) return "";
-  const std::string& tag = found->second;
-  const bool is_quoted = tag.size() >= 2 && tag.front() == '"' && tag.back() == '"';
-  return escape_for_display(is_quoted ? tag.substr(1, tag.size() - 2) : tag);
+  return escape_for_display(unquoted_revision(found->second));
 }
 
 }  // namespace greyctl

@@ -26,6 +26,9 @@ const std::string& checked_key(const std::string& key);
 // `/v1/kv/KEY` percent-encoded. Throws Failure(kUsage) for an empty key.
 std::string kv_target(const std::string& key);
 
+// `text` without the quotes of an ETag, if it has them.
+std::string unquoted_revision(const std::string& text);
+
 // The headers for --if-match and --if-none-match. Throws Failure(kUsage) for a revision that cannot
 // be one, or for both together.
 std::map<std::string, std::string> condition_headers(const Context& context);

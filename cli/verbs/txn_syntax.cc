@@ -6,6 +6,7 @@
 #include "encoding.h"
 #include "failure.h"
 #include "json_view.h"
+#include "verbs/kv_conditions.h"
 #include "verbs/kv_transaction.h"
 
 namespace greyctl {
@@ -44,7 +45,7 @@ boost::json::object parse_txn_condition(std::string_view text) {
   } else if ((test == ">=" || test == "<=") && has_operand) {
     condition[test == ">=" ? "at_least" : "at_most"] = parse_integer(operand);
   } else if (test == "revision" && has_operand) {
-    condition["revision"] = escape_for_display(operand);
+    condition["revision"] = escape_for_display(unquoted_revision(operand));
   } else {
     throw Failure(kUsage, "'" + escape_for_display(text) +
                               "' is not a condition; use 'KEY = VALUE', 'KEY >= N', 'KEY <= N', "
