@@ -34,9 +34,8 @@ void parse_field(std::string_view name, const boost::json::value& value, BatchOp
                  std::string* error) {
   const KvTxnVerb verb = op->verb;
   if (name == "if_match" && (verb == KvTxnVerb::put || verb == KvTxnVerb::erase)) {
-    const auto revision =
-        value.is_string() ? parse_number(to_view(value.get_string())) : std::nullopt;
-    if (!revision) *error = "if_match must be a revision, as a string";
+    const auto revision = parse_revision(value);
+    if (!revision) *error = "if_match must be a revision, such as \"12\"";
     op->condition = KvCondition::revision_is;
     op->revision = revision.value_or(0);
   } else if (name == "ttl" && verb == KvTxnVerb::touch && value.is_null()) {

@@ -54,6 +54,7 @@ void CountExchange::respond(bool more) {
   boost::json::object document;
   document.emplace("count", count_);
   if (more) document.emplace("next", encode_cursor(range_.fingerprint, last_key_));
+  if (range_.warning) document.emplace("warning", range_.warning);
   finish(response_with_age(boost::json::serialize(document) + "\n"));
 }
 

@@ -23,6 +23,11 @@ void Exchange::finish(Response response) {
   if (owner_) owner_->answered(*this);
 }
 
+Response Exchange::take_response() {
+  if (const auto client = std::exchange(event_source, {})) client->keep_reconnecting(&response_);
+  return std::move(response_);
+}
+
 void Exchange::hold(uint64_t bytes) {
   if (!owner_) return;
   told_bytes_ += bytes;

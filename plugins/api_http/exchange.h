@@ -4,11 +4,13 @@
 #define GREY_PLUGINS_API_HTTP_EXCHANGE_H_
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "event_source.h"
 #include "grey/common/client_memory.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
@@ -45,6 +47,7 @@ struct ApiContext {
   std::vector<std::string> hosts;  // see refuse_by_origin()
   const MemberHosts* member_hosts = nullptr;
   bool has_console = true;
+  bool plus_is_space = false;  // in queries
   std::span<const std::shared_ptr<WatchMemory>> watch_memory;  // by loop
   uint64_t watch_write_timeout_ns = 60'000'000'000;
 };
@@ -86,7 +89,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   bool begun() const { return begun_; }
   bool done() const { return done_; }
   const Response& response() const { return response_; }
-  Response take_response() { return std::move(response_); }
+  // As it is sent, which for an EventSource may differ from response().
+  Response take_response();
   // What the owner was told to hold for it before it was done.
   uint64_t told_bytes() const { return told_bytes_; }
 
@@ -97,6 +101,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   const char* operation = "other";  // for metrics: a literal
   Access access = Access::none;
   std::string key;  // for read and write
+  std::optional<EventSourceClient> event_source;
   bool head_only = false;
   bool keep_alive = true;
   bool is_endless = false;     // its body ends only with an error; excludes keep_alive

@@ -33,6 +33,7 @@ Status HttpApi::start(ErrorText* error) noexcept {
     context_.hosts.emplace_back(config->text_at("hosts", i));
   }
   context_.has_console = config->boolean("console", true);
+  context_.plus_is_space = config->boolean("plus_is_space", false);
   context_.member_hosts = &member_hosts_;
   // A key may come with every byte as %XX; a body is a value or a batch.
   limits_.parser.header_bytes = static_cast<uint32_t>(3 * context_.max_key_bytes + (32 << 10));

@@ -17,6 +17,10 @@
 namespace grey::http {
 namespace {
 
+constexpr char kRawPlusWarning[] =
+    "a + in the query was read as a plus sign; encode a space as %20 and a plus sign as %2B, or "
+    "set plugins.options.http.plus_is_space";
+
 // A tenth of the timeout, which itself starts only when the request does.
 uint64_t max_queued_ns(const Call& call) {
   return call.timeout_ms * 100'000;
@@ -27,7 +31,7 @@ bool read_conditions(Call& call) {
   auto if_none_match = states_of_if_none_match(call.request->if_none_match);
   if (!if_match || !if_none_match) {
     call.error = std::string(if_match ? "If-None-Match" : "If-Match") +
-                 " must be * or a list of quoted ETags, such as \"12\", \"15\"";
+                 " must be * or a list of revisions, such as 12 or \"12\", \"15\"";
     return false;
   }
   call.if_match = std::move(*if_match);
@@ -64,6 +68,7 @@ bool read_bounds(Call& call, bool count_only, RangeParameters* range) {
     const std::string* value = call.target->find(name);
     return value ? *value : std::string();
   };
+  if (call.target->kept_raw_plus) range->warning = kRawPlusWarning;
   const std::string prefix = text("prefix");
   range->prefix_size = prefix.size();
   range->start = std::max(text("start"), prefix);

@@ -51,6 +51,12 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "boolean",
           .default_text = "true",
           .documentation = "Serve the web console at /ui."},
+         {.name = "plus_is_space",
+          .type = "boolean",
+          .default_text = "false",
+          .documentation =
+              "Decode + in a query as a space, as HTML forms and many URL libraries encode it; a "
+              "plus sign is then %2B. Paths are not affected. Use the same value on all nodes."},
      }});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {

@@ -22,17 +22,27 @@ void skip(std::string_view characters, std::string_view* text) {
   text->remove_prefix(std::min(text->find_first_not_of(characters), text->size()));
 }
 
+// Takes a quoted tag or a bare number from the front, and returns it without quotes.
+std::optional<std::string_view> take_tag(std::string_view* text) {
+  const bool quoted = text->starts_with('"');
+  const size_t end =
+      quoted ? text->find('"', 1) : std::min(text->find_first_not_of("0123456789"), text->size());
+  if (end == 0 || end == text->npos) return std::nullopt;
+  const std::string_view tag = quoted ? text->substr(1, end - 1) : text->substr(0, end);
+  text->remove_prefix(quoted ? end + 1 : end);
+  return tag;
+}
+
 // False when it is no list of tags, or an empty one.
 bool read_tags(std::string_view text, bool with_weak, std::vector<uint64_t>* revisions) {
   bool any = false;
   for (skip(" \t,", &text); !text.empty(); skip(" \t,", &text)) {
-    const bool weak = text.starts_with("W/");
+    const bool weak = text.starts_with("W/\"");
     if (weak) text.remove_prefix(2);
-    const size_t end = text.starts_with('"') ? text.find('"', 1) : text.npos;
-    if (end == text.npos) return false;
-    const auto revision = revision_of_tag(text.substr(1, end - 1));
+    const auto tag = take_tag(&text);
+    if (!tag) return false;
+    const auto revision = revision_of_tag(*tag);
     if (revision && (with_weak || !weak)) revisions->push_back(*revision);
-    text.remove_prefix(end + 1);
     skip(" \t", &text);
     if (!text.empty() && text.front() != ',') return false;
     any = true;

@@ -22,6 +22,7 @@ struct KeyStates {
 
 // The states in which the condition of a field holds: "*" or a list of ETags; without a field, all.
 // Tags that are not this service's are no revision's, and neither are weak ones in If-Match.
+// A bare number counts as the same tag in quotes.
 // Nothing for a field that is malformed or names no tag at all.
 std::optional<KeyStates> states_of_if_match(const std::optional<std::string>& field);
 std::optional<KeyStates> states_of_if_none_match(const std::optional<std::string>& field);

@@ -30,6 +30,15 @@ TEST(Preconditions, IfMatchNeedsOneOfItsTags) {
   EXPECT_EQ(allowed(", \"7\",, \"3\",", {}), "37") << "empty elements are ignored";
 }
 
+TEST(Preconditions, ABareNumberEqualsItsQuotedForm) {
+  EXPECT_EQ(allowed("7", {}), "7");
+  EXPECT_EQ(allowed("7,\"3\" , 5", "3"), "57");
+  EXPECT_EQ(allowed({}, "7"), "012345689");
+  for (const char* foreign : {"0", "07", "18446744073709551616"}) {
+    EXPECT_EQ(allowed(foreign, {}), "") << foreign;
+  }
+}
+
 TEST(Preconditions, WeakAndForeignTagsMatchNothingInIfMatch) {
   for (const char* tag : {"W/\"7\"", "\"x\"", "\"07\"", "\"0\"", "\"\"", "\"7,3\"", "\"-7\"",
                           "\"18446744073709551616\""}) {
@@ -54,8 +63,8 @@ TEST(Preconditions, BothMustHold) {
 }
 
 TEST(Preconditions, WhatIsNoListOfTagsIsRefused) {
-  for (const char* text : {"", ",", "7", "\"7", "7\"", "\"7\" \"3\"", "\"7\"x", "*, \"7\"",
-                           "\"7\", *", "w/\"7\"", "W/7", "W/", "**"}) {
+  for (const char* text : {"", ",", "\"7", "7\"", "\"7\" \"3\"", "\"7\"x", "*, \"7\"", "\"7\", *",
+                           "w/\"7\"", "W/7", "W/", "**", "7 3", "7x", "-7", "7.0", "x"}) {
     EXPECT_EQ(allowed(text, {}), "bad") << text;
     EXPECT_EQ(allowed({}, text), "bad") << text;
   }

@@ -51,6 +51,7 @@ void PrefixDeleteExchange::page_read(std::span<const KvItem> items, bool more) {
   more_ = more || in_flight_ < items.size();
   items = items.first(in_flight_);
   range_.advance_past(text_of(items.back().key));
+  audit_.begin_step(more_);
   KvRequest request = {};
   request.struct_size = sizeof(request);
   request.operation = KvOperation::erase;
@@ -73,7 +74,7 @@ void PrefixDeleteExchange::page_failed(KvCode code, const char* message) {
 
 void PrefixDeleteExchange::done(const KvResponse* response) noexcept {
   const KvCode code = response->code;
-  if (code == KvCode::ok) ++deleted_;
+  audit_.count(code);
   if (report_rank(code) > report_rank(failure_)) {
     failure_ = code;
     failure_message_ = response->message;
@@ -83,8 +84,10 @@ void PrefixDeleteExchange::done(const KvResponse* response) noexcept {
 }
 
 void PrefixDeleteExchange::respond() {
+  audit_.end(failure_ == KvCode::ok && !more_);
+  const uint64_t deleted = audit_.deleted();
   // A retryable error would claim that nothing changed. If it lasts, the next request gets it.
-  if (deleted_ > 0 && is_transient_refusal(failure_)) {
+  if (deleted > 0 && is_transient_refusal(failure_)) {
     failure_ = KvCode::ok;
     more_ = true;
   }
@@ -92,13 +95,14 @@ void PrefixDeleteExchange::respond() {
   boost::json::object document;
   if (failure_ != KvCode::ok) {
     // The service's message is about one key, and may say that nothing was written.
-    const std::string progress = "stopped after deleting " + std::to_string(deleted_) +
-                                 (deleted_ == 1 ? " key" : " keys") + "; the next step failed: ";
+    const std::string progress = "stopped after deleting " + std::to_string(deleted) +
+                                 (deleted == 1 ? " key" : " keys") + "; the next step failed: ";
     document.emplace("error", error_object(status, code_text(failure_),
-                                           (deleted_ > 0 ? progress : "") + failure_message_));
+                                           (deleted > 0 ? progress : "") + failure_message_));
   }
-  document.emplace("deleted", deleted_);
+  document.emplace("deleted", deleted);
   document.emplace("more", more_ || failure_ != KvCode::ok);
+  if (range_.warning) document.emplace("warning", range_.warning);
   finish(json_response(status, boost::json::serialize(document) + "\n"));
 }
 

@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_API_HTTP_PREFIX_DELETE_EXCHANGE_H_
 #define GREY_PLUGINS_API_HTTP_PREFIX_DELETE_EXCHANGE_H_
 
+#include "grey/common/kv_audit.h"
 #include "range_walk.h"
 
 namespace grey::http {
@@ -19,7 +20,7 @@ class PrefixDeleteExchange final : public RangeWalk, private KvDone {
   void read_next();
   void respond();
 
-  uint64_t deleted_ = 0;  // acknowledged deletes only
+  BulkDeleteAudit audit_{context_->caller, "delete_prefix", range_.start};
   size_t in_flight_ = 0;
   bool more_ = true;
   KvCode failure_ = KvCode::ok;

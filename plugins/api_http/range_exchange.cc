@@ -88,6 +88,7 @@ void RangeExchange::respond(bool more) {
   }
   if (more)
     text_.append(R"(,"next":)").append(json_string(encode_cursor(range_.fingerprint, last_)));
+  if (range_.warning) text_.append(R"(,"warning":)").append(json_string(range_.warning));
   groups_ = {};
   binary_groups_ = {};
   finish(response_with_age(std::move(text_.append("}\n"))));

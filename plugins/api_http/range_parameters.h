@@ -29,6 +29,7 @@ struct RangeParameters {
   KvConsistency consistency = KvConsistency::linearizable;
   std::string fingerprint;  // what a cursor of this listing is bound to
   uint64_t timeout_ms = 5000;
+  const char* warning = nullptr;  // for the response: a literal
 };
 
 }  // namespace grey::http

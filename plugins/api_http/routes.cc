@@ -113,8 +113,10 @@ ExchangePtr route_call(Call& call) {
 }  // namespace
 
 ExchangePtr route(const ApiContext* context, Loop* loop, Request request) {
-  const auto target = parse_target(request.target);
-  const uint64_t request_bytes = request.held_bytes + kExchangeBytes;
+  const auto target = parse_target(request.target, context->plus_is_space);
+  auto event_source = EventSourceClient::of(request);
+  const uint64_t request_bytes =
+      request.held_bytes + kExchangeBytes + (event_source ? event_source->last_event_id.size() : 0);
   ExchangePtr exchange;
   if (!target) {
     exchange = bad_request(
@@ -127,6 +129,7 @@ ExchangePtr route(const ApiContext* context, Loop* loop, Request request) {
   exchange->head_only = request.method == Method::head;
   exchange->keep_alive = request.keep_alive;
   exchange->request_bytes = request_bytes;
+  exchange->event_source = std::move(event_source);
   return exchange;
 }
 

@@ -94,7 +94,7 @@ TEST_F(Routes, ConditionsReachTheService) {
   EXPECT_EQ(kv_.requests.back().condition, KvCondition::revision_is);
   EXPECT_EQ(kv_.requests.back().revision, UINT64_MAX) << "it can match nothing";
   const size_t served = kv_.requests.size();
-  request.if_match = "7";
+  request.if_match = "seven";
   const Response response = ask(request);
   EXPECT_EQ(response.status, 400);
   EXPECT_NE(response.text.find("If-Match"), std::string::npos) << response.text;

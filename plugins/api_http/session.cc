@@ -86,7 +86,7 @@ bool Session::parse(ByteView* bytes) {
   Request request = parser_.take_request();
   if (is_reserved()) {
     if (!reserve_serves(request) || !reserve_->begin(this, *route_class_)) {
-      turn_away();
+      turn_away(EventSourceClient::of(request));
       return false;
     }
     request.keep_alive = false;
@@ -258,12 +258,13 @@ void Session::leave_reserve() {
 }
 
 // The metrics do not count this as a request.
-void Session::turn_away() {
+void Session::turn_away(const std::optional<EventSourceClient>& event_source) {
   leave_reserve();
   if (!accepting()) return;
   stop_accepting();
   request_began_ns_ = 0;
-  const Response response = error_response(429, "busy", "too many connections to this node");
+  Response response = error_response(429, "busy", "too many connections to this node");
+  if (event_source) event_source->keep_reconnecting(&response);
   append_head(response, false, context_->host->clock()->wall_ms(), &output());
   output().append(response.text);
   flush();

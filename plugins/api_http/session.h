@@ -76,7 +76,7 @@ class Session final : public AccountedConnection, private ExchangeOwner, private
   bool is_reserved() const { return reserve_deadline_ns_ != 0; }
   bool reserve_serves(const Request& head);
   void leave_reserve();
-  void turn_away();
+  void turn_away(const std::optional<EventSourceClient>& event_source = {});
 
   void allow_body();
   void end_input();

@@ -39,7 +39,7 @@ std::optional<boost::urls::url_view> parse_form(std::string_view text) {
 
 }  // namespace
 
-std::optional<Target> parse_target(std::string_view text) {
+std::optional<Target> parse_target(std::string_view text, bool plus_is_space) {
   // Most targets are a path that stands for itself.
   if (text.starts_with('/') && std::all_of(text.begin(), text.end(), is_literal)) {
     return Target{std::string(text), {}};
@@ -51,12 +51,15 @@ std::optional<Target> parse_target(std::string_view text) {
   parsed->encoded_path().decode({}, boost::urls::string_token::assign_to(target.path));
   if (target.path.empty()) target.path.push_back('/');
   boost::urls::encoding_opts options;
-  options.space_as_plus = false;
+  options.space_as_plus = plus_is_space;
   for (const auto& param : parsed->encoded_params()) {
     if (param.key.empty() && !param.has_value) continue;  // as in "/v1/kv?" or "a=1&"
     std::string key, value;
     param.key.decode(options, boost::urls::string_token::assign_to(key));
     param.value.decode(options, boost::urls::string_token::assign_to(value));
+    if (!plus_is_space && param.value.find('+') != std::string_view::npos) {
+      target.kept_raw_plus = true;
+    }
     target.query.emplace_back(std::move(key), std::move(value));
   }
   return target;

@@ -13,14 +13,15 @@ namespace grey::http {
 
 struct Target {
   std::string path;  // decoded; a key in it may hold any bytes
-  std::vector<std::pair<std::string, std::string>> query;  // decoded, '+' is a plus, in order
+  std::vector<std::pair<std::string, std::string>> query;  // decoded, in order
+  bool kept_raw_plus = false;  // a value has a '+' that its sender may have meant as a space
 
   const std::string* find(std::string_view name) const;
 };
 
 // In origin form ("/v1/kv/a") or absolute form ("http://host:port/v1/kv/a", RFC 9112 3.2). Nothing
-// for a target that is malformed (such as "%zz").
-std::optional<Target> parse_target(std::string_view text);
+// for a target that is malformed (such as "%zz"). `plus_is_space` applies only to the query.
+std::optional<Target> parse_target(std::string_view text, bool plus_is_space = false);
 
 // "500ms", "30s", "2m", "1h", "7d": milliseconds. Nothing for anything else, nor for what exceeds a
 // hundred years.

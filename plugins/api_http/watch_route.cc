@@ -1,9 +1,9 @@
 #include "watch_route.h"
 
-#include <cctype>
 #include <optional>
 #include <utility>
 
+#include "event_source.h"
 #include "watch_stream.h"
 
 namespace grey::http {
@@ -13,7 +13,6 @@ namespace {
 constexpr uint64_t kDefaultProgressMs = 45'000;
 constexpr uint64_t kMinProgressMs = 100;
 constexpr uint64_t kMaxProgressMs = 3'600'000;
-constexpr char kEventStreamType[] = "text/event-stream";
 constexpr char kWatchFields[] =
     "Cache-Control: no-cache, no-store, no-transform\r\n"
     "X-Accel-Buffering: no\r\n"
@@ -78,23 +77,6 @@ void WatchExchange::started(KvCode code, const char* message) {
   finish(std::move(response));
 }
 
-// The type must be listed by name, and not with q=0.
-bool accepts_event_stream(const std::string& accept) {
-  std::string list = ",";
-  for (const unsigned char c : accept) {
-    if (c != ' ' && c != '\t') list.push_back(static_cast<char>(std::tolower(c)));
-  }
-  const std::string name = std::string(",") + kEventStreamType;
-  const size_t at = list.find(name);
-  if (at == std::string::npos) return false;
-  std::string_view rest = std::string_view(list).substr(at + name.size());
-  rest = rest.substr(0, rest.find(','));
-  if (!rest.starts_with(';')) return rest.empty();
-  const size_t weight = rest.find(";q=");
-  return weight == std::string::npos ||
-         rest.find_first_not_of("0.", weight + 3) != std::string::npos;
-}
-
 bool read_watched_keys(Call& call, WatchParameters* watch) {
   const std::string* key = call.target->find("key");
   const std::string* prefix = call.target->find("prefix");
@@ -135,7 +117,7 @@ bool read_stream_options(Call& call, WatchStream::Options* options) {
   }
   options->progress_ns = progress_ms * 1'000'000;
   options->write_timeout_ns = call.context->watch_write_timeout_ns;
-  if (accepts_event_stream(call.request->accept.value_or(""))) {
+  if (accepts_event_stream(*call.request)) {
     options->format = WatchFormat::server_sent_events;
   }
   return true;

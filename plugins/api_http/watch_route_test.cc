@@ -42,6 +42,26 @@ TEST_F(WatchRoute, AFailureToOpenIsAnOrdinaryResponse) {
   EXPECT_TRUE(last_watch().released);
 }
 
+TEST_F(WatchRoute, AnEventSourceGetsARetryableFailureAsAStream) {
+  const auto refused = [this](KvCode code, const std::string& fields) -> const Client& {
+    const Client& client = send("GET /v1/watch?key=a", fields);
+    last_watch().watcher->ended(code, "no");
+    turn();
+    return client;
+  };
+  const std::string accept = "Accept: text/event-stream\r\n";
+  const Client& resuming = refused(KvCode::no_quorum, accept + "Last-Event-ID: L\r\n");
+  EXPECT_EQ(resuming.status(), 200);
+  EXPECT_TRUE(resuming.has("Content-Type: text/event-stream\r\n"));
+  EXPECT_TRUE(resuming.has("Cache-Control: no-store\r\n"));
+  EXPECT_EQ(resuming.body(),
+            R"(data: {"error":{"code":"no_quorum","message":"no","retryable":true}})"
+            "\nid: L\n\n");
+  EXPECT_TRUE(refused(KvCode::busy, accept).body().ends_with("\"retryable\":true}}\n\n"));
+  EXPECT_EQ(refused(KvCode{kKvCompacted}, accept).status(), 410);
+  EXPECT_EQ(refused(KvCode::no_quorum, "").status(), 503);
+}
+
 TEST_F(WatchRoute, EventsOfOneIterationShareALine) {
   const Client& client = start_watch();
   KvEvent leased = fake_event(KvEventType::put, "\xff", "a\n");

@@ -301,7 +301,7 @@ class Api(SharedCluster):
                                ("GET", "/v1/kv/k?timeout=5"), ("GET", "/v1/kv/k?consistency=none"),
                                ("GET", "/v1/cluster/status?all=1")):
             self.assert_error(client.request(method, target), 400, "bad_request")
-        for headers in ({"If-Match": "12"}, {"If-Match": ""}, {"If-None-Match": '"12" "13"'}):
+        for headers in ({"If-Match": "12x"}, {"If-Match": ""}, {"If-None-Match": '"12" "13"'}):
             self.assert_error(client.put("k", "v", headers=headers), 400, "bad_request")
         self.assert_error(client.request("GET", "/v2"), 404, "not_found")
         self.assert_error(client.request("POST", "/v1/kv/k", b""), 405, "method_not_allowed")
