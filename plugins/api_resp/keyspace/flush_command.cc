@@ -4,6 +4,7 @@
 
 #include "command.h"
 #include "grey/common/client_identity.h"
+#include "grey/common/kv_audit.h"
 #include "keyspace/keyspace_work.h"
 #include "words.h"
 
@@ -21,14 +22,22 @@ constexpr uint64_t kFlushTurnPollNs = 10'000'000;
 class FlushWork final : public KeyspaceWork, private Task {
  public:
   FlushWork(const Connection& connection, uint32_t database)
-      : KeyspaceWork(connection, database, false), prefix_(source().prefix()) {}
+      : KeyspaceWork(connection, database, false),
+        prefix_(source().prefix()),
+        audit_(
+            source().login.caller.get(), operation(),
+            database == kAllDatabases ? "all databases" : "database " + std::to_string(database)) {}
 
  private:
+  const char* operation() const {
+    return source().database == kAllDatabases ? "flushall" : "flushdb";
+  }
+
   void start() override {
     const bool all = source().database == kAllDatabases;
     // Roles grant prefixes, so this covers every key. The first listing does the same for reads.
     if (const auto denial = check_permission(source().login.caller.get(), KvPermission::write_key,
-                                             all ? "flushall" : "flushdb", true, prefix_)) {
+                                             operation(), true, prefix_)) {
       const char* hint =
           denial->code == kForbidden ? "; a flush needs it for every key that it could delete" : "";
       return fail(error_text(denial->code, denial->message.c_str()) + hint);
@@ -58,6 +67,7 @@ class FlushWork final : public KeyspaceWork, private Task {
     if (!listed_.empty()) return erase_listed();
     if (rest_) return read(*rest_, {kFlushStepKeys, kFlushStepBytes, reverse_});
     end_turn();
+    audit_.end(true);
     reply.simple("OK");
     finish();
   }
@@ -80,6 +90,7 @@ class FlushWork final : public KeyspaceWork, private Task {
 
   void erase_listed() {
     has_begun_deleting_ = true;
+    audit_.begin_step(rest_.has_value());
     busy_error_.clear();
     const std::vector<Buffer> keys = std::exchange(listed_, {});
     in_flight_ = keys.size();
@@ -95,6 +106,7 @@ class FlushWork final : public KeyspaceWork, private Task {
   }
 
   void erased(const Buffer& key, const KvResponse& response) {
+    audit_.count(response.code);
     if (is_expected(response.code)) {
       pauses_ = 0;
     } else if (response.code == KvCode::busy) {
@@ -131,10 +143,12 @@ class FlushWork final : public KeyspaceWork, private Task {
       text.insert(text.find(' '), " flush incomplete, some keys may have been deleted; last step:");
     }
     end_turn();
+    audit_.end(false);
     KeyspaceWork::fail(text);
   }
 
   const std::string prefix_;
+  BulkDeleteAudit audit_;
   std::optional<KeyRange> rest_ = KeyRange{};
   bool reverse_ = false;
   std::vector<Buffer> listed_;  // stored keys that wait for their delete

@@ -111,9 +111,26 @@ class CallerRanges final : public InterfaceOf<KvRanges> {
   ClientContext* const client_;
 };
 
+class CallerAudit final : public InterfaceOf<KvAudit> {
+ public:
+  CallerAudit(Object* owner, ClientContext* client, BulkDeleteLog* log)
+      : InterfaceOf(owner), client_(client), log_(log) {}
+
+  void record(const KvBulkDelete* report) noexcept override {
+    log_->record(*report, client_->authorizer.presented()->address);
+  }
+
+ private:
+  ClientContext* const client_;
+  BulkDeleteLog* const log_;
+};
+
 class BoundCaller final : public Implements<KvCaller>, private ClientSource {
  public:
-  explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
+  BoundCaller(ClientContext client, BulkDeleteLog* bulk_deletes)
+      : client_(std::move(client)), audit_(this, &client_, bulk_deletes) {
+    client_.owner = this;
+  }
 
   Object* query(const char* interface_id) noexcept override {
     Object* found = interfaces_.find(interface_id);
@@ -122,6 +139,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
     if (std::strcmp(interface_id, KvAccounting::kInterfaceId) == 0) found = &accounting_;
     if (std::strcmp(interface_id, KvQuotaCode::kInterfaceId) == 0) found = &quota_code_;
     if (std::strcmp(interface_id, KvRanges::kInterfaceId) == 0) found = &ranges_;
+    if (std::strcmp(interface_id, KvAudit::kInterfaceId) == 0) found = &audit_;
     if (!found) return Implements::query(interface_id);
     retain();
     return found;
@@ -180,6 +198,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
   CallerAccounting accounting_{this, &client_};
   CallerQuotaCode quota_code_{this, &client_};
   CallerRanges ranges_{this, &client_};
+  CallerAudit audit_;
 };
 
 }  // namespace
@@ -194,6 +213,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   Host* host = parts.shared->host;
   parts_ = parts;
   access_ = std::make_unique<AccessShared>(host);
+  bulk_deletes_ = std::make_unique<BulkDeleteLog>(access_.get());
   watch_shared_ = std::make_unique<WatchShared>(host, parts.shared->consensus);
   samplers_.resize(host->loop_count());
   for (uint32_t i = 0; i < host->loop_count(); ++i) {
@@ -242,7 +262,8 @@ ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented pr
 KvCaller* ClientGateway::AccessFace::sign_in(Loop* loop,
                                              const KvCredentials* credentials) noexcept {
   // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
-  return new BoundCaller(gateway->make_client(nullptr, loop, read_credentials(*credentials), true));
+  return new BoundCaller(gateway->make_client(nullptr, loop, read_credentials(*credentials), true),
+                         gateway->bulk_deletes_.get());
 }
 
 }  // namespace grey::kv

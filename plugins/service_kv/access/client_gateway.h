@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "access/bulk_delete_log.h"
 #include "access/namespaces.h"
 #include "access/service_interfaces.h"
 #include "grey/kv_access.h"
@@ -30,8 +31,11 @@ class ClientGateway final : private ClientSource {
   ReadableKeys readable_keys(const Presented& caller) const;
   // Resumes the requests that wait for the rules. On loop 0.
   void attempt_ended();
+  // Writes the pending summaries of bulk deletes. On loop 0, before the audit log stops.
+  void stop_auditing() { bulk_deletes_->stop(); }
   // On `loop`, before its router stops.
   void stop(Loop* loop) {
+    if (loop->index() == 0) stop_auditing();
     waits_[loop->index()]->stop();
     hubs_[loop->index()]->stop();
   }
@@ -48,6 +52,7 @@ class ClientGateway final : private ClientSource {
 
   Object* const plugin_;
   std::unique_ptr<AccessShared> access_;
+  std::unique_ptr<BulkDeleteLog> bulk_deletes_;
   ServiceParts parts_;
   std::vector<std::unique_ptr<RuleWait>> waits_;  // by loop
   std::unique_ptr<WatchShared> watch_shared_;

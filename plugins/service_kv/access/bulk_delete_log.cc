@@ -1,0 +1,106 @@
+#include "access/bulk_delete_log.h"
+
+#include <utility>
+
+#include "grey/common/client_identity.h"
+
+namespace grey::kv {
+namespace {
+
+// In each period, an identity regains one event and gets at most one summary.
+constexpr uint64_t kBulkPeriodSeconds = 300;
+constexpr uint64_t kBulkBurstEvents = 100;
+// Writing this many keys per event is too expensive a way to fill the file.
+constexpr uint64_t kAlwaysAuditedKeys = 10'000;
+// Escapes can make it six times as long.
+constexpr size_t kMaxBulkObjectBytes = 128;
+
+std::string audited_count(uint64_t count, const char* noun, bool is_lower_bound = false) {
+  return (is_lower_bound ? "at least " : "") + std::to_string(count) + " " + noun +
+         (count == 1 ? "" : "s");
+}
+
+std::string bulk_outcome_text(const KvBulkDelete& report) {
+  if (report.outcome == KvBulkOutcome::started) return "started";
+  const bool uncertain = report.outcome == KvBulkOutcome::unknown;
+  const char* certain = report.outcome == KvBulkOutcome::complete ? "ok" : "incomplete";
+  return std::string(uncertain ? "unknown" : certain) + ": deleted " +
+         audited_count(report.deleted, "key", uncertain);
+}
+
+}  // namespace
+
+BulkDeleteLog::BulkDeleteLog(AccessShared* access)
+    : access_(access), timer_(Ref<Timer>::adopt(access->host->loop(0)->make_timer(this))) {
+  schedule_summaries();
+}
+
+void BulkDeleteLog::record(const KvBulkDelete& report, std::string_view address) {
+  const std::string object = redact_secrets(text_of(report.object), kMaxBulkObjectBytes);
+  if (!admits(report)) {
+    if (report.outcome == KvBulkOutcome::started || merge(report, address, object)) return;
+  }
+  access_->audit->record({AuditKind::action, report.identity, address, report.operation, object,
+                          bulk_outcome_text(report)});
+}
+
+// The bucket refills at one unit per second, so an event costs a period's worth of them.
+bool BulkDeleteLog::admits(const KvBulkDelete& report) {
+  if (report.deleted >= kAlwaysAuditedKeys) return true;
+  const uint64_t now_ns = access_->host->clock()->monotonic_ns();
+  return allowances_.of(report.identity, now_ns)
+      ->take(1, now_ns, kBulkBurstEvents * kBulkPeriodSeconds, kBulkPeriodSeconds);
+}
+
+bool BulkDeleteLog::merge(const KvBulkDelete& report, std::string_view address,
+                          std::string_view object) {
+  const std::lock_guard lock(mutex_);
+  if (stopped_) return false;
+  Summary& summary = summaries_[report.identity];
+  ++summary.requests;
+  summary.deleted += report.deleted;
+  summary.uncertain = summary.uncertain || report.outcome == KvBulkOutcome::unknown;
+  if (report.deleted >= summary.most_deleted) {
+    summary.most_deleted = report.deleted;
+    summary.address = address;
+    summary.operation = report.operation;
+    summary.object = object;
+  }
+  return true;
+}
+
+void BulkDeleteLog::run() noexcept {
+  write_summaries();
+  schedule_summaries();
+}
+
+void BulkDeleteLog::schedule_summaries() {
+  timer_->arm(access_->host->loop(0)->now_ns() + kBulkPeriodSeconds * 1'000'000'000);
+}
+
+void BulkDeleteLog::write_summaries() {
+  std::map<std::string, Summary> due;
+  {
+    const std::lock_guard lock(mutex_);
+    due.swap(summaries_);
+  }
+  for (const auto& [identity, summary] : due) {
+    const std::string outcome =
+        "summary: " + audited_count(summary.requests, "request") + " deleted " +
+        audited_count(summary.deleted, "key", summary.uncertain) + "; this one deleted the most, " +
+        std::to_string(summary.most_deleted);
+    access_->audit->record(
+        {AuditKind::action, identity, summary.address, summary.operation, summary.object, outcome});
+  }
+}
+
+void BulkDeleteLog::stop() {
+  timer_ = {};
+  {
+    const std::lock_guard lock(mutex_);
+    stopped_ = true;
+  }
+  write_summaries();
+}
+
+}  // namespace grey::kv
