@@ -155,6 +155,12 @@ class RulesTest(AccessTest):
                                             "cluster": "read", "rate": 5})
         self.assertEqual(self.sent_query(), {})
 
+    def test_lock_expands_to_read_and_write_prefixes(self):
+        self.respond("POST", "roles")
+        self.lines("role", "set", "r", "--read", "a/", "--lock", "shop-", "--lock", "")
+        self.assertEqual((self.sent_body()["read"], self.sent_body()["write"]),
+                         (["a/", "lock/{shop-", "lock/{"], ["lock/{shop-", "lock/{"]))
+
     def test_role_list(self):
         self.respond("GET", "roles", {"roles": [
             {"name": "admin", "read": [""], "write": [""], "cluster": "write", "rate": 0, "built_in": True},
@@ -206,6 +212,8 @@ class RulesTest(AccessTest):
         for words, expected in (
                 (("role", "set", "r", "--cluster", "all"), "--cluster must"),
                 (("role", "set", "r", "--rate", "1.5"), "--rate must"),
+                (("role", "set", "r", "--rate", "-1"), "from 0 to 10000000,"),
+                (("role", "set", "r", "--lock", "shop/"), "start of a lock name"),
                 (("role", "set", b"\xff"), "UTF-8"),
                 (("role", "delete", ""), "empty"),
                 (("token", "create", "t"), "--role is required"),

@@ -15,7 +15,9 @@ std::string heading_of(const Flag& flag) {
   return flag.value.empty() ? text : text + " " + flag.value;
 }
 
-void print_flags(std::ostream& out, const char* title, const std::vector<Flag>& flags) {
+void print_flags(std::ostream& out, const char* title, std::vector<Flag> flags) {
+  // A flag without help is hidden.
+  std::erase_if(flags, [](const Flag& flag) { return flag.help.empty(); });
   if (flags.empty()) return;
   size_t width = 0;
   for (const Flag& flag : flags) width = std::max(width, heading_of(flag).size() + 2);
@@ -59,24 +61,26 @@ const std::vector<Flag>& common_flags() {
        .help = "node API URL, http://host:port or https://host:port; repeatable,\n"
                "tried in order (default: comma-separated GREY_ENDPOINTS, then\n"
                "network.api_addr in GREY_CONFIG or /etc/grey/grey.yaml, then\n"
-               "http://127.0.0.1:8080)",
+               "http://127.0.0.1:8080). A bare host:port uses https if\n"
+               "--cacert, --cert or their variables are set",
        .repeatable = true},
       {.name = "cacert",
        .value = "FILE",
        .help = "CA bundle (PEM) used to verify the server's certificate\n"
-               "(default: security.tls.ca_file)"},
+               "(default: GREY_CACERT, then security.tls.ca_file)"},
       {.name = "cert",
        .value = "FILE",
        .help = "client certificate (PEM) for mutual TLS\n"
-               "(default: security.tls.cert_file)"},
+               "(default: GREY_CERT, then security.tls.cert_file)"},
       {.name = "key",
        .value = "FILE",
        .help = "private key for --cert (default: the --cert file if given,\n"
-               "otherwise security.tls.key_file)"},
+               "otherwise GREY_KEY, then security.tls.key_file)"},
       {.name = "token-file",
        .value = "FILE",
        .help = "file with the secret of an access token (default: the\n"
-               "secret in GREY_TOKEN, then the file in GREY_TOKEN_FILE)"},
+               "secret in GREY_TOKEN, then the file in GREY_TOKEN_FILE);\n"
+               "it is read again when the cluster rejects the secret"},
       {.name = "local-token",
        .value = "",
        .help = "authenticate as admin with the token of the node on this\n"

@@ -101,6 +101,20 @@ class ClientTest(TlsTest):
             self.assert_works(self.ask(node.url, *self.client("node-1")))
             self.assertEqual(node.requests[0][2]["subject"], ((("commonName", "node-1.grey.internal"),),))
 
+    def test_variables_name_the_files_and_a_bare_address_means_https(self):
+        node = self.start("local", client_ca=path("ca.crt"))
+        bare = node.url.removeprefix("https://")
+        env = {"GREY_CACERT": path("ca.crt"), "GREY_CERT": path("node-1.crt"), "GREY_KEY": path("node-1.key")}
+        self.assert_works(run("cluster", "leader", "--endpoint", bare, env=env))
+        self.assert_works(self.ask(bare, *self.client("node-2"), env=env | {"GREY_CACERT": path("second.crt")}))
+        self.assertEqual([request[2]["subject"][0][0][1] for request in node.requests],
+                         ["node-1.grey.internal", "node-2.grey.internal"])
+        self.assert_fails(run("cluster", "leader", "--endpoint", bare, env=env | {"GREY_KEY": path("node-2.key")}),
+                          "(GREY_KEY) does not match", code=1)
+        # An explicit http:// contradicts a flag, but overrides the variables.
+        self.assert_fails(self.ask("http://" + bare), "requires an https endpoint", code=2)
+        self.assert_fails(run("cluster", "leader", "--endpoint", "http://" + bare, env=env), "this port requires TLS")
+
     def test_tells_that_one_is_demanded(self):
         for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
             node = self.start("local", client_ca=path("ca.crt"), version=version)

@@ -74,6 +74,7 @@ void Contender::insist(const std::function<void()>& attempt) {
       attempt();
     } catch (const ResponseFailure& failure) {
       update([&](Claim& claim) { claim.refusal = failure.what(); });
+      if (failure.status() == 403) throw lock_denial(failure, candidacy_.prefix, "read and write");
       throw;
     }
   };

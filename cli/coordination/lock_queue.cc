@@ -11,6 +11,13 @@
 #include "verbs/kv_range.h"
 
 namespace greyctl {
+namespace {
+
+// A closing brace would end the hash tag early, and could make one prefix contain another.
+constexpr char kReservedInLockNames[] = "{}/";
+constexpr char kLockKeyStart[] = "lock/{";
+
+}  // namespace
 
 Ticket make_ticket(std::string key, const std::string& revision, std::string value) {
   Ticket ticket{std::move(key), 0, std::move(value)};
@@ -28,12 +35,29 @@ bool comes_before(const Ticket& a, const Ticket& b) {
 }
 
 std::string lock_prefix(const std::string& name) {
-  // A closing brace would end the hash tag early, and could make one prefix contain another.
-  if (name.empty() || name.find_first_of("{}/") != std::string::npos) {
+  if (name.empty() || name.find_first_of(kReservedInLockNames) != std::string::npos) {
+    const bool has_slash = name.find('/') != std::string::npos;
     throw Failure(kUsage, "NAME must not be empty or contain '{', '}' or '/', but is '" +
-                              escape_for_display(name) + "'");
+                              escape_for_display(name) + "'" +
+                              (has_slash ? "; separate its parts with '-', '.' or ':'" : ""));
   }
-  return "lock/{" + name + "}/";
+  return kLockKeyStart + name + "}/";
+}
+
+std::string lock_family_prefix(const std::string& start) {
+  if (start.find_first_of(kReservedInLockNames) == std::string::npos) return kLockKeyStart + start;
+  throw Failure(kUsage,
+                "--lock takes the start of a lock name, such as shop-, which cannot contain '{', "
+                "'}' or '/', but is '" +
+                    escape_for_display(start) + "'");
+}
+
+Failure lock_denial(const Failure& denial, const std::string& prefix, const char* permissions) {
+  return Failure(denial.exit_code(), std::string(denial.what()) + "; this needs " + permissions +
+                                         " permission for the prefix '" +
+                                         escape_for_display(prefix) +
+                                         "' (see --lock in 'greyctl access role set --help')")
+      .denied();
 }
 
 std::vector<Ticket> read_lock_queue(Api& api, const std::string& prefix) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api.h"
+#include "failure.h"
 
 namespace greyctl {
 
@@ -28,6 +29,12 @@ bool comes_before(const Ticket& a, const Ticket& b);
 
 // "lock/{NAME}/". Throws Failure(kUsage) for a name that is empty or has a brace or a slash.
 std::string lock_prefix(const std::string& name);
+
+// The key prefix of all locks whose names start with `start`. Throws Failure(kUsage) if none can.
+std::string lock_family_prefix(const std::string& start);
+
+// Adds to a 403 that the lock with `prefix` needs the `permissions`, such as "read".
+Failure lock_denial(const Failure& denial, const std::string& prefix, const char* permissions);
 
 // One attempt to list the queue, holder first. Throws as Api::call().
 std::vector<Ticket> read_lock_queue(Api& api, const std::string& prefix);

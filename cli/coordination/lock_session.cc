@@ -120,14 +120,19 @@ class LockSession {
       if (command_ && is_started) {
         command_->kill_at(claim.lease.kill_at());
       } else if (command_) {
-        command_->start(
-            {"GREY_LOCK_KEY=" + ticket.key, "GREY_LOCK_TOKEN=" + std::to_string(ticket.revision)},
-            claim.lease.kill_at());
+        command_->start(variables_for(ticket), claim.lease.kill_at());
       }
       poller_.wait({signals_.fd(), contender_->changes_fd(), command_ ? command_->fd() : -1},
                    claim.lease.terminate_at());
       take_signals(command_ != nullptr);
     }
+  }
+
+  std::vector<std::string> variables_for(const Ticket& ticket) const {
+    std::vector<std::string> variables = context_.connection_variables();
+    variables.push_back("GREY_LOCK_KEY=" + ticket.key);
+    variables.push_back("GREY_LOCK_TOKEN=" + std::to_string(ticket.revision));
+    return variables;
   }
 
   // If the key is gone, a successor may already be running, so the grace period is never longer

@@ -14,7 +14,10 @@ namespace json = boost::json;
   const std::string code = field(error, "code");
   if (code == "compacted") throw Compacted();
   const std::string message = field(error, "message") + " (" + code + ")";
-  if (is_true(error, "retryable")) throw Failure(kFailed, message).passing();
+  // After a rotation, a new connection can succeed with the token file's new secret.
+  if (is_true(error, "retryable") || code == "unauthenticated") {
+    throw Failure(kFailed, message).passing();
+  }
   throw Failure(kFailed, "the watch was ended: " + message);
 }
 

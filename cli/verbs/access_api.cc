@@ -5,6 +5,7 @@
 #include "encoding.h"
 #include "failure.h"
 #include "grey/common/base64.h"
+#include "grey/common/text.h"
 #include "json_view.h"
 
 namespace greyctl {
@@ -56,6 +57,18 @@ int call_access_api(Context& context, const AccessRequest& request, const Access
     context.err() << "greyctl: warning: " << display(warning) << '\n';
   }
   return kDone;
+}
+
+void print_token_secret(Context& context, const json::value& response) {
+  const std::string secret = field(response, "secret");
+  if (secret.empty()) throw Failure(kFailed, "the response has no secret; is it a Grey API?");
+  context.out() << secret << '\n';
+}
+
+std::string checked_rule_text(const std::string& text, const std::string& what) {
+  if (text.empty()) throw Failure(kUsage, what + " must not be empty");
+  if (!grey::is_utf8(text)) throw Failure(kUsage, what + " must be valid UTF-8");
+  return text;
 }
 
 std::string role_names_text(const json::value& object) {

@@ -26,6 +26,13 @@ using AccessPrinter = std::function<void(Context&, const boost::json::value& res
 // response's warnings go to stderr in both formats. Returns kDone or throws Failure.
 int call_access_api(Context& context, const AccessRequest& request, const AccessPrinter& print);
 
+// Prints only the member "secret".
+void print_token_secret(Context& context, const boost::json::value& response);
+
+// Returns `text`, or throws Failure(kUsage) that calls it `what`. The server validates names. This
+// rejects only what would change the meaning of a URL or make the JSON body invalid.
+std::string checked_rule_text(const std::string& text, const std::string& what);
+
 // The member "roles", separated by commas.
 std::string role_names_text(const boost::json::value& object);
 

@@ -1,8 +1,10 @@
 // The commands that manage roles, tokens and grants.
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdint>
 
 #include "context.h"
+#include "coordination/lock_queue.h"
 #include "encoding.h"
 #include "failure.h"
 #include "grey/common/base64.h"
@@ -17,13 +19,7 @@ namespace {
 
 namespace json = boost::json;
 
-// The server validates names. This rejects only what would change the meaning of a URL or make
-// the JSON body invalid.
-std::string checked_rule_text(const std::string& text, const std::string& what) {
-  if (text.empty()) throw Failure(kUsage, what + " must not be empty");
-  if (!grey::is_utf8(text)) throw Failure(kUsage, what + " must be valid UTF-8");
-  return text;
-}
+constexpr uint64_t kMaxRoleRate = 10'000'000;  // The API's own limit.
 
 std::string rule_argument(const Context& context, const std::string& what) {
   return checked_rule_text(context.values()[0], what);
@@ -46,11 +42,14 @@ AccessPrinter confirm_rule_change(const std::string& message) {
   };
 }
 
-// Adds the prefixes of --read or --write to a role.
+// Adds the prefixes of --read or --write, and of --lock, to a role.
 void add_role_prefixes(const Context& context, const std::string& permission, json::object& role) {
+  std::vector<std::string> prefixes = context.all(permission);
+  for (const std::string& start : context.all("lock"))
+    prefixes.push_back(lock_family_prefix(start));
   json::array text;
   json::array binary;
-  for (const std::string& prefix : context.all(permission)) {
+  for (const std::string& prefix : prefixes) {
     if (grey::is_utf8(prefix)) {
       text.emplace_back(prefix);
     } else {
@@ -73,7 +72,7 @@ int access_role_set(Context& context) {
   add_role_prefixes(context, "read", role);
   add_role_prefixes(context, "write", role);
   role["cluster"] = cluster;
-  role["rate"] = context.number("rate", 0, 0, UINT32_MAX);
+  role["rate"] = context.number("rate", 0, 0, kMaxRoleRate);
   return call_access_api(context, {.method = "POST", .path = "roles", .body = std::move(role)},
                          confirm_rule_change("Role " + name + " saved"));
 }
@@ -100,12 +99,6 @@ int access_role_delete(Context& context) {
       confirm_rule_change("Role " + name + " deleted"));
 }
 
-void print_token_secret(Context& context, const json::value& response) {
-  const std::string secret = field(response, "secret");
-  if (secret.empty()) throw Failure(kFailed, "the response has no secret; is it a Grey API?");
-  context.out() << secret << '\n';
-}
-
 int access_token_create(Context& context) {
   json::object token;
   token["name"] = rule_argument(context, "the token name");
@@ -118,12 +111,23 @@ int access_token_create(Context& context) {
 }
 
 void print_access_tokens(Context& context, const json::value& response) {
-  Table table({"NAME", "STATE", "ROLES", "CREATED", "EXPIRES"});
+  const json::array& tokens = array_field(response, "tokens");
+  const auto overlap = [](const json::value& token) {
+    return time_field(token, "overlap_ends_at_ms");
+  };
+  const bool has_overlap = std::any_of(tokens.begin(), tokens.end(), [&](const json::value& token) {
+    return !overlap(token).empty();
+  });
+  std::vector<std::string> headings = {"NAME", "STATE", "ROLES", "CREATED", "EXPIRES"};
+  if (has_overlap) headings.emplace_back("OVERLAP-ENDS");
+  Table table(headings);
   table.colour_states(1);
-  for (const json::value& token : array_field(response, "tokens")) {
-    table.add_row({field(token, "name"), field(token, "expired") == "true" ? "expired" : "valid",
-                   role_names_text(token), time_field(token, "created_at_ms"),
-                   token_expiry_text(token)});
+  for (const json::value& token : tokens) {
+    std::vector<std::string> row = {
+        field(token, "name"), field(token, "expired") == "true" ? "expired" : "valid",
+        role_names_text(token), time_field(token, "created_at_ms"), token_expiry_text(token)};
+    if (has_overlap) row.push_back(overlap(token));
+    table.add_row(row);
   }
   table.print(context.out(), context.colour());
 }
@@ -190,8 +194,8 @@ Command access_role_set_command() {
       .details =
           "A role is a set of permissions for tokens and grants. This command replaces the\n"
           "whole role: permissions that are not given are removed. Write permission does\n"
-          "not imply read permission. The empty prefix '' matches all keys. The role admin\n"
-          "is built in.",
+          "not imply read permission. The empty prefix '' matches all keys, and * is not a\n"
+          "wildcard. The role admin is built in.",
       .flags = {{.name = "read",
                  .value = "PREFIX",
                  .help = "allow reading keys with this prefix; repeatable",
@@ -199,6 +203,11 @@ Command access_role_set_command() {
                 {.name = "write",
                  .value = "PREFIX",
                  .help = "allow writing keys with this prefix; repeatable",
+                 .repeatable = true},
+                {.name = "lock",
+                 .value = "PREFIX",
+                 .help = "allow locks and elections whose names have this prefix, by\n"
+                         "adding lock/{PREFIX to --read and --write; repeatable",
                  .repeatable = true},
                 {.name = "cluster",
                  .value = "LEVEL",
@@ -209,6 +218,8 @@ Command access_role_set_command() {
                          "(default: 0, unlimited)"}},
       .examples = {{"greyctl access role set shop --read shop/ --write shop/",
                     "give an application its own prefix"},
+                   {"greyctl access role set shop --read shop/ --write shop/ --lock shop-",
+                    "also allow locks and elections such as shop-migrate"},
                    {"greyctl access role set reader --read '' --rate 1000",
                     "read all keys, with a rate limit"},
                    {"greyctl access role set monitor --cluster read", "view cluster state only"}},
@@ -265,7 +276,9 @@ Command access_token_list_command() {
   return {.words = {"access", "token", "list"},
           .arguments = "",
           .summary = "List tokens with their roles and expiry times",
-          .details = "Secrets are never shown. Times are in UTC.",
+          .details =
+              "Secrets are never shown. Times are in UTC. While the old secret of a rotated token\n"
+              "still works, the column OVERLAP-ENDS shows when it stops.",
           .flags = {},
           .examples = {{"greyctl access token list", "show all tokens"}},
           .run = access_token_list};

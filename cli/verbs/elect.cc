@@ -1,6 +1,7 @@
 #include <boost/json/serialize.hpp>
 #include <map>
 
+#include "api_failure.h"
 #include "context.h"
 #include "coordination/line_output.h"
 #include "coordination/lock_session.h"
@@ -29,7 +30,12 @@ void print_election_leader(const Context& context, const std::optional<Ticket>& 
 int show_election(Context& context, const std::string& prefix) {
   Api& api = context.api();
   std::vector<Ticket> queue;
-  api.retry([&] { queue = read_lock_queue(api, prefix); });
+  try {
+    api.retry([&] { queue = read_lock_queue(api, prefix); });
+  } catch (const ResponseFailure& failure) {
+    if (failure.status() == 403) throw lock_denial(failure, prefix, "read");
+    throw;
+  }
   if (queue.empty()) {
     throw Failure(kNotFound, "'" + escape_for_display(context.values()[0]) + "' has no leader");
   }

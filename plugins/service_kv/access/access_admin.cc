@@ -16,6 +16,7 @@ constexpr uint64_t kLevelRetryNs = 100'000'000;
 constexpr uint64_t kRefreshNs = 1'500'000'000;  // for the members to load a change
 constexpr char kRulesStored = 1;
 constexpr std::string_view kCreateToken = "access/tokens/create";
+constexpr std::string_view kRotateToken = "access/tokens/rotate";
 
 bool requires_mtls(ConfigView* config) {
   const char* plaintext = config->text("security.tls.plaintext");
@@ -29,6 +30,19 @@ Document edit_error_document(const EditError& error) {
       {400, "bad_request"}, {403, "forbidden"}, {404, "not_found"},      {409, "unsafe"},
       {413, "too_large"},   {500, "internal"},  {501, "not_implemented"}};
   return error_document(error.http_status, codes.at(error.http_status), error.message, false);
+}
+
+// The advice for a change whose outcome is unknown.
+const char* unconfirmed_message(std::string_view action) {
+  if (action == kCreateToken) {
+    return "the control group did not confirm the token in time; revoke it if it is listed, "
+           "then retry";
+  }
+  if (action == kRotateToken) {
+    return "the control group did not confirm the rotation in time; repeat it, because the "
+           "current secret may stop working when the overlap ends";
+  }
+  return "the control group did not confirm the change in time; it is safe to retry";
 }
 
 // The control state may have lost changes; see RuleSync::write_back().
@@ -47,7 +61,7 @@ struct AccessAdmin::Change {
   VerbRequest request;
   Respond respond;
   RuleEdit edit;
-  std::string secret;  // of a new token
+  std::string secret;  // of a new or rotated token
   // Of the latest attempt.
   std::optional<EditError> error;
   bool too_early = false;  // the cluster is still raising its feature level
@@ -79,8 +93,8 @@ void AccessAdmin::add_actions(AdminTable* actions) {
     begin(request, respond);
   };
   for (const char* name : {"access/enable", "access/disable", "access/roles/set",
-                           "access/roles/delete", "access/tokens/create", "access/tokens/revoke",
-                           "access/grants/add", "access/grants/revoke"}) {
+                           "access/roles/delete", "access/tokens/create", "access/tokens/rotate",
+                           "access/tokens/revoke", "access/grants/add", "access/grants/revoke"}) {
     actions->insert({name, {KvPermission::admin, AdminKind::change, change}});
   }
   add_reports(actions);
@@ -122,7 +136,7 @@ void AccessAdmin::begin(const VerbRequest& request, const Respond& respond) {
   auto change = std::make_shared<Change>();
   change->request = request;
   change->respond = respond;
-  if (request.name == kCreateToken) {
+  if (request.name == kCreateToken || request.name == kRotateToken) {
     change->secret = make_secret();
     if (change->secret.empty()) {
       return respond(error_document(500, "internal", "no random bytes are available", false));
@@ -147,24 +161,28 @@ void AccessAdmin::write(const std::shared_ptr<Change>& change) {
 
 bool AccessAdmin::edit(Change* change, ControlState* state) const {
   change->error.reset();
-  const bool has_level = state->cluster.level >= kAccessLevel;
-  change->too_early =
-      state->revision == 0 || (!has_level && state->cluster.next_level >= kAccessLevel);
+  const bool rotates = change->request.name == kRotateToken;
+  const uint32_t level = rotates ? kTokenRotationLevel : kAccessLevel;
+  const bool has_level = state->cluster.level >= level;
+  change->too_early = state->revision == 0 || (!has_level && state->cluster.next_level >= level);
   if (change->too_early) return false;
   try {
     if (!has_level) {
-      throw EditError{501,
-                      "access control requires feature level 3; upgrade all nodes, then run "
-                      "greyctl cluster finalize"};
+      throw EditError{501, std::string(rotates ? "token rotation" : "access control") +
+                               " requires feature level " + std::to_string(level) +
+                               "; upgrade all nodes, then run greyctl cluster finalize"};
     }
     const std::shared_ptr<const Policy> local = active_->get();
     const AccessRules before = stored_rules(*state, local->rules());
     change->result = before;
     change->edit(&change->result);
+    // An earlier attempt has succeeded, and may have replaced the client's own secret.
+    if (rotates && change->proposed && change->result == before) return false;
     if (before.allow_plaintext && !change->result.allow_plaintext) change->ends_plaintext = true;
     check_rule_change({before, local->operators()}, {change->result, local->operators()},
                       *change->request.client, change->request.name == "access/enable", now_ms());
     if (change->result == before) return false;
+    drop_ended_overlaps(&change->result, now_ms());
     ++change->result.generation;
     std::string record = encode_access_rules(change->result);
     if (record.size() > kMaxAccessRulesBytes) {
@@ -175,7 +193,7 @@ bool AccessAdmin::edit(Change* change, ControlState* state) const {
     return change->proposed = true;
   } catch (const EditError& error) {
     // An earlier attempt may have made the removal without a response.
-    if (!change->proposed || error.http_status != 404) change->error = error;
+    if (!change->proposed || rotates || error.http_status != 404) change->error = error;
     return false;
   }
 }
@@ -194,13 +212,8 @@ void AccessAdmin::written(const std::shared_ptr<Change>& change, KvCode code) {
                                                 "which needs every member to be running"
                                               : "the control group has no leader with a quorum"));
     }
-    return change->respond(error_document(
-        504, "unknown_outcome",
-        change->secret.empty()
-            ? "the control group did not confirm the change in time; it is safe to retry"
-            : "the control group did not confirm the token in time; revoke it if it is listed, "
-              "then retry",
-        false));
+    return change->respond(
+        error_document(504, "unknown_outcome", unconfirmed_message(change->request.name), false));
   }
   if (change->error) return change->respond(edit_error_document(*change->error));
   refreshes_.start(*topology_, "", std::min(change->request.deadline_ns, now_ns + kRefreshNs),
@@ -221,7 +234,10 @@ Document AccessAdmin::result_of(const Change& change, const Topology& topology,
       warnings.emplace_back(
           "tokens are no longer accepted over unencrypted connections; to keep them, repeat with "
           "--allow-plaintext");
-  } else if (name == kCreateToken) {
+  } else if (name == "access/roles/set") {
+    warnings =
+        role_warnings(change.result.roles.at(text_at(fields_of(change.request.body), "name")));
+  } else if (!change.secret.empty()) {
     const std::string token = text_at(fields_of(change.request.body), "name");
     out = token_json(token, change.result.tokens.at(token), now_ms());
     out["secret"] = change.secret;

@@ -62,7 +62,10 @@ bool Principal::may_read_range(std::string_view start, std::string_view end) con
 
 Policy::Policy(AccessRules rules, Operators operators)
     : rules_(std::move(rules)), operators_(std::move(operators)) {
-  for (const auto& [name, token] : rules_.tokens) token_names_.emplace(token.hash, name);
+  for (const auto& [name, token] : rules_.tokens) {
+    token_names_.emplace(token.hash, name);
+    for (const auto& secret : token.replaced) token_names_.emplace(secret.first, name);
+  }
 }
 
 Principal Policy::authenticate(const Presented& presented, uint64_t now_ms) const {
@@ -121,9 +124,16 @@ void Policy::identify_token(const Presented& presented, uint64_t now_ms, Princip
     out->rejection = "the token has expired";
     return;
   }
+  const auto replaced = token.replaced.find(*presented.token);
+  const bool is_current = replaced == token.replaced.end();
+  if (!is_current && now_ms >= replaced->second) {
+    out->rejection = "the token was rotated, and its old secret has expired; use the new one";
+    return;
+  }
   out->identity = "token:" + name->second;
   out->roles = token.roles;
-  out->expires_ms = token.expires_ms;
+  // A rotation never lets an old secret outlast the token.
+  out->expires_ms = is_current ? token.expires_ms : replaced->second;
 }
 
 void Policy::identify_certificate(const std::vector<std::string>& names, Principal* out) const {

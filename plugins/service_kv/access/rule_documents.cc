@@ -1,8 +1,10 @@
 #include "access/rule_documents.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "grey/common/base64.h"
+#include "grey/common/client_identity.h"
 #include "grey/common/text.h"
 
 namespace grey::kv {
@@ -68,11 +70,16 @@ json::object roles_json(const AccessRules& rules) {
 }
 
 json::object token_json(const std::string& name, const TokenRecord& token, uint64_t now_ms) {
+  uint64_t overlap_ends_ms = 0;
+  for (const auto& [hash, until_ms] : token.replaced) {
+    if (until_ms > now_ms) overlap_ends_ms = std::max(overlap_ends_ms, until_ms);
+  }
   return {{"name", name},
           {"roles", names_json(token.roles)},
           {"created_at_ms", token.created_ms},
           {"expires_at_ms", expiry_json(token.expires_ms)},
-          {"expired", token.expired(now_ms)}};
+          {"expired", token.expired(now_ms)},
+          {"overlap_ends_at_ms", expiry_json(overlap_ends_ms)}};
 }
 
 json::object tokens_json(const AccessRules& rules, uint64_t now_ms) {
@@ -98,6 +105,25 @@ json::object whoami_json(const Principal& principal, KvAccessMode mode) {
                    {"mode", mode_name(mode)}};
   add_rights(principal.rights, &out);
   return out;
+}
+
+std::vector<std::string> role_warnings(const Role& role) {
+  constexpr size_t kShownPrefixBytes = 100;
+  NameSet prefixes = role.read;
+  prefixes.insert(role.write.begin(), role.write.end());
+  std::vector<std::string> warnings;
+  for (const std::string& prefix : prefixes) {
+    const size_t star = prefix.find('*');
+    if (star == std::string::npos) continue;
+    std::string warning = "the * in the prefix '" +
+                          to_utf8(redact_secrets(prefix, kShownPrefixBytes)) +
+                          "' is an ordinary character, not a wildcard";
+    if (prefix.find_first_not_of('*', star) == std::string::npos) {
+      warning += "; without it, the prefix covers every key that starts with it";
+    }
+    warnings.push_back(std::move(warning));
+  }
+  return warnings;
 }
 
 std::vector<std::string> rule_warnings(const AccessRules& rules, bool mtls) {

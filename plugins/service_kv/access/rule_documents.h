@@ -17,6 +17,9 @@ boost::json::object tokens_json(const AccessRules& rules, uint64_t now_ms);
 boost::json::object grants_json(const AccessRules& rules);
 boost::json::object whoami_json(const Principal& principal, KvAccessMode mode);
 
+// Points out prefixes that look like patterns.
+std::vector<std::string> role_warnings(const Role& role);
+
 // The weaknesses of the rules that an operator should know. `mtls`: peers are authenticated.
 std::vector<std::string> rule_warnings(const AccessRules& rules, bool mtls);
 

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <cctype>
 #include <initializer_list>
+#include <utility>
 
 #include "access/secrets.h"
 #include "grey/common/base64.h"
@@ -21,6 +22,9 @@ constexpr size_t kMaxPrefixBytes = 1024;
 constexpr size_t kMaxPrefixes = 64;  // of one role, for reading and for writing
 constexpr int64_t kMaxRate = 10'000'000;
 constexpr uint64_t kMaxTokenTtlMs = uint64_t{100} * 366 * 24 * 3'600'000;
+constexpr uint64_t kDefaultOverlapMs = 3'600'000;
+constexpr uint64_t kMaxOverlapMs = uint64_t{90} * 24 * 3'600'000;
+constexpr size_t kMaxReplacedSecrets = 8;  // of one token
 
 [[noreturn]] void reject(std::string message) {
   throw EditError{400, std::move(message)};
@@ -168,19 +172,65 @@ RuleEdit parse_delete_role(const json::object& fields) {
   };
 }
 
+// 0 if no TTL is given.
+uint64_t expiry_at(const json::object& fields, uint64_t now_ms) {
+  if (!field_at(fields, "ttl")) return 0;
+  const auto ttl_ms = parse_duration_ms(string_at(fields, "ttl"), kMaxTokenTtlMs);
+  if (!ttl_ms || *ttl_ms == 0)
+    reject("the TTL must be a positive duration such as 12h or 90d, and at most 100 years");
+  return now_ms + *ttl_ms;
+}
+
+uint64_t overlap_at(const json::object& fields) {
+  if (!field_at(fields, "overlap")) return kDefaultOverlapMs;
+  const std::string text = string_at(fields, "overlap");
+  const auto overlap_ms = parse_duration_ms(text == "0" ? "0s" : text, kMaxOverlapMs);
+  if (!overlap_ms) reject("the overlap must be 0 or a duration such as 10m or 1h, and at most 90d");
+  return *overlap_ms;
+}
+
 RuleEdit parse_create_token(const json::object& fields, const NewToken& fresh) {
   expect_fields(fields, {"name", "roles", "ttl"});
-  TokenRecord token{fresh.hash, roles_at(fields), fresh.now_ms, 0};
-  if (field_at(fields, "ttl")) {
-    const auto ttl_ms = parse_duration_ms(string_at(fields, "ttl"), kMaxTokenTtlMs);
-    if (!ttl_ms || *ttl_ms == 0)
-      reject("the TTL must be a positive duration such as 12h or 90d, and at most 100 years");
-    token.expires_ms = fresh.now_ms + *ttl_ms;
-  }
+  const TokenRecord token{fresh.hash, roles_at(fields), fresh.now_ms,
+                          expiry_at(fields, fresh.now_ms)};
   return [name = name_at(fields), token](AccessRules* rules) {
     require_roles(*rules, token.roles);
     if (rules->tokens.try_emplace(name, token).first->second.hash == token.hash) return;
     throw EditError{409, "a token named " + name + " exists; revoke it or choose another name"};
+  };
+}
+
+// Earlier secrets keep their overlap, or get the shorter one. If the response to a rotation is
+// lost, repeating it therefore does not cut off the clients that have the deployed secret.
+void replace_secret(TokenRecord* token, const NewToken& fresh, uint64_t overlap_ms) {
+  uint64_t end_ms = fresh.now_ms + overlap_ms;
+  if (token->expires_ms != 0) end_ms = std::min(end_ms, token->expires_ms);
+  token->replaced.emplace(std::exchange(token->hash, fresh.hash), end_ms);
+  for (auto& [hash, until_ms] : token->replaced) until_ms = std::min(until_ms, end_ms);
+}
+
+RuleEdit parse_rotate_token(const json::object& fields, const NewToken& fresh) {
+  expect_fields(fields, {"name", "overlap", "ttl"});
+  return [name = name_at(fields), overlap_ms = overlap_at(fields),
+          expires_ms = expiry_at(fields, fresh.now_ms), fresh](AccessRules* rules) {
+    const auto found = rules->tokens.find(name);
+    if (found == rules->tokens.end()) throw EditError{404, "no such token: " + name};
+    TokenRecord& token = found->second;
+    if (token.hash == fresh.hash || token.replaced.contains(fresh.hash)) return;
+    if (expires_ms == 0 && token.expired(fresh.now_ms)) {
+      throw EditError{409, "the token " + name + " has expired; give it a new TTL with --ttl"};
+    }
+    // In this order, old secrets outlast neither the previous expiry time nor the new one.
+    replace_secret(&token, fresh,
+                   expires_ms == 0 ? overlap_ms : std::min(overlap_ms, expires_ms - fresh.now_ms));
+    if (expires_ms != 0) token.expires_ms = expires_ms;
+    // Removing them also spares an immediate rotation from the differences between clocks.
+    drop_ended_overlaps(rules, fresh.now_ms);
+    if (token.replaced.size() <= kMaxReplacedSecrets) return;
+    throw EditError{409, "the token " + name + " already has " +
+                             std::to_string(kMaxReplacedSecrets) +
+                             " old secrets that still work; wait for an overlap to end, or rotate "
+                             "with --overlap 0"};
   };
 }
 
@@ -241,12 +291,19 @@ RuleEdit parse_rule_edit(std::string_view name, const std::string& arguments,
   if (name == "access/roles/set") return parse_set_role(fields);
   if (name == "access/roles/delete") return parse_delete_role(fields);
   if (name == "access/tokens/create") return parse_create_token(fields, token);
+  if (name == "access/tokens/rotate") return parse_rotate_token(fields, token);
   if (name == "access/tokens/revoke") return parse_revoke_token(fields);
   if (name == "access/grants/add") return parse_grant(fields);
   if (name == "access/grants/revoke") return parse_revoke_grant(fields);
   if (name == "access/enable") return parse_enable(fields);
   expect_fields(fields, {});
   return [](AccessRules* rules) { rules->mode = KvAccessMode::off; };
+}
+
+void drop_ended_overlaps(AccessRules* rules, uint64_t now_ms) {
+  for (auto& [name, token] : rules->tokens) {
+    std::erase_if(token.replaced, [now_ms](const auto& secret) { return secret.second <= now_ms; });
+  }
 }
 
 void check_rule_change(const Policy& before, const Policy& after, const Presented& client,

@@ -25,9 +25,12 @@ struct NewToken {
 };
 
 // Parses the action `name`, such as "access/roles/set", with its JSON arguments. Throws EditError.
-// `token` is used only by "access/tokens/create".
+// `token` is used only by "access/tokens/create" and "access/tokens/rotate".
 RuleEdit parse_rule_edit(std::string_view name, const std::string& arguments,
                          const NewToken& token);
+
+// Forgets the replaced secrets whose overlap has ended.
+void drop_ended_overlaps(AccessRules* rules, uint64_t now_ms);
 
 // Throws EditError unless `client` may make the change by the rules that it replaces, and an
 // administrator is left afterwards. `enables`: the client itself must be that administrator.

@@ -7,7 +7,8 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint8_t kAccessRulesVersion = 1;
+constexpr uint8_t kAccessRulesVersion = 2;
+constexpr uint8_t kVersionWithoutRotation = 1;
 
 void write_names(const NameSet& names, WireWriter<>* out) {
   out->number(static_cast<uint32_t>(names.size()));
@@ -34,12 +35,37 @@ void read_named(WireReader* in, auto* items, const auto& read_item) {
   }
 }
 
+void read_hash(WireReader* in, TokenHash* hash) {
+  const ByteView bytes = in->raw(hash->size());
+  std::copy_n(bytes.data, bytes.size, hash->begin());
+}
+
+void write_replaced_secrets(const TokenRecord& token, WireWriter<>* out) {
+  out->number(static_cast<uint32_t>(token.replaced.size()));
+  for (const auto& [hash, until_ms] : token.replaced) {
+    out->raw({hash.data(), hash.size()});
+    out->number(until_ms);
+  }
+}
+
+void read_replaced_secrets(WireReader* in, TokenRecord* token) {
+  for (auto left = in->number<uint32_t>(); left != 0 && in->ok(); --left) {
+    TokenHash hash{};
+    read_hash(in, &hash);
+    const auto until_ms = in->number<uint64_t>();
+    if (until_ms == 0) in->spoil();  // it would mean "never" in a Principal
+    token->replaced[hash] = until_ms;
+  }
+}
+
 }  // namespace
 
 std::string encode_access_rules(const AccessRules& rules) {
   std::string bytes;
   WireWriter out(&bytes);
-  out.number(kAccessRulesVersion);
+  const bool has_rotation = std::ranges::any_of(
+      rules.tokens, [](const auto& token) { return !token.second.replaced.empty(); });
+  out.number(has_rotation ? kAccessRulesVersion : kVersionWithoutRotation);
   out.number(rules.generation);
   out.number(static_cast<uint8_t>(rules.mode));
   out.number(static_cast<uint8_t>(rules.allow_plaintext));
@@ -54,6 +80,7 @@ std::string encode_access_rules(const AccessRules& rules) {
     write_names(token.roles, &out);
     out.number(token.created_ms);
     out.number(token.expires_ms);
+    if (has_rotation) write_replaced_secrets(token, &out);
   });
   write_named(rules.grants, &out, [&](const NameSet& roles) { write_names(roles, &out); });
   return bytes;
@@ -61,7 +88,8 @@ std::string encode_access_rules(const AccessRules& rules) {
 
 Status decode_access_rules(ByteView bytes, AccessRules* out) {
   WireReader in(bytes);
-  if (in.number<uint8_t>() > kAccessRulesVersion) {
+  const auto version = in.number<uint8_t>();
+  if (version > kAccessRulesVersion) {
     return make_status(StatusCode::incompatible,
                        "the access rules were written by a newer version; upgrade this node");
   }
@@ -77,15 +105,15 @@ Status decode_access_rules(ByteView bytes, AccessRules* out) {
     if (role->cluster > ClusterRight::write) in.spoil();
   });
   read_named(&in, &out->tokens, [&](TokenRecord* token) {
-    const ByteView hash = in.raw(token->hash.size());
-    std::copy_n(hash.data, hash.size, token->hash.begin());
+    read_hash(&in, &token->hash);
     token->roles = read_names(&in);
     token->created_ms = in.number<uint64_t>();
     token->expires_ms = in.number<uint64_t>();
+    if (version > kVersionWithoutRotation) read_replaced_secrets(&in, token);
   });
   read_named(&in, &out->grants, [&](NameSet* roles) { *roles = read_names(&in); });
-  const bool valid = in.done() && bytes.data[0] == kAccessRulesVersion && out->generation != 0 &&
-                     out->mode <= KvAccessMode::enforced;
+  const bool valid =
+      in.done() && version != 0 && out->generation != 0 && out->mode <= KvAccessMode::enforced;
   return valid ? ok_status() : make_status(StatusCode::corruption, "malformed access rules");
 }
 

@@ -15,6 +15,7 @@
 namespace grey::kv {
 
 inline constexpr uint32_t kAccessLevel = 3;  // the feature level
+inline constexpr uint32_t kTokenRotationLevel = 4;
 inline constexpr char kAccessRecordKey[] = "access";
 inline constexpr char kAdminRole[] = "admin";
 inline constexpr char kAnonymous[] = "anonymous";
@@ -39,6 +40,8 @@ struct TokenRecord {
   NameSet roles;
   uint64_t created_ms = 0;
   uint64_t expires_ms = 0;  // Unix time; 0: never
+  // The secrets that a rotation has replaced, each with the Unix time at which it stops working.
+  std::map<TokenHash, uint64_t> replaced = {};
 
   bool expired(uint64_t now_ms) const { return expires_ms != 0 && now_ms >= expires_ms; }
   bool operator==(const TokenRecord&) const = default;
@@ -55,6 +58,7 @@ struct AccessRules {
   bool operator==(const AccessRules&) const = default;
 };
 
+// Uses the format of kAccessLevel unless a token has a replaced secret.
 std::string encode_access_rules(const AccessRules& rules);
 // `corruption`, or `incompatible` for a newer version.
 Status decode_access_rules(ByteView bytes, AccessRules* out);
