@@ -165,10 +165,10 @@ plugins:
 # Logging to standard error.
 log:
   # Minimum log level.
-  # Default: info. Allowed: trace, debug, info, warning, error. Since 0.1.
+  # Default: info. Allowed: trace, debug, info, warning, error. Applied on SIGHUP. Since 0.1.
   #level: info
   # Log format: plain text, or one JSON object per line.
-  # Default: text. Allowed: text, json. Since 0.1.
+  # Default: text. Allowed: text, json. Applied on SIGHUP. Since 0.1.
   #format: text
 
 # Threads, memory and I/O.

@@ -393,7 +393,7 @@ plugins: {{options: {{http: {{behaviour: dump}}}}}}""")
     def test_sighup_without_tls_changes_nothing_and_says_so(self):
         process = self.start(self.write_config())
         process.signal(signal.SIGHUP)
-        process.wait_for("nothing to reload: configuration changes require a restart")
+        process.wait_for("applied no changes")
         process.signal(signal.SIGTERM)
         self.assertEqual(process.wait(), 0)
 

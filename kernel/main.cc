@@ -7,16 +7,20 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "allocator.h"
 #include "command_line.h"
 #include "config/config_reference.h"
 #include "config/load_config.h"
+#include "config/text_check.h"
 #include "daemon/credential_check.h"
 #include "daemon/daemon.h"
 #include "daemon/data_engines.h"
 #include "daemon/dev_node.h"
 #include "daemon/runtime_sizing.h"
+#include "daemon/shown_settings.h"
+#include "host/log_text.h"
 #include "host/own_addresses.h"
 #include "host/standard_streams.h"
 #include "offline/offline_run.h"
@@ -49,8 +53,14 @@ void hold_back_reloads() {
   ::pthread_sigmask(SIG_BLOCK, &reload, nullptr);
 }
 
+void print_error(const std::string& text) {
+  std::string line;
+  append_one_line(line, text);
+  std::fprintf(stderr, "%s\n", line.c_str());
+}
+
 int refuse(const std::vector<ConfigError>& errors) {
-  std::fputs(errors_text(errors).c_str(), stderr);
+  for (const ConfigError& error : errors) print_error(error.text());
   return kExitConfig;
 }
 
@@ -61,13 +71,32 @@ void print_composition(const std::string& file, const Config& config,
   for (const PluginFile& plugin : plugins) std::printf("  %s\n", describe(plugin).c_str());
 }
 
+// Such a value is valid, but it probably names another file than it appears to.
+void warn_of_no_break_spaces(const Config& config, std::vector<std::string>* warnings) {
+  for (const auto& [key, value] : shown_settings(config)) {
+    if (value.find(kNoBreakSpace) == std::string::npos) continue;
+    warnings->push_back(
+        config.source.error_at(key, "the value has a no-break space (U+00A0)", in_quotes(value))
+            .text());
+  }
+}
+
+// Checks the plugins' options too, which only their descriptors can.
+ConfigResult load_for_reload(const std::string& file, const std::string& plugin_dir) {
+  ConfigResult loaded = load_config(file, process_config_options(plugin_dir));
+  if (!loaded.ok()) return loaded;
+  const Registry registry = Registry::scan(loaded.config->plugins.path, ::geteuid());
+  const Composition composition = compose(*loaded.config, registry);
+  return composition.ok() ? loaded : ConfigResult{std::nullopt, composition.errors};
+}
+
 int run_node(const Config& config, const Registry& registry, const Composition& composition,
              const DescriptorBudget& descriptors, const RuntimeSizing& sizing, bool check_plugins,
-             const std::function<void()>& on_ready) {
+             const std::function<void()>& on_ready, const ConfigFile* config_file) {
   const std::string version = GREY_VERSION;
   LogOptions log_options;
   parse_log_level(config.log.level, &log_options.level);
-  log_options.format = config.log.format == "json" ? LogFormat::json : LogFormat::text;
+  log_options.format = log_format_of(config.log.format);
   LogSink log_sink(log_options);
   log_sink.write(grey::LogLevel::info, "greyd", sizing.summary);
   if (!sizing.warning.empty()) log_sink.write(grey::LogLevel::warning, "greyd", sizing.warning);
@@ -93,7 +122,7 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
   if (!identity) return fail(kExitData);
   configure_allocator(config.runtime.memory_bytes);
   Daemon daemon({config, composition.plugins, version, log_sink, *data_dir, *identity, descriptors,
-                 check_plugins, give_back_memory, on_ready});
+                 check_plugins, give_back_memory, on_ready, config_file});
   return daemon.run();
 }
 
@@ -103,8 +132,9 @@ int check_and_run(const CommandLine& command, const ConfigResult& loaded,
   Config config = *loaded.config;
   const RuntimeSizing sizing = size_runtime(read_machine_limits(), &config.runtime);
   const Registry registry = Registry::scan(config.plugins.path, ::geteuid());
-  const Composition composition = compose(config, registry);
+  Composition composition = compose(config, registry);
   if (!composition.ok()) return refuse(composition.errors);
+  warn_of_no_break_spaces(config, &composition.warnings);
   const std::vector<ConfigError> conflicts = data_conflicts(config);
   if (!conflicts.empty()) return refuse(conflicts);
   const DescriptorBudget descriptors(raise_file_limit());
@@ -119,7 +149,7 @@ int check_and_run(const CommandLine& command, const ConfigResult& loaded,
   if (!credentials.errors.empty()) return refuse(credentials.errors);
   if (command.action == CommandLine::Action::check) {
     print_composition(command.config_file, config, composition.plugins);
-    for (const auto* warnings : {&composition.warnings, &credentials.warnings}) {
+    for (const auto* warnings : {&std::as_const(composition.warnings), &credentials.warnings}) {
       for (const std::string& warning : *warnings) std::printf("warning: %s\n", warning.c_str());
     }
     for (const std::string& warning :
@@ -129,8 +159,11 @@ int check_and_run(const CommandLine& command, const ConfigResult& loaded,
     return 0;
   }
   tell_fatal_signals();
+  const ConfigFile file{*loaded.config, [path = command.config_file, plugins = own_plugin_dir()] {
+                          return load_for_reload(path, plugins);
+                        }};
   return run_node(config, registry, composition, descriptors, sizing, command.check_plugins,
-                  on_ready);
+                  on_ready, command.action == CommandLine::Action::dev ? nullptr : &file);
 }
 
 int run(const CommandLine& command) {
@@ -149,7 +182,7 @@ int run_dev(const CommandLine& command) {
   std::string error;
   const auto node = DevNode::create(command.dev_data_dir, command.dev_port_offset, &error);
   if (!node) {
-    std::fprintf(stderr, "greyd: %s\n", error.c_str());
+    print_error("greyd: " + error);
     return kExitFailure;
   }
   const ConfigResult config = node->config(process_config_options(own_plugin_dir()));
@@ -174,7 +207,7 @@ int main(int argc, char** argv) {
   const greyd::CommandLine command = greyd::read_command_line(argc, argv);
   switch (command.action) {
     case greyd::CommandLine::Action::usage_error:
-      std::fprintf(stderr, "greyd: %s; see greyd --help\n", command.error.c_str());
+      greyd::print_error("greyd: " + command.error + "; see greyd --help");
       return greyd::kExitUsage;
     case greyd::CommandLine::Action::help:
       std::fputs(greyd::help_text().c_str(), stdout);

@@ -20,6 +20,9 @@ using KeySlot =
     std::variant<std::monostate, Slot<std::string>, Slot<std::int64_t>, Slot<bool>, Slot<Endpoint>,
                  Slot<std::vector<std::string>>, Slot<std::vector<Endpoint>>>;
 
+// When a node takes a changed value of a key.
+enum class TakesEffect { restart, reload, bootstrap };
+
 // One key of the configuration, described once: the parser, the checks for unknown keys, the
 // reference and the annotated file are all made from this.
 struct KeySpec {
@@ -33,6 +36,7 @@ struct KeySpec {
   std::string_view example = "";       // value in the annotated file, else the default
   bool shown_active = false;           // in the annotated file, not commented out
   std::string_view since = "0.1";
+  TakesEffect takes_effect = TakesEffect::restart;
   std::string_view doc;
   KeySlot slot = {};
 };

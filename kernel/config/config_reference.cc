@@ -72,8 +72,14 @@ void add_yaml_key(std::string& out, const KeySpec& key) {
   add_comment(out, indent, key.doc);
   std::string facts = "Default: " + default_words(key, "") + ". ";
   if (key.type != ValueType::text) facts += "Allowed: " + describe_allowed(key) + ". ";
+  if (key.takes_effect == TakesEffect::reload) facts += "Applied on SIGHUP. ";
   add_comment(out, indent, facts + "Since " + std::string(key.since) + ".");
   add_value(out, key, indent);
+}
+
+const char* takes_effect_words(TakesEffect when) {
+  if (when == TakesEffect::reload) return "reload";
+  return when == TakesEffect::restart ? "restart" : "bootstrap";
 }
 
 std::string cell(std::string_view text) {
@@ -93,11 +99,14 @@ std::string config_reference_markdown() {
       const std::string type = std::string(type_name(key.type)) + (key.is_list ? " list" : "");
       rows += "| `" + std::string(key.name) + "` | " + type + " | " +
               cell(default_words(key, "`")) + " | " + cell(describe_allowed(key)) + " | " +
-              std::string(key.since) + " | " + cell(key.doc) + " |\n";
+              std::string(key.since) + " | " + takes_effect_words(key.takes_effect) + " | " +
+              cell(key.doc) + " |\n";
     }
     out += "### `" + std::string(section.name) + "`\n\n" + std::string(section.doc) + "\n\n";
     if (rows.empty()) continue;
-    out += "| Key | Type | Default | Allowed | Since | Meaning |\n|---|---|---|---|---|---|\n";
+    out +=
+        "| Key | Type | Default | Allowed | Since | Applied at | Meaning |\n"
+        "|---|---|---|---|---|---|---|\n";
     out += rows + "\n";
   }
   out.pop_back();

@@ -80,15 +80,15 @@ void sort_and_bound(std::vector<ConfigError>& errors) {
 }
 
 // Such a character is invisible, and the errors that it causes do not mention it.
-void explain_indentation(std::string_view text, std::vector<ConfigError>& errors) {
+void explain_spaces(std::string_view text, std::vector<ConfigError>& errors) {
   if (errors.empty() || errors.front().kind == ConfigErrorKind::unreadable) return;
-  const auto fault = find_indentation_fault(text);
+  const auto fault = find_space_fault(text);
   if (!fault) return;
   ConfigError cause;
   cause.kind = ConfigErrorKind::syntax;
   cause.file = errors.front().file;
   cause.mark = fault->mark;
-  cause.problem = "this line is indented with " + fault->problem + "; YAML needs ordinary spaces";
+  cause.problem = fault->problem + "; YAML needs ordinary spaces";
   errors.insert(errors.begin(), std::move(cause));
 }
 
@@ -130,7 +130,7 @@ ConfigResult parse_config(std::string_view text, const std::string& file_name,
                           const ConfigOptions& options) noexcept {
   try {
     ConfigResult result = parse(text, file_name, options);
-    explain_indentation(text, result.errors);
+    explain_spaces(text, result.errors);
     return result;
   } catch (const std::exception& thrown) {  // memory is exhausted, or the environment lookup threw
     return unreadable(file_name, std::string("cannot be parsed: ") + thrown.what());

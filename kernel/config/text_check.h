@@ -19,9 +19,11 @@ struct TextFault {
 // YAML parsers guess an encoding and differ about such bytes; this file is UTF-8 and nothing else.
 std::optional<TextFault> find_text_fault(std::string_view text);
 
-// Finds the first line that is indented with a tab or a no-break space, comments aside. YAML allows
-// that in a few places, so it only explains a file that has errors.
-std::optional<TextFault> find_indentation_fault(std::string_view text);
+inline constexpr std::string_view kNoBreakSpace = "\xc2\xa0";
+
+// Finds the first tab that indents a line, or no-break space outside comments and quotes. YAML
+// allows both in a few places, so this only explains a file that has errors.
+std::optional<TextFault> find_space_fault(std::string_view text);
 
 // True if the text has a control character: such a value is never a path, a name or an address,
 // and would cut or colour what is printed.

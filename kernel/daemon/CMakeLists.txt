@@ -1,4 +1,5 @@
 add_library(greyd_daemon STATIC
+  config_reload.cc
   config_values.cc
   credential_check.cc
   daemon.cc

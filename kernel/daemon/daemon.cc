@@ -66,8 +66,8 @@ SignalWatch::Calls Daemon::signal_calls() {
   };
   calls.reload = [this] {
     grey::post(loops_.loop(0), [this] {
-      if (secrets_.reload()) return;
-      log(grey::LogLevel::info, "nothing to reload: configuration changes require a restart");
+      secrets_.reload();
+      config_reload_.request(&workers_);
     });
   };
   calls.forced = [this](const std::string& why) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/config.h"
+#include "daemon/config_reload.h"
 #include "daemon/config_values.h"
 #include "daemon/data_dir.h"
 #include "daemon/freed_memory.h"
@@ -53,6 +54,7 @@ struct DaemonParts {
   bool check_plugins = false;  // see LoopWatch
   FreedMemory::GiveBack give_back_memory = nullptr;
   std::function<void()> on_ready = nullptr;  // on loop 0, when the node first serves requests
+  const ConfigFile* config_file = nullptr;   // null: the node has none
 };
 
 // One running node: owns every top-level object, in the order of construction; they end in the
@@ -108,6 +110,7 @@ class Daemon {
   MetricRegistry metrics_;
   ProcessInspection inspection_;  // before the workers and the resolver, which call it
   SecretFiles secrets_;  // before the workers, who look at the files
+  ConfigReload config_reload_{parts_.config_file, &parts_.log_sink, &inspection_};  // likewise
   WorkerPool workers_;
   LocalFiles files_;
   const std::shared_ptr<ConnectionQuota> connections_;

@@ -108,6 +108,7 @@ std::string DevNode::banner() const {
   std::ostringstream text;
   text << "Grey is running in development mode: one node, no replication, no authentication.\n\n"
        << "  HTTP     " << http << "\n"
+       << "  Console  " << http << "/ui/\n"
        << "  Redis    " << address(kDevRedisPort) << "\n"
        << "  Metrics  http://" << address(kDevMetricsPort) << "/metrics\n"
        << "  Data     " << data_dir_

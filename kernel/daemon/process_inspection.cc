@@ -14,6 +14,11 @@ constexpr size_t kMaxLookupProblems = 1024;
 
 }  // namespace
 
+void ProcessInspection::add_settings(const ShownSettings& settings) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, value] : settings) settings_[key] = value;
+}
+
 void ProcessInspection::set_lookup_problem(const std::string& host, const std::string& problem) {
   const std::lock_guard lock(mutex_);
   lookup_problems_.erase(host);
@@ -23,7 +28,10 @@ void ProcessInspection::set_lookup_problem(const std::string& host, const std::s
 }
 
 void ProcessInspection::visit_settings(grey::SettingVisitor* visitor) noexcept {
-  for (const auto& [key, value] : settings_) visitor->setting(key.c_str(), value.c_str());
+  std::unique_lock lock(mutex_);
+  const ShownSettings settings = settings_;
+  lock.unlock();  // the visitor may call this object
+  for (const auto& [key, value] : settings) visitor->setting(key.c_str(), value.c_str());
 }
 
 // Read each time, because prlimit can change it while the node runs.

@@ -14,8 +14,8 @@ namespace greyd {
 
 class ProcessInspection final : public Borrowed<grey::HostInspection> {
  public:
-  // Only before the plugins have started.
-  void add_settings(ShownSettings settings) { settings_.merge(settings); }
+  // Replaces the values of known keys. Any thread.
+  void add_settings(const ShownSettings& settings);
   // An empty `problem` means that lookups work again. Any thread.
   void set_lookup_problem(const std::string& host, const std::string& problem);
 
@@ -25,8 +25,8 @@ class ProcessInspection final : public Borrowed<grey::HostInspection> {
   bool lookup_problem(const char* host, grey::ErrorText* problem) noexcept override;
 
  private:
-  ShownSettings settings_;
   std::mutex mutex_;
+  ShownSettings settings_;                              // guarded by mutex_
   std::map<std::string, std::string> lookup_problems_;  // by host; guarded by mutex_
 };
 

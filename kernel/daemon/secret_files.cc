@@ -65,9 +65,8 @@ void SecretFiles::set_observer(grey::SecretsObserver* observer) noexcept {
   timer_->arm(loop_->now_ns() + kLookNs);
 }
 
-bool SecretFiles::reload() {
+void SecretFiles::reload() {
   if (observer_) observer_->on_secrets_changed();
-  return observer_ != nullptr;
 }
 
 // A file may lie on a disk that does not answer, so a worker looks.

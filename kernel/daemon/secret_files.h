@@ -35,8 +35,8 @@ class SecretFiles final : public Borrowed<grey::Secrets> {
                     grey::ErrorText* error) noexcept override;
   void set_observer(grey::SecretsObserver* observer) noexcept override;
 
-  // The operator asks for it. False if nobody listens. Loop 0.
-  bool reload();
+  // The operator asks for it. Loop 0.
+  void reload();
 
  private:
   void look();

@@ -12,7 +12,8 @@ namespace greyd {
 
 // Turns signals into calls, on a thread of its own, so that they are heard even while a loop is
 // busy. SIGTERM and SIGINT ask for an orderly end; a second one ends the process at once, with
-// status 128 + its number. SIGHUP asks to read keys and certificates again. SIGPIPE is ignored.
+// status 128 + its number. SIGHUP asks to reload the configuration and the certificates. SIGPIPE
+// is ignored.
 //
 // Keeps watch over the orderly end, too: see expect_end_within().
 class SignalWatch {

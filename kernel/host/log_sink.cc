@@ -56,10 +56,11 @@ std::string line_of(LogFormat format, grey::LogLevel level, std::string_view log
   return line;
 }
 
-LogWriterOptions writer_options(const LogOptions& options) {
-  const auto dropped_line = [format = options.format](uint64_t count) {
+LogWriterOptions writer_options(const LogOptions& options,
+                                const std::shared_ptr<std::atomic<LogFormat>>& format) {
+  const auto dropped_line = [format](uint64_t count) {
     return line_of(
-        format, grey::LogLevel::warning, "log",
+        *format, grey::LogLevel::warning, "log",
         std::to_string(count) + " lines dropped: the log output was blocked or its disk was full");
   };
   return {options.fd, options.queue_lines, dropped_line};
@@ -68,7 +69,9 @@ LogWriterOptions writer_options(const LogOptions& options) {
 }  // namespace
 
 LogSink::LogSink(const LogOptions& options)
-    : format_(options.format), level_(index_of(options.level)), writer_(writer_options(options)) {}
+    : format_(std::make_shared<std::atomic<LogFormat>>(options.format)),
+      level_(index_of(options.level)),
+      writer_(writer_options(options, format_)) {}
 
 void LogSink::set_level(grey::LogLevel level) {
   level_.store(index_of(level), std::memory_order_relaxed);
@@ -79,7 +82,16 @@ bool LogSink::enabled(grey::LogLevel level) const {
 }
 
 void LogSink::write(grey::LogLevel level, std::string_view logger, std::string_view message) {
-  if (enabled(level)) writer_.write(line_of(format_, level, logger, message));
+  if (enabled(level)) write_always(level, logger, message);
+}
+
+void LogSink::write_always(grey::LogLevel level, std::string_view logger,
+                           std::string_view message) {
+  writer_.write(line_of(*format_, level, logger, message));
+}
+
+LogFormat log_format_of(std::string_view text) {
+  return text == "json" ? LogFormat::json : LogFormat::text;
 }
 
 bool parse_log_level(std::string_view text, grey::LogLevel* level) {

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 
 #include "grey/host.h"
@@ -32,9 +33,12 @@ class LogSink {
   LogSink& operator=(const LogSink&) = delete;
 
   void set_level(grey::LogLevel level);
+  void set_format(LogFormat format) { *format_ = format; }
   bool enabled(grey::LogLevel level) const;
   // Writes nothing below the level.
   void write(grey::LogLevel level, std::string_view logger, std::string_view message);
+  // Ignores the level: for the response to an operator's request.
+  void write_always(grey::LogLevel level, std::string_view logger, std::string_view message);
 
   // For last words: waits until they are out, or for so long.
   void flush(uint64_t timeout_ms) { (void)writer_.flush(timeout_ms); }
@@ -42,13 +46,16 @@ class LogSink {
   uint64_t dropped() const { return writer_.dropped(); }
 
  private:
-  const LogFormat format_;
+  // Shared with the writer's thread, which outlives the sink if its output is blocked.
+  const std::shared_ptr<std::atomic<LogFormat>> format_;
   std::atomic<uint32_t> level_;
   LogWriter writer_;
 };
 
 // "trace", "debug", "info", "warning" (or "warn"), "error"; false for anything else.
 bool parse_log_level(std::string_view text, grey::LogLevel* level);
+// "json", or else text.
+LogFormat log_format_of(std::string_view text);
 
 }  // namespace greyd
 

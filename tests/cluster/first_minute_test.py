@@ -84,6 +84,8 @@ class DevMode(FirstMinuteTest):
         self.assertEqual(self.run_command(*get), "blue")
         self.assertEqual(self.run_command(*redis_get), "blue\n")
         self.assertIn("healthy", self.run_command(*status))
+        console = re.findall(r"^  Console +(\S+)$", (self.root / "output").read_text(), re.M)
+        self.assertIn("<html", self.run_command("curl", "-sf", *console))
         self.assertEqual(len(list(self.tmp.glob("*/FORMAT"))), 1)
         self.stop(node)
         self.assertEqual(list(self.tmp.iterdir()), [])

@@ -24,6 +24,10 @@ An unknown key, wrong type or invalid value makes greyd exit with status 78 befo
 The error gives the position and the allowed values. `${NAME}` in a value expands to the environment
 variable NAME; write `$${` for a literal `${`.
 
+`SIGHUP` or `systemctl reload greyd` applies the keys marked *reload*, and rereads the certificate files.
+The log names each changed key that needs a *restart*, as all plugin options do. An invalid file changes no
+setting. Keys marked *bootstrap* are read only when the cluster is created.
+
 ## Keys
 
 """

@@ -1,0 +1,122 @@
+#include "daemon/config_reload.h"
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "config/config_keys.h"
+#include "daemon/shown_settings.h"
+#include "grey/glue/plugin.h"
+
+namespace greyd {
+namespace {
+
+using KeyNames = std::set<std::string>;
+
+// A default that merely follows another key or the machine is not an edit.
+KeyNames changed_keys(const Config& before, const Config& after, TakesEffect when) {
+  ShownSettings old_values = shown_settings(before);
+  ShownSettings new_values = shown_settings(after);
+  KeyNames names;
+  for (const KeySpec& key : config_keys()) {
+    const std::string name(key.name);
+    const bool is_derived =
+        key.default_text.empty() && !before.source.has(name) && !after.source.has(name);
+    if (key.takes_effect == when && !is_derived && old_values[name] != new_values[name]) {
+      names.insert(name);
+    }
+  }
+  return names;
+}
+
+std::map<std::string, std::vector<std::string>> plugin_option_values(const Config& config) {
+  std::map<std::string, std::vector<std::string>> values;
+  for (const auto& [plugin, options] : config.plugins.options) {
+    for (const PluginOption& option : options.values) {
+      values["plugins.options." + plugin + "." + option.key] =
+          option.items.value_or(std::vector<std::string>{option.text});
+    }
+  }
+  return values;
+}
+
+KeyNames changed_plugin_options(const Config& before, const Config& after) {
+  const auto old_values = plugin_option_values(before);
+  const auto new_values = plugin_option_values(after);
+  KeyNames names;
+  for (const auto& [name, value] : old_values) {
+    if (!new_values.contains(name) || new_values.at(name) != value) names.insert(name);
+  }
+  for (const auto& [name, value] : new_values) {
+    if (!old_values.contains(name)) names.insert(name);
+  }
+  return names;
+}
+
+std::string key_list(const KeyNames& names) {
+  std::string list;
+  for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
+  return list;
+}
+
+}  // namespace
+
+ConfigReload::ConfigReload(const ConfigFile* file, LogSink* log, ProcessInspection* inspection)
+    : file_(file),
+      log_(log),
+      inspection_(inspection),
+      running_(file ? file->started_with : Config()) {}
+
+void ConfigReload::request(grey::Workers* workers) {
+  if (!file_)
+    return report(grey::LogLevel::info, "nothing to reload: --dev has no configuration file");
+  if (requests_++ != 0) return;
+  const bool submitted = grey::submit(workers, [this] {
+    for (uint32_t served = requests_; served != 0; served = requests_ -= served) reload();
+  });
+  if (submitted) return;
+  requests_ = 0;
+  report(grey::LogLevel::error, "configuration not reloaded: the node is too busy; try again");
+}
+
+void ConfigReload::reload() {
+  const ConfigResult loaded = file_->load();
+  if (!loaded.config) {
+    for (const ConfigError& error : loaded.errors) report(grey::LogLevel::error, error.text());
+    return report(grey::LogLevel::error,
+                  "configuration not reloaded: no setting was changed; correct the file, because "
+                  "the node cannot restart with it");
+  }
+  const Config& config = *loaded.config;
+  const KeyNames applied = changed_keys(running_, config, TakesEffect::reload);
+  apply(config);
+  // Only names are logged, because a plugin's option may be a secret.
+  KeyNames pending = changed_keys(running_, config, TakesEffect::restart);
+  pending.merge(changed_plugin_options(running_, config));
+  if (!pending.empty()) {
+    report(grey::LogLevel::warning, "these changed settings need a restart: " + key_list(pending));
+  }
+  const KeyNames ignored = changed_keys(running_, config, TakesEffect::bootstrap);
+  if (!ignored.empty()) {
+    report(grey::LogLevel::warning, "these changed settings are read only at bootstrap: " +
+                                        key_list(ignored) + "; see greyctl cluster set --help");
+  }
+  report(grey::LogLevel::info, "configuration reloaded from " + config.source.file + ": applied " +
+                                   (applied.empty() ? "no changes" : key_list(applied)));
+}
+
+// Must cover the keys with TakesEffect::reload.
+void ConfigReload::apply(const Config& config) {
+  running_.log = config.log;
+  grey::LogLevel level = grey::LogLevel::info;
+  parse_log_level(config.log.level, &level);
+  log_->set_level(level);
+  log_->set_format(log_format_of(config.log.format));
+  inspection_->add_settings({{"log.level", config.log.level}, {"log.format", config.log.format}});
+}
+
+void ConfigReload::report(grey::LogLevel level, const std::string& text) {
+  log_->write_always(level, "greyd", text);
+}
+
+}  // namespace greyd

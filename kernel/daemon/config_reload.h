@@ -1,0 +1,46 @@
+// Applies a changed configuration file to a running node, as far as that is safe.
+#ifndef GREY_KERNEL_DAEMON_CONFIG_RELOAD_H_
+#define GREY_KERNEL_DAEMON_CONFIG_RELOAD_H_
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "config/load_config.h"
+#include "daemon/process_inspection.h"
+#include "grey/loop.h"
+#include "host/log_sink.h"
+
+namespace greyd {
+
+struct ConfigFile {
+  Config started_with;                 // before size_runtime()
+  std::function<ConfigResult()> load;  // reads and checks the file again; any thread
+};
+
+// Must outlive the workers that it is given. Its arguments must outlive it.
+class ConfigReload {
+ public:
+  // `file` is null for a node without a configuration file.
+  ConfigReload(const ConfigFile* file, LogSink* log, ProcessInspection* inspection);
+
+  // Reloads on a worker, because the disk may be slow, and logs the result at any log level.
+  // Requests that arrive during a reload cause one more. Any thread.
+  void request(grey::Workers* workers);
+
+ private:
+  void reload();
+  void apply(const Config& config);
+  void report(grey::LogLevel level, const std::string& text);
+
+  const ConfigFile* const file_;
+  LogSink* const log_;
+  ProcessInspection* const inspection_;
+  std::atomic<uint32_t> requests_{0};  // not yet served
+  Config running_;                     // used only by the one reload in progress
+};
+
+}  // namespace greyd
+
+#endif  // GREY_KERNEL_DAEMON_CONFIG_RELOAD_H_
