@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "grey/common/control_characters.h"
 #include "grey/common/text.h"
 
 namespace greyctl {
@@ -39,8 +40,6 @@ std::string escape_for_display(std::string_view bytes) {
   while (!bytes.empty()) {
     const size_t length = grey::utf8_sequence_length(bytes);
     const auto byte = static_cast<uint8_t>(bytes[0]);
-    // U+0080 to U+009F are control characters too: some terminals obey them.
-    const bool c1_control = length == 2 && byte == 0xC2 && static_cast<uint8_t>(bytes[1]) < 0xA0;
     if (byte == '\\') {
       out += "\\\\";
     } else if (byte == '\n') {
@@ -49,7 +48,7 @@ std::string escape_for_display(std::string_view bytes) {
       out += "\\t";
     } else if (byte == '\r') {
       out += "\\r";
-    } else if (length == 0 || c1_control || byte < 0x20 || byte == 0x7F) {
+    } else if (length == 0 || grey::control_character_length(bytes) != 0) {
       const size_t count = length == 0 ? 1 : length;
       for (size_t i = 0; i < count; ++i) {
         out += "\\x";

@@ -2,6 +2,7 @@
 
 #include <exception>
 
+#include "encoding.h"
 #include "failure.h"
 #include "grey/common/client_identity.h"
 #include "help.h"
@@ -47,11 +48,12 @@ int run(const std::vector<std::string>& words, const Environment& environment) {
   } catch (const Failure& failure) {
     environment.out.flush();
     const std::string message = redact_redis_password(failure.what());
-    environment.err << "greyctl: " << grey::redact_secrets(message, SIZE_MAX) << '\n';
+    environment.err << "greyctl: " << escape_controls(grey::redact_secrets(message, SIZE_MAX))
+                    << '\n';
     exit_code = failure.exit_code();
   } catch (const std::exception& error) {
     environment.out.flush();
-    environment.err << "greyctl: " << error.what() << '\n';
+    environment.err << "greyctl: " << escape_controls(error.what()) << '\n';
   }
   // A full disk or a broken device behind stdout must not look like success.
   if (!environment.out.flush() && exit_code == kDone) {

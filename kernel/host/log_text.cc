@@ -1,15 +1,14 @@
 #include "host/log_text.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 
+#include "grey/common/control_characters.h"
+#include "grey/common/text.h"
+
 namespace greyd {
 namespace {
-
-bool is_control(char c) {
-  const auto byte = static_cast<uint8_t>(c);
-  return byte < 0x20 || byte == 0x7f;
-}
 
 bool append_short_escape(std::string& out, char c) {
   switch (c) {
@@ -30,14 +29,18 @@ bool append_short_escape(std::string& out, char c) {
 }  // namespace
 
 void append_one_line(std::string& out, std::string_view text) {
-  for (const char c : text) {
-    if (!is_control(c)) {
-      out.append(1, c);
-    } else if (!append_short_escape(out, c)) {
+  while (!text.empty()) {
+    const size_t length = grey::utf8_sequence_length(text);
+    if (length != 0 && grey::control_character_length(text) == 0) {
+      out.append(text.substr(0, length));
+    } else if (length > 1) {
+      grey::append_unicode_escape(out, text.substr(0, length));
+    } else if (!append_short_escape(out, text.front())) {
       char escape[8];
-      std::snprintf(escape, sizeof(escape), "\\x%02x", static_cast<unsigned>(c));
+      std::snprintf(escape, sizeof(escape), "\\x%02x", static_cast<uint8_t>(text.front()));
       out.append(escape);
     }
+    text.remove_prefix(std::max<size_t>(length, 1));
   }
 }
 

@@ -7,8 +7,8 @@
 
 namespace greyd {
 
-// For a text line: control characters as \n, \t, \r or \x1b, so that no message can forge another
-// line or steer a terminal; all else as it is.
+// For a text line: control and bidirectional characters, and bytes that are not UTF-8, as \n, \t,
+// \r, \x1b or \u202e, so that no message can forge another line or steer a terminal.
 void append_one_line(std::string& out, std::string_view text);
 
 }  // namespace greyd

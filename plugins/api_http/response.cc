@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "grey/common/client_identity.h"
+#include "grey/common/control_characters.h"
 #include "grey/common/kv_quotas.h"
 #include "grey/common/text.h"
 
@@ -125,7 +126,9 @@ boost::json::object error_object(int status, std::string_view code, std::string_
 std::string error_text(int status, std::string_view code, std::string_view message) {
   boost::json::object document;
   document.emplace("error", error_object(status, code, message));
-  return boost::json::serialize(document);
+  std::string text;
+  append_json_without_controls(text, boost::json::serialize(document));
+  return text;
 }
 
 Response error_response(int status, std::string_view code, std::string_view message) {

@@ -6,6 +6,8 @@
 #include <cstring>
 #include <vector>
 
+#include "grey/common/control_characters.h"
+
 namespace grey {
 namespace {
 
@@ -67,6 +69,8 @@ void append_json_escaped(std::string& out, std::string_view text) {
     const size_t length = utf8_sequence_length(text);
     if (length == 1) {
       append_json_ascii(out, text.front());
+    } else if (control_character_length(text) != 0) {
+      append_unicode_escape(out, text.substr(0, length));
     } else {
       out.append(length != 0 ? text.substr(0, length) : kReplacementCharacter);
     }
