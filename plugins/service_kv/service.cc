@@ -5,8 +5,10 @@
 
 #include "access/access_admin.h"
 #include "access/audit_query.h"
+#include "access/lease_listing.h"
 #include "backup/replica_checks.h"
 #include "cluster/admissions.h"
+#include "cluster/backup_registry.h"
 #include "cluster/cluster_operations.h"
 #include "cluster/introductions.h"
 #include "cluster/member_search.h"
@@ -16,6 +18,7 @@
 #include "cluster/usage_survey.h"
 #include "cluster/wiped_members.h"
 #include "diagnostics/diagnostics.h"
+#include "events/event_recorder.h"
 #include "quota/quota_admin.h"
 #include "recovery/partial_txns.h"
 #include "recovery/recovery.h"
@@ -171,6 +174,8 @@ void KvPlugin::make_components() {
   recovery->add_actions(&operations_.actions);
   auto* quotas = parts.add<QuotaMonitor>(&shared_, &quota_gate_);
   parts.add<QuotaAdmin>(host()->loop(0), control_, quotas)->add_actions(&operations_.actions);
+  parts.add<BackupRegistry>(host(), control_)->add_actions(&operations_.actions);
+  parts.add<EventRecorder>(&shared_)->add_documents(&operations_.documents);
 }
 
 void KvPlugin::make_access_components() {
@@ -196,6 +201,7 @@ void KvPlugin::make_access_components() {
   parts.add<AccessAdmin>(&shared_, control_, &access->active, rule_sync_, store)
       ->add_actions(&operations_.actions);
   parts.add<AuditQuery>(rpc_.get(), access->audit)->add_actions(&operations_.actions);
+  add_lease_listing(&shared_, access, &parts, &operations_.actions);
 }
 
 void KvPlugin::make_instruments() {

@@ -3,6 +3,7 @@
 import pathlib
 import re
 import subprocess
+import time
 
 from access_fixture import PATIENCE_S, AccessTest
 from harness import SOURCE_DIR, Settings, main, wait_until
@@ -23,6 +24,9 @@ class Findings(AccessTest):
         third.kill()
         finding = wait_until(settled, PATIENCE_S, "findings about the dead node")
         self.assertEqual((finding["severity"], finding["run_on"]), ("critical", third.id))
+        since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(finding["since"] // 1000))
+        self.assertEqual(finding["cause"], f"node-3 is down (no response since {since})")
+        self.assertEqual(first.document("/v1/cluster/members")["members"][2]["down_since_ms"], finding["since"])
         self.assertEqual(wait_until(settled, PATIENCE_S, "the same findings"), finding)
         third.start()
         wait_until(lambda: not first.document("/v1/cluster/status")["findings"], PATIENCE_S, "no findings")

@@ -40,7 +40,7 @@ class SlowDisk(ClusterTest):
         slow = self.cluster.nodes[0]
         self.disks.set_delay(0, 300)
         wait_until(lambda: self.leaders_under_load() == {"node-2", "node-3"}, PATIENCE_S, "leadership moves")
-        self.assertIn("node node-1: slow disk", self.problems())
+        self.assertIn("node-1: slow disk", self.problems())
         self.assertEqual([metric(node, "grey_raft_disk_slow") for node in self.cluster.nodes], [1, 0, 0])
         forwarded = metric(slow, "grey_kv_forwarded_total")
         self.write_and_read(slow, "forwarded")

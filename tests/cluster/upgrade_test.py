@@ -36,7 +36,7 @@ class Upgrade(ClusterTest):
 
     def check_due(self, due):
         """Every node names those, and nothing else."""
-        problem = (", ".join(f"node {node.id}" for node in due) +
+        problem = (", ".join(node.id for node in due) +
                    ": a different greyd build is installed; restart the nodes "
                    "one at a time: systemctl restart greyd")
         for node in self.cluster.nodes:

@@ -40,6 +40,11 @@ class Zones(ClusterTest):
             node.kill()
         cluster.create_token("needs-the-control-group", "admin")
         cluster.put("key", "value")
+        problems = survivor.document(STATUS)["problems"]
+        self.assertIn("zone a is down: none of its nodes responds", problems)
+        self.assertRegex("\n".join(problems), r"nodes are down: node-1 \(since \S+\), node-2 \(since ")
+        cluster.nodes[0].start()
+        wait_until(lambda: "zones.down" not in str(survivor.document(STATUS)), PATIENCE_S, "zone a is back")
 
     def test_a_followers_status_has_the_settings_that_it_has_just_changed(self):
         cluster = self.start(AccessCluster, 2)

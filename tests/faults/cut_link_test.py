@@ -24,7 +24,7 @@ class CutLink(ClusterTest):
 
     def expect_relay(self, cluster):
         for own, other in (("node-1", "node-2"), ("node-2", "node-1")):
-            text = f"node {own}: no direct link to {other}"
+            text = f"{own}: no direct link to {other}"
             wait_until(lambda: text in problems(cluster.nodes[0]), PATIENCE_S, text, 0.1)
         self.assertIn("relayed through node-3", problems(cluster.nodes[2]))
         cluster.wait_healthy(PATIENCE_S)

@@ -118,7 +118,7 @@ class DiskFull(ClusterTest):
                 disk.fill()
             # A node's status tells of all others too.
             seen = self.says_so(writer)
-            return all(any(f"node {node.id}," in text for text in seen) for node in full)
+            return all(any(text.startswith(f"{node.id}, ") for text in seen) for node in full)
 
         moment = time.monotonic()
         answers, kept = self.write_until(writer, said, NOTICED_S, "the full nodes say so")

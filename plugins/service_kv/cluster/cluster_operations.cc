@@ -51,7 +51,11 @@ void add_cluster_actions(ClusterVerbs* verbs, Transfers* transfers, ReplicaCheck
                 ? Document{200, checks->json()}
                 : error_document(503, "starting", "this node has not joined a cluster yet", true));
   };
+  const auto settings = [verbs](const VerbRequest& request, const Respond& respond) {
+    verbs->get_settings(request.deadline_ns, respond);
+  };
   actions->insert({
+      {"settings/get", {KvPermission::cluster_read, AdminKind::report, settings}},
       {"jobs/list", {KvPermission::cluster_read, AdminKind::report, on_leader}},
       {"jobs/get", {KvPermission::cluster_read, AdminKind::report, on_leader}},
       {"jobs/cancel", {KvPermission::cluster_write, AdminKind::change, on_leader}},

@@ -27,6 +27,8 @@ class ClusterVerbs final : public Component, private Task {
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   // Carries it out, or passes it to the node that leads. `done` once, by the deadline.
   void request(VerbRequest request, Done done);
+  // Responds from this node's control state, so it needs no quorum.
+  void get_settings(uint64_t deadline_ns, const Done& done);
   // This node has left the cluster: from now on it responds from its last control state.
   void set_expelled(const std::string& why) override;
   void stop(Stopped stopped) override;

@@ -14,6 +14,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr uint64_t kConfirmBalanceNs = 1'000'000'000;
+constexpr uint64_t kConfirmSettingsNs = 1'000'000'000;
 
 // Takes back what the job has begun; "" or why it cannot be taken back any more.
 std::string take_back(ControlState* state, Job* job, uint64_t now_ms) {
@@ -260,6 +261,20 @@ void ClusterVerbs::rotate_key(const VerbRequest& request, Done done) {
     return rotate_gossip_key(state, fresh, now_ms);
   };
   begin("the key of gossip", rotate, request.deadline_ns, std::move(done));
+}
+
+void ClusterVerbs::get_settings(uint64_t deadline_ns, const Done& done) {
+  const auto respond = [this, done] {
+    if (state() && expelled_.empty()) return done({200, json::serialize(settings_of(*state()))});
+    done(error_document(503, "starting",
+                        "this node has not loaded the cluster state, or is not a member", true));
+  };
+  if (!topology_ || !expelled_.empty()) return respond();
+  // Without a quorum, readers must not queue up in front of a recovery's changes.
+  if (!control_->writer()->idle()) return respond();
+  // Deferred, because the writer learns of a new state just before this component does.
+  catch_up(std::min(deadline_ns, loop_->now_ns() + kConfirmSettingsNs),
+           [this, respond] { post(loop_, respond); });
 }
 
 void ClusterVerbs::set(const VerbRequest& request, Done done) {

@@ -20,7 +20,8 @@ struct MemberView {
   bool linked = false;                 // or this node itself
   std::optional<MemberHealth> health;  // of the membership plugin, if there is one
   std::string api_address;
-  std::string version;  // "": unknown
+  std::string version;         // "": unknown
+  uint64_t down_since_ms = 0;  // 0: it has responded
 };
 
 // What was gathered.

@@ -41,7 +41,7 @@ inline void add_estimates(const Usage& usage, boost::json::object* out) {
 }
 
 inline std::string node_label(const ClusterView& view, uint32_t number) {
-  return view.topology ? std::string("node ") + view.topology->node_id(number) : "this node";
+  return view.topology ? view.topology->node_id(number) : "this node";
 }
 
 // "a, b, c, d, e and 2 more"

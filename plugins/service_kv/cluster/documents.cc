@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cluster/backup_status.h"
 #include "cluster/document_values.h"
 #include "cluster/findings.h"
 #include "cluster/observe.h"
@@ -109,7 +110,7 @@ Document status_document(const ClusterView& view) {
       view.topology ? json::value(view.topology->members.size()) : json::value(nullptr);
   out["fault_tolerance"] = groups.empty() ? json::value(nullptr) : json::value(tolerance);
   out["shards"] = std::move(shards);
-  out["problems"] = problem_messages(view);
+  out["problems"] = problem_messages(view, /*with_backups=*/true);
   out["findings"] = problem_findings(view);
   json::array notices;
   add_notices(view, &notices);
@@ -118,6 +119,9 @@ Document status_document(const ClusterView& view) {
   out["zones"] = zones_of(view, &notices);
   out["notices"] = std::move(notices);
   add_estimates(cluster_usage(view), &out);
+  const auto backups = view.topology ? backup_reports_of(*view.topology->control) : BackupReports();
+  out["newest_restore_point_ms"] = known(newest_restore_point_ms(backups));
+  out["backups"] = describe_backup_reports(backups, view.as_of_ms);
   return {200, serialized(std::move(out), view)};
 }
 
@@ -179,6 +183,7 @@ Document members_document(const ClusterView& view) {
       out["api_addr"] = seen.api_address.empty() ? member.api_address : seen.api_address;
       out["state"] = state_name(member.state);
       out["health"] = health_of(seen);
+      out["down_since_ms"] = known(seen.down_since_ms);
       out["role"] = control_role(view, control, member.number);
       out["version"] = known(seen.version);
       out["shards"] = shards;
@@ -273,7 +278,8 @@ Document ready_document(const ClusterView& view) {
   json::object out;
   out["ready"] = ready;
   out["state"] = state_name(state);
-  if (!ready) out["reasons"] = problem_messages(view);
+  // This document needs no permission, and backups do not affect readiness.
+  if (!ready) out["reasons"] = problem_messages(view, /*with_backups=*/false);
   return {ready ? 200u : 503u, serialized(std::move(out), view)};
 }
 

@@ -37,8 +37,7 @@ TEST_F(ServiceTest, StatusNamesANodeThatCameBackWithAnOlderCopy) {
   EXPECT_EQ(status.document.at("state"), "healthy");
   const auto& problems = status.document.at("problems").as_array();
   ASSERT_EQ(problems.size(), 1u);
-  EXPECT_EQ(problems[0],
-            "node node-2: started with a rolled-back data directory and is catching up");
+  EXPECT_EQ(problems[0], "node-2: started with a rolled-back data directory and is catching up");
 }
 
 TEST_F(ServiceTest, WhatAllReplicasOfANodeHaveInCommonIsSaidOnce) {
@@ -47,7 +46,7 @@ TEST_F(ServiceTest, WhatAllReplicasOfANodeHaveInCommonIsSaidOnce) {
   const auto problems = document(1, "cluster/status").document.at("problems").as_array();
   ASSERT_EQ(problems.size(), 1u);
   EXPECT_EQ(problems[0],
-            "node node-2, the control group, shard 0, shard 1, shard 2, shard 3 and 4 more: "
+            "node-2, the control group, shard 0, shard 1, shard 2, shard 3 and 4 more: "
             "its engine is new");
 }
 

@@ -4,10 +4,12 @@
 #include <map>
 #include <utility>
 
+#include "cluster/backup_status.h"
 #include "cluster/document_values.h"
 #include "cluster/job_blockers.h"
 #include "cluster/observe.h"
 #include "cluster/replica_problems.h"
+#include "cluster/time_text.h"
 #include "layout/placement.h"
 #include "layout/recovery_reports.h"
 
@@ -30,9 +32,11 @@ class ProblemFinder {
     if (view_.topology) {
       add_membership(*view_.topology->control);
       add_recoveries(*view_.topology->control);
-      add_silent_nodes();
+      add_down_zones();
+      add_down_nodes();
       add_quorums();
       add_replicas();
+      add_backup_problems(backup_reports_of(*view_.topology->control), view_.as_of_ms, &found_);
     }
     return std::move(found_);
   }
@@ -110,12 +114,34 @@ class ProblemFinder {
     }
   }
 
-  void add_silent_nodes() {
-    Problem problem{ProblemCode::no_response, "not responding to this node"};
-    for (const auto& [number, member] : view_.members) {
-      if (!view_.reports.contains(number)) problem.nodes.insert(number);
+  void add_down_zones() {
+    std::map<std::string, std::set<uint32_t>> zones;
+    for (const Member* member : view_.topology->members) {
+      if (member->zone.empty() || member->state == MemberPhase::joining) continue;
+      zones[member->zone].insert(member->number);
     }
-    add_for_nodes(std::move(problem));
+    const auto responds = [this](uint32_t node) { return view_.reports.contains(node); };
+    for (const auto& [zone, nodes] : zones) {
+      if (std::ranges::any_of(nodes, responds)) continue;
+      found_.push_back(
+          {ProblemCode::zone_down, "zone " + zone + " is down: none of its nodes responds", nodes});
+    }
+  }
+
+  void add_down_nodes() {
+    Problem problem{ProblemCode::no_response, ""};
+    std::vector<std::string> entries;
+    for (const auto& [number, member] : view_.members) {
+      if (view_.reports.contains(number)) continue;
+      const std::string since = "since " + rfc3339_text(member.down_since_ms) + ")";
+      problem.nodes.insert(number);
+      problem.message = node_label(view_, number) + " is down (no response " + since;
+      entries.push_back(node_label(view_, number) + " (" + since);
+    }
+    if (entries.size() > 1) {
+      problem.message = std::to_string(entries.size()) + " nodes are down: " + first_names(entries);
+    }
+    if (!entries.empty()) found_.push_back(std::move(problem));
   }
 
   // Adds the group, and the nodes whose replicas it lacks.
@@ -210,9 +236,12 @@ std::vector<Problem> find_problems(const ClusterView& view) {
   return ProblemFinder(view).find();
 }
 
-boost::json::array problem_messages(const ClusterView& view) {
+boost::json::array problem_messages(const ClusterView& view, bool with_backups) {
   boost::json::array out;
   for (const Problem& problem : view.problems) {
+    const bool is_backup =
+        problem.code == ProblemCode::backup_overdue || problem.code == ProblemCode::backup_failed;
+    if (is_backup && !with_backups) continue;
     // A replica with two problems describes both in one message.
     if (out.empty() || out.back() != problem.message.c_str()) out.emplace_back(problem.message);
   }

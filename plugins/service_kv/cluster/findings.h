@@ -13,7 +13,7 @@ namespace grey::kv {
 std::vector<Problem> find_problems(const ClusterView& view);
 
 // `view.problems` as the fields `problems` and `findings` of the status.
-boost::json::array problem_messages(const ClusterView& view);
+boost::json::array problem_messages(const ClusterView& view, bool with_backups);
 boost::json::array problem_findings(const ClusterView& view);
 
 }  // namespace grey::kv

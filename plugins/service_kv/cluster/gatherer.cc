@@ -38,7 +38,7 @@ Gatherer::Gatherer(RouterShared* shared, ClusterSettings yaml, const Genesis* ge
 }
 
 void Gatherer::on_peer_down(uint32_t number, PeerDown /*reason*/) noexcept {
-  if (topology_ && topology_->control->member(number)) {
+  if (!topology_ || topology_->control->member(number)) {
     history_.link_lost(number, host_->clock()->wall_ms());
   }
 }
@@ -292,6 +292,9 @@ void Gatherer::fill_members() {
     out.linked = self || shared_->routers[0]->linked_to(member->number);
     if (const auto found = health.health.find(member->node_id); found != health.health.end()) {
       out.health = found->second;
+    }
+    if (!view_.reports.contains(member->number)) {
+      out.down_since_ms = history_.down_since_ms(member->number, view_.as_of_ms);
     }
     out.api_address = member->api_address;
     PeerInfo info{};

@@ -114,6 +114,17 @@ constexpr ProblemKind kProblemKinds[] = {
     {ProblemCode::restart_pending, "versions.restart_pending", kWarning,
      "Restart the named nodes one at a time, and wait for a healthy cluster in between.", kOnNode,
      "systemctl restart greyd"},
+    {ProblemCode::zone_down, "zones.down", kCritical,
+     "Check the zone's power and network. Its nodes rejoin automatically when they are back.",
+     kOnClient, "greyctl cluster members"},
+    {ProblemCode::backup_overdue, "backup.overdue", kWarning,
+     "Check that the backup agent is running, and read its log. If the repository is retired, run "
+     "greyctl cluster set --forget-repository NAME.",
+     kOnClient, "greyctl backup list --from REPOSITORY"},
+    {ProblemCode::backup_failed, "backup.failed", kWarning,
+     "Correct the error; the next stored backup clears it. If the repository is retired, run "
+     "greyctl cluster set --forget-repository NAME.",
+     kOnClient, "greyctl backup list --from REPOSITORY"},
 };
 
 constexpr bool has_every_code_in_order() {

@@ -44,6 +44,9 @@ enum class ProblemCode {
   certificate_expiry,
   crl_expired,
   restart_pending,
+  zone_down,
+  backup_overdue,
+  backup_failed,
   count,
 };
 

@@ -18,9 +18,18 @@ uint64_t ProblemHistory::onset_ms(ProblemCode code, uint32_t node, uint64_t now_
   return code == ProblemCode::no_response && lost != link_lost_ms_.end() ? lost->second : now_ms;
 }
 
-void ProblemHistory::stamp(std::vector<Problem>* problems, uint64_t now_ms) {
+void ProblemHistory::note_sample(uint64_t now_ms) {
   if (now_ms > sampled_ms_ + kMaxProblemGapMs) onsets_ms_.clear();
   sampled_ms_ = now_ms;
+}
+
+uint64_t ProblemHistory::down_since_ms(uint32_t node, uint64_t now_ms) {
+  note_sample(now_ms);
+  return std::min(now_ms, onset_ms(ProblemCode::no_response, node, now_ms));
+}
+
+void ProblemHistory::stamp(std::vector<Problem>* problems, uint64_t now_ms) {
+  note_sample(now_ms);
   Onsets current;
   for (Problem& problem : *problems) {
     problem.since_ms = now_ms;

@@ -19,6 +19,8 @@ class ProblemHistory {
  public:
   void link_lost(uint32_t node, uint64_t now_ms) { link_lost_ms_.emplace(node, now_ms); }
   void link_restored(uint32_t node);
+  // For a node that does not respond now: the time that stamp() will give it.
+  uint64_t down_since_ms(uint32_t node, uint64_t now_ms);
   // Sets `since_ms` of all current problems, and forgets the others. A problem is identified by its
   // code and nodes, because its message and groups change while it lasts.
   void stamp(std::vector<Problem>* problems, uint64_t now_ms);
@@ -26,6 +28,7 @@ class ProblemHistory {
  private:
   using Onsets = std::map<std::pair<ProblemCode, uint32_t>, uint64_t>;
 
+  void note_sample(uint64_t now_ms);
   uint64_t onset_ms(ProblemCode code, uint32_t node, uint64_t now_ms) const;
 
   Onsets onsets_ms_;

@@ -21,22 +21,31 @@ uint32_t common_level(const ControlState& state, const Observations& seen) {
 std::string why_not_finalize(const ControlState& state, const Observations& seen) {
   uint32_t highest = state.cluster.level;
   for (const auto& [number, node] : seen.nodes) highest = std::max(highest, node.highest_level);
-  std::string away;
-  std::string older;
+  std::vector<std::string> away;
+  std::vector<std::string> older;
   for (const auto& [number, member] : state.members) {
     if (!member.belongs()) continue;
     const auto node = seen.nodes.find(number);
-    std::string* names = node == seen.nodes.end()               ? &away
-                         : node->second.highest_level < highest ? &older
-                                                                : nullptr;
-    if (names) *names += (names->empty() ? "" : ", ") + member.node_id;
+    if (node == seen.nodes.end()) {
+      away.push_back(member.node_id);
+    } else if (node->second.highest_level < highest) {
+      older.push_back(member.node_id);
+    }
+  }
+  const auto list = [](const std::vector<std::string>& names) {
+    std::string text;
+    for (const std::string& name : names) text.append(text.empty() ? "" : ", ").append(name);
+    return text;
+  };
+  if (away.size() == 1) {
+    return away[0] + " is down, so its version is unknown: start it, or remove it from the cluster";
   }
   if (!away.empty()) {
-    return away +
-           " does not respond, so its version is unknown: start it, or remove it from the cluster";
+    return list(away) +
+           " are down, so their versions are unknown: start them, or remove them from the cluster";
   }
-  if (!older.empty()) return older + " runs an older version: upgrade it first";
-  return "";
+  if (older.size() == 1) return older[0] + " runs an older version: upgrade it first";
+  return older.empty() ? "" : list(older) + " run an older version: upgrade them first";
 }
 
 std::vector<std::string> without_next_level(const ControlState& state, const Observations& seen) {

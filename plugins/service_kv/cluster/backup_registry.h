@@ -1,0 +1,73 @@
+// Serves the actions that report, list and forget backup repositories, and exports their gauges.
+// The node that receives a change writes it to the control state.
+#ifndef GREY_SERVICE_KV_CLUSTER_BACKUP_REGISTRY_H_
+#define GREY_SERVICE_KV_CLUSTER_BACKUP_REGISTRY_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/admin_operations.h"
+#include "control/control.h"
+#include "layout/backup_reports.h"
+
+namespace grey::kv {
+
+// On loop 0. Changes are batched and paced, because each write of the control state invalidates a
+// placement plan that is in progress.
+class BackupRegistry final : public Component {
+ public:
+  BackupRegistry(Host* host, Control* control);
+
+  void add_actions(AdminTable* actions);
+  void set_topology(const std::shared_ptr<const Topology>& topology) override;
+  void set_expelled(const std::string& why) override;
+  void stop(Stopped stopped) override;
+
+ private:
+  struct Change {
+    // As ControlWriter::Edit.
+    bool edit(uint64_t now_ms, ControlState* state);
+    Document failure() const;
+
+    AdminOperation::Respond respond;
+    uint64_t deadline_ns = 0;
+    std::string name;
+    std::optional<BackupReport> report;  // none: the repository is forgotten
+    bool proposed = false;               // in any attempt
+    // Of the latest attempt.
+    Document response;
+    bool too_early = false;  // the cluster is still raising its feature level
+  };
+
+  bool is_serving() const { return serving_ && !closed_; }
+  Document list() const;
+  void enqueue(const VerbRequest& request, const AdminOperation::Respond& respond, bool forgets);
+  void write();
+  void written(KvCode code);
+  void finish_batch(KvCode code);
+  void update_gauges();
+
+  Host* const host_;
+  Loop* const loop_;
+  Control* const control_;
+  BackupReports reports_;
+  bool serving_ = false;
+  bool loaded_ = false;  // the control state
+  bool closed_ = false;  // stopped or expelled
+  std::vector<Change> waiting_;
+  std::vector<Change> batch_;  // being written
+  uint64_t next_write_ns_ = 0;
+  FunctionTask write_task_{[this] { write(); }};
+  FunctionTask gauge_task_{[this] { update_gauges(); }};
+  Ref<Timer> write_timer_;
+  Ref<Timer> gauge_timer_;
+  const Ref<Instrument> newest_;
+  const Ref<Instrument> overdue_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_CLUSTER_BACKUP_REGISTRY_H_

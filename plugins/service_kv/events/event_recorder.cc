@@ -1,0 +1,100 @@
+#include "events/event_recorder.h"
+
+#include <boost/json.hpp>
+#include <utility>
+
+#include "cluster/time_text.h"
+#include "events/control_events.h"
+#include "request/router.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kEventSamplePeriodNs = 2'000'000'000;
+
+// On the router's loop. A replica that is being moved away may never hear from a leader again.
+void sample_leaders(Router* router, ReplicaSample* sample) {
+  if (!router->serving()) return;
+  const Topology& topology = *router->current_topology();
+  for (const ShardReplica* replica : router->replicas()) {
+    const uint32_t group = replica->group_number();
+    if (!replica->group() || !topology.control->groups[group].on(topology.own_number)) continue;
+    GroupStatus status{};
+    status.struct_size = sizeof(status);
+    replica->group()->status(&status);
+    if (status.role != GroupRole::failed) sample->leaders.emplace(group, status.leader);
+  }
+}
+
+}  // namespace
+
+EventRecorder::EventRecorder(RouterShared* shared)
+    : shared_(shared),
+      host_(shared->host),
+      started_ms_(now_ms()),
+      timer_(Ref<Timer>::adopt(host_->loop(0)->make_timer(this))) {
+  Identity own{};
+  own.struct_size = sizeof(own);
+  host_->identity(&own);
+  node_id_ = own.node_id;
+  log_.add({started_ms_,
+            "node_started",
+            EventSeverity::info,
+            node_id_ + " started with version " + own.version,
+            {node_id_}});
+  host_->peers()->add_observer(host_->loop(0), this);
+}
+
+void EventRecorder::add_documents(AdminTable* documents) {
+  const auto list = [this](const VerbRequest&, const AdminOperation::Respond& respond) {
+    boost::json::object out;
+    out["events"] = log_.json();
+    out["node"] = node_id_;
+    out["since"] = rfc3339_text(started_ms_);
+    out["dropped"] = log_.dropped();
+    out["as_of_ms"] = now_ms();
+    respond({200, boost::json::serialize(out)});
+  };
+  documents->insert({"cluster/events", {KvPermission::cluster_read, AdminKind::report, list}});
+}
+
+void EventRecorder::set_topology(const std::shared_ptr<const Topology>& topology) {
+  if (!timer_) return;
+  const std::shared_ptr<const Topology> before = std::exchange(topology_, topology);
+  if (!before) return run();
+  // Without a revision, the state is only the node's guess from its bootstrap record.
+  if (before->control->revision != 0 && topology->control->revision > before->control->revision) {
+    add_control_events(*before->control, *topology->control, now_ms(), &log_);
+  }
+}
+
+// Each step returns to loop 0, so that none begins after stop().
+void EventRecorder::sample_loop(uint32_t index, const std::shared_ptr<ReplicaSample>& sample) {
+  if (!timer_) return;
+  if (index == shared_->routers.size()) return sampled(sample.get());
+  Router* router = shared_->routers[index].get();
+  post(router->own_loop(), [this, router, index, sample] {
+    sample_leaders(router, sample.get());
+    post(host_->loop(0), [this, index, sample] { sample_loop(index + 1, sample); });
+  });
+}
+
+void EventRecorder::sampled(ReplicaSample* sample) {
+  sample->corrupt = shared_->corrupt->groups();
+  sample->corrupt.merge(shared_->corrupt->groups(ReplicaMark::outvoted));
+  nodes_.tick(*topology_->control);
+  replicas_.add_sample(*sample, *topology_, now_ms());
+  timer_->arm(host_->loop(0)->now_ns() + kEventSamplePeriodNs);
+}
+
+void EventRecorder::set_expelled(const std::string& /*why*/) {
+  timer_ = {};
+}
+
+void EventRecorder::stop(Stopped stopped) {
+  host_->peers()->remove_observer(host_->loop(0), this);
+  timer_ = {};
+  stopped();
+}
+
+}  // namespace grey::kv

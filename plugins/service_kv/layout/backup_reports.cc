@@ -1,0 +1,112 @@
+#include "layout/backup_reports.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "grey/glue/wire.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint8_t kBackupReportVersion = 1;
+constexpr char kBackupReportPrefix[] = "backup/";
+constexpr uint64_t kOneOffErrorLifetimeMs = uint64_t{48} * 3'600'000;
+// Every node reloads the control state after a write, so identical reports are rarely stored.
+constexpr uint64_t kIdenticalReportPeriodMs = 3'600'000;
+
+bool evict_backup_report(const BackupReports& reports, const BackupReport& newcomer,
+                         ControlState* state) {
+  const auto victim = std::ranges::min_element(reports, {}, [](const auto& each) {
+    return std::pair(each.second.is_scheduled(), each.second.updated_ms);
+  });
+  if (victim->second.is_scheduled() && !newcomer.is_scheduled()) return false;
+  return erase_backup_report(victim->first, state);
+}
+
+}  // namespace
+
+uint64_t BackupReport::age_ms(uint64_t now_ms) const {
+  return now_ms - std::min(now_ms, newest_ms != 0 ? newest_ms : first_ms);
+}
+
+bool BackupReport::is_failing(uint64_t now_ms) const {
+  return !error.empty() && (is_scheduled() || now_ms < updated_ms + kOneOffErrorLifetimeMs);
+}
+
+std::string encode_backup_report(const BackupReport& report) {
+  std::string record;
+  WireWriter<std::string> out(&record);
+  out.number(kBackupReportVersion);
+  out.text(report.repository);
+  out.number(report.newest_ms);
+  out.number(report.max_age_ms);
+  out.number(static_cast<uint8_t>(report.continuous));
+  out.text(report.error);
+  out.number(report.first_ms);
+  out.number(report.updated_ms);
+  return record;
+}
+
+std::optional<BackupReport> decode_backup_report(std::string_view record) {
+  WireReader in(view_of(record));
+  if (in.number<uint8_t>() != kBackupReportVersion) return std::nullopt;
+  BackupReport report;
+  report.repository = std::string(in.text());
+  report.newest_ms = in.number<uint64_t>();
+  report.max_age_ms = in.number<uint64_t>();
+  report.continuous = in.number<uint8_t>() != 0;
+  report.error = std::string(in.text());
+  report.first_ms = in.number<uint64_t>();
+  report.updated_ms = in.number<uint64_t>();
+  if (!in.done()) return std::nullopt;
+  return report;
+}
+
+BackupReports backup_reports_of(const ControlState& state) {
+  const std::string prefix = kBackupReportPrefix;
+  BackupReports reports;
+  for (auto next = state.others.lower_bound(prefix);
+       next != state.others.end() && next->first.starts_with(prefix); ++next) {
+    if (auto report = decode_backup_report(next->second)) {
+      reports.emplace(next->first.substr(prefix.size()), std::move(*report));
+    }
+  }
+  return reports;
+}
+
+uint64_t newest_restore_point_ms(const BackupReports& reports) {
+  uint64_t newest_ms = 0;
+  for (const auto& [name, report] : reports) newest_ms = std::max(newest_ms, report.newest_ms);
+  return newest_ms;
+}
+
+BackupReportOutcome store_backup_report(const std::string& name, BackupReport report,
+                                        uint64_t now_ms, ControlState* state) {
+  const BackupReports reports = backup_reports_of(*state);
+  report.first_ms = now_ms;
+  if (const auto found = reports.find(name); found != reports.end()) {
+    const BackupReport& stored = found->second;
+    report.newest_ms = std::max(report.newest_ms, stored.newest_ms);
+    if (!report.is_scheduled() && stored.is_scheduled()) {
+      report.max_age_ms = stored.max_age_ms;
+      report.continuous = stored.continuous;
+    }
+    report.first_ms = stored.first_ms;
+    report.updated_ms = stored.updated_ms;
+    if (report == stored && now_ms < stored.updated_ms + kIdenticalReportPeriodMs) {
+      return BackupReportOutcome::unchanged;
+    }
+  } else if (reports.size() >= kMaxBackupRepositories &&
+             !evict_backup_report(reports, report, state)) {
+    return BackupReportOutcome::too_many;
+  }
+  report.updated_ms = now_ms;
+  state->others[kBackupReportPrefix + name] = encode_backup_report(report);
+  return BackupReportOutcome::stored;
+}
+
+bool erase_backup_report(const std::string& name, ControlState* state) {
+  return state->others.erase(kBackupReportPrefix + name) != 0;
+}
+
+}  // namespace grey::kv
