@@ -5,6 +5,7 @@ import unittest
 
 from greyctl_test import NodeTest, error, run
 
+HOUR_MS = 3_600_000
 LATE = {"id": "a", "responded": True, "version": "0.2.0", "highest_feature_level": 3, "started_ms": None,
         "disk": {"free_bytes": 5e10}}
 COMPLETE = LATE | {"started_ms": 1, "clock_offset_ms": 0, "clock_error_ms": 0, "links": [], "dns": [],
@@ -97,9 +98,18 @@ class FaultToleranceTest(NodeTest):
             command = f"greyctl cluster set replication_factor={needed}"
             self.assertEqual(self.advice(), [("quorum.few_replicas", command)])
             self.assertIn(command, self.add_member())
-        for case in ((3, 1, 0), (4, 3, 1), (6, 5, 2), (9, 7, 3), (5, None, 1), (4, 3, 1, "healthy", 1)):
+        for case in ((1, 1, 0), (2, 2, 0), (4, 3, 1), (6, 5, 2), (9, 7, 3), (5, None, 1), (4, 3, 1, "healthy", 1)):
             self.describe(*case)
             self.assertEqual((self.advice(), self.add_member()), ([], ""), case)
+
+    def test_a_single_copy_on_several_nodes_is_a_fault(self):
+        for members, needed in ((2, 2), (3, 3), (5, 3)):
+            self.describe(members, 1, 0)
+            self.assertEqual(self.advice(),
+                             [("quorum.no_redundancy", f"greyctl cluster set replication_factor={needed}")])
+            self.assertEqual(run("doctor", "--endpoint", self.node.url).returncode, 1)
+        self.describe(3, 2, 0)
+        self.assertEqual(self.advice(), [("quorum.few_replicas", "greyctl cluster set replication_factor=3")])
 
     def test_other_causes_are_reported_only_for_a_healthy_cluster(self):
         self.describe(5, 5, 1)
@@ -113,6 +123,29 @@ class FaultToleranceTest(NodeTest):
         self.assertEqual(self.add_member("-o", "json"), "")
         self.node.answers["GET", "/v1/cluster/stats"] = error(403, "forbidden", "no")
         self.assertEqual(self.add_member(), "")
+
+
+class StoredBackupsTest(NodeTest):
+    def findings(self, stored_h, served_h, max_age_h, *flags):
+        """Ages are in hours; None: there is no such backup."""
+        now = 1000 * HOUR_MS
+        stored, served = (None if age is None else now - age * HOUR_MS for age in (stored_h, served_h))
+        self.node.document("/v1/cluster/status", {"state": "healthy", "as_of_ms": now,
+                                                  "newest_restore_point_ms": stored,
+                                                  "backups": [{"max_age_ms": max_age_h * HOUR_MS}]})
+        self.node.document("/v1/cluster/diagnostics", {"as_of_ms": now, "last_backup_ms": served, "nodes": [COMPLETE]})
+        report = json.loads(run("doctor", "-o", "json", "--endpoint", self.node.url, *flags).stdout)
+        return [each["id"] for each in report["findings"] if each["id"].startswith("backup.")]
+
+    def test_without_a_schedule_the_newer_of_restore_point_and_download_counts(self):
+        self.assertEqual(self.findings(1, None, 0), [])
+        self.assertEqual(self.findings(100, 1, 0), [])
+        self.assertEqual(self.findings(100, 200, 0), ["backup.old"])
+
+    def test_with_a_schedule_only_restore_points_count(self):
+        self.assertEqual(self.findings(100, 100, 200), [])
+        self.assertEqual(self.findings(100, 1, 200, "--max-backup-age", "26h"), ["backup.old"])
+        self.assertEqual(self.findings(None, 1, 200), ["backup.none"])
 
 
 if __name__ == "__main__":

@@ -98,7 +98,7 @@ class FakeNode:
                 self.end_headers()
                 self.wfile.write(content)
 
-            do_GET = do_PUT = do_POST = do_DELETE = answer
+            do_GET = do_PUT = do_POST = do_PATCH = do_DELETE = answer
 
             def log_message(self, *_):
                 pass
@@ -707,6 +707,19 @@ class TerminalTest(NodeTest):
                                     stdout=full, stderr=subprocess.PIPE, timeout=DEADLINE_S, check=False)
         self.assertEqual(result.returncode, 1)
         self.assertIn(b"could not be written", result.stderr)
+
+
+class OlderNodeTest(NodeTest):
+    def test_settings_are_read_with_an_empty_change(self):
+        self.node.answers["GET", "/v1/cluster/settings"] = error(405, "method_not_allowed", "use PATCH")
+        self.node.answers["PATCH", "/v1/cluster/settings"] = 200, {}, b'{"replication_factor":3}'
+        self.assertRegex(self.run_ok("cluster", "set"), b"replication_factor: +3")
+        self.assertEqual(self.node.requests[-1][3], b"{}")
+
+    def test_events_name_the_release_that_they_need(self):
+        result = run("cluster", "events", "--endpoint", self.node.url)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn(b"needs release 0.3", result.stderr)
 
 
 if __name__ == "__main__":

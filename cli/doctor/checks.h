@@ -22,8 +22,10 @@ std::vector<CheckResult> run_checks(const Documents& documents, BackupAgeLimit m
 CheckResult check_nodes(const Documents& documents);
 CheckResult check_quorum(const Documents& documents);
 CheckResult check_hot_shards(const Documents& documents);
-CheckResult check_backup(const Documents& documents, BackupAgeLimit max_age);
 CheckResult check_jobs(const Documents& documents);
+
+// backup_check.cc
+CheckResult check_backup(const Documents& documents, BackupAgeLimit max_age);
 
 // quota_check.cc
 CheckResult check_quotas(const Documents& documents);

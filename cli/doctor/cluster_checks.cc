@@ -1,4 +1,4 @@
-// Checks of the cluster as a whole: members, quorum, load, backups and jobs.
+// Checks of the cluster as a whole: members, quorum, load and jobs.
 #include <algorithm>
 #include <set>
 
@@ -15,7 +15,6 @@ namespace {
 constexpr double kHotMinimumPerS = 1000;
 constexpr double kHotFactor = 5;  // Times the mean of the other shards.
 constexpr size_t kListedHotShards = 5;
-constexpr std::chrono::milliseconds kDefaultMaxBackupAge = std::chrono::hours(48);
 constexpr double kJobStepLimitMs = 2 * 60'000;
 constexpr double kJobFirstMoveLimitMs = 30 * 60'000;
 constexpr double kJobLimitMs = 24 * 60 * 60'000;
@@ -89,6 +88,14 @@ std::vector<std::string> nodes_linked_to(const Documents& documents, const std::
   return linked;
 }
 
+std::string down_since_suffix(const Documents& documents, const std::string& id) {
+  for (const boost::json::value& node : list_at(documents.members.body, "members")) {
+    const std::string since = time_field(node, "down_since_ms");
+    if (field(node, "id") == id && !since.empty()) return " since " + since;
+  }
+  return "";
+}
+
 std::vector<std::string> as_node_list(const std::string& id) {
   return id.empty() ? std::vector<std::string>() : std::vector{id};
 }
@@ -146,19 +153,26 @@ CheckResult check_nodes(const Documents& documents) {
     const size_t count = nodes_reporting(documents, "id", &result).size();
     result.summary = std::to_string(count) + " of " + std::to_string(count) + " responding";
   }
+  // Members cannot be replaced without a quorum.
+  const boost::json::value& status = documents.status.body;
+  const boost::json::value& shards = value_at(status, "shards");
+  const bool has_quorum = !field(status, "leader").empty() &&
+                          number_at(shards, "with_leader") == number_at(shards, "total");
   for (const std::string& id : silent) {
     const std::vector<std::string> linked = nodes_linked_to(documents, id);
     result.findings.push_back(
         {.id = "nodes.no_response",
          .severity = Severity::critical,
          .nodes = {id},
-         .cause = id + " does not respond to " + field(documents.diagnostics.body, "node") +
-                  (linked.empty() ? ": greyd is stopped, or its machine is down or cut off."
-                                  : ", but is still connected to " + joined(linked) +
+         .cause = id + " is down (no response to " + field(documents.diagnostics.body, "node") +
+                  down_since_suffix(documents, id) +
+                  (linked.empty() ? "): greyd is stopped, or its machine is off or cut off."
+                                  : "), but is still connected to " + joined(linked) +
                                         ": it is frozen, overloaded or partly cut off."),
-         .remedy = "Find out why, and start or restart it. If the machine is permanently lost, "
-                   "replace it "
-                   "with greyctl cluster replace-member.",
+         .remedy = has_quorum ? "Find out why, and start or restart it. If the machine is "
+                                "permanently lost, replace it with greyctl cluster replace-member."
+                              : "Find out why, and start or restart it. Members cannot be replaced "
+                                "or removed until the cluster has a quorum again.",
          .command = "systemctl status greyd --no-pager",
          .run_on = id});
   }
@@ -243,31 +257,6 @@ CheckResult check_hot_shards(const Documents& documents) {
     if (loads[i].total() < std::max(kHotMinimumPerS, kHotFactor * others_mean)) break;
     result.findings.push_back(hot_shard_finding(loads[i], others_mean, documents.stats.body));
   }
-  return result;
-}
-
-CheckResult check_backup(const Documents& documents, BackupAgeLimit max_age) {
-  CheckResult result{.id = "backup"};
-  const auto now_ms = number_at(documents.diagnostics.body, "as_of_ms");
-  const auto last_ms = number_at(documents.diagnostics.body, "last_backup_ms");
-  const auto limit_ms = static_cast<double>(max_age.value_or(kDefaultMaxBackupAge).count());
-  const double age_ms = now_ms && last_ms ? std::max(0.0, *now_ms - *last_ms) : 0;
-  if (now_ms && last_ms && age_ms <= limit_ms) {
-    result.summary = "the last one is " + span_text(age_ms) + " old";
-    return result;
-  }
-  // Only the node that served a backup records it, so a missing report may hide a newer one.
-  nodes_reporting(documents, "config", &result);
-  if (!result.unknown.empty()) return result;
-  result.findings.push_back(
-      {.id = last_ms ? "backup.old" : "backup.none",
-       .severity = last_ms || max_age ? Severity::warning : Severity::advice,
-       .cause = last_ms ? "The last backup is " + span_text(age_ms) + " old; the limit is " +
-                              span_text(limit_ms) + "."
-                        : "No member has recorded a backup.",
-       .remedy = last_ms ? "Take a backup now, and check the job that should have taken it."
-                         : "Take a backup, and schedule one daily.",
-       .command = "greyctl snapshot create --output \"grey-$(date +%Y%m%dT%H%M%S).snap\""});
   return result;
 }
 

@@ -25,6 +25,29 @@ std::string shortfall_text(size_t tolerated, size_t members) {
          std::to_string(expected_tolerance(members)) + ".";
 }
 
+// Joining members do not count: a small cluster raises its factor once they are active.
+std::optional<Finding> redundancy_finding(const Documents& documents) {
+  const double factor = number_at(documents.stats.body, "replication_factor").value_or(0);
+  const auto members = static_cast<size_t>(std::ranges::count_if(
+      list_at(documents.members.body, "members"),
+      [](const boost::json::value& each) { return field(each, "state") == "active"; }));
+  const std::string command =
+      "greyctl cluster set replication_factor=" + std::to_string(std::min<size_t>(members, 3));
+  if (factor == 1 && members > 1) {
+    return Finding{.id = "quorum.no_redundancy",
+                   .cause = "The cluster has " + counted(members, "node") +
+                            " but keeps a single copy of each key. A lost disk loses data.",
+                   .remedy = "Raise the replication factor. Check the free disk space first.",
+                   .command = command};
+  }
+  if (factor != 2 || members < 3 || expected_tolerance(members) != 0) return std::nullopt;
+  return Finding{.id = "quorum.few_replicas",
+                 .severity = Severity::advice,
+                 .cause = "With replication factor 2, any node failure stops some shards.",
+                 .remedy = "Raise the factor to tolerate one. Check the free disk space first.",
+                 .command = command};
+}
+
 }  // namespace
 
 std::optional<Finding> replication_factor_advice(const Documents& documents) {
@@ -45,6 +68,7 @@ std::optional<Finding> replication_factor_advice(const Documents& documents) {
 }
 
 std::optional<Finding> fault_tolerance_advice(const Documents& documents) {
+  if (auto finding = redundancy_finding(documents)) return finding;
   if (auto advice = replication_factor_advice(documents)) return advice;
   const double reported = number_at(documents.status.body, "fault_tolerance").value_or(-1);
   if (reported < 0 || field(documents.status.body, "state") != "healthy" ||

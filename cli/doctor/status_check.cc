@@ -31,6 +31,8 @@ constexpr Explanation kExplanations[] = {
     {"certificates.expired", "certificates.renewal_due", Explanation::same_nodes},
     {"certificates.expired", "certificates.crl_expired", Explanation::same_nodes},
     {"versions.restart_pending", "versions.restart_pending", Explanation::same_nodes},
+    {"backup.overdue", "backup.overdue", Explanation::any_node},
+    {"backup.failed", "backup.failed", Explanation::any_node},
 };
 
 bool is_explained(const Finding& problem, const std::vector<CheckResult>& others) {

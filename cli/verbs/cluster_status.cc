@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "context.h"
+#include "duration.h"
 #include "failure.h"
 #include "json_view.h"
 #include "table.h"
@@ -28,6 +29,22 @@ std::string shards_summary(const boost::json::value* shards) {
 std::string problem_text(const boost::json::value& problem) {
   const std::string message = field(problem, "message");
   return message.empty() ? display(problem) : message;
+}
+
+// One line for each repository that a backup agent has reported.
+void add_restore_points(const boost::json::value& status, FieldList* list) {
+  const boost::json::value* backups = member(status, "backups");
+  if (backups == nullptr || !backups->is_array()) return;
+  for (const boost::json::value& backup : backups->get_array()) {
+    std::string text = "none";
+    if (const auto* age = member(backup, "age_ms"); age != nullptr && age->is_int64()) {
+      text = time_field(backup, "newest_ms") + " (" +
+             duration_text(std::chrono::milliseconds(age->get_int64())) + " old)";
+    }
+    list->add("Restore point",
+              text + " in " + field(backup, "repository") + ", name " + field(backup, "name"),
+              is_true(backup, "overdue") ? Style::warning : Style::plain);
+  }
 }
 
 // People ask right after they have started the last node, when its cluster needs another moment.
@@ -69,6 +86,7 @@ int cluster_status(Context& context) {
   list.add("Shards", shards_summary(member(document, "shards")));
   list.add("Keys", estimated_keys(document));
   list.add("Size", estimated_size(document));
+  add_restore_points(document, &list);
   list.add("Cluster id", field(document, "cluster_id"));
   list.add("As of", time_field(document, "as_of_ms"));
   if (problems == nullptr || !problems->is_array()) {

@@ -78,8 +78,8 @@ Command doctor_command() {
                          "or user data; FILE must not exist"},
                 {.name = "max-backup-age",
                  .value = "TIME",
-                 .help = "warn if the last backup is older (default: 2d); if\n"
-                         "given, also warn if there is no backup"}},
+                 .help = "warn if the last backup is older (default: the backup\n"
+                         "agent's limit, or 2d); if given, also if there is none"}},
       .examples = {{"greyctl doctor", "check the cluster"},
                    {"greyctl doctor --bundle grey-support.tar.gz", "collect data for a bug report"},
                    {"greyctl doctor --max-backup-age 26h -o json | jq -r '.findings[].id'",

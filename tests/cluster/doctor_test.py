@@ -130,11 +130,14 @@ class Faults(DoctorTest):
         report = self.wait_for_report(lambda report: new_faults(report) == [("nodes.no_response", ["node-3"])])
         self.assertEqual([results(report)[check] for check in ("quorum", "links", "clocks", "certificates")],
                          ["passed", "unknown", "unknown", "unknown"])
+        self.assertRegex(report["findings"][0]["cause"], r"^node-3 is down \(no response to node-1 since 2")
+        self.assertIn("replace-member", report["findings"][0]["remedy"])
 
         self.cluster.nodes[1].kill()
         report = self.wait_for_report(lambda report: new_faults(report) == [
             ("nodes.no_response", ["node-2"]), ("nodes.no_response", ["node-3"]),
             ("quorum.lost", ["node-2", "node-3"])])
+        self.assertNotIn("replace-member", str(report))
         plan = self.follow(next(each for each in report["findings"] if each["id"] == "quorum.lost"))
         self.assertEqual(plan.returncode, 0, plan.stderr)
 
