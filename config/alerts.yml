@@ -233,9 +233,20 @@ groups:
         expr: |
           time() - max by (job) (max_over_time(grey_kv_last_backup_timestamp_seconds[2d]))
           > 2 * 86400
+          unless time() - max by (job) (grey_kv_restore_point_timestamp_seconds) <= 2 * 86400
         for: 1h
         labels:
           severity: warning
         annotations:
           summary: "No backup has completed in two days"
           runbook: "docs/runbook.md#greybackupmissing"
+
+      - alert: GreyBackupOverdue
+        # The median ignores a minority of nodes that are cut off from new reports, or not members.
+        expr: quantile by (job) (0.5, grey_kv_backup_repositories_overdue) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A backup repository has no recent restore point; greyctl cluster status names it"
+          runbook: "docs/runbook.md#greybackupoverdue"

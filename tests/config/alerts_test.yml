@@ -433,6 +433,12 @@ tests:
         values: -259200x280
       - series: grey_kv_last_backup_timestamp_seconds{instance="b", job="recent"}
         values: 1x4 -259200x276
+      - series: grey_kv_last_backup_timestamp_seconds{instance="a", job="continuous"}
+        values: -259200x280
+      - series: grey_kv_restore_point_timestamp_seconds{instance="a", job="continuous"}
+        values: 0+15x280
+      - series: grey_kv_restore_point_timestamp_seconds{instance="a", job="old"}
+        values: -259200x280
     alert_rule_test:
       - eval_time: 69m
         alertname: GreyBackupMissing
@@ -441,3 +447,30 @@ tests:
             exp_annotations:
               summary: "No backup has completed in two days"
               runbook: "docs/runbook.md#greybackupmissing"
+
+  - interval: 15s
+    name: a repository is overdue for most nodes of one cluster, and for one cut-off node of another
+    input_series:
+      - series: grey_kv_backup_repositories_overdue{instance="a", job="overdue"}
+        values: 1x30
+      - series: grey_kv_backup_repositories_overdue{instance="b", job="overdue"}
+        values: 1x30
+      - series: grey_kv_backup_repositories_overdue{instance="c", job="overdue"}
+        values: 0x30
+      - series: grey_kv_backup_repositories_overdue{instance="a", job="cut-off"}
+        values: 1x30
+      - series: grey_kv_backup_repositories_overdue{instance="b", job="cut-off"}
+        values: 0x30
+      - series: grey_kv_backup_repositories_overdue{instance="c", job="cut-off"}
+        values: 0x30
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: GreyBackupOverdue
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: GreyBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, job: overdue}
+            exp_annotations:
+              summary: "A backup repository has no recent restore point; greyctl cluster status names it"
+              runbook: "docs/runbook.md#greybackupoverdue"
