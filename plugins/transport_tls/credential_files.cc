@@ -13,7 +13,7 @@
 namespace grey::tls {
 namespace {
 
-constexpr uint64_t kSoonMs = 14ull * 86'400'000;
+constexpr uint64_t kSoonMs = 30ull * 86'400'000;  // as greyctl doctor and the alerts
 constexpr uint64_t kLookNs = 60ull * 1'000'000'000;
 
 Ref<Instrument> instrument(Host* host, MetricKind kind, const char* name, const char* help,
