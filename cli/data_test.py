@@ -317,7 +317,7 @@ class ImportFileTest(ScriptedTest):
                            (text.decode().encode("utf-32"), "UTF-32"), (b"\1\0\2\3", "binary file"),
                            (b"key,value\na,1\n", "CSV"), ("key\tvalue\n".encode("utf-16"), "TSV"),
                            (b"# a, b\nname: a,b\n", "YAML"), (b"A=1,2\n", r"\.env"), (b"<html>", "HTML"),
-                           (b"a\n1\n", "-w json"), (b"GREYS", "backup")):
+                           (b"a\n1\n", "-w json"), (b"```json\n[]", "Markdown"), (b"GREYS", "backup")):
             with self.subTest(name):
                 self.assertRegex(self.run_failing(1, "kv", "import", "--skip-invalid", stdin=data),
                                  f"^greyctl: standard input .*{name}.*Nothing was imported")

@@ -5,7 +5,6 @@
 #include "grey/backup/part.h"
 #include "grey/backup/reader.h"
 #include "grey/backup/staleness.h"
-#include "grey/glue/bytes.h"
 
 namespace greyctl {
 namespace {
@@ -19,7 +18,7 @@ class BackupRecordReader final : private grey::backup::ReaderHandler {
     grey::backup::Reader reader(this);
     std::string piece(kReadBytes, '\0');
     while (const size_t count = source(piece.data(), piece.size())) {
-      if (!reader.feed(grey::view_of(std::string_view(piece).substr(0, count)))) break;
+      if (!reader.feed({reinterpret_cast<const uint8_t*>(piece.data()), count})) break;
     }
     if (!reader.finish()) throw FileError(reader.error());
     return std::move(notes_);
@@ -46,8 +45,8 @@ class BackupRecordReader final : private grey::backup::ReaderHandler {
     }
     for (const grey::backup::Item& item : part.items) {
       ImportRecord record;
-      record.key = grey::text_of(item.key);
-      record.value = grey::text_of(item.value);
+      record.key.assign(reinterpret_cast<const char*>(item.key.data), item.key.size);
+      record.value.assign(reinterpret_cast<const char*>(item.value.data), item.value.size);
       record.ttl_ms = item.ttl_ms;
       sink_(std::move(record));
     }

@@ -120,6 +120,9 @@ void reject_foreign_file(std::string_view head) {
   if (head.find('\0') != head.npos) {
     throw FileError("is a binary file, but not a Grey backup; see 'greyctl kv import --help'");
   }
+  if (head.starts_with("```") || head.starts_with("//") || head.starts_with("/*")) {
+    throw FileError("begins with a comment or a Markdown fence, which JSON does not allow");
+  }
   if (const char* type = text_type(head)) {
     throw FileError(std::string("looks like ") + type + "; " + kConvertAdvice);
   }

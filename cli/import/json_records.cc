@@ -104,9 +104,8 @@ ImportFormat detect_list_format(const json::object& first) {
   if (const auto format = format_of_fields(first)) return *format;
   throw SourceError(
       "this list has no \"flags\" or revisions that identify its source. Pass --format jsonl if "
-      "its "
-      "keys and values are plain text, --format consul if only the values are base64, or --format "
-      "etcd if both are");
+      "its keys and values are plain text, --format consul if only the values are base64, or "
+      "--format etcd if both are");
 }
 
 class RecordReader {

@@ -1,14 +1,21 @@
 #include "import/sorted_records.h"
 
+#include <cstring>
 #include <utility>
-
-#include "grey/glue/wire.h"
 
 namespace greyctl {
 namespace {
 
-constexpr size_t kRecordSortBytes = 64 << 20;
+constexpr size_t kRecordSortBytes = 32 << 20;
 constexpr size_t kLargestSortedValue = 16 << 10;
+
+// Precedes a record's position, and its value if that is small.
+struct StagedRecordHead {
+  uint64_t ttl_ms = 0;
+  uint64_t position_bytes = 0;
+  uint64_t value_bytes = 0;
+  uint64_t large_value_offset = 0;
+};
 
 }  // namespace
 
@@ -16,18 +23,16 @@ SortedRecords::SortedRecords(const ScratchFactory& make_scratch)
     : make_scratch_(make_scratch), sort_(make_scratch, kRecordSortBytes) {}
 
 void SortedRecords::add(const ImportRecord& record) {
-  std::string fields;
-  grey::WireWriter writer(&fields);
-  writer.number(record.ttl_ms);
-  writer.text(record.position);
-  writer.number(static_cast<uint32_t>(record.value.size()));
-  if (record.value.size() <= kLargestSortedValue) {
-    fields += record.value;
-  } else {
+  StagedRecordHead head{record.ttl_ms, record.position.size(), record.value.size()};
+  const bool is_large = head.value_bytes > kLargestSortedValue;
+  if (is_large) {
     if (!large_values_) large_values_ = make_scratch_();
-    writer.number(large_values_->size());
+    head.large_value_offset = large_values_->size();
     large_values_->append(record.value);
   }
+  std::string fields(reinterpret_cast<const char*>(&head), sizeof head);
+  fields += record.position;
+  if (!is_large) fields += record.value;
   sort_.add(record.key, fields);
 }
 
@@ -42,17 +47,17 @@ void SortedRecords::drain(const RecordSink& sink) {
 }
 
 ImportRecord SortedRecords::decode(std::string key, std::string_view fields) {
-  grey::WireReader reader(grey::view_of(fields));
+  StagedRecordHead head;
+  std::memcpy(&head, fields.data(), sizeof head);
   ImportRecord record;
   record.key = std::move(key);
-  record.ttl_ms = reader.number<uint64_t>();
-  record.position = reader.text();
-  const auto size = reader.number<uint32_t>();
-  if (size <= kLargestSortedValue) {
-    record.value = grey::text_of(reader.rest());
+  record.ttl_ms = head.ttl_ms;
+  record.position = fields.substr(sizeof head, head.position_bytes);
+  if (head.value_bytes > kLargestSortedValue) {
+    record.value.resize(head.value_bytes);
+    large_values_->read(head.large_value_offset, head.value_bytes, record.value.data());
   } else {
-    record.value.resize(size);
-    large_values_->read(reader.number<uint64_t>(), size, record.value.data());
+    record.value = fields.substr(sizeof head + head.position_bytes);
   }
   return record;
 }

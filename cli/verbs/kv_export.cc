@@ -114,21 +114,22 @@ int kv_export(Context& context) {
 }  // namespace
 
 Command kv_export_command() {
-  return {.words = {"kv", "export"},
-          .arguments = "[PREFIX]",
-          .max_arguments = 1,
-          .summary = "Write keys, values and TTLs as JSON Lines",
-          .details =
-              "The export is not a point-in-time view; for that, use snapshot create. With\n"
-              "--output, FILE is replaced only when the export is complete and synced, and only\n"
-              "its owner can read it. On standard output, check the exit code; an export that\n"
-              "fails partway also ends with an \"error\" line, which kv import rejects.",
-          .flags = range_flags(
-              {{.name = "output", .value = "FILE", .help = "output file (default: stdout)"}}),
-          .examples = {{"greyctl kv export config/ --output config.jsonl", "export a prefix"},
-                       {"greyctl kv export > all && greyctl kv import all --endpoint other:8080",
-                        "copy to another cluster"}},
-          .run = kv_export};
+  return {
+      .words = {"kv", "export"},
+      .arguments = "[PREFIX]",
+      .max_arguments = 1,
+      .summary = "Write keys, values and TTLs as JSON Lines",
+      .details =
+          "The export is not a point-in-time view; for that, use snapshot create. With\n"
+          "--output, FILE is replaced only when the export is complete and synced, and only\n"
+          "its owner can read it. On standard output, check the exit code; an export that\n"
+          "fails partway also ends with an \"error\" line, which kv import rejects.",
+      .flags = range_flags(
+          {{.name = "output", .value = "FILE", .help = "output file (default: stdout)"}}),
+      .examples = {{"greyctl kv export config/ --output config.jsonl", "export a prefix"},
+                   {"greyctl kv export --output all && greyctl kv import all --endpoint other:8080",
+                    "copy to another cluster"}},
+      .run = kv_export};
 }
 
 }  // namespace greyctl
