@@ -2,7 +2,6 @@
 import re
 
 import browser
-import harness
 from access_fixture import PATIENCE_S
 from console_fixture import ConsoleTest
 from harness import Settings
@@ -14,18 +13,25 @@ window.realFetch ??= window.fetch;
 window.fetch = async (url, options) => (url === path ? Response.json(body) : realFetch(url, options));
 """
 
-TIME_SELECTIONS = """
-const times = [];
-for (const button of [...document.querySelectorAll(".segmented button")].reverse()) {
-  const begin = performance.now();
-  button.click();
-  document.body.getBoundingClientRect();
-  times.push(Math.round(performance.now() - begin));
-}
-const begin = performance.now();
-document.querySelector(".replicas .cell").click();
-document.body.getBoundingClientRect();
-return [Math.max(...times), Math.round(performance.now() - begin)];
+# The number of pixels in the first chart that have the colour of its second line.
+COUNT_ERROR_PIXELS = """
+const canvas = document.querySelector("canvas");
+const colour = Chart.getChart(canvas).data.datasets[1].borderColor.trim().slice(1);
+const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height * 0.7);
+const matches = (at) => colour.match(/../g).every((part, i) => Math.abs(data[at + i] - parseInt(part, 16)) < 40);
+return data.filter((_, at) => at % 4 === 0 && matches(at)).length;
+"""
+
+# Every request of a node fails, at a constant rate.
+FAIL_ALL_REQUESTS = """
+const stats = arguments[0];
+const original = fetch;
+window.fetch = async (url, options) => {
+  if (url !== "/v1/cluster/stats") return original(url, options);
+  const total = Math.round(performance.now());
+  Object.assign(stats.nodes[0], {started_ms: 1, requests_total: total, errors_total: total});
+  return Response.json(stats);
+};
 """
 
 
@@ -152,8 +158,6 @@ class HealthyClusterTest(ConsoleTest):
         page.find("#details h2", "1,000 shards")
         counts = [len(page.find_all(f"#shard-map .{name}")) for name in ("leader", "behind", "arriving", "leaving")]
         self.assertEqual(counts, [1000, 1, 1, 1])
-        harness.report("1,000 shards on 50 nodes: {} ms per view, {} ms per selection".format(
-            *page.run(TIME_SELECTIONS)))
         page.fill("#find-shard", "999")
         page.find("#details", "<b>a snapshot</b>")
         self.assert_fits()
@@ -162,6 +166,25 @@ class HealthyClusterTest(ConsoleTest):
             page.go(f"#/shards?node={node}")
             page.find("#details h2", node)
             page.find("#verdict", "The effect is unknown")
+
+    def test_a_zone_whose_nodes_are_all_down_is_down(self):
+        page = self.browser
+        stats = synthetic_stats(10, 10)
+        for index in (0, 5, 1):
+            stats["nodes"][index]["responded"] = False
+        page.open(self.node, "#/shards")
+        page.run(REPLACE_DOCUMENT, "/v1/cluster/stats", stats)
+        page.find("[data-key='zone a'] .badge", "down")
+        self.assertEqual(len(page.find_all(".zone-head .badge")), 1)
+        self.capture("shards-zone-down")
+
+    def test_the_error_line_is_visible_when_all_requests_fail(self):
+        page = self.browser
+        page.open(self.node)
+        page.run(FAIL_ALL_REQUESTS, synthetic_stats(1, 1))
+        page.find("canvas")
+        page.wait(lambda: page.run(COUNT_ERROR_PIXELS) > 25, "a visible error line")
+        self.capture("overview-errors")
 
     def test_a_shard_short_of_replicas_or_of_its_write_quorum_is_not_healthy(self):
         page = self.browser

@@ -3,6 +3,14 @@
 import { ApiError, requestJson } from "./api.js";
 
 const TIMEOUT_MS = 6000;
+// Each denied request is an entry in the audit log.
+const DENIED_REST_MS = 60_000;
+
+/**
+ * Makes the requests for one poll. It rejects only with an ApiError.
+ * @template Data
+ * @typedef {(options: import("./api.js").RequestOptions) => Promise<Data>} Loader
+ */
 
 /** @template Data */
 export class Feed {
@@ -19,7 +27,8 @@ export class Feed {
   /** When `data` was requested, by the monotonic clock: the data is at most this old. */
   requestedAt = 0;
 
-  #path;
+  /** @type {Loader<Data>} */
+  #load;
   /** @type {Set<{intervalMs: number, listener: () => void}>} */
   #watchers = new Set();
   /** @type {AbortController | null} */
@@ -30,10 +39,9 @@ export class Feed {
   #repeat = false;
   #timer = 0;
 
-  /** @param {string} path */
-  constructor(path) {
-    this.#path = path;
-    document.addEventListener("visibilitychange", () => this.#schedule());
+  /** @param {string | Loader<Data>} source A path, or a loader. */
+  constructor(source) {
+    this.#load = typeof source === "string" ? (options) => requestJson(source, options) : source;
   }
 
   get ageMs() {
@@ -54,6 +62,7 @@ export class Feed {
   watch(intervalMs, signal, listener) {
     const watcher = { intervalMs, listener };
     this.#watchers.add(watcher);
+    document.addEventListener("visibilitychange", () => this.#schedule(), { signal });
     signal.addEventListener("abort", () => {
       this.#watchers.delete(watcher);
       this.#schedule();
@@ -91,9 +100,7 @@ export class Feed {
     const { signal } = (this.#request = new AbortController());
     this.#repeat = false;
     this.#attemptedAt = performance.now();
-    const outcome = await requestJson(this.#path, { signal, timeoutMs: TIMEOUT_MS }).catch(
-      (error) => error,
-    );
+    const outcome = await this.#load({ signal, timeoutMs: TIMEOUT_MS }).catch((error) => error);
     if (signal.aborted) return;
     this.error = outcome instanceof ApiError ? outcome : null;
     if (!this.error) {
@@ -101,6 +108,7 @@ export class Feed {
       this.requestedAt = this.#attemptedAt;
     }
     this.#restUntil = 2 * performance.now() - this.#attemptedAt;
+    if ([401, 403].includes(this.error?.status ?? 0)) this.#restUntil += DENIED_REST_MS;
     this.#request = null;
     this.#schedule();
     for (const { listener } of [...this.#watchers]) listener();

@@ -82,6 +82,17 @@ export function formatTime(unixMs) {
 }
 
 /**
+ * Local time to the second, such as "14:05:09". The date is added unless it is today.
+ * @param {number} unixMs
+ */
+export function formatMoment(unixMs) {
+  const date = new Date(unixMs);
+  if (Number.isNaN(date.getTime())) return UNKNOWN;
+  const text = `${formatTime(unixMs)}:${String(date.getSeconds()).padStart(2, "0")}`;
+  return date.toDateString() === new Date().toDateString() ? text.split(" ")[1] : text;
+}
+
+/**
  * Such as "1 shard" or "1,000 shards".
  * @param {number} count
  * @param {string} noun

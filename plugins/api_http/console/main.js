@@ -1,10 +1,13 @@
 // Starts the console, and switches between the sign-in form and the pages.
 
+import * as access from "./access/page.js";
 import { showConnection } from "./cluster/connection.js";
 import { followCluster } from "./cluster/feeds.js";
 import { el } from "./dom.js";
 import * as inventory from "./inventory/page.js";
 import * as keys from "./keys/page.js";
+import * as leases from "./leases/page.js";
+import * as locks from "./locks/page.js";
 import * as members from "./members/page.js";
 import * as overview from "./overview/page.js";
 import { Router } from "./router.js";
@@ -24,6 +27,9 @@ const ROUTES = [
   { path: "/members", title: "Members", page: members },
   { path: "/inventory", title: "Inventory", page: inventory },
   { path: "/keys", title: "Keys", page: keys },
+  { path: "/locks", title: "Locks", page: locks },
+  { path: "/leases", title: "Leases", page: leases },
+  { path: "/access", title: "Access", page: access },
 ];
 
 startTheme();

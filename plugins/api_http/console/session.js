@@ -21,12 +21,20 @@ const CHECK_INTERVAL_MS = 10_000;
  */
 
 /**
+ * Whether the access rules limit this identity.
+ * @param {Identity | null} identity
+ */
+export function isRestricted(identity) {
+  return identity?.mode === "enforced" && !identity.admin;
+}
+
+/**
  * An unknown identity may try; the node decides.
  * @param {Identity | null} identity
  * @param {"read" | "write"} access
  */
 export function mayAccessCluster(identity, access) {
-  if (identity?.mode !== "enforced" || identity.admin) return true;
+  if (!identity || !isRestricted(identity)) return true;
   return identity.cluster === "write" || identity.cluster === access;
 }
 

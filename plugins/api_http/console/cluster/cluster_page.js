@@ -1,4 +1,4 @@
-// What all cluster pages share: the heading, the age of the data, and the states in which there
+// What all polled pages share: the heading, the age of the data, and the states in which there
 // is nothing to show.
 
 import { el, fill, patch } from "../dom.js";
@@ -12,9 +12,17 @@ import { everySecond } from "./ticker.js";
 /** @typedef {import("../feed.js").Feed<unknown>} AnyFeed */
 
 /**
+ * @typedef {object} Permission
+ * @property {string | null} lacks What the identity is known to lack, if anything.
+ * @property {string} title Of the denial.
+ * @property {import("../dom.js").Child} advice
+ */
+
+/**
  * @template Data
  * @typedef {object} ClusterPage
  * @property {string} title
+ * @property {Permission} [permission] By default, cluster read.
  * @property {import("../feed.js").Feed<Data>} feed The page appears once this has data.
  * @property {number} [intervalMs]
  * @property {AnyFeed[]} [otherFeeds] Also polled and rendered.
@@ -33,8 +41,9 @@ export function mountClusterPage(container, { identity, signal }, page) {
   const { feed, otherFeeds = [], intervalMs = LIVE_INTERVAL_MS } = page;
   const age = el("span", { id: "age", class: "age push muted small" });
   const head = el("div", { class: "page-head" }, el("h1", {}, page.title), age);
-  if (!mayAccessCluster(identity, "read")) {
-    fill(container, head, denial(`${identity?.identity} lacks cluster read permission`));
+  const permission = page.permission ?? clusterRead(identity);
+  if (permission.lacks) {
+    fill(container, head, denial(permission, `${identity?.identity} lacks ${permission.lacks}`));
     return () => {};
   }
   const notice = el("div");
@@ -50,7 +59,7 @@ export function mountClusterPage(container, { identity, signal }, page) {
   function render() {
     renderedStaleness = staleness();
     const denied = feed.error?.status === 401 || feed.error?.status === 403;
-    const message = denied ? denial(feed.error?.message ?? "") : feedNotice(feed);
+    const message = denied ? denial(permission, feed.error?.message ?? "") : feedNotice(feed);
     patch(notice, message);
     notice.hidden = !message;
     body.hidden = denied || !feed.data;
@@ -72,22 +81,31 @@ export function mountClusterPage(container, { identity, signal }, page) {
   return render;
 }
 
-/** @param {string} reason */
-function denial(reason) {
+/**
+ * @param {import("../session.js").Identity | null} identity
+ * @returns {Permission}
+ */
+function clusterRead(identity) {
+  return {
+    lacks: mayAccessCluster(identity, "read") ? null : "cluster read permission",
+    title: "You may not view the cluster",
+    advice: [
+      "Sign in with a token with cluster read permission, or use the ",
+      el("a", { href: href("/keys") }, "key browser"),
+      ".",
+    ],
+  };
+}
+
+/**
+ * @param {Permission} permission
+ * @param {string} reason
+ */
+function denial({ title, advice }, reason) {
   return el(
     "div",
     { id: "denied", class: "card" },
-    emptyState(
-      "You may not view the cluster",
-      el("p", {}, sentence(reason)),
-      el(
-        "p",
-        {},
-        "Sign in with a token with cluster read permission, or use the ",
-        el("a", { href: href("/keys") }, "key browser"),
-        ".",
-      ),
-    ),
+    emptyState(title, el("p", {}, sentence(reason)), el("p", {}, advice)),
   );
 }
 

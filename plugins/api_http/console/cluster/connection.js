@@ -16,7 +16,7 @@ const MOST_LINKS = 6;
  */
 export function showConnection(stateSlot, bannerSlot, signal) {
   function render() {
-    const state = statusFeed.data && describeState(statusFeed.data.state, statusFeed.stale);
+    const state = statusFeed.data && describeState(statusFeed.data, statusFeed.stale);
     patch(stateSlot, state && badge(state.tone, state.label));
     patch(bannerSlot, statusFeed.error?.disconnected && unreachableBanner());
   }

@@ -8,6 +8,27 @@
  * @property {string} remedy
  * @property {string} command
  * @property {string | null} run_on
+ * @property {string[]} [nodes]
+ */
+
+/**
+ * @typedef {object} ClusterEvent
+ * @property {string} time
+ * @property {string} severity
+ * @property {string} message
+ */
+
+/** @typedef {{events: ClusterEvent[], node: string, since: string}} Events */
+
+/**
+ * @typedef {object} Backup
+ * @property {string} name
+ * @property {string} repository
+ * @property {number} newest_ms
+ * @property {number | null} age_ms Null without a restore point.
+ * @property {boolean} continuous
+ * @property {boolean} overdue
+ * @property {string} error
  */
 
 /**
@@ -34,6 +55,7 @@
  * @property {string} api_addr
  * @property {string} state
  * @property {"alive" | "suspect" | "dead"} health
+ * @property {number | null} [down_since_ms]
  * @property {string | null} role
  * @property {string | null} version
  * @property {string} [zone]

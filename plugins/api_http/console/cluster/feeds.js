@@ -4,6 +4,8 @@ import { Feed } from "../feed.js";
 import { MetricHistory } from "./metric_history.js";
 
 export const LIVE_INTERVAL_MS = 2000;
+// For listings, which read every shard.
+export const LISTING_INTERVAL_MS = 5000;
 export const SLOW_INTERVAL_MS = 15_000;
 // While no page shows the stats.
 const HISTORY_INTERVAL_MS = 5000;
@@ -21,6 +23,20 @@ export const diagnosticsFeed = new Feed("/v1/cluster/diagnostics");
  * @type {Feed<{jobs: import("./documents.js").Job[], moving: number | null}>}
  */
 export const jobsFeed = new Feed("/v1/cluster/jobs?timeout=3s");
+/** @type {Feed<import("./documents.js").Events>} */
+export const eventsFeed = new Feed("/v1/cluster/events");
+/** @type {Feed<{backups: import("./documents.js").Backup[]}>} */
+export const backupsFeed = new Feed("/v1/cluster/backups");
+
+const FEEDS = [
+  statusFeed,
+  statsFeed,
+  membersFeed,
+  diagnosticsFeed,
+  jobsFeed,
+  eventsFeed,
+  backupsFeed,
+];
 
 export const metricHistory = new MetricHistory();
 
@@ -33,9 +49,16 @@ export function followCluster(signal) {
     if (statsFeed.error || !statsFeed.data) metricHistory.interrupt();
     else metricHistory.add(statsFeed.requestedAt, statsFeed.data.nodes);
   });
+  // Most pages poll the members slowly, but all say since when a node is down.
+  let down = "";
+  statusFeed.watch(LIVE_INTERVAL_MS, signal, () => {
+    const finding = statusFeed.data?.findings?.find(({ id }) => id === "nodes.no_response");
+    const current = finding?.nodes?.join() ?? "";
+    if (current !== down) membersFeed.refresh();
+    down = current;
+  });
   signal.addEventListener("abort", () => {
-    for (const feed of [statusFeed, statsFeed, membersFeed, diagnosticsFeed, jobsFeed])
-      feed.reset();
+    for (const feed of FEEDS) feed.reset();
     metricHistory.clear();
   });
 }

@@ -18,13 +18,32 @@ const STATES = {
   },
 };
 
+/** @type {StateInfo} */
+const NO_QUORUM = {
+  tone: "bad",
+  label: "No quorum",
+  meaning: "Writes and default reads fail in some or all shards. Stale reads still work.",
+};
+
 /**
- * @param {string} state
+ * The state `read_only` covers both a full disk and a lost quorum, which stops default reads too.
+ * @param {import("./documents.js").Status} status
+ */
+function readsFail({ state, shards, findings = [] }) {
+  const lacksRules = findings.some(({ id }) => id === "access.unconfirmed");
+  return state === "read_only" && (shards.with_leader < shards.total || lacksRules);
+}
+
+/**
+ * @param {import("./documents.js").Status} status
  * @param {boolean} stale
  * @returns {StateInfo}
  */
-export function describeState(state, stale) {
-  const known = STATES[state] ?? { tone: "warn", label: state, meaning: "" };
+export function describeState(status, stale) {
+  const { state } = status;
+  const known = readsFail(status)
+    ? NO_QUORUM
+    : (STATES[state] ?? { tone: "warn", label: state, meaning: "" });
   if (!stale) return known;
   const meaning = `The last known state was ${known.label.toLowerCase()}.`;
   return { tone: "neutral", label: "Unknown", meaning };

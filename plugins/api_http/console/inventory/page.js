@@ -1,6 +1,7 @@
 // The inventory page: each node's version, certificates and plugins.
 
 import { mountClusterPage } from "../cluster/cluster_page.js";
+import { downBadge } from "../cluster/down.js";
 import { diagnosticsFeed, membersFeed, SLOW_INTERVAL_MS } from "../cluster/feeds.js";
 import { el, patch } from "../dom.js";
 import { formatCount, formatDuration, formatList, formatTime, UNKNOWN } from "../format.js";
@@ -50,7 +51,7 @@ function versions({ nodes, feature_level: level, as_of_ms: now }, stale) {
   /** @param {NodeDiagnostics} node */
   function state(node) {
     if (stale) return badge("neutral", "unknown");
-    if (!node.responded) return badge("bad", "not responding");
+    if (!node.responded) return downBadge([node.id]);
     return node.restart_pending ? badge("warn", "restart pending") : badge("ok", "running");
   }
   /** @param {NodeDiagnostics} node */

@@ -25,6 +25,10 @@ export class Rights {
     return this.#write.some((prefix) => name.startsWith(prefix));
   }
 
+  mayWriteAny() {
+    return this.#write.length > 0;
+  }
+
   /**
    * The widest readable prefixes within one that cannot be listed as a whole.
    * @param {ByteString} prefix

@@ -32,7 +32,7 @@ function keyPath(key) {
  * @param {string} path
  * @param {Record<string, ByteString | undefined>} query
  */
-function withBytes(path, query) {
+export function withBytes(path, query) {
   const parts = Object.entries(query).flatMap(([name, bytes]) =>
     bytes === undefined ? [] : `${name}=${percentEncode(bytes)}`,
   );
@@ -40,11 +40,22 @@ function withBytes(path, query) {
 }
 
 /**
+ * The bytes that the API sends as either `field` or `field_base64`.
+ * @param {Record<string, any>} document
+ * @param {string} field
+ * @returns {ByteString}
+ */
+export function bytesOf(document, field) {
+  const binary = document[`${field}_base64`];
+  return binary === undefined ? fromText(document[field] ?? "") : atob(binary);
+}
+
+/**
  * The key of a listed item or of a watch event.
  * @param {{key: string, key_base64?: string}} item
  */
 export function keyOf(item) {
-  return item.key_base64 === undefined ? fromText(item.key) : atob(item.key_base64);
+  return bytesOf(item, "key");
 }
 
 /**
@@ -59,7 +70,7 @@ export function bytesList(document, field) {
 }
 
 /** @param {string | null | undefined} text Milliseconds, with or without their unit. */
-function parseMs(text) {
+export function parseMs(text) {
   return text ? parseInt(text, 10) : null;
 }
 

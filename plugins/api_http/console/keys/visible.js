@@ -1,7 +1,8 @@
 // Renders bytes as text nodes, with everything that is invisible or misleading as a marked escape.
 
 import { el } from "../dom.js";
-import { toPieces } from "./bytes.js";
+import { href } from "../router.js";
+import { toEscaped, toPieces } from "./bytes.js";
 
 /** @typedef {import("./bytes.js").ByteString} ByteString */
 
@@ -36,4 +37,13 @@ export function visibleKey(bytes, maxBytes = 300) {
     after && mark("\\x20"),
     bytes.length > maxBytes && mark("…"),
   );
+}
+
+/**
+ * A link that opens the key in the key browser.
+ * @param {ByteString} key
+ * @param {import("../dom.js").Child} [label]
+ */
+export function keyLink(key, label = visibleKey(key)) {
+  return el("a", { href: href("/keys", { key: toEscaped(key) }) }, label);
 }

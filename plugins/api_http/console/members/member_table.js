@@ -1,5 +1,6 @@
 // The table of members.
 
+import { downBadge } from "../cluster/down.js";
 import { el } from "../dom.js";
 import { formatBytes, formatCompact, formatCount, UNKNOWN } from "../format.js";
 import { href } from "../router.js";
@@ -48,11 +49,10 @@ export function memberTable(members, stale, remove) {
  * @param {Member} member
  * @param {boolean} stale
  */
-function health({ health: state, shards_led: led }, stale) {
+function health({ id, health: state, shards_led: led }, stale) {
   if (stale) return badge("neutral", "unknown");
-  if (state === "dead") return badge("bad", state);
   // Gossip takes seconds to notice a failure; a missing report shows it at once.
-  if (led === null) return badge("warn", "not responding");
+  if (state === "dead" || led === null) return downBadge([id]);
   return badge(state === "alive" ? "ok" : "warn", state);
 }
 

@@ -14,7 +14,7 @@ import { command, withEndpoint } from "./command.js";
  * @param {boolean} stale
  */
 export function summary(status, stats, stale) {
-  const { tone, label, meaning } = describeState(status.state, stale);
+  const { tone, label, meaning } = describeState(status, stale);
   const { total, with_leader: led, under_replicated: short } = status.shards;
   const responding = stats?.nodes.filter((node) => node.responded).length;
   const tolerance = status.fault_tolerance;

@@ -1,13 +1,18 @@
-// The overview page: health, problems with their remedies, and live charts.
+// The overview page: health, problems with their remedies, live charts and recent events.
 
 import { mountClusterPage } from "../cluster/cluster_page.js";
-import { metricHistory, statsFeed, statusFeed } from "../cluster/feeds.js";
+import { backupsFeed, eventsFeed, metricHistory, statsFeed, statusFeed } from "../cluster/feeds.js";
 import { el, patch } from "../dom.js";
 import { sentence } from "../format.js";
+import { RowPager } from "../paging.js";
 import { themeEvents } from "../theme.js";
 import { banner } from "../widgets.js";
+import { backupList } from "./backups.js";
 import { Charts } from "./charts.js";
+import { eventList } from "./events.js";
 import { noticeList, problemList, summary } from "./health.js";
+
+const EVENTS_PER_PAGE = 10;
 
 /**
  * @param {HTMLElement} container
@@ -15,12 +20,13 @@ import { noticeList, problemList, summary } from "./health.js";
  */
 export function mount(container, context) {
   const above = el("div", { class: "stack" });
-  const below = el("div", { class: "stack" });
+  const below = el("div", { class: "stack listing" });
   const charts = new Charts();
+  const eventRows = new RowPager(EVENTS_PER_PAGE, () => render());
   const render = mountClusterPage(container, context, {
     title: "Overview",
     feed: statusFeed,
-    otherFeeds: [statsFeed],
+    otherFeeds: [statsFeed, eventsFeed, backupsFeed],
     content: [above, charts.element, below],
     render(status, stale) {
       const { error } = statsFeed;
@@ -34,6 +40,8 @@ export function mount(container, context) {
       patch(
         below,
         noticeList(status.notices),
+        backupList(backupsFeed),
+        eventList(eventsFeed, eventRows),
         el(
           "p",
           { class: "muted small" },

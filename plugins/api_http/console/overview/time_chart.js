@@ -68,6 +68,8 @@ export class TimeChart {
     this.#chart.data.datasets = series.map(({ label, points }, index) => ({
       label,
       data: points,
+      // Later lines are dashed and on top, so that equal values, as with 100% errors, show both.
+      order: -index,
       borderColor: color(`series-${index}`),
       backgroundColor: color(`series-${index}`),
       borderDash: DASHES[index],
@@ -133,6 +135,7 @@ export class TimeChart {
         legend: { display: false },
         tooltip: {
           filter: ({ parsed }) => parsed.y !== null,
+          itemSort: (a, b) => a.datasetIndex - b.datasetIndex,
           callbacks: {
             title: ([item]) => (item ? formatAge(-item.parsed.x) : ""),
             label: ({ dataset, parsed }) => ` ${dataset.label}: ${format(parsed.y)}`,

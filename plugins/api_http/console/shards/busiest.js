@@ -1,8 +1,8 @@
 // The busiest keys and clients of the cluster, below the shard map.
 
 import { el } from "../dom.js";
-import { fromText, toEscaped } from "../keys/bytes.js";
-import { visibleKey } from "../keys/visible.js";
+import { fromText } from "../keys/bytes.js";
+import { keyLink, visibleKey } from "../keys/visible.js";
 import { href } from "../router.js";
 import { card, emptyState, table } from "../widgets.js";
 import { MEASURES } from "./model.js";
@@ -62,5 +62,5 @@ function keyName({ key, key_base64: encoded, truncated }) {
   if (key === null) return el("span", { class: "muted" }, "No read permission");
   const bytes = key === undefined ? atob(encoded ?? "") : fromText(key);
   if (truncated) return [visibleKey(bytes), "…"];
-  return el("a", { href: href("/keys", { key: toEscaped(bytes) }) }, visibleKey(bytes));
+  return keyLink(bytes);
 }

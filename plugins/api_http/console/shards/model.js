@@ -33,7 +33,7 @@ export const CONDITIONS = {
   behind: "Behind",
   arriving: "Moving in",
   leaving: "Moving out",
-  down: "No response",
+  down: "Node down",
   leaderless: "No quorum",
   unknown: "Unknown",
 };

@@ -1,8 +1,8 @@
 // One node of the shard map: its totals, and a list box with a square per replica.
 
+import { downBadge } from "../cluster/down.js";
 import { el, patch } from "../dom.js";
 import { formatCount, plural } from "../format.js";
-import { badge } from "../widgets.js";
 import { CONDITIONS, MEASURES } from "./model.js";
 
 /** @typedef {import("./model.js").Cell} Cell */
@@ -80,7 +80,7 @@ export class NodeRow {
         "div",
         { class: "row" },
         el("button", { class: "place", "aria-pressed": selected, onclick }, id),
-        !responded && badge("bad", "No response"),
+        !responded && downBadge([id]),
       ),
       el(
         "span",

@@ -1,5 +1,6 @@
 // The map of replicas: a section per zone, and a row per node.
 
+import { downBadge } from "../cluster/down.js";
 import { el, patch } from "../dom.js";
 import { plural } from "../format.js";
 import { NodeRow } from "./node_row.js";
@@ -69,6 +70,9 @@ export class ShardMap {
         ? el("span", {}, "No zone")
         : el("button", { class: "place", "aria-pressed": selected, onclick }, `Zone ${zone}`),
       el("span", { class: "muted small" }, plural(nodes.length, "node")),
+      zone !== null &&
+        nodes.every((node) => !node.responded) &&
+        downBadge(nodes.map(({ id }) => id)),
     );
   }
 }
