@@ -37,6 +37,15 @@ TEST(LogText, KeepsUtf8AndReplacesWhatIsNot) {
   EXPECT_EQ(json("\xf4\x90\x80\x80"), bad + bad + bad + bad);
 }
 
+TEST(LogText, EscapesC1AndBidirectionalControlsButNotJoiners) {
+  const std::string controls = "\xc2\x85\xc2\x9b\xd8\x9c\xe2\x80\xae\xe2\x80\xac\xe2\x80\xa8";
+  const std::string escaped = R"(\u0085\u009b\u061c\u202e\u202c\u2028)";
+  EXPECT_EQ(line(controls), escaped);
+  EXPECT_EQ(json(controls), escaped);
+  EXPECT_EQ(line("\x9b\xe2\x80"), R"(\x9b\xe2\x80)");
+  EXPECT_EQ(line("\u00a0\u200d\u05d0"), "\u00a0\u200d\u05d0");
+}
+
 TEST(LogText, AMessageStaysOneLine) {
   EXPECT_EQ(line("a\nERROR forged\x1b[31m"), "a\\nERROR forged\\x1b[31m");
 }

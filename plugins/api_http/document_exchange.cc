@@ -1,5 +1,6 @@
 #include "document_exchange.h"
 
+#include "grey/common/control_characters.h"
 #include "grey/common/text.h"
 
 namespace grey::http {
@@ -14,7 +15,8 @@ void DocumentExchange::run() {
 }
 
 void DocumentExchange::done(uint32_t http_status, ByteView json) noexcept {
-  std::string text = to_utf8(string_of(json));
+  std::string text;
+  append_json_without_controls(text, to_utf8(string_of(json)));
   if (!text.ends_with('\n')) text.push_back('\n');
   Response response = json_response(static_cast<int>(http_status), std::move(text));
   if (std::string_view(name_).starts_with("access/"))

@@ -51,6 +51,8 @@ class Escaping(AccessTest):
         refusal = node.served(None, "POST", "/v1/txn", {TEXT: 1})
         self.assertEqual(refusal.status, 400)
         self.assert_escaped(refusal.body.decode())
+        refusal = node.served(None, "POST", "/v1/cluster/transfer", {"to": TEXT})
+        self.assert_escaped(refusal.body.decode())
         self.assert_escaped(node.greyctl(None, "kv", "scan").stdout)
         self.assert_escaped(node.greyctl(None, "kv", "get", "k", "--timeout", TEXT, succeeds=False).stderr)
         self.assert_escaped(self.on_terminal(node, "kv", "get", TEXT))

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "cluster/verb_fields.h"
-#include "grey/common/control_characters.h"
 #include "grey/glue/wire.h"
 #include "layout/access_rules.h"
 
@@ -49,10 +48,8 @@ Document merge_audit_replies(const Topology& topology, const Broadcasts::Replies
   for (size_t i = events.size() - std::min(limit, events.size()); i < events.size(); ++i) {
     newest.emplace_back(std::move(events[i]));
   }
-  const json::object document{{"events", std::move(newest)}, {"warnings", std::move(warnings)}};
-  std::string text;
-  append_json_without_controls(text, json::serialize(document));
-  return {200, std::move(text)};
+  return {200, json::serialize(
+                   json::object{{"events", std::move(newest)}, {"warnings", std::move(warnings)}})};
 }
 
 }  // namespace
