@@ -72,6 +72,19 @@ TEST_F(AccessTest, TheUnboundInterfacesAreAnonymousAndUseOnlyReleasedCodes) {
   EXPECT_EQ(as_caller(request_for(KvOperation::get, "other", "")), kForbidden);
 }
 
+TEST_F(AccessTest, TokenRotationNeedsItsFeatureLevel) {
+  sign_in("127.0.0.1:5", "root");
+  ASSERT_EQ(as_caller(request_for(KvOperation::put, "app/a", "1")), KvCode::ok);
+  JsonAnswer answer;
+  query_interface<KvService>(caller.get())
+      ->act(servers[0]->loop(), "access/tokens/rotate", view_of(R"({"name":"app"})"),
+            world.now_ns + 2'000'000'000, &answer);
+  ASSERT_TRUE(world.run_until([&] { return answer.calls != 0; }));
+  EXPECT_EQ(answer.status, 501U);
+  EXPECT_TRUE(answer.document["error"].at("message").as_string().starts_with(
+      "token rotation requires feature level 4"));
+}
+
 TEST_F(AccessTest, APlaintextTokenFromAnotherMachineIsRefused) {
   sign_in("192.0.2.1:5");
   EXPECT_EQ(as_caller(request_for(KvOperation::put, "app/a", "1")), kUnauthenticated);

@@ -4,7 +4,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from access_fixture import PATIENCE_S, AccessTest, Redis, TokenClient, error_code
+from access_fixture import PATIENCE_S, AccessCluster, AccessTest, Redis, TokenClient, error_code
 from coordination_cli_test import HOLD, Background
 from harness import Settings, main, wait_until
 
@@ -126,6 +126,20 @@ class TokenRotation(AccessTest):
                       [(event["identity"], event["operation"], event["outcome"]) for event in actions])
         for secret in (new, *self.cluster.secrets):
             self.assertNotIn(secret[5:], self.node.log() + str(actions) + str(self.cluster.audit("denial")))
+
+    def test_a_backup_carries_the_overlap(self):
+        old = self.cluster.create_token("saved", "shop")
+        new = self.rotate("saved")
+        path = str(Path(self.cluster.directory, "rotated.snap"))
+        self.node.greyctl(self.cluster.admin, "snapshot", "create", "--output", path)
+        restored = AccessCluster(1)
+        self.addCleanup(restored.close)
+        restored.admin = self.cluster.admin
+        node = restored.nodes[0]
+        node.greyctl(None, "snapshot", "restore", "--input", path, "--config", node.config_file)
+        restored.start().wait_healthy(PATIENCE_S)
+        self.assertEqual([node.served(secret, "GET", KEY).status for secret in (old, new, None)], [200, 200, 401])
+        self.assertIn(self.listed("saved"), restored.administer("GET", "/v1/access/tokens")["tokens"])
 
     def test_refusals(self):
         secret = self.cluster.create_token("plain", "shop")

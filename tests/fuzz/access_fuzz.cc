@@ -16,6 +16,7 @@ constexpr std::pair<const char*, const char*> kValidEdits[] = {
     {"access/roles/set",
      R"({"name":"r","read":["a"],"write_base64":["/w=="],"cluster":"read","rate":5})"},
     {"access/tokens/create", R"({"name":"t","roles":["r"],"ttl":"90d"})"},
+    {"access/tokens/rotate", R"({"name":"t","overlap":"1h","ttl":"30d"})"},
     {"access/grants/add", R"({"identity":"cert:*.a","roles":["r"]})"},
     {"access/enable", R"({"audit_only":false,"allow_plaintext":true})"},
     {"access/grants/revoke", R"({"identity":"cert:*.a","role":"r"})"},
@@ -38,10 +39,15 @@ void use_stored(const std::string& bytes) {
   boost::json::serialize(roles_json(rules));
 }
 
+// A rotation does nothing unless the secret differs from the token's.
+NewToken new_token_for(std::string_view action) {
+  return {{static_cast<uint8_t>(action.ends_with("rotate"))}, 0};
+}
+
 // Whatever an edit accepts must be stored without loss.
 void try_edit(const char* name, const std::string& body, AccessRules rules) {
   try {
-    parse_rule_edit(name, body, {})(&rules);
+    parse_rule_edit(name, body, new_token_for(name))(&rules);
   } catch (const EditError&) {
     return;
   }
@@ -60,7 +66,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const auto& [name, body] : kValidEdits) {
     try_edit(name, input, rules);
     try_edit(name, mutated(body, input), rules);
-    parse_rule_edit(name, body, {})(&rules);
+    parse_rule_edit(name, body, new_token_for(name))(&rules);
     use_stored(mutated(encode_access_rules(rules), input));
   }
   return 0;

@@ -176,6 +176,61 @@ TEST_F(PolicyTest, RulesSurviveEncodingAndNoTruncationDecodes) {
   }
 }
 
+TEST_F(PolicyTest, ARotatedSecretWorksUntilItsOverlapEnds) {
+  ASSERT_EQ(edit("tokens/rotate", R"({"name":"root"})", "second"), 200U);
+  EXPECT_EQ(sign_in(token("second")).identity, "token:root");
+  EXPECT_EQ(sign_in(token("second")).expires_ms, 0U);
+  EXPECT_EQ(sign_in(token("root"), 3'600'999).identity, "token:root");
+  EXPECT_EQ(sign_in(token("root")).expires_ms, 3'601'000U);
+  EXPECT_NE(sign_in(token("root"), 3'601'000).rejection, nullptr);
+  const AccessRules once = rules;
+  EXPECT_EQ(edit("tokens/rotate", R"({"name":"root"})", "second"), 200U);
+  EXPECT_EQ(rules, once);
+}
+
+TEST_F(PolicyTest, ALaterRotationShortensEarlierOverlapsButNeverExtendsThem) {
+  edit("tokens/rotate", R"({"name":"root","overlap":"10s"})", "second");
+  edit("tokens/rotate", R"({"name":"root","overlap":"20s"})", "third");
+  EXPECT_EQ(sign_in(token("root")).expires_ms, 11'000U);
+  EXPECT_EQ(sign_in(token("second")).expires_ms, 21'000U);
+  edit("tokens/rotate", R"({"name":"root","overlap":"0"})", "fourth");
+  for (const char* old : {"root", "second", "third"}) {
+    EXPECT_NE(sign_in(token(old), 0).rejection, nullptr) << old;
+  }
+  for (int i = 0; i < 9; ++i) {
+    EXPECT_EQ(edit("tokens/rotate", R"({"name":"root"})", std::to_string(i)), i < 8 ? 200U : 409U);
+  }
+}
+
+TEST_F(PolicyTest, AnOldSecretOutlastsNeitherThePreviousNorTheNewExpiry) {
+  edit("tokens/rotate", R"({"name":"app","ttl":"1d"})", "renewed");
+  EXPECT_EQ(sign_in(token("app")).expires_ms, 2000U);
+  EXPECT_EQ(sign_in(token("renewed")).expires_ms, 86'401'000U);
+  edit("tokens/rotate", R"({"name":"root","ttl":"5s"})", "brief");
+  EXPECT_EQ(sign_in(token("root")).expires_ms, 6000U);
+  rules.tokens["app"].expires_ms = 500;
+  EXPECT_EQ(edit("tokens/rotate", R"({"name":"app"})", "late"), 409U);
+}
+
+TEST_F(PolicyTest, OnlyAPendingOverlapChangesTheStoredFormat) {
+  AccessRules small{1, KvAccessMode::off, false, {}, {}, {}};
+  small.tokens["t"] = {{}, {}, 2, 3};
+  const auto u32 = [](char low) { return low + std::string(3, '\0'); };
+  const auto u64 = [](char low) { return low + std::string(7, '\0'); };
+  EXPECT_EQ(encode_access_rules(small), '\1' + u64(1) + std::string(2, '\0') + u32(0) + u32(1) +
+                                            u32(1) + "t" + std::string(32, '\0') + u32(0) + u64(2) +
+                                            u64(3) + u32(0));
+  rules.generation = 7;
+  edit("tokens/rotate", R"({"name":"root"})", "second");
+  const std::string bytes = encode_access_rules(rules);
+  EXPECT_EQ(bytes[0], 2);
+  AccessRules decoded;
+  ASSERT_TRUE(decode_access_rules(view_of(bytes), &decoded).ok());
+  EXPECT_EQ(decoded, rules);
+  drop_ended_overlaps(&rules, 3'601'000);
+  EXPECT_EQ(encode_access_rules(rules)[0], 1);
+}
+
 TEST(RateBucketTest, AllowsOneSecondsBurstAndThenTheRate) {
   RateBucket bucket;
   const auto taken = [&bucket](uint64_t now_ms) {
