@@ -18,7 +18,7 @@ export function downBadge(ids) {
   const since = Math.max(...ids.map(downSince));
   return el(
     "span",
-    { class: "down-since" },
+    {},
     badge("bad", "down"),
     " ",
     !Number.isNaN(since) &&
