@@ -1,0 +1,53 @@
+// Checked, optionally encrypted objects in a store (docs/formats/repository.md).
+#ifndef GREY_CLI_REPOSITORY_REPOSITORY_H_
+#define GREY_CLI_REPOSITORY_REPOSITORY_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "repository/envelope.h"
+#include "repository/manifest.h"
+#include "repository/object_names.h"
+#include "repository/object_store.h"
+
+namespace greyctl::backups {
+
+using StreamWriter = std::function<void(std::string_view bytes)>;
+
+// Thread-safe. Methods throw as ObjectStore's, and CorruptObject.
+class Repository {
+ public:
+  enum class IfAbsent { fail, create };
+
+  // Throws Failure unless `envelope` has the repository's key, or both have none.
+  Repository(std::shared_ptr<ObjectStore> store, Envelope envelope, IfAbsent if_absent);
+
+  // 32 hexadecimal digits.
+  const std::string& id() const { return id_; }
+  std::string location() const { return store_->location(); }
+  bool is_encrypted() const { return envelope_.encrypts(); }
+  // False if the location no longer holds this repository, as after an unmount.
+  bool is_current() const;
+
+  ObjectStore& store() const { return *store_; }
+  void put(const std::string& name, std::string_view payload) const;
+  std::string get(const std::string& name) const;
+  Manifest manifest(const std::string& name) const;
+
+  // Passes the stream to `write`. Each piece is checked before that, and the whole at the end.
+  void read_stream(const std::string& cluster, const Stamp& stamp, const Manifest& manifest,
+                   const StreamWriter& write) const;
+
+ private:
+  void create() const;
+  void check_key(const Descriptor& descriptor) const;
+
+  std::shared_ptr<ObjectStore> store_;
+  Envelope envelope_;
+  std::string id_;
+};
+
+}  // namespace greyctl::backups
+
+#endif  // GREY_CLI_REPOSITORY_REPOSITORY_H_
