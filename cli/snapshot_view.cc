@@ -79,6 +79,7 @@ std::string log_ends_text(const grey::backup::Staleness& staleness) {
 }  // namespace
 
 std::string size_text(uint64_t bytes) {
+  if (bytes == 1) return "1 byte";
   constexpr const char* kUnits[] = {"bytes", "KiB", "MiB", "GiB", "TiB"};
   auto value = static_cast<double>(bytes);
   size_t unit = 0;

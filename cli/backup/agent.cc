@@ -1,0 +1,212 @@
+#include "backup/agent.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/stream_upload.h"
+#include "repository/pause.h"
+#include "repository/utc_time.h"
+
+namespace greyctl::backups {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds kAgentTick{100};
+constexpr std::chrono::seconds kReportPeriod{60};
+constexpr std::chrono::seconds kRetryPause{2};
+constexpr std::chrono::hours kLongestBackoff{1};
+
+milliseconds doubled(milliseconds first, int times, milliseconds every) {
+  return std::min<milliseconds>(
+      {first * (int64_t{1} << std::min(times, 20)), every, kLongestBackoff});
+}
+
+}  // namespace
+
+Agent::Agent(const Repository& repository, BackupSource& source, std::string cluster,
+             const AgentOptions& options, AgentHooks hooks, AgentLog& log, std::stop_source term)
+    : repository_(repository),
+      source_(source),
+      cluster_(std::move(cluster)),
+      options_(options),
+      hooks_(std::move(hooks)),
+      log_(log),
+      term_(std::move(term)),
+      chain_(repository, source, cluster_, static_cast<uint64_t>(options.interval.count())) {}
+
+Agent::~Agent() {
+  term_.request_stop();
+  if (full_.valid()) full_.wait();
+}
+
+void Agent::run() {
+  Clock::time_point next_check = Clock::now() + kReportPeriod;
+  while (true) {
+    hooks_.check_leadership();
+    if (full_.valid() && full_.wait_for(milliseconds(0)) == std::future_status::ready) {
+      finish_full();
+    }
+    if (!is_loaded_) {
+      is_loaded_ = attempt(store_error_, [this] { load_schedule(); });
+    }
+    if (is_loaded_ && is_continuous() && Clock::now() >= next_point_) {
+      next_point_ = Clock::now() + options_.interval;
+      if (!attempt(point_error_, [this] { take_point(); })) {
+        next_point_ = std::min(next_point_, Clock::now() + kRetryPause);
+      }
+    }
+    const bool is_due = is_loaded_ && !full_.valid() && is_full_due();
+    if (is_due || (is_continuous() && Clock::now() >= next_check)) {
+      next_check = Clock::now() + kReportPeriod;
+      bool is_current = true;
+      const bool is_readable = attempt(store_error_, [&] {
+        is_current = repository_.is_current();
+        if (!is_continuous()) load_schedule();  // A single backup may have been taken meanwhile.
+      });
+      if (!is_current) return;
+      if (!is_readable) full_not_before_ = Clock::now() + kRetryPause;
+      if (is_due && is_full_due()) start_full();
+    }
+    report_changes();
+    const auto until_point = std::chrono::ceil<milliseconds>(next_point_ - Clock::now());
+    const milliseconds tick = is_continuous() ? std::min(until_point, kAgentTick) : kAgentTick;
+    pause_for(is_loaded_ ? tick : kRetryPause, term_.get_token());
+  }
+}
+
+// Sets `error` to the step's failure, and logs only changes.
+bool Agent::attempt(std::string& error, const std::function<void()>& step) {
+  try {
+    step();
+  } catch (const Failure& failure) {
+    if (std::exchange(error, failure.what()) != failure.what()) log_.warning(error + "; retrying");
+    return false;
+  }
+  if (!std::exchange(error, "").empty()) log_.event("recovered", "Backups are working again");
+  return true;
+}
+
+void Agent::load_schedule() {
+  const History history = list_history(repository_.store(), cluster_);
+  // A backup from a wrong clock must not postpone the next one indefinitely.
+  const uint64_t latest_ms = now_ms() + static_cast<uint64_t>(options_.retention.every.count());
+  newest_full_.reset();
+  for (const Full& full : history.fulls) {
+    if (full.stamp.time_ms > latest_ms) break;
+    newest_ms_ = std::max(newest_ms_, full.stamp.time_ms);
+    if (full.anchor.has_value() == is_continuous()) newest_full_ = full;
+  }
+  if (!is_continuous() || !newest_full_) return;
+  chain_.resume(*newest_full_->anchor);
+  newest_ms_ = std::max(newest_ms_, chain_.newest_ms());
+}
+
+void Agent::take_point() {
+  if (chain_.tip()) {
+    const Advance result = chain_.advance();
+    if (result.kind == Advance::Kind::increment) {
+      log_.event("point", "", {{"taken_at_ms", chain_.newest_ms()}});
+    }
+    if (result.kind != Advance::Kind::ended) return;
+    chain_end_ = "the chain of restore points ended after " + utc_text(chain_.newest_ms()) + ": " +
+                 result.end_reason;
+    log_.warning(chain_end_ + "; starting a new one");
+    log_.event("chain_ended", "", {{"reason", result.end_reason}});
+    // Chains that keep ending must not cause one full backup after another.
+    ended_chains_ = Clock::now() < full_started_ + 2 * kLongestBackoff ? ended_chains_ + 1 : 0;
+    full_not_before_ =
+        full_started_ + doubled(options_.interval, ended_chains_, options_.retention.every);
+  }
+  hooks_.check_leadership();  // A former leader would end its successor's chain.
+  chain_.start();
+  log_.event("chain_started", "Started a chain of restore points");
+}
+
+bool Agent::is_full_due() const {
+  if (Clock::now() < full_not_before_) return false;
+  if (is_continuous()) {
+    const auto tip = chain_.tip();
+    if (!tip) return false;
+    if (!newest_full_ || newest_full_->anchor->chain != tip->chain) return true;
+  }
+  if (Clock::now() < schedule_not_before_) return false;
+  const auto every_ms = static_cast<uint64_t>(options_.retention.every.count());
+  return !newest_full_ || now_ms() >= newest_full_->stamp.time_ms + every_ms;
+}
+
+void Agent::start_full() {
+  full_started_ = Clock::now();
+  is_cut_ = false;
+  full_ = std::async(std::launch::async, [this, tip = chain_.tip()] { return take_full(tip); });
+  // A base must lie between its anchor and the next increment.
+  while (!is_cut_ && full_.wait_for(milliseconds(5)) != std::future_status::ready) {
+    hooks_.check_leadership();
+  }
+}
+
+// Runs on the second thread.
+Agent::Outcome Agent::take_full(const std::optional<Anchor>& anchor) {
+  Outcome outcome;
+  try {
+    StreamUpload upload(repository_, static_cast<uint64_t>(options_.interval.count()),
+                        [this](const char*, uint64_t) {
+                          is_cut_ = true;
+                          hooks_.check_leadership();
+                        });
+    source_.read_full(anchor.has_value(), upload);
+    const StoredFull stored = upload.commit_full(anchor);
+    outcome.stored = stored.full;
+    log_.stored(stored, repository_.location());
+    hooks_.check_leadership();
+    log_.pruned(prune(repository_.store(), stored.full, options_.retention));
+  } catch (const Failure& failure) {
+    outcome.error = outcome.stored ? "cannot delete expired backups: " : "the backup failed: ";
+    outcome.error += failure.what();
+  }
+  return outcome;
+}
+
+void Agent::finish_full() {
+  const Outcome outcome = full_.get();
+  full_error_ = outcome.error;
+  if (!full_error_.empty()) log_.warning(full_error_);
+  if (!outcome.stored) {
+    full_not_before_ =
+        Clock::now() + doubled(kRetryPause, full_failures_++, options_.retention.every);
+    return;
+  }
+  full_failures_ = 0;
+  newest_full_ = outcome.stored;
+  newest_ms_ = outcome.stored->stamp.time_ms;
+  schedule_not_before_ = full_started_ + options_.retention.every;
+  const auto tip = chain_.tip();
+  if (tip && tip->chain == newest_full_->anchor->chain) chain_end_.clear();
+  next_report_ = Clock::now();
+}
+
+// Increments count only once their chain has a base.
+uint64_t Agent::newest_ms() {
+  const auto tip = chain_.tip();
+  if (tip && newest_full_ && newest_full_->anchor->chain == tip->chain) {
+    newest_ms_ = std::max(newest_ms_, chain_.newest_ms());
+  }
+  return newest_ms_;
+}
+
+void Agent::report_changes() {
+  const uint64_t newest = newest_ms();
+  std::string error;
+  for (const std::string* each : {&point_error_, &store_error_, &full_error_, &chain_end_}) {
+    if (error.empty()) error = *each;
+  }
+  if (error.empty() == reported_error_.empty() && Clock::now() < next_report_) return;
+  reported_error_ = error;
+  const std::string problem = hooks_.report(newest, error);
+  if (std::exchange(report_error_, problem) != problem && !problem.empty()) log_.warning(problem);
+  // Without increments, there is news only after a full backup or a failure.
+  const bool is_quiet = !is_continuous() && problem.empty() && error.empty();
+  next_report_ = Clock::now() + (is_quiet ? 10 * kReportPeriod : kReportPeriod);
+}
+
+}  // namespace greyctl::backups

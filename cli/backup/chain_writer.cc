@@ -1,0 +1,131 @@
+#include "backup/chain_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "backup/stream_upload.h"
+
+namespace greyctl::backups {
+
+ChainWriter::ChainWriter(const Repository& repository, BackupSource& source, std::string cluster,
+                         uint64_t interval_ms)
+    : repository_(repository),
+      source_(source),
+      cluster_(std::move(cluster)),
+      interval_ms_(interval_ms) {}
+
+std::optional<Anchor> ChainWriter::tip() const {
+  if (!tip_) return std::nullopt;
+  return Anchor{tip_->chain, tip_->record.sequence, tip_->record.stamp.id};
+}
+
+std::string ChainWriter::name_of(uint64_t chain, const Record& record) const {
+  return object_name(ChainRecord{cluster_, chain, record});
+}
+
+void ChainWriter::move_to(Tip tip) {
+  newest_ms_ = tip.record.stamp.time_ms;
+  unchanged_note_.reset();
+  tip_ = std::move(tip);
+}
+
+void ChainWriter::resume(const Anchor& anchor) {
+  const Records records = list_chain_from(repository_.store(), cluster_, anchor);
+  const std::vector<bool> reachable = reachable_from(anchor, records);
+  std::optional<Record> last;
+  std::optional<Record> note;
+  for (size_t i = 0; i < records.size(); ++i) {
+    if (!reachable[i] && records[i].stamp.id != anchor.id) continue;
+    if (records[i].is_increment()) {
+      last = records[i];
+      note.reset();
+    } else if (last && records[i].parent == last->stamp.id) {
+      note = records[i];
+    }
+  }
+  tip_.reset();
+  if (!last) return;
+  try {
+    move_to({anchor.chain, *last, repository_.manifest(name_of(anchor.chain, *last)).point});
+  } catch (const CorruptObject&) {
+    return;  // Nothing after it could be restored, so a new chain is needed.
+  }
+  if (note && note->kind == Record::Kind::ended) {
+    tip_.reset();
+  } else if (note) {
+    newest_ms_ = note->stamp.time_ms;
+    unchanged_note_ = note;
+  }
+}
+
+void ChainWriter::start() {
+  tip_.reset();
+  StreamUpload upload(repository_, interval_ms_);
+  source_.start_chain(upload);
+  if (upload.heading().cluster != cluster_) {
+    throw Failure(kFailed, "the endpoints belong to different clusters");
+  }
+  const uint64_t chain = random_id();
+  move_to({chain, upload.commit_increment(chain, 0, 0), upload.heading().point});
+}
+
+Advance ChainWriter::advance() {
+  while (true) {
+    StreamUpload upload(repository_, interval_ms_);
+    Advance result = source_.advance(tip_->point, upload);
+    if (result.kind == Advance::Kind::increment) {
+      // The tip moves only after the commit, because the next request acknowledges it.
+      const Record record =
+          upload.commit_increment(tip_->chain, tip_->record.sequence + 1, tip_->record.stamp.id);
+      move_to({tip_->chain, record, upload.heading().point});
+    } else if (result.kind == Advance::Kind::unchanged) {
+      note_unchanged(result.unchanged_at_ms);
+    } else if (follow_other_agent()) {
+      continue;
+    } else {
+      put_note(Record::Kind::ended, now_ms(), result.end_reason);
+      tip_.reset();
+    }
+    return result;
+  }
+}
+
+// Moves to a later descendant or sibling of the tip, if a former leader has stored one.
+bool ChainWriter::follow_other_agent() {
+  const Record own = tip_->record;
+  const Anchor from =
+      own.sequence == 0 ? *tip() : Anchor{tip_->chain, own.sequence - 1, own.parent};
+  const Records records = list_chain_from(repository_.store(), cluster_, from);
+  const std::vector<bool> reachable = reachable_from(from, records);
+  const Record* last = nullptr;
+  for (size_t i = 0; i < records.size(); ++i) {
+    if (reachable[i] && records[i].is_increment() && records[i] > own) last = &records[i];
+  }
+  if (last == nullptr) return false;
+  try {
+    move_to({tip_->chain, *last, repository_.manifest(name_of(tip_->chain, *last)).point});
+  } catch (const CorruptObject&) {
+    return false;
+  }
+  return true;
+}
+
+Record ChainWriter::put_note(Record::Kind kind, uint64_t time_ms, const std::string& text) const {
+  const Record note{tip_->record.sequence, kind, {time_ms, random_id()}, tip_->record.stamp.id};
+  repository_.put(name_of(tip_->chain, note), text);
+  return note;
+}
+
+void ChainWriter::note_unchanged(uint64_t time_ms) {
+  if (time_ms < newest_ms_ + kUnchangedNoteMs) return;
+  const auto older = std::exchange(unchanged_note_, put_note(Record::Kind::unchanged, time_ms, ""));
+  newest_ms_ = time_ms;
+  if (!older) return;
+  try {
+    repository_.store().remove(name_of(tip_->chain, *older));
+  } catch (const Failure&) {
+    return;  // The store may forbid deletes. Pruning reports that.
+  }
+}
+
+}  // namespace greyctl::backups

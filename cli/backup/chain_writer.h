@@ -1,0 +1,59 @@
+// Stores the increments of a continuous backup, and acknowledges only stored ones.
+#ifndef GREY_CLI_BACKUP_CHAIN_WRITER_H_
+#define GREY_CLI_BACKUP_CHAIN_WRITER_H_
+
+#include <optional>
+#include <string>
+
+#include "backup/backup_source.h"
+#include "backup/history.h"
+#include "repository/repository.h"
+
+namespace greyctl::backups {
+
+// An idle cluster costs one note in this time.
+inline constexpr uint64_t kUnchangedNoteMs = 60'000;
+
+// Not thread-safe. After an exception, the same call may be repeated.
+class ChainWriter {
+ public:
+  ChainWriter(const Repository& repository, BackupSource& source, std::string cluster,
+              uint64_t interval_ms);
+
+  // Continues from the last stored increment after `anchor`, unless the chain has ended there.
+  void resume(const Anchor& anchor);
+  // Starts a new chain, which has no restore points until a base follows.
+  void start();
+  // Stores the next increment, if there is one. Requires a tip. After `ended` there is none.
+  Advance advance();
+
+  // The last stored increment; null without a chain.
+  std::optional<Anchor> tip() const;
+  // The newest time at which the repository has the cluster's state, given a base.
+  uint64_t newest_ms() const { return newest_ms_; }
+
+ private:
+  struct Tip {
+    uint64_t chain = 0;
+    Record record;
+    std::string point;  // The cluster's id for it.
+  };
+
+  void move_to(Tip tip);
+  std::string name_of(uint64_t chain, const Record& record) const;
+  Record put_note(Record::Kind kind, uint64_t time_ms, const std::string& text) const;
+  void note_unchanged(uint64_t time_ms);
+  bool follow_other_agent();
+
+  const Repository& repository_;
+  BackupSource& source_;
+  const std::string cluster_;
+  const uint64_t interval_ms_;
+  std::optional<Tip> tip_;
+  std::optional<Record> unchanged_note_;  // About the tip.
+  uint64_t newest_ms_ = 0;
+};
+
+}  // namespace greyctl::backups
+
+#endif  // GREY_CLI_BACKUP_CHAIN_WRITER_H_

@@ -1,0 +1,72 @@
+#include "backup/status_reporter.h"
+
+#include <boost/json.hpp>
+
+#include "api_failure.h"
+#include "encoding.h"
+
+namespace greyctl::backups {
+namespace {
+
+constexpr char kReportsPath[] = "/v1/cluster/backups";
+
+// Single backups have an entry of their own, so that they do not turn off an agent's alert.
+std::string report_name(const std::string& id, bool is_scheduled) {
+  return is_scheduled ? id : id + "-once";
+}
+
+// Valid UTF-8 of a bounded length.
+std::string report_text(const std::string& text) {
+  constexpr size_t kLongest = 240;
+  std::string result = escape_controls(text);
+  if (result.size() <= kLongest) return result;
+  size_t end = kLongest;
+  while ((static_cast<unsigned char>(result[end]) & 0xC0) == 0x80) --end;
+  return result.substr(0, end) + "...";
+}
+
+void call_if_supported(Api& api, const HttpRequest& request) {
+  try {
+    api.call(request);
+  } catch (const ResponseFailure& failure) {
+    if (failure.status() != 404 && failure.status() != 501) throw;
+  }
+}
+
+}  // namespace
+
+StatusReporter::StatusReporter(const Api& api, ReportedRepository repository,
+                               const std::stop_token& stop)
+    : api_(api.clone(api.timeout(), stop)), repository_(std::move(repository)) {}
+
+std::string StatusReporter::report(uint64_t newest_ms, const std::string& error) {
+  const boost::json::object document{
+      {"name", report_name(repository_.id, repository_.max_age.count() != 0)},
+      {"repository", report_text(repository_.location)},
+      {"newest_ms", newest_ms},
+      {"max_age_ms", repository_.max_age.count()},
+      {"continuous", repository_.continuous},
+      {"error", report_text(error)}};
+  std::string problem;
+  try {
+    call_if_supported(*api_, {.method = "POST",
+                              .target = kReportsPath + ("?" + api_->timeout_parameter()),
+                              .headers = {{"Content-Type", "application/json"}},
+                              .body = boost::json::serialize(document)});
+  } catch (const Failure& failure) {
+    problem = std::string("cannot report the backup's status to the cluster: ") + failure.what();
+  }
+  api_->fail_over(std::chrono::milliseconds(0));  // The connection would not last until the next.
+  return problem;
+}
+
+void forget_repository(Api& api, const std::string& id) {
+  for (const bool is_scheduled : {true, false}) {
+    HttpRequest request;
+    request.method = "DELETE";
+    request.target = kReportsPath + ("/" + report_name(id, is_scheduled));
+    api.retry([&] { call_if_supported(api, request); });
+  }
+}
+
+}  // namespace greyctl::backups

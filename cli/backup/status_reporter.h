@@ -1,0 +1,37 @@
+// Tells the cluster about a repository, for its status and alerts.
+#ifndef GREY_CLI_BACKUP_STATUS_REPORTER_H_
+#define GREY_CLI_BACKUP_STATUS_REPORTER_H_
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+#include "api.h"
+
+namespace greyctl::backups {
+
+struct ReportedRepository {
+  std::string id;
+  std::string location;
+  std::chrono::milliseconds max_age{0};  // 0 for a single backup.
+  bool continuous = false;
+};
+
+class StatusReporter {
+ public:
+  StatusReporter(const Api& api, ReportedRepository repository, const std::stop_token& stop);
+
+  // Returns why the report failed, or an empty string. Clusters without the feature ignore it.
+  std::string report(uint64_t newest_ms, const std::string& error);
+
+ private:
+  const std::unique_ptr<Api> api_;
+  const ReportedRepository repository_;
+};
+
+// Removes the repository from the cluster's status.
+void forget_repository(Api& api, const std::string& id);
+
+}  // namespace greyctl::backups
+
+#endif  // GREY_CLI_BACKUP_STATUS_REPORTER_H_

@@ -1,0 +1,114 @@
+#!/usr/bin/env python3
+"""Single backups in a directory: corruption, encryption, and the choice of a restore point."""
+import json
+import os
+import resource
+import signal
+import stat
+import subprocess
+
+from backup_fixture import ONE_NODE, BackupTest, Settings, files_below, flip_bit, main, rfc3339
+
+
+class RepositoryTest(BackupTest):
+    def setUp(self):
+        super().setUp()
+        self.put("first", "a secret value")
+
+    def key_flags(self, name):
+        path = self.directory / name
+        if not path.exists():
+            path.write_text(os.urandom(32).hex() + "\n")
+        return "--encryption-key-file", path
+
+    def fetched(self, *flags):
+        return json.loads(self.fetch("-o", "json", *flags).stdout)
+
+    def test_fetches_the_last_backup_at_or_before_a_time(self):
+        self.back_up()
+        self.put("second")
+        self.back_up()
+        first, second = (each["taken_at_ms"] for each in self.backups())
+        self.assertEqual(self.fetched()["keys"], 2)
+        self.assertEqual(self.fetched("--at", rfc3339(second))["keys"], 2)
+        self.assertEqual(self.fetched("--at", rfc3339(second - 1))["taken_at_ms"], first)
+        self.assertIn("the oldest is", self.fetch("--at", rfc3339(first - 1), status=1).stderr)
+        self.assertIn("no restore point", self.fetch("--at", "1h", status=1).stderr)
+        self.assertIn("1 key", self.greyctl("snapshot", "inspect", self.output).stdout)
+        self.assertEqual(self.reports()[0]["newest_ms"], second)
+        for path in [self.repository, self.output, *self.repository.rglob("*")]:
+            self.assertEqual(stat.S_IMODE(path.stat().st_mode), 0o700 if path.is_dir() else 0o600, path)
+
+    def test_corruption_is_named_and_replaces_no_file(self):
+        for flags in ((), self.key_flags("key")):
+            self.repository = self.directory / f"repository-{len(flags)}"
+            self.back_up(*flags)
+            self.output.write_text("older")
+            (piece,), (manifest,) = files_below(self.repository / "data"), files_below(self.repository / "full")
+            for path, corrupt, word in ((piece, flip_bit, "corrupt"), (manifest, flip_bit, "corrupt"),
+                                        (piece, os.remove, "missing")):
+                intact = path.read_bytes()
+                corrupt(path)
+                expected = f"{path.relative_to(self.repository)} is {word}"
+                self.assertIn(expected, self.read("verify", *flags, status=1).stdout)
+                self.assertIn(expected, self.fetch(*flags, status=1).stderr)
+                self.assertEqual([each.read_text() for each in self.directory.glob("fetched*")], ["older"])
+                path.write_bytes(intact)
+            self.read("verify", *flags)
+
+    def test_encrypted_and_plain_backups_never_mix(self):
+        self.back_up(*self.key_flags("key"))
+        before = files_below(self.repository)
+        self.assertFalse(any(b"secret value" in path.read_bytes() for path in before))
+        for command in (self.back_up, self.fetch):
+            self.assertIn("wrong encryption key", command(*self.key_flags("other"), status=1).stderr)
+            self.assertIn("is encrypted", command(status=1).stderr)
+        self.assertEqual(files_below(self.repository), before)
+        self.fetch(*self.key_flags("key"))
+        self.assertEqual(self.differences(), 0)
+        self.repository = self.directory / "plain"
+        self.back_up()
+        self.assertIn("is not encrypted", self.back_up(*self.key_flags("key"), status=1).stderr)
+
+    def test_a_full_disk_leaves_the_repository_as_it_was(self):
+        def limit_file_size():
+            signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+            resource.setrlimit(resource.RLIMIT_FSIZE, (100_000, 100_000))
+
+        self.back_up()
+        before = files_below(self.repository)
+        self.put_large(1)
+        done = subprocess.run([Settings.greyctl(), "backup", "run", "--to", self.repository, "--keep", "1"],
+                              env=self.environment, preexec_fn=limit_file_size, capture_output=True, text=True,
+                              check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("cannot write", done.stderr)
+        self.assertEqual(files_below(self.repository), before)
+
+    def test_another_cluster_neither_prunes_nor_hides_backups(self):
+        other = self.make_cluster(1, replace=ONE_NODE).start()
+        other.wait_healthy()
+        self.back_up()
+        self.back_up("--keep", 1, "--endpoint", f"http://127.0.0.1:{other.nodes[0].api_port}")
+        own, _ = (each["cluster_id"] for each in self.backups())
+        self.assertEqual(own, self.node.document("/v1/cluster/status")["cluster_id"])
+        self.assertIn("backups of 2 clusters", self.fetch().stderr)
+        self.back_up()
+        self.assertIn("select one with --cluster-id", self.fetch(status=1).stderr)
+        self.assertEqual(self.fetched("--cluster-id", own)["keys"], 1)
+
+    def test_bad_flags_create_nothing(self):
+        (self.directory / "short").write_text("password\n")
+        for flags, message in ((["--keep", "0"], "--keep must be"), (["--every", "daily"], "--every must be"),
+                               (["--interval", "1s"], "requires --continuous"),
+                               (["--continuous", "--max-pause", "1m"], "10ms to 5s"),
+                               (self.key_flags("short"), "at least 32")):
+            self.assertIn(message, self.back_up(*flags, status=2).stderr)
+        self.assertIn("with a zone", self.fetch("--at", "2026-03-01T14:05:00", status=2).stderr)
+        self.assertIn("is not a backup repository", self.read("verify", status=1).stderr)
+        self.assertFalse(self.repository.exists())
+        self.assertIn("s3://BUCKET", self.greyctl("backup", "run", "--to", "gs://bucket", status=2).stderr)
+
+
+if __name__ == "__main__":
+    main()
