@@ -2,7 +2,7 @@
 # installing: in /etc for the prefixes /usr and /usr/local, else below the prefix.
 install(CODE "
   include(\"${CMAKE_SOURCE_DIR}/config/etc_dir.cmake\")
-  foreach(unit greyd grey-backup)
+  foreach(unit greyd grey-backup grey-backup-agent)
     configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/\${unit}.service.in\"
                    \"${CMAKE_CURRENT_BINARY_DIR}/\${unit}.service\" @ONLY)
     file(INSTALL \"${CMAKE_CURRENT_BINARY_DIR}/\${unit}.service\"

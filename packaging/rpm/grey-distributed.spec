@@ -8,6 +8,8 @@ License:        Apache-2.0
 Requires:       util-linux
 # For greyctl doctor --bundle.
 Requires:       tar, gzip
+# greyctl loads it for backups on S3.
+Requires:       libcurl.so.4()(64bit)
 Requires(post): systemd, util-linux
 Requires(preun): systemd
 
@@ -99,7 +101,10 @@ else
 fi
 
 %preun
-if [ $1 -eq 0 ]; then systemctl --no-reload disable --now greyd.service || :; fi
+if [ $1 -eq 0 ]; then
+  systemctl --no-reload disable --now grey-backup.timer grey-backup-agent.service || :
+  systemctl --no-reload disable --now greyd.service || :
+fi
 
 %postun
 systemctl daemon-reload || :

@@ -56,7 +56,7 @@ def _build(base: str, package: Path, scratch: Path) -> None:
     (context / "dist").mkdir()
     shutil.copy(package, context / "dist")
     images.index(context / "dist")
-    repository = images.repository(sorted(images.needed_by(context / "dist") | {"curl", "jq"}))
+    repository = images.repository(sorted(images.needed_by(context / "dist") | {"ca-certificates", "curl", "jq"}))
 
     (scratch / "sources.list").write_text("deb [trusted=yes] file:/srv ./\n")
     container = buildah("from", "scratch")

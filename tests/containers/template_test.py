@@ -11,8 +11,8 @@ from pathlib import Path
 import yaml
 
 CHART = Path(__file__).resolve().parents[2] / "packaging/helm/grey"
-KINDS = {"v1": ["ConfigMap", "PersistentVolumeClaim", "Service"], "apps/v1": ["StatefulSet"], "batch/v1": ["Job"],
-         "policy/v1": ["PodDisruptionBudget"]}
+KINDS = {"v1": ["ConfigMap", "PersistentVolumeClaim", "Service"], "apps/v1": ["Deployment", "StatefulSet"],
+         "batch/v1": ["Job"], "policy/v1": ["PodDisruptionBudget"]}
 DISCOVERY = {
     "/version": {"major": "1", "minor": "30", "gitVersion": "v1.30.0"},
     "/api": {"versions": ["v1"]},
@@ -69,6 +69,31 @@ class TemplateTest(unittest.TestCase):
         done = self.helm(values, *flags)
         self.assertNotEqual(done.returncode, 0)
         return done.stderr
+
+    def test_backup_agents_are_optional_and_restart_no_node(self):
+        plain = self.render(TLS)
+        self.assertNotIn(("Deployment", "grey-backup"), plain)
+        self.assertNotIn(("Deployment", "grey-backup"), self.render({"backup": None}))
+        backup = {"repository": "s3://bucket/grey", "continuous": True, "envSecret": "aws", "tokenSecret": "agent",
+                  "encryptionKeySecret": "key", "extraArgs": ["--interval=1m"]}
+        objects = self.render({**TLS, "backup": backup})
+        self.assertEqual(objects["StatefulSet", "grey"], plain["StatefulSet", "grey"])
+        pod = objects["Deployment", "grey-backup"]["spec"]["template"]
+        self.assertEqual(pod["metadata"]["labels"]["app.kubernetes.io/component"], "backup")
+        (container,) = pod["spec"]["containers"]
+        for flag in ("--to=s3://bucket/grey", "--every=24h", "--keep=14", "--continuous", "--interval=1m",
+                     "--token-file=/etc/grey/backup-token/token", "--encryption-key-file=/etc/grey/backup-key/key",
+                     "--endpoint=https://grey-2.grey-peers.default.svc.cluster.local:8080"):
+            self.assertIn(flag, container["args"])
+        self.assertEqual(container["envFrom"], [{"secretRef": {"name": "aws"}}])
+        self.assertEqual({mount["name"] for mount in container["volumeMounts"]},
+                         {volume["name"] for volume in pod["spec"]["volumes"]})
+
+    def test_a_backup_directory_needs_a_claim(self):
+        self.assertIn("existingClaim", self.refusal({"backup": {"repository": "/backups/grey"}}))
+        objects = self.render({"backup": {"repository": "/backups/grey", "existingClaim": "nfs"}})
+        self.assertIn({"name": "backups", "persistentVolumeClaim": {"claimName": "nfs"}},
+                      objects["Deployment", "grey-backup"]["spec"]["template"]["spec"]["volumes"])
 
     def deploy(self, values):
         self.server.objects = {}

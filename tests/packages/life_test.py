@@ -154,7 +154,13 @@ class Rpm(unittest.TestCase):
             pid = node.check("pgrep greyd")
             self.assertIn("Restart one node at a time", node.check(f"{rpm} -U --replacepkgs {package}"))
             self.assertEqual((node.check("pgrep greyd"), node.check("greyctl kv get key")), (pid, "value"))
+            self.assertEqual(node.run("systemctl is-enabled grey-backup-agent")[1], "disabled\n")
+            node.check("systemctl enable --now grey-backup.timer grey-backup-agent")
+            node.check("timeout 60 sh -c 'until greyctl backup verify --from /var/backups/grey/repository; "
+                       "do sleep 1; done'")
             node.check(f"{rpm} -e grey-distributed")
+            self.assertEqual(node.check("find /etc/systemd/system -name 'grey*'"), "")
+            self.assertEqual(node.run("pgrep greyctl")[0], 1)
             self.assertEqual(node.run("pgrep greyd")[0], 1)
             node.check("ls /var/lib/grey/FORMAT")
 

@@ -53,15 +53,16 @@ class Rules(unittest.TestCase):
     def test_unit(self):
         with tempfile.TemporaryDirectory() as root:
             run("dpkg-deb", "-x", glob.glob(built.THIS + "/grey-distributed_*.deb")[0], root)
-            unit = root + "/lib/systemd/system/greyd.service"
-            status, output = run("systemd-analyze", "security", "--offline=true", "--threshold=20", unit)
-            self.assertEqual(status, 0, output)
-            with open(unit, encoding="utf-8") as file:
-                text = file.read()
-            with open(unit, "w", encoding="utf-8") as file:
-                file.write(text.replace("ExecStart=/usr", f"ExecStart={root}/usr"))
-            status, output = run("systemd-analyze", "verify", "--man=no", unit)
-            self.assertEqual((status, output), (0, ""))
+            for name in ("greyd", "grey-backup-agent"):
+                unit = f"{root}/lib/systemd/system/{name}.service"
+                status, output = run("systemd-analyze", "security", "--offline=true", "--threshold=20", unit)
+                self.assertEqual(status, 0, output)
+                with open(unit, encoding="utf-8") as file:
+                    text = file.read()
+                with open(unit, "w", encoding="utf-8") as file:
+                    file.write(text.replace("ExecStart=/usr", f"ExecStart={root}/usr"))
+                status, output = run("systemd-analyze", "verify", "--man=no", unit)
+                self.assertEqual((status, output), (0, ""))
 
 
 if __name__ == "__main__":

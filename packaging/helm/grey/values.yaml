@@ -34,6 +34,28 @@ access:
   # greyctl access enable --allow-plaintext.
   tokenSecret: ""
 
+# Backup agents; see docs/backups.md.
+backup:
+  # s3://BUCKET/PREFIX, or with existingClaim a directory below /backups. Setting it enables the agents.
+  repository: ""
+  every: 24h
+  keep: 14
+  continuous: false
+  # Further flags of greyctl backup run, such as --interval=1m.
+  extraArgs: []
+  # The agents elect a leader. More than one needs S3 or a ReadWriteMany claim.
+  replicas: 1
+  # A secret whose keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and so on.
+  envSecret: ""
+  # A secret whose key `key` holds the encryption key. Keep a copy outside the cluster.
+  encryptionKeySecret: ""
+  # A secret whose key `token` holds the agents' token, if the pods' certificate is not an admin.
+  tokenSecret: ""
+  # A volume claim to mount at /backups.
+  existingClaim: ""
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+
 service:
   # Any client that reaches the service has full access, unless access control is enforced or TLS
   # requires a client certificate.

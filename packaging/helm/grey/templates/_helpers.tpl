@@ -107,7 +107,7 @@ security:
 {{- end }}
 {{- end -}}
 
-{{/* The remaining templates are shared by the nodes and the drain job. */}}
+{{/* The remaining templates are shared by the nodes, the drain job and the backup agents. */}}
 {{- define "grey.podSettings" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false

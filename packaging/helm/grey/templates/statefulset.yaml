@@ -11,6 +11,7 @@ spec:
   serviceName: {{ $name }}-peers
   # No pod is ready until all bootstrap peers run, or after a full restart until a quorum does.
   podManagementPolicy: Parallel
+  # Some Kubernetes versions ignore this under Parallel, so the readiness probe paces updates.
   minReadySeconds: 5
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   selector:
