@@ -5,7 +5,8 @@ import sys
 import time
 from pathlib import Path
 
-from backup_fixture import PATIENCE_S, BackupTest, files_below, main, rfc3339, wait_until
+from backup_fixture import BackupTest, files_below, rfc3339
+from harness import PATIENCE_S, main, wait_until
 
 TREE = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TREE / "tests/docs"))

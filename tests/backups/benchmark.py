@@ -13,8 +13,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from backup_fixture import Agent, Settings, isolated_environment, wait_until
-from harness import Cluster, add_arguments, set_up
+from backup_fixture import Agent, isolated_environment
+from harness import Cluster, Settings, add_arguments, set_up, wait_until
 
 LIMIT_S = 6 * 3600
 

@@ -7,7 +7,8 @@ import signal
 import stat
 import subprocess
 
-from backup_fixture import ONE_NODE, BackupTest, Settings, files_below, flip_bit, main, rfc3339
+from backup_fixture import ONE_NODE, BackupTest, files_below, flip_bit, rfc3339
+from harness import Settings, main
 
 
 class RepositoryTest(BackupTest):

@@ -1,4 +1,6 @@
 """rclone's S3 server on loopback, behind a proxy that checks signatures and injects faults."""
+from __future__ import annotations
+
 import contextlib
 import hashlib
 import hmac
@@ -10,15 +12,18 @@ import subprocess
 import sys
 import threading
 import urllib.parse
+from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
-from backup_fixture import PATIENCE_S, isolated_environment, start_process, wait_until
-from harness import Ports
+from backup_fixture import isolated_environment
+from harness import PATIENCE_S, Ports, start_process, wait_until
 
 ACCESS_KEY, SECRET_KEY = "grey-test", "s3cret/+key"
+Reply = tuple[int, dict[str, str], bytes]
 
 
-def find_rclone():
+def find_rclone() -> str:
     done = subprocess.run([Path(__file__).with_name("install-s3-server.sh")], stdout=subprocess.PIPE, text=True,
                           check=False)
     if done.returncode != 0:
@@ -26,19 +31,19 @@ def find_rclone():
     return done.stdout.strip()
 
 
-def error_reply(status, code, extra="", headers=None):
+def error_reply(status: int, code: str, extra: str = "", headers: dict[str, str] | None = None) -> Reply:
     body = f'<?xml version="1.0"?>\n<Error><Code>{code}</Code><Message>injected</Message>{extra}</Error>'
     return status, headers or {}, body.encode()
 
 
-def signature_problem(request):
+def signature_problem(request: Request) -> str | None:
     """Follows Amazon's description of Signature Version 4, which is stricter than rclone."""
-    def encode(text):
+    def encode(text: str) -> str:
         return urllib.parse.quote(urllib.parse.unquote(text), safe="")
 
-    scope, signed, signature = re.fullmatch(
+    (scope, signed, signature), = re.findall(
         r"AWS4-HMAC-SHA256 Credential=[^/]+/(\S+), ?SignedHeaders=(\S+), ?Signature=(\w+)",
-        request.headers["Authorization"]).groups()
+        request.headers["Authorization"])
     required = {"host"} | {name.lower() for name in request.headers if name.lower().startswith("x-amz-")}
     if not required <= set(signed.split(";")):
         return f"only {signed} are signed"
@@ -60,8 +65,10 @@ def signature_problem(request):
 class Request(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
+    server: Proxy
+    body: bytes
 
-    def forward(self):
+    def forward(self) -> Reply:
         upstream = http.client.HTTPConnection("127.0.0.1", self.server.s3.port, PATIENCE_S)
         # Unlike S3, rclone shows an object while it is being written.
         with self.server.s3.one_at_a_time, contextlib.closing(upstream):
@@ -70,7 +77,7 @@ class Request(http.server.BaseHTTPRequestHandler):
             response = upstream.getresponse()
             return response.status, {}, response.read()
 
-    def serve(self):
+    def serve(self) -> None:
         s3 = self.server.s3
         size = int(self.headers.get("Content-Length", 0))
         self.body = self.rfile.read(size)
@@ -85,21 +92,22 @@ class Request(http.server.BaseHTTPRequestHandler):
             return
         status, headers, body = reply
         self.send_response(status)
-        for name, value in {**headers, "Content-Length": len(body)}.items():
+        for name, value in {**headers, "Content-Length": str(len(body))}.items():
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(body)
 
     do_GET = do_PUT = do_DELETE = serve
 
-    def log_message(self, *arguments):
+    def log_message(self, *arguments: Any) -> None:
         pass
 
 
 class Proxy(http.server.ThreadingHTTPServer):
     request_queue_size = 64
+    s3: S3Server
 
-    def handle_error(self, request, client_address):
+    def handle_error(self, request: Any, client_address: Any) -> None:
         if not isinstance(sys.exc_info()[1], OSError):  # tests kill clients
             super().handle_error(request, client_address)
 
@@ -107,13 +115,13 @@ class Proxy(http.server.ThreadingHTTPServer):
 class S3Server:
     """`handle` takes a Request and returns (status, headers, body), or None to drop the connection."""
 
-    def __init__(self, rclone, directory):
+    def __init__(self, rclone: str, directory: Path) -> None:
         self.bucket = directory / "s3" / "bucket"
         self.bucket.mkdir(parents=True)
         self.port = Ports.take()
-        self.handle = Request.forward
-        self.requests = []
-        self.problems = []
+        self.handle: Callable[[Request], Reply | None] = Request.forward
+        self.requests: list[str] = []
+        self.problems: list[str] = []
         self.one_at_a_time = threading.Lock()
         with open(directory / "rclone.log", "wb") as log:
             self._process = start_process(
@@ -126,11 +134,11 @@ class S3Server:
         self.environment = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{self._proxy.server_port}",
                             "AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY}
 
-    def _listens(self):
+    def _listens(self) -> bool:
         with socket.socket() as probe:
             return probe.connect_ex(("127.0.0.1", self.port)) == 0
 
-    def close(self):
+    def close(self) -> None:
         self._proxy.shutdown()
         self._proxy.server_close()
         self._process.kill()

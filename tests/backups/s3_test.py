@@ -4,7 +4,8 @@ import itertools
 import threading
 import time
 
-from backup_fixture import PATIENCE_S, PIECE_BYTES, BackupTest, files_below, main, wait_until
+from backup_fixture import PIECE_BYTES, BackupTest, files_below
+from harness import PATIENCE_S, main, wait_until
 from s3_server import ACCESS_KEY, SECRET_KEY, Request, S3Server, error_reply, find_rclone
 
 PREFIX = "site a+b=c/é&"
