@@ -18,8 +18,8 @@ SEGMENT = "raft/lane-0/segment-000001"
 
 
 def documented(section):
-    """The commands in a section of docs/operations.md."""
-    with open(os.path.join(SOURCE_DIR, "docs/operations.md"), encoding="utf-8") as file:
+    """The commands in a section of docs/repair.md."""
+    with open(os.path.join(SOURCE_DIR, "docs/repair.md"), encoding="utf-8") as file:
         text = re.search(rf"^## {section}$(.*?)(?=^## |\Z)", file.read(), re.M | re.S).group(1)
     blocks = re.findall(r"^```sh\n(.*?)^```$", text, re.M | re.S)
     return [line for block in blocks for line in block.splitlines()]
@@ -323,7 +323,7 @@ class Offline(ClusterTest):
                 self.assertEqual(os.lstat(os.path.join(folder, name)).st_uid, nobody, name)
 
     def carry_out(self, section, node, damaged):
-        """What docs/operations.md says, on a node that is damaged when it has been stopped."""
+        """What docs/repair.md says, on a node that is damaged when it has been stopped."""
         commands = documented(section)
         self.assertTrue(commands, section)
         for command in commands:

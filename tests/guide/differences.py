@@ -138,4 +138,5 @@ ELSEWHERE = {
     "Replicas and quorums": "tests/cluster/members_test.py",
     "Speed of moves and rebuilds": "tests/cluster/move_settings_test.py",
     "Upgrades": "tests/cluster/levels_test.py",
+    "Scheduled backups": "tests/packages/life_test.py",
 }
