@@ -1,7 +1,7 @@
 # greyctl speaks only HTTP: it links neither the kernel nor a plugin. Of the SDK it takes the one
 # header that says what a plugin's descriptor looks like, and what judges certificates.
 find_package(Boost 1.81 REQUIRED COMPONENTS program_options json)
-find_package(CURL 7.75 REQUIRED)
+find_package(CURL 7.88 REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(yaml-cpp REQUIRED)
 find_package(Threads REQUIRED)
@@ -68,11 +68,11 @@ add_library(greyctl_core STATIC ${sources}
   ${CMAKE_CURRENT_BINARY_DIR}/config_template.cc
   ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 set_target_properties(greyctl_core PROPERTIES UNITY_BUILD_MODE GROUP)
-target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
+target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} PRIVATE ${CURL_INCLUDE_DIRS})
 # The commands wait for the network, and -O1 compiles faster. The load generator and the parsers keep -O2.
 target_compile_options(greyctl_core PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 target_link_libraries(greyctl_core PUBLIC greyctl_chain greyctl_elf greyctl_parsers grey::common grey::credentials grey::backup Boost::json Boost::headers
-                                   PRIVATE greyctl_bench CURL::libcurl OpenSSL::SSL Boost::program_options yaml-cpp
+                                   PRIVATE greyctl_bench ${CMAKE_DL_LIBS} OpenSSL::SSL Boost::program_options yaml-cpp
                                            Threads::Threads)
 
 add_executable(greyctl main.cc)
@@ -85,14 +85,13 @@ if(GREY_BUILD_TESTS)
                 LIBRARIES greyctl_bench)
   grey_add_test(bench_load_run_test SOURCES bench/load_run_test.cc LIBRARIES greyctl_bench TIMEOUT 60)
   grey_label_tests(serial bench_load_run_test)
+  grey_add_test(greyctl_chain_test SOURCES chain/chain_test.cc LIBRARIES greyctl_chain LABELS unit asan)
   set(backup_tests ${tests})
   list(FILTER backup_tests INCLUDE REGEX "^(backup|repository)/")
   list(FILTER tests EXCLUDE REGEX "^(backup|repository)/")
   grey_add_test(greyctl_unit_test SOURCES ${tests}
     LIBRARIES greyctl_core grey_credentials_testing grey::sdk)
-  if(backup_tests)
-    grey_add_test(greyctl_backup_test SOURCES ${backup_tests} LIBRARIES greyctl_core grey::sdk)
-  endif()
+  grey_add_test(greyctl_backup_test SOURCES ${backup_tests} LIBRARIES greyctl_core grey::sdk)
   if(Python3_Interpreter_FOUND)
     add_test(NAME greyctl_end_to_end
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/greyctl_test.py -v)

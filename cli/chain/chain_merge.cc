@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "chain/byte_views.h"
 #include "failure.h"
-#include "grey/glue/bytes.h"
 
 namespace greyctl {
 namespace {
@@ -21,7 +21,7 @@ ChainMerge::ChainMerge(const ScratchFactory& make_scratch, Output output, size_t
     : output_(std::move(output)), changes_(make_scratch, memory_bytes) {}
 
 void ChainMerge::feed(std::string_view bytes) {
-  if (!reader_.feed(grey::view_of(bytes))) refuse_chain("one of its files " + reader_.error());
+  if (!reader_.feed(to_view(bytes))) refuse_chain("one of its files " + reader_.error());
 }
 
 void ChainMerge::end_file() {
@@ -78,7 +78,7 @@ bool ChainMerge::part(grey::ByteView packed) {
   for (const grey::backup::Item& item : part_.items) {
     if (!has_base_) {
       changes_.add(part_.shard, item);
-    } else if (!write_changes_below(part_.shard, grey::text_of(item.key))) {
+    } else if (!write_changes_below(part_.shard, to_text(item.key))) {
       write(part_.shard, item);
     }
   }
@@ -132,7 +132,7 @@ void ChainMerge::flush(uint32_t shard) {
   if (builder_.items() == 0) return;
   const std::optional<std::string> packed = builder_.pack(shard);
   if (!packed) refuse_chain("there is too little memory to compress it");
-  output_(writer_.part(grey::view_of(*packed)));
+  output_(writer_.part(to_view(*packed)));
   output_(*packed);
   for (grey::backup::Totals* totals : {&open_shard(shard).totals, &totals_}) {
     totals->items += builder_.items();

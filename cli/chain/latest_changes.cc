@@ -1,13 +1,35 @@
 #include "chain/latest_changes.h"
 
+#include <cstring>
 #include <utility>
 
-#include "grey/glue/wire.h"
+#include "chain/byte_views.h"
 
 namespace greyctl {
 namespace {
 
 constexpr size_t kSortedValueBytes = 1024;
+
+// Starts a sorted record's value. The key's value follows if it is small.
+struct ChangeHead {
+  uint64_t revision;
+  uint64_t ttl_ms;
+  uint64_t value_size;
+  uint64_t large_value_offset;
+};
+
+template <typename Fields>
+std::string with_head(const Fields& head, std::string_view rest) {
+  return std::string(reinterpret_cast<const char*>(&head), sizeof(head)).append(rest);
+}
+
+template <typename Fields>
+Fields take_head(std::string_view* bytes) {
+  Fields head{};
+  std::memcpy(&head, bytes->data(), sizeof(head));
+  bytes->remove_prefix(sizeof(head));
+  return head;
+}
 
 }  // namespace
 
@@ -25,42 +47,30 @@ std::optional<std::string_view> LatestChanges::Cursor::key() const {
 }
 
 grey::backup::Item LatestChanges::Cursor::item(std::string* buffer) const {
-  const SortRecord record = current_.value_or(SortRecord{});
-  grey::WireReader fields(grey::view_of(record.value));
-  grey::backup::Item item{.key = grey::view_of(record.key)};
-  item.revision = fields.number<uint64_t>();
-  item.ttl_ms = fields.number<uint64_t>();
-  const auto size = fields.number<uint32_t>();
-  if (size <= kSortedValueBytes) {
-    item.value = fields.raw(size);
-    return item;
+  if (!current_) return {};
+  std::string_view value = current_->value;
+  const auto head = take_head<ChangeHead>(&value);
+  if (head.value_size > kSortedValueBytes) {
+    buffer->resize(head.value_size);
+    large_values_->read(head.large_value_offset, head.value_size, buffer->data());
+    value = *buffer;
   }
-  buffer->resize(size);
-  large_values_->read(fields.number<uint64_t>(), size, buffer->data());
-  item.value = grey::view_of(*buffer);
-  return item;
+  return {to_view(current_->key), to_view(value), head.revision, head.ttl_ms};
 }
 
 LatestChanges::LatestChanges(const ScratchFactory& make_scratch, size_t memory_bytes)
     : make_scratch_(make_scratch), sort_(make_scratch, memory_bytes) {}
 
 void LatestChanges::add(uint32_t shard, const grey::backup::Item& item) {
-  std::string key;
-  grey::WireWriter(&key).number(shard);  // only groups the keys, so its byte order does not matter
-  key.append(grey::text_of(item.key));
-  std::string value;
-  grey::WireWriter fields(&value);
-  fields.number(item.revision);
-  fields.number(item.ttl_ms);
-  fields.number(static_cast<uint32_t>(item.value.size));
-  if (item.value.size <= kSortedValueBytes) {
-    fields.raw(item.value);
-  } else {
+  std::string_view value = to_text(item.value);
+  ChangeHead head{item.revision, item.ttl_ms, value.size(), 0};
+  if (value.size() > kSortedValueBytes) {
     if (!large_values_) large_values_ = make_scratch_();
-    fields.number(large_values_->size());
-    large_values_->append(grey::text_of(item.value));
+    head.large_value_offset = large_values_->size();
+    large_values_->append(std::exchange(value, {}));
   }
-  sort_.add(key, value);
+  // The shard only groups the keys, so its byte order does not matter.
+  sort_.add(with_head(shard, to_text(item.key)), with_head(head, value));
 }
 
 void LatestChanges::finish() {
@@ -71,10 +81,10 @@ void LatestChanges::finish() {
     key = record->key;
     for (; record && record->key == key; record = records->next()) value = record->value;
     if (!sorted_) sorted_ = make_scratch_();
-    grey::WireReader fields(grey::view_of(key));
-    const auto shard = fields.number<uint32_t>();
+    std::string_view user_key = key;
+    const auto shard = take_head<uint32_t>(&user_key);
     ScratchRange& range = shards_.try_emplace(shard, ScratchRange{sorted_->size()}).first->second;
-    append_record({grey::text_of(fields.rest()), value}, sorted_.get());
+    append_record({user_key, value}, sorted_.get());
     range.end = sorted_->size();
   }
 }

@@ -5,6 +5,7 @@
 #include "console_route.h"
 #include "key_routes.h"
 #include "lease_routes.h"
+#include "listing_routes.h"
 #include "openapi_route.h"
 #include "watch_route.h"
 
@@ -31,6 +32,10 @@ constexpr Route kRoutes[] = {
     {Method::post, "/v1/txn", Needs::connect, "timeout", Body::batch, run_txn, "txn"},
     {Method::get, "/v1/watch", Needs::connect, "key prefix since initial progress timeout",
      Body::none, watch_keys, "watch"},
+    {Method::get, "/v1/leases", Needs::connect, "limit cursor timeout", Body::none, list_leases,
+     "leases/list"},
+    {Method::get, "/v1/lease-keys/{id}", Needs::connect, "limit cursor timeout", Body::none,
+     list_lease_keys, "leases/keys"},
     {Method::post, "/v1/leases", Needs::connect, "ttl key timeout", Body::none, grant_lease,
      "lease_grant"},
     {Method::get, "/v1/leases/{id}", Needs::connect, "timeout", Body::none, inspect_lease,
@@ -63,6 +68,8 @@ constexpr Route kRoutes[] = {
      "cluster/stats"},
     {Method::get, "/v1/cluster/diagnostics", Needs::cluster_read, "timeout", Body::none,
      get_document, "cluster/diagnostics"},
+    {Method::get, "/v1/cluster/events", Needs::cluster_read, "timeout", Body::none, get_document,
+     "cluster/events"},
     {Method::get, "/v1/cluster/members", Needs::cluster_read, "timeout", Body::none, get_document,
      "cluster/members"},
     {Method::post, "/v1/cluster/members", Needs::cluster_write, "timeout", Body::action,
@@ -87,12 +94,20 @@ constexpr Route kRoutes[] = {
      act_on_body, "recover/apply"},
     {Method::post, "/v1/cluster/recover/acknowledge", Needs::cluster_write, "timeout", Body::action,
      act_on_body, "recover/acknowledge"},
+    {Method::get, "/v1/cluster/settings", Needs::cluster_read, "timeout", Body::none,
+     act_without_arguments, "settings/get"},
     {Method::patch, "/v1/cluster/settings", Needs::cluster_write, "timeout", Body::action,
      act_on_body, "settings"},
     {Method::get, "/v1/cluster/verify", Needs::cluster_read, "timeout", Body::none, get_document,
      "cluster/verify"},
     {Method::post, "/v1/cluster/verify", Needs::cluster_write, "", Body::action, act_on_body,
      "verify"},
+    {Method::get, "/v1/cluster/backups", Needs::cluster_read, "timeout", Body::none,
+     act_without_arguments, "backups/list"},
+    {Method::post, "/v1/cluster/backups", Needs::read_all, "timeout", Body::action, act_on_body,
+     "backups/report"},
+    {Method::erase, "/v1/cluster/backups/{name}", Needs::cluster_write, "timeout", Body::none,
+     act_on_name, "backups/forget"},
     {Method::get, "/v1/cluster/quotas", Needs::cluster_read, "timeout", Body::none,
      act_without_arguments, "quotas/list"},
     {Method::post, "/v1/cluster/quotas", Needs::admin, "timeout", Body::action, act_on_body,
@@ -119,6 +134,8 @@ constexpr Route kRoutes[] = {
      "access/tokens/create"},
     {Method::erase, "/v1/access/tokens/{name}", Needs::admin, "timeout", Body::none, act_on_name,
      "access/tokens/revoke"},
+    {Method::post, "/v1/access/rotate-token", Needs::admin, "timeout", Body::action, act_on_body,
+     "access/tokens/rotate"},
     {Method::get, "/v1/access/grants", Needs::admin, "timeout", Body::none, act_without_arguments,
      "access/grants/list"},
     {Method::post, "/v1/access/grants", Needs::admin, "timeout", Body::action, act_on_body,

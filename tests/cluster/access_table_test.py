@@ -45,6 +45,7 @@ Route = collections.namedtuple("Route", "method path needs target body harmless 
                                defaults=(None, None, None, (200,)))
 REJECTED = (400, 404, 409)
 UNKNOWN_LEASE = "0001" + "ab" * 14
+CHAIN = "/v1/snapshot/chains/" + "c" * 32
 OTHER_SHARD = next(key for key in map("app/{}".format, range(99)) if shard_of(key, 2) != shard_of("app/key", 2))
 
 ROUTES = [
@@ -78,12 +79,18 @@ ROUTES = [
     Route("GET", "/v1/watch", READ_ALL, "/v1/watch?prefix="),
     # lease_http_test.py covers the leases that exist, which only their owner and admins may use.
     Route("POST", "/v1/leases", WRITE_ANY, "/v1/leases?ttl=1s", statuses=(201,)),
+    Route("GET", "/v1/leases", WRITE_ANY),
+    Route("GET", "/v1/lease-keys/{id}", WRITE_ANY, f"/v1/lease-keys/{UNKNOWN_LEASE}", statuses=(404,)),
     Route("GET", "/v1/leases/{id}", WRITE_ANY, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
     Route("POST", "/v1/leases/{id}", WRITE_ANY, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
     Route("DELETE", "/v1/leases/{id}", WRITE_ANY, f"/v1/leases/{UNKNOWN_LEASE}", statuses=(404,)),
     Route("PUT", "/v1/kv/{key}", WRITE, f"/v1/kv/app/key?lease={UNKNOWN_LEASE}", "changed", statuses=(412,)),
     Route("GET", "/v1/snapshot", READ_ALL),
     Route("GET", "/v1/snapshot", READ_ALL, "/v1/snapshot?consistency=stale"),
+    Route("GET", "/v1/snapshot", READ_ALL, "/v1/snapshot?format=base&max_pause=5s"),
+    Route("POST", "/v1/snapshot/chains/{id}", READ_ALL, f"{CHAIN}?after={'1' * 32}", statuses=(410,)),
+    Route("DELETE", "/v1/snapshot/chains/{id}", READ_ALL, CHAIN, statuses=(204,)),
+    Route("DELETE", "/v1/snapshot/chains/{id}", READ_ALL | CLUSTER_WRITE, "/v1/snapshot/chains/all", statuses=(204,)),
     Route("GET", "/ui", PUBLIC),
     Route("GET", "/ui/{file}", PUBLIC, "/ui/index.html"),
     Route("GET", "/healthz", PUBLIC),
@@ -109,6 +116,12 @@ ROUTES = [
     Route("POST", "/v1/cluster/recover/plan", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
     Route("POST", "/v1/cluster/recover/apply", CLUSTER_WRITE, body={}, statuses=REJECTED),
     Route("POST", "/v1/cluster/recover/acknowledge", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
+    Route("GET", "/v1/cluster/events", CLUSTER_READ),
+    Route("GET", "/v1/cluster/backups", CLUSTER_READ),
+    Route("POST", "/v1/cluster/backups", READ_ALL, body={"name": "a", "repository": "/a"}, harmless={},
+          statuses=(400,)),
+    Route("DELETE", "/v1/cluster/backups/{name}", CLUSTER_WRITE, "/v1/cluster/backups/none", statuses=(404,)),
+    Route("GET", "/v1/cluster/settings", CLUSTER_READ),
     Route("PATCH", "/v1/cluster/settings", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
     Route("GET", "/v1/cluster/verify", CLUSTER_READ, statuses=(200, 404)),
     Route("POST", "/v1/cluster/verify", CLUSTER_WRITE, body={}, statuses=(200, 409)),
@@ -125,6 +138,7 @@ ROUTES = [
     Route("GET", "/v1/access/tokens", ADMIN),
     Route("POST", "/v1/access/tokens", ADMIN, body={"name": "new", "roles": ["admin"]}),
     Route("DELETE", "/v1/access/tokens/{name}", ADMIN, "/v1/access/tokens/unused"),
+    Route("POST", "/v1/access/rotate-token", ADMIN, body={"name": "unused"}),
     Route("GET", "/v1/access/grants", ADMIN),
     Route("POST", "/v1/access/grants", ADMIN, body={"identity": "cert:new", "roles": ["admin"]}),
     Route("DELETE", "/v1/access/grants/{identity}", ADMIN, "/v1/access/grants/cert:unused"),

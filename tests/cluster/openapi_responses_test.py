@@ -7,6 +7,7 @@ import shutil
 
 from access_fixture import PATIENCE_S, WRONG_SECRET, AccessCluster, AccessTest, TokenClient
 from certificates import Authority, ClientTls
+from chain_fixture import POINT_ID
 from harness import Ports, Settings, main, make_directory, shard_tags, wait_until
 from openapi_contract import ContractClient, open_contract
 from watch_http_client import WatchClient
@@ -59,7 +60,8 @@ class Responses(AccessTest):
         third.start()
         self.cluster.wait_healthy(PATIENCE_S)
         for step in (self.access_rules, self.denials, self.keys, self.listings, self.batches, self.transactions,
-                     self.leases, self.watches, self.jobs, self.administration, self.busiest, self.reports):
+                     self.leases, self.watches, self.jobs, self.administration, self.backups, self.busiest,
+                     self.reports):
             step()
         third.kill()
         self.degraded()
@@ -115,6 +117,8 @@ class Responses(AccessTest):
             response = connection.request("GET", "/v1/access/whoami")
         self.contract.check_response("whoami", response)
         self.assertEqual(response.json()["identity"], "cert:till")
+        client.ok("rotateToken", {"name": "shop", "overlap": "1h", "ttl": "2h"})
+        client.expect(404, "rotateToken", {"name": "none"})
         for name in ("listRoles", "listTokens", "listGrants"):
             client.ok(name)
         client.expect(409, "createToken", {"name": "shop", "roles": ["shop"]})
@@ -179,6 +183,10 @@ class Responses(AccessTest):
         client.ok("listKeys", limit=1, cursor=client.ok("listKeys", limit=1)["next"])
         self.assertEqual(client.ok("listKeys", prefix="many/", count_only=True)["count"], 5)
         client.ok("deletePrefix", prefix="many/", all=False)
+        for name, method, query in (("listKeys", "GET", ""), ("listKeys", "GET", "&count_only=true"),
+                                    ("deletePrefix", "DELETE", "")):
+            response = self.node.call(self.cluster.admin, method, f"/v1/kv?prefix=a+b{query}")
+            self.contract.check_response(name, response)
 
     def batches(self):
         lease = self.client.expect(201, "grantLease", ttl="1h")["lease"]
@@ -210,10 +218,14 @@ class Responses(AccessTest):
         client = self.client
         lease = client.expect(201, "grantLease", ttl="1h", key="leased")["lease"]
         client.ok("putKey", b"1", key="leased", lease=lease)
+        client.ok("runTransaction", {"then": [{"put": {"key_base64": BINARY_GROUP, "value": "", "lease": lease}}]})
+        client.expect(201, "grantLease", ttl="1h", **session(300))
+        client.ok("listLeases", limit=1, cursor=client.ok("listLeases", limit=1)["next"])
+        client.ok("listLeaseKeys", id=lease, cursor=client.ok("listLeaseKeys", id=lease, limit=1)["next"])
         client.ok("getLease", id=lease)
         client.ok("keepLeaseAlive", id=lease)
         client.expect(204, "revokeLease", id=lease)
-        for name in ("getLease", "keepLeaseAlive", "revokeLease"):
+        for name in ("getLease", "keepLeaseAlive", "revokeLease", "listLeaseKeys"):
             client.expect(404, name, id=lease)
         client.expect(412, "putKey", b"1", key="leased", lease=lease)
 
@@ -283,6 +295,22 @@ class Responses(AccessTest):
         client.ok("getVerification")
         client.expect(409, "planRecovery", {"lost": ["node-9"]})
         client.ok("getReadiness")
+
+    def backups(self):
+        client = self.client
+        client.ok("createSnapshot", format="base", max_pause="5s")
+        chains = [f"{number:032}" for number in range(1, 6)]
+        points = [client.ok("advanceChain", id=chain, max_pause="5s").body[POINT_ID].hex() for chain in chains[:4]]
+        client.expect(409, "advanceChain", id=chains[4], max_pause="5s", limit=1000, retention="1h")
+        self.assertIn(client.send("advanceChain", id=chains[0], after=points[0], max_pause="5s").status, (200, 204))
+        client.expect(204, "closeChain", id="all")
+        client.expect(410, "advanceChain", id=chains[0], after=points[0])
+        client.ok("reportBackupRepository", {"name": "nightly", "repository": "/backups", "newest_ms": 1000,
+                                             "max_age_ms": 0, "continuous": False, "error": ""})
+        wait_until(lambda: client.ok("listBackupRepositories")["backups"], PATIENCE_S, "the report")
+        client.ok("getClusterStatus")
+        for status in (200, 404):
+            client.expect(status, "forgetBackupRepository", name="nightly")
 
     def degraded(self):
         client = self.client

@@ -15,6 +15,8 @@ EXEMPT_TAGS = {"node", "cluster", "administration", "recovery", "access"}
 WATCH_SYNCED = dataclasses.replace(HTTP, last_request=b"", last_response=b'"synced":true')
 WATCH_STARTED = dataclasses.replace(HTTP, last_request=b"", last_response=b'"token":')
 
+CHAIN = "/v1/snapshot/chains/" + "c" * 32
+
 TOO_LARGE = "^too_large "
 NOT_FOUND = "^not_found "
 UNAVAILABLE = "^busy the transaction was applied"
@@ -86,6 +88,10 @@ def range_entries() -> list[Entry]:
         query("DELETE /v1/kv", "long keys", {"prefix": "long/"}, depth=4, needs=(LONG,), destroys=True),
         query("DELETE /v1/kv", "large values", {"prefix": "scratch/"}, depth=4, needs=(SCRATCH,), destroys=True),
         query("GET /v1/snapshot", "large values", {}, needs=(LARGE,)),
+        query("GET /v1/snapshot", "base of large values", {"format": "base"}, needs=(LARGE,)),
+        # With this limit, the journal ends at once and does not affect later entries.
+        route("POST /v1/snapshot/chains/{id}", "start", lambda _: http("POST", CHAIN, limit=1), depth=8),
+        route("DELETE /v1/snapshot/chains/{id}", "constant cost", lambda _: http("DELETE", CHAIN), depth=8),
     ]
 
 
@@ -161,6 +167,9 @@ def lease_entries(leased: Callable[[int], str]) -> list[Entry]:
         query("POST /v1/leases", "long key", {"ttl": "1s", "key": long_key(0)}, depth=PIPELINE),
         on_lease("GET", "constant cost", 0),
         on_lease("POST", "many keys", BATCH_OPERATIONS),
+        query("GET /v1/leases", "all shards", {}, depth=8),
+        route("GET /v1/lease-keys/{id}", "many keys",
+              lambda _: http("GET", f"/v1/lease-keys/{leased(BATCH_OPERATIONS)}"), depth=8),
         on_lease("DELETE", "many keys", BATCH_OPERATIONS, tolerated=NOT_FOUND),
         route("PUT /v1/kv/{key}", "leased large values",
               lambda number: http("PUT", f"/v1/kv/written/{number}", text(), lease=leased(0), timeout="30s"),

@@ -19,7 +19,8 @@ SDK = re.compile(r"^grey/")
 LAYERS = {
     "plugins/consensus_raft": ["core", "log", "sharing", "driver", "upkeep"],
     "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "backup",
-                           "cluster", "sampling", "diagnostics", "upkeep", "recovery", "quota", "access"],
+                           "cluster", "events", "sampling", "diagnostics", "upkeep", "recovery", "quota",
+                           "access"],
 }
 
 # The directories of api_resp group files by feature, so its layers are assigned per file, lowest first.
