@@ -62,7 +62,9 @@ ExchangePtr request_link(Call& call, KvChainRequest request) {
   request.max_pause_ms = parameter("max_pause", parse_duration_ms, kDefaultChainPauseMs);
   request.limit_bytes = parameter("limit", parse_number, kDefaultChainLimitBytes);
   request.retention_ms = parameter("retention", parse_duration_ms, kDefaultChainRetentionMs);
-  if (request.verb != KvChainVerb::base && !read_chain_id(call.path_parameter, request.chain)) {
+  const bool closes_all = request.verb == KvChainVerb::close && call.path_parameter == "all";
+  if (request.verb != KvChainVerb::base && !closes_all &&
+      !read_chain_id(call.path_parameter, request.chain)) {
     return bad_request("a chain id must be 32 hex digits");
   }
   return stream_backup(

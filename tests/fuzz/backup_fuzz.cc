@@ -34,7 +34,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   Part part;
   (void)unpack_part({data, size}, &part);
   Handler handler;
-  Reader reader(&handler);
+  Reader reader(&handler, Accept::links);
   const bool good =
       reader.feed({data, size / 2}) && reader.feed({data + size / 2, size - size / 2});
   if (!(good && reader.finish()) && reader.error().empty() && size < 12) std::abort();

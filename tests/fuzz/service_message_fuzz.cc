@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "backup/journal_page.h"
 #include "backup/last_backup.h"
 #include "backup/open_txns.h"
 #include "backup/stale_message.h"
@@ -12,8 +13,10 @@
 #include "diagnostics/node_facts.h"
 #include "grey/common/base64.h"
 #include "grey/glue/crc32c.h"
+#include "layout/backup_reports.h"
 #include "quota/usage_report.h"
 #include "request/forward_message.h"
+#include "request/record_scan.h"
 #include "request/report.h"
 #include "request/scan_page.h"
 #include "request/txn_read.h"
@@ -21,6 +24,7 @@
 #include "shard/command.h"
 #include "shard/fence.h"
 #include "shard/history_table.h"
+#include "shard/journal_records.h"
 #include "shard/lease_command.h"
 #include "shard/lease_records.h"
 #include "shard/session_names.h"
@@ -113,6 +117,31 @@ void decode_stored(ByteView input) {
   if (decode_scan_arguments(input, &arguments)) touch(arguments.end);
   GenesisRecord genesis;
   (void)decode_genesis_record(input, &genesis);
+}
+
+void decode_journal(ByteView input) {
+  JournalTable table;
+  if (decode_journal_table(input, &table).ok() && encode_journal_table(table) != text_of(input)) {
+    std::abort();
+  }
+  JournalId reader;
+  (void)decode_journal_close(input, &reader);
+  std::vector<WriteOp> writes;
+  (void)decode_journal_writes(input, &writes);
+  for (const WriteOp& write : writes) touch(write.value);
+  RecordScan scan;
+  if (decode_record_scan(input, &scan)) touch(scan.end);
+  RecordPage page;
+  (void)decode_record_page(input, &page);
+  for (const ScanItem& item : page.items) touch(item.value);
+  RecalledResults results;
+  if (decode_recalled_results(input, &results) &&
+      encode_recalled_results(results) != text_of(input)) {
+    std::abort();
+  }
+  (void)decode_backup_report(text_of(input));
+  LinkListing listing;
+  if (take_link_listing(&input, &listing)) touch(input);
 }
 
 void decode_transactions(ByteView input) {
@@ -239,6 +268,7 @@ void decode_diagnostics(ByteView input) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   decode_messages({data, size});
   decode_stored({data, size});
+  decode_journal({data, size});
   decode_transactions({data, size});
   decode_watches({data, size});
   decode_leases({data, size});

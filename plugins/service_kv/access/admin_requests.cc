@@ -78,10 +78,19 @@ void serve_action(ClientContext* client, const AdminOperation& operation,
   responder(client->loop, done)(denial_document(authorizer.denial()));
 }
 
-const char* audit_detail(const BackupRequest& request) {
-  if (request.is(KvChainVerb::start)) return "start of a continuous backup";
-  if (request.is(KvChainVerb::close)) return "end of a continuous backup";
-  return request.consistency == KvConsistency::stale ? "stale" : "linearizable";
+bool closes_all_chains(const BackupRequest& request) {
+  return request.chain && request.is(KvChainVerb::close) &&
+         uuid_of(request.chain->chain) == kNoUuid;
+}
+
+std::string audit_detail(const BackupRequest& request) {
+  if (!request.chain || request.is(KvChainVerb::base)) {
+    return request.consistency == KvConsistency::stale ? "stale" : "linearizable";
+  }
+  if (closes_all_chains(request)) return "end of all chains";
+  std::string id = uuid_text(uuid_of(request.chain->chain));
+  std::erase(id, '-');
+  return (request.is(KvChainVerb::close) ? "end of chain " : "start of chain ") + id;
 }
 
 // Checks the permission before each piece, so that revocation ends a download.
@@ -102,7 +111,12 @@ class GuardedBackup final : public Implements<KvBackup> {
       backup = Ref<KvBackup>::adopt((*client->service->backups)->open(client->loop, request, sink));
       if (wanted) backup->next();
     }
-    bool allowed() const { return client->authorizer.allow(KvPermission::read_all, "backup", ""); }
+    bool allowed() const {
+      Authorizer& authorizer = client->authorizer;
+      return authorizer.allow(KvPermission::read_all, "backup", "") &&
+             (!closes_all_chains(request) ||
+              authorizer.allow(KvPermission::cluster_write, "backup", "all chains"));
+    }
     void next() {
       wanted = true;
       if (!backup) return;

@@ -15,7 +15,9 @@ namespace {
 constexpr uint64_t kChainCallNs = 2'000'000'000;
 constexpr uint64_t kShortestChainPauseMs = 10;
 constexpr uint64_t kLongestChainPauseMs = 5'000;
+constexpr uint64_t kLongestChainRetentionMs = uint64_t{30} * 24 * 3'600'000;
 constexpr uint64_t kRenewalsPerRetention = 4;
+constexpr uint64_t kIdleJournalBytes = 1 << 20;  // a larger one is worth a point that trims it
 
 JournalId journal_id_at(const uint8_t* bytes) {
   WireReader reader({bytes, sizeof(JournalId)});
@@ -66,7 +68,9 @@ ChainOutcome judge_journal(const Operation& answer, const JournalMark& mark, uin
   const JournalPoint* point = reader ? reader->find(mark.after) : nullptr;
   if (!point) return missing_point(mark, shard_of_group(answer.group));
   const uint64_t idle_ms = now_ms - std::min(now_ms, reader->renewed_ms);
-  return {.unchanged = table.last_change <= point->revision && reader->limits == mark.limits &&
+  const bool is_small = point->offset - reader->acknowledged().offset <= kIdleJournalBytes;
+  return {.unchanged = table.last_change <= point->revision && is_small &&
+                       reader->limits == mark.limits &&
                        point->rules_checksum == mark.rules_checksum &&
                        idle_ms < reader->limits.retention_ms / kRenewalsPerRetention};
 }
@@ -74,10 +78,9 @@ ChainOutcome judge_journal(const Operation& answer, const JournalMark& mark, uin
 }  // namespace
 
 ChainOutcome check_chain_request(const KvChainRequest& request, const ControlState& control) {
-  const bool names_chain = request.verb != KvChainVerb::base;
   const bool marks = request.verb == KvChainVerb::start || request.verb == KvChainVerb::advance;
   if (request.verb > KvChainVerb::close) return {KvCode::bad_request, "unknown operation"};
-  if ((names_chain && journal_id_at(request.chain) == kNoJournalId) ||
+  if ((marks && journal_id_at(request.chain) == kNoJournalId) ||
       (request.verb == KvChainVerb::advance && journal_id_at(request.after) == kNoJournalId)) {
     return {KvCode::bad_request, "the id of a chain or a restore point must not be all zeros"};
   }
@@ -85,8 +88,10 @@ ChainOutcome check_chain_request(const KvChainRequest& request, const ControlSta
                                              request.max_pause_ms > kLongestChainPauseMs)) {
     return {KvCode::bad_request, "the longest write pause must be between 10ms and 5s"};
   }
-  if (marks && (request.limit_bytes == 0 || request.retention_ms == 0)) {
-    return {KvCode::bad_request, "a chain's limit and retention must be above 0"};
+  if (marks && (request.limit_bytes == 0 || request.retention_ms == 0 ||
+                request.retention_ms > kLongestChainRetentionMs)) {
+    return {KvCode::bad_request,
+            "a chain's limit must be above 0, and its retention at most 30 days"};
   }
   if (control.cluster.level >= kJournalLevel) return {};
   const uint32_t expected = expected_level(control);
@@ -108,9 +113,11 @@ JournalMark journal_mark_of(const KvChainRequest& request, const std::string& ac
 
 ChainOutcome missing_point(const JournalMark& mark, uint32_t shard) {
   if (mark.after == kNoJournalId) {
-    return {KvCode::condition_failed, "cannot start continuous backup: the cluster already has " +
-                                          std::to_string(kMaxJournalReaders) +
-                                          " chains. Stop one of them"};
+    return {
+        KvCode::condition_failed,
+        "cannot start continuous backup: the cluster already has " +
+            std::to_string(kMaxJournalReaders) +
+            " chains. Retire a repository, or end all chains with DELETE /v1/snapshot/chains/all"};
   }
   return {KvCode::condition_failed,
           "the chain has ended: shard " + std::to_string(shard) +

@@ -1,6 +1,5 @@
 #include "backup/journal_guard.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "backup/chain_calls.h"
@@ -14,7 +13,9 @@ constexpr uint64_t kJournalCheckBytes = 1 << 20;  // of growth, between two chec
 constexpr uint64_t kJournalReserveBytes = 256 << 20;
 // An engine frees erased records only by compacting them, which takes time and space.
 constexpr uint64_t kFreeBytesPerJournalByte = 3;
-constexpr uint64_t kJournalClosePauseNs = 2'000'000'000;
+// LMDB erases record by record, and its write buffers must absorb the writes meanwhile.
+constexpr uint64_t kMaxJournalEntries = 16'000'000;
+constexpr uint64_t kJournalCheckNs = 2'000'000'000;
 
 }  // namespace
 
@@ -23,23 +24,29 @@ JournalGuard::JournalGuard(RouterShared* shared)
       gauge_(Ref<Instrument>::adopt(shared->host->meter()->instrument(
           MetricKind::gauge, "grey_kv_journal_bytes",
           "Changes that this node's replicas keep until a backup agent has stored them.", "",
-          nullptr, 0))) {
-  shared->journal_resized = [this](int64_t change_bytes) { resized(change_bytes); };
+          nullptr, 0))),
+      timer_(Ref<Timer>::adopt(shared->host->loop(0)->make_timer(this))) {
+  shared->journal_resized = [this](JournalSize from, JournalSize to) { resized(from, to); };
 }
 
-void JournalGuard::resized(int64_t change_bytes) {
-  stored_bytes_ += change_bytes;
-  gauge_->add(static_cast<double>(change_bytes));
-  if (change_bytes <= 0) return;
-  const auto growth = static_cast<uint64_t>(change_bytes);
+// The differences wrap around when a journal shrinks, and so do the sums.
+void JournalGuard::resized(JournalSize from, JournalSize to) {
+  stored_bytes_ += to.bytes - from.bytes;
+  stored_entries_ += to.entries - from.entries;
+  gauge_->add(static_cast<double>(to.bytes) - static_cast<double>(from.bytes));
+  if (to.bytes <= from.bytes) return;
+  const uint64_t growth = to.bytes - from.bytes;
   const uint64_t before = grown_bytes_.fetch_add(growth);
   if (before / kJournalCheckBytes == (before + growth) / kJournalCheckBytes) return;
-  post(shared_->host->loop(0), [this] { check(); });
+  post(shared_->host->loop(0), [this] { run(); });
 }
 
-void JournalGuard::check() {
-  if (stopped_ || checking_) return;
+// The timer covers a disk that fills for other reasons, and a close that has failed.
+void JournalGuard::run() noexcept {
+  if (stopped_ || stored_bytes_ < kJournalCheckBytes) return;
   Host* host = shared_->host;
+  timer_->arm(host->loop(0)->now_ns() + kJournalCheckNs);
+  if (checking_) return;
   checking_ = submit(host->workers(), [this, host] {
     uint64_t bytes = 0;
     const bool known = host->files()->free_bytes(&bytes).ok();
@@ -51,22 +58,28 @@ void JournalGuard::check() {
 void JournalGuard::checked(std::optional<uint64_t> free_bytes) {
   checking_ = false;
   if (stopped_) return std::exchange(stopped_, [] {})();
-  const auto stored = static_cast<uint64_t>(std::max<int64_t>(stored_bytes_, 0));
+  const uint64_t bytes = stored_bytes_;
+  if (free_bytes && *free_bytes < kJournalReserveBytes + kFreeBytesPerJournalByte * bytes) {
+    close_chains("its journals take " + std::to_string(bytes >> 20) + " MiB, and only " +
+                 std::to_string(*free_bytes >> 20) + " MiB of disk space are free");
+  } else if (stored_entries_ > kMaxJournalEntries) {
+    close_chains("more than " + std::to_string(kMaxJournalEntries) + " writes await an agent");
+  }
+}
+
+void JournalGuard::close_chains(const std::string& reason) {
   const uint64_t now_ns = shared_->host->loop(0)->now_ns();
   Router* router = shared_->routers[0].get();
-  if (!free_bytes || *free_bytes >= kJournalReserveBytes + kFreeBytesPerJournalByte * stored ||
-      now_ns < next_close_ns_ || !router->serving()) {
-    return;
-  }
-  next_close_ns_ = now_ns + kJournalClosePauseNs;
-  log_line(shared_->host, LogLevel::warning, "ending continuous backup: its journal takes ",
-           stored >> 20, " MiB, and only ", *free_bytes >> 20,
-           " MiB of disk space are free. Add disk space, and check that a backup agent runs");
+  if (now_ns < next_close_ns_ || !router->serving()) return;
+  next_close_ns_ = now_ns + kJournalCheckNs;
+  log_line(shared_->host, LogLevel::warning, "ending continuous backup: ", reason,
+           ". Check that a backup agent runs and keeps up");
   close_chain(router, kNoJournalId, [](const ChainOutcome&) {});
 }
 
 void JournalGuard::stop(Stopped stopped) {
   stopped_ = std::move(stopped);
+  timer_ = {};
   if (!checking_) std::exchange(stopped_, [] {})();
 }
 

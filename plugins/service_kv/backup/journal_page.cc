@@ -95,6 +95,7 @@ class JournalPageReader final : public std::enable_shared_from_this<JournalPageR
       return make_status(StatusCode::corruption, "malformed journal record");
     }
     for (const WriteOp& write : writes) {
+      if (write.key.data[0] != kDataPrefix) continue;
       ValueRecord record;  // of an erase: revision 0
       if (write.kind == WriteKind::put) {
         if (const Status status = decode_value_record(write.value, &record); !status.ok()) {

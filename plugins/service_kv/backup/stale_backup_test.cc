@@ -91,7 +91,7 @@ TEST_F(ServiceTest, APausedClientDoesNotUseUpTheRetriesOfABackup) {
   BackupJob job(
       servers[0]->node.host.get(), nullptr, &rpc, &requests, StaleSurveyTest::three_members(),
       [](const Buffer&) {}, [](KvCode, const std::string&) {});
-  job.start(KvConsistency::stale);
+  job.start({KvConsistency::stale});
   job.offered(1, {requests.backup, true, {{1, true, 1, 1}, {2, true, 1, 1}}});
   for (const uint32_t node : {2, 3}) job.offered(node, {requests.backup, true, {}});
   job.tick();

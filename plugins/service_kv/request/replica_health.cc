@@ -156,7 +156,8 @@ bool ReplicaHealth::can_apply(ByteView entry) const {
   if (fault_ == Fault::none) return true;
   return state() != RebuildState::stalled &&
          ((machine_ && machine_->is_blind_put(entry)) || is_fence(entry) ||
-          has_type(entry, CommandType::time) || is_txn_list(entry));
+          has_type(entry, CommandType::time) || has_type(entry, CommandType::close_journal) ||
+          is_txn_list(entry));
 }
 
 const char* ReplicaHealth::problem() const {

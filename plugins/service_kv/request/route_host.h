@@ -48,7 +48,7 @@ class RouteHost {
   // had been done before.
   virtual void sessions(int64_t change, const SessionCounts& counts) = 0;
   // The change journal of a replica here has grown or shrunk.
-  virtual void journal_resized(int64_t change_bytes) = 0;
+  virtual void journal_resized(JournalSize from, JournalSize to) = 0;
   virtual void failed(uint32_t group, Status status) = 0;
   virtual void fenced(uint32_t group, const FenceId& id, FencedView view) = 0;
   virtual ServedClock* served_clock() = 0;

@@ -149,7 +149,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   bool has_reply_backlog(const Operation& operation) override;
   void applied(uint32_t group, uint64_t bytes) override;
   void sessions(int64_t change, const SessionCounts& counts) override;
-  void journal_resized(int64_t change_bytes) override { shared_->journal_resized(change_bytes); }
+  void journal_resized(JournalSize from, JournalSize to) override {
+    shared_->journal_resized(from, to);
+  }
   void failed(uint32_t group, Status status) override;
   ServedClock* served_clock() override { return &served_clock_; }
   void expired(uint64_t keys) override { shared_->expired->add(static_cast<double>(keys)); }

@@ -52,8 +52,8 @@ struct RouterShared {
   RewriteBudget rewrites{[this] { return memory->of_loop(0)->limit() / 8 * host->loop_count(); }};
   std::vector<std::unique_ptr<Router>> routers;  // by loop
   std::unique_ptr<CorruptionMarks> corrupt;
-  std::function<void(uint32_t group)> save_replica;           // any loop; see RouteHost
-  std::function<void(int64_t change_bytes)> journal_resized;  // likewise
+  std::function<void(uint32_t group)> save_replica;               // any loop; see RouteHost
+  std::function<void(JournalSize, JournalSize)> journal_resized;  // likewise
   std::function<std::string()> access_rules;  // any loop; encoded, or empty if there are none
   std::atomic<bool> draining{false};
   std::atomic<uint64_t> unflushed_bytes{0};

@@ -35,7 +35,7 @@ Status ShardReplica::open(Consensus* consensus, const LocalReplica& replica, Err
 void ShardReplica::close(std::function<void()> done) {
   stop([this, done = std::move(done)] {
     if (reported_sessions_ != 0) machine_sessions({});
-    machine_journal(0);
+    machine_journal({});
     keeper_.reset();
     machine_.reset();
     health_.forget();
@@ -138,9 +138,9 @@ void ShardReplica::machine_sessions(const SessionCounts& counts) noexcept {
   reported_sessions_ = counts.clients;
 }
 
-void ShardReplica::machine_journal(uint64_t bytes) noexcept {
-  const uint64_t reported = std::exchange(reported_journal_bytes_, bytes);
-  if (bytes != reported) host_->journal_resized(static_cast<int64_t>(bytes - reported));
+void ShardReplica::machine_journal(JournalSize size) noexcept {
+  const JournalSize reported = std::exchange(reported_journal_, size);
+  if (size != reported) host_->journal_resized(reported, size);
 }
 
 void ShardReplica::machine_fenced(const FenceId& id, FencedView view) noexcept {

@@ -111,7 +111,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
     return host_->fetches()->may_evaluate(bytes);
   }
   void machine_sessions(const SessionCounts& counts) noexcept override;
-  void machine_journal(uint64_t bytes) noexcept override;
+  void machine_journal(JournalSize size) noexcept override;
   void machine_fenced(const FenceId& id, FencedView view) noexcept override;
   void machine_timed(ShardTime soonest) noexcept override { keeper_->timed(soonest); }
   bool may_send_snapshot() noexcept override { return health_.may_send_snapshot(); }
@@ -149,7 +149,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   std::pair<uint32_t, uint32_t> quorums_{0, 0};  // as last passed to the group
   uint64_t replica_id_ = 0;
   uint64_t reported_sessions_ = 0;
-  uint64_t reported_journal_bytes_ = 0;
+  JournalSize reported_journal_;
   bool closing_ = false;
   std::string problem_;
 };

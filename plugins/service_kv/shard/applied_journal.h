@@ -18,8 +18,8 @@ class AppliedJournal {
   // `empty`: the partition has no data.
   AppliedJournal(ApplyBatch* batch, bool empty) : batch_(batch), known_(empty) {}
 
-  // 0 until the first entry has been applied.
-  uint64_t stored_bytes() const { return table_.stored_bytes(); }
+  // Zeros until the first entry has been applied.
+  JournalSize size() const { return table_.size(); }
   // The stored table may differ from the cached one: discards that.
   void invalidate();
 

@@ -59,6 +59,11 @@ const JournalPoint& JournalTable::start() const {
   return std::ranges::min_element(readers, {}, revision)->acknowledged();
 }
 
+JournalSize JournalTable::size() const {
+  if (stored_bytes() == 0) return {};
+  return {stored_bytes(), last_change - start().revision};
+}
+
 std::string journal_table_key() {
   return {static_cast<char>(kMetadataPrefix), kJournalTableKind};
 }

@@ -61,12 +61,20 @@ struct JournalReader {
   bool operator==(const JournalReader&) const = default;
 };
 
+struct JournalSize {
+  uint64_t bytes = 0;
+  uint64_t entries = 0;  // an upper bound
+
+  bool operator==(const JournalSize&) const = default;
+};
+
 struct JournalTable {
   // Null if there is no such reader.
   const JournalReader* find(const JournalId& reader) const;
   // The point after which the journal is stored. There must be a reader.
   const JournalPoint& start() const;
   uint64_t stored_bytes() const { return readers.empty() ? 0 : written - start().offset; }
+  JournalSize size() const;
 
   uint64_t epoch = 0;
   uint64_t written = 0;      // bytes, including those that have been trimmed

@@ -39,7 +39,7 @@ class MachineObserver {
   // A batch has changed the watch history.
   virtual void machine_history_changed() noexcept {}
   // The size of the change journal after a batch.
-  virtual void machine_journal(uint64_t /*bytes*/) noexcept {}
+  virtual void machine_journal(JournalSize /*size*/) noexcept {}
   virtual TransitMemory* result_memory() noexcept { return nullptr; }
   // A slot for an optional engine read, if one is free. Release it with the bytes that were read.
   virtual bool acquire_read_slot() noexcept { return false; }

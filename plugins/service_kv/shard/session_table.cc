@@ -25,6 +25,11 @@ bool is_outcome_of_a_write(KvCode code) {
   return code == KvCode::ok || code == KvCode::not_found || code == KvCode::condition_failed;
 }
 
+bool recalls_results(const SessionRecord& record) {
+  return std::ranges::any_of(
+      record.outcomes, [](const SessionOutcome& outcome) { return !outcome.results.empty(); });
+}
+
 std::string key_of_kind(uint8_t kind) {
   return {static_cast<char>(kMetadataPrefix), static_cast<char>(kind)};
 }
@@ -143,8 +148,7 @@ Status decode_session_table(ByteView bytes, SessionTable* out) {
 std::vector<uint8_t> encode_session_record(const SessionRecord& record) {
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);
-  const bool has_results = std::ranges::any_of(
-      record.outcomes, [](const SessionOutcome& outcome) { return !outcome.results.empty(); });
+  const bool has_results = recalls_results(record);
   writer.number<uint8_t>(has_results ? kRecordVersion : 1);
   writer.number<uint64_t>(record.floor);
   writer.number<uint64_t>(record.active_ms);
@@ -182,7 +186,7 @@ Status decode_session_record(ByteView bytes, SessionRecord* out) {
     below = outcome.serial;
     out->outcomes.push_back(std::move(outcome));
   }
-  if (!good || !reader.done()) {
+  if (!good || !reader.done() || recalls_results(*out) != (version > 1)) {
     *out = SessionRecord{};
     return make_status(StatusCode::corruption, "malformed session record");
   }

@@ -132,6 +132,8 @@ TEST(SessionFormats, ComeBackAsTheyWere) {
   SessionRecord record;
   record.active_ms = 9;
   for (uint64_t serial = 1; serial < 100; ++serial) record.remember(outcome(serial));
+  EXPECT_EQ(encode_session_record(record).front(), 1);  // as earlier releases read it
+  for (SessionOutcome& each : record.outcomes) each.results.assign(kMaxRecalledBytes, 'r');
   const std::vector<uint8_t> bytes = encode_session_record(record);
   EXPECT_EQ(bytes.size(), kMaxSessionRecordBytes);
   SessionRecord out;
@@ -172,7 +174,7 @@ TEST(SessionFormats, NewerVersionsAndAnyBytesAreRefusedWithoutACrash) {
     SessionRecord out;
     EXPECT_TRUE(decode_session_record(changed, &out).ok() || out.outcomes.empty());
   });
-  bytes[0] = 2;
+  bytes[0] = 3;
   EXPECT_EQ(decode_session_record({bytes.data(), bytes.size()}, &record).code,
             StatusCode::incompatible);
   std::vector<uint8_t> table_bytes = encode_session_table(SessionTable{});

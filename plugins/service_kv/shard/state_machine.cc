@@ -189,7 +189,7 @@ Status KvMachine::finish_batch() {
   observer_->machine_applied(batch_.bytes());
   observer_->machine_rewrote(batch_.rewritten_bytes());
   observer_->machine_sessions(sessions_.counts());
-  observer_->machine_journal(journal_.stored_bytes());
+  observer_->machine_journal(journal_.size());
   usage_.batch_written();
   clock_.batch_written();
   txns_.batch_written();

@@ -20,7 +20,7 @@ enum class KvChainVerb : uint32_t {
 struct KvChainRequest {
   uint32_t struct_size;
   KvChainVerb verb;
-  uint8_t chain[16];  // chosen by the client; not all zeros
+  uint8_t chain[16];  // chosen by the client. Zeros close all chains, with cluster write
   uint8_t after[16];  // the id of an increment that the client has stored durably
   uint64_t max_pause_ms;
   // The chain ends if a shard has more unacknowledged bytes, or if no point follows in time.
