@@ -68,6 +68,7 @@ class Listing(ListingTest):
         self.attach(lease, keys)
         overwritten, moved, deleted, *kept = keys
         self.cluster.put(quote(overwritten), "no lease")
+        self.cluster.put(quote(moved), "no lease")  # leaves the first attachment behind
         self.attach(other, [moved])
         self.node.served(None, "DELETE", f"/v1/kv/{quote(deleted)}")
         for limit in (1, 4, 1000):

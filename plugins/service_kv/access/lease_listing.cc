@@ -18,7 +18,6 @@
 #include "layout/slots.h"
 #include "request/record_scan.h"
 #include "request/router.h"
-#include "request/scan_page.h"
 #include "shard/lease_records.h"
 #include "shard/value_record.h"
 #include "txn/level_wait.h"
@@ -271,28 +270,24 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     for (AttachedKey& each : keys_) {
       const std::string start = static_cast<char>(kDataPrefix) + each.key;
       const std::string end = start + '\0';
-      const ScanArguments scan{.limit = 1,
-                               .max_bytes = kLeasePageBytes,
-                               .keys_only = true,
-                               .start = view_of(start),
-                               .end = view_of(end)};
+      const Buffer scan = encode_record_scan({view_of(start), view_of(end), 1});
       const uint32_t group = group_of_shard(shard_of(view_of(each.key), router_->shards()));
-      router_->calls()->call(
-          {OperationKind::scan, group, encode_scan_arguments(scan), walk_.deadline_ns},
-          [self = shared_from_this(), key = &each](const Operation& answer) {
-            self->checked(answer, key);
-          });
+      router_->calls()->call({OperationKind::records, group, scan, walk_.deadline_ns},
+                             [self = shared_from_this(), key = &each](const Operation& answer) {
+                               self->checked(answer, key);
+                             });
     }
   }
 
-  // A scan does not return a key's lease, but it reports that lease's full TTL.
   void checked(const Operation& answer, AttachedKey* key) {
-    ScanPage page;
-    if (answer.code != KvCode::ok || !decode_scan_page(answer.value.view(), &page)) {
+    RecordPage page;
+    ValueRecord record;
+    if (answer.code != KvCode::ok || !decode_record_page(answer.value.view(), &page)) {
       const KvCode code = answer.code == KvCode::ok ? KvCode::internal : answer.code;
       failure_ = {code, shard_failure_message(answer.group, code, answer.message)};
-    } else if (!page.items.empty() && page.items.front().expires_ms == lease_ttl_ms(id_)) {
-      key->revision = page.items.front().revision;
+    } else if (!page.items.empty() && decode_value_record(page.items.front().value, &record).ok() &&
+               record.lease == id_) {
+      key->revision = record.revision;
     }
     if (--unchecked_ == 0 && succeeded({})) respond_with_keys();
   }

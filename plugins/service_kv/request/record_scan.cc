@@ -10,10 +10,6 @@ namespace {
 
 constexpr uint64_t kRecordPageBytes = 64 << 10;
 
-bool is_metadata_key(ByteView key) {
-  return key.size != 0 && key.data[0] == kMetadataPrefix;
-}
-
 }  // namespace
 
 Buffer encode_record_scan(const RecordScan& scan) {
@@ -28,8 +24,9 @@ Buffer encode_record_scan(const RecordScan& scan) {
 bool decode_record_scan(ByteView bytes, RecordScan* out) {
   WireReader reader(bytes);
   *out = {reader.bytes(), reader.bytes(), reader.number<uint32_t>()};
-  return reader.done() && is_metadata_key(out->start) && is_metadata_key(out->end) &&
-         out->limit != 0 && out->limit <= kMaxScannedRecords;
+  return reader.done() && out->start.size != 0 && out->end.size != 0 &&
+         out->start.data[0] == out->end.data[0] && out->limit != 0 &&
+         out->limit <= kMaxScannedRecords;
 }
 
 ScanRequest record_scan_request(uint32_t partition, const RecordScan& scan) {
@@ -40,6 +37,7 @@ ScanRequest record_scan_request(uint32_t partition, const RecordScan& scan) {
   request.end = scan.end;
   request.max_items = scan.limit;
   request.max_bytes = kRecordPageBytes;
+  if (scan.start.data[0] != kMetadataPrefix) request.value_head = kMaxValueHeaderBytes;
   return request;
 }
 

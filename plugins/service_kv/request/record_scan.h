@@ -1,4 +1,5 @@
-// A linearizable read of a shard's metadata records, such as its leases, from any node.
+// A linearizable read of a shard's engine records, such as its leases, from any node. It ignores
+// locks and expiry, and returns only the header of a user's value.
 #ifndef GREY_SERVICE_KV_RECORD_SCAN_H_
 #define GREY_SERVICE_KV_RECORD_SCAN_H_
 
@@ -14,7 +15,7 @@ namespace grey::kv {
 inline constexpr uint32_t kRecordScanLevel = 4;  // the feature level
 inline constexpr uint32_t kMaxScannedRecords = 1000;
 
-// The payload of OperationKind::records. The bounds are engine keys of metadata, and borrowed.
+// The payload of OperationKind::records. The bounds are borrowed engine keys with one first byte.
 struct RecordScan {
   ByteView start{nullptr, 0};
   ByteView end{nullptr, 0};  // exclusive
