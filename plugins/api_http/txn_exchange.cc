@@ -56,8 +56,7 @@ bool parse_compare(const boost::json::value& value, TxnCompare* out, std::string
     const bool wanted = exists->is_bool() && exists->get_bool();
     out->kind = wanted ? KvCompareKind::exists : KvCompareKind::missing;
   } else if (const auto* revision = fields->if_contains("revision")) {
-    const auto* text = revision->if_string();
-    const auto number = text ? parse_number({text->data(), text->size()}) : std::nullopt;
+    const auto number = parse_revision(*revision);
     if (!number) *error = "revision must be a decimal string";
     out->kind = KvCompareKind::revision_is;
     out->revision = number.value_or(0);
@@ -262,7 +261,8 @@ void TxnExchange::run() {
   if (!context_->memory || bytes <= kUnchargedPartsBytes) return parse_and_submit();
   parts_memory_.open(context_->memory.get());
   if (parts_memory_.try_resize(bytes)) return parse_and_submit();
-  parts_memory_.wait(bytes, timeout_ns, [this](bool granted) {
+  parts_memory_.wait(bytes, timeout_ns, [this, timeout_ns](bool granted) {
+    deadline_ns_ = loop_->now_ns() + timeout_ns;  // it stops while the client's account is paused
     if (granted) return parse_and_submit();
     finish(error_response(429, "busy", "request buffers are full; nothing was written"));
   });

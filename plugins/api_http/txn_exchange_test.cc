@@ -224,7 +224,7 @@ TEST_F(Txn, AWrongDocumentIsRefusedWithTheReason) {
       {R"({"if":{}})", "if must be a list"},
       {R"({"if":[{"key":"a"}]})", "if[0]: a condition must be"},
       {R"({"if":[{"key":"a","exists":"yes"}]})", "exists must be true or false"},
-      {R"({"if":[{"key":"a","revision":5}]})", "revision must be a decimal string"},
+      {R"({"if":[{"key":"a","revision":-5}]})", "revision must be a decimal string"},
       {R"({"if":[{"key":"a","value":5}]})", "value must be a string"},
       {R"({"if":[{"key":"a","ttl":"5s"}]})", "a condition requires one of"},
       {R"({"if":[{"key":"","exists":true}]})", "key is empty"},

@@ -160,9 +160,10 @@ class Transactions(SharedCluster):
     def test_a_retry_through_any_node_is_applied_once(self):
         session = {"Grey-Client-Id": uuid.uuid4().hex, "Grey-Serial": "1"}
         body = {"then": [add(self.a, 1), add(self.b, 1)], "on_error": "abort"}
-        self.assertEqual(self.ok(self.txn(body, session))["failed_operations"], 0)
+        first = self.ok(self.txn(body, session))
+        self.assertEqual(first["failed_operations"], 0)
         for node in range(3):
-            self.assertEqual(self.ok(self.txn(body, session, node)), {"succeeded": True, "repeated": True})
+            self.assertEqual(self.ok(self.txn(body, session, node)), {**first, "repeated": True})
         self.assertEqual(self.values(), ["1", "1", None])
 
     def test_a_retry_of_an_aborted_transaction_stays_aborted(self):
