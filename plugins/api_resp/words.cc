@@ -4,6 +4,8 @@
 #include <cassert>
 #include <charconv>
 
+#include "grey/common/control_characters.h"
+
 namespace grey::resp {
 namespace {
 
@@ -123,10 +125,12 @@ std::string lower_case(std::string_view text) {
 }
 
 std::string printable(std::string_view text) {
-  std::string out(text.substr(0, 128));
-  std::replace_if(
-      out.begin(), out.end(), [](char byte) { return byte >= 0 && (byte < ' ' || byte == 127); },
-      '.');
+  std::string out;
+  for (text = text.substr(0, 128); !text.empty();) {
+    const size_t control = control_character_length(text);
+    out.push_back(control != 0 ? '.' : text.front());
+    text.remove_prefix(std::max<size_t>(control, 1));
+  }
   return out;
 }
 
