@@ -23,9 +23,9 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc
   child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc
   sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc
-  combined/quota_operator.cc)
+  combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
-  PRIVATE greyd_plugin)
+  PRIVATE greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
@@ -63,7 +63,7 @@ endfunction()
 
 # Nearly every seed finds these. The others can take hundreds, and run only with --long.
 set(GREY_SIM_SAMPLE_MUTANTS commits_without_quorum reads_what_is_applied forgets_sessions
-  read_old_at_once sweep_without_event token_too_high)
+  read_old_at_once sweep_without_event token_too_high journal_omits_touches)
 function(grey_add_mutant_test name)
   grey_add_sim_test(sim_finds_${name} greysim_mutants ${ARGN})
   set_tests_properties(sim_finds_${name} PROPERTIES ENVIRONMENT GREY_SIM_MUTANT=${name})
@@ -178,6 +178,13 @@ grey_add_combined_mutant_test(merges_watched_writes "hidden from watchers")
 grey_add_combined_mutant_test(ttl_starts_at_prepare "started before its write")
 grey_add_combined_mutant_test(sweep_lists_locked_keys "sweeps keep listing")
 grey_add_combined_mutant_test(revoke_needs_coordinator "left unfinished")
+foreach(mutant journal_omits_touches increment_omits_locks ages_leased_keys journal_skips_when_full)
+  grey_add_combined_mutant_test(${mutant} "restore point differs")
+endforeach()
+grey_add_combined_mutant_test(trims_unstored_point "restore point has a gap")
+grey_add_combined_mutant_test(accepts_broken_hold "not of one instant")
+grey_add_combined_mutant_test(probe_ignores_writes "restore point misses a change")
+grey_add_combined_mutant_test(recalls_no_results "returns no sum")
 grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target kv --clients combined
   --require-mark "sim: combined:" --require-mark "sim: loops:")
 grey_test_needs(sim_smoke_combined api_resp)

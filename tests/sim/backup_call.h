@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "grey/common/kv_backup_chains.h"
 #include "sim_cluster.h"
 
 namespace grey::sim {
@@ -15,6 +16,15 @@ using BackupContent = std::map<std::string, std::string>;
 // Calls `done` only if the node reports a complete backup. An unreadable one fails the run.
 void take_backup(SimCluster* cluster, SimDaemon* daemon,
                  const std::function<void(const BackupContent&)>& done);
+
+struct ChainResponse {
+  KvCode code = KvCode::unknown_outcome;
+  std::string file = {};
+};
+
+// Calls `done` on one of the daemon's loops, unless the daemon crashes.
+void request_chain_file(SimDaemon* daemon, const KvChainRequest& request,
+                        const std::function<void(const ChainResponse&)>& done);
 
 }  // namespace grey::sim
 

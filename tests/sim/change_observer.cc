@@ -54,6 +54,7 @@ void ChangeObserver::applying(uint32_t shard, const CommittedEntry& entry) {
   if (!effect.status.ok()) return cluster_->fail("the replay of an entry fails");
   for (const LeaseId& lease : effect.leases) homes_.emplace(lease, shard);
   record(shard, entry, effect);
+  if (on_entry) on_entry(shard, entry, effect, replay);
 }
 
 void ChangeObserver::record(uint32_t shard, const CommittedEntry& entry,

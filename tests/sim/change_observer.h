@@ -34,6 +34,9 @@ class ChangeObserver {
 
   // Called for each write to a user's key. `swept`: no client asked for it.
   std::function<void(const KeyUpdate&, bool swept)> on_update;
+  // Optional. Called after each entry.
+  std::function<void(uint32_t shard, const CommittedEntry&, const EntryEffect&, const ShardReplay&)>
+      on_entry;
 
  private:
   // A key's last prepare. A locked key does not expire, so `time` also holds for the resolve.

@@ -1,8 +1,10 @@
 #include "lease_call.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
+#include "grey/common/kv_retries.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/plugin.h"
 #include "single_response.h"
@@ -26,7 +28,11 @@ class PendingLeaseCall final : private KvLeaseDone {
     request.ttl_ms = call.ttl_ms;
     request.deadline_ns = loop->now_ns() + kLeaseTimeoutMs * testkit::kMillisecondNs;
     request.near_key = view_of(call.near_key);
-    query_interface<KvLeases>(service)->submit(loop, &request, this);
+    if (call.session == 0) return query_interface<KvLeases>(service)->submit(loop, &request, this);
+    KvSession session{1, 0, {}, 1};
+    std::memcpy(session.session_id, &call.session, sizeof(call.session));
+    session.session_id[15] = 2;  // see set_session() in txn_call.cc
+    query_interface<KvLeaseSessions>(service)->submit(loop, &request, &session, this);
   }
 
  private:

@@ -16,6 +16,7 @@ struct LeaseCall {
   LeaseId lease = {};
   uint64_t ttl_ms = 0;
   std::string near_key = {};
+  uint64_t session = 0;  // of a grant, which is its only request; 0: none
 };
 
 struct LeaseResponse {

@@ -114,6 +114,23 @@ SERVICE_MUTANTS = {
     "ttl_starts_at_prepare": ("shard/txn_handler.cc", "part.defers_ttls", "!BUG && OLD"),
     "sweep_lists_locked_keys": ("shard/due_scan.cc", "applied_(applied)", "applied_(BUG ? 0 : applied)"),
     "revoke_needs_coordinator": ("lease/lease_job.cc", "level >= kSweptRevokeLevel", "!BUG && OLD"),
+    "journal_omits_touches": (
+        "shard/journal_records.cc", "const ByteView value = operation.value;",
+        "OLD if (ValueRecord record; BUG && decode_value_record(value, &record).ok() && record.revision < revision"
+        " && operations.size() <= 3 && record.expires_ms != 0) continue;"),
+    # A full journal stops recording instead of ending the chain.
+    "journal_skips_when_full": (
+        "shard/applied_journal.cc", "for (const WriteOp& piece : pieces_) {",
+        "if (BUG && table_.stored_bytes() > table_.readers[0].limits.bytes / 2) pieces_.clear(); OLD"),
+    # The newest point counts as acknowledged, although the agent has not stored it.
+    "trims_unstored_point": (
+        "shard/applied_journal.cc", "renewed.points.assign(stored,",
+        "renewed.points.assign(BUG ? reader->points.end() - 1 : stored,"),
+    "increment_omits_locks": ("backup/open_txns.cc", "if (!journal_revision) return;", "if (BUG) return; OLD"),
+    "ages_leased_keys": ("backup/view_page.cc", "backup::kLeasedItem |", "(BUG ? 0 : backup::kLeasedItem) |"),
+    "accepts_broken_hold": ("backup/cut.cc", "operation->code == good", "(BUG && stage_ == Stage::let_go) || OLD"),
+    "probe_ignores_writes": ("backup/chain_calls.cc", "table.last_change <= point->revision", "(BUG || OLD)"),
+    "recalls_no_results": ("shard/sessions.cc", "outcome->recalled = known->results;", "if (!BUG) OLD"),
 }
 MUTANTS = {name: (f"{directory}/{file}", old, replacement)
            for directory, mutants in (("plugins/consensus_raft", RAFT_MUTANTS), ("kernel/peers", PEER_MUTANTS),

@@ -33,13 +33,13 @@ class IdleLoop final : public testkit::Service<Loop> {
   IdleTimer timer_;
 };
 
+}  // namespace
+
 std::optional<KeyRecord> key_record_of(ByteView bytes) {
   kv::ValueRecord record;
   if (!kv::decode_value_record(bytes, &record).ok()) return std::nullopt;
   return KeyRecord{record.revision, record.expires_ms, record.lease, string_of(record.value)};
 }
-
-}  // namespace
 
 class ShardReplay::Replica final : private kv::MachineObserver {
  public:
@@ -56,6 +56,7 @@ class ShardReplay::Replica final : private kv::MachineObserver {
     return std::exchange(effect_, {});
   }
   uint64_t time() const { return machine_.time(); }
+  const kv::TxnTable& txns() const { return machine_.txns().table(); }
   const kv::HistoryTable& history() { return machine_.history().table(); }
   const EnginePartition::Records& records() { return engine_.records(kReplayPartition); }
 
@@ -112,6 +113,14 @@ void ShardReplay::rewind(uint64_t index) {
 
 uint64_t ShardReplay::time() const {
   return replica_->time();
+}
+
+const EnginePartition::Records& ShardReplay::records() const {
+  return replica_->records();
+}
+
+const kv::TxnTable& ShardReplay::txns() const {
+  return replica_->txns();
 }
 
 std::optional<kv::LeaseRecord> ShardReplay::lease(const LeaseId& id) const {

@@ -14,6 +14,7 @@
 #include "grey/state_machine.h"
 #include "lease_id.h"
 #include "shard/lease_records.h"
+#include "shard/txn_table.h"
 
 namespace grey::sim {
 
@@ -23,6 +24,9 @@ struct KeyRecord {
   LeaseId lease = {};
   std::string value;
 };
+
+// Nothing if the engine record is malformed.
+std::optional<KeyRecord> key_record_of(ByteView bytes);
 
 struct KeyUpdate {
   std::string key;
@@ -53,6 +57,8 @@ class ShardReplay {
   uint64_t last_index() const { return entries_.size(); }
   uint64_t term_at(uint64_t index) const { return index == 0 ? 0 : entries_[index - 1].term; }
   uint64_t time() const;
+  const EnginePartition::Records& records() const;
+  const kv::TxnTable& txns() const;
   // Whether it stores a lease, a reference to one or an attached key.
   bool has_leases() const;
   std::optional<kv::LeaseRecord> lease(const LeaseId& id) const;

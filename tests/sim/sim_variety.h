@@ -43,7 +43,7 @@ bool has_watch_clients(const SimOptions& options);
 // Whether they set the pace, in a short run.
 bool has_dense_watches(const SimOptions& options);
 // What a seed of `--clients combined` may add to them.
-enum class Feature { redis, transactions, tokens, quotas };
+enum class Feature { redis, transactions, tokens, quotas, backups, retries };
 bool combines(const SimOptions& options, Feature feature);
 // Whether watchers can fall behind the history within seconds.
 bool has_small_history(uint64_t seed);

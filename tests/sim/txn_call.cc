@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/common/kv_retries.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/plugin.h"
 
@@ -40,6 +41,7 @@ class PendingCall final : private KvTransactionDone, private KvDone, private KvR
     KvTxnOptions options{};
     options.struct_size = sizeof(options);
     options.abort_on_error = call.abort_on_error ? 1 : 0;
+    options.reserved = kKvRecallResults;
     set_session(call, &options);
     query_interface<KvTransactions>(service_)->submit(loop_, &request, &options, this);
   }
@@ -96,6 +98,7 @@ class PendingCall final : private KvTransactionDone, private KvDone, private KvR
 
   void done(const KvTxnResponse* response) noexcept override {
     TxnResponse copy{response->code, response->held != 0, response->aborted != 0};
+    copy.repeated = response->repeated != 0;
     for (uint32_t i = 0; response->code == KvCode::ok && i < response->result_count; ++i) {
       const KvTxnResult& result = response->results[i];
       copy.results.push_back({result.code, result.revision, string_of(result.value)});

@@ -57,7 +57,8 @@ struct TxnResponse {
   KvCode code = KvCode::unknown_outcome;
   bool held = true;
   bool aborted = false;
-  std::vector<Result> results = {};  // none if the session had seen the request before
+  std::vector<Result> results = {};  // a repeated response has them only if it has an add
+  bool repeated = false;
 };
 
 using TxnResponder = std::function<void(const TxnResponse&)>;

@@ -29,6 +29,7 @@ WatchClients::WatchClients(SimCluster* cluster)
     leases_.on_update(update, swept);
     workload_.check_lifetime(update);
     check_fence(update);
+    if (retries_) retries_->on_update(update);
   };
   const uint32_t watchers = has_many_areas(cluster->options().seed) ? 24 : 6;
   for (uint32_t number = 1; number <= watchers; ++number) {
@@ -38,6 +39,8 @@ WatchClients::WatchClients(SimCluster* cluster)
   if (combines(cluster->options(), Feature::redis)) redis_.emplace(cluster, &truth_);
   if (combines(cluster->options(), Feature::tokens)) tokens_.emplace(cluster);
   if (combines(cluster->options(), Feature::quotas)) quotas_.emplace(cluster);
+  if (combines(cluster->options(), Feature::backups)) backups_.emplace(cluster, &truth_);
+  if (combines(cluster->options(), Feature::retries)) retries_.emplace(cluster, &sender_);
 }
 
 void WatchClients::start() {
@@ -47,6 +50,8 @@ void WatchClients::start() {
   if (redis_) repeat(random_.between(30'000, 120'000), [this] { redis_->step(); });
   if (tokens_) tokens_->start();
   if (quotas_) quotas_->start();
+  if (backups_) backups_->start();
+  if (retries_) repeat(random_.between(60'000, 200'000), [this] { retries_->step(); });
   for (WatchClient& watcher : watchers_) watcher.start();
   for (LockContender& contender : contenders_) contender.start();
 }
@@ -64,6 +69,7 @@ void WatchClients::stop() {
   stopped_ = true;
   if (tokens_) tokens_->stop();
   if (quotas_) quotas_->stop();
+  if (backups_) backups_->stop();
   for (WatchClient& watcher : watchers_) watcher.settle_down();
   for (LockContender& contender : contenders_) contender.stop();
 }
@@ -106,6 +112,7 @@ void WatchClients::check_fence(const KeyUpdate& update) {
 
 void WatchClients::expect_data_loss() {
   may_lose_writes_ = true;
+  if (retries_) retries_->expect_data_loss();
   leases_.set_checking(false);
   if (redis_) redis_->set_checking(false);
   for (WatchClient& watcher : watchers_) watcher.expect_data_loss();
@@ -142,6 +149,8 @@ std::string WatchClients::wind_up() {
   // A late resolve may still complete the history.
   if (std::string wrong = redis_ ? redis_->check() : ""; !wrong.empty()) return wrong;
   if (std::string wrong = quotas_ ? quotas_->wind_up(*store_) : ""; !wrong.empty()) return wrong;
+  if (std::string wrong = backups_ ? backups_->wind_up() : ""; !wrong.empty()) return wrong;
+  if (std::string wrong = retries_ ? retries_->check() : ""; !wrong.empty()) return wrong;
   for (WatchClient& watcher : watchers_) watcher.finish();
   return "";
 }

@@ -9,8 +9,10 @@
 #include <string>
 
 #include "change_workload.h"
+#include "combined/backup_agent.h"
 #include "combined/quota_operator.h"
 #include "combined/redis_workload.h"
+#include "combined/retry_workload.h"
 #include "combined/token_operator.h"
 #include "lock_contender.h"
 #include "watch_client.h"
@@ -51,6 +53,8 @@ class WatchClients {
   std::optional<RedisWorkload> redis_;
   std::optional<TokenOperator> tokens_;
   std::optional<QuotaOperator> quotas_;
+  std::optional<BackupAgent> backups_;
+  std::optional<RetryWorkload> retries_;
   std::deque<WatchClient> watchers_;
   std::deque<LockContender> contenders_;
   std::map<std::string, uint64_t> fences_;  // the highest token written, by key
