@@ -362,6 +362,7 @@ void KvPlugin::stop(Completion* done) noexcept {
       if (--*running == 0) finish_stop(done);
     });
   };
+  gateway_.stop_auditing();
   components_->stop(stopped);
   for (auto& router : shared_.routers) {
     post(router->own_loop(), [this, one = router.get(), stopped] {

@@ -35,7 +35,6 @@ class ClientGateway final : private ClientSource {
   void stop_auditing() { bulk_deletes_->stop(); }
   // On `loop`, before its router stops.
   void stop(Loop* loop) {
-    if (loop->index() == 0) stop_auditing();
     waits_[loop->index()]->stop();
     hubs_[loop->index()]->stop();
   }
