@@ -31,6 +31,8 @@ std::vector<Flag> flags_of_all(const std::vector<Command>& commands) {
   for (const Command& command : commands) {
     flags.insert(flags.end(), command.flags.begin(), command.flags.end());
   }
+  // `bench --keep` is a released switch, so the flag with a value must follow its command.
+  std::erase_if(flags, [](const Flag& flag) { return flag.name == "keep" && !flag.value.empty(); });
   return flags;
 }
 

@@ -167,6 +167,7 @@ TEST(Commands, AgreeOnTheShapeOfTheirFlags) {
     flags.insert(flags.end(), command.flags.begin(), command.flags.end());
     for (const Flag& flag : flags) {
       EXPECT_EQ(++own[flag.name], 1) << name_of(command) << " --" << flag.name;
+      if (flag.name == "keep") continue;  // see flags_of_all()
       const auto [entry, is_new] = takes_value.emplace(flag.name, !flag.value.empty());
       EXPECT_EQ(entry->second, !flag.value.empty()) << name_of(command) << " --" << flag.name;
     }
