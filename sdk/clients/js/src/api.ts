@@ -116,6 +116,7 @@ export class Api {
     const rejecting = new Set<Endpoint>();
     let mayHaveApplied = false;
     let slowAttempts = 0;
+    let refusal: Failure | undefined; // it explains more than a later connection error
     for (;;) {
       signal?.throwIfAborted();
       if (this.#isClosed && !request.isUrgent) {
@@ -133,6 +134,7 @@ export class Api {
         const { status, code } = failure;
         mayHaveApplied ||= Boolean(request.isWrite) && failure.mayHaveApplied;
         if (now() - sentAt >= 0.75 * timeoutMs) slowAttempts++;
+        if (status) refusal = failure;
         if (code === "tls") rejecting.add(endpoint);
         const isTransient = TRANSIENT_STATUSES.includes(status) || code === "no_space";
         const awaitsToken = status === 401 && tokenFile && now() - began < TOKEN_GRACE_MS;
@@ -140,7 +142,7 @@ export class Api {
         const pause = Math.max(nextPause(), failure.retryAfterMs);
         const isHopeless = rejecting.size === endpoints.length || now() + pause >= deadline;
         if (isHopeless || !(isTransient || awaitsToken)) {
-          throw finalError(failure, mayHaveApplied, isTransient);
+          throw finalError(refusal ?? failure, mayHaveApplied, isTransient);
         }
         await sleep(pause, signal);
       }

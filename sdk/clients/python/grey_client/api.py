@@ -82,6 +82,7 @@ class Api:
         began, pauses = now(), backoff(min(1.0, attempt_timeout / 2))
         may_have_applied, slow_attempts = False, 0
         rejecting: set[Endpoint] = set()
+        refusal: Failure | None = None  # it explains more than a later connection error
         while True:
             scope.check()
             if self._is_closed and not request.is_cleanup:
@@ -95,6 +96,7 @@ class Api:
             except Failure as failure:
                 may_have_applied |= request.is_write and failure.may_have_applied
                 slow_attempts += now() - sent_at >= 0.75 * timeout
+                refusal = failure if failure.status else refusal
                 if failure.code == "tls":
                     rejecting.add(endpoint)
                 is_transient = failure.status in TRANSIENT_STATUSES or failure.code == "no_space"
@@ -104,7 +106,7 @@ class Api:
                 pause = max(next(pauses), failure.retry_after)
                 is_hopeless = len(rejecting) == len(self._endpoints) or now() + pause >= deadline
                 if is_hopeless or not (is_transient or awaits_token):
-                    raise final_error(failure, may_have_applied, is_transient) from failure.__cause__
+                    raise final_error(refusal or failure, may_have_applied, is_transient) from failure.__cause__
             scope.sleep(pause)
 
 
