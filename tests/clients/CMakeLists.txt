@@ -1,2 +1,3 @@
-# The client libraries of sdk/clients. One program, so that the packages are built only once.
-grey_add_harness_test(clients_test clients_test.py SLOTS 3 LABELS cluster)
+# The client libraries of sdk/clients. The scenarios mostly wait; the faults run under load.
+grey_add_harness_test(clients_test clients_test.py SLOTS 2 LABELS cluster)
+grey_add_harness_test(clients_faults_test faults_test.py SLOTS 4 LABELS cluster)

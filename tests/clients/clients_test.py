@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""Runs all tests of the client libraries: clients_test.py [--build-dir DIR] [Class[.test]]."""
+"""Runs the tests of the client libraries, except faults_test.py, on one build of their packages."""
 import fixture  # noqa: F401 (it makes the harness importable)
 import harness
 from examples_test import Examples, Packaging  # noqa: F401
-from faults_test import Faults  # noqa: F401
 from python_test import PythonOnly  # noqa: F401
 from scenarios_test import Compaction, Coordination, Keys, Retries, Security, Watches  # noqa: F401
 

@@ -2,6 +2,7 @@
 import json
 import re
 import sys
+import unittest
 
 from fixture import ClientTest, address, installed
 from packages import ROOT, run
@@ -13,7 +14,7 @@ def blocks(page, language):
     return re.findall(rf"(?ms)^```{language}\n(.*?)^```$", (ROOT / page).read_text())
 
 
-class Packaging(ClientTest):
+class Packaging(unittest.TestCase):
     def test_the_python_client_installs_from_a_git_url(self):
         target = installed().application / "from-git"
         installed().install_from_git(target)
@@ -34,10 +35,6 @@ class Packaging(ClientTest):
 
 
 class Examples(ClientTest):
-    @classmethod
-    def setUpClass(cls):
-        cls.start_shared_cluster(1)
-
     def write(self, name, code):
         file = installed().application / name
         file.write_text(re.sub(r"(127\.0\.0\.1|localhost):808\d", address(self.cluster.nodes[0]), code))

@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """All clients work at once through kills, pauses, dropped responses and a rolling restart."""
 import os
 import random
@@ -8,7 +9,7 @@ from fault_proxy import DROP_RESPONSE, FORWARD
 from fixture import ClientTest, Run, drivers
 from remote import Op
 
-from harness import Node, report, shard_of, wait_until
+from harness import Node, main, report, shard_of, wait_until
 
 INCREMENTS = int(os.getenv("GREY_TEST_INCREMENTS", "10000"))  # per client; a multiple of 400
 CALLERS = 80  # more than a session's window
@@ -50,6 +51,10 @@ class Load:
 
 
 class Faults(ClientTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.start_shared_cluster(3, SHARDS)
+
     def restart(self, node):
         node.stop()
         node.start()
@@ -67,13 +72,13 @@ class Faults(ClientTest):
             load.start_increments()
         for load, count in zip(loads, counts):
             wait_until(lambda: sum(len(proxy.seen) for proxy in load.run.proxies) > count + CALLERS // 2,
-                       PATIENCE_S, "requests", 0.005)
+                       PATIENCE_S, "requests")
         fault()
         for load in loads:
             load.finish_increments()
 
     def test_nothing_is_lost_or_repeated(self):
-        cluster = self.cluster = self.start_cluster(3, SHARDS)
+        cluster = self.cluster
         pool = self.enterContext(ThreadPoolExecutor(len(drivers())))
         loads = [Load(self.enterContext(Run(driver, "counter", cluster)), pool) for driver in drivers()]
         for load in loads:
@@ -105,3 +110,7 @@ class Faults(ClientTest):
         numbers, tokens = zip(*sorted(turn for load in loads for turn in load.turns))
         self.assertEqual(list(numbers), list(range(1, int(stored["turns"]) + 1)))
         self.assertEqual(list(tokens), sorted(set(tokens)))
+
+
+if __name__ == "__main__":
+    main()

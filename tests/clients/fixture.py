@@ -79,6 +79,15 @@ def scenario(method: Callable[[Any, Run], None]) -> Callable[[Any], None]:
 
 
 class ClientTest(AccessTest):
+    @classmethod
+    def start_node(cls, configure: Any = None, **kv_options: str) -> Any:
+        """A cluster of one node for all tests of the class."""
+        return cls.start_shared_cluster(1, 2, {"kv": {"bootstrap_wait": "0s", **kv_options}}, configure)
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.start_node()
+
     @contextmanager
     def raises(self, kind: str, code: str | None = None) -> Iterator[None]:
         with self.assertRaises(Raised) as caught:

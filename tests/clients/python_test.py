@@ -21,7 +21,7 @@ async def eventually(condition):
 class PythonOnly(ClientTest):
     @classmethod
     def setUpClass(cls):
-        cls.node = cls.start_shared_cluster(1).nodes[0]
+        cls.node = cls.start_node().nodes[0]
         with mock.patch.object(sys, "path", [str(installed().site), *sys.path]):
             cls.grey = importlib.import_module("grey_client")
         cls.enterClassContext(mock.patch.dict(os.environ))

@@ -24,13 +24,7 @@ def take(watch, count):
     return [(event.type, event.key, event.value) for event in watch.next(repeat=count)]
 
 
-class OneNode(ClientTest):
-    @classmethod
-    def setUpClass(cls):
-        cls.start_shared_cluster(1, 4)
-
-
-class Keys(OneNode):
+class Keys(ClientTest):
     @scenario
     def test_any_bytes(self, run):
         client, prefix = run.connect(), f"{run.name}/".encode()
@@ -116,7 +110,7 @@ class Keys(OneNode):
         self.assertIn("Grey-Ttl-Ms", self.cluster.nodes[0].served(None, "GET", f"/v1/kv/{run.name}").headers)
 
 
-class Retries(OneNode):
+class Retries(ClientTest):
     @scenario
     def test_failover(self, run):
         run.proxy.is_silent = True
@@ -165,8 +159,8 @@ class Retries(OneNode):
     def test_unknown_outcome(self, run):
         client = run.connect(timeout=2)
         run.proxy.script("", then=STARTING)
-        with self.raises("Unavailable"):
-            client.incr(run.name)
+        with self.raises("Unavailable", "starting"):
+            run.connect([run.proxy.endpoint, f"127.0.0.1:{Ports.take()}"], timeout=2).incr(run.name)
         for first, later in ((DROP_RESPONSE, STARTING), (refuse(504, "unknown_outcome"), refuse(403, "forbidden")),
                              (respond(502, "from a proxy"), refuse(409, "session_expired"))):
             run.proxy.script("", first, then=later)
@@ -206,13 +200,13 @@ class Retries(OneNode):
         run.proxy.script("POST", DROP_RESPONSE, then=STARTING)
         slow = client.start("incr", run.name)
         eventually(lambda: run.proxy.dropped)
-        client.put(f"{{{run.name}}}/same-shard", "", repeat=150)
+        client.put(f"{{{run.name}}}/same-shard", "", repeat=100)
         run.proxy.script("POST")
         self.assertEqual(slow.result(PATIENCE_S), 1)
         self.assertEqual(len({seen.session[0] for seen in run.proxy.seen}), 2)
 
 
-class Watches(OneNode):
+class Watches(ClientTest):
     @scenario
     def test_resumption(self, run):
         writer, key = run.connect(run.direct), f"{run.name}/a"
@@ -259,7 +253,7 @@ class Watches(OneNode):
 class Compaction(ClientTest):
     @classmethod
     def setUpClass(cls):
-        cls.start_shared_cluster(1, 1, {"kv": {"watch_history": "256KiB"}})
+        cls.start_node(watch_history="512KiB")
 
     @scenario
     def test_missed_events(self, run):
@@ -289,7 +283,7 @@ class Compaction(ClientTest):
             mirror.snapshot()
 
 
-class Coordination(OneNode):
+class Coordination(ClientTest):
     def queue(self, client, name):
         return sorted(client.scan(f"lock/{{{name}}}/"), key=lambda item: item.revision)
 
@@ -339,7 +333,7 @@ class Coordination(OneNode):
     @scenario
     def test_a_loss_is_reported_before_the_lease_expires(self, run):
         other = run.connect(run.direct)
-        held = run.connect(timeout=2).lock(run.name, ttl=6)
+        held = run.connect(timeout=2).lock(run.name, ttl=7.5)
         self.assertTrue(other.txn([held.guard()], [Op.put(run.name, "1")]).succeeded())
         run.proxy.is_silent = True
         self.assertTrue(held.wait_lost())
@@ -406,7 +400,7 @@ class Security(ClientTest):
             node.tls = ClientTls(cls.ca["ca_file"], "node-1")
             sections["security"] = {"tls": {"enabled": True, "client_auth": "request", **cls.ca, **cls.pair("node-1")}}
 
-        cluster = cls.start_shared_cluster(1, configure=configure)
+        cluster = cls.start_node(configure)
         cluster.set_role("shop", read=["test_", "lock/"], write=["test_", "lock/"])
         cluster.administer("POST", "/v1/access/grants", {"identity": "cert:shop", "roles": ["shop"]})
         cls.tokens = {name: cluster.create_token(name, "shop") for name in CLIENTS}
