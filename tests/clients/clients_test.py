@@ -3,6 +3,7 @@
 import fixture  # noqa: F401 (it makes the harness importable)
 import harness
 from examples_test import Examples, Packaging  # noqa: F401
+from javascript_test import JavaScriptOnly  # noqa: F401
 from python_test import PythonOnly  # noqa: F401
 from scenarios_test import Compaction, Coordination, Keys, Retries, Security, Watches  # noqa: F401
 

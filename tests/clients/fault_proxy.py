@@ -57,6 +57,7 @@ class FaultProxy:
         self.dropped = 0
         self._node_port = node_port
         self._clients: set[socket.socket] = set()
+        self._frozen: set[socket.socket] = set()
         self._listener = socket.create_server(("127.0.0.1", 0), backlog=512)
         self.endpoint = f"127.0.0.1:{self._listener.getsockname()[1]}"
         threading.Thread(target=self._accept, daemon=True).start()
@@ -72,6 +73,10 @@ class FaultProxy:
     @property
     def connections(self) -> int:
         return len(self._clients)
+
+    def freeze(self) -> None:
+        """The open connections forward no more requests, as if a firewall had forgotten them."""
+        self._frozen = self._clients.copy()
 
     def cut(self) -> None:
         disconnect(*self._clients.copy())
@@ -110,7 +115,7 @@ class FaultProxy:
                     drops.set()
                 elif callable(action):
                     action(client)
-            if not callable(action) and not self.is_silent:
+            if not callable(action) and not self.is_silent and client not in self._frozen:
                 node.sendall(data)
 
     def _relay_responses(self, node: socket.socket, client: socket.socket, drops: threading.Event) -> None:

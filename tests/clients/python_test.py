@@ -1,5 +1,6 @@
 """What only the Python clients have: forks, and asyncio's cancellation."""
 import asyncio
+import gc
 import importlib
 import os
 import sys
@@ -10,6 +11,8 @@ from fault_proxy import FaultProxy
 from fixture import ClientTest, address, installed
 from packages import run
 from remote import PATIENCE_S
+
+from harness import wait_until
 
 
 async def eventually(condition):
@@ -94,11 +97,46 @@ class PythonOnly(ClientTest):
         self.addCleanup(proxy.close)
         asyncio.run(main())
 
+    def test_tasks_share_a_watch(self):
+        async def main():
+            async with self.grey.AsyncClient(address(self.node)) as client, await client.watch("shared") as watch:
+                tasks = [asyncio.create_task(anext(watch)) for _ in range(3)]
+                for value in "123":
+                    await client.put("shared", value)
+                self.assertEqual(sorted(event.text for event in await asyncio.gather(*tasks)), ["1", "2", "3"])
+
+        asyncio.run(main())
+
+    def test_a_lock_is_a_coroutine(self):
+        async def main():
+            async with self.grey.AsyncClient(address(self.node)) as client:
+                async with await asyncio.create_task(client.lock("task")) as held:
+                    self.assertEqual((await client.leader("task")).key, held.key)
+                    with self.assertRaises(TimeoutError):
+                        await asyncio.wait_for(asyncio.create_task(client.lock("task")), 0.1)
+                self.assertTrue(held.lost)
+
+        asyncio.run(main())
+
+    def test_a_key_is_deleted_while_a_mirror_is_copied(self):
+        with self.grey.Client(address(self.node)) as client:
+            client.put("copied/a", "1")
+            mirror = client.mirror("copied/")
+            keys = list(mirror.keys())  # dict() takes the same two steps
+            client.delete("copied/a")
+            wait_until(lambda: "copied/a" not in mirror, PATIENCE_S, "the deletion")
+            self.assertRaises(KeyError, lambda: mirror["copied/a"])
+            self.assertEqual([mirror.get(keys[0]), mirror[keys[0]]], [None, b"1"])
+            self.assertRaises(KeyError, lambda: mirror[keys[0]])
+
     def test_a_timed_out_wait_loses_no_event(self):
         async def main():
             async with self.grey.AsyncClient(address(self.node)) as client, client.watch("waited") as watch:
-                with self.assertRaises(TimeoutError):
-                    await asyncio.wait_for(anext(watch), 0.1)
+                for _ in range(200):
+                    with self.assertRaises(TimeoutError):
+                        await asyncio.wait_for(anext(watch), 0.001)
+                gc.collect()
+                self.assertLess(sum(type(each) is asyncio.Future for each in gc.get_objects()), 100)
                 await client.put("waited", "1")
                 self.assertEqual((await asyncio.wait_for(anext(watch), PATIENCE_S)).text, "1")
 

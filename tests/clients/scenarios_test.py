@@ -3,6 +3,7 @@ import json
 import os
 import signal
 import subprocess
+import threading
 import time
 from pathlib import Path
 
@@ -48,11 +49,13 @@ class Keys(ClientTest):
         client = run.connect()
         for call in (lambda: client.get(""), lambda: client.lock("a}b"), lambda: client.watch(initial=True),
                      lambda: run.connect("ftp://127.0.0.1:1"), lambda: run.connect(" , "),
-                     lambda: run.connect(token="two\nlines")):
+                     lambda: run.connect(token="two\nlines"),
+                     lambda: run.connect(f"http://{run.proxy.endpoint}", ca_file=os.devnull)):
             with self.raises("ValueError"):
                 call()
-        with self.raises("TypeError"):
-            client.put(run.name, 5)
+        for value, options in ((5, {}), ("", {"expires": 10}), ("", {"lease": 5}), ("", {"lease": ""})):
+            with self.raises("TypeError"):
+                client.put(run.name, value, **options)
         self.assertEqual(run.proxy.seen, [])
         with self.raises("Error", "too_large"):
             run.connect(run.direct).put(run.name, "x" * (9 << 20))
@@ -119,6 +122,22 @@ class Retries(ClientTest):
         self.assertEqual(len(run.proxy.seen), 1)
 
     @scenario
+    def test_dead_idle_connections(self, run):
+        client, together = run.connect(timeout=20), threading.Event()
+
+        def hold_back(_):
+            if run.proxy.connections >= 8:
+                together.set()
+            together.wait(PATIENCE_S)
+            return FORWARD
+
+        run.proxy.rule = hold_back
+        for read in [client.start("get", run.name) for _ in range(8)]:
+            read.result(PATIENCE_S)
+        run.proxy.freeze()
+        self.assertEqual(client.incr(run.name), 1)
+
+    @scenario
     def test_lost_responses(self, run):
         client, key = run.connect(), run.name
         run.proxy.script("PUT|POST|DELETE", *[DROP_RESPONSE, FORWARD] * 5)
@@ -130,8 +149,7 @@ class Retries(ClientTest):
             result.result(1)
         self.assertTrue(client.delete(key))
         client.lease()
-        first, second = run.proxy.requests(r"POST /v1/leases\?")
-        self.assertTrue(first.session and first.session == second.session)
+        self.assertEqual([seen.session for seen in run.proxy.requests(r"POST /v1/leases\?")], [None, None])
         self.assertEqual(run.proxy.dropped, 5)
 
     @scenario
@@ -150,10 +168,6 @@ class Retries(ClientTest):
         run.proxy.script("POST", DROP_RESPONSE, respond(200, {"succeeded": True, "repeated": True}))
         with self.raises("ResultUnavailable"):
             client.incr(run.name)
-        run.proxy.rule = lambda seen: (
-            refuse(501, "not_implemented") if seen.matches("POST /v1/leases") and seen.session else FORWARD)
-        client.put(run.name, "leased", lease=client.lease())
-        self.assertEqual(client.get(run.name).value, b"leased")
 
     @scenario
     def test_unknown_outcome(self, run):
@@ -230,6 +244,17 @@ class Watches(ClientTest):
         eventually(lambda: run.proxy.connections == 0)
 
     @scenario
+    def test_an_outage_during_a_mirrors_first_listing(self, run):
+        def begin_listing(connection):
+            line = {"events": [{"type": "put", "key": "a", "value": "", "revision": "1"}], "initial": True}
+            connection.sendall(b"HTTP/1.1 200 OK\r\n\r\n%s\n" % json.dumps(line).encode())
+            connection.shutdown(1)
+
+        run.proxy.script("GET", begin_listing, then=STARTING)
+        with self.raises("Unavailable"):
+            run.connect(timeout=1).mirror("a")
+
+    @scenario
     def test_silent_and_lagging_nodes(self, run):
         def lag(connection):
             connection.sendall(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
@@ -300,9 +325,27 @@ class Coordination(ClientTest):
         self.assertTrue(lease.wait_lost())
         with self.raises("ConditionFailed"):
             client.put(run.name, "up", lease=lease)
-        client.txn([], [Op.put(run.name, "up", lease=client.lease(ttl=600))])
+        client.txn([], [Op.put(run.name, "up", lease=client.lease(ttl=600).id())])
         client.close()
         self.assertIsNone(observer.get(run.name))
+
+    @scenario
+    def test_renewals_obey_retry_after_until_the_last_chance(self, run):
+        client = run.connect()
+        run.proxy.script("POST /v1/leases/", then=refuse(429, "busy", "Retry-After: 600"))
+        held = client.lock(run.name, ttl=6)
+        held.wait_lost()
+        self.assertIn(len(run.proxy.requests("POST /v1/leases/")), (2, 3))
+
+    @scenario
+    def test_wait_bounds_an_outage(self, run):
+        client = run.connect(timeout=600)
+        # The outage begins before the grant, or before the ticket is written.
+        for served in ((), (FORWARD,)):
+            run.proxy.script("", *served, then=STARTING)
+            with self.raises("Unavailable"):
+                client.lock(run.name, ttl=600, wait=0.1)
+        run.proxy.script("")
 
     @scenario
     def test_queue(self, run):
@@ -311,7 +354,7 @@ class Coordination(ClientTest):
         for wait in (0, 0.3):
             with self.raises("LockBusy"):
                 client.lock(run.name, wait=wait)
-        self.assertEqual(len(self.queue(client, run.name)), 1)
+        eventually(lambda: len(self.queue(client, run.name)) == 1)
         run.proxy.script("GET /v1/watch", then=refuse(429, "busy", "Retry-After: 1"))  # waiters must poll
         waiters = []
         for value in ("second", "third"):

@@ -8,6 +8,8 @@ import { Failure, type Request, type Response, Transport } from "./transport.js"
 export const FIRST_ATTEMPT_MS = 2000;
 const SHORTEST_ATTEMPT_MS = 250;
 const LONGEST_ATTEMPT_MS = 30_000;
+// Past its `deadline`, a call can still get past one node that hangs.
+const SHORTEST_CALL_MS = 2500;
 const MAX_CONCURRENT_CALLS = 64;
 // A rotated token may reach its file a moment after the old one has ended.
 const TOKEN_GRACE_MS = 3000;
@@ -26,6 +28,8 @@ export interface CallOptions {
   signal?: AbortSignal;
   timeoutMs?: number;
   attemptMs?: number;
+  /** Shortens the client's timeout. Such a call does not queue. */
+  deadline?: number;
 }
 
 interface Resource {
@@ -63,7 +67,7 @@ export class Api {
 
   call(request: Request, options: CallOptions = {}): Promise<Response> {
     const run = () => this.#callInSession(request, options);
-    return request.isUrgent || request.isStream ? run() : this.#slots.run(run);
+    return request.isUrgent || request.isStream || options.deadline ? run() : this.#slots.run(run);
   }
 
   failOver(failed: Endpoint): void {
@@ -92,7 +96,8 @@ export class Api {
   }
 
   async #callInSession(request: Request, options: CallOptions): Promise<Response> {
-    const deadline = now() + (options.timeoutMs ?? this.timeoutMs);
+    const allowedMs = Math.max((options.deadline ?? Infinity) - now(), SHORTEST_CALL_MS);
+    const deadline = now() + (options.timeoutMs ?? Math.min(this.timeoutMs, allowedMs));
     if (!request.isWrite) return this.#retry(request, deadline, options);
     for (;;) {
       try {
@@ -142,7 +147,9 @@ export class Api {
         const pause = Math.max(nextPause(), failure.retryAfterMs);
         const isHopeless = rejecting.size === endpoints.length || now() + pause >= deadline;
         if (isHopeless || !(isTransient || awaitsToken)) {
-          throw finalError(refusal ?? failure, mayHaveApplied, isTransient);
+          const error = finalError(refusal ?? failure, mayHaveApplied, isTransient);
+          error.retryAfterMs = failure.retryAfterMs;
+          throw error;
         }
         await sleep(pause, signal);
       }

@@ -1,7 +1,15 @@
 import { hostname } from "node:os";
 
 import { Api } from "./api.js";
-import { type Data, type Expiry, expiry, type Item, keyText, toBytes } from "./data.js";
+import {
+  checkOptions,
+  type Data,
+  type Expiry,
+  expiry,
+  type Item,
+  keyText,
+  toBytes,
+} from "./data.js";
 import { ConditionFailed, ignore, NotFound, ResultUnavailable } from "./errors.js";
 import { get, scan, type ScanOptions, writeRequest } from "./keys.js";
 import { type Lease, LeaseKeeper } from "./lease.js";
@@ -33,6 +41,7 @@ export class Client {
 
   /** @param endpoints a list, or a comma-separated string, of [http[s]://]HOST[:PORT] */
   constructor(endpoints?: Endpoints, options: Options = {}) {
+    checkOptions(options, "timeoutMs", "token", "tokenFile", "caFile", "certFile", "keyFile");
     this.#api = new Api(new Settings(endpoints, options), options.timeoutMs ?? 30_000);
   }
 
@@ -44,6 +53,7 @@ export class Client {
   put(key: Data, value: Data, options?: PutOptions & { lease?: undefined }): Promise<number>;
   put(key: Data, value: Data, options: PutOptions): Promise<void>;
   async put(key: Data, value: Data, options: PutOptions = {}): Promise<number | void> {
+    checkOptions(options, "ttlMs", "lease", "ifRevision");
     const request = writeRequest("PUT", key, options.ifRevision);
     const response = await this.#api.call({
       ...request,
@@ -55,12 +65,14 @@ export class Client {
 
   /** Returns whether the key existed. */
   async delete(key: Data, options: { ifRevision?: number } = {}): Promise<boolean> {
+    checkOptions(options, "ifRevision");
     const request = writeRequest("DELETE", key, options.ifRevision);
     return Boolean(await this.#api.call(request).catch(ignore(NotFound)));
   }
 
   /** Iterates in key order, fetching pages as needed. */
   scan(prefix: Data = "", options: ScanOptions = {}): AsyncGenerator<Item, void> {
+    checkOptions(options, "start", "end", "reverse");
     return scan(this.#api, prefix, options);
   }
 
@@ -110,8 +122,9 @@ export class Client {
   }
 
   /** Grants a lease, and renews it until it is closed. */
-  lease({ ttlMs = 15_000 } = {}): Promise<Lease> {
-    return LeaseKeeper.grant(this.#api, ttlMs);
+  async lease(options: { ttlMs?: number } = {}): Promise<Lease> {
+    checkOptions(options, "ttlMs");
+    return LeaseKeeper.grant(this.#api, options.ttlMs ?? 15_000);
   }
 
   /** Waits for the lock, which is not reentrant. */

@@ -79,15 +79,32 @@ export function duration(ms: number): string {
   return `${Math.round(ms)}ms`;
 }
 
+/** Without a type checker, a misspelled option would be ignored: a key might never expire. */
+export function checkOptions(options: object, ...names: string[]): void {
+  const expected = `{ ${names.join(", ")} }`;
+  if (Object.prototype.toString.call(options) !== "[object Object]") {
+    throw new TypeError(`the options must be an object: ${expected}`);
+  }
+  const unknown = Object.keys(options).find((name) => !names.includes(name));
+  if (unknown) throw new TypeError(`unknown option '${unknown}'; the options are ${expected}`);
+}
+
+function leaseId(lease: { id: string } | string): string {
+  const id = typeof lease === "string" ? lease : lease?.id;
+  if (typeof id === "string" && id) return id;
+  throw new TypeError(`lease must be a lease or its id, not '${lease}'`);
+}
+
 export interface Expiry {
   ttlMs?: number;
-  lease?: { id: string };
+  /** A lease or its id. */
+  lease?: { id: string } | string;
 }
 
 /** The parameters or fields that make a key expire. */
 export function expiry({ ttlMs, lease }: Expiry): Record<string, string> {
   return {
     ...(ttlMs !== undefined && { ttl: duration(ttlMs) }),
-    ...(lease && { lease: lease.id }),
+    ...(lease !== undefined && { lease: leaseId(lease) }),
   };
 }

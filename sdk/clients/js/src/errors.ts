@@ -1,5 +1,8 @@
 /** The base class. `code` and `status` are those of the HTTP API's response, if there was one. */
 export class GreyError extends Error {
+  /** The delay that the last response asked for. */
+  retryAfterMs = 0;
+
   constructor(
     message: string,
     readonly code = "",

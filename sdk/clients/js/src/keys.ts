@@ -1,5 +1,5 @@
 // Requests for single keys and ranges.
-import type { Api } from "./api.js";
+import type { Api, CallOptions } from "./api.js";
 import {
   type Data,
   decodeItem,
@@ -50,12 +50,12 @@ export async function* scan(
   api: Api,
   prefix: Data,
   { start = "", end = "", reverse }: ScanOptions,
-  signal?: AbortSignal,
+  limits?: CallOptions,
 ): AsyncGenerator<Item, void> {
   const parameters = Object.entries({ prefix, start, end, reverse: reverse ? "true" : "" });
   const query = Object.fromEntries(parameters.filter(([, value]) => toBytes(value).length > 0));
   for (;;) {
-    const response = await api.call({ method: "GET", path: "/v1/kv", query }, { signal });
+    const response = await api.call({ method: "GET", path: "/v1/kv", query }, limits);
     const page = response.json<{ items: Fields[]; next?: string }>();
     yield* page.items.map(decodeItem);
     if (page.next === undefined) return;

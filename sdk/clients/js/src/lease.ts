@@ -1,5 +1,5 @@
 // Leases that are kept alive in the background.
-import { type Api, FIRST_ATTEMPT_MS } from "./api.js";
+import { type Api, type CallOptions, FIRST_ATTEMPT_MS } from "./api.js";
 import { duration } from "./data.js";
 import { GreyError, ignore, LockLost, NotFound, Unavailable } from "./errors.js";
 import { keyPath } from "./keys.js";
@@ -32,15 +32,16 @@ export class LeaseKeeper implements Lease {
     private readonly lockPrefix?: string,
   ) {}
 
-  static async grant(api: Api, ttlMs: number, lockPrefix?: string): Promise<LeaseKeeper> {
+  static async grant(
+    api: Api,
+    ttlMs: number,
+    lockPrefix?: string,
+    limits?: CallOptions,
+  ): Promise<LeaseKeeper> {
     const query = { ttl: duration(ttlMs), ...(lockPrefix && { key: lockPrefix }) };
-    const request = { method: "POST", path: "/v1/leases", query };
     const sentAt = now();
-    const response = await api.call({ ...request, isWrite: true }).catch((error) => {
-      if (!(error instanceof GreyError && error.code === "not_implemented")) throw error;
-      // Below feature level 4, a grant takes no session. A duplicate has no keys and expires.
-      return api.call(request);
-    });
+    // A session would tie the grant to one shard. A duplicate has no keys and expires.
+    const response = await api.call({ method: "POST", path: "/v1/leases", query }, limits);
     const { lease } = response.json<{ lease: string }>();
     const keeper = new LeaseKeeper(api, lease, ttlMs, sentAt, lockPrefix);
     api.adopt(keeper);
@@ -72,11 +73,11 @@ export class LeaseKeeper implements Lease {
     return this.#isStrict;
   }
 
-  async renew(signal?: AbortSignal, timeoutMs?: number): Promise<void> {
+  async renew(limits: CallOptions): Promise<void> {
     // Short attempts get past a node that hangs while there is still time.
     const attemptMs = Math.min(Math.max(this.ttlMs / 8, 250), FIRST_ATTEMPT_MS);
     const request = { method: "POST", path: `/v1/leases/${this.id}`, isUrgent: true };
-    const options = { signal, timeoutMs, attemptMs };
+    const options = { ...limits, attemptMs };
     const response = await this.api.call(request, options).catch(ignore(NotFound));
     if (!response) this.end("the lease has expired or was revoked");
     else if (!this.lost) this.renewedAt = Math.max(this.renewedAt, response.sentAt);
@@ -97,13 +98,27 @@ export class LeaseKeeper implements Lease {
   }
 
   async #keepAlive(): Promise<void> {
+    const { signal, ttlMs } = this;
+    let [triedAt, retryAt] = [-Infinity, -Infinity];
     while (!this.lost) {
-      await sleep(this.renewedAt + this.ttlMs / 3 - now(), this.signal);
+      // One attempt is made just before the lock or lease would be lost, despite Retry-After.
+      const lastChance = this.renewedAt + ttlMs * ((this.lockPrefix ? 2 / 3 : 1) - 1 / 12);
+      const allowedAt = triedAt < lastChance ? Math.min(retryAt, lastChance) : retryAt;
+      const dueInMs = Math.max(this.renewedAt + ttlMs / 3, allowedAt) - now();
+      if (dueInMs > 0) {
+        await sleep(Math.min(dueInMs, 1000), signal);
+        continue;
+      }
+      [triedAt, retryAt] = [now(), -Infinity];
       try {
-        await this.renew(this.signal, this.ttlMs);
+        await this.renew({
+          signal,
+          timeoutMs: triedAt < lastChance ? lastChance - triedAt : ttlMs,
+        });
       } catch (error) {
-        if (now() > this.renewedAt + this.ttlMs && !(error instanceof Unavailable)) throw error;
-        await sleep(Math.min(this.ttlMs / 8, 1000), this.signal);
+        if (now() > this.renewedAt + ttlMs && !(error instanceof Unavailable)) throw error;
+        const askedMs = error instanceof GreyError ? error.retryAfterMs : 0;
+        retryAt = now() + Math.max(askedMs, Math.min(ttlMs / 8, 1000));
       }
     }
   }

@@ -1,12 +1,17 @@
 // Locks and elections, by the protocol that greyctl uses (docs/coordination.md#the-lock-protocol).
-import { type Api, FIRST_ATTEMPT_MS } from "./api.js";
-import { type Data, type Item, toBytes } from "./data.js";
+import { once } from "node:events";
+
+import { type Api, type CallOptions, FIRST_ATTEMPT_MS } from "./api.js";
+import { checkOptions, type Data, type Item, toBytes } from "./data.js";
 import { ConditionFailed, GreyError, ignore, LockBusy, Unavailable } from "./errors.js";
 import { get, scan, writeRequest } from "./keys.js";
 import { LeaseKeeper } from "./lease.js";
 import { backoff, now, sleep, until } from "./timing.js";
 import { If } from "./txn.js";
 import { readConnection } from "./watch.js";
+
+// After that, a failed contender leaves the queue in the background.
+const CLEANUP_WAIT_MS = 1000;
 
 export interface LockOptions {
   /** Default: 15 s. */
@@ -23,9 +28,9 @@ function lockPrefix(name: string): string {
 }
 
 /** The keys of the contenders, holder first. */
-export async function readQueue(api: Api, name: string, signal?: AbortSignal): Promise<Item[]> {
+export async function readQueue(api: Api, name: string, limits?: CallOptions): Promise<Item[]> {
   const tickets = [];
-  for await (const ticket of scan(api, lockPrefix(name), {}, signal)) tickets.push(ticket);
+  for await (const ticket of scan(api, lockPrefix(name), {}, limits)) tickets.push(ticket);
   return tickets.sort((a, b) => a.revision - b.revision); // ties stay in key order
 }
 
@@ -63,12 +68,12 @@ async function waitForTurn(
   let hasWaited = false;
   while (!keeper.lost) {
     try {
-      const queue = await readQueue(api, name, signal);
+      const queue = await readQueue(api, name, { signal, deadline });
       const place = queue.findIndex((ticket) => ticket.key === lockPrefix(name) + keeper.id);
       if (place < 0) return undefined;
       if (place === 0) {
         if (keeper.makeStrict()) return queue[0];
-        await keeper.renew(signal);
+        await keeper.renew({ signal, deadline });
         continue;
       }
       if (now() >= deadline) throw new LockBusy(`lock '${name}' is held by '${queue[0].text}'`);
@@ -92,7 +97,7 @@ export class Lock {
   readonly fencingToken: number;
   /** A transaction condition that holds only while the lock is held. */
   readonly guard: If;
-  /** Aborts with LockLost when `lost` becomes true. */
+  /** Aborts with LockLost when `lost` becomes true, unless release() is the cause. */
   readonly signal: AbortSignal;
 
   private constructor(api: Api, keeper: LeaseKeeper, ticket: Item) {
@@ -100,7 +105,11 @@ export class Lock {
     this.key = ticket.key;
     this.fencingToken = ticket.revision;
     this.guard = If.revision(ticket.key, ticket.revision);
-    this.signal = keeper.signal;
+    const lost = new AbortController();
+    const report = () => this.#isReleased || lost.abort(keeper.signal.reason);
+    if (keeper.lost) report();
+    else keeper.signal.addEventListener("abort", report);
+    this.signal = lost.signal;
     waitUntilChanged(api, ticket, keeper.signal).then(
       () => keeper.end("the key has expired, or was deleted or overwritten"),
       (error) => keeper.end(`the key cannot be read: ${error}`),
@@ -109,21 +118,23 @@ export class Lock {
 
   /** @internal */
   static async acquire(api: Api, name: string, value: Data, options: LockOptions): Promise<Lock> {
+    checkOptions(options, "ttlMs", "waitMs", "signal");
     const { ttlMs = 15_000, waitMs = Infinity, signal } = options;
     const [prefix, body, deadline] = [lockPrefix(name), toBytes(value), now() + waitMs];
     for (;;) {
       signal?.throwIfAborted();
-      const keeper = await LeaseKeeper.grant(api, ttlMs, prefix);
+      const keeper = await LeaseKeeper.grant(api, ttlMs, prefix, { signal, deadline });
       let ticket: Item | undefined;
       try {
         const query = { lease: keeper.id };
         const put = { ...writeRequest("PUT", prefix + keeper.id, 0), query, body };
         // The condition fails if the lease has ended, which the queue shows too.
-        await api.call(put, { signal }).catch(ignore(ConditionFailed));
+        await api.call(put, { signal, deadline }).catch(ignore(ConditionFailed));
         ticket = await waitForTurn(api, name, keeper, deadline, signal);
         if (ticket) return new Lock(api, keeper, ticket);
       } finally {
-        if (!ticket) await keeper.close();
+        const leave = (stop: AbortSignal) => Promise.race([keeper.close(), once(stop, "abort")]);
+        if (!ticket) await until(now() + CLEANUP_WAIT_MS, [], leave);
       }
     }
   }
@@ -146,7 +157,7 @@ export class Lock {
 
   /** Throws LockLost unless the lock is held. */
   check(): void {
-    if (this.lost) throw this.signal.reason;
+    if (this.lost) throw this.#keeper.signal.reason;
   }
 
   release(): Promise<void> {

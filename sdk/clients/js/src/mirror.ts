@@ -17,7 +17,7 @@ export class Mirror {
   /** @internal */
   static async open(api: Api, prefix: Data): Promise<Mirror> {
     const mirror = new Mirror(api);
-    const lines = follow(api, { prefix }, true, mirror.#stop.signal);
+    const lines = follow(api, { prefix }, true, mirror.#stop.signal, true);
     while (!mirror.#apply((await lines.next()).value));
     mirror.#follow(lines).catch((error) => mirror.#end(error));
     api.adopt(mirror);
@@ -30,6 +30,15 @@ export class Mirror {
 
   get(key: Data): Buffer | undefined {
     return this.#current().get(keyText(key));
+  }
+
+  has(key: Data): boolean {
+    return this.#current().has(keyText(key));
+  }
+
+  /** Iterates over a snapshot. */
+  [Symbol.iterator](): IterableIterator<[string, Buffer]> {
+    return this.snapshot().entries();
   }
 
   /** A copy that does not change. */

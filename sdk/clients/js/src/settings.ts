@@ -59,6 +59,13 @@ export class Settings {
     const texts = [...new Set(list.match(/[^,\s]+/g))];
     this.endpoints = texts.map((text) => parseEndpoint(text, ca || cert ? "https" : "http"));
     if (texts.length === 0) throw new TypeError("the list of endpoints is empty");
+    // The variables may be meant for another cluster.
+    const wantsTls = credentials.caFile || credentials.certFile || credentials.keyFile;
+    if (wantsTls && !this.endpoints.some((endpoint) => endpoint.isTls)) {
+      throw new TypeError(
+        "caFile, certFile and keyFile require TLS, but every endpoint is http://; use https://",
+      );
+    }
 
     let { token, tokenFile } = credentials;
     if (token && tokenFile) throw new TypeError("pass either token or tokenFile");

@@ -23,7 +23,7 @@ export function backoff(longestMs = 1000): () => number {
 export async function until(
   deadline: number,
   signals: (AbortSignal | undefined)[],
-  work: (signal: AbortSignal) => Promise<void>,
+  work: (signal: AbortSignal) => Promise<unknown>,
 ): Promise<void> {
   const controller = new AbortController();
   const abort = () => controller.abort();

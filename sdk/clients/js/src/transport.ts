@@ -26,7 +26,6 @@ export interface Request {
 /** A failed attempt. The status is 0 if there was no complete response. */
 export class Failure extends GreyError {
   mayHaveApplied = false;
-  retryAfterMs = 0;
 }
 
 export class Response {
@@ -105,13 +104,15 @@ function refusal(response: Response): Failure {
 }
 
 export class Transport {
-  readonly #plain = new http.Agent({ keepAlive: true, maxFreeSockets: 64 });
-  readonly #secure: https.Agent;
+  readonly #agents = new Map<Endpoint, http.Agent>();
 
   constructor(private readonly settings: Settings) {
     const usesTls = settings.endpoints.some((endpoint) => endpoint.isTls);
     const secureContext = usesTls ? createSecureContext(settings.tls) : undefined;
-    this.#secure = new https.Agent({ keepAlive: true, maxFreeSockets: 64, secureContext });
+    const options = { keepAlive: true, maxFreeSockets: 64, secureContext };
+    for (const endpoint of settings.endpoints) {
+      this.#agents.set(endpoint, new (endpoint.isTls ? https : http).Agent(options));
+    }
   }
 
   /** Returns a 2xx response, or throws a Failure. `signal` also ends a stream. */
@@ -144,6 +145,9 @@ export class Transport {
       response.body = Buffer.concat(chunks);
     } catch (error) {
       signal?.throwIfAborted();
+      // The idle connections may be dead too, and each would cost an attempt.
+      const idle = Object.values(this.#agents.get(endpoint)?.freeSockets ?? {}).flat();
+      for (const socket of idle) socket?.destroy();
       const { code = "", message } = error as NodeJS.ErrnoException;
       const isRejected = TLS_REJECTION.test(code);
       const failure = new Failure(`${endpoint.name}: ${message || code}`, isRejected ? "tls" : "");
@@ -155,8 +159,7 @@ export class Transport {
   }
 
   close(): void {
-    this.#plain.destroy();
-    this.#secure.destroy();
+    for (const agent of this.#agents.values()) agent.destroy();
   }
 
   #start(endpoint: Endpoint, request: Request, timeoutMs: number): http.ClientRequest {
@@ -165,7 +168,7 @@ export class Transport {
     const encoded = query.map(([name, value]) => `${name}=${percentEncode(value)}`);
     const token = this.settings.token();
     return (endpoint.isTls ? https : http).request({
-      agent: endpoint.isTls ? this.#secure : this.#plain,
+      agent: this.#agents.get(endpoint),
       host: endpoint.host,
       port: endpoint.port,
       method: request.method,

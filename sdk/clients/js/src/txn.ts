@@ -1,6 +1,7 @@
 // Transactions: their conditions, operations and results.
 import type { Api } from "./api.js";
 import {
+  checkOptions,
   type Data,
   decodeField,
   duration,
@@ -63,6 +64,7 @@ export class Op {
 
   /** With `keepTtl`, an existing key keeps its TTL or lease. */
   static put(key: Data, value: Data, options: Expiry & { keepTtl?: boolean } = {}): Op {
+    checkOptions(options, "ttlMs", "lease", "keepTtl");
     const put = { ...keyAndValue(key, value), ...expiry(options), keep_ttl: options.keepTtl };
     return new Op({ put });
   }
@@ -73,11 +75,13 @@ export class Op {
 
   /** Adds to a 64-bit integer. `ttlMs` applies only if the key is created. */
   static add(key: Data, by: number, options: { ttlMs?: number } = {}): Op {
+    checkOptions(options, "ttlMs");
     const add = { ...encodeField("key", key), by: checkedInteger(by), ...expiry(options) };
     return new Op({ add });
   }
 
   static append(key: Data, value: Data, options: { ttlMs?: number } = {}): Op {
+    checkOptions(options, "ttlMs");
     return new Op({ append: { ...keyAndValue(key, value), ...expiry(options) } });
   }
 

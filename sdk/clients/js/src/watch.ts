@@ -1,6 +1,14 @@
 // Watches that resume after a failure without missing or repeating an event.
 import { type Api, FIRST_ATTEMPT_MS } from "./api.js";
-import { type Data, decodeItem, duration, type Fields, Item, WatchEvent } from "./data.js";
+import {
+  checkOptions,
+  type Data,
+  decodeItem,
+  duration,
+  type Fields,
+  Item,
+  WatchEvent,
+} from "./data.js";
 import { Compacted, GreyError, ignore, Unavailable } from "./errors.js";
 import { backoff, now, sleep } from "./timing.js";
 import type { Request } from "./transport.js";
@@ -97,12 +105,13 @@ class KnownKeys {
   }
 }
 
-/** The lines of successive connections. Only the first connection has a time limit. */
+/** The lines of successive connections. The time limit ends with the first line or listing. */
 export async function* follow(
   api: Api,
   subject: Subject,
   initial: boolean,
   signal: AbortSignal,
+  needsListing = false,
 ): AsyncGenerator<Line, never> {
   const known = new KnownKeys();
   const deadline = now() + api.timeoutMs;
@@ -110,11 +119,13 @@ export async function* follow(
   let [position, hasStarted, nextPause] = [start, false, backoff()];
   for (;;) {
     const began = now();
+    const timeoutMs = hasStarted ? undefined : deadline - began;
     if (position === start) known.beginListing();
     try {
-      for await (const line of readConnection(api, subject, position, signal)) {
+      for await (const line of readConnection(api, subject, position, signal, timeoutMs)) {
         if (line.token) position = { since: line.token };
-        hasStarted = true;
+        hasStarted ||= line.isSynced || !needsListing;
+        if (!hasStarted && line.events.length === 0 && now() > deadline) break;
         yield initial ? { ...line, events: known.changes(line) } : line;
       }
     } catch (error) {
@@ -122,7 +133,7 @@ export async function* follow(
       else if (!(error instanceof Unavailable && hasStarted)) throw error;
     }
     if (!hasStarted && now() > deadline) {
-      throw new Unavailable("every connection ended before the watch had started");
+      throw new Unavailable("every connection ended or stalled before the watch had started");
     }
     if (now() - began > TOLERANCE_MS) nextPause = backoff();
     await sleep(nextPause(), signal);
@@ -138,6 +149,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent> {
 
   /** @internal */
   static async open(api: Api, options: WatchOptions): Promise<Watch> {
+    checkOptions(options, "key", "prefix", "initial");
     const {
       key,
       prefix,

@@ -6,10 +6,11 @@ import inspect
 import os
 import weakref
 from collections import deque
-from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterable
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable
 from concurrent.futures import Future, ThreadPoolExecutor
-from functools import partial
-from typing import Any, Generic, TypeVar, overload
+from contextlib import suppress
+from functools import cached_property, partial
+from typing import Any, TypeVar, overload
 
 from . import keys
 from .client import Client
@@ -23,6 +24,7 @@ from .txn import If, Op, TxnResult, conflict_pauses, swap
 from .watch import Watch
 
 T = TypeVar("T")
+W = TypeVar("W", bound="AsyncResource")
 R = TypeVar("R", Lease, Lock, Mirror, Watch)
 MAX_CONCURRENT_CALLS = 64
 
@@ -46,15 +48,28 @@ def close_unwanted(opened: Future[Any]) -> None:
         spawn(partial(opened.result().__exit__, asyncio.CancelledError))
 
 
-class Opening(Generic[T]):
+class Opening(Coroutine[Any, Any, T]):
     """A resource that is being opened. Await it, or use it in `async with`, which also closes it."""
 
     def __init__(self, open_resource: Callable[[], R], wrap: Callable[[R], T]) -> None:
         self._open: Callable[[], Any] = open_resource
         self._wrap: Callable[[Any], T] = wrap
 
+    @cached_property
+    def _coroutine(self) -> Coroutine[Any, Any, T]:
+        return self.__aenter__()
+
     def __await__(self) -> Generator[Any, None, T]:
-        return self.__aenter__().__await__()
+        return self._coroutine.__await__()
+
+    def send(self, value: Any) -> Any:
+        return self._coroutine.send(value)
+
+    def throw(self, *error: Any) -> Any:
+        return self._coroutine.throw(*error)
+
+    def close(self) -> None:
+        self._coroutine.close()
 
     async def __aenter__(self) -> T:
         self._resource: Any = await in_thread(self._open, discard=close_unwanted)
@@ -71,10 +86,34 @@ class OpeningWatch(Opening["AsyncWatch"]):
                 yield event
 
 
-class AsyncWatch:
-    """See Watch. Cancelling a wait for the next event, as asyncio.wait_for() does, loses no event."""
+class AsyncResource:
+    def __init__(self, resource: Lease | Lock | Watch) -> None:
+        self._exit: Callable[..., None] = resource.__exit__
+
+    async def __aenter__(self: W) -> W:
+        return self
+
+    async def __aexit__(self, *error: object) -> None:
+        await in_thread(partial(self._exit, *error))
+
+
+def when_done(future: Future[Any]) -> asyncio.Event:
+    """Unlike wrap_future(), the event can be awaited any number of times without leaving callbacks."""
+    loop, done = asyncio.get_running_loop(), asyncio.Event()
+
+    def notify(_: object) -> None:
+        with suppress(RuntimeError):  # the loop is closed
+            loop.call_soon_threadsafe(done.set)
+
+    future.add_done_callback(notify)
+    return done
+
+
+class AsyncWatch(AsyncResource):
+    """See Watch. Each event goes to one task. Cancelling a wait, as asyncio.wait_for() does, loses none."""
 
     def __init__(self, watch: Watch) -> None:
+        super().__init__(watch)
         self._watch = watch
         self._pending: deque[Event] = deque()
         self._reading: Future[list[Event]] | None = None
@@ -88,20 +127,25 @@ class AsyncWatch:
         return self
 
     async def __anext__(self) -> Event:
-        if not self._pending:
-            self._reading = self._reading or spawn(self._watch.next_events)
-            events = await asyncio.wrap_future(self._reading)
-            self._pending.extend(events)
-            self._reading = None
-        if not self._pending:
-            raise StopAsyncIteration
+        while not self._pending:
+            if not self._reading:
+                self._reading = spawn(self._watch.next_events)
+                self._has_read = when_done(self._reading)
+            reading = self._reading
+            await self._has_read.wait()
+            if not reading.result():
+                raise StopAsyncIteration
+            if reading is self._reading:  # otherwise, another task has queued these events
+                self._pending.extend(reading.result())
+                self._reading = None
         return self._pending.popleft()
 
 
-class AsyncLease:
+class AsyncLease(AsyncResource):
     """See Lease."""
 
     def __init__(self, lease: Lease) -> None:
+        super().__init__(lease)
         self._lease = lease
         self.id = lease.id
 
@@ -116,10 +160,11 @@ class AsyncLease:
         await in_thread(self._lease.close)
 
 
-class AsyncLock:
+class AsyncLock(AsyncResource):
     """See Lock."""
 
     def __init__(self, lock: Lock) -> None:
+        super().__init__(lock)
         self._lock = lock
         self.name = lock.name
         self.key = lock.key
@@ -165,7 +210,7 @@ class AsyncClient:
         ...
 
     @overload
-    async def put(self, key: Data, value: Data, *, lease: HasId, if_revision: int | None = None) -> None:
+    async def put(self, key: Data, value: Data, *, lease: HasId | str, if_revision: int | None = None) -> None:
         ...
 
     async def put(self, key: Data, value: Data, **options: Any) -> int | None:

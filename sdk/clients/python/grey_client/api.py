@@ -13,6 +13,7 @@ from .transport import Failure, Request, Response, Transport
 FIRST_ATTEMPT_TIMEOUT = 2.0
 SHORTEST_ATTEMPT_TIMEOUT = 0.25
 LONGEST_ATTEMPT_TIMEOUT = 30.0
+SHORTEST_CALL_TIMEOUT = 2.5  # past a scope's deadline, a call can still get past one node that hangs
 TOKEN_GRACE = 3.0  # a rotated token may reach its file a moment after the old one has ended
 TRANSIENT_STATUSES = (0, 408, 429, 500, 502, 503, 504)
 # These responses also settle earlier attempts: the session recorded them, or every attempt gets them.
@@ -41,7 +42,7 @@ class Api:
     def call(self, request: Request, scope: Scope | None = None, timeout: float | None = None,
              attempt_timeout: float = FIRST_ATTEMPT_TIMEOUT) -> Response:
         scope = scope or current_scope()
-        deadline = now() + (timeout or self.timeout)
+        deadline = now() + (timeout or min(self.timeout, max(scope.deadline - now(), SHORTEST_CALL_TIMEOUT)))
         if not request.is_write:
             return self._retry(request, scope, deadline, attempt_timeout)
         while True:
@@ -106,7 +107,9 @@ class Api:
                 pause = max(next(pauses), failure.retry_after)
                 is_hopeless = len(rejecting) == len(self._endpoints) or now() + pause >= deadline
                 if is_hopeless or not (is_transient or awaits_token):
-                    raise final_error(refusal or failure, may_have_applied, is_transient) from failure.__cause__
+                    error = final_error(refusal or failure, may_have_applied, is_transient)
+                    error.retry_after = failure.retry_after
+                    raise error from failure.__cause__
             scope.sleep(pause)
 
 

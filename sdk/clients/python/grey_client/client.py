@@ -39,10 +39,10 @@ class Client:
         ...
 
     @overload
-    def put(self, key: Data, value: Data, *, lease: HasId, if_revision: int | None = None) -> None:
+    def put(self, key: Data, value: Data, *, lease: HasId | str, if_revision: int | None = None) -> None:
         ...
 
-    def put(self, key: Data, value: Data, *, ttl: float | None = None, lease: HasId | None = None,
+    def put(self, key: Data, value: Data, *, ttl: float | None = None, lease: HasId | str | None = None,
             if_revision: int | None = None) -> int | None:
         """Returns the new revision, except with a lease, where a retry could not recover it.
 

@@ -64,6 +64,12 @@ def duration(seconds: float) -> str:
     return f"{round(seconds * 1000)}ms"
 
 
-def expiry(ttl: float | None, lease: HasId | None = None) -> dict[str, str]:
+def lease_id(lease: HasId | str) -> str:
+    if isinstance(text := getattr(lease, "id", lease), str) and text:
+        return text
+    raise TypeError(f"lease must be a lease or its id, not {lease!r}")
+
+
+def expiry(ttl: float | None, lease: HasId | str | None = None) -> dict[str, str]:
     """The parameters or fields that make a key expire."""
-    return ({} if ttl is None else {"ttl": duration(ttl)}) | ({} if lease is None else {"lease": lease.id})
+    return ({} if ttl is None else {"ttl": duration(ttl)}) | ({} if lease is None else {"lease": lease_id(lease)})

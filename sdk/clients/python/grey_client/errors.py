@@ -4,6 +4,8 @@
 class Error(Exception):
     """The base class. `code` and `status` are those of the HTTP API's response, if there was one."""
 
+    retry_after = 0.0  # the delay that the last response asked for
+
     def __init__(self, message: str, code: str = "", status: int = 0) -> None:
         super().__init__(message)
         self.code = code

@@ -17,14 +17,8 @@ LONGEST_SLEEP = 1.0  # a sleep does not count the time for which the machine is 
 
 def grant(api: Api, ttl: float, near_key: Data | None) -> str:
     query: dict[str, Data] = {"ttl": duration(ttl), **({"key": near_key} if near_key else {})}
-    try:
-        response = api.call(Request("POST", "/v1/leases", query, is_write=True))
-    except Error as error:
-        if error.code != "not_implemented":
-            raise
-        # Below feature level 4, a grant takes no session. A duplicate has no keys and expires.
-        response = api.call(Request("POST", "/v1/leases", query))
-    return str(response.json()["lease"])
+    # A session would tie the grant to one shard. A duplicate has no keys and expires.
+    return str(api.call(Request("POST", "/v1/leases", query)).json()["lease"])
 
 
 class LeaseKeeper:
@@ -103,17 +97,22 @@ class LeaseKeeper:
         return self._renewed_at + self.ttl * 2 / 3 if self._is_strict else math.inf
 
     def _keep_alive(self) -> None:
+        tried_at = retry_at = -math.inf
         with suppress(Cancelled):
             while not self.end_reason():
-                if (due_in := self._renewed_at + self.ttl / 3 - now()) > 0:
+                # One attempt is made just before the lock or lease would be lost, despite Retry-After.
+                last_chance = self._renewed_at + self.ttl * ((2 / 3 if self._lock_prefix else 1) - 1 / 12)
+                allowed_at = min(retry_at, last_chance) if tried_at < last_chance else retry_at
+                if (due_in := max(self._renewed_at + self.ttl / 3, allowed_at) - now()) > 0:
                     self.scope.sleep(min(due_in, LONGEST_SLEEP))
                     continue
+                tried_at, retry_at = now(), -math.inf
                 try:
-                    self.renew(self.scope, self.ttl)
+                    self.renew(self.scope, last_chance - tried_at if tried_at < last_chance else self.ttl)
                 except Error as error:
                     if now() > self._renewed_at + self.ttl and not isinstance(error, Unavailable):
                         self.end(f"its renewal is refused: {error}")
-                    self.scope.sleep(min(self.ttl / 8, LONGEST_SLEEP))
+                    retry_at = now() + max(error.retry_after, min(self.ttl / 8, LONGEST_SLEEP))
 
 
 class Lease:

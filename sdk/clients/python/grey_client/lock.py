@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import math
 import threading
+from concurrent import futures
 from contextlib import closing, suppress
 
 from . import keys
@@ -13,6 +14,8 @@ from .lease import LeaseKeeper
 from .scope import Cancelled, Scope, backoff, current_scope, now, spawn
 from .txn import If
 from .watch import read_connection
+
+CLEANUP_WAIT = 1.0  # after that, a failed contender leaves the queue in the background
 
 
 def lock_prefix(name: str) -> str:
@@ -82,18 +85,23 @@ def wait_for_turn(api: Api, name: str, keeper: LeaseKeeper, deadline: float) -> 
 
 
 def acquire(api: Api, name: str, value: Data, ttl: float, wait: float | None) -> Lock:
-    prefix, deadline = lock_prefix(name), now() + (math.inf if wait is None else wait)
+    scope = Scope(now() + (math.inf if wait is None else wait))
+    with current_scope().on_cancel(scope.cancel):
+        return scope.run(lambda: contend(api, name, value, ttl, scope.deadline))
+
+
+def contend(api: Api, name: str, value: Data, ttl: float, deadline: float) -> Lock:
+    prefix = lock_prefix(name)
     while True:
-        keeper = LeaseKeeper(api, ttl, prefix)
+        keeper, ticket = LeaseKeeper(api, ttl, prefix), None
         try:
             with suppress(ConditionFailed):  # the lease has ended, which the queue shows
                 keys.put(api, prefix + keeper.id, value, {"lease": keeper.id}, if_revision=0)
             if ticket := wait_for_turn(api, name, keeper, deadline):
                 return Lock(api, name, keeper, ticket)
-        except BaseException:
-            keeper.close()
-            raise
-        keeper.close()
+        finally:
+            if not ticket:
+                futures.wait([spawn(keeper.close)], CLEANUP_WAIT)
 
 
 class Lock:

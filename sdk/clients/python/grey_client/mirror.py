@@ -4,12 +4,15 @@ from __future__ import annotations
 import threading
 from collections.abc import Generator, ItemsView, Iterator, Mapping, ValuesView
 from contextlib import closing
+from typing import Any, TypeVar, overload
 
 from .api import Api
 from .data import Data, Event, key_text
 from .errors import Error
 from .scope import Scope, current_scope, spawn
 from .watch import Line, follow
+
+T = TypeVar("T")
 
 
 class Mirror(Mapping[str, bytes]):
@@ -20,9 +23,10 @@ class Mirror(Mapping[str, bytes]):
     def __init__(self, api: Api, prefix: Data) -> None:
         self._values: dict[str, bytes] = {}
         self._mutex = threading.Lock()
+        self._iterated = threading.local()
         self._failure: Exception | None = None
         self._scope = Scope()
-        lines = follow(api, {"prefix": prefix}, True, self._scope)
+        lines = follow(api, {"prefix": prefix}, True, self._scope, needs_listing=True)
         with current_scope().on_cancel(self._scope.cancel):
             for line in lines:
                 self._apply(line.events)
@@ -64,17 +68,39 @@ class Mirror(Mapping[str, bytes]):
         if self._failure:
             raise self._failure.with_traceback(None)
 
-    def __getitem__(self, key: Data) -> bytes:
+    @overload
+    def get(self, key: Data, /) -> bytes | None:
+        ...
+
+    @overload
+    def get(self, key: Data, /, default: bytes | T) -> bytes | T:
+        ...
+
+    def get(self, key: Data, /, default: object = None) -> object:
         self._check()
         with self._mutex:
-            return self._values[key_text(key)]
+            return self._values.get(key_text(key), default)
+
+    def __contains__(self, key: Any) -> bool:
+        return self.get(key) is not None
+
+    def __getitem__(self, key: Data) -> bytes:
+        # dict(mirror) lists the keys, then looks each up. So a key object from this thread's last
+        # iteration can be looked up once more, even if the key has been deleted since.
+        _, listed = vars(self._iterated).get("items", {}).pop(id(key), (key, None))
+        value: bytes | None = self.get(key, listed)
+        if value is None:
+            raise KeyError(key)
+        return value
 
     def __len__(self) -> int:
         self._check()
         return len(self._values)
 
     def __iter__(self) -> Iterator[str]:
-        return iter(self.snapshot())
+        snapshot = self.snapshot()
+        self._iterated.items = {id(key): (key, value) for key, value in snapshot.items()}
+        return iter(snapshot)
 
     def items(self) -> ItemsView[str, bytes]:
         return self.snapshot().items()
@@ -86,4 +112,10 @@ class Mirror(Mapping[str, bytes]):
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.close()
+
+    async def __aenter__(self) -> Mirror:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
         self.close()

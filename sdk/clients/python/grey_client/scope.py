@@ -1,4 +1,5 @@
 """Time, background threads, and the cancellation of blocking calls from another thread."""
+import math
 import os
 import random
 import threading
@@ -45,7 +46,8 @@ class Cancelled(Exception):
 
 
 class Scope:
-    def __init__(self) -> None:
+    def __init__(self, deadline: float = math.inf) -> None:
+        self.deadline = deadline  # it shortens the client's timeout
         self._pid = os.getpid()
         self._cancelled = threading.Event()
         self._mutex = threading.RLock()

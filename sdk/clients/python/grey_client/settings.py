@@ -39,6 +39,7 @@ def checked_token(text: str) -> str:
 class Settings:
     def __init__(self, endpoints: Endpoints | None, token: str | None, token_file: File | None,
                  ca_file: File | None, cert_file: File | None, key_file: File | None) -> None:
+        wants_tls = ca_file or cert_file or key_file  # the variables may be meant for another cluster
         ca_file = ca_file or os.getenv("GREY_CACERT") or None
         if not cert_file:
             cert_file, key_file = os.getenv("GREY_CERT"), key_file or os.getenv("GREY_KEY") or None
@@ -56,6 +57,8 @@ class Settings:
             self.tls = ssl.create_default_context(cafile=ca_file)
             if cert_file:
                 self.tls.load_cert_chain(cert_file, key_file)
+        elif wants_tls:
+            raise ValueError("ca_file, cert_file and key_file require TLS, but every endpoint is http://; use https://")
 
         if token and token_file:
             raise ValueError("pass either token or token_file")

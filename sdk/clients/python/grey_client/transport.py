@@ -134,6 +134,7 @@ class Transport:
             if not isinstance(error, (OSError, HTTPException)):
                 raise
             scope.check()
+            self.close_idle([endpoint])  # they may be dead too, and each would cost an attempt
             is_rejected = isinstance(error, ssl.SSLError) and TLS_REJECTION.search(str(error))
             raise Failure(f"{endpoint}: {error}", "tls" if is_rejected else "",
                           may_have_applied=bool(connection and not is_rejected)) from error
@@ -147,8 +148,8 @@ class Transport:
             raise refusal(response)
         return response
 
-    def close_idle(self) -> None:
-        for endpoint in self._idle:
+    def close_idle(self, endpoints: list[Endpoint] | None = None) -> None:
+        for endpoint in endpoints or self._idle:
             while connection := self._take_idle(endpoint):
                 connection.close()
 

@@ -56,7 +56,7 @@ class Op:
         return Op({"get": encode_fields(key=key)})
 
     @staticmethod
-    def put(key: Data, value: Data, *, ttl: float | None = None, lease: HasId | None = None,
+    def put(key: Data, value: Data, *, ttl: float | None = None, lease: HasId | str | None = None,
             keep_ttl: bool = False) -> Op:
         """With `keep_ttl`, an existing key keeps its TTL or lease."""
         return Op({"put": {**encode_fields(key=key, value=value), **expiry(ttl, lease), "keep_ttl": keep_ttl}})

@@ -98,17 +98,22 @@ class KnownKeys:
         return not is_known
 
 
-def follow(api: Api, subject: Mapping[str, Data], initial: bool, scope: Scope) -> Generator[Line, None, None]:
-    """The lines of successive connections. Only the first connection has a time limit."""
+def follow(api: Api, subject: Mapping[str, Data], initial: bool, scope: Scope,
+           needs_listing: bool = False) -> Generator[Line, None, None]:
+    """The lines of successive connections. The time limit ends with the first line, or the first listing."""
     token, has_started, known, pauses = None, False, KnownKeys(), backoff()
     deadline = now() + api.timeout
     while True:
         began = now()
+        timeout = None if has_started else max(deadline - began, 0.1)
         if token is None:
             known.begin_listing()
         try:
-            for line in read_connection(api, subject, token, initial, scope):
-                token, has_started = line.token or token, True
+            for line in read_connection(api, subject, token, initial, scope, timeout):
+                token = line.token or token
+                has_started = has_started or line.is_synced or not needs_listing
+                if not has_started and not line.events and now() > deadline:
+                    break
                 yield replace(line, events=known.changes(line)) if initial else line
         except Compacted:
             if not initial:
@@ -118,7 +123,7 @@ def follow(api: Api, subject: Mapping[str, Data], initial: bool, scope: Scope) -
             if not has_started:
                 raise
         if not has_started and now() > deadline:
-            raise Unavailable("every connection ended before the watch had started")
+            raise Unavailable("every connection ended or stalled before the watch had started")
         if now() - began > TOLERANCE:
             pauses = backoff()
         scope.sleep(next(pauses))

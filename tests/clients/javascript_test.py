@@ -1,0 +1,56 @@
+"""What only the TypeScript client has: callers without a type checker, signals and iterators."""
+from fault_proxy import FaultProxy, refuse
+from fixture import ClientTest, address, installed
+from packages import run
+
+PROGRAM = """
+import assert from "node:assert/strict";
+import { Client, Op } from "grey-client";
+
+const client = new Client();
+%s
+await client.close();
+"""
+
+
+class JavaScriptOnly(ClientTest):
+    def check(self, statements, endpoint=None):
+        run(installed().application, "node", "--input-type=module", "--eval", PROGRAM % statements,
+            GREY_ENDPOINTS=endpoint or address(self.cluster.nodes[0]))
+
+    def test_wrong_options(self):
+        self.check("""
+            for (const call of [
+              () => client.put("k", "", { ttl: 10 }), () => client.put("k", "", 10), () => client.lease(60000),
+              () => client.put("k", "", { lease: Promise.resolve() }), () => client.delete("k", { revision: 1 }),
+              () => client.incr("k", 1, { ttl: 1 }), () => client.lock("k", { wait: 1 }), () => client.scan("", 1),
+              () => client.watch({ key: "k", since: 1 }), () => Op.put("k", "", { ttl: 1 }),
+              () => Op.append("k", "", 1), () => new Client(undefined, { ca: "file" }),
+            ]) await assert.rejects(async () => call(), /TypeError: .*(option|lease)/, String(call));
+            assert.equal(await client.get("k"), undefined);
+            """)
+
+    def test_only_a_loss_aborts_a_locks_signal(self):
+        self.check("""
+            const released = await client.withLock("signal", (held) => held);
+            assert.deepEqual([released.signal.aborted, released.lost], [false, true]);
+            assert.throws(() => released.check(), /LockLost/);
+            const held = await client.lock("signal");
+            await client.close();
+            assert.equal(held.signal.reason.name, "LockLost");
+            """)
+
+    def test_a_signal_ends_a_lock_call_during_an_outage(self):
+        proxy = FaultProxy(self.cluster.nodes[0].api_port)
+        self.addCleanup(proxy.close)
+        proxy.script("", then=refuse(503, "no_quorum"))
+        self.check("""await assert.rejects(client.lock("x", { signal: AbortSignal.timeout(100) }), /TimeoutError/);""",
+                   proxy.endpoint)
+
+    def test_a_mirror_is_iterable(self):
+        self.check("""
+            await client.put("iterated/a", "1");
+            const mirror = await client.mirror("iterated/");
+            assert.deepEqual([...mirror], [["iterated/a", Buffer.from("1")]]);
+            assert.deepEqual([mirror.has("iterated/a"), mirror.has("iterated/b")], [true, false]);
+            """)
