@@ -16,6 +16,10 @@ CONTINUOUS = ("--continuous", "--interval", "100ms")
 
 
 class AgentTest(BackupTest):
+    def setUp(self):
+        super().setUp()
+        self.put("first")
+
     def increments(self):
         return [path for path in files_below(self.repository / "chains") if not path.suffix]
 
@@ -78,7 +82,7 @@ class AgentTest(BackupTest):
         self.wait_until_stored()
 
     def test_a_standby_takes_over_and_a_paused_leader_does_no_harm(self):
-        first = self.start_agent(*CONTINUOUS, "--ttl", "3s")
+        first = self.start_agent(*CONTINUOUS, "--ttl", "6s")
         first.wait_for("backup")
         second = self.start_agent(*CONTINUOUS)
         second.wait_for("standby")

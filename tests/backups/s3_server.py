@@ -8,6 +8,7 @@ import http.client
 import http.server
 import re
 import socket
+import ssl
 import subprocess
 import sys
 import threading
@@ -106,6 +107,11 @@ class Request(http.server.BaseHTTPRequestHandler):
 class Proxy(http.server.ThreadingHTTPServer):
     request_queue_size = 64
     s3: S3Server
+    tls: ssl.SSLContext | None = None
+
+    def get_request(self) -> tuple[socket.socket, Any]:
+        connection, address = super().get_request()
+        return self.tls.wrap_socket(connection, server_side=True) if self.tls else connection, address
 
     def handle_error(self, request: Any, client_address: Any) -> None:
         if not isinstance(sys.exc_info()[1], OSError):  # tests kill clients
@@ -133,6 +139,12 @@ class S3Server:
         threading.Thread(target=self._proxy.serve_forever, args=[0.05], daemon=True).start()
         self.environment = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{self._proxy.server_port}",
                             "AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY}
+
+    def require_tls(self, certificate: Path, key: Path) -> str:
+        """Returns the new endpoint."""
+        self._proxy.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self._proxy.tls.load_cert_chain(certificate, key)
+        return f"https://127.0.0.1:{self._proxy.server_port}"
 
     def _listens(self) -> bool:
         with socket.socket() as probe:

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """greyctl backup against a real S3 server, with faults between them."""
 import itertools
+import subprocess
 import threading
 import time
 
@@ -162,6 +163,36 @@ class S3Test(BackupTest):
             301, "PermanentRedirect", headers={"Location": self.environment["AWS_ENDPOINT_URL"] + "/elsewhere"})
         self.assertIn("redirects are not followed", self.read("list", status=1).stderr)
         self.assertNotIn("GET /elsewhere", self.s3.requests)
+
+    def test_https_needs_a_trusted_certificate(self):
+        certificate, key = self.directory / "s3.crt", self.directory / "s3.key"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=s3", "-addext",
+                        "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key],
+                       capture_output=True, check=True)
+        self.environment["AWS_ENDPOINT_URL"] = self.s3.require_tls(certificate, key)
+        self.assertIn("set AWS_CA_BUNDLE", self.back_up(status=1).stderr)
+        self.back_up(AWS_CA_BUNDLE=str(certificate))
+
+    def test_increments_continue_while_a_base_uploads(self):
+        uploading, done = threading.Event(), threading.Event()
+        self.addCleanup(done.set)
+
+        def handle(request):
+            if request.command == "PUT" and "/data/" in request.path:
+                uploading.set()
+                done.wait(PATIENCE_S)
+            return request.forward()
+
+        self.s3.handle = handle
+        agent = self.start_agent("--continuous", "--interval", "100ms")
+        self.assertTrue(uploading.wait(PATIENCE_S))
+        for key in "abc":
+            points = len(agent.events("point"))
+            self.put(key)
+            agent.wait_for("point", points + 1)
+        self.assertIn("has no backups", self.fetch(status=1).stderr)
+        done.set()
+        self.wait_until_stored()
 
     def test_names_a_missing_bucket_or_repository(self):
         self.assertIn("is not a backup repository", self.read("list", status=1).stderr)
