@@ -26,12 +26,14 @@ std::vector<Flag> flags_of(const Command& command) {
   return flags;
 }
 
-std::vector<Flag> flags_of_all(const std::vector<Command>& commands) {
+std::vector<Flag> flags_of_all(const std::vector<Command>& commands,
+                               const std::vector<std::string>& words) {
   std::vector<Flag> flags = common_flags();
   for (const Command& command : commands) {
     flags.insert(flags.end(), command.flags.begin(), command.flags.end());
   }
-  // `bench --keep` is a released switch, so the flag with a value must follow its command.
+  // `bench --keep` is a released switch, but `backup run --keep` takes a value.
+  if (std::ranges::find(words, "backup") != words.end()) return flags;
   std::erase_if(flags, [](const Flag& flag) { return flag.name == "keep" && !flag.value.empty(); });
   return flags;
 }
@@ -233,7 +235,7 @@ std::vector<std::string> take_program(const Command& command, std::vector<std::s
 
 Arguments parse_arguments(const std::vector<Command>& commands,
                           const std::vector<std::string>& words) {
-  const std::vector<Flag> all_flags = flags_of_all(commands);
+  const std::vector<Flag> all_flags = flags_of_all(commands, words);
   const std::vector<std::string> completed =
       expand_aliases(complete_if_none_match(words),
                      [&](const std::string& word) { return takes_next_word(all_flags, word); });
