@@ -131,25 +131,17 @@ const std::string& Context::token() {
   return token_.secret();
 }
 
-std::vector<std::string> Context::connection_variables() {
-  (void)api();
+// The program may use another cluster or identity, so it gets neither endpoints nor the token, and
+// its own variables stay.
+std::vector<std::string> Context::tls_variables() const {
   std::vector<std::string> variables;
-  if (has("endpoint")) {
-    std::string urls;
-    for (const Endpoint& endpoint : endpoints_) urls += (urls.empty() ? "" : ",") + endpoint.url();
-    variables.push_back("GREY_ENDPOINTS=" + urls);
+  for (const char* name : {"GREY_CACERT", "GREY_CERT", "GREY_KEY"}) {
+    if (variable(name) != nullptr) return variables;
   }
   const TlsFlags tls = tls_files(*this);
   if (tls.cacert) variables.push_back(path_variable("GREY_CACERT", tls.cacert->path));
-  if (tls.cert) {
-    variables.push_back(path_variable("GREY_CERT", tls.cert->path));
-    variables.push_back(tls.key ? path_variable("GREY_KEY", tls.key->path) : "GREY_KEY=");
-  }
-  // The secret itself is never put in the environment, where it would also miss rotations.
-  if (!token_.path().empty()) {
-    variables.push_back(path_variable("GREY_TOKEN_FILE", token_.path()));
-    variables.emplace_back("GREY_TOKEN=");
-  }
+  if (tls.cert) variables.push_back(path_variable("GREY_CERT", tls.cert->path));
+  if (tls.key) variables.push_back(path_variable("GREY_KEY", tls.key->path));
   return variables;
 }
 

@@ -65,8 +65,8 @@ class Context {
   const std::shared_ptr<const TlsIdentity>& identity();
   // The secret of the caller's access token; empty if there is none.
   const std::string& token();
-  // "NAME=VALUE" for each connection flag, so that a greyctl that this one runs connects alike.
-  std::vector<std::string> connection_variables();
+  // "NAME=VALUE" for each TLS flag, for a program that this command runs.
+  std::vector<std::string> tls_variables() const;
 
   // Prints a document of the API as it came, with a line break at its end. Throws Failure(kFailed)
   // when it is not JSON: then it may hold anything, and a terminal obeys.

@@ -129,7 +129,7 @@ class LockSession {
   }
 
   std::vector<std::string> variables_for(const Ticket& ticket) const {
-    std::vector<std::string> variables = context_.connection_variables();
+    std::vector<std::string> variables = context_.tls_variables();
     variables.push_back("GREY_LOCK_KEY=" + ticket.key);
     variables.push_back("GREY_LOCK_TOKEN=" + std::to_string(ticket.revision));
     return variables;

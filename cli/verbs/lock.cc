@@ -35,8 +35,8 @@ Command lock_command() {
           .details =
               "Waits its turn, runs COMMAND without a shell, and releases the lock when it ends.\n"
               "Signals are forwarded to COMMAND. NAME must not contain braces or slashes.\n"
-              "A greyctl in COMMAND inherits --endpoint, --cacert, --cert, --key and the token\n"
-              "file through their GREY_ variables.\n"
+              "A greyctl in COMMAND inherits --cacert, --cert and --key, unless one of their\n"
+              "GREY_ variables is set. It does not inherit other flags.\n"
               "\n"
               "If the lock is lost, or no keep-alive succeeds for two thirds of the TTL, COMMAND\n"
               "and its child processes get SIGTERM, and SIGKILL before the lease can expire. They\n"

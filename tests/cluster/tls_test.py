@@ -146,6 +146,11 @@ class TlsTest(ClusterTest):
                  f"{name}:{first.api_port}:127.0.0.1", f"https://{name}:{first.api_port}/v1/kv/a"],
                 capture_output=True, check=False, timeout=20)
             self.assertEqual((done.stdout, done.stderr), (b"secret", b""))
+        with self.subTest("a locked command inherits the TLS flags"):
+            pair = cluster.client_pair
+            shown = self.greyctl(first, "lock", "job", "--cert", pair.certificate, "--key", pair.key, "--",
+                                 "sh", "-c", 'echo "$GREY_CERT $GREY_KEY"')
+            self.assertEqual(shown, f"{pair.certificate} {pair.key}\n")
         with self.subTest("greyctl on a node needs no flags"):
             self.assertRegex(self.greyctl(first, "cluster", "status"), r"State: +healthy")
             certificates = self.greyctl(first, "certs", "status")

@@ -163,15 +163,15 @@ class TokenRotation(AccessTest):
         self.assertIn("'app/*' is an ordinary character", self.admin("role", "set", "app", "--read", "app/*").stderr)
         self.assertEqual(self.admin("role", "set", "app", "--read", "app/").stderr, "")
 
-    def test_a_locked_command_inherits_the_connection_flags(self):
+    def test_a_locked_command_keeps_its_own_endpoints_and_token(self):
         Path(self.cluster.directory, "outer.token").write_text(self.cluster.create_token("outer", "shop"), "ascii")
         flags = ["--endpoint", f"{self.node.host}:{self.node.api_port}", "--token-file", "outer.token"]
-        script = 'cd /; echo "$GREY_ENDPOINTS"; "$0" access whoami'
-        environment = self.node.environment(self.cluster.admin) | {"GREY_ENDPOINTS": "not an endpoint"}
-        done = subprocess.run([Settings.greyctl(), "lock", "shop-inner", *flags, "--", "sh", "-c", script,
-                               Settings.greyctl()], env=environment, cwd=self.cluster.directory, capture_output=True,
-                              text=True, timeout=PATIENCE_S, check=False)
-        self.assertRegex(done.stdout, rf"\Ahttp://{flags[1]}\nIdentity: +token:outer\n", done.stderr)
+        script = 'echo "$GREY_ENDPOINTS|$GREY_TOKEN|$GREY_TOKEN_FILE"'
+        environment = self.node.environment(None) | {"GREY_ENDPOINTS": "other:1", "GREY_TOKEN": "inner"}
+        done = subprocess.run([Settings.greyctl(), "lock", "shop-inner", *flags, "--", "sh", "-c", script],
+                              env=environment, cwd=self.cluster.directory, capture_output=True, text=True,
+                              timeout=PATIENCE_S, check=False)
+        self.assertEqual(done.stdout, "other:1|inner|\n", done.stderr)
 
 
 if __name__ == "__main__":
