@@ -86,14 +86,14 @@ class BackupStatus(AccessTest):
             self.report(status=400, **fields)
         self.assertEqual(self.listed(), {})
 
-    def test_one_off_repositories_are_evicted_first(self):
+    def test_only_one_off_repositories_are_evicted(self):
         on_each(list(range(15)), lambda number: self.report(f"s{number}", max_age_ms=HOUR_MS))
         self.report("once")
         self.report("s15", max_age_ms=HOUR_MS)
         self.assertEqual(set(self.listed()), {f"s{number}" for number in range(16)})
         self.report("once", status=413)
-        self.report("s16", max_age_ms=HOUR_MS)
-        self.assertEqual((len(self.listed()), "s15" in self.listed()), (16, True))
+        self.report("s16", max_age_ms=HOUR_MS, status=413)
+        self.assertEqual(set(self.listed()), {f"s{number}" for number in range(16)})
 
     def test_reports_survive_a_restart_and_stay_out_of_the_audit_log_and_readiness(self):
         self.report(error="private")

@@ -14,12 +14,12 @@ constexpr uint64_t kOneOffErrorLifetimeMs = uint64_t{48} * 3'600'000;
 // Every node reloads the control state after a write, so identical reports are rarely stored.
 constexpr uint64_t kIdenticalReportPeriodMs = 3'600'000;
 
-bool evict_backup_report(const BackupReports& reports, const BackupReport& newcomer,
-                         ControlState* state) {
+// The least recently updated schedule is the one whose alert matters, so none is evicted.
+bool evict_backup_report(const BackupReports& reports, ControlState* state) {
   const auto victim = std::ranges::min_element(reports, {}, [](const auto& each) {
     return std::pair(each.second.is_scheduled(), each.second.updated_ms);
   });
-  if (victim->second.is_scheduled() && !newcomer.is_scheduled()) return false;
+  if (victim->second.is_scheduled()) return false;
   return erase_backup_report(victim->first, state);
 }
 
@@ -96,8 +96,7 @@ BackupReportOutcome store_backup_report(const std::string& name, BackupReport re
     if (report == stored && now_ms < stored.updated_ms + kIdenticalReportPeriodMs) {
       return BackupReportOutcome::unchanged;
     }
-  } else if (reports.size() >= kMaxBackupRepositories &&
-             !evict_backup_report(reports, report, state)) {
+  } else if (reports.size() >= kMaxBackupRepositories && !evict_backup_report(reports, state)) {
     return BackupReportOutcome::too_many;
   }
   report.updated_ms = now_ms;

@@ -47,7 +47,7 @@ uint64_t newest_restore_point_ms(const BackupReports& reports);
 enum class BackupReportOutcome : uint8_t { stored, unchanged, too_many };
 
 // Merges `report` into the repository's record. A new repository may evict the least recently
-// updated one, one-off repositories first. A one-off backup never replaces or evicts a schedule.
+// updated one-off repository. A one-off backup never replaces a schedule.
 BackupReportOutcome store_backup_report(const std::string& name, BackupReport report,
                                         uint64_t now_ms, ControlState* state);
 // Returns whether there was a record.
