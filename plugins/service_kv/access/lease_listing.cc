@@ -117,9 +117,7 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     walk_.prefix = lease_key(kNoLease);
     walk_.prefix.resize(walk_.prefix.size() - sizeof(LeaseId));
     walk_.visit = [this](std::string_view id, ByteView value, ShardTime now) {
-      if (is_full(leases_.size())) return false;
-      add_lease(id, value, now);
-      return true;
+      return add_lease(id, value, now);
     };
     walk(&LeasePageJob::respond_with_leases);
   }
@@ -217,9 +215,12 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     return lease;
   }
 
-  void add_lease(std::string_view id, ByteView value, ShardTime now) {
+  // False: the page is full.
+  bool add_lease(std::string_view id, ByteView value, ShardTime now) {
     const std::optional<LeaseRecord> lease = live_lease(value, now);
-    if (!lease || (is_restricted() && lease->owner != authorizer_.principal().identity)) return;
+    if (!lease || (is_restricted() && lease->owner != authorizer_.principal().identity))
+      return true;
+    if (is_full(leases_.size())) return false;
     WireReader reader(view_of(id));
     const uint64_t ttl_ms = lease_ttl_ms(read_lease_id(&reader));
     json::object item{{"lease", boost::algorithm::hex_lower(std::string(id))},
@@ -228,6 +229,7 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     set_text_or_base64("owner", lease->owner, &item);
     page_bytes_ += lease->owner.size();
     leases_.emplace_back(std::move(item));
+    return true;
   }
 
   void respond_with_leases() { respond_with("leases", std::move(leases_)); }
