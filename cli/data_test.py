@@ -367,6 +367,7 @@ class ConditionalImportTest(ScriptedTest):
         self.script("PUT", "/v1/kv/a", error(412, "condition_failed", "x"))
         result = run("kv", "import", "--prefix", "a", "--endpoint", self.node.url, stdin=lines(("a", "1")))
         self.assertRegex(result.stdout + result.stderr, b"skipped 1\n.*other clients kept writing")
+        self.assertEqual(result.returncode, 1)
 
 
 if __name__ == "__main__":

@@ -159,7 +159,7 @@ class StagedImport {
     return {kFailed, without_no_change_claim(failure) + ". " + import_counts_text(counts, false) +
                          " before this error" +
                          (writer.is_uncertain() ? ", and possibly more" : "") +
-                         "; run the import again to finish it"};
+                         "; once its cause is resolved, run the import again to finish it"};
   }
 
   // A client API refuses to reserve a namespace that already has keys.

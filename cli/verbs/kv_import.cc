@@ -113,7 +113,12 @@ int kv_import(Context& context) {
                                : run_streaming_import(context, options, source, filter, report);
   report.end_phase();
   print_import_result(context, report, keys, counts);
-  if (filter.oversized() > 0) {
+  if (counts && counts->contended > 0) {
+    throw Failure(kFailed, "the import is incomplete, because other clients kept writing " +
+                               keys_text(counts->contended));
+  }
+  // Such a dry run is about one cluster, whose limits may be higher. Its warnings must suffice.
+  if (!counts && filter.oversized() > 0) {
     throw Failure(kFailed, "the default size limits would reject " + keys_text(filter.oversized()) +
                                "; raise the cluster's limits, or pass --skip-invalid");
   }
@@ -155,8 +160,8 @@ Command kv_import_command() {
                 "auto (default), backup, jsonl, scan, etcd or consul;\n--format also takes these"},
            {.name = "dry-run",
             .value = "",
-            .help = "check the input and count, without writing; exits 1 if\n"
-                    "a record exceeds the default size limits"}},
+            .help = "check the input and count, without writing; reports\n"
+                    "records that exceed the default size limits"}},
       .examples = {{"greyctl kv import config.jsonl", "load an export"},
                    {"greyctl kv import grey.snap --prefix app/ --if-absent",
                     "bring back deleted keys from a backup"},
