@@ -179,7 +179,10 @@ TEST(Commands, EachHasAnExampleThatParses) {
     ASSERT_FALSE(command.examples.empty()) << name_of(command);
     EXPECT_FALSE(command.summary.empty()) << name_of(command);
     for (const Example& example : command.examples) {
-      EXPECT_TRUE(example.line.starts_with("greyctl " + name_of(command))) << example.line;
+      EXPECT_NE(example.line.find("greyctl " + name_of(command)), example.line.npos)
+          << example.line;
+      if (example.line.find(" | ") == example.line.npos) continue;
+      EXPECT_TRUE(example.line.starts_with("set -o pipefail; ")) << example.line;
     }
   }
 }

@@ -80,7 +80,8 @@ Command certs_status_command() {
           .flags = {},
           .examples = {{"greyctl certs status", "check this node's certificates (as root)"},
                        {"greyctl certs status certs/*.crt", "check certificate files"},
-                       {"greyctl certs status -o json | jq -r '.problems[]'", "for a script"}},
+                       {"set -o pipefail; greyctl certs status -o json | jq -r '.problems[]'",
+                        "for a script"}},
           .run = certs_status};
 }
 

@@ -54,10 +54,10 @@ Command cluster_events_command() {
               "going down and restarting, members, jobs, settings and recoveries, and the leaders\n"
               "and corruption of its own replicas. It keeps 256 events and needs no quorum.",
           .flags = {{.name = "limit", .value = "N", .help = "show only the newest N events"}},
-          .examples =
-              {{"greyctl cluster events --limit 20", "see what has just happened"},
-               {"greyctl cluster events -o json | jq '.events[] | select(.type==\"node_down\")'",
-                "for a script"}},
+          .examples = {{"greyctl cluster events --limit 20", "see what has just happened"},
+                       {"set -o pipefail; greyctl cluster events -o json | jq '.events[] | "
+                        "select(.type==\"node_down\")'",
+                        "for a script"}},
           .run = cluster_events};
 }
 

@@ -46,7 +46,8 @@ Command cluster_replication_command() {
           .details = "One row for each replica. LAG is in log entries.",
           .flags = {},
           .examples = {{"greyctl cluster replication", "list all replicas"},
-                       {"greyctl cluster replication | awk '$8 > 1000'", "lagging replicas"}},
+                       {"set -o pipefail; greyctl cluster replication | awk '$8 > 1000'",
+                        "lagging replicas"}},
           .run = cluster_replication};
 }
 

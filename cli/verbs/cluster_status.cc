@@ -108,18 +108,18 @@ int cluster_status(Context& context) {
 }  // namespace
 
 Command cluster_status_command() {
-  return {
-      .words = {"cluster", "status"},
-      .arguments = "",
-      .summary = "Show the cluster's state, leader and problems",
-      .details =
-          "Exits 0 if the status could be read, even if the cluster is unhealthy. Waits up\n"
-          "to 5 seconds for a bootstrapping cluster, except with -o json. Keys and Size are\n"
-          "estimates for one copy of the data; greyctl kv count is exact.",
-      .flags = {},
-      .examples = {{"greyctl cluster status", "query the local node"},
-                   {"greyctl cluster status -o json | jq -r .state", "the state, for a script"}},
-      .run = cluster_status};
+  return {.words = {"cluster", "status"},
+          .arguments = "",
+          .summary = "Show the cluster's state, leader and problems",
+          .details =
+              "Exits 0 if the status could be read, even if the cluster is unhealthy. Waits up\n"
+              "to 5 seconds for a bootstrapping cluster, except with -o json. Keys and Size are\n"
+              "estimates for one copy of the data; greyctl kv count is exact.",
+          .flags = {},
+          .examples = {{"greyctl cluster status", "query the local node"},
+                       {"set -o pipefail; greyctl cluster status -o json | jq -r .state",
+                        "the state, for a script"}},
+          .run = cluster_status};
 }
 
 }  // namespace greyctl

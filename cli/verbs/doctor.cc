@@ -80,10 +80,11 @@ Command doctor_command() {
                  .value = "TIME",
                  .help = "warn if the last backup is older (default: the backup\n"
                          "agent's limit, or 2d); if given, also if there is none"}},
-      .examples = {{"greyctl doctor", "check the cluster"},
-                   {"greyctl doctor --bundle grey-support.tar.gz", "collect data for a bug report"},
-                   {"greyctl doctor --max-backup-age 26h -o json | jq -r '.findings[].id'",
-                    "for a script"}},
+      .examples =
+          {{"greyctl doctor", "check the cluster"},
+           {"greyctl doctor --bundle grey-support.tar.gz", "collect data for a bug report"},
+           {"set -o pipefail; greyctl doctor --max-backup-age 26h -o json | jq -r '.findings[].id'",
+            "for a script"}},
       .run = run_doctor};
 }
 

@@ -55,7 +55,7 @@ Command kv_get_command() {
           .flags = {consistency_flag()},
           .examples = {{"greyctl kv get config/limits", "print a value"},
                        {"greyctl kv get photo > photo.jpg", "save a binary value"},
-                       {"greyctl kv get config/limits -o json | jq -r .revision",
+                       {"set -o pipefail; greyctl kv get config/limits -o json | jq -r .revision",
                         "print the revision"}},
           .run = kv_get};
 }

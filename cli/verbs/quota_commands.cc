@@ -138,9 +138,10 @@ Command quota_list_command() {
           .summary = "List the quotas and their usage",
           .details = "Usage can lag by a few seconds, and is `-` while it is being measured.",
           .flags = {},
-          .examples = {{"greyctl quota list", "show all quotas"},
-                       {"greyctl quota list -o json | jq '.quotas[] | select(.exceeded)'",
-                        "find exceeded quotas"}},
+          .examples =
+              {{"greyctl quota list", "show all quotas"},
+               {"set -o pipefail; greyctl quota list -o json | jq '.quotas[] | select(.exceeded)'",
+                "find exceeded quotas"}},
           .run = quota_list};
 }
 

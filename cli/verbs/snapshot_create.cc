@@ -126,12 +126,13 @@ Command snapshot_create_command() {
                     {.name = "allow-missing-shards",
                      .value = "",
                      .help = "replace FILE and exit 0 even if shards are missing"}},
-          .examples = {{"greyctl snapshot create --output /backup/grey-$(date +%Y%m%d).snap",
-                        "create a dated backup"},
-                       {"greyctl snapshot create --output - | ssh host 'cat > grey.snap'",
-                        "stream to another machine"},
-                       {"greyctl snapshot create --consistency stale --output rescue.snap",
-                        "after the loss of a quorum"}},
+          .examples =
+              {{"greyctl snapshot create --output /backup/grey-$(date +%Y%m%d).snap",
+                "create a dated backup"},
+               {"set -o pipefail; greyctl snapshot create --output - | ssh host 'cat > grey.snap'",
+                "stream to another machine"},
+               {"greyctl snapshot create --consistency stale --output rescue.snap",
+                "after the loss of a quorum"}},
           .run = snapshot_create};
 }
 

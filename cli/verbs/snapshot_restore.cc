@@ -68,7 +68,7 @@ Command snapshot_restore_command() {
                     {.name = "min-revision",
                      .value = "N",
                      .help = "make all revisions higher than N (at most 2^50)"},
-                    {.name = "data-dir", .value = "DIR", .help = "not supported; use --config"}},
+                    {.name = "data-dir", .value = "DIR", .help = ""}},
           .examples = {{"greyctl snapshot restore --input /backup/grey-20240101.snap",
                         "restore a backup"},
                        {"greyctl snapshot restore --input - </mnt/grey.snap",

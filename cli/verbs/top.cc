@@ -129,7 +129,8 @@ Command top_command() {
                 {.name = "limit", .value = "N", .help = "rows per table, up to 20 (default: 10)"}},
       .examples = {{"greyctl top", "follow the load"},
                    {"greyctl top --once --limit 3", "show the three busiest of each"},
-                   {"greyctl top --once -o json | jq -r '.keys[0].key'", "print the busiest key"}},
+                   {"set -o pipefail; greyctl top --once -o json | jq -r '.keys[0].key'",
+                    "print the busiest key"}},
       .run = run_top};
 }
 
