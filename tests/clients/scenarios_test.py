@@ -333,9 +333,9 @@ class Coordination(ClientTest):
     def test_renewals_obey_retry_after_until_the_last_chance(self, run):
         client = run.connect()
         run.proxy.script("POST /v1/leases/", then=refuse(429, "busy", "Retry-After: 600"))
-        held = client.lock(run.name, ttl=6)
+        held = client.lock(run.name, ttl=9)
         held.wait_lost()
-        self.assertIn(len(run.proxy.requests("POST /v1/leases/")), (2, 3))
+        self.assertEqual(len(run.proxy.requests("POST /v1/leases/")), 2)
 
     @scenario
     def test_wait_bounds_an_outage(self, run):
