@@ -202,6 +202,14 @@ std::string Api::timeout_parameter() const {
   return "timeout=" + std::to_string(wait_ms) + "ms";
 }
 
+void call_if_supported(Api& api, const HttpRequest& request) {
+  try {
+    api.call(request);
+  } catch (const ResponseFailure& failure) {
+    if (failure.status() != 404 && failure.status() != 501) throw;
+  }
+}
+
 json::value parse_document(const std::string& text) {
   json::error_code error;
   json::value document = json::parse(text, error);

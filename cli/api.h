@@ -76,6 +76,9 @@ class Api {
   bool has_responded_ = false;
 };
 
+// Api::call() that ignores 404 and 501, which earlier releases and feature levels return.
+void call_if_supported(Api& api, const HttpRequest& request);
+
 // Parses a document of the API. Throws Failure(kFailed) when it is not JSON.
 boost::json::value parse_document(const std::string& text);
 

@@ -247,7 +247,7 @@ HttpOutcome HttpClient::exchange(const HttpRequest& request) {
     const bool was_taken = connection_->is_taken();
     if (!response || !connection_->keep_alive()) connection_.reset();
     if (response) {
-      const bool try_next = response->status == 503;
+      const bool try_next = response->status == 503 && !request.is_refusal_final;
       outcome.kind = HttpOutcome::Kind::answered;
       outcome.response = std::move(*response);
       if (!try_next) return outcome;

@@ -28,6 +28,8 @@ struct HttpRequest {
   std::function<void(std::string_view)> take_body = {};
   // In place of the client's time limit: for each piece of the answer, not for all of it.
   std::optional<std::chrono::milliseconds> patience = {};
+  // A 503 is not repeated on the next endpoint, because each attempt is costly for the cluster.
+  bool is_refusal_final = false;
 };
 
 struct HttpResponse {

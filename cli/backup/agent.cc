@@ -50,20 +50,13 @@ void Agent::run() {
     if (!is_loaded_) {
       is_loaded_ = attempt(store_error_, [this] { load_schedule(); });
     }
-    if (is_loaded_ && is_continuous() && Clock::now() >= next_point_) {
-      next_point_ = Clock::now() + options_.interval;
-      if (!attempt(point_error_, [this] { take_point(); })) {
-        next_point_ = std::min(next_point_, Clock::now() + kRetryPause);
-      }
-    }
+    if (is_loaded_ && is_continuous() && Clock::now() >= next_point_) attempt_point();
     const bool is_due = is_loaded_ && !full_.valid() && is_full_due();
     if (is_due || (is_continuous() && Clock::now() >= next_check)) {
       next_check = Clock::now() + kReportPeriod;
       bool is_current = true;
-      const bool is_readable = attempt(store_error_, [&] {
-        is_current = repository_.is_current();
-        if (!is_continuous()) load_schedule();  // A single backup may have been taken meanwhile.
-      });
+      const bool is_readable =
+          attempt(store_error_, [&] { is_current = repository_.is_current(); });
       if (!is_current) return;
       if (!is_readable) full_not_before_ = Clock::now() + kRetryPause;
       if (is_due && is_full_due()) start_full();
@@ -89,21 +82,47 @@ bool Agent::attempt(std::string& error, const std::function<void()>& step) {
 
 void Agent::load_schedule() {
   const History history = list_history(repository_.store(), cluster_);
-  // A backup from a wrong clock must not postpone the next one indefinitely.
-  const uint64_t latest_ms = now_ms() + static_cast<uint64_t>(options_.retention.every.count());
   newest_full_.reset();
   for (const Full& full : history.fulls) {
-    if (full.stamp.time_ms > latest_ms) break;
+    if (is_in_future(full.stamp.time_ms)) break;
     newest_ms_ = std::max(newest_ms_, full.stamp.time_ms);
     if (full.anchor.has_value() == is_continuous()) newest_full_ = full;
   }
-  if (!is_continuous() || !newest_full_) return;
+  if (!newest_full_) return;
+  const uint64_t taken_ms = newest_full_->stamp.time_ms;
+  const milliseconds age(std::max(now_ms(), taken_ms) - taken_ms);
+  next_full_ = Clock::now() + options_.retention.every - age;
+  if (!is_continuous()) return;
   chain_.resume(*newest_full_->anchor);
-  newest_ms_ = std::max(newest_ms_, chain_.newest_ms());
+  chain_.raise_floor(taken_ms);
+  if (!is_in_future(chain_.newest_ms())) newest_ms_ = std::max(newest_ms_, chain_.newest_ms());
+}
+
+void Agent::attempt_point() {
+  next_point_ = Clock::now() + options_.interval;
+  bool was_refused = false;
+  const bool has_succeeded = attempt(point_error_, [&] {
+    try {
+      take_point();
+    } catch (const PointRefused&) {
+      was_refused = true;
+      throw;
+    }
+  });
+  if (has_succeeded) {
+    point_failures_ = 0;
+  } else if (was_refused) {
+    // Each attempt may pause writes for the whole of --max-pause.
+    const milliseconds longest = std::max<milliseconds>(options_.interval, kReportPeriod);
+    next_point_ = Clock::now() + doubled(options_.interval, point_failures_++, longest);
+  } else {
+    next_point_ = std::min(next_point_, Clock::now() + kRetryPause);
+  }
 }
 
 void Agent::take_point() {
-  if (chain_.tip()) {
+  // Times rise along a chain, so after a clock correction only a new chain has true ones.
+  if (chain_.tip() && !is_in_future(chain_.floor_ms())) {
     const Advance result = chain_.advance();
     if (result.kind == Advance::Kind::increment) {
       log_.event("point", "", {{"taken_at_ms", chain_.newest_ms()}});
@@ -130,30 +149,30 @@ bool Agent::is_full_due() const {
     if (!tip) return false;
     if (!newest_full_ || newest_full_->anchor->chain != tip->chain) return true;
   }
-  if (Clock::now() < schedule_not_before_) return false;
-  const auto every_ms = static_cast<uint64_t>(options_.retention.every.count());
-  return !newest_full_ || now_ms() >= newest_full_->stamp.time_ms + every_ms;
+  return !newest_full_ || Clock::now() >= next_full_;
 }
 
 void Agent::start_full() {
   full_started_ = Clock::now();
-  is_cut_ = false;
-  full_ = std::async(std::launch::async, [this, tip = chain_.tip()] { return take_full(tip); });
+  cut_ms_ = 0;
+  full_ = std::async(std::launch::async, &Agent::take_full, this, chain_.tip(), chain_.floor_ms());
   // A base must lie between its anchor and the next increment.
-  while (!is_cut_ && full_.wait_for(milliseconds(5)) != std::future_status::ready) {
+  while (cut_ms_ == 0 && full_.wait_for(milliseconds(5)) != std::future_status::ready) {
     hooks_.check_leadership();
   }
+  if (is_continuous()) chain_.raise_floor(cut_ms_);
 }
 
 // Runs on the second thread.
-Agent::Outcome Agent::take_full(const std::optional<Anchor>& anchor) {
+Agent::Outcome Agent::take_full(const std::optional<Anchor>& anchor, uint64_t floor_ms) {
   Outcome outcome;
   try {
     StreamUpload upload(repository_, static_cast<uint64_t>(options_.interval.count()),
-                        [this](const char*, uint64_t) {
-                          is_cut_ = true;
+                        [this, &upload](const char*, uint64_t) {
+                          cut_ms_ = upload.heading().taken_ms;
                           hooks_.check_leadership();
                         });
+    upload.stamp_after(floor_ms);
     source_.read_full(anchor.has_value(), upload);
     const StoredFull stored = upload.commit_full(anchor);
     outcome.stored = stored.full;
@@ -164,7 +183,17 @@ Agent::Outcome Agent::take_full(const std::optional<Anchor>& anchor) {
     outcome.error = outcome.stored ? "cannot delete expired backups: " : "the backup failed: ";
     outcome.error += failure.what();
   }
+  if (!outcome.stored && cut_ms_ != 0) free_space();
   return outcome;
+}
+
+// Abandoned uploads may be what fills the store. Runs on the second thread.
+void Agent::free_space() {
+  try {
+    prune_abandoned(repository_.store(), cluster_, newest_full_, cut_ms_);
+  } catch (const Failure&) {
+    return;  // The backup's own error is reported.
+  }
 }
 
 void Agent::finish_full() {
@@ -179,7 +208,7 @@ void Agent::finish_full() {
   full_failures_ = 0;
   newest_full_ = outcome.stored;
   newest_ms_ = outcome.stored->stamp.time_ms;
-  schedule_not_before_ = full_started_ + options_.retention.every;
+  next_full_ = full_started_ + options_.retention.every;
   const auto tip = chain_.tip();
   if (tip && tip->chain == newest_full_->anchor->chain) chain_end_.clear();
   next_report_ = Clock::now();

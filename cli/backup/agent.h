@@ -52,10 +52,12 @@ class Agent {
   bool is_continuous() const { return options_.interval.count() != 0; }
   bool attempt(std::string& error, const std::function<void()>& step);
   void load_schedule();
+  void attempt_point();
   void take_point();
   bool is_full_due() const;
   void start_full();
-  Outcome take_full(const std::optional<Anchor>& anchor);
+  Outcome take_full(const std::optional<Anchor>& anchor, uint64_t floor_ms);
+  void free_space();
   void finish_full();
   uint64_t newest_ms();
   void report_changes();
@@ -73,9 +75,10 @@ class Agent {
   uint64_t newest_ms_ = 0;           // Of the restore points.
   bool is_loaded_ = false;
   Clock::time_point next_point_;
-  Clock::time_point full_not_before_;      // Backoff after failures and after ended chains.
-  Clock::time_point schedule_not_before_;  // In case the cluster's clock is behind.
+  Clock::time_point next_full_;
+  Clock::time_point full_not_before_;  // Backoff after failures and after ended chains.
   Clock::time_point full_started_;
+  int point_failures_ = 0;
   int full_failures_ = 0;
   int ended_chains_ = 0;  // In quick succession.
 
@@ -87,7 +90,7 @@ class Agent {
   std::string report_error_;
   Clock::time_point next_report_;
 
-  std::atomic<bool> is_cut_ = false;  // The running full backup has its point in time.
+  std::atomic<uint64_t> cut_ms_ = 0;  // The time of the running full backup, once it has one.
   std::future<Outcome> full_;
 };
 

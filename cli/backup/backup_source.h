@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "failure.h"
+
 namespace greyctl::backups {
 
 // Ids are 32 hexadecimal digits.
@@ -33,6 +35,11 @@ struct Advance {
   Kind kind = Kind::increment;
   uint64_t unchanged_at_ms = 0;
   std::string end_reason = {};
+};
+
+// The cluster or the agent refused a restore point, for which writes may have been paused.
+struct PointRefused : Failure {
+  explicit PointRefused(const Failure& failure) : Failure(failure) {}
 };
 
 // Methods throw Failure or Cancelled. read_full() may run at the same time as one of the others.

@@ -25,8 +25,20 @@ std::string ChainWriter::name_of(uint64_t chain, const Record& record) const {
 
 void ChainWriter::move_to(Tip tip) {
   newest_ms_ = tip.record.stamp.time_ms;
+  raise_floor(newest_ms_);
+  unchanged_ms_ = 0;
   unchanged_note_.reset();
   tip_ = std::move(tip);
+}
+
+// False if the increment is corrupt, so that nothing after it could be restored.
+bool ChainWriter::load_tip(uint64_t chain, const Record& record) {
+  try {
+    move_to({chain, record, repository_.manifest(name_of(chain, record)).point});
+  } catch (const CorruptObject&) {
+    return false;
+  }
+  return true;
 }
 
 void ChainWriter::resume(const Anchor& anchor) {
@@ -44,16 +56,12 @@ void ChainWriter::resume(const Anchor& anchor) {
     }
   }
   tip_.reset();
-  if (!last) return;
-  try {
-    move_to({anchor.chain, *last, repository_.manifest(name_of(anchor.chain, *last)).point});
-  } catch (const CorruptObject&) {
-    return;  // Nothing after it could be restored, so a new chain is needed.
-  }
+  if (!last || !load_tip(anchor.chain, *last)) return;
   if (note && note->kind == Record::Kind::ended) {
     tip_.reset();
   } else if (note) {
     newest_ms_ = note->stamp.time_ms;
+    raise_floor(newest_ms_);
     unchanged_note_ = note;
   }
 }
@@ -61,6 +69,8 @@ void ChainWriter::resume(const Anchor& anchor) {
 void ChainWriter::start() {
   tip_.reset();
   StreamUpload upload(repository_, interval_ms_);
+  if (is_in_future(floor_ms_)) floor_ms_ = 0;
+  upload.stamp_after(floor_ms_);
   source_.start_chain(upload);
   if (upload.heading().cluster != cluster_) {
     throw Failure(kFailed, "the endpoints belong to different clusters");
@@ -72,18 +82,23 @@ void ChainWriter::start() {
 Advance ChainWriter::advance() {
   while (true) {
     StreamUpload upload(repository_, interval_ms_);
+    upload.stamp_after(floor_ms_);
     Advance result = source_.advance(tip_->point, upload);
     if (result.kind == Advance::Kind::increment) {
+      note_unchanged();  // Tells an idle period from a gap.
       // The tip moves only after the commit, because the next request acknowledges it.
       const Record record =
           upload.commit_increment(tip_->chain, tip_->record.sequence + 1, tip_->record.stamp.id);
       move_to({tip_->chain, record, upload.heading().point});
     } else if (result.kind == Advance::Kind::unchanged) {
-      note_unchanged(result.unchanged_at_ms);
+      raise_floor(result.unchanged_at_ms);
+      unchanged_ms_ = floor_ms_;
+      if (unchanged_ms_ >= newest_ms_ + kUnchangedNoteMs) note_unchanged();
     } else if (follow_other_agent()) {
       continue;
     } else {
-      put_note(Record::Kind::ended, now_ms(), result.end_reason);
+      note_unchanged();
+      put_note(Record::Kind::ended, std::max(now_ms(), floor_ms_ + 1), result.end_reason);
       tip_.reset();
     }
     return result;
@@ -101,13 +116,7 @@ bool ChainWriter::follow_other_agent() {
   for (size_t i = 0; i < records.size(); ++i) {
     if (reachable[i] && records[i].is_increment() && records[i] > own) last = &records[i];
   }
-  if (last == nullptr) return false;
-  try {
-    move_to({tip_->chain, *last, repository_.manifest(name_of(tip_->chain, *last)).point});
-  } catch (const CorruptObject&) {
-    return false;
-  }
-  return true;
+  return last != nullptr && load_tip(tip_->chain, *last);
 }
 
 Record ChainWriter::put_note(Record::Kind kind, uint64_t time_ms, const std::string& text) const {
@@ -116,10 +125,11 @@ Record ChainWriter::put_note(Record::Kind kind, uint64_t time_ms, const std::str
   return note;
 }
 
-void ChainWriter::note_unchanged(uint64_t time_ms) {
-  if (time_ms < newest_ms_ + kUnchangedNoteMs) return;
-  const auto older = std::exchange(unchanged_note_, put_note(Record::Kind::unchanged, time_ms, ""));
-  newest_ms_ = time_ms;
+void ChainWriter::note_unchanged() {
+  if (unchanged_ms_ <= newest_ms_) return;
+  const auto older =
+      std::exchange(unchanged_note_, put_note(Record::Kind::unchanged, unchanged_ms_, ""));
+  newest_ms_ = unchanged_ms_;
   if (!older) return;
   try {
     repository_.store().remove(name_of(tip_->chain, *older));

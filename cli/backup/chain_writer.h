@@ -2,6 +2,7 @@
 #ifndef GREY_CLI_BACKUP_CHAIN_WRITER_H_
 #define GREY_CLI_BACKUP_CHAIN_WRITER_H_
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -32,6 +33,10 @@ class ChainWriter {
   // The newest time at which the repository has the cluster's state, given a base.
   uint64_t newest_ms() const { return newest_ms_; }
 
+  // Later records are stamped after this time, so that times rise although clocks differ.
+  uint64_t floor_ms() const { return floor_ms_; }
+  void raise_floor(uint64_t time_ms) { floor_ms_ = std::max(floor_ms_, time_ms); }
+
  private:
   struct Tip {
     uint64_t chain = 0;
@@ -40,9 +45,10 @@ class ChainWriter {
   };
 
   void move_to(Tip tip);
+  bool load_tip(uint64_t chain, const Record& record);
   std::string name_of(uint64_t chain, const Record& record) const;
   Record put_note(Record::Kind kind, uint64_t time_ms, const std::string& text) const;
-  void note_unchanged(uint64_t time_ms);
+  void note_unchanged();
   bool follow_other_agent();
 
   const Repository& repository_;
@@ -52,6 +58,8 @@ class ChainWriter {
   std::optional<Tip> tip_;
   std::optional<Record> unchanged_note_;  // About the tip.
   uint64_t newest_ms_ = 0;
+  uint64_t unchanged_ms_ = 0;  // When the tip was last found current; may lack a note.
+  uint64_t floor_ms_ = 0;
 };
 
 }  // namespace greyctl::backups

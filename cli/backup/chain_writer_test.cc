@@ -65,10 +65,10 @@ class ChainWriterTest : public testing::Test {
 
   ChainWriter make_writer() { return {repository_, source_, kChainCluster, 10'000}; }
 
-  RestorePoint newest_point() {
+  RestorePoint newest_point(uint64_t at_ms = kLatest) {
     History history = list_history(*store_, kChainCluster);
     list_all_chains(*store_, history);
-    return last_point(history, kLatest).value();
+    return last_point(history, at_ms).value();
   }
 
   std::string stored_changes() {
@@ -121,6 +121,28 @@ TEST_F(ChainWriterTest, AnIdleClusterCostsOneNoteAMinute) {
   EXPECT_EQ(puts, 10);
   EXPECT_EQ(store_->objects.size(), objects + 1);
   EXPECT_EQ(newest_point().unchanged_until_ms, source_.time_ms);
+}
+
+TEST_F(ChainWriterTest, NotesTheEndOfAnIdlePeriod) {
+  writer_.advance();
+  const uint64_t idle_until_ms = source_.time_ms;
+  source_.changes += "a";
+  writer_.advance();
+  const RestorePoint point = newest_point(idle_until_ms);
+  EXPECT_EQ(point.unchanged_until_ms, idle_until_ms);
+  EXPECT_TRUE(point.has_next);
+}
+
+TEST_F(ChainWriterTest, TimesRiseAlthoughANodesClockIsBehind) {
+  const uint64_t base_ms = source_.time_ms;
+  writer_.raise_floor(base_ms);
+  for (const char* change : {"a", "b"}) {
+    source_.time_ms -= 100;
+    source_.changes += change;
+    writer_.advance();
+  }
+  EXPECT_EQ(newest_point(base_ms + 1).increments.size(), 1U);
+  EXPECT_EQ(newest_point().time_ms, base_ms + 2);
 }
 
 TEST_F(ChainWriterTest, ContinuesAfterAnotherAgentWentAhead) {

@@ -23,7 +23,7 @@ namespace {
 
 uint64_t wanted_time_ms(const Context& context) {
   const auto text = context.flag("at");
-  if (!text) return kLatest;
+  if (!text) return now_ms() + kClockSkewMs;
   if (const auto time_ms = parse_rfc3339(*text)) return *time_ms;
   const auto age = parse_duration(*text);
   if (age && static_cast<uint64_t>(age->count()) < now_ms()) {
@@ -53,6 +53,18 @@ void check_cluster_choice(Context& context, const std::vector<RestorePoint>& poi
                 << " clusters; using " << cluster_text(cluster) << " (see --cluster-id)\n";
 }
 
+// A point from a wrong clock must not pass for the newest, but this machine's may be the wrong one.
+void warn_of_future_points(Context& context, const History& history) {
+  uint64_t newest_ms = history.fulls.back().stamp.time_ms;
+  for (const auto& [chain, records] : history.chains) {
+    for (const Record& record : records) newest_ms = std::max(newest_ms, record.stamp.time_ms);
+  }
+  if (!is_in_future(newest_ms)) return;
+  context.err() << "greyctl: warning: ignoring points that are dated in the future; if this "
+                   "machine's clock is wrong, pass --at "
+                << utc_text(newest_ms) << " or later\n";
+}
+
 RestorePoint choose_point(Context& context, const Repository& repository, uint64_t at_ms) {
   std::vector<History> histories = selected_histories(context, repository);
   if (histories.empty()) {
@@ -64,6 +76,7 @@ RestorePoint choose_point(Context& context, const Repository& repository, uint64
   for (History& history : histories) {
     oldest_ms = std::min(oldest_ms, history.fulls.front().stamp.time_ms);
     list_chains_for(repository.store(), history, at_ms);
+    if (!context.has("at")) warn_of_future_points(context, history);
     if (auto point = last_point(history, at_ms)) points.push_back(std::move(*point));
     history.chains.clear();
   }
@@ -85,7 +98,14 @@ RestorePoint choose_point(Context& context, const Repository& repository, uint64
 // Empty if the point is as close to the wanted time as a working continuous backup gets.
 std::string gap_warning(const RestorePoint& point, const Manifest& manifest, uint64_t at_ms) {
   const uint64_t wanted_ms = std::min(at_ms, now_ms());
-  const uint64_t tolerance_ms = point.ends_chain ? 0 : kUnchangedNoteMs + 2 * manifest.interval_ms;
+  if (point.lost_next && at_ms > point.unchanged_until_ms) {
+    return "the increment after " + utc_text(point.time_ms) + " is missing, and so are its changes";
+  }
+  constexpr uint64_t kLeastDelayMs = 5000;  // An upload may take longer than a short interval.
+  const uint64_t delay_ms = std::max(2 * manifest.interval_ms, kLeastDelayMs);
+  // Until an increment ends an idle period, its note is renewed only once a minute.
+  const uint64_t note_age_ms = point.has_next ? 0 : kUnchangedNoteMs;
+  const uint64_t tolerance_ms = point.ends_chain ? 0 : note_age_ms + delay_ms;
   if (wanted_ms <= point.unchanged_until_ms + tolerance_ms) return "";
   const std::chrono::milliseconds gap(wanted_ms - point.unchanged_until_ms);
   return "the repository has nothing from the " + duration_text(gap) + " before " +
@@ -137,11 +157,11 @@ int backup_fetch(Context& context) {
     throw Failure(kUsage, "specify --output FILE, or --output - for standard output");
   }
   const uint64_t at_ms = wanted_time_ms(context);
-  const Repository repository = open_repository(context, "from", Repository::IfAbsent::fail);
+  const Repository repository = open_repository(context, "from", Repository::IfAbsent::read);
   const RestorePoint point = choose_point(context, repository, at_ms);
   const Manifest manifest = repository.manifest(object_name(point.full));
   // The newest of a series of plain backups is expected to be old.
-  const bool expects_gap = at_ms == kLatest && !point.full.anchor;
+  const bool expects_gap = !context.has("at") && !point.full.anchor;
   const std::string warning = expects_gap ? "" : gap_warning(point, manifest, at_ms);
   if (!warning.empty()) context.err() << "greyctl: warning: " << warning << '\n';
 

@@ -7,10 +7,18 @@
 #include <string>
 #include <vector>
 
+#include "clock.h"
 #include "repository/object_names.h"
 #include "repository/object_store.h"
 
 namespace greyctl::backups {
+
+// The largest plausible difference between two clocks.
+inline constexpr uint64_t kClockSkewMs = uint64_t{15} * 60'000;
+
+inline bool is_in_future(uint64_t time_ms) {
+  return time_ms > now_ms() + kClockSkewMs;
+}
 
 using Records = std::vector<Record>;  // Sorted.
 

@@ -24,6 +24,7 @@ struct ListedBackup {
 ListedBackup describe_backup(const Repository& repository, const Full& full,
                              const PointRange& range) {
   ListedBackup row{full, range, std::nullopt, "", ""};
+  if (range.lost_last) row.problem = "an increment is missing";
   if (range.cut_off != 0) {
     row.problem = "an increment is missing, so " + counted(range.cut_off, "later point") +
                   " cannot be restored";
@@ -76,7 +77,7 @@ void print_backup_table(Context& context, const std::vector<ListedBackup>& rows)
 }
 
 int backup_list(Context& context) {
-  const Repository repository = open_repository(context, "from", Repository::IfAbsent::fail);
+  const Repository repository = open_repository(context, "from", Repository::IfAbsent::read);
   std::vector<History> histories = selected_histories(context, repository);
   boost::json::array items;
   for (History& history : histories) {

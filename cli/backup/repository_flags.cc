@@ -46,8 +46,11 @@ Repository open_repository(const Context& context, const std::string& flag,
   ::mallopt(M_MMAP_THRESHOLD, 2 << 20);
 #endif
   const auto key_file = context.flag("encryption-key-file");
-  return {open_store(context, flag, stop),
-          key_file ? Envelope::from_key_file(*key_file) : Envelope(), if_absent};
+  Repository repository(open_store(context, flag, stop),
+                        key_file ? Envelope::from_key_file(*key_file) : Envelope(), if_absent);
+  if (!repository.problem().empty())
+    context.err() << "greyctl: warning: " << repository.problem() << '\n';
+  return repository;
 }
 
 std::vector<History> selected_histories(const Context& context, const Repository& repository) {

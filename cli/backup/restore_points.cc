@@ -27,8 +27,31 @@ Records path_to(const Anchor& anchor, const Records& records, size_t last) {
   return path;
 }
 
-RestorePoint last_point_of(const Full& full, const Records& records, uint64_t at_ms) {
-  RestorePoint point{full, {}, full.stamp.time_ms, full.stamp.time_ms, false, std::nullopt};
+bool has_increment(const Records& records, uint64_t sequence, uint64_t id) {
+  return std::ranges::any_of(std::ranges::equal_range(records, sequence, {}, &Record::sequence),
+                             [id](const Record& record) { return record.stamp.id == id; });
+}
+
+// Whether a note or a base names a missing increment of the base's chain in (after, until].
+bool lacks_named_increment(const History& history, const Full& base, uint64_t after,
+                           uint64_t until) {
+  const Records& records = history.records_of(base);
+  const auto lacks = [&](uint64_t sequence, uint64_t id) {
+    return sequence > after && sequence <= until && !has_increment(records, sequence, id);
+  };
+  const auto note_lacks = [&](const Record& record) {
+    return !record.is_increment() && lacks(record.sequence, record.parent);
+  };
+  const auto base_lacks = [&](const Full& full) {
+    const auto& anchor = full.anchor;
+    return anchor && anchor->chain == base.anchor->chain && lacks(anchor->sequence, anchor->id);
+  };
+  return std::ranges::any_of(records, note_lacks) || std::ranges::any_of(history.fulls, base_lacks);
+}
+
+RestorePoint last_point_of(const History& history, const Full& full, uint64_t at_ms) {
+  const Records& records = history.records_of(full);
+  RestorePoint point{full, {}, full.stamp.time_ms, full.stamp.time_ms};
   if (!full.anchor) return point;
   const std::vector<bool> reachable = reachable_from(*full.anchor, records);
   std::optional<size_t> last;
@@ -52,23 +75,23 @@ RestorePoint last_point_of(const Full& full, const Records& records, uint64_t at
     if (record.is_increment()) {
       const bool is_better = record.sequence > sequence && time_ms > point.time_ms;
       if (!reachable[i] && is_better && time_ms <= at_ms) point.cut_off_ms = time_ms;
+      if (record.parent == id && time_ms > at_ms) point.has_next = true;
     } else if (record.parent == id && record.kind == Record::Kind::ended) {
       point.ends_chain = true;
     } else if (record.parent == id) {
       point.unchanged_until_ms = std::max(point.unchanged_until_ms, time_ms);
     }
   }
+  point.lost_next = !point.has_next && lacks_named_increment(history, full, sequence, kLatest);
   return point;
 }
 
-// The time of the next base in the chain of fulls[index].
-uint64_t range_end_ms(const std::vector<Full>& fulls, size_t index) {
+// The next base in the chain of fulls[index], or null.
+const Full* next_base(const std::vector<Full>& fulls, size_t index) {
   for (size_t i = index + 1; i < fulls.size(); ++i) {
-    if (fulls[i].anchor && fulls[i].anchor->chain == fulls[index].anchor->chain) {
-      return fulls[i].stamp.time_ms;
-    }
+    if (fulls[i].anchor && fulls[i].anchor->chain == fulls[index].anchor->chain) return &fulls[i];
   }
-  return kLatest;
+  return nullptr;
 }
 
 }  // namespace
@@ -93,7 +116,7 @@ std::optional<RestorePoint> last_point(const History& history, uint64_t at_ms) {
   std::optional<RestorePoint> best;
   uint64_t cut_off_ms = 0;
   for (const Full* full : candidates) {
-    RestorePoint point = last_point_of(*full, history.records_of(*full), at_ms);
+    RestorePoint point = last_point_of(history, *full, at_ms);
     cut_off_ms = std::max(cut_off_ms, point.cut_off_ms.value_or(0));
     if (!best || point.time_ms > best->time_ms) best = std::move(point);
   }
@@ -110,7 +133,10 @@ std::vector<PointRange> point_ranges(const History& history) {
     range.until_ms = full.stamp.time_ms;
     if (!full.anchor) continue;
     const Records& records = history.records_of(full);
-    const uint64_t end_ms = range_end_ms(history.fulls, ranges.size() - 1);
+    const Full* next = next_base(history.fulls, ranges.size() - 1);
+    const uint64_t end_ms = next != nullptr ? next->stamp.time_ms : kLatest;
+    range.lost_last = lacks_named_increment(history, full, full.anchor->sequence,
+                                            next != nullptr ? next->anchor->sequence : kLatest);
     const std::vector<bool> reachable = reachable_from(*full.anchor, records);
     std::vector<bool>& known = reached.try_emplace(full.anchor->chain, reachable).first->second;
     for (size_t i = 0; i < records.size(); ++i) {

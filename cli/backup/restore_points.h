@@ -19,7 +19,9 @@ struct RestorePoint {
   uint64_t unchanged_until_ms = 0;  // The cluster is known to have had this state until then.
   bool ends_chain = false;
   // Of the newest increment that would be a better choice, had an earlier one not been lost.
-  std::optional<uint64_t> cut_off_ms;
+  std::optional<uint64_t> cut_off_ms = std::nullopt;
+  bool has_next = false;   // The following increment is stored.
+  bool lost_next = false;  // It was stored, according to a note or a base, and is missing.
 };
 
 // Lists only the parts of the chains that last_point() needs for `at_ms`.
@@ -34,6 +36,7 @@ struct PointRange {
   uint64_t until_ms = 0;
   std::optional<Record> end;  // The note that the chain ended in this range.
   uint64_t cut_off = 0;       // Increments that cannot be restored, because an earlier one is lost.
+  bool lost_last = false;     // A note or the next base names an increment that is missing.
 };
 
 // One for each full backup.

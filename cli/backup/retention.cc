@@ -27,8 +27,20 @@ uint64_t oldest_kept_ms(const History& history, const Full& verified, const Rete
   return 0;
 }
 
-uint64_t abandoned_before_ms(const Full& verified) {
-  return std::max(verified.stamp.time_ms, kAbandonedAfterMs) - kAbandonedAfterMs;
+uint64_t abandoned_before_ms(uint64_t time_ms) {
+  return std::max(time_ms, kAbandonedAfterMs) - kAbandonedAfterMs;
+}
+
+// Pieces look abandoned if a listing omits their manifests.
+History checked_history(ObjectStore& store, const std::string& cluster,
+                        const std::optional<Full>& known) {
+  History history = list_history(store, cluster);
+  const auto is_known = [&](const Full& full) { return full.stamp == known->stamp; };
+  if (known && std::ranges::none_of(history.fulls, is_known)) {
+    throw Failure(kFailed, "the repository's listing lacks the backup that was just stored");
+  }
+  list_all_chains(store, history);
+  return history;
 }
 
 bool is_wanted(const Record& record, uint64_t horizon_ms) {
@@ -99,7 +111,8 @@ Expired find_expired(const History& history, const Full& verified, const Retenti
   // Every point from then on stays restorable. A plain backup says nothing about whether an agent
   // is still extending a chain, so it only expires chains that are long past.
   const uint64_t horizon_ms =
-      verified.anchor ? cutoff_ms : std::min(cutoff_ms, abandoned_before_ms(verified));
+      verified.anchor ? cutoff_ms
+                      : std::min(cutoff_ms, abandoned_before_ms(verified.stamp.time_ms));
   Expired expired;
   std::map<uint64_t, std::vector<bool>> served;
   std::map<uint64_t, uint64_t> first_needed;  // For each chain with a kept base, a sequence.
@@ -129,13 +142,7 @@ Expired find_expired(const History& history, const Full& verified, const Retenti
 }
 
 size_t prune(ObjectStore& store, const Full& verified, const Retention& retention) {
-  History history = list_history(store, verified.cluster);
-  const auto is_verified = [&](const Full& full) { return full.stamp == verified.stamp; };
-  // Pieces look abandoned if a listing omits their manifests.
-  if (std::ranges::none_of(history.fulls, is_verified)) {
-    throw Failure(kFailed, "the repository's listing lacks the backup that was just stored");
-  }
-  list_all_chains(store, history);
+  const History history = checked_history(store, verified.cluster, verified);
   const Expired expired = find_expired(history, verified, retention);
   for (auto full = expired.fulls.rbegin(); full != expired.fulls.rend(); ++full) {
     store.remove(object_name(*full));
@@ -145,9 +152,16 @@ size_t prune(ObjectStore& store, const Full& verified, const Retention& retentio
       return object_name(ChainRecord{history.cluster, chain.first, chain.second[index]});
     });
   }
-  remove_pieces(store, history, expired, abandoned_before_ms(verified));
-  remove_partial_files(store, abandoned_before_ms(verified));
+  const uint64_t abandoned_ms = abandoned_before_ms(verified.stamp.time_ms);
+  remove_pieces(store, history, expired, abandoned_ms);
+  remove_partial_files(store, abandoned_ms);
   return expired.fulls.size();
+}
+
+void prune_abandoned(ObjectStore& store, const std::string& cluster,
+                     const std::optional<Full>& known, uint64_t time_ms) {
+  remove_pieces(store, checked_history(store, cluster, known), {}, abandoned_before_ms(time_ms));
+  remove_partial_files(store, abandoned_before_ms(time_ms));
 }
 
 }  // namespace greyctl::backups

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "backup/history.h"
@@ -27,6 +28,11 @@ Expired find_expired(const History& history, const Full& verified, const Retenti
 // Deletes what has expired, manifests first, and uploads that were abandoned. Touches only objects
 // of the verified backup's cluster. Returns the number of full backups that it deleted.
 size_t prune(ObjectStore& store, const Full& verified, const Retention& retention);
+
+// Deletes only the uploads that were abandoned long before `time_ms`. Refuses if the listing lacks
+// `known`, an earlier backup.
+void prune_abandoned(ObjectStore& store, const std::string& cluster,
+                     const std::optional<Full>& known, uint64_t time_ms);
 
 }  // namespace greyctl::backups
 

@@ -118,6 +118,34 @@ TEST_F(HistoryTest, NoticesAMissingIncrement) {
   EXPECT_EQ(ranges()[1].cut_off, 0U);
 }
 
+TEST_F(HistoryTest, NoticesAMissingLastIncrementThatANoteOrABaseNames) {
+  for (const bool has_note : {true, false}) {
+    store_.objects.clear();
+    const Anchor start = start_chain(5);
+    add_full(10, start);
+    const Anchor last = add_point(30, add_point(20, start));
+    const std::string name = last_name_;
+    if (has_note) add_note(40, last, Record::Kind::ended);
+    if (!has_note) add_full(40, last);
+    EXPECT_FALSE(ranges()[0].lost_last);
+    store_.remove(name);
+    EXPECT_TRUE(ranges()[0].lost_last);
+    EXPECT_FALSE(point_at(15).value().lost_next);
+    EXPECT_TRUE(point_at(35).value().lost_next);
+    EXPECT_EQ(point_at(45).value().lost_next, has_note);
+  }
+}
+
+TEST_F(HistoryTest, DeletesAbandonedUploadsWithoutANewBackup) {
+  const Full known = add_full(0);
+  store_.put(object_name(Piece{cluster_, stamp_at(0), 0}), "");
+  store_.put(object_name(Piece{cluster_, stamp_at(9 * kDayMs), 0}), "");
+  prune_abandoned(store_, cluster_, known, kEpochMs + 10 * kDayMs);
+  EXPECT_EQ(store_.objects.size(), 3U);
+  store_.remove(object_name(known));
+  EXPECT_THROW(prune_abandoned(store_, cluster_, known, kEpochMs + 10 * kDayMs), Failure);
+}
+
 TEST_F(HistoryTest, PrunesOnlyOlderBackupsOfTheSameCluster) {
   const std::string own = std::exchange(cluster_, std::string(32, 'd'));
   add_full(1);

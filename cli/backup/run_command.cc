@@ -128,7 +128,9 @@ std::vector<Flag> backup_run_flags() {
   return {
       {"to", "REPOSITORY", "a directory, or s3://BUCKET/PREFIX; created if it is new"},
       {"every", "TIME", "take a full backup this often (with --continuous: 24h)"},
-      {"keep", "N", "full backups to keep (default: 14; a single backup\ndeletes none)"},
+      {"keep", "N",
+       "full backups to keep, including those of other runs\n(default: 14; for a single backup, "
+       "all)"},
       {"continuous", "", "also store the changes between full backups"},
       {"interval", "TIME", "time between restore points (default: 10s)"},
       {"max-pause", "TIME",

@@ -2,8 +2,8 @@
 
 #include <boost/json.hpp>
 
-#include "api_failure.h"
 #include "encoding.h"
+#include "failure.h"
 
 namespace greyctl::backups {
 namespace {
@@ -23,14 +23,6 @@ std::string report_text(const std::string& text) {
   size_t end = kLongest;
   while ((static_cast<unsigned char>(result[end]) & 0xC0) == 0x80) --end;
   return result.substr(0, end) + "...";
-}
-
-void call_if_supported(Api& api, const HttpRequest& request) {
-  try {
-    api.call(request);
-  } catch (const ResponseFailure& failure) {
-    if (failure.status() != 404 && failure.status() != 501) throw;
-  }
 }
 
 }  // namespace

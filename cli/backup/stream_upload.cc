@@ -1,5 +1,7 @@
 #include "backup/stream_upload.h"
 
+#include <algorithm>
+
 namespace greyctl::backups {
 
 StreamUpload::StreamUpload(const Repository& repository, uint64_t interval_ms, Progress progress)
@@ -9,8 +11,9 @@ StreamUpload::StreamUpload(const Repository& repository, uint64_t interval_ms, P
 
 void StreamUpload::begin(const StreamHeading& heading) {
   heading_ = heading;
+  heading_.taken_ms = std::max(heading.taken_ms, earliest_ms_);
   manifest_.point = heading.point;
-  upload_.emplace(repository_, heading.cluster, heading.taken_ms);
+  upload_.emplace(repository_, heading.cluster, heading_.taken_ms);
 }
 
 void StreamUpload::write(std::string_view bytes) {

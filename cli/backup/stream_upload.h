@@ -24,6 +24,9 @@ class StreamUpload final : public StreamSink {
   // `interval_ms` is recorded in the manifest.
   StreamUpload(const Repository& repository, uint64_t interval_ms, Progress progress = {});
 
+  // Raises the time of the stream that begins next, in case its node's clock is behind.
+  void stamp_after(uint64_t time_ms) { earliest_ms_ = time_ms + 1; }
+
   void begin(const StreamHeading& heading) override;
   void write(std::string_view bytes) override;
   void end(uint64_t keys) override { manifest_.keys = keys; }
@@ -41,6 +44,7 @@ class StreamUpload final : public StreamSink {
   StreamHeading heading_;
   Manifest manifest_;
   std::optional<Upload> upload_;
+  uint64_t earliest_ms_ = 0;
   uint64_t progress_bytes_ = 0;
 };
 

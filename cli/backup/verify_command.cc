@@ -19,7 +19,9 @@ namespace {
 class RepositoryCheck {
  public:
   RepositoryCheck(Context& context, const Repository& repository)
-      : context_(context), repository_(repository), progress_(context) {}
+      : context_(context), repository_(repository), progress_(context) {
+    if (!repository.problem().empty()) problems_.push_back(repository.problem());
+  }
 
   void check(const History& history) {
     for (const Full& full : history.fulls) {
@@ -29,10 +31,12 @@ class RepositoryCheck {
     for (const auto& [chain, records] : history.chains) check_chain(history, chain, records);
     const std::vector<PointRange> ranges = point_ranges(history);
     for (size_t i = 0; i < ranges.size(); ++i) {
-      if (ranges[i].cut_off == 0 || is_pruned(object_name(history.fulls[i]))) continue;
-      problems_.push_back("the increment after " + utc_text(ranges[i].until_ms) +
-                          " is missing, so " + counted(ranges[i].cut_off, "later point") +
-                          " cannot be restored");
+      const PointRange& range = ranges[i];
+      if (range.cut_off == 0 && !range.lost_last) continue;
+      std::string problem = "the increment after " + utc_text(range.until_ms) + " is missing";
+      if (range.cut_off != 0)
+        problem += ", so " + counted(range.cut_off, "later point") + " cannot be restored";
+      add_problem(object_name(history.fulls[i]), problem);
     }
   }
 
@@ -129,7 +133,7 @@ class RepositoryCheck {
 };
 
 int backup_verify(Context& context) {
-  const Repository repository = open_repository(context, "from", Repository::IfAbsent::fail);
+  const Repository repository = open_repository(context, "from", Repository::IfAbsent::read);
   std::vector<History> histories = selected_histories(context, repository);
   if (histories.empty()) {
     throw Failure(kFailed, escape_for_display(repository.location()) + " has no backups");

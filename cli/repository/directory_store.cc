@@ -48,6 +48,13 @@ void write_synced(const fs::path& path, std::string_view bytes, const std::strin
   if (::fsync(file.get()) != 0) throw system_failure(action);
 }
 
+// After an unmount, the path leads to another file system, where a backup would be lost.
+void require_descriptor(const fs::path& root) {
+  if (::access((root / kDescriptorName).c_str(), F_OK) == 0) return;
+  throw Failure(kFailed, "cannot " + action_on("write to", root) + ": it has no " +
+                             kDescriptorName + "; is it still mounted?");
+}
+
 }  // namespace
 
 DirectoryStore::DirectoryStore(const std::string& path) : root_(fs::absolute(path)) {
@@ -58,6 +65,7 @@ void DirectoryStore::put(const std::string& name, std::string_view bytes) {
   const fs::path path = root_ / name;
   const fs::path partial = root_ / partial_name({now_ms(), random_id()});
   const std::string action = action_on("write", path);
+  if (name != kDescriptorName) require_descriptor(root_);
   make_directories(partial.parent_path());
   try {
     write_synced(partial, bytes, action);
@@ -68,6 +76,7 @@ void DirectoryStore::put(const std::string& name, std::string_view bytes) {
     throw;
   }
   sync_directory(path.parent_path());
+  require_descriptor(root_);
 }
 
 std::optional<std::string> DirectoryStore::get(const std::string& name) {

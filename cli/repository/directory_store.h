@@ -8,7 +8,8 @@
 
 namespace greyctl::backups {
 
-// Creates directories as needed. Only the owner can read what it creates.
+// Creates directories as needed, but writes nothing else while the descriptor is absent. Only the
+// owner can read what it creates.
 class DirectoryStore final : public ObjectStore {
  public:
   explicit DirectoryStore(const std::string& path);

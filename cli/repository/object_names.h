@@ -10,6 +10,8 @@
 
 namespace greyctl::backups {
 
+inline constexpr char kDescriptorName[] = "grey-repository.json";
+
 // Identifies one upload. The id is random, so two agents never write the same name.
 struct Stamp {
   uint64_t time_ms = 0;

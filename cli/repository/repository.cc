@@ -1,15 +1,12 @@
 #include "repository/repository.h"
 
+#include <algorithm>
+
 #include "encoding.h"
 #include "repository/digest.h"
 #include "repository/in_order.h"
 
 namespace greyctl::backups {
-namespace {
-
-constexpr char kDescriptorName[] = "grey-repository.json";
-
-}  // namespace
 
 Repository::Repository(std::shared_ptr<ObjectStore> store, Envelope envelope, IfAbsent if_absent)
     : store_(std::move(store)), envelope_(std::move(envelope)) {
@@ -19,51 +16,76 @@ Repository::Repository(std::shared_ptr<ObjectStore> store, Envelope envelope, If
     // Another agent may have created it at the same time.
     text = store_->get(kDescriptorName);
   }
-  if (!text) {
+  if (!text && (if_absent != IfAbsent::read || newest_backups().empty())) {
     throw Failure(kFailed, escape_for_display(location()) +
                                " is not a backup repository: it has no " + kDescriptorName +
                                ". 'greyctl backup run' creates one");
   }
-  const auto descriptor = parse_descriptor(*text);
-  if (!descriptor) {
-    throw CorruptObject(kDescriptorName,
-                        "is corrupt; delete it, and 'greyctl backup run' writes a new one");
-  }
-  if (descriptor->format != kRepositoryFormat) {
+  const auto descriptor = parse_descriptor(text.value_or(""));
+  if (descriptor && descriptor->format != kRepositoryFormat) {
     throw Failure(kFailed, "the repository " + escape_for_display(location()) + " has format " +
-                               std::to_string(descriptor->format) + "; use a newer greyctl");
+                               std::to_string(descriptor->format) +
+                               "; use a newer greyctl. If none wrote it, delete the corrupt " +
+                               kDescriptorName);
   }
-  check_key(*descriptor);
-  id_ = descriptor->id;
+  if (descriptor) {
+    const std::string mismatch = key_mismatch(*descriptor);
+    if (mismatch.empty()) {
+      id_ = descriptor->id;
+      return;
+    }
+    // The descriptor has no checksum, but a key that opens a backup is the right one.
+    if (!opens_a_backup()) throw Failure(kFailed, mismatch);
+  }
+  problem_ = std::string("the repository's ") + kDescriptorName +
+             (text ? " is corrupt; delete it, and" : " is missing;") +
+             " 'greyctl backup run' writes a new one";
+  if (if_absent != IfAbsent::read) throw Failure(kFailed, problem_);
+}
+
+// More than one, in case the newest is corrupt.
+std::vector<std::string> Repository::newest_backups() const {
+  std::vector<std::string> names;
+  store_->list("full/", "", [&names](std::string_view name) {
+    if (parse_full_name(name)) names.emplace_back(name);
+  });
+  std::ranges::sort(names, std::greater());
+  names.resize(std::min<size_t>(names.size(), 3));
+  return names;
+}
+
+bool Repository::opens_a_backup() const {
+  return std::ranges::any_of(newest_backups(), [this](const std::string& name) {
+    try {
+      get(name);
+    } catch (const CorruptObject&) {
+      return false;
+    }
+    return true;
+  });
 }
 
 void Repository::create() const {
   // If only the descriptor was lost, the new one must match the key of the existing backups.
-  std::string existing;
-  store_->list("full/", "", [&existing](std::string_view name) {
-    if (parse_full_name(name) && name > existing) existing = name;
-  });
-  if (!existing.empty()) get(existing);
+  const std::vector<std::string> existing = newest_backups();
+  if (!existing.empty() && !opens_a_backup()) get(existing.front());
   Descriptor descriptor;
   descriptor.id = hex_of(random_bytes(16));
   if (is_encrypted()) descriptor.key_check = envelope_.key_check(descriptor.id);
   store_->put(kDescriptorName, encode(descriptor));
 }
 
-void Repository::check_key(const Descriptor& descriptor) const {
+// Empty if the descriptor has this key, or both have none.
+std::string Repository::key_mismatch(const Descriptor& descriptor) const {
+  if (descriptor.key_check == (is_encrypted() ? envelope_.key_check(descriptor.id) : "")) return "";
   const std::string subject = "the repository " + escape_for_display(location());
   if (descriptor.key_check.empty()) {
-    if (!is_encrypted()) return;
-    throw Failure(kFailed, subject +
-                               " is not encrypted; omit --encryption-key-file, or use a new "
-                               "location for encrypted backups");
+    return subject +
+           " is not encrypted; omit --encryption-key-file, or use a new location for encrypted "
+           "backups";
   }
-  if (!is_encrypted()) {
-    throw Failure(kFailed, subject + " is encrypted; pass its key with --encryption-key-file");
-  }
-  if (descriptor.key_check != envelope_.key_check(descriptor.id)) {
-    throw Failure(kFailed, "wrong encryption key for " + subject);
-  }
+  if (!is_encrypted()) return subject + " is encrypted; pass its key with --encryption-key-file";
+  return "wrong encryption key for " + subject;
 }
 
 bool Repository::is_current() const {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "repository/envelope.h"
 #include "repository/manifest.h"
@@ -18,12 +19,15 @@ using StreamWriter = std::function<void(std::string_view bytes)>;
 // Thread-safe. Methods throw as ObjectStore's, and CorruptObject.
 class Repository {
  public:
-  enum class IfAbsent { fail, create };
+  // With `read`, backups stay readable although the descriptor is missing or corrupt.
+  enum class IfAbsent { fail, create, read };
 
   // Throws Failure unless `envelope` has the repository's key, or both have none.
   Repository(std::shared_ptr<ObjectStore> store, Envelope envelope, IfAbsent if_absent);
 
-  // 32 hexadecimal digits.
+  // What is wrong with the descriptor, if anything.
+  const std::string& problem() const { return problem_; }
+  // 32 hexadecimal digits; empty if there is a problem.
   const std::string& id() const { return id_; }
   std::string location() const { return store_->location(); }
   bool is_encrypted() const { return envelope_.encrypts(); }
@@ -41,11 +45,14 @@ class Repository {
 
  private:
   void create() const;
-  void check_key(const Descriptor& descriptor) const;
+  std::vector<std::string> newest_backups() const;
+  bool opens_a_backup() const;
+  std::string key_mismatch(const Descriptor& descriptor) const;
 
   std::shared_ptr<ObjectStore> store_;
   Envelope envelope_;
   std::string id_;
+  std::string problem_;
 };
 
 }  // namespace greyctl::backups

@@ -115,6 +115,23 @@ TEST_F(RepositoryTest, AFailedUploadLeavesNothing) {
   EXPECT_EQ(store_->objects.size(), 1U);
 }
 
+TEST_F(RepositoryTest, AFlippedBitInTheDescriptorHidesNoBackup) {
+  const std::string name = object_name(store_stream(open(kSecret), "stream"));
+  std::string& descriptor = store_->objects[kDescriptorName];
+  const std::string intact = descriptor;
+  for (size_t bit = 0; bit < intact.size() * 8; ++bit) {
+    descriptor = intact;
+    descriptor[bit / 8] = static_cast<char>(intact[bit / 8] ^ (1 << bit % 8));
+    try {
+      const Repository reader(store_, Envelope(kSecret), Repository::IfAbsent::read);
+      EXPECT_EQ(reader.manifest(name).tail, "stream");
+      EXPECT_THAT(reader.problem(), HasSubstr("is corrupt")) << descriptor;
+    } catch (const Failure& failure) {
+      EXPECT_THAT(failure.what(), HasSubstr("delete the corrupt")) << descriptor;
+    }
+  }
+}
+
 TEST_F(RepositoryTest, KeepsItsKeyEvenIfTheDescriptorIsLost) {
   const Repository repository = open(kSecret);
   store_stream(repository, "stream");

@@ -2,3 +2,4 @@
 grey_add_harness_test(backups_repository_test repository_test.py LABELS cluster)
 grey_add_harness_test(backups_s3_test s3_test.py LABELS cluster)
 grey_add_harness_test(backups_agent_test agent_test.py LABELS cluster)
+grey_add_harness_test(backups_failure_test failure_test.py LABELS cluster)

@@ -49,6 +49,27 @@ class AgentTest(BackupTest):
         self.assertLessEqual(len(self.backups()), 3)
         self.read("verify")
 
+    def test_single_backups_do_not_postpone_the_schedule(self):
+        agent = self.start_agent("--every", "2s")
+        agent.wait_for("backup")
+        wait_until(lambda: self.back_up() and len(agent.events("backup")) > 1, PATIENCE_S, agent.output, interval_s=0.3)
+
+    def test_warns_of_a_gap_and_of_a_lost_last_increment(self):
+        for key, gap_s in (("a", 0), ("b", 5.1)):
+            time.sleep(gap_s)
+            gap_ms = time.time_ns() // 1_000_000
+            self.put(key)
+            agent = self.start_agent(*CONTINUOUS)
+            self.wait_until_stored()
+            self.assertEqual(agent.stop(), 0)
+        self.assertIn("has nothing from", self.fetch("--at", rfc3339(gap_ms)).stderr)
+        self.back_up("--retire")
+        last = self.increments()[-1]
+        self.start_agent(*CONTINUOUS).wait_for("backup")
+        last.unlink()
+        self.assertIn("is missing", self.read("verify", status=1).stdout)
+        self.assertIn("is missing", self.fetch("--at", rfc3339(self.backups()[1]["taken_at_ms"] - 1)).stderr)
+
     def test_every_point_is_restorable_across_bases(self):
         agent = self.start_agent(*CONTINUOUS, "--every", "1s", "--keep", 100)
         agent.wait_for("backup")
@@ -60,7 +81,7 @@ class AgentTest(BackupTest):
             time.sleep(0.002)
         self.assertEqual(agent.stop(), 0)
         for number, moment in enumerate(moments, 1):
-            self.assertEqual(self.fetch("--at", rfc3339(moment)).stderr, "")
+            self.fetch("--at", rfc3339(moment))
             self.assertEqual(self.differences(), len(moments) - number)
         self.read("verify")
 

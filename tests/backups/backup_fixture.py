@@ -1,4 +1,4 @@
-"""A one-node cluster and greyctl backup, for the tests beside this file."""
+"""A cluster and greyctl backup, for the tests beside this file."""
 import datetime
 import json
 import os
@@ -14,6 +14,7 @@ from harness import PATIENCE_S, ClusterTest, Settings, start_process, wait_until
 
 ONE_NODE = {"shards: 32": "shards: 4", "replication_factor: 3": "replication_factor: 1",
             "write_quorum: 2": "write_quorum: 1", "read_quorum: 2": "read_quorum: 1"}
+NO_WAIT = "\nplugins: {options: {kv: {bootstrap_wait: 0s}}}\n"
 PIECE_BYTES = 8 << 20
 Done = subprocess.CompletedProcess[str]
 
@@ -82,8 +83,11 @@ class Agent:
 class BackupTest(ClusterTest):
     """Each test has its own cluster, because a cluster has few chains. Data is below app/."""
 
+    NODES = 1
+
     def setUp(self) -> None:
-        self.cluster = self.make_cluster(1, replace=ONE_NODE).start()
+        replace = ONE_NODE if self.NODES == 1 else {"shards: 32": "shards: 4"}
+        self.cluster = self.make_cluster(self.NODES, replace=replace, more=NO_WAIT).start()
         self.cluster.wait_healthy()
         self.node = self.cluster.nodes[0]
         self.client = self.enterContext(self.node.client(PATIENCE_S))

@@ -7,7 +7,7 @@ import signal
 import stat
 import subprocess
 
-from backup_fixture import ONE_NODE, BackupTest, files_below, flip_bit, rfc3339
+from backup_fixture import NO_WAIT, ONE_NODE, BackupTest, files_below, flip_bit, rfc3339
 from harness import Settings, main
 
 
@@ -57,6 +57,24 @@ class RepositoryTest(BackupTest):
                 path.write_bytes(intact)
             self.read("verify", *flags)
 
+    def test_backups_outlive_their_descriptor(self):
+        self.back_up()
+        descriptor = self.repository / "grey-repository.json"
+        descriptor.unlink()
+        self.assertIn("grey-repository.json is missing", self.fetch().stderr)
+        self.assertEqual((self.differences(), descriptor.exists()), (0, False))
+        self.assertIn("grey-repository.json is missing", self.read("verify", status=1).stdout)
+        self.back_up()
+        self.read("verify")
+
+    def test_a_backup_from_the_future_hides_no_other(self):
+        self.back_up()
+        (manifest,) = files_below(self.repository / "full")
+        manifest.rename(manifest.with_name("20990101" + manifest.name[8:]))
+        self.start_agent("--every", "1h").wait_for("backup")
+        self.assertIn("dated in the future", self.fetch().stderr)
+        self.assertEqual(self.differences(), 0)
+
     def test_encrypted_and_plain_backups_never_mix(self):
         self.back_up(*self.key_flags("key"))
         before = files_below(self.repository)
@@ -87,7 +105,7 @@ class RepositoryTest(BackupTest):
         self.assertEqual(files_below(self.repository), before)
 
     def test_another_cluster_neither_prunes_nor_hides_backups(self):
-        other = self.make_cluster(1, replace=ONE_NODE).start()
+        other = self.make_cluster(1, replace=ONE_NODE, more=NO_WAIT).start()
         other.wait_healthy()
         self.back_up()
         self.back_up("--keep", 1, "--endpoint", f"http://127.0.0.1:{other.nodes[0].api_port}")

@@ -144,6 +144,7 @@ class S3Test(BackupTest):
         rotate(SECRET_KEY)
         agent = self.start_agent("--continuous", "--interval", "100ms")
         agent.wait_for("backup")
+        wait_until(lambda: any(each["newest_ms"] for each in self.reports()), PATIENCE_S, "the end of pruning")
         rotate("revoked")
         self.put("during the outage")
         agent.wait_for_text("SignatureDoesNotMatch")
