@@ -5,7 +5,7 @@ from packages import run
 
 PROGRAM = """
 import assert from "node:assert/strict";
-import { Client, Op } from "grey-client";
+import { Client, If, Op } from "grey-client";
 
 const client = new Client();
 %s
@@ -28,6 +28,25 @@ class JavaScriptOnly(ClientTest):
               () => Op.append("k", "", 1), () => new Client(undefined, { ca: "file" }),
             ]) await assert.rejects(async () => call(), /TypeError: .*(option|lease)/, String(call));
             assert.equal(await client.get("k"), undefined);
+            """)
+
+    def test_wrong_arguments(self):
+        self.check(r"""
+            for (const [call, message] of [
+              [() => client.put("s/\ud800", ""), /lone surrogate at index 2/],
+              [() => client.put("s/", "\udfff"), /lone surrogate/], [() => Op.get("\udc00"), /lone surrogate/],
+              [() => client.put("s/", "", { ifRevision: true }), /a revision/],
+              [() => If.revision("s/", -1), /a revision/],
+              [() => client.incr("s/", "1"), /type string/], [() => client.incr("s/", 2n), /type bigint/],
+              [() => client.txn([Op.put("s/", "1")]), /'when' must be an array of If/],
+              [() => client.txn([]), /'then' must be an array of Op/],
+              [() => new Client({ endpoints: "a" }), /'endpoints' must be a string/],
+              [() => client.put("s/", "", { ttlMs: 0 }), /at least 1,/],
+              [() => client.lease({ ttlMs: "5s" }), /milliseconds/],
+            ]) await assert.rejects(async () => call(), message, String(call));
+            await client.put("s/\u{10000}\u{10080}", "\udcff");
+            const { value: item } = await client.scan("s/").next();
+            assert.deepEqual([item.key, [...item.value]], ["s/\u{10000}\u{10080}", [255]]);
             """)
 
     def test_only_a_loss_aborts_a_locks_signal(self):

@@ -5,6 +5,8 @@ import importlib
 import os
 import sys
 import textwrap
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
 from unittest import mock
 
 from fault_proxy import FaultProxy
@@ -50,6 +52,30 @@ class PythonOnly(ClientTest):
             """)
         output = run(installed().site, sys.executable, "-c", program, GREY_ENDPOINTS=address(self.node))
         self.assertEqual(output, "2 True\na mirror cannot be used after a fork; open another one\n3 True\n")
+
+    def test_wrong_arguments(self):
+        grey = self.grey
+        with grey.Client(address(self.node)) as client:
+            for call, message in (
+                    (lambda: client.put("wrong", "", if_revision=True), "a revision"),
+                    (lambda: client.delete("wrong", if_revision=-1), "a revision"),
+                    (lambda: grey.If.revision("wrong", 1.5), "a revision"),
+                    (lambda: client.put("wrong", "", ttl="5s"), "seconds or a timedelta"),
+                    (lambda: client.lock("wrong", ttl=0), "0.001 seconds"),
+                    (lambda: client.txn([grey.Op.put("wrong", "")]), "'when' must be a list of If"),
+                    (lambda: grey.Client({"endpoints": "a"}), "first argument")):
+                self.assertRaisesRegex((TypeError, ValueError), message, call)
+            self.assertEqual(grey.Op.touch("k", timedelta(minutes=1)), grey.Op.touch("k", 60))
+            with client.lock("timedelta", ttl=timedelta(minutes=1)) as held:
+                self.assertFalse(held.lost)
+
+    def test_threads_share_a_watch(self):
+        with ThreadPoolExecutor(4) as pool, self.grey.Client(address(self.node)) as client:
+            watch = client.watch(prefix="{threads}/")
+            taken = [pool.submit(next, watch) for _ in range(4)]
+            wait_until(lambda: all(each.running() for each in taken), PATIENCE_S, "the threads")
+            client.txn(then=[self.grey.Op.put("{threads}/" + value, value) for value in "1234"])
+            self.assertEqual(sorted(each.result(PATIENCE_S).text for each in taken), list("1234"))
 
     def test_a_cancelled_waiter_leaves_the_queue(self):
         async def main():

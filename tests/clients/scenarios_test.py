@@ -490,5 +490,22 @@ class Security(ClientTest):
         with self.raises("AccessDenied"):
             watch.next()
         self.assertTrue(held.wait_lost())
+        eventually(mirror.denied)
+        self.assertTrue(mirror.snapshot())
+
+    @scenario
+    def test_a_mirror_outlasts_a_late_token_file(self, run):
+        name, file = f"late-{run.driver.name}", Path(self.cluster.directory, run.name)
+        file.write_text(token := self.cluster.create_token(name, "shop"))
+        client = run.connect(run.direct, token_file=str(file), **self.ca)
+        client.put(run.name, "old")
+        mirror, fixed = client.mirror(run.name), run.connect(run.direct, token=token, **self.ca).mirror(run.name)
+        rotated = self.cluster.administer("POST", "/v1/access/rotate-token", {"name": name, "overlap": "0s"})
         with self.raises("AccessDenied"):
-            eventually(lambda: not mirror.snapshot())
+            eventually(lambda: not fixed.snapshot())
+        eventually(mirror.denied)
+        self.assertEqual(mirror.get(run.name), b"old")
+        file.write_text(rotated["secret"])
+        client.put(run.name, "new")
+        eventually(lambda: mirror.get(run.name) == b"new")
+        self.assertIsNone(mirror.denied())

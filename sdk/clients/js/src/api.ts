@@ -57,7 +57,7 @@ export class Api {
   #isClosed = false;
 
   constructor(
-    private readonly settings: Settings,
+    readonly settings: Settings,
     readonly timeoutMs: number,
   ) {
     if (!(timeoutMs > 0)) throw new RangeError("timeoutMs must be positive");

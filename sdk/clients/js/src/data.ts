@@ -35,12 +35,16 @@ export class WatchEvent extends Item {
 }
 
 const ESCAPED_BYTE = /([\udc80-\udcff])/u;
+// The other lone surrogates have no encoding. With the u flag, a pair does not match.
+const LONE_SURROGATE = /[\ud800-\udc7f\udd00-\udfff]/u;
 
 export function toBytes(data: Data): Buffer {
   if (data instanceof Uint8Array) return Buffer.from(data);
   if (typeof data !== "string") {
     throw new TypeError(`a key or value must be a string or a Uint8Array, not ${typeof data}`);
   }
+  const index = data.search(LONE_SURROGATE);
+  if (index >= 0) throw new TypeError(`a key or value has a lone surrogate at index ${index}`);
   const encode = (part: string, index: number) => Buffer.from(part, index % 2 ? "latin1" : "utf8");
   return Buffer.concat(data.split(ESCAPED_BYTE).map(encode));
 }
@@ -79,6 +83,14 @@ export function duration(ms: number): string {
   return `${Math.round(ms)}ms`;
 }
 
+export function ttlText(ttlMs: number): string {
+  if (typeof ttlMs !== "number") {
+    throw new TypeError(`ttlMs must be a number of milliseconds, not of type ${typeof ttlMs}`);
+  }
+  if (ttlMs >= 1 && ttlMs < Infinity) return duration(ttlMs);
+  throw new RangeError(`ttlMs must be finite and at least 1, not ${ttlMs}`);
+}
+
 /** Without a type checker, a misspelled option would be ignored: a key might never expire. */
 export function checkOptions(options: object, ...names: string[]): void {
   const expected = `{ ${names.join(", ")} }`;
@@ -104,7 +116,7 @@ export interface Expiry {
 /** The parameters or fields that make a key expire. */
 export function expiry({ ttlMs, lease }: Expiry): Record<string, string> {
   return {
-    ...(ttlMs !== undefined && { ttl: duration(ttlMs) }),
+    ...(ttlMs !== undefined && { ttl: ttlText(ttlMs) }),
     ...(lease !== undefined && { lease: leaseId(lease) }),
   };
 }

@@ -1,6 +1,6 @@
 // Leases that are kept alive in the background.
 import { type Api, type CallOptions, FIRST_ATTEMPT_MS } from "./api.js";
-import { duration } from "./data.js";
+import { ttlText } from "./data.js";
 import { GreyError, ignore, LockLost, NotFound, Unavailable } from "./errors.js";
 import { keyPath } from "./keys.js";
 import { now, sleep } from "./timing.js";
@@ -38,7 +38,7 @@ export class LeaseKeeper implements Lease {
     lockPrefix?: string,
     limits?: CallOptions,
   ): Promise<LeaseKeeper> {
-    const query = { ttl: duration(ttlMs), ...(lockPrefix && { key: lockPrefix }) };
+    const query = { ttl: ttlText(ttlMs), ...(lockPrefix && { key: lockPrefix }) };
     const sentAt = now();
     // A session would tie the grant to one shard. A duplicate has no keys and expires.
     const response = await api.call({ method: "POST", path: "/v1/leases", query }, limits);

@@ -1,7 +1,7 @@
 // A local copy of the keys under a prefix.
 import type { Api } from "./api.js";
 import { type Data, keyText } from "./data.js";
-import { GreyError } from "./errors.js";
+import { type AccessDenied, GreyError } from "./errors.js";
 import { follow, type Line } from "./watch.js";
 
 /**
@@ -11,17 +11,24 @@ import { follow, type Line } from "./watch.js";
 export class Mirror {
   readonly #values = new Map<string, Buffer>();
   readonly #stop = new AbortController();
+  #denied: AccessDenied | null = null;
 
   private constructor(private readonly api: Api) {}
 
   /** @internal */
   static async open(api: Api, prefix: Data): Promise<Mirror> {
     const mirror = new Mirror(api);
-    const lines = follow(api, { prefix }, true, mirror.#stop.signal, true);
+    const onDenied = (error: AccessDenied) => (mirror.#denied = error);
+    const lines = follow(api, { prefix }, true, mirror.#stop.signal, true, onDenied);
     while (!mirror.#apply((await lines.next()).value));
     mirror.#follow(lines).catch((error) => mirror.#end(error));
     api.adopt(mirror);
     return mirror;
+  }
+
+  /** The error, while the token file's token is rejected. The mirror keeps its state and retries. */
+  get denied(): AccessDenied | null {
+    return this.#denied;
   }
 
   get size(): number {
@@ -66,6 +73,7 @@ export class Mirror {
 
   /** Returns whether the line completes the listing. */
   #apply(line: Line): boolean {
+    this.#denied = null;
     for (const { type, key, value } of line.events) {
       if (type === "put") this.#values.set(key, value);
       else this.#values.delete(key);

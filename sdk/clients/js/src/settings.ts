@@ -55,6 +55,11 @@ export class Settings {
     if (key && !cert) throw new TypeError("keyFile requires certFile");
     this.tls = { ca, cert, key: key ?? cert };
 
+    if (![endpoints ?? ""].flat().every((each) => typeof each === "string")) {
+      throw new TypeError(
+        "in new Client(endpoints, options), 'endpoints' must be a string or an array of strings",
+      );
+    }
     const list = String(endpoints ?? (env.GREY_ENDPOINTS || "127.0.0.1"));
     const texts = [...new Set(list.match(/[^,\s]+/g))];
     this.endpoints = texts.map((text) => parseEndpoint(text, ca || cert ? "https" : "http"));

@@ -4,16 +4,19 @@ import {
   checkOptions,
   type Data,
   decodeField,
-  duration,
   encodeField,
   type Expiry,
   expiry,
   type Fields,
+  ttlText,
 } from "./data.js";
 import { ResultUnavailable } from "./errors.js";
 import { checkedRevision } from "./keys.js";
 
 function checkedInteger(number: number): number {
+  if (typeof number !== "number") {
+    throw new TypeError(`an amount or bound must be a number, not of type ${typeof number}`);
+  }
   if (Number.isSafeInteger(number)) return number;
   throw new RangeError(`${number} is not a safe integer`);
 }
@@ -87,7 +90,7 @@ export class Op {
 
   /** Sets the TTL, or removes it. */
   static touch(key: Data, ttlMs: number | null): Op {
-    const ttl = ttlMs === null ? null : duration(ttlMs);
+    const ttl = ttlMs === null ? null : ttlText(ttlMs);
     return new Op({ touch: { ...encodeField("key", key), ttl } });
   }
 }
@@ -131,12 +134,22 @@ export class TxnResult {
   }
 }
 
+// By shape, so that the objects of another copy of this package work too.
+function checkList(name: string, items: unknown, field: "condition" | "operation"): void {
+  if (Array.isArray(items) && items.every((item) => item?.[field])) return;
+  const kind = field === "condition" ? "If" : "Op";
+  throw new TypeError(`in txn(when, then, otherwise), '${name}' must be an array of ${kind}`);
+}
+
 export async function runTxn(
   api: Api,
   when: If[],
   then: Op[],
   otherwise: Op[],
 ): Promise<TxnResult> {
+  checkList("when", when, "condition");
+  checkList("then", then, "operation");
+  checkList("otherwise", otherwise, "operation");
   const document = {
     on_error: "abort",
     if: when.map((each) => each.condition),

@@ -9,7 +9,7 @@ import {
   Item,
   WatchEvent,
 } from "./data.js";
-import { Compacted, GreyError, ignore, Unavailable } from "./errors.js";
+import { AccessDenied, Compacted, GreyError, ignore, Unavailable } from "./errors.js";
 import { backoff, now, sleep } from "./timing.js";
 import type { Request } from "./transport.js";
 
@@ -105,13 +105,17 @@ class KnownKeys {
   }
 }
 
-/** The lines of successive connections. The time limit ends with the first line or listing. */
+/**
+ * The lines of successive connections. The time limit ends with the first line or listing.
+ * With `onDenied`, a rejected token from a file is reported and retried: the file may be replaced.
+ */
 export async function* follow(
   api: Api,
   subject: Subject,
   initial: boolean,
   signal: AbortSignal,
   needsListing = false,
+  onDenied?: (error: AccessDenied) => void,
 ): AsyncGenerator<Line, never> {
   const known = new KnownKeys();
   const deadline = now() + api.timeoutMs;
@@ -129,7 +133,9 @@ export async function* follow(
         yield initial ? { ...line, events: known.changes(line) } : line;
       }
     } catch (error) {
+      const isRejected = error instanceof AccessDenied && error.status === 401;
       if (error instanceof Compacted && initial) position = start;
+      else if (isRejected && onDenied && hasStarted && api.settings.tokenFile) onDenied(error);
       else if (!(error instanceof Unavailable && hasStarted)) throw error;
     }
     if (!hasStarted && now() > deadline) {

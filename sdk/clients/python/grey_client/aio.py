@@ -14,7 +14,7 @@ from typing import Any, TypeVar, overload
 
 from . import keys
 from .client import Client
-from .data import Data, Event, HasId, Item, to_bytes
+from .data import Data, Event, HasId, Item, Ttl, to_bytes
 from .lease import Lease
 from .lock import Lock
 from .mirror import Mirror
@@ -206,7 +206,7 @@ class AsyncClient:
         return await self._call(lambda: self._client.get(key))
 
     @overload
-    async def put(self, key: Data, value: Data, *, ttl: float | None = None, if_revision: int | None = None) -> int:
+    async def put(self, key: Data, value: Data, *, ttl: Ttl | None = None, if_revision: int | None = None) -> int:
         ...
 
     @overload
@@ -227,7 +227,7 @@ class AsyncClient:
             for item in page:
                 yield item
 
-    async def incr(self, key: Data, by: int = 1, *, ttl: float | None = None) -> int:
+    async def incr(self, key: Data, by: int = 1, *, ttl: Ttl | None = None) -> int:
         return await self._call(lambda: self._client.incr(key, by, ttl=ttl))
 
     async def txn(self, when: Iterable[If] = (), then: Iterable[Op] = (), otherwise: Iterable[Op] = ()) -> TxnResult:
@@ -251,13 +251,13 @@ class AsyncClient:
         """Reading and closing a Mirror do not block."""
         return Opening(lambda: self._client.mirror(prefix), lambda mirror: mirror)
 
-    def lease(self, ttl: float = 15) -> Opening[AsyncLease]:
+    def lease(self, ttl: Ttl = 15) -> Opening[AsyncLease]:
         return Opening(lambda: self._client.lease(ttl), AsyncLease)
 
-    def lock(self, name: str, *, ttl: float = 15, wait: float | None = None) -> Opening[AsyncLock]:
+    def lock(self, name: str, *, ttl: Ttl = 15, wait: float | None = None) -> Opening[AsyncLock]:
         return Opening(lambda: self._client.lock(name, ttl=ttl, wait=wait), AsyncLock)
 
-    def elect(self, name: str, value: Data, *, ttl: float = 15, wait: float | None = None) -> Opening[AsyncLock]:
+    def elect(self, name: str, value: Data, *, ttl: Ttl = 15, wait: float | None = None) -> Opening[AsyncLock]:
         return Opening(lambda: self._client.elect(name, value, ttl=ttl, wait=wait), AsyncLock)
 
     async def leader(self, name: str) -> Item | None:

@@ -30,7 +30,7 @@ class Api:
         if not timeout > 0:
             raise ValueError("timeout must be positive")
         self.timeout = timeout
-        self._settings = settings
+        self.settings = settings
         self._transport = Transport(settings)
         self._endpoints = list(dict.fromkeys(settings.endpoints))
         self._preferred = self._endpoints[0]
@@ -101,7 +101,7 @@ class Api:
                 if failure.code == "tls":
                     rejecting.add(endpoint)
                 is_transient = failure.status in TRANSIENT_STATUSES or failure.code == "no_space"
-                awaits_token = failure.status == 401 and self._settings.token_file and now() - began < TOKEN_GRACE
+                awaits_token = failure.status == 401 and self.settings.token_file and now() - began < TOKEN_GRACE
                 if is_transient:
                     self.fail_over(endpoint)
                 pause = max(next(pauses), failure.retry_after)

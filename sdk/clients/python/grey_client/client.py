@@ -10,7 +10,7 @@ from typing import overload
 
 from . import keys
 from .api import Api
-from .data import Data, HasId, Item, expiry, to_bytes
+from .data import Data, HasId, Item, Ttl, expiry, to_bytes
 from .lease import Lease, LeaseKeeper
 from .lock import Lock, acquire, read_queue
 from .mirror import Mirror
@@ -35,14 +35,14 @@ class Client:
         return keys.get(self._api, key)
 
     @overload
-    def put(self, key: Data, value: Data, *, ttl: float | None = None, if_revision: int | None = None) -> int:
+    def put(self, key: Data, value: Data, *, ttl: Ttl | None = None, if_revision: int | None = None) -> int:
         ...
 
     @overload
     def put(self, key: Data, value: Data, *, lease: HasId | str, if_revision: int | None = None) -> None:
         ...
 
-    def put(self, key: Data, value: Data, *, ttl: float | None = None, lease: HasId | str | None = None,
+    def put(self, key: Data, value: Data, *, ttl: Ttl | None = None, lease: HasId | str | None = None,
             if_revision: int | None = None) -> int | None:
         """Returns the new revision, except with a lease, where a retry could not recover it.
 
@@ -58,7 +58,7 @@ class Client:
         """Iterates in key order from `start` to before `end`, fetching pages as needed."""
         return chain.from_iterable(keys.pages(self._api, prefix, start, end, reverse))
 
-    def incr(self, key: Data, by: int = 1, *, ttl: float | None = None) -> int:
+    def incr(self, key: Data, by: int = 1, *, ttl: Ttl | None = None) -> int:
         """Returns the new value. A missing key counts as 0, and gets `ttl`."""
         result = self.txn(then=[Op.add(key, by, ttl=ttl)]).result(0)
         assert result and result.value
@@ -91,15 +91,15 @@ class Client:
         """Loads the keys under `prefix`, and keeps the copy current."""
         return Mirror(self._api, prefix)
 
-    def lease(self, ttl: float = 15) -> Lease:
+    def lease(self, ttl: Ttl = 15) -> Lease:
         """Grants a lease, and renews it until it is closed."""
         return Lease(LeaseKeeper(self._api, ttl))
 
-    def lock(self, name: str, *, ttl: float = 15, wait: float | None = None) -> Lock:
+    def lock(self, name: str, *, ttl: Ttl = 15, wait: float | None = None) -> Lock:
         """Waits for the lock, which is not reentrant. Raises LockBusy after `wait` seconds."""
         return self.elect(name, f"{socket.gethostname()}:{os.getpid()}", ttl=ttl, wait=wait)
 
-    def elect(self, name: str, value: Data, *, ttl: float = 15, wait: float | None = None) -> Lock:
+    def elect(self, name: str, value: Data, *, ttl: Ttl = 15, wait: float | None = None) -> Lock:
         """Waits to become the leader. An election is a lock whose holder publishes `value`."""
         return acquire(self._api, name, value, ttl, wait)
 

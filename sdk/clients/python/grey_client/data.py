@@ -1,10 +1,13 @@
 """Keys and values, and their representation in the HTTP API."""
 import base64
+import math
 from dataclasses import dataclass
+from datetime import timedelta
 from typing import Any, Literal, Protocol
 
 Data = str | bytes
 Json = dict[str, Any]
+Ttl = float | timedelta
 
 
 class HasId(Protocol):
@@ -64,12 +67,29 @@ def duration(seconds: float) -> str:
     return f"{round(seconds * 1000)}ms"
 
 
+def ttl_seconds(ttl: Ttl) -> float:
+    seconds = ttl.total_seconds() if isinstance(ttl, timedelta) else ttl
+    if isinstance(seconds, bool) or not isinstance(seconds, (int, float)):
+        raise TypeError(f"ttl must be a number of seconds or a timedelta, not {ttl!r}")
+    if not 0.001 <= seconds < math.inf:
+        raise ValueError(f"ttl must be finite and at least 0.001 seconds, not {ttl!r}")
+    return seconds
+
+
+def checked_revision(revision: int) -> int:
+    """True or -1 would fail as a condition, which callers retry."""
+    if not str(revision).isdecimal():
+        raise ValueError(f"a revision must be a non-negative integer, not {revision!r}")
+    return int(revision)
+
+
 def lease_id(lease: HasId | str) -> str:
     if isinstance(text := getattr(lease, "id", lease), str) and text:
         return text
     raise TypeError(f"lease must be a lease or its id, not {lease!r}")
 
 
-def expiry(ttl: float | None, lease: HasId | str | None = None) -> dict[str, str]:
+def expiry(ttl: Ttl | None, lease: HasId | str | None = None) -> dict[str, str]:
     """The parameters or fields that make a key expire."""
-    return ({} if ttl is None else {"ttl": duration(ttl)}) | ({} if lease is None else {"lease": lease_id(lease)})
+    fields = {} if ttl is None else {"ttl": duration(ttl_seconds(ttl))}
+    return fields | ({} if lease is None else {"lease": lease_id(lease)})

@@ -3,7 +3,7 @@ from collections.abc import Iterator, Mapping
 from urllib.parse import quote
 
 from .api import Api
-from .data import Data, Item, decode_item, key_text, to_bytes
+from .data import Data, Item, checked_revision, decode_item, key_text, to_bytes
 from .errors import NotFound
 from .transport import Request, Response
 
@@ -17,7 +17,7 @@ def key_path(key: Data) -> str:
 def precondition(revision: int | None) -> dict[str, str]:
     if revision is None:
         return {}
-    return {"If-Match": f'"{int(revision)}"'} if int(revision) else {"If-None-Match": "*"}
+    return {"If-Match": f'"{int(revision)}"'} if checked_revision(revision) else {"If-None-Match": "*"}
 
 
 def get(api: Api, key: Data) -> Item | None:

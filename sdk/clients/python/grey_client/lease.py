@@ -6,7 +6,7 @@ import threading
 from contextlib import suppress
 
 from .api import FIRST_ATTEMPT_TIMEOUT, Api
-from .data import Data, duration
+from .data import Data, Ttl, duration, ttl_seconds
 from .errors import Error, NotFound, Unavailable
 from .keys import key_path
 from .scope import Cancelled, Scope, current_scope, now, spawn
@@ -24,7 +24,7 @@ def grant(api: Api, ttl: float, near_key: Data | None) -> str:
 class LeaseKeeper:
     """Renews a lease until it ends. `lock_prefix` is given for the lease of a lock."""
 
-    def __init__(self, api: Api, ttl: float, lock_prefix: str | None = None) -> None:
+    def __init__(self, api: Api, ttl: Ttl, lock_prefix: str | None = None) -> None:
         self._api = api
         self._lock_prefix = lock_prefix
         self._renewed_at = now()  # when the last successful request was sent
@@ -34,8 +34,8 @@ class LeaseKeeper:
         self._closing = threading.Lock()
         self._reason = ""
         self.scope = Scope()  # cancelled when the lease ends
-        self.ttl = ttl
-        self.id = grant(api, ttl, lock_prefix)
+        self.ttl = ttl_seconds(ttl)
+        self.id = grant(api, self.ttl, lock_prefix)
         api.adopt(self)
         spawn(self._keep_alive)
 

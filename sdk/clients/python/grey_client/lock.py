@@ -8,7 +8,7 @@ from contextlib import closing, suppress
 
 from . import keys
 from .api import FIRST_ATTEMPT_TIMEOUT, Api
-from .data import Data, Item
+from .data import Data, Item, Ttl
 from .errors import ConditionFailed, Error, LockBusy, LockLost, Unavailable
 from .lease import LeaseKeeper
 from .scope import Cancelled, Scope, backoff, current_scope, now, spawn
@@ -84,13 +84,13 @@ def wait_for_turn(api: Api, name: str, keeper: LeaseKeeper, deadline: float) -> 
     return None
 
 
-def acquire(api: Api, name: str, value: Data, ttl: float, wait: float | None) -> Lock:
+def acquire(api: Api, name: str, value: Data, ttl: Ttl, wait: float | None) -> Lock:
     scope = Scope(now() + (math.inf if wait is None else wait))
     with current_scope().on_cancel(scope.cancel):
         return scope.run(lambda: contend(api, name, value, ttl, scope.deadline))
 
 
-def contend(api: Api, name: str, value: Data, ttl: float, deadline: float) -> Lock:
+def contend(api: Api, name: str, value: Data, ttl: Ttl, deadline: float) -> Lock:
     prefix = lock_prefix(name)
     while True:
         keeper, ticket = LeaseKeeper(api, ttl, prefix), None

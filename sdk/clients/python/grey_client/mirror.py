@@ -8,7 +8,7 @@ from typing import Any, TypeVar, overload
 
 from .api import Api
 from .data import Data, Event, key_text
-from .errors import Error
+from .errors import AccessDenied, Error
 from .scope import Scope, current_scope, spawn
 from .watch import Line, follow
 
@@ -25,8 +25,9 @@ class Mirror(Mapping[str, bytes]):
         self._mutex = threading.Lock()
         self._iterated = threading.local()
         self._failure: Exception | None = None
+        self._denied: AccessDenied | None = None
         self._scope = Scope()
-        lines = follow(api, {"prefix": prefix}, True, self._scope, needs_listing=True)
+        lines = follow(api, {"prefix": prefix}, True, self._scope, needs_listing=True, on_denied=self._deny)
         with current_scope().on_cancel(self._scope.cancel):
             for line in lines:
                 self._apply(line.events)
@@ -34,6 +35,11 @@ class Mirror(Mapping[str, bytes]):
                     break
         spawn(lambda: self._follow(lines))
         api.adopt(self)
+
+    @property
+    def denied(self) -> AccessDenied | None:
+        """The error, while the token file's token is rejected. The mirror keeps its last state and retries."""
+        return self._denied
 
     def snapshot(self) -> dict[str, bytes]:
         """A copy that does not change."""
@@ -52,7 +58,11 @@ class Mirror(Mapping[str, bytes]):
         except Exception as error:
             self._failure = error
 
+    def _deny(self, error: AccessDenied) -> None:
+        self._denied = error
+
     def _apply(self, events: list[Event]) -> None:
+        self._denied = None
         with self._mutex:
             for event in events:
                 if event.type == "put":

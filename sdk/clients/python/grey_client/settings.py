@@ -2,7 +2,7 @@
 import os
 import re
 import ssl
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -47,6 +47,8 @@ class Settings:
             raise ValueError("key_file requires cert_file")
         if endpoints is None:
             endpoints = os.getenv("GREY_ENDPOINTS") or "127.0.0.1"
+        if isinstance(endpoints, Mapping):
+            raise TypeError("the first argument must be the endpoints, as a string or a list of strings")
         texts = (endpoints if isinstance(endpoints, str) else ",".join(endpoints)).replace(",", " ").split()
         self.endpoints = [parse_endpoint(text, "https" if ca_file or cert_file else "http") for text in texts]
         if not self.endpoints:

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from .api import Api
-from .data import Data, HasId, Item, Json, decode_field, duration, encode_fields, expiry
+from .data import Data, HasId, Item, Json, Ttl, checked_revision, decode_field, encode_fields, expiry
 from .errors import ConditionFailed, ResultUnavailable
 from .scope import backoff, now
 from .transport import Request
@@ -29,7 +29,8 @@ class If:
     @staticmethod
     def revision(key: Data, revision: int) -> If:
         """Revision 0 means that the key does not exist."""
-        return If(encode_fields(key=key) | {"revision": str(int(revision))}) if int(revision) else If.missing(key)
+        revision = checked_revision(revision)
+        return If(encode_fields(key=key) | {"revision": str(revision)}) if revision else If.missing(key)
 
     @staticmethod
     def value(key: Data, value: Data) -> If:
@@ -56,7 +57,7 @@ class Op:
         return Op({"get": encode_fields(key=key)})
 
     @staticmethod
-    def put(key: Data, value: Data, *, ttl: float | None = None, lease: HasId | str | None = None,
+    def put(key: Data, value: Data, *, ttl: Ttl | None = None, lease: HasId | str | None = None,
             keep_ttl: bool = False) -> Op:
         """With `keep_ttl`, an existing key keeps its TTL or lease."""
         return Op({"put": {**encode_fields(key=key, value=value), **expiry(ttl, lease), "keep_ttl": keep_ttl}})
@@ -66,18 +67,18 @@ class Op:
         return Op({"delete": encode_fields(key=key)})
 
     @staticmethod
-    def add(key: Data, by: int, *, ttl: float | None = None) -> Op:
+    def add(key: Data, by: int, *, ttl: Ttl | None = None) -> Op:
         """Adds to a 64-bit integer. `ttl` applies only if the key is created."""
         return Op({"add": {**encode_fields(key=key), "by": by, **expiry(ttl)}})
 
     @staticmethod
-    def append(key: Data, value: Data, *, ttl: float | None = None) -> Op:
+    def append(key: Data, value: Data, *, ttl: Ttl | None = None) -> Op:
         return Op({"append": {**encode_fields(key=key, value=value), **expiry(ttl)}})
 
     @staticmethod
-    def touch(key: Data, ttl: float | None) -> Op:
+    def touch(key: Data, ttl: Ttl | None) -> Op:
         """Sets the TTL, or removes it."""
-        return Op({"touch": {**encode_fields(key=key), "ttl": None if ttl is None else duration(ttl)}})
+        return Op({"touch": {**encode_fields(key=key), "ttl": expiry(ttl).get("ttl")}})
 
 
 @dataclass(frozen=True)
@@ -114,9 +115,18 @@ class TxnResult:
         raise ResultUnavailable(result["error"]["message"], result["error"]["code"])
 
 
+def documents(name: str, items: Iterable[If | Op], kind: type[If] | type[Op]) -> list[Json]:
+    if isinstance(items, Iterable):
+        listed = list(items)
+        if all(isinstance(item, kind) for item in listed):
+            return [item.document for item in listed]
+    raise TypeError(f"in txn(when, then, otherwise), '{name}' must be a list of {kind.__name__}")
+
+
 def run_txn(api: Api, when: Iterable[If], then: Iterable[Op], otherwise: Iterable[Op]) -> TxnResult:
-    branches = {"then": [op.document for op in then], "else": [op.document for op in otherwise]}
-    body = json.dumps({"on_error": "abort", "if": [condition.document for condition in when], **branches})
+    conditions = documents("when", when, If)
+    branches = {"then": documents("then", then, Op), "else": documents("otherwise", otherwise, Op)}
+    body = json.dumps({"on_error": "abort", "if": conditions, **branches})
     is_write = any("get" not in op for branch in branches.values() for op in branch)
     request = Request("POST", "/v1/txn", {}, {"Content-Type": "application/json"}, body.encode(), is_write)
     return TxnResult(api.call(request).json())

@@ -3,13 +3,13 @@ from __future__ import annotations
 
 import threading
 from collections import deque
-from collections.abc import Generator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 
 from .api import FIRST_ATTEMPT_TIMEOUT, Api
 from .data import Data, Event, Json, decode_item, duration
-from .errors import Compacted, Error, Unavailable
+from .errors import AccessDenied, Compacted, Error, Unavailable
 from .scope import Cancelled, Scope, backoff, current_scope, now
 from .transport import Request
 
@@ -98,9 +98,11 @@ class KnownKeys:
         return not is_known
 
 
-def follow(api: Api, subject: Mapping[str, Data], initial: bool, scope: Scope,
-           needs_listing: bool = False) -> Generator[Line, None, None]:
-    """The lines of successive connections. The time limit ends with the first line, or the first listing."""
+def follow(api: Api, subject: Mapping[str, Data], initial: bool, scope: Scope, needs_listing: bool = False,
+           on_denied: Callable[[AccessDenied], None] | None = None) -> Generator[Line, None, None]:
+    """The lines of successive connections. The time limit ends with the first line, or the first listing.
+
+    With `on_denied`, a rejected token from a file is reported and retried, since the file may be replaced."""
     token, has_started, known, pauses = None, False, KnownKeys(), backoff()
     deadline = now() + api.timeout
     while True:
@@ -119,6 +121,10 @@ def follow(api: Api, subject: Mapping[str, Data], initial: bool, scope: Scope,
             if not initial:
                 raise
             token = None
+        except AccessDenied as error:
+            if not (on_denied and has_started and error.status == 401 and api.settings.token_file):
+                raise
+            on_denied(error)
         except Unavailable:
             if not has_started:
                 raise
@@ -130,7 +136,7 @@ def follow(api: Api, subject: Mapping[str, Data], initial: bool, scope: Scope,
 
 
 class Watch:
-    """An endless iterator of events. close() ends it, also from another thread."""
+    """An endless iterator of events. close() ends it, also from another thread. Each event goes to one thread."""
 
     def __init__(self, api: Api, key: Data | None, prefix: Data | None, initial: bool) -> None:
         subject = {name: value for name, value in (("key", key), ("prefix", prefix)) if value is not None}
@@ -138,6 +144,8 @@ class Watch:
             raise ValueError("pass either a key or a prefix")
         self._scope = Scope()
         self._reading = threading.Lock()
+        self._taking = threading.Lock()
+        self._failure: Error | None = None
         self._lines = follow(api, subject, initial, self._scope)
         with current_scope().on_cancel(self._scope.cancel):
             self._pending = deque(self._next_line().events)
@@ -145,8 +153,7 @@ class Watch:
 
     def next_events(self) -> list[Event]:
         """Waits for at least one event, and returns all that arrived with it. Empty once closed."""
-        if self._scope.is_inherited:
-            raise Error("a watch cannot be used after a fork; open another one")
+        self._check_process()
         events = list(self._pending)
         self._pending.clear()
         with suppress(Cancelled):
@@ -154,10 +161,19 @@ class Watch:
                 events = self._next_line().events
         return [] if self._scope.is_cancelled else events
 
+    def _check_process(self) -> None:
+        if self._scope.is_inherited:
+            raise Error("a watch cannot be used after a fork; open another one")
+
     def _next_line(self) -> Line:
         with self._reading:
-            if line := next(self._lines, None):
-                return line
+            try:
+                if line := next(self._lines, None):
+                    return line
+            except Error as error:
+                self._failure = error  # other threads must not mistake it for close()
+        if self._failure and not self._scope.is_cancelled:
+            raise self._failure
         raise Cancelled
 
     def close(self) -> None:
@@ -170,11 +186,13 @@ class Watch:
         return self
 
     def __next__(self) -> Event:
-        if not self._pending:
-            self._pending.extend(self.next_events())
-        if not self._pending or self._scope.is_cancelled:
-            raise StopIteration
-        return self._pending.popleft()
+        self._check_process()
+        with self._taking:
+            if not self._pending:
+                self._pending.extend(self.next_events())
+            if not self._pending or self._scope.is_cancelled:
+                raise StopIteration
+            return self._pending.popleft()
 
     def __enter__(self) -> Watch:
         return self
