@@ -16,6 +16,7 @@ constexpr milliseconds kAgentTick{100};
 constexpr std::chrono::seconds kReportPeriod{60};
 constexpr std::chrono::seconds kRetryPause{2};
 constexpr std::chrono::hours kLongestBackoff{1};
+constexpr std::chrono::minutes kLongestCheckPeriod{5};
 
 milliseconds doubled(milliseconds first, int times, milliseconds every) {
   return std::min<milliseconds>(
@@ -33,11 +34,13 @@ Agent::Agent(const Repository& repository, BackupSource& source, std::string clu
       hooks_(std::move(hooks)),
       log_(log),
       term_(std::move(term)),
-      chain_(repository, source, cluster_, static_cast<uint64_t>(options.interval.count())) {}
+      chain_(repository, source, cluster_, static_cast<uint64_t>(options.interval.count())),
+      check_(repository) {}
 
 Agent::~Agent() {
   term_.request_stop();
   if (full_.valid()) full_.wait();
+  if (damage_.valid()) damage_.wait();
 }
 
 void Agent::run() {
@@ -50,6 +53,7 @@ void Agent::run() {
     if (!is_loaded_) {
       is_loaded_ = attempt(store_error_, [this] { load_schedule(); });
     }
+    if (is_loaded_ && is_continuous()) check_chain();
     if (is_loaded_ && is_continuous() && Clock::now() >= next_point_) attempt_point();
     const bool is_due = is_loaded_ && !full_.valid() && is_full_due();
     if (is_due || (is_continuous() && Clock::now() >= next_check)) {
@@ -128,18 +132,56 @@ void Agent::take_point() {
       log_.event("point", "", {{"taken_at_ms", chain_.newest_ms()}});
     }
     if (result.kind != Advance::Kind::ended) return;
-    chain_end_ = "the chain of restore points ended after " + utc_text(chain_.newest_ms()) + ": " +
-                 result.end_reason;
-    log_.warning(chain_end_ + "; starting a new one");
-    log_.event("chain_ended", "", {{"reason", result.end_reason}});
-    // Chains that keep ending must not cause one full backup after another.
-    ended_chains_ = Clock::now() < full_started_ + 2 * kLongestBackoff ? ended_chains_ + 1 : 0;
-    full_not_before_ =
-        full_started_ + doubled(options_.interval, ended_chains_, options_.retention.every);
+    log_chain_end(result.end_reason);
   }
   hooks_.check_leadership();  // A former leader would end its successor's chain.
   chain_.start();
   log_.event("chain_started", "Started a chain of restore points");
+}
+
+void Agent::log_chain_end(const std::string& reason) {
+  chain_end_ =
+      "the chain of restore points ended after " + utc_text(chain_.newest_ms()) + ": " + reason;
+  log_.warning(chain_end_ + "; starting a new one");
+  log_.event("chain_ended", "", {{"reason", reason}});
+  // Chains that keep ending must not cause one full backup after another.
+  ended_chains_ = Clock::now() < full_started_ + 2 * kLongestBackoff ? ended_chains_ + 1 : 0;
+  full_not_before_ =
+      full_started_ + doubled(options_.interval, ended_chains_, options_.retention.every);
+}
+
+// Ends a chain that can no longer be restored, so that the next point starts a new one.
+void Agent::check_chain() {
+  const auto tip = chain_.tip();
+  if (!tip || !newest_full_ || newest_full_->anchor->chain != tip->chain) return;
+  if (full_.valid()) return;  // Pruning may delete what a check reads.
+  if (!damage_.valid()) {
+    if (Clock::now() < next_chain_check_) return;
+    checked_base_ = newest_full_->stamp;
+    check_started_ = Clock::now();
+    damage_ = std::async(std::launch::async, [this, base = *newest_full_, last = *tip] {
+      std::string damage = check_.find_damage(base, last);
+      // After an unmount everything is missing, and run() handles that.
+      return damage.empty() || repository_.is_current() ? damage : std::string();
+    });
+  }
+  if (damage_.wait_for(milliseconds(0)) != std::future_status::ready) return;
+  if (checked_base_ != newest_full_->stamp) {
+    damage_ = {};
+    return;
+  }
+  // A long chain in a slow store is checked less often.
+  const auto pause =
+      std::max<Clock::duration>(30 * options_.interval, 10 * (Clock::now() - check_started_));
+  next_chain_check_ = Clock::now() + std::min<Clock::duration>(pause, kLongestCheckPeriod);
+  attempt(check_error_, [this] {
+    const std::string damage = damage_.get();
+    if (damage.empty()) return;
+    hooks_.check_leadership();
+    chain_.end(damage);
+    log_chain_end(damage);
+    next_point_ = Clock::now();
+  });
 }
 
 bool Agent::is_full_due() const {
@@ -226,7 +268,8 @@ uint64_t Agent::newest_ms() {
 void Agent::report_changes() {
   const uint64_t newest = newest_ms();
   std::string error;
-  for (const std::string* each : {&point_error_, &store_error_, &full_error_, &chain_end_}) {
+  for (const std::string* each :
+       {&point_error_, &store_error_, &full_error_, &chain_end_, &check_error_}) {
     if (error.empty()) error = *each;
   }
   if (error.empty() == reported_error_.empty() && Clock::now() < next_report_) return;

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "backup/agent_log.h"
+#include "backup/chain_check.h"
 #include "backup/chain_writer.h"
 #include "backup/retention.h"
 
@@ -27,13 +28,13 @@ struct AgentHooks {
   std::function<std::string(uint64_t newest_ms, const std::string& error)> report;
 };
 
-// Takes full backups on a second thread, so that increments continue meanwhile.
+// Takes full backups and checks the chain on other threads, so that increments continue meanwhile.
 class Agent {
  public:
   // `term` must cancel the repository's and the source's requests.
   Agent(const Repository& repository, BackupSource& source, std::string cluster,
         const AgentOptions& options, AgentHooks hooks, AgentLog& log, std::stop_source term);
-  // Requests a stop and waits for the second thread.
+  // Requests a stop and waits for the other threads.
   ~Agent();
 
   // Retries after failures. Throws Cancelled after a stop request, and returns if the location no
@@ -54,6 +55,8 @@ class Agent {
   void load_schedule();
   void attempt_point();
   void take_point();
+  void log_chain_end(const std::string& reason);
+  void check_chain();
   bool is_full_due() const;
   void start_full();
   Outcome take_full(const std::optional<Anchor>& anchor, uint64_t floor_ms);
@@ -85,6 +88,7 @@ class Agent {
   std::string point_error_;
   std::string store_error_;
   std::string full_error_;
+  std::string check_error_;
   std::string chain_end_;  // Until the next chain has a base.
   std::string reported_error_;
   std::string report_error_;
@@ -92,6 +96,12 @@ class Agent {
 
   std::atomic<uint64_t> cut_ms_ = 0;  // The time of the running full backup, once it has one.
   std::future<Outcome> full_;
+
+  ChainCheck check_;
+  Stamp checked_base_;
+  Clock::time_point check_started_;
+  Clock::time_point next_chain_check_;
+  std::future<std::string> damage_;  // The result of the running check.
 };
 
 }  // namespace greyctl::backups

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "backup/stream_upload.h"
+#include "backup/wording.h"
 
 namespace greyctl::backups {
 
@@ -94,19 +95,24 @@ Advance ChainWriter::advance() {
       raise_floor(result.unchanged_at_ms);
       unchanged_ms_ = floor_ms_;
       if (unchanged_ms_ >= newest_ms_ + kUnchangedNoteMs) note_unchanged();
-    } else if (follow_other_agent()) {
+    } else if (follow_other_agent(result.end_reason)) {
       continue;
     } else {
-      note_unchanged();
-      put_note(Record::Kind::ended, std::max(now_ms(), floor_ms_ + 1), result.end_reason);
-      tip_.reset();
+      end(result.end_reason);
     }
     return result;
   }
 }
 
-// Moves to a later descendant or sibling of the tip, if a former leader has stored one.
-bool ChainWriter::follow_other_agent() {
+void ChainWriter::end(const std::string& reason) {
+  note_unchanged();
+  put_note(Record::Kind::ended, std::max(now_ms(), floor_ms_ + 1), reason);
+  tip_.reset();
+}
+
+// Moves to a later descendant or sibling of the tip, if a former leader has stored one. Corrects
+// `end_reason` if the cluster is ahead because an increment was lost.
+bool ChainWriter::follow_other_agent(std::string& end_reason) {
   const Record own = tip_->record;
   const Anchor from =
       own.sequence == 0 ? *tip() : Anchor{tip_->chain, own.sequence - 1, own.parent};
@@ -115,6 +121,9 @@ bool ChainWriter::follow_other_agent() {
   const Record* last = nullptr;
   for (size_t i = 0; i < records.size(); ++i) {
     if (reachable[i] && records[i].is_increment() && records[i] > own) last = &records[i];
+  }
+  if (last == nullptr && !records.empty() && records.back().sequence > own.sequence) {
+    end_reason = missing_increment_text(own.stamp.time_ms);
   }
   return last != nullptr && load_tip(tip_->chain, *last);
 }

@@ -27,6 +27,8 @@ class ChainWriter {
   void start();
   // Stores the next increment, if there is one. Requires a tip. After `ended` there is none.
   Advance advance();
+  // Notes why the chain ends. Requires a tip, and leaves none.
+  void end(const std::string& reason);
 
   // The last stored increment; null without a chain.
   std::optional<Anchor> tip() const;
@@ -49,7 +51,7 @@ class ChainWriter {
   std::string name_of(uint64_t chain, const Record& record) const;
   Record put_note(Record::Kind kind, uint64_t time_ms, const std::string& text) const;
   void note_unchanged();
-  bool follow_other_agent();
+  bool follow_other_agent(std::string& end_reason);
 
   const Repository& repository_;
   BackupSource& source_;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "backup/chain_check.h"
 #include "backup/restore_points.h"
 #include "backup/stream_upload.h"
 #include "repository/memory_store.h"
@@ -165,7 +166,36 @@ TEST_F(ChainWriterTest, NeverContinuesBehindAMissingIncrement) {
   store_->remove(
       object_name(ChainRecord{kChainCluster, anchor_.chain, newest_point().increments.at(1)}));
   writer_.resume(anchor_);
-  EXPECT_EQ(writer_.advance().kind, Advance::Kind::ended);
+  EXPECT_TRUE(writer_.advance().end_reason.ends_with("is missing"));
+}
+
+TEST_F(ChainWriterTest, ChecksFindEveryDamagedObjectInRotation) {
+  for (size_t i = 0; i < kIncrementsPerCheck + 5; ++i) {
+    source_.changes += "x";
+    writer_.advance();
+  }
+  const RestorePoint point = newest_point();
+  const auto increment = [&](size_t i) {
+    return object_name(ChainRecord{kChainCluster, anchor_.chain, point.increments.at(i)});
+  };
+  const auto two_checks = [&](ChainCheck& check) {
+    const std::string first = check.find_damage(point.full, writer_.tip().value());
+    return first.empty() ? check.find_damage(point.full, writer_.tip().value()) : first;
+  };
+  for (const std::string& name :
+       {object_name(point.full), object_name(Piece{kChainCluster, point.full.stamp, 0}),
+        increment(0), increment(kIncrementsPerCheck + 4)}) {
+    ChainCheck check(repository_);
+    EXPECT_EQ(two_checks(check), "");
+    const std::string intact = store_->objects.at(name);
+    store_->objects[name].back() ^= 1;
+    EXPECT_NE(two_checks(check).find(name + " is corrupt"), std::string::npos) << name;
+    store_->remove(name);
+    EXPECT_TRUE(two_checks(check).ends_with("is missing")) << name;
+    store_->objects[name] = intact;
+  }
+  store_->objects[increment(kIncrementsPerCheck)].back() ^= 1;
+  EXPECT_EQ(ChainCheck(repository_).find_damage(point.full, writer_.tip().value()), "");
 }
 
 TEST_F(ChainWriterTest, RecordsTheEndOfAChain) {

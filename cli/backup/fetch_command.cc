@@ -53,16 +53,44 @@ void check_cluster_choice(Context& context, const std::vector<RestorePoint>& poi
                 << " clusters; using " << cluster_text(cluster) << " (see --cluster-id)\n";
 }
 
-// A point from a wrong clock must not pass for the newest, but this machine's may be the wrong one.
-void warn_of_future_points(Context& context, const History& history) {
+uint64_t newest_stamp_ms(const History& history) {
   uint64_t newest_ms = history.fulls.back().stamp.time_ms;
   for (const auto& [chain, records] : history.chains) {
     for (const Record& record : records) newest_ms = std::max(newest_ms, record.stamp.time_ms);
   }
-  if (!is_in_future(newest_ms)) return;
+  return newest_ms;
+}
+
+// A point from a wrong clock must not pass for the newest, but this machine's may be the wrong one.
+void check_future_times(Context& context, uint64_t at_ms, uint64_t newest_ms) {
+  constexpr uint64_t kLongestLeadMs = uint64_t{5} * 60'000;
+  if (context.has("at") && at_ms > std::max(now_ms() + kLongestLeadMs, newest_ms)) {
+    throw Failure(kUsage, "--at " + utc_text(at_ms) + " is in the future; it is now " +
+                              utc_text(now_ms()) +
+                              ". Check the time zone, or omit --at for the newest point");
+  }
+  if (context.has("at") || !is_in_future(newest_ms)) return;
   context.err() << "greyctl: warning: ignoring points that are dated in the future; if this "
                    "machine's clock is wrong, pass --at "
-                << utc_text(newest_ms) << " or later\n";
+                << utc_text(newest_ms) << '\n';
+}
+
+void warn_of_unusable_increments(Context& context, const History& history, uint64_t after_ms,
+                                 uint64_t at_ms) {
+  const auto is_better = [&](const Record& record) {
+    return record.stamp.time_ms > after_ms && record.stamp.time_ms <= at_ms;
+  };
+  for (const auto& [chain, records] : history.chains) {
+    if (history.has_base(chain) || std::ranges::none_of(records, is_better)) continue;
+    context.err() << "greyctl: warning: using an older point, because "
+                  << no_base_text(records.front(), records.back()) << '\n';
+  }
+}
+
+Failure broken_chain_failure(const Repository& repository, const std::string& problem,
+                             uint64_t intact_ms) {
+  return {kFailed, problem + ". " + new_chain_advice(repository.location()) +
+                       ". The last intact point is --at " + utc_text(intact_ms)};
 }
 
 RestorePoint choose_point(Context& context, const Repository& repository, uint64_t at_ms) {
@@ -73,13 +101,14 @@ RestorePoint choose_point(Context& context, const Repository& repository, uint64
   }
   std::vector<RestorePoint> points;
   uint64_t oldest_ms = kLatest;
+  uint64_t newest_ms = 0;
   for (History& history : histories) {
     oldest_ms = std::min(oldest_ms, history.fulls.front().stamp.time_ms);
-    list_chains_for(repository.store(), history, at_ms);
-    if (!context.has("at")) warn_of_future_points(context, history);
+    list_all_chains(repository.store(), history);
+    newest_ms = std::max(newest_ms, newest_stamp_ms(history));
     if (auto point = last_point(history, at_ms)) points.push_back(std::move(*point));
-    history.chains.clear();
   }
+  check_future_times(context, at_ms, newest_ms);
   if (points.empty()) {
     throw Failure(kFailed, "there is no restore point at or before " + utc_text(at_ms) +
                                "; the oldest is " + utc_text(oldest_ms));
@@ -87,10 +116,13 @@ RestorePoint choose_point(Context& context, const Repository& repository, uint64
   const RestorePoint& chosen = *std::ranges::max_element(points, {}, &RestorePoint::time_ms);
   check_cluster_choice(context, points, histories, chosen);
   if (chosen.cut_off_ms) {
-    throw Failure(kFailed, "the point " + utc_text(*chosen.cut_off_ms) +
-                               " cannot be restored, because an earlier increment is missing. "
-                               "The last intact point before it is --at " +
-                               utc_text(chosen.time_ms));
+    throw broken_chain_failure(repository,
+                               "the point " + utc_text(*chosen.cut_off_ms) +
+                                   " cannot be restored, because an earlier increment is missing",
+                               chosen.time_ms);
+  }
+  for (const History& history : histories) {
+    warn_of_unusable_increments(context, history, chosen.time_ms, at_ms);
   }
   return chosen;
 }
@@ -99,7 +131,7 @@ RestorePoint choose_point(Context& context, const Repository& repository, uint64
 std::string gap_warning(const RestorePoint& point, const Manifest& manifest, uint64_t at_ms) {
   const uint64_t wanted_ms = std::min(at_ms, now_ms());
   if (point.lost_next && at_ms > point.unchanged_until_ms) {
-    return "the increment after " + utc_text(point.time_ms) + " is missing, and so are its changes";
+    return missing_increment_text(point.time_ms) + ", and so are its changes";
   }
   constexpr uint64_t kLeastDelayMs = 5000;  // An upload may take longer than a short interval.
   const uint64_t delay_ms = std::max(2 * manifest.interval_ms, kLeastDelayMs);
@@ -135,12 +167,19 @@ void assemble_point(const Repository& repository, const RestorePoint& point,
     return repository.manifest(
         object_name(ChainRecord{full.cluster, full.anchor->chain, increments[i]}));
   };
-  load_in_order(increments.size(), kSmallRequests, load, [&](size_t i, const Manifest& increment) {
+  uint64_t intact_ms = full.stamp.time_ms;
+  const auto use = [&](size_t i, const Manifest& increment) {
     repository.read_stream(full.cluster, increments[i].stamp, increment, feed);
     merge.end_file();
+    intact_ms = increments[i].stamp.time_ms;
     progress.show("Reading " + counted(increments.size(), "increment"),
                   static_cast<double>(i + 1) / static_cast<double>(increments.size()));
-  });
+  };
+  try {
+    load_in_order(increments.size(), kSmallRequests, load, use);
+  } catch (const CorruptObject& corrupt) {
+    throw broken_chain_failure(repository, corrupt.what(), intact_ms);
+  }
   read_full(feed);
   merge.end_file();
 }

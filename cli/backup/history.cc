@@ -11,6 +11,11 @@ const Records& History::records_of(const Full& full) const {
   return chain == chains.end() ? none : chain->second;
 }
 
+bool History::has_base(uint64_t chain) const {
+  return std::ranges::any_of(
+      fulls, [chain](const Full& full) { return full.anchor && full.anchor->chain == chain; });
+}
+
 std::vector<History> list_histories(ObjectStore& store, const std::string& cluster) {
   std::map<std::string, std::vector<Full>> fulls;
   store.list(cluster.empty() ? "full/" : "full/" + cluster + "/", "", [&](std::string_view name) {

@@ -29,6 +29,7 @@ struct History {
 
   // Of the base's chain. Empty for a backup that is not a base.
   const Records& records_of(const Full& full) const;
+  bool has_base(uint64_t chain) const;
 };
 
 // The full backups of `cluster`, or of every cluster if it is empty. Lists no chains.

@@ -88,6 +88,11 @@ int backup_list(Context& context) {
         ranges.size(), kSmallRequests,
         [&](size_t i) { return describe_backup(repository, history.fulls[i], ranges[i]); },
         [&](size_t, ListedBackup row) { rows.push_back(std::move(row)); });
+    for (const auto& [chain, records] : history.chains) {
+      if (history.has_base(chain)) continue;
+      context.err() << "greyctl: warning: " << no_base_text(records.front(), records.back())
+                    << '\n';
+    }
     history.chains.clear();
     if (context.json()) {
       for (const ListedBackup& row : rows) items.push_back(backup_json(row));

@@ -96,17 +96,6 @@ const Full* next_base(const std::vector<Full>& fulls, size_t index) {
 
 }  // namespace
 
-void list_chains_for(ObjectStore& store, History& history, uint64_t at_ms) {
-  std::map<uint64_t, Anchor> earliest;
-  for (const Full* base : recent_bases(history, at_ms)) {
-    Anchor& anchor = earliest.emplace(base->anchor->chain, *base->anchor).first->second;
-    if (base->anchor->sequence < anchor.sequence) anchor = *base->anchor;
-  }
-  for (const auto& [chain, anchor] : earliest) {
-    history.chains[chain] = list_chain_from(store, history.cluster, anchor);
-  }
-}
-
 std::optional<RestorePoint> last_point(const History& history, uint64_t at_ms) {
   std::vector<const Full*> candidates = recent_bases(history, at_ms);
   const auto later = std::ranges::upper_bound(history.fulls, at_ms, {},

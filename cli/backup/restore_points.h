@@ -24,9 +24,6 @@ struct RestorePoint {
   bool lost_next = false;  // It was stored, according to a note or a base, and is missing.
 };
 
-// Lists only the parts of the chains that last_point() needs for `at_ms`.
-void list_chains_for(ObjectStore& store, History& history, uint64_t at_ms);
-
 // The last restore point at or before `at_ms`.
 std::optional<RestorePoint> last_point(const History& history, uint64_t at_ms);
 

@@ -58,7 +58,7 @@ class HistoryTest : public testing::Test {
   // As fetch finds it.
   std::optional<RestorePoint> point_at(uint64_t time_ms) {
     History history = list_history(store_, cluster_);
-    list_chains_for(store_, history, kEpochMs + time_ms);
+    list_all_chains(store_, history);
     return last_point(history, kEpochMs + time_ms);
   }
 

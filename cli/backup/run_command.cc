@@ -85,10 +85,22 @@ void back_up_once(Context& context, const Retention& retention, AgentLog& log,
   if (retention.keep != 0) log.pruned(prune(repository.store(), stored.full, retention));
 }
 
-int retire_repository(Context& context, AgentLog& log) {
-  for (const std::string name : {"every", "keep", "continuous"}) {
-    if (context.has(name)) throw Failure(kUsage, "--retire cannot be combined with --" + name);
+void refuse_other_modes(const Context& context, const std::string& mode) {
+  for (const std::string name : {"every", "keep", "continuous", "retire", "new-chain"}) {
+    if (name == mode || !context.has(name)) continue;
+    throw Failure(kUsage, ("--" + mode).append(" cannot be combined with --").append(name));
   }
+}
+
+int request_new_chain(Context& context, AgentLog& log) {
+  refuse_other_modes(context, "new-chain");
+  close_chain(context.api(), open_repository(context, "to", Repository::IfAbsent::fail).id());
+  log.event("chain_closed", "Ended the chain; a continuous agent starts a new one with a new base");
+  return kDone;
+}
+
+int retire_repository(Context& context, AgentLog& log) {
+  refuse_other_modes(context, "retire");
   const Repository repository = open_repository(context, "to", Repository::IfAbsent::fail);
   Api& api = context.api();
   std::vector<Ticket> agents;
@@ -110,6 +122,7 @@ int backup_run(Context& context) {
   AgentLog log(context.out(), context.err(), context.json());
   context.api();  // Reports bad connection flags before a repository is created.
   if (context.has("retire")) return retire_repository(context, log);
+  if (context.has("new-chain")) return request_new_chain(context, log);
   std::signal(SIGPIPE, SIG_IGN);
   const StopOnSignal signals;
   if (is_scheduled) {
@@ -139,6 +152,8 @@ std::vector<Flag> backup_run_flags() {
        "unstored changes per shard at which the chain ends\n(default: 1GiB)"},
       {"ttl", "TIME", "how long other agents wait after a crash (default: 30s)"},
       key_file_flag(),
+      {"new-chain", "",
+       "take no backup; make the continuous agent start a new\nchain with a new base"},
       {"retire", "", "take no backup; stop the cluster's journal and alerts\nfor this repository"}};
 }
 

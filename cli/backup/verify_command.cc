@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "backup/chain_writer.h"
 #include "backup/repository_flags.h"
 #include "backup/restore_points.h"
 #include "backup/stream_check.h"
@@ -24,6 +25,7 @@ class RepositoryCheck {
   }
 
   void check(const History& history) {
+    listed_ms_ = now_ms();
     for (const Full& full : history.fulls) {
       const std::string name = object_name(full);
       backups_ += check_stream(history.cluster, full.stamp, name, load(name)) ? 1 : 0;
@@ -33,7 +35,7 @@ class RepositoryCheck {
     for (size_t i = 0; i < ranges.size(); ++i) {
       const PointRange& range = ranges[i];
       if (range.cut_off == 0 && !range.lost_last) continue;
-      std::string problem = "the increment after " + utc_text(range.until_ms) + " is missing";
+      std::string problem = missing_increment_text(range.until_ms);
       if (range.cut_off != 0)
         problem += ", so " + counted(range.cut_off, "later point") + " cannot be restored";
       add_problem(object_name(history.fulls[i]), problem);
@@ -55,8 +57,10 @@ class RepositoryCheck {
       for (const std::string& problem : problems_) context_.out() << "Problem: " << problem << '\n';
     }
     if (problems_.empty()) return kDone;
+    const std::string remedy = has_chains_ ? new_chain_advice(repository_.location())
+                                           : "'greyctl backup run' takes a new backup";
     throw Failure(kFailed, "the repository has " + counted(problems_.size(), "problem") +
-                               "; take a new backup, and check the storage");
+                               "; check the storage. " + remedy);
   }
 
  private:
@@ -93,15 +97,29 @@ class RepositoryCheck {
     };
     load_in_order(
         records.size(), kSmallRequests, [&](size_t i) { return load(name_at(i)); }, use);
-    const auto is_its_base = [chain](const Full& full) {
-      return full.anchor && full.anchor->chain == chain;
-    };
-    if (std::ranges::any_of(history.fulls, is_its_base)) return;
+    has_chains_ = true;
+    // A chain's first increment is empty, and all that a crash during the start may leave.
+    if (history.has_base(chain) || (records.size() == 1 && records.front().sequence == 0)) return;
+    const std::string problem = no_base_text(records.front(), records.back());
+    if (!may_get_base(history, records)) {
+      return add_problem(
+          name_at(0),
+          problem +
+              "; it was lost, or its upload was interrupted. If you cannot recover it, delete " +
+              chain_directory(history.cluster, chain));
+    }
     progress_.clear();
-    context_.err() << "greyctl: warning: the increments from "
-                   << utc_text(records.front().stamp.time_ms) << " to "
-                   << utc_text(records.back().stamp.time_ms)
-                   << " have no base; it is still uploading, was interrupted, or is lost\n";
+    context_.err() << "greyctl: warning: " << problem << "; it may still be uploading\n";
+  }
+
+  // An agent that uploads a chain's first base keeps extending that chain, and no other.
+  bool may_get_base(const History& history, const Records& records) const {
+    const uint64_t last_ms = records.back().stamp.time_ms;
+    const auto is_later = [last_ms](const auto& chain) {
+      return chain.second.front().stamp.time_ms > last_ms;
+    };
+    return std::ranges::none_of(history.chains, is_later) &&
+           listed_ms_ < last_ms + 2 * (kUnchangedNoteMs + interval_ms_);
   }
 
   bool check_stream(const std::string& cluster, const Stamp& stamp, const std::string& name,
@@ -110,6 +128,7 @@ class RepositoryCheck {
     try {
       const auto manifest = parse_manifest(loaded.payload);
       if (!manifest) throw CorruptObject(name, "is corrupt: invalid manifest");
+      interval_ms_ = manifest->interval_ms;
       StreamCheck stream(name);
       repository_.read_stream(cluster, stamp, *manifest, [&](std::string_view bytes) {
         stream.feed(bytes);
@@ -129,6 +148,9 @@ class RepositoryCheck {
   uint64_t backups_ = 0;
   uint64_t increments_ = 0;
   uint64_t bytes_ = 0;
+  uint64_t listed_ms_ = 0;
+  uint64_t interval_ms_ = 0;  // Of the last manifest read.
+  bool has_chains_ = false;
   std::vector<std::string> problems_;
 };
 

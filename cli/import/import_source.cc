@@ -1,5 +1,6 @@
 #include "import/import_source.h"
 
+#include <filesystem>
 #include <utility>
 
 #include "encoding.h"
@@ -21,6 +22,15 @@ ImportSource::ImportSource(const Context& context) {
   }
   format_ = json_format.value_or(ImportFormat::detect);
   const std::string source = input_argument(context, "pass a file, a Redis URL, or - for stdin");
+  std::error_code ignored;
+  const bool is_directory = source != "-" && std::filesystem::is_directory(source, ignored);
+  if (is_directory || source.starts_with("s3://")) {
+    const std::string shown = escape_for_display(source);
+    throw Failure(is_directory ? kFailed : kUsage,
+                  shown + (is_directory ? " is a directory" : " is not a file") +
+                      "; if it is a backup repository, run 'greyctl backup fetch --from " + shown +
+                      " --output FILE' and import FILE");
+  }
   if (source.find("://") == std::string::npos) {
     file_.emplace(context, source);
     bytes_ = [this](char* into, size_t size) { return file_->read(into, size); };

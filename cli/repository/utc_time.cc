@@ -22,10 +22,15 @@ int digits_at(std::string_view text, size_t at, size_t count) {
 }
 
 std::optional<std::chrono::minutes> parse_zone(std::string_view zone) {
-  if (zone == "Z" || zone == "z") return std::chrono::minutes(0);
-  if (!has_shape(zone, "+00:00") && !has_shape(zone, "-00:00")) return std::nullopt;
-  if (digits_at(zone, 1, 2) > 23 || digits_at(zone, 4, 2) > 59) return std::nullopt;
-  const std::chrono::minutes offset(digits_at(zone, 1, 2) * 60 + digits_at(zone, 4, 2));
+  if (zone.starts_with(' ')) zone.remove_prefix(1);
+  if (zone == "Z" || zone == "z" || zone == "UTC") return std::chrono::minutes(0);
+  if (!zone.starts_with('+') && !zone.starts_with('-')) return std::nullopt;
+  if (!has_shape(zone.substr(1), "00:00") && !has_shape(zone.substr(1), "0000"))
+    return std::nullopt;
+  const int hours = digits_at(zone, 1, 2);
+  const int minutes = digits_at(zone, zone.size() - 2, 2);
+  if (hours > 23 || minutes > 59) return std::nullopt;
+  const std::chrono::minutes offset(hours * 60 + minutes);
   return zone[0] == '-' ? -offset : offset;
 }
 
@@ -43,15 +48,17 @@ std::string utc_text(uint64_t time_ms) {
 
 std::optional<uint64_t> parse_rfc3339(std::string_view text) {
   namespace chrono = std::chrono;
+  constexpr size_t kSecondsAt = 16;
   constexpr size_t kFractionAt = 19;
-  if (text.size() <= kFractionAt || !has_shape(text.substr(0, 10), "0000-00-00") ||
+  if (text.size() <= kSecondsAt || !has_shape(text.substr(0, 10), "0000-00-00") ||
       std::string_view("Tt ").find(text[10]) == std::string_view::npos ||
-      !has_shape(text.substr(11, 8), "00:00:00")) {
+      !has_shape(text.substr(11, 5), "00:00")) {
     return std::nullopt;
   }
-  size_t zone_at = kFractionAt;
+  const bool has_seconds = has_shape(text.substr(kSecondsAt, 3), ":00");
+  size_t zone_at = has_seconds ? kFractionAt : kSecondsAt;
   std::string fraction;
-  if (text[kFractionAt] == '.' || text[kFractionAt] == ',') {
+  if (has_seconds && text.find_first_of(".,") == kFractionAt) {
     zone_at = std::min(text.find_first_not_of("0123456789", kFractionAt + 1), text.size());
     fraction = text.substr(kFractionAt + 1, zone_at - kFractionAt - 1);
     if (fraction.empty()) return std::nullopt;
@@ -62,7 +69,7 @@ std::optional<uint64_t> parse_rfc3339(std::string_view text) {
       chrono::year(digits_at(text, 0, 4)) / digits_at(text, 5, 2) / digits_at(text, 8, 2);
   const chrono::hours hours(digits_at(text, 11, 2));
   const chrono::minutes minutes(digits_at(text, 14, 2));
-  const chrono::seconds seconds(digits_at(text, 17, 2));
+  const chrono::seconds seconds(has_seconds ? digits_at(text, 17, 2) : 0);
   if (!offset || !date.ok() || hours.count() > 23 || minutes.count() > 59 || seconds.count() > 60) {
     return std::nullopt;
   }

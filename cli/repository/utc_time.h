@@ -13,6 +13,7 @@ namespace greyctl::backups {
 std::string utc_text(uint64_t time_ms);
 
 // Requires a time zone, and rounds down to milliseconds. Null if malformed or before 1970.
+// Also accepts a time without seconds, a space before the zone, and the zones UTC and +0000.
 std::optional<uint64_t> parse_rfc3339(std::string_view text);
 
 }  // namespace greyctl::backups

@@ -5,7 +5,7 @@ import sys
 import time
 from pathlib import Path
 
-from backup_fixture import BackupTest, files_below, rfc3339
+from backup_fixture import BackupTest, files_below, flip_bit, rfc3339
 from harness import PATIENCE_S, main, wait_until
 
 TREE = Path(__file__).resolve().parents[2]
@@ -100,7 +100,44 @@ class AgentTest(BackupTest):
         self.fetch("--at", self.fetch(status=1).stderr.split()[-1])
         agent = self.start_agent(*CONTINUOUS)
         agent.wait_for("backup")
+        self.assertRegex(agent.events("chain_ended")[0]["reason"], "^the increment after .* is missing$")
         self.wait_until_stored()
+
+    def test_a_running_agent_replaces_a_broken_chain(self):
+        agent = self.start_agent(*CONTINUOUS)
+        for number, (damage, word) in enumerate(((Path.unlink, "missing"), (flip_bit, "corrupt")), 1):
+            agent.wait_for("backup", number)
+            older = set(self.increments())
+            for key in "abc":
+                self.put(f"{key}{number}")
+                self.wait_until_stored()
+            agent.pause()
+            damage(sorted(set(self.increments()) - older)[1])
+            refusal = self.fetch(status=1).stderr
+            self.assertIn("--new-chain", refusal)
+            self.fetch("--at", refusal.split()[-1])
+            self.assertEqual(self.differences(), 2)
+            self.assertIn("--new-chain", self.read("verify", status=1).stderr)
+            agent.resume()
+            agent.wait_for("backup", number + 1)
+            self.assertIn(f"is {word}", agent.events("chain_ended")[-1]["reason"])
+            self.wait_until_stored()
+
+    def test_a_lost_base_is_reported(self):
+        self.back_up()
+        agent = self.start_agent(*CONTINUOUS)
+        agent.wait_for("backup")
+        self.put("second")
+        self.wait_until_stored()
+        agent.pause()
+        files_below(self.repository / "full")[-1].unlink()
+        self.assertIn("may still be uploading", self.read("verify").stderr)
+        self.assertIn("have no base", self.read("list").stderr)
+        self.assertIn("using an older point", self.fetch().stderr)
+        agent.resume()
+        agent.wait_for("backup", 2)
+        self.assertIn("have no base", self.read("verify", status=1).stdout)
+        self.assertNotIn("older point", self.fetch().stderr)
 
     def test_a_standby_takes_over_and_a_paused_leader_does_no_harm(self):
         first = self.start_agent(*CONTINUOUS, "--ttl", "6s")
@@ -172,6 +209,10 @@ class AgentTest(BackupTest):
         self.assertEqual(agent.stop(), 0)
         self.assertNotIn("warning", agent.output())
         self.assertEqual(len(json.loads(self.greyctl("cluster", "status", "-o", "json").stdout)["backups"]), 1)
+        agent = self.start_agent(*CONTINUOUS, "--token-file", tokens["backup"])
+        agent.wait_for("leader")
+        self.back_up("--new-chain", "--token-file", tokens["backup"])
+        agent.wait_for("backup")
 
 
 if __name__ == "__main__":

@@ -36,6 +36,10 @@ class RepositoryTest(BackupTest):
         self.assertIn("the oldest is", self.fetch("--at", rfc3339(first - 1), status=1).stderr)
         self.assertIn("no restore point", self.fetch("--at", "1h", status=1).stderr)
         self.assertIn("1 key", self.greyctl("snapshot", "inspect", self.output).stdout)
+        self.assertIn("is in the future", self.fetch("--at", rfc3339(second + 3_600_000), status=2).stderr)
+        self.assertEqual(self.fetched("--at", rfc3339(second + 60_000))["keys"], 2)
+        for source, status in ((self.repository, 1), ("s3://backups/grey", 2)):
+            self.assertIn(f"backup fetch --from {source}", self.greyctl("kv", "import", source, status=status).stderr)
         self.assertEqual(self.reports()[0]["newest_ms"], second)
         for path in [self.repository, self.output, *self.repository.rglob("*")]:
             self.assertEqual(stat.S_IMODE(path.stat().st_mode), 0o700 if path.is_dir() else 0o600, path)
@@ -72,8 +76,10 @@ class RepositoryTest(BackupTest):
         (manifest,) = files_below(self.repository / "full")
         manifest.rename(manifest.with_name("20990101" + manifest.name[8:]))
         self.start_agent("--every", "1h").wait_for("backup")
-        self.assertIn("dated in the future", self.fetch().stderr)
+        warning = self.fetch().stderr
+        self.assertIn("dated in the future", warning)
         self.assertEqual(self.differences(), 0)
+        self.assertIn("full/", self.fetch("--at", warning.split()[-1], status=1).stderr, "it reads the renamed one")
 
     def test_encrypted_and_plain_backups_never_mix(self):
         self.back_up(*self.key_flags("key"))
@@ -119,6 +125,7 @@ class RepositoryTest(BackupTest):
     def test_bad_flags_create_nothing(self):
         (self.directory / "short").write_text("password\n")
         for flags, message in ((["--keep", "0"], "--keep must be"), (["--every", "daily"], "--every must be"),
+                               (["--new-chain", "--retire"], "cannot be combined"),
                                (["--interval", "1s"], "requires --continuous"),
                                (["--continuous", "--max-pause", "1m"], "10ms to 5s"),
                                (self.key_flags("short"), "at least 32")):
