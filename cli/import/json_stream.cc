@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "encoding.h"
+#include "grey/common/text.h"
 
 namespace greyctl {
 namespace {
@@ -12,6 +13,13 @@ constexpr size_t kJsonReadBytes = 64 << 10;
 constexpr size_t kLookaheadBytes = 256;
 // The largest value that a cluster can store is 43 MiB in base64, and the parser holds it twice.
 constexpr size_t kParserMemoryBytes = 192 << 20;
+
+// `rest` starts at the byte that the parser rejected.
+const char* syntax_hint(std::string_view rest) {
+  if (rest.starts_with("\u201C") || rest.starts_with("\u201D")) return "; use straight quotes";
+  const bool is_text = rest.empty() || grey::utf8_sequence_length(rest) > 0;
+  return is_text ? "" : "; the text must be UTF-8 or UTF-16";
+}
 constexpr char kTruncated[] = "the input ends in the middle of the JSON; is it truncated?";
 
 }  // namespace
@@ -70,9 +78,7 @@ boost::json::value JsonStream::parse(bool stops_at_line_end) {
     boost::json::error_code error;
     consume(parser_.write_some(piece.data(), piece.size(), error));
     if (!error) continue;
-    const bool is_ascii = unread().empty() || static_cast<uint8_t>(unread()[0]) < 0x80;
-    throw SourceError("invalid JSON: " + error.message() +
-                      (is_ascii ? "" : "; the text must be UTF-8 or UTF-16"));
+    throw SourceError("invalid JSON: " + error.message() + syntax_hint(unread()));
   }
   return parser_.release();
 }

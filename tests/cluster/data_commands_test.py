@@ -171,6 +171,10 @@ class DataCommandsTest(ClusterTest):
         too_long = base64_lines([(b"bad/d", b""), (b"k" * 40_000, b"")])
         self.assertRegex(self.error(1, "import", stdin=too_long), "line 2, key 'k{100}\\.\\.\\.'.*Imported 1 key")
 
+    def test_import_tells_a_wrong_encoding_from_curly_quotes(self):
+        self.assertIn("must be UTF-8", self.error(1, "import", stdin='{"key":"é","value":"1"}'.encode("cp1252")))
+        self.assertIn("use straight quotes", self.error(1, "import", stdin='{“key”:“a”}'.encode()))
+
     def test_import_from_etcd_and_consul(self):
         self.kv("import", stdin=ETCD_OUTPUT)
         self.assertEqual([self.client.get(key).body for key in ("etcd/a", "etcd/b")], [b"\x00\xff", b""])
