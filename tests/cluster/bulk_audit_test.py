@@ -54,6 +54,12 @@ class Events(BulkAuditTest):
         self.node.call(secret, "DELETE", "/v1/kv?prefix=" + "x" * 400)
         self.assertEqual(self.events("token:long"), [("delete_prefix", "x" * 128 + "...", "ok: deleted 1 key")])
 
+    def test_a_binary_prefix_is_escaped(self):
+        secret = self.writer("binary")
+        self.assertEqual(self.node.call(secret, "PUT", "/v1/kv/%C3%A9%FF%80key").status, 200)
+        self.node.call(secret, "DELETE", "/v1/kv?prefix=%C3%A9%FF%80")
+        self.assertEqual(self.events("token:binary"), [("delete_prefix", r"é\xFF\x80", "ok: deleted 1 key")])
+
     def test_a_timeout_records_the_progress(self):
         secret = self.writer("hasty")
         self.fill("hasty/", STEP_KEYS + 1)

@@ -1,8 +1,10 @@
 #include "access/bulk_delete_log.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "grey/common/client_identity.h"
+#include "grey/common/text.h"
 
 namespace grey::kv {
 namespace {
@@ -14,6 +16,20 @@ constexpr uint64_t kBulkBurstEvents = 100;
 constexpr uint64_t kAlwaysAuditedKeys = 10'000;
 // Escapes can make it six times as long.
 constexpr size_t kMaxBulkObjectBytes = 128;
+
+// JSON would replace all invalid bytes with one character, and so hide which keys were deleted.
+std::string with_binary_escaped(std::string_view bytes) {
+  constexpr std::string_view kHexDigits = "0123456789ABCDEF";
+  std::string text;
+  while (!bytes.empty()) {
+    const size_t length = utf8_sequence_length(bytes);
+    const auto first = static_cast<uint8_t>(bytes[0]);
+    if (length == 0) text += {'\\', 'x', kHexDigits[first >> 4], kHexDigits[first & 15]};
+    text += bytes.substr(0, length);
+    bytes.remove_prefix(std::max<size_t>(length, 1));
+  }
+  return text;
+}
 
 std::string audited_count(uint64_t count, const char* noun, bool is_lower_bound = false) {
   return (is_lower_bound ? "at least " : "") + std::to_string(count) + " " + noun +
@@ -36,7 +52,8 @@ BulkDeleteLog::BulkDeleteLog(AccessShared* access)
 }
 
 void BulkDeleteLog::record(const KvBulkDelete& report, std::string_view address) {
-  const std::string object = redact_secrets(text_of(report.object), kMaxBulkObjectBytes);
+  const std::string object =
+      with_binary_escaped(redact_secrets(text_of(report.object), kMaxBulkObjectBytes));
   if (!admits(report)) {
     if (report.outcome == KvBulkOutcome::started || merge(report, address, object)) return;
   }
