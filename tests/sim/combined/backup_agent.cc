@@ -1,6 +1,7 @@
 #include "combined/backup_agent.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <memory>
 #include <utility>
 
@@ -13,6 +14,8 @@ namespace grey::sim {
 namespace {
 
 constexpr uint64_t kChainTimeoutMs = 4'000;
+// Longer than a transfer waits for a silent node, and shorter than the election timeout.
+constexpr uint64_t kFenceDelayNs = 900'000'000;
 constexpr size_t kSmallSortBytes = 2'000;
 
 class MemoryScratch final : public greyctl::Scratch {
@@ -83,6 +86,25 @@ BackupAgent::BackupAgent(SimCluster* cluster, ChangeObserver* truth)
   request_.max_pause_ms = random_.chance(30) ? random_.between(10, 30) : 200;
   request_.limit_bytes = random_.chance(30) ? random_.between(2'000, 20'000) : UINT64_MAX;
   request_.retention_ms = random_.chance(20) ? 2'000 : 3'600'000;
+  const bool breaks_holds = random_.chance(25);
+  if (breaks_holds) request_.max_pause_ms = 2'000;
+  cuts_.on_first_fence = [this, breaks_holds](uint32_t shard) {
+    if (!breaks_holds || stopping_ || !random_.chance(30)) return;
+    cluster_->after_ms(0, [this, shard] { break_hold(shard); });
+  };
+}
+
+// The shard's next leader accepts writes, while a paused node delays the fences of other shards.
+void BackupAgent::break_hold(uint32_t shard) {
+  const uint32_t leader = cluster_->leader_of(shard + 1);
+  if (leader == 0) return;
+  const uint32_t paused = leader % cluster_->size() + 1;
+  const uint32_t machine = paused % cluster_->size() + 1;
+  if (SimDaemon* daemon = cluster_->daemon(paused)) {
+    daemon->process()->pause_until(cluster_->world().now_ns() + kFenceDelayNs);
+  }
+  const boost::json::object order = {{"to", "node-" + std::to_string(machine)}, {"shard", shard}};
+  cluster_->command(cluster_->daemon(leader), "transfer", serialize(order));
 }
 
 void BackupAgent::start() {

@@ -31,6 +31,7 @@ class BackupAgent {
     size_t first_increment;  // to be merged with it
   };
 
+  void break_hold(uint32_t shard);
   void step();
   void request(KvChainVerb verb);
   void received(KvChainVerb verb, uint64_t sent_at, const ChainResponse& response);

@@ -1,7 +1,6 @@
 #include "combined/cut_recorder.h"
 
 #include <algorithm>
-#include <ranges>
 
 #include "grey/glue/mark.h"
 #include "shard/journal_records.h"
@@ -24,6 +23,7 @@ void CutRecorder::applied(uint32_t shard, const CommittedEntry& entry, const Ent
   const ByteView command = view_of(entry.payload);
   if (!kv::is_fence(command) || !kv::decode_fence(command, &fence).ok() || !fence.holds) return;
   check_journal_size(replay);
+  if (!cuts_.contains(fence.id)) on_first_fence(shard);
   ShardCut& cut = cuts_[fence.id][shard] = {};
   unchanged_.at(shard).push_back(&cut);
   cut.committed_at = entries_;
@@ -51,10 +51,9 @@ void CutRecorder::check_journal_size(const ShardReplay& replay) {
     (void)kv::decode_journal_table(view_of(found->second), &table);
   }
   uint64_t bytes = 0;
-  for (const auto& [key, piece] :
-       std::ranges::subrange(records.lower_bound(kv::journal_key_after(0)),
-                             records.lower_bound(kv::journal_end_key()))) {
-    bytes += key.size() + piece.size();
+  const auto end = records.lower_bound(kv::journal_end_key());
+  for (auto piece = records.lower_bound(kv::journal_key_after(0)); piece != end; ++piece) {
+    bytes += piece->first.size() + piece->second.size();
   }
   if (bytes == table.stored_bytes()) return;
   cluster_->fail("a journal takes " + std::to_string(bytes) + " bytes, but its table counts " +
@@ -67,13 +66,13 @@ bool CutRecorder::has(const kv::FenceId& cut) const {
 }
 
 BackedUpKeys CutRecorder::content_at(const kv::FenceId& cut) const {
-  const auto shards = cuts_.at(cut) | std::views::values;
+  const auto& shards = cuts_.at(cut);
   std::map<kv::TxnId, kv::Branch> decisions;
-  for (const ShardCut& shard : shards) {
+  for (const auto& [number, shard] : shards) {
     decisions.insert(shard.decisions.begin(), shard.decisions.end());
   }
   BackedUpKeys content;
-  for (const ShardCut& shard : shards) {
+  for (const auto& [number, shard] : shards) {
     Writes keys = shard.keys;
     for (const auto& [id, branches] : shard.locks) {
       if (!decisions.contains(id)) continue;

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -27,6 +28,9 @@ using BackedUpKeys = std::map<std::string, BackedUpKey>;
 class CutRecorder {
  public:
   CutRecorder(SimCluster* cluster, ChangeObserver* truth);
+
+  // Called with the shard that commits a cut's fence before all others.
+  std::function<void(uint32_t shard)> on_first_fence;
 
   // Counts the entries that have been committed, in any shard.
   uint64_t now() const { return entries_; }
