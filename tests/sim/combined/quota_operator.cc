@@ -36,6 +36,10 @@ void QuotaOperator::start() {
 void QuotaOperator::act(const std::string& action, const std::string& arguments,
                         const std::function<void(const std::string&)>& done) {
   SimDaemon* daemon = cluster_->any_daemon(&random_);
+  // After a recovery, most machines can be blank, and waiting for them would outlast the run.
+  const bool is_blank = daemon && cluster_->is_blank(daemon->process()->node()->number());
+  const uint32_t leader = cluster_->leader_of(0);
+  if (is_listing_ && is_blank && leader != 0) daemon = cluster_->daemon(leader);
   const auto ended = [=, this](const std::string& body) {
     cluster_->trace("operator: " + action + " " + arguments + ": " +
                     (body.empty() ? "failed" : body));
