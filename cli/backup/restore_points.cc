@@ -28,8 +28,9 @@ Records path_to(const Anchor& anchor, const Records& records, size_t last) {
 }
 
 bool has_increment(const Records& records, uint64_t sequence, uint64_t id) {
-  return std::ranges::any_of(std::ranges::equal_range(records, sequence, {}, &Record::sequence),
-                             [id](const Record& record) { return record.stamp.id == id; });
+  return std::any_of(std::ranges::lower_bound(records, sequence, {}, &Record::sequence),
+                     std::ranges::upper_bound(records, sequence, {}, &Record::sequence),
+                     [id](const Record& record) { return record.stamp.id == id; });
 }
 
 // Whether a note or a base names a missing increment of the base's chain in (after, until].

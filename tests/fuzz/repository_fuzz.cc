@@ -31,9 +31,9 @@ std::vector<std::string> valid_documents() {
           "2026-03-01T14:05:09.25+01:00",
           "[default]\nregion = a\ns3 =\n  addressing_style = path\n",
           "<Error><Code>SlowDown</Code><Message>a &amp; &#98;</Message><Region>r</Region></Error>",
-          "<?xml version=\"1.0\"?><ListBucketResult><EncodingType>url</EncodingType>"
-          "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"
-          "<Contents><Key>a+%2F</Key></Contents></ListBucketResult>"};
+          ("<?xml version=\"1.0\"?><ListBucketResult><EncodingType>url</EncodingType>"
+           "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"
+           "<Contents><Key>a+%2F</Key></Contents></ListBucketResult>")};
 }
 
 void check(const std::string& input) {

@@ -156,9 +156,9 @@ void list_for_link(Loop* loop, const FencedView& view, const FenceId& fence,
 }
 
 void read_journal_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                       std::string start, std::function<void(ViewPage)> done) {
+                       const std::string& start, std::function<void(ViewPage)> done) {
   std::make_shared<JournalPageReader>(host, loop, view.view, shard, std::move(done))
-      ->read_from(std::max(std::move(start), journal_key_after(0)));
+      ->read_from(std::max(start, journal_key_after(0)));
 }
 
 }  // namespace grey::kv

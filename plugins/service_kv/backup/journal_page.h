@@ -27,7 +27,7 @@ void list_for_link(Loop* loop, const FencedView& view, const FenceId& fence,
 // Reads about half a MiB of changes, or one large one, from the engine key `start`. The page's
 // `last` is the start of the next page.
 void read_journal_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                       std::string start, std::function<void(ViewPage)> done);
+                       const std::string& start, std::function<void(ViewPage)> done);
 
 }  // namespace grey::kv
 
