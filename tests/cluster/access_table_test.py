@@ -36,6 +36,7 @@ ROLES = {
     "reads-and-writes-all": (READ_WRITE_ALL, {"read": [""], "write": [""]}),
     "monitor": (CLUSTER_READ, {"cluster": "read"}),
     "operator": (CLUSTER_WRITE, {"cluster": "write"}),
+    "operator-reads-all": (READ_ALL | CLUSTER_WRITE, {"read": [""], "cluster": "write"}),
     "all-but-admin": (ALL_BUT_ADMIN, {"read": [""], "write": [""], "cluster": "write"}),
 }
 
@@ -137,8 +138,8 @@ ROUTES = [
     Route("DELETE", "/v1/access/roles/{name}", ADMIN, "/v1/access/roles/unused"),
     Route("GET", "/v1/access/tokens", ADMIN),
     Route("POST", "/v1/access/tokens", ADMIN, body={"name": "new", "roles": ["admin"]}),
-    Route("DELETE", "/v1/access/tokens/{name}", ADMIN, "/v1/access/tokens/unused"),
     Route("POST", "/v1/access/rotate-token", ADMIN, body={"name": "unused"}),
+    Route("DELETE", "/v1/access/tokens/{name}", ADMIN, "/v1/access/tokens/unused"),
     Route("GET", "/v1/access/grants", ADMIN),
     Route("POST", "/v1/access/grants", ADMIN, body={"identity": "cert:new", "roles": ["admin"]}),
     Route("DELETE", "/v1/access/grants/{identity}", ADMIN, "/v1/access/grants/cert:unused"),

@@ -335,6 +335,8 @@ class Responses(AccessTest):
                 ("watchKeys", None, {"key": "a"}), ("listJobs", None, {}), ("updateSettings", {}, {}),
                 ("setRole", {"name": "a"}, {})):
             client.expect(503, name, body, timeout="200ms", **arguments)
+        response = self.node.call(self.cluster.admin, "DELETE", "/v1/kv?prefix=a+b&timeout=200ms")
+        self.contract.check_response("deletePrefix", response)
 
     def recovery(self):
         client = self.client

@@ -56,7 +56,7 @@ class Document(AccessTest):
                       {"put": {**put, "ttl": "1"}}, {"put": {**put, "ttl": "1s", "lease": "ab" * 16}}]
         bodies = {
             "runBatch": [{}, *({"ops": [each]} for each in [*operations, {"add": {"key": "a", "by": 1}}])],
-            "runTransaction": [{"if": [{"key": "a"}]}, {"if": [{"key": "a", "revision": 2}]},
+            "runTransaction": [{"if": [{"key": "a"}]}, {"if": [{"key": "a", "revision": -2}]},
                                *({"then": [each]} for each in [*operations, {"put": {**put, "if_match": "2"}}])],
             "addMember": [{}], "transferLeadership": [{"shard": "some"}], "updateSettings": [{"shards": 1}],
             "planRecovery": [{"lost": []}], "setRole": [{"name": "a b"}], "createToken": [{"name": "a", "roles": []}],
