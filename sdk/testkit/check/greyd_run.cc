@@ -16,6 +16,7 @@
 #include <functional>
 #include <sstream>
 #include <thread>
+#include <vector>
 
 namespace grey::testkit {
 namespace {
@@ -39,17 +40,23 @@ std::string find_greyd() {
   return "greyd";
 }
 
-// Of this machine, to listen on. Somebody else may take it first, which greyd would tell.
-std::string free_address() {
-  const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in own{};
-  own.sin_family = AF_INET;
-  own.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof(own);
-  (void)::bind(fd, reinterpret_cast<sockaddr*>(&own), size);
-  (void)::getsockname(fd, reinterpret_cast<sockaddr*>(&own), &size);
-  ::close(fd);
-  return "\"127.0.0.1:" + std::to_string(ntohs(own.sin_port)) + "\"";
+// Distinct loopback addresses to listen on: each probe stays bound until all are chosen. Another
+// process may take one first, which greyd reports.
+std::vector<std::string> free_addresses(size_t count) {
+  std::vector<std::string> addresses;
+  std::vector<int> probes;
+  while (addresses.size() < count) {
+    const int fd = probes.emplace_back(::socket(AF_INET, SOCK_STREAM, 0));
+    sockaddr_in own{};
+    own.sin_family = AF_INET;
+    own.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof(own);
+    (void)::bind(fd, reinterpret_cast<sockaddr*>(&own), size);
+    (void)::getsockname(fd, reinterpret_cast<sockaddr*>(&own), &size);
+    addresses.push_back("\"127.0.0.1:" + std::to_string(ntohs(own.sin_port)) + "\"");
+  }
+  for (const int fd : probes) ::close(fd);
+  return addresses;
 }
 
 std::string quoted(const std::string& text) {
@@ -103,12 +110,13 @@ std::string GreydRun::copy_plugin() {
 std::string GreydRun::write_config() {
   const PluginDescriptor& descriptor = *job_.plugin.descriptor;
   const std::string copied = copy_plugin();
-  const std::string raft = free_address();
+  const std::vector<std::string> addresses = free_addresses(4);
+  const std::string& raft = addresses[0];
   std::string config = job_.folder + "/greyd.yaml";
   std::ofstream out(config);
   out << "node: {id: check, data_dir: " << quoted(job_.folder + "/data") << "}\n"
-      << "network: {api_addr: " << free_address() << ", raft_addr: " << raft
-      << ", gossip_addr: " << free_address() << ", metrics_addr: " << free_address() << "}\n"
+      << "network: {api_addr: " << addresses[1] << ", raft_addr: " << raft
+      << ", gossip_addr: " << addresses[2] << ", metrics_addr: " << addresses[3] << "}\n"
       << "cluster: {bootstrap_peers: [" << raft << "]}\n"
       << "plugins:\n  path: [" << (copied.empty() ? "" : quoted(copied)) << "]\n  "
       << descriptor.kind << ": [" << descriptor.name << "]\n  options:\n    " << descriptor.name
