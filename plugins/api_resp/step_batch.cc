@@ -57,8 +57,7 @@ void StepBatch::add(BatchMember member) {
     bytes_ += step.key.size() + step.value.size();
     if (step.verb == KvTxnVerb::get) read_keys_.insert(step.key.text());
   }
-  const std::optional<uint32_t> shard = common_shard(*member.work);
-  members_.push_back({std::move(member), shard});
+  members_.push_back(std::move(member));
 }
 
 void StepBatch::start() {
@@ -87,13 +86,15 @@ size_t StepBatch::next_group_size() const {
   size_t size = 0;
   size_t size_without_locks = 1;
   size_t writes = 0;
-  bool has_one_shard = true;
-  for (const Member& member : members_) {
+  // Not cached, because a shard may split while the members wait.
+  const std::optional<uint32_t> shard = common_shard(*members_.front().work);
+  bool has_one_shard = shard.has_value();
+  for (const BatchMember& member : members_) {
     const Plan& plan = member.work->plan();
     if (!may_repeat_keys_ && std::ranges::any_of(plan.steps, repeats)) break;
     ++size;
     if (plan.writes()) ++writes;
-    has_one_shard = has_one_shard && member.shard && member.shard == members_.front().shard;
+    has_one_shard = has_one_shard && common_shard(*member.work) == shard;
     if (has_one_shard || writes == 0) {
       size_without_locks = size;
     } else if (!settings.is_bulk_load(members_.size())) {
@@ -105,7 +106,7 @@ size_t StepBatch::next_group_size() const {
 
 void StepBatch::run_first_alone() {
   if (singles_ != 0) --singles_;
-  Member member = take_first();
+  BatchMember member = take_first();
   member.work->begin([self = shared_from_this(), done = std::move(member.done)] {
     done();
     self->run_next();
@@ -137,7 +138,7 @@ void StepBatch::submit(bool abort_on_error) {
 void StepBatch::ended(const KvTxnResponse& response) {
   if (response.code == KvCode::unknown_outcome && writes_) {
     for (size_t i = 0; i < group_size_; ++i) {
-      const Member member = take_first();
+      const BatchMember member = take_first();
       const KvCode code = member.work->plan().writes() ? response.code : KvCode::busy;
       member.work->reply.error(error_text(code, response.message));
       member.done();
@@ -155,7 +156,7 @@ void StepBatch::ended(const KvTxnResponse& response) {
     return run_again(response);
   }
   for (size_t i = 0; i < group_size_; ++i) {
-    Member member = take_first();
+    BatchMember member = take_first();
     const size_t count = member.work->plan().steps.size();
     member.work->conclude(results.first(count), std::move(member.done));
     results = results.subspan(count);
@@ -181,8 +182,8 @@ void StepBatch::run_group_singly() {
   run_next();
 }
 
-StepBatch::Member StepBatch::take_first() {
-  Member member = std::move(members_.front());
+BatchMember StepBatch::take_first() {
+  BatchMember member = std::move(members_.front());
   members_.pop_front();
   return member;
 }

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string_view>
 #include <vector>
@@ -26,10 +25,6 @@ class StepBatch final : public std::enable_shared_from_this<StepBatch> {
   void start();
 
  private:
-  struct Member : BatchMember {
-    std::optional<uint32_t> shard;  // of all its keys
-  };
-
   void run_next();
   size_t next_group_size() const;
   void run_first_alone();
@@ -38,11 +33,11 @@ class StepBatch final : public std::enable_shared_from_this<StepBatch> {
   void ended(const KvTxnResponse& response);
   void run_again(const KvTxnResponse& response);
   void run_group_singly();
-  Member take_first();
+  BatchMember take_first();
 
   Context* const context_;
   Loop* const loop_;
-  std::deque<Member> members_;  // that have not ended
+  std::deque<BatchMember> members_;  // that have not ended
   // A transaction has one event per key, so it may write a key twice only if that is not watched.
   bool may_repeat_keys_ = false;
   size_t singles_ = 0;  // so many of the next members run alone
