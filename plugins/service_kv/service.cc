@@ -24,6 +24,7 @@
 #include "recovery/recovery.h"
 #include "request/engine_flusher.h"
 #include "shard/value_record.h"
+#include "split/split_driver.h"
 
 namespace grey::kv {
 namespace {
@@ -136,6 +137,9 @@ void KvPlugin::make_components() {
   control_ = parts.add<Control>(
       &shared_, [this](auto topology, auto replicas) { begin(topology, std::move(replicas)); },
       [this](const auto& topology) { set_topology(topology); });
+  shared_.drive_split = [this](Router* router, ShardReplica* replica) {
+    SplitDriver::start(router, control_, replica);
+  };
   auto* split_guard = parts.add<SplitGuard>(host(), yaml_.peers);
   initial_data_ = parts.add<InitialData>(host(), shared_.storage);
   genesis_ = parts.add<Genesis>(

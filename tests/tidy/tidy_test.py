@@ -18,7 +18,8 @@ SDK = re.compile(r"^grey/")
 # Within a plugin, where its README says so: what stands below does not know what stands above.
 LAYERS = {
     "plugins/consensus_raft": ["core", "log", "sharing", "driver", "upkeep"],
-    "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "backup",
+    "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "split",
+                           "backup",
                            "cluster", "events", "sampling", "diagnostics", "upkeep", "recovery", "quota",
                            "access"],
 }

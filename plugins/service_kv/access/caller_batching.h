@@ -19,8 +19,8 @@ class CallerBatching final : public InterfaceOf<KvBatching> {
 
   // Keys of one slot share a shard, whatever the number of shards turns out to be.
   uint32_t shard_of(ByteView key) noexcept override {
-    const uint32_t shards = client_->router()->shards();
-    return shards == 0 ? slot_of(key) : kv::shard_of(key, shards);
+    const Router* router = client_->router();
+    return router->shards() == 0 ? slot_of(key) : router->map().group_of(key);
   }
   uint32_t has_watch_flags() noexcept override {
     return accepts_watch_flags(*client_->router()) ? 1 : 0;

@@ -97,7 +97,9 @@ void sample_operation(ClientContext* client, ByteView key, bool is_write, uint64
   sampler->record_client(authorizer.principal().identity, authorizer.presented()->address,
                          is_write);
   if (key.size == 0 || key.size > client->service->shared->max_key_bytes) return;
-  sampler->record_key(text_of(key), shard_of(key, client->router()->shards()), is_write);
+  const Router* router = client->router();
+  if (router->shards() == 0) return;
+  sampler->record_key(text_of(key), shard_of_group(router->map().group_of(key)), is_write);
 }
 
 // Which branch will run is not known yet, so the first one with operations counts.
@@ -155,11 +157,10 @@ void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
 // Counted here because plugins' listings of their namespaces use RangeJob too.
 void count_listing(Router* router, const KvRangeRequest& request) {
   if (!router->serving()) return;
-  const auto only = shard_of_range(request.start, request.end, router->shards());
-  const uint32_t end = only ? *only + 1 : router->shards();
+
   const uint64_t now_ns = router->own_loop()->now_ns();
-  for (uint32_t shard = only.value_or(0); shard < end; ++shard) {
-    router->shard_load()->count(group_of_shard(shard), false, now_ns);
+  for (const uint32_t group : router->map().groups_of_range(request.start, request.end)) {
+    router->shard_load()->count(group, false, now_ns);
   }
 }
 

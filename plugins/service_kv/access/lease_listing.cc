@@ -130,7 +130,7 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     }
     std::ranges::copy(id, id_.begin());
     RecordWalk home;
-    home.groups = {home_of(id_, router_->shards())};
+    home.groups = {home_of(id_, router_->map())};
     home.prefix = lease_key(id_);
     home.deadline_ns = walk_.deadline_ns;
     home.visit = [this](std::string_view, ByteView value, ShardTime now) {
@@ -243,7 +243,7 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     }
     for (uint32_t shard = 0; shard < router_->shards(); ++shard) {
       const uint32_t group = group_of_shard(shard);
-      if (group == home_of(id_, router_->shards()) || std::ranges::count(lease_->groups, group)) {
+      if (group == home_of(id_, router_->map()) || std::ranges::count(lease_->groups, group)) {
         walk_.groups.push_back(group);
       }
     }

@@ -202,7 +202,7 @@ uint32_t Namespaces::write_quorum(Loop* loop) noexcept {
   const Topology* topology = router ? router->current_topology().get() : nullptr;
   if (!topology || !topology->knows_placement()) return 0;
   uint32_t lowest = UINT32_MAX;
-  for (uint32_t group = kControlGroup + 1; group < topology->groups(); ++group) {
+  for (const uint32_t group : topology->map.live()) {
     uint32_t voters = 0;
     for (const ReplicaPlacement& replica : topology->placement(group)) {
       if (replica.role == ReplicaRole::voter) ++voters;

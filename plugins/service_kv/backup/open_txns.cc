@@ -76,7 +76,7 @@ void overlay_writes(OverlayView* overlay, const std::vector<KeyWrite>& writes,
     records.clear();
   }
   if (!journal_revision) return;
-  write_journal_pieces(*journal_revision, operations,
+  write_journal_pieces(*journal_revision, operations, false,
                        [overlay](ByteView key, ByteView value, bool) {
                          overlay_operation(overlay, {WriteKind::put, 0, key, value});
                        });

@@ -131,7 +131,10 @@ void Control::read(Status status, const std::shared_ptr<const ControlState>& sta
     const std::string reason = std::string(kForeignEngineProblem) + "; " + kForeignEngineRemedy;
     return host_->request_shutdown(reason.c_str());
   }
-  if (state && state->groups.size() == topology_->groups()) {
+  // Routes are never removed. A state with fewer groups is being replayed, or a recovery has yet to
+  // complete it.
+  if (state && state->groups.size() >= topology_->groups() &&
+      state->shard_map().groups() == state->groups.size()) {
     const bool had_company = founder_has_company(*topology_);
     topology_ =
         make_topology(record_, state, topology_->own_number, topology_->election_timeout_ns);

@@ -23,7 +23,7 @@ Keepers::Keepers(Router* router, Refused refused)
 KeeperStep Keepers::step_of(ShardReplica* replica, uint64_t* term) const {
   KeptGroup now;
   now.status.struct_size = sizeof(now.status);
-  if (!replica->group()) return {};
+  if (!replica->group() || router_->map().is_gone(replica->group_number())) return {};
   replica->group()->status(&now.status);
   if (now.status.role != GroupRole::leader) return {};
   *term = now.status.term;

@@ -31,6 +31,10 @@ GroupStatus group_status_of(const ShardReplica& replica) {
   return status;
 }
 
+bool topology_names_node(const Topology& topology, uint32_t group) {
+  return topology.control->groups[group].on(topology.own_number) != nullptr;
+}
+
 // Without one, a replica cannot vote.
 bool has_intact_log(const ShardReplica& replica) {
   const auto recovery = query_interface<GroupRecovery>(replica.group());
@@ -56,6 +60,7 @@ class Waking final : public ReadDone {
 
 ReplicaAtStart replica_at_start(RouterShared* shared, const Topology& topology, uint32_t group) {
   ReplicaAtStart out;
+  if (topology.map.is_gone(group)) return out;
   ReplicaLog left = ReplicaLog::none;
   out.replica.id = shared->consensus->replica_of(group, &left);
   if (out.replica.id != 0 && left != ReplicaLog::kept)
@@ -94,6 +99,8 @@ void Resident::look_at(ShardReplica* replica) {
   const Topology& topology = *router_->current_topology();
   const ReplicaPlacement* wanted = topology.control->groups[group].on(topology.own_number);
   unwanted_.erase(group);
+  if (!replica->was_examined) return examine(replica);
+  if (topology.map.is_gone(group)) return delete_gone(replica);
   if (replace_if_superseded(replica, wanted)) return;
   if (replica->group()) {
     const GroupStatus status = group_status_of(*replica);
@@ -118,6 +125,54 @@ void Resident::look_at(ShardReplica* replica) {
   const bool failed = left == ReplicaLog::kept && !emptied_.contains(group);
   if (failed || !replica->problem().empty()) return;
   if (wanted && wanted->replica_id > known) open(replica, wanted->replica_id);
+}
+
+// For a group that has appeared since the node started. The flush makes the next start, and the
+// offline tools, find the group in the engine's control state.
+void Resident::examine(ShardReplica* replica) {
+  const uint32_t group = replica->group_number();
+  const auto found = [this, replica, group](const ReplicaAtStart& start) {
+    replica->was_examined = true;
+    if (!stopped_ && router_->serving() && start.replica.id != 0) router_->open(replica, start);
+    ended(group, nullptr, 0, ok_status());
+  };
+  const auto flushed = [this, group, found, topology = router_->current_topology()](Status status) {
+    const auto look_up = [this, group, found, topology] {
+      post(loop_, [found, start = replica_at_start(shared_, *topology, group)] { found(start); });
+    };
+    if (status.ok() && submit(shared_->host->workers(), look_up)) return;
+    ended(group, nullptr, 0, status);
+    if (!stopped_) timer_->arm(loop_->now_ns() + kBusyLookNs);
+  };
+  busy_.insert(group);
+  ReplicaLog left = ReplicaLog::none;
+  const bool is_involved = topology_names_node(*router_->current_topology(), group) ||
+                           shared_->consensus->replica_of(group, &left) != 0;
+  is_involved ? shared_->storage->submit_flush(loop_, completion(flushed)) : found({});
+}
+
+// Consensus drops only a replica that its group has removed, or an empty one. An empty one
+// therefore replaces it first, as after a recovery.
+void Resident::delete_gone(ShardReplica* replica) {
+  const uint32_t group = replica->group_number();
+  const uint64_t empty_id = router_->current_topology()->control->groups[group].next_replica_id;
+  ReplicaLog left = ReplicaLog::none;
+  const uint64_t known = shared_->consensus->replica_of(group, &left);
+  if (!replica->group() && (left == ReplicaLog::none || left == ReplicaLog::dropped)) return;
+  if (replica->durable_lowest_id != empty_id) return persist_superseded(replica, empty_id);
+  if (shared_->has_backup_views && shared_->has_backup_views(group)) return;
+  if (known >= empty_id || left == ReplicaLog::removed)
+    return drop(replica, std::max(known, replica->replica_id()));
+  busy_.insert(group);
+  const auto erased = [this, replica, group, empty_id](Status status) {
+    ErrorText error = empty_error_text();
+    if (status.ok() && !stopped_) status = replica->open(shared_->consensus, {empty_id}, &error);
+    if (status.ok() && !stopped_) return drop(replica, empty_id);
+    ended(group, nullptr, 0, status);
+    if (!stopped_) timer_->arm(loop_->now_ns() + kResidentLookNs);
+  };
+  replica->close(
+      [this, group, erased] { shared_->storage->submit_drop(loop_, group, completion(erased)); });
 }
 
 // Returns true if it has started a step. An empty replica takes the place of the superseded one,

@@ -4,7 +4,7 @@
 // Only the group's own word ever deletes data: its removal, or a later replica for the same node,
 // which is given out only when the group has none there any more. An old control state can at most
 // open an empty replica that nobody adds. The exception is a replica that an operator's recovery
-// has discarded.
+// has discarded, and a group that a split has ended.
 #ifndef GREY_SERVICE_KV_RESIDENT_H_
 #define GREY_SERVICE_KV_RESIDENT_H_
 
@@ -36,6 +36,8 @@ class Resident final : private Task {
  private:
   void run() noexcept override { look(); }
   void look_at(ShardReplica* replica);
+  void examine(ShardReplica* replica);
+  void delete_gone(ShardReplica* replica);
   bool replace_if_superseded(ShardReplica* replica, const ReplicaPlacement* wanted);
   void persist_superseded(ShardReplica* replica, uint64_t lowest_id);
   void open(ShardReplica* replica, uint64_t replica_id);

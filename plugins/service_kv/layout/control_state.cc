@@ -19,6 +19,7 @@ constexpr uint32_t kMaxReplicas = 64;
 constexpr std::string_view kMemberPrefix = "member/";
 constexpr std::string_view kGroupPrefix = "group/";
 constexpr std::string_view kJobPrefix = "job/";
+constexpr std::string_view kSplitPrefix = "split/";
 constexpr std::string_view kSettingPrefix = "setting/";
 constexpr std::string_view kGossipKey = "keys/gossip";
 
@@ -160,7 +161,7 @@ bool decode(WireReader* in, Job* job) {
   job->bytes = in->number<uint64_t>();
   job->note = std::string(in->text());
   return kind >= static_cast<uint8_t>(JobKind::add) &&
-         kind <= static_cast<uint8_t>(JobKind::rotate_key) &&
+         kind <= static_cast<uint8_t>(JobKind::split) &&
          state <= static_cast<uint8_t>(JobState::failed);
 }
 
@@ -256,6 +257,9 @@ std::map<std::string, std::string> encode_control_state(const ControlState& stat
   for (uint32_t group = 0; group < state.groups.size(); ++group) {
     records.emplace(key_of(kGroupPrefix, group), encoded(state.groups[group]));
   }
+  for (const auto& [children, split] : state.splits) {
+    records.emplace(key_of(kSplitPrefix, children), encoded(split));
+  }
   for (const auto& [id, job] : state.jobs) records.emplace(key_of(kJobPrefix, id), encoded(job));
   for (const auto& [name, value] : state.settings) {
     records.emplace(std::string(kSettingPrefix) + name, value);
@@ -284,7 +288,8 @@ Status decode_control_record(std::string_view key, ByteView value, uint64_t revi
     known = begin();
     sound = decode(&in, &member);
   } else if (const auto group = number_in(key, kGroupPrefix)) {
-    if (*group > kSlots) return make_status(StatusCode::corruption, "group number out of range");
+    if (*group >= kMaxGroups)
+      return make_status(StatusCode::corruption, "group number out of range");
     if (state->groups.size() <= *group) state->groups.resize(*group + 1);
     known = begin();
     sound = decode(&in, &state->groups[*group]);
@@ -293,6 +298,9 @@ Status decode_control_record(std::string_view key, ByteView value, uint64_t revi
     job.id = *id;
     known = begin();
     sound = decode(&in, &job);
+  } else if (const auto children = number_in(key, kSplitPrefix)) {
+    known = begin();
+    sound = *children < kMaxGroups && decode(&in, &state->splits[static_cast<uint32_t>(*children)]);
   } else if (key == kGossipKey) {
     known = begin();
     sound = decode(&in, &state->gossip);
@@ -309,8 +317,10 @@ Status decode_control_record(std::string_view key, ByteView value, uint64_t revi
 }
 
 std::string check_control_state(const ControlState& state) {
-  if (state.groups.size() != state.cluster.shards + size_t{1})
-    return "a Raft group has no placement";
+  const ShardMap map = state.shard_map();
+  if (!map.fault().empty()) return map.fault();
+  if (map.groups() > kMaxGroups) return "too many Raft groups";
+  if (state.groups.size() != map.groups()) return "a Raft group has no placement";
   std::set<Uuid> instances;
   std::set<std::string_view> names;
   uint32_t belonging = 0;
@@ -325,6 +335,7 @@ std::string check_control_state(const ControlState& state) {
     return "a cluster must have 1 to " + std::to_string(kMaxMembers) + " members";
   }
   for (uint32_t group = 0; group < state.groups.size(); ++group) {
+    if (map.is_gone(group) && state.groups[group].replicas.empty()) continue;
     if (std::string wrong = check_target(state, group); !wrong.empty()) return wrong;
   }
   return state.gossip.check();

@@ -16,6 +16,7 @@
 #include "grey/status.h"
 #include "layout/genesis_record.h"
 #include "layout/gossip_ring.h"
+#include "layout/shard_map.h"
 
 namespace grey::kv {
 
@@ -26,7 +27,7 @@ inline constexpr std::string_view kClusterRecordKey = "cluster";
 // Record `cluster`. Every change writes it anew, so its revision tells one state from the next.
 struct ClusterWish {
   Uuid cluster_id{};
-  uint32_t shards = 0;
+  uint32_t shards = 0;      // at bootstrap
   uint32_t level = 0;       // of all that is written anywhere (docs/formats/levels.md)
   uint32_t next_level = 0;  // every node prepares for it; 0: none
   uint64_t epoch = 0;       // raised when lost nodes were given up against a quorum
@@ -89,7 +90,8 @@ enum class JobKind : uint8_t {
   give_up = 3,
   replace = 4,
   finalize = 5,
-  rotate_key = 6
+  rotate_key = 6,
+  split = 7,
 };
 enum class JobState : uint8_t { running = 0, done = 1, cancelled = 2, failed = 3 };
 inline constexpr size_t kKeptJobs = 1000;
@@ -116,6 +118,7 @@ struct ControlState {
   ClusterWish cluster;
   std::map<uint32_t, Member> members;           // by number
   std::vector<GroupTarget> groups;              // by group, the control group first
+  Splits splits;
   std::map<uint64_t, Job> jobs;                 // by id
   std::map<std::string, std::string> settings;  // records `setting/NAME`, of `cluster set`
   GossipRing gossip;                            // record `keys/gossip`, secret
@@ -124,6 +127,8 @@ struct ControlState {
   const Member* member(uint32_t number) const;                 // also one that is gone; else null
   const Member* member_named(std::string_view node_id) const;  // that belongs; else null
   uint32_t active_members() const;                             // how many there are
+  // Builds it, which takes time linear in the groups. A Topology has one ready.
+  ShardMap shard_map() const { return ShardMap(cluster.shards, splits); }
 };
 
 // The records by key, without the control group's own prefixes in the engine.

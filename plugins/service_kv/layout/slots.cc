@@ -50,7 +50,7 @@ uint32_t shard_of(ByteView key, uint32_t shards) {
   return slot_of(key) * shards / kSlots;
 }
 
-std::optional<uint32_t> shard_of_range(ByteView start, ByteView end, uint32_t shards) {
+std::optional<uint32_t> slot_of_range(ByteView start, ByteView end) {
   const ByteView tag = hashed_part(start);
   if (tag.size == start.size || end.size == 0) return std::nullopt;
   // The first key after all that begin like `start` up to its closing brace.
@@ -58,7 +58,7 @@ std::optional<uint32_t> shard_of_range(ByteView start, ByteView end, uint32_t sh
       string_of({start.data, static_cast<uint64_t>(tag.data + tag.size - start.data)});
   limit.push_back('}' + 1);
   if (text_of(end) > limit) return std::nullopt;
-  return shard_of(start, shards);
+  return slot_of(start);
 }
 
 }  // namespace grey::kv

@@ -22,7 +22,7 @@ GroupOptions Topology::options_of(uint32_t group, uint64_t replica_id, bool foun
   options.replicas = placement(group).data();
   options.replica_count = static_cast<uint32_t>(placement(group).size());
   const uint64_t begin_index = record.begin_index();
-  if (group != kControlGroup && begin_index != 0) {
+  if (group != kControlGroup && map.parent_of(group) == 0 && begin_index != 0) {
     options.begin_index = begin_index;
     options.begin_term = kBeginTerm;
   }
@@ -51,6 +51,7 @@ std::shared_ptr<const Topology> make_topology(const GenesisRecord& record,
   auto topology = std::make_shared<Topology>();
   topology->record = record;
   topology->control = std::move(control);
+  topology->map = topology->control->shard_map();
   topology->own_number = own_number;
   topology->election_timeout_ns = election_timeout_ns;
   for (const auto& [number, member] : topology->control->members) {

@@ -17,11 +17,14 @@ struct Topology {
   GenesisRecord record;
   std::shared_ptr<const ControlState> control;
   std::vector<const Member*> members;  // of `control`, that belong; in order of number
+  ShardMap map;                        // of `control`
   uint32_t own_number = 0;
   uint64_t election_timeout_ns = 0;
 
-  uint32_t groups() const { return record.settings.shards + 1; }
-  uint32_t shards() const { return record.settings.shards; }
+  // Including those that a split has not started or has ended; see ShardMap::phase().
+  uint32_t groups() const { return map.groups(); }
+  // The number of live shards. After a split, their numbers are not consecutive.
+  uint32_t shards() const { return map.shards(); }
   // False on an added node until it has received the control state: placement() is empty for
   // every shard until then.
   bool knows_placement() const { return control->revision != 0 || record.admission.number == 0; }

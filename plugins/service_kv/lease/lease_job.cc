@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "grey/glue/crc32c.h"
+#include "grey/glue/mark.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
 #include "txn/level_wait.h"
@@ -90,8 +91,8 @@ void LeaseJob::run() {
     is_swept_ = level >= kSweptRevokeLevel;
     if (is_swept_) step.amount = kRevokeTakeoverMs;
   }
-  router_->lease_calls()->call(home_of(request_.id, router_->shards()), std::move(step),
-                               request_.deadline_ns,
+  home_ = home();
+  router_->lease_calls()->call(home_, std::move(step), request_.deadline_ns,
                                [this](const LeaseReply& reply) { found(reply); });
 }
 
@@ -102,13 +103,15 @@ void LeaseJob::grant() {
   request_.id = make_lease_id(static_cast<uint16_t>(slot), static_cast<uint32_t>(request_.ttl_ms),
                               random_bits, static_cast<uint16_t>(random->next()));
   router_->lease_calls()->call(
-      home_of(request_.id, router_->shards()),
-      {LeaseVerb::grant, request_.id, leases_per_shard(), client_.identity}, request_.deadline_ns,
-      [this](const LeaseReply& reply) { granted(reply); });
+      home(), {LeaseVerb::grant, request_.id, leases_in(home()), client_.identity},
+      request_.deadline_ns, [this](const LeaseReply& reply) { granted(reply); });
 }
 
-uint64_t LeaseJob::leases_per_shard() const {
-  return (shared_->max_leases + router_->shards() - 1) / router_->shards();
+// Each split halves the share. It limits only new grants, so inherited leases stay.
+uint64_t LeaseJob::leases_in(uint32_t group) const {
+  uint64_t parts = router_->current_topology()->control->cluster.shards;
+  while ((group = router_->map().parent_of(group)) != 0) parts *= 2;
+  return (shared_->max_leases + parts - 1) / parts;
 }
 
 // Every attempt must reach the shard that has the session, and can recall only the id's nonce. The
@@ -127,6 +130,9 @@ void LeaseJob::grant_once() {
   session.fingerprint = crc32c(view_of(client_.identity), crc32c(view_of_lease(id_with(0))));
   const LeaseId id = id_with(shared_->host->random()->next());
   const auto replied = [this, id, id_with](const LeaseReply& reply) {
+    in_doubt_ = in_doubt_ || reply.may_be_applied;
+    if (reply.code == kMoved) return grant_once();
+    if (reply.code == KvCode::ok) in_doubt_ = false;
     if (reply.is(LeaseOutcome::serial_expired)) return respond(KvCode::session_expired);
     if (reply.is(LeaseOutcome::serial_reused)) {
       return respond(KvCode::bad_request,
@@ -137,10 +143,10 @@ void LeaseJob::grant_once() {
     result_ = static_cast<const LeaseResult&>(reply);
     respond(KvCode::ok);
   };
-  router_->lease_calls()->call(
-      home_of(id, router_->shards()),
-      {LeaseVerb::grant, id, leases_per_shard(), client_.identity, session}, request_.deadline_ns,
-      replied);
+  const uint32_t group = home_of(id, router_->map());
+  router_->lease_calls()->call(group,
+                               {LeaseVerb::grant, id, leases_in(group), client_.identity, session},
+                               request_.deadline_ns, replied);
 }
 
 // Another shard may have a quorum or space for it. An unacknowledged lease has no keys and expires.
@@ -150,6 +156,7 @@ void LeaseJob::granted(const LeaseReply& reply) {
     result_ = static_cast<const LeaseResult&>(reply);
     return respond(KvCode::ok);
   }
+  if (reply.code == kMoved) return grant();
   const bool may_help = !request_.slot || reply.code == KvCode::unknown_outcome;
   if (may_help && request_.session.has_session == 0 && ++attempts_ < kGrantAttempts &&
       !router_->calls()->stopping() &&
@@ -163,6 +170,8 @@ void LeaseJob::granted(const LeaseReply& reply) {
 }
 
 void LeaseJob::found(const LeaseReply& reply) {
+  in_doubt_ = reply.code != KvCode::ok && (in_doubt_ || reply.may_be_applied);
+  if (reply.code == kMoved) return run();
   if (reply.code != KvCode::ok) return respond(reply.code, reply.message);
   if (reply.outcome == LeaseOutcome::missing) {
     return respond(KvCode::not_found, "the lease has expired, was revoked or never existed");
@@ -179,15 +188,22 @@ void LeaseJob::found(const LeaseReply& reply) {
   if (request_.verb != KvLeaseVerb::revoke) return respond(KvCode::ok);
   // The home ends last, so that a revoke that is repeated after a crash still finds the other
   // shards.
-  ending_ = reply.groups.size();
-  for (const uint32_t group : reply.groups) end_in(group);
-  if (reply.groups.empty()) end_in(home_of(request_.id, router_->shards()));
+  end_in_references(reply.groups);
+}
+
+void LeaseJob::end_in_references(std::span<const uint32_t> listed) {
+  const std::set<uint32_t> groups = reference_groups(request_.id, listed, router_->map());
+  ending_ += groups.size();
+  for (const uint32_t group : groups) end_in(group);
+  if (ending_ != 0) return;
+  if (!incomplete_) {
+    is_ending_home_ = true;
+    return end_in(home_);
+  }
+  respond_incomplete();
 }
 
 void LeaseJob::end_in(uint32_t group) {
-  if (group == kControlGroup || group > router_->shards()) {
-    return router_->calls()->soon([this, group] { ended_in(group, {}); });
-  }
   router_->lease_calls()->call(group, {LeaseVerb::end, request_.id}, request_.deadline_ns,
                                [this, group](const LeaseReply& reply) { ended_in(group, reply); });
 }
@@ -198,25 +214,34 @@ void LeaseJob::ended_in(uint32_t group, const LeaseReply& reply) {
       calls->loop()->now_ns() + kRevokePollNs < request_.deadline_ns) {
     return calls->after(kRevokePollNs, [this, group] { end_in(group); });
   }
-  incomplete_ = incomplete_ || !reply.is(LeaseOutcome::missing);
-  const uint32_t home = home_of(request_.id, router_->shards());
-  if (group != home && --ending_ != 0) return;
-  if (incomplete_) {
-    // The other shards will ask the home, whose own keys need not wait for them. Ending a swept
-    // revoke would erase the list of shards that the home still has to notify.
-    if (!is_swept_) {
-      router_->lease_calls()->call(home, {LeaseVerb::end, request_.id},
-                                   calls->loop()->now_ns() + kDefaultTimeoutNs, [](const auto&) {});
-    }
-    return respond(KvCode::unknown_outcome,
-                   "the lease is revoked, but not all of its keys were deleted in time; a shard "
-                   "that is unavailable deletes them within a minute of its return");
+  const bool was_home = std::exchange(is_ending_home_, false);
+  if (!was_home) --ending_;
+  if (reply.code == kMoved) {
+    GREY_MARK("split: a revoke follows a shard to its children");
+    if (was_home) home_ = home();
+    return end_in_references({&group, 1});
   }
-  group == home ? respond(KvCode::ok) : end_in(home);
+  incomplete_ = incomplete_ || !reply.is(LeaseOutcome::missing);
+  was_home && !incomplete_ ? respond(KvCode::ok) : end_in_references({});
+}
+
+void LeaseJob::respond_incomplete() {
+  // The other shards will ask the home, whose own keys need not wait for them. Ending a swept
+  // revoke would erase the list of shards that the home still has to notify.
+  if (!is_swept_) {
+    router_->lease_calls()->call(home(), {LeaseVerb::end, request_.id},
+                                 router_->own_loop()->now_ns() + kDefaultTimeoutNs,
+                                 [](const auto&) {});
+  }
+  respond(KvCode::unknown_outcome,
+          "the lease is revoked, but not all of its keys were deleted in time; a shard "
+          "that is unavailable deletes them within a minute of its return");
 }
 
 void LeaseJob::respond(KvCode code, const char* message) {
-  if (code != KvCode::ok) {
+  if (code != KvCode::ok && in_doubt_) {
+    refuse_lease_request(KvCode::unknown_outcome, "", done_);
+  } else if (code != KvCode::ok) {
     refuse_lease_request(code, message, done_);
   } else {
     KvLeaseResponse response{};

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -48,13 +49,16 @@ class LeaseJob {
   ~LeaseJob();
 
   void run();
-  uint64_t leases_per_shard() const;
+  uint32_t home() const { return home_of(request_.id, router_->map()); }
+  uint64_t leases_in(uint32_t group) const;
+  void end_in_references(std::span<const uint32_t> listed);
   void grant();
   void grant_once();
   void granted(const LeaseReply& reply);
   void found(const LeaseReply& reply);
   void end_in(uint32_t group);
   void ended_in(uint32_t group, const LeaseReply& reply);
+  void respond_incomplete();
   void respond(KvCode code, const char* message = "");
 
   RouterShared* const shared_;
@@ -64,8 +68,11 @@ class LeaseJob {
   KvLeaseDone* const done_;
   LeaseResult result_;
   uint32_t attempts_ = 0;  // of a grant
+  bool in_doubt_ = false;  // a step may have been applied before its shard split
   // Of a revoke.
-  size_t ending_ = 0;
+  size_t ending_ = 0;  // groups besides the home
+  uint32_t home_ = 0;  // that closed it, or the heir of that group whose siblings are being ended
+  bool is_ending_home_ = false;
   bool is_swept_ = false;  // the home's sweep finishes the revoke if this job does not
   bool incomplete_ = false;
 };

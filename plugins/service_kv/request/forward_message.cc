@@ -1,4 +1,5 @@
 #include "request/forward_message.h"
+#include "shard/split_state.h"
 
 #include <algorithm>
 #include <bit>
@@ -134,7 +135,7 @@ bool decode_forward_replies(ByteView message, std::vector<ForwardedReply>* out) 
     reply.code = static_cast<KvCode>(code);
     const bool known_code = reply.code <= KvCode::internal || reply.code == kKeyLocked ||
                             reply.code == kLockUndecided || reply.code == kResultWithheld ||
-                            reply.code == kQuotaExceeded;
+                            reply.code == kQuotaExceeded || reply.code == kMoved;
     if (outcome > static_cast<uint8_t>(ForwardOutcome::rejected) || !known_code) return false;
     reply.outcome = static_cast<ForwardOutcome>(outcome);
     if (reader.ok()) out->push_back(reply);

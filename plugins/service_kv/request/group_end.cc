@@ -1,4 +1,5 @@
 // How operations end, or begin again.
+#include "grey/glue/mark.h"
 #include "request/group_route.h"
 
 namespace grey::kv {
@@ -26,6 +27,10 @@ void GroupRoute::proposal_resolved(Operation* operation, ProposalOutcome outcome
   order_.attempt_ended(*operation);
   switch (outcome) {
     case ProposalOutcome::committed:
+      if (operation->code == kMoved) {
+        GREY_MARK("split: an entry is applied behind the seal");
+        return meets_split(operation);
+      }
       // Behind a lock that an earlier leader proposed. A coordinator restarts its own steps.
       if (operation->code == kKeyLocked && operation->kind != OperationKind::txn_step) {
         return ended(operation, Ending::not_taken);

@@ -28,6 +28,7 @@ void GroupRoute::topology_changed() {
   };
   std::erase_if(candidates_, gone);
   replica_.topology_changed();
+  if (waiting() != 0 || replica_.group()) host_->attend(this);
 }
 
 void GroupRoute::start(Operation* operation) {
@@ -35,6 +36,7 @@ void GroupRoute::start(Operation* operation) {
   operation->sequence = next_sequence_++;
   link(operation);
   const bool in_turn = order_.add(operation);
+  if (operation->is_write() && operation->write().doubtful) order_.in_doubt(*operation);
   if (stopping_) {
     ended(operation, Ending::service_stops);
   } else if (operation->is_write() && is_held()) {
@@ -51,6 +53,11 @@ bool GroupRoute::dispatch(Operation* operation) {
   if (operation->from_node != 0) return serve_remote(operation);
   // Nobody waits for it any more: the tick ends it. A write must not be done long after its time.
   if (operation->deadline_ns <= host_->loop()->now_ns()) return false;
+  const ShardMap& map = host_->topology().map;
+  // A retired child may still have to be loaded.
+  const bool is_load = operation->kind == OperationKind::split;
+  if (is_load ? map.is_gone(group_number_) : map.has_ended(group_number_))
+    return pass_on(operation);
   refresh();
   if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
     const bool may_lack_keys = operation->kind == OperationKind::scan && !replica_.caught_up();
@@ -73,6 +80,7 @@ bool GroupRoute::dispatch(Operation* operation) {
   if (asks_here) {
     if (host_->loop()->now_ns() < local_not_before_ns_) return false;
     if (operation->is_write()) return write_here(operation);
+    if (!replica_.owns_slots()) return wait_for_split(operation);
     if (operation->kind == OperationKind::watch_changes) return reader_.poll(operation);
     if (!leader_known()) return false;
     confirm(operation);
@@ -105,6 +113,8 @@ bool GroupRoute::dispatch_away(Operation* operation) {
 
 bool GroupRoute::serve_remote(Operation* operation) {
   refresh();
+  if (operation->kind != OperationKind::split && host_->topology().map.has_ended(group_number_))
+    return wait_for_split(operation);
   if (!replica_.usable()) {
     turn_away(operation, false);
   } else if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
@@ -117,7 +127,7 @@ bool GroupRoute::serve_remote(Operation* operation) {
   } else if (operation->is_watch_read() && !replica_.leads()) {
     turn_away(operation, false);
   } else if (operation->kind == OperationKind::watch_changes) {
-    return reader_.poll(operation);
+    return replica_.owns_slots() ? reader_.poll(operation) : wait_for_split(operation);
   } else {
     replica_.is_current() && leader_known() ? confirm(operation) : turn_away(operation, false);
   }
@@ -184,6 +194,7 @@ void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, cons
     known->not_before_ns = host_->loop()->now_ns() + kTurnedDownNs;
     known->no_quorum = reply.code == KvCode::read_only || reply.code == KvCode::no_quorum;
   }
+  if (reply.code == kMoved) host_->hurry_topology();
   GREY_MARK("route: a forwarded request turned down, tried elsewhere");
   ++rotation_;
   leader_hint_ = reply.leader_hint == operation->target ? 0 : reply.leader_hint;
@@ -264,6 +275,10 @@ void GroupRoute::pump() {
   if (stopping_) return;
   refresh();
   replica_.update_keepers();
+  // Requests will come as soon as the split is committed.
+  if (replica_.machine() && replica_.machine()->is_complete() && !replica_.owns_slots() &&
+      !host_->topology().map.has_ended(group_number_))
+    host_->hurry_topology();
   replica_.gate().expire(status(), host_->loop()->now_ns());
   std::deque<Operation*> reads;
   reads.swap(waiting_reads_);

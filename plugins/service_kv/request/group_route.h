@@ -73,6 +73,9 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   bool dispatch(Operation* operation);
   bool dispatch_away(Operation* operation);
   bool serve_remote(Operation* operation);
+  bool pass_on(Operation* operation);
+  bool wait_for_split(Operation* operation);
+  bool is_drained(const Operation& operation) const;
   void ask_leader(Operation* operation);
   bool forward_to(Operation* operation, uint32_t node);
   bool overtaken(const Operation& operation) const;
@@ -88,6 +91,7 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   bool write_here(Operation* operation);
   void confirm(Operation* operation);
   void confirm_again(Operation* operation) override;
+  void meets_split(Operation* operation) override;
   void wait(Operation* operation) override;
   void unwait(Operation* operation);
   void retry(Operation* operation) override;

@@ -28,6 +28,8 @@ void GroupRoute::pump_writes() {
 
 bool GroupRoute::write_here(Operation* operation) {
   if (!order_.may_send(*operation, host_->topology().own_number)) return false;
+  if (operation->kind != OperationKind::split && !replica_.owns_slots())
+    return wait_for_split(operation);
   if (status().writable == 0) {
     GREY_MARK("route: too few replicas answer for a write");
     operation->message = "fewer replicas respond than write_quorum requires; nothing was written";
@@ -49,6 +51,11 @@ bool GroupRoute::propose(Operation* operation) {
   // With a full engine it would be committed, and then wait for room for longer than its client.
   if (replica_.engine_is_full() || (full && operation->may_put())) {
     complete(operation, KvCode::no_space);
+    return true;
+  }
+  if (is_drained(*operation)) {
+    GREY_MARK("split: a draining parent refuses a transaction");
+    complete(operation, kKeyLocked);
     return true;
   }
   LockQueue& locks = replica_.lock_queue();

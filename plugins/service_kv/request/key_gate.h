@@ -24,11 +24,17 @@ class KeyGate {
   struct Entry {
     uint32_t reads = 0;
     uint32_t writes = 0;
+    uint32_t group = 0;             // to which the writes were sent
     std::vector<Operation*> queue;  // empty nearly always, and then without memory
+    // A write that is sent to the child of a split would overtake those that go through the parent.
     bool takes(const Operation& operation) const {
-      return operation.is_write() ? reads == 0 : writes == 0;
+      if (!operation.is_write()) return writes == 0;
+      return reads == 0 && (writes == 0 || group == operation.group);
     }
-    void count(const Operation& operation) { ++(operation.is_write() ? writes : reads); }
+    void count(const Operation& operation) {
+      ++(operation.is_write() ? writes : reads);
+      group = operation.group;
+    }
   };
   std::unordered_map<uint64_t, Entry> entries_;  // looked up, never walked
   uint64_t waiting_ = 0;

@@ -15,8 +15,23 @@ constexpr uint64_t kReferenceCheckNs = 2'000'000'000;
 
 }  // namespace
 
-uint32_t home_of(const LeaseId& id, uint32_t shards) {
-  return group_of_shard(lease_slot(id) % kSlots * shards / kSlots);
+uint32_t home_of(const LeaseId& id, const ShardMap& map) {
+  return map.group_of_slot(lease_slot(id) % kSlots);
+}
+
+std::set<uint32_t> reference_groups(const LeaseId& id, std::span<const uint32_t> listed,
+                                    const ShardMap& map) {
+  std::set<uint32_t> groups;
+  for (const uint32_t group : listed) {
+    if (group == kControlGroup || group >= kMaxGroups) continue;
+    if (map.has_ended(group)) {
+      for (const uint32_t heir : map.heirs_of(group)) groups.insert(heir);
+    } else {
+      groups.insert(group);
+    }
+  }
+  groups.erase(home_of(id, map));
+  return groups;
 }
 
 void LeaseCalls::call(uint32_t group, LeaseStep step, uint64_t deadline_ns, Done done) {
@@ -39,7 +54,7 @@ void LeaseCalls::call(uint32_t group, LeaseStep step, uint64_t deadline_ns, Done
 
 void LeaseCalls::send(const BatchKey& key, Batch batch) {
   const auto replied = [done = std::move(batch.done)](const Operation& answer) {
-    LeaseReply reply{{}, answer.code, answer.message};
+    LeaseReply reply{{}, answer.code, answer.message, answer.write().doubtful};
     std::vector<LeaseResult> results;
     if (reply.code == KvCode::ok &&
         (!decode_lease_results(answer.value.view(), &results) || results.size() != done.size())) {
@@ -55,9 +70,9 @@ void LeaseCalls::send(const BatchKey& key, Batch batch) {
                replied);
 }
 
-void LeaseCalls::check_reference(uint32_t group, const LeaseId& id, uint32_t shards) {
+void LeaseCalls::check_reference(uint32_t group, const LeaseId& id, const ShardMap& map) {
   const auto deadline_ns = [this] { return calls_->loop()->now_ns() + kReferenceCheckNs; };
-  call(home_of(id, shards), {LeaseVerb::look, id}, deadline_ns(),
+  call(home_of(id, map), {LeaseVerb::look, id}, deadline_ns(),
        [this, group, id, deadline_ns](const LeaseReply& reply) {
          if (reply.code != KvCode::ok || calls_->stopping()) return;
          const bool alive = reply.outcome == LeaseOutcome::done;
@@ -67,10 +82,12 @@ void LeaseCalls::check_reference(uint32_t group, const LeaseId& id, uint32_t sha
        });
 }
 
-void LeaseCalls::end(uint32_t group, const LeaseId& id, uint32_t shards) {
-  if (group == kControlGroup || group > shards || calls_->stopping()) return;
-  call(group, {LeaseVerb::end, id}, calls_->loop()->now_ns() + kReferenceCheckNs,
-       [](const LeaseReply&) {});
+void LeaseCalls::end(uint32_t group, const LeaseId& id, const ShardMap& map) {
+  if (calls_->stopping()) return;
+  for (const uint32_t each : reference_groups(id, {&group, 1}, map)) {
+    call(each, {LeaseVerb::end, id}, calls_->loop()->now_ns() + kReferenceCheckNs,
+         [](const LeaseReply&) {});
+  }
 }
 
 }  // namespace grey::kv

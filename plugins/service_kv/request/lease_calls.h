@@ -5,21 +5,29 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
+#include <span>
 #include <tuple>
 #include <vector>
 
+#include "layout/shard_map.h"
 #include "request/internal_calls.h"
 #include "shard/lease_command.h"
 
 namespace grey::kv {
 
 // The group of the lease's home shard.
-uint32_t home_of(const LeaseId& id, uint32_t shards);
+uint32_t home_of(const LeaseId& id, const ShardMap& map);
+// The groups besides the home that can have keys of a lease whose home lists these groups. One that
+// has been split stands for its descendants.
+std::set<uint32_t> reference_groups(const LeaseId& id, std::span<const uint32_t> listed,
+                                    const ShardMap& map);
 
 // The result is set only with `ok`.
 struct LeaseReply : LeaseResult {
   KvCode code = KvCode::ok;
   const char* message = "";
+  bool may_be_applied = false;  // with kMoved: an attempt before the split may have been
 
   bool is(LeaseOutcome expected) const { return code == KvCode::ok && outcome == expected; }
 };
@@ -35,9 +43,9 @@ class LeaseCalls {
 
   // For the leader of `group`, whose reference to the lease is due: asks the home, and then extends
   // or ends the reference. If either step fails, the reference becomes due again.
-  void check_reference(uint32_t group, const LeaseId& id, uint32_t shards);
+  void check_reference(uint32_t group, const LeaseId& id, const ShardMap& map);
   // Ends the lease in `group`, without waiting. If that fails, the group's own timer ends it later.
-  void end(uint32_t group, const LeaseId& id, uint32_t shards);
+  void end(uint32_t group, const LeaseId& id, const ShardMap& map);
 
  private:
   struct Batch {

@@ -256,9 +256,15 @@ bool LocalReader::waits_for_link(Operation* operation) {
 
 void LocalReader::read(Operation* operation) {
   if (waits_for_link(operation)) return;
+  const bool is_stale = operation->consistency == KvConsistency::stale;
+  if (replica_->machine() &&
+      (is_stale ? !replica_->machine()->is_complete() : !replica_->owns_slots())) {
+    return routing_->meets_split(operation);
+  }
   operation->read().engine_handler = this;
-  if (operation->consistency == KvConsistency::stale)
-    operation->current_at_ns = replica_->status().current_at_ns;
+  if (is_stale)
+    operation->current_at_ns =
+        std::min(replica_->status().current_at_ns, replica_->unsealed_at_ns());
   operation->state = OperationState::fetching;
   operation->timeline.enter(Phase::storage, host_->loop()->now_ns());
   operation->read().reader = replica_->data_id();

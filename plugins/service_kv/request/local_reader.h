@@ -8,7 +8,7 @@
 
 namespace grey::kv {
 
-// Gets each operation back through exactly one of the first four methods.
+// Gets each operation back through exactly one of the first five methods.
 class ReadRouting {
  public:
   virtual void complete(Operation* operation, KvCode code) = 0;
@@ -18,6 +18,8 @@ class ReadRouting {
   virtual void wait(Operation* operation) = 0;
   // Starts it again with a new read index, here if possible.
   virtual void confirm_again(Operation* operation) = 0;
+  // Routes it again once the replica owns its slots, or a child does.
+  virtual void meets_split(Operation* operation) = 0;
   virtual bool stopping() const = 0;
 
  protected:

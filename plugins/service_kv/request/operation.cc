@@ -16,7 +16,7 @@ Operation::Operation(OperationKind of_kind) : kind(of_kind) {
 }
 
 bool Operation::may_put() const {
-  if (kind == OperationKind::put) return true;
+  if (kind == OperationKind::put || kind == OperationKind::split) return true;
   TxnPart part;
   return decode_program(payload.view(), &part) && part.program.puts();
 }

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "layout/placement.h"
+#include "layout/shard_map.h"
 #include "layout/slots.h"
 #include "request/operation.h"
 #include "request/record_scan.h"
@@ -11,111 +12,118 @@
 #include "request/txn_read.h"
 #include "request/watch_message.h"
 #include "shard/lease_command.h"
+#include "shard/split_command.h"
 #include "shard/txn_steps.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
 namespace {
 
-bool group_owns_keys(const Txn& txn, uint32_t group, uint32_t shards) {
-  const auto owned = [group, shards](const auto& part) {
-    return group_of_shard(shard_of(part.key, shards)) == group;
+bool group_owns_keys(const Txn& txn, uint32_t group, const ShardMap& map) {
+  const auto owned = [slots = map.slots(group)](const auto& part) {
+    return slots.contains(slot_of(part.key));
   };
   return std::ranges::all_of(txn.compares, owned) && std::ranges::all_of(txn.then, owned) &&
          std::ranges::all_of(txn.otherwise, owned);
 }
 
-bool adopt_key(Operation* operation, ByteView key, uint32_t shards) {
+bool adopt_key(Operation* operation, ByteView key, const ShardMap& map) {
   operation->key = key;
-  return operation->group == kControlGroup ||
-         group_of_shard(shard_of(key, shards)) == operation->group;
+  return operation->group == kControlGroup || map.slots(operation->group).contains(slot_of(key));
 }
 
 bool is_for_shard_leader(const Operation& operation) {
   return operation.group != kControlGroup && operation.consistency != KvConsistency::stale;
 }
 
-bool validate_get(Operation* operation, uint32_t shards) {
+bool validate_get(Operation* operation, const ShardMap& map) {
   const ByteView payload = operation->payload.view();
   return payload.size >= 2 && payload.data[0] == kDataPrefix &&
-         adopt_key(operation, {payload.data + 1, payload.size - 1}, shards);
+         adopt_key(operation, {payload.data + 1, payload.size - 1}, map);
 }
 
-bool validate_key_write(Operation* operation, uint32_t shards) {
+bool validate_key_write(Operation* operation, const ShardMap& map) {
   Command command;
   return decode_command(operation->payload.view(), &command).ok() &&
-         adopt_key(operation, command.key, shards);
+         adopt_key(operation, command.key, map);
 }
 
-bool validate_scan(Operation* operation, uint32_t) {
+bool validate_scan(Operation* operation, const ShardMap&) {
   ScanArguments arguments;
   return decode_scan_arguments(operation->payload.view(), &arguments);
 }
 
-bool validate_fence(Operation* operation, uint32_t) {
+bool validate_fence(Operation* operation, const ShardMap&) {
   const ByteView payload = operation->payload.view();
   Fence fence;
   return is_fence(payload) && decode_fence(payload, &fence).ok();
 }
 
-bool validate_release(Operation* operation, uint32_t) {
+bool validate_release(Operation* operation, const ShardMap&) {
   return operation->payload.size() == FenceId().size();
 }
 
-bool validate_txn(Operation* operation, uint32_t shards) {
+bool validate_txn(Operation* operation, const ShardMap& map) {
   const ByteView payload = operation->payload.view();
   Txn txn;
   return is_txn(payload) && decode_txn(payload, &txn).ok() &&
-         (operation->group == kControlGroup || group_owns_keys(txn, operation->group, shards));
+         (operation->group == kControlGroup || group_owns_keys(txn, operation->group, map));
 }
 
-bool validate_txn_list(Operation* operation, uint32_t) {
+bool validate_txn_list(Operation* operation, const ShardMap&) {
   TxnList list;
   return decode_txn_list(operation->payload.view(), &list).ok();
 }
 
-bool validate_txn_step(Operation* operation, uint32_t shards) {
+bool validate_txn_step(Operation* operation, const ShardMap& map) {
   const ByteView payload = operation->payload.view();
-  if (is_txn_list(payload)) return validate_txn_list(operation, shards);
-  const auto is_shard = [shards](uint32_t group) {
-    return group != kControlGroup && group <= shards;
-  };
+  if (is_txn_list(payload)) return validate_txn_list(operation, map);
+  // The sender may know of newer groups than this node.
+  const auto is_shard = [](uint32_t group) { return group != kControlGroup && group < kMaxGroups; };
   TxnPart part;
   return decode_txn_part(payload, &part).ok() &&
-         group_owns_keys(part.program, operation->group, shards) && is_shard(part.home) &&
+         group_owns_keys(part.program, operation->group, map) && is_shard(part.home) &&
          std::ranges::all_of(part.participants, is_shard, &Participant::group);
 }
 
-bool validate_txn_read(Operation* operation, uint32_t shards) {
+bool validate_txn_read(Operation* operation, const ShardMap& map) {
   TxnReadRequest request;
   return decode_txn_read(operation->payload.view(), &request) &&
-         group_owns_keys(request.program, operation->group, shards);
+         group_owns_keys(request.program, operation->group, map);
 }
 
-bool validate_watch_read(Operation* operation, uint32_t) {
+bool validate_watch_read(Operation* operation, const ShardMap&) {
   WatchRead read;
   return is_for_shard_leader(*operation) && decode_watch_read(operation->payload.view(), &read);
 }
 
-bool validate_area(Operation* operation, uint32_t) {
+bool validate_area(Operation* operation, const ShardMap&) {
   AreaCommand area;
   return is_for_shard_leader(*operation) &&
          decode_area_command(operation->payload.view(), &area).ok();
 }
 
-bool validate_lease(Operation* operation, uint32_t) {
+bool validate_lease(Operation* operation, const ShardMap&) {
   ShardTime stamp = 0;
   std::vector<LeaseStep> steps;
   return is_for_shard_leader(*operation) &&
          decode_lease_steps(operation->payload.view(), &stamp, &steps).ok();
 }
 
-bool validate_record_scan(Operation* operation, uint32_t) {
+bool validate_record_scan(Operation* operation, const ShardMap&) {
   RecordScan scan;
   return is_for_shard_leader(*operation) && decode_record_scan(operation->payload.view(), &scan);
 }
 
-bool validate_journal_close(Operation* operation, uint32_t) {
+bool validate_split(Operation* operation, const ShardMap& map) {
+  SplitCommand command;
+  return decode_split_command(operation->payload.view(), &command).ok() &&
+         command.verb == SplitVerb::load && command.parent != kControlGroup &&
+         command.parent == map.parent_of(operation->group) &&
+         command.slots == map.slots(operation->group);
+}
+
+bool validate_journal_close(Operation* operation, const ShardMap&) {
   JournalId reader{};
   return is_for_shard_leader(*operation) &&
          decode_journal_close(operation->payload.view(), &reader).ok();
@@ -141,6 +149,7 @@ constexpr std::array<OperationTraits, kOperationKindCount> kOperationKinds = {{
     {OperationKind::lease, OperationClass::write, "lease update", validate_lease},
     {OperationKind::records, OperationClass::read, nullptr, validate_record_scan},
     {OperationKind::close_journal, OperationClass::write, nullptr, validate_journal_close},
+    {OperationKind::split, OperationClass::write, nullptr, validate_split},
 }};
 
 static_assert(std::ranges::all_of(kOperationKinds, [](const OperationTraits& row) {

@@ -8,6 +8,7 @@
 
 namespace grey::kv {
 
+class ShardMap;
 struct Operation;
 
 // The numbers are part of the wire format. Each kind has a row in kOperationKinds.
@@ -31,9 +32,10 @@ enum class OperationKind : uint8_t {
   lease = 14,          // see shard/lease_command.h; the outcome's value has the results
   records = 15,        // see record_scan.h; the outcome's value is a RecordPage
   close_journal = 16,  // see shard/journal_table.h
+  split = 17,          // see shard/split_command.h; only the verbs of a child
 };
 
-inline constexpr size_t kOperationKindCount = 17;
+inline constexpr size_t kOperationKindCount = 18;
 
 enum class OperationClass : uint8_t {
   read,        // any current replica serves it
@@ -49,7 +51,7 @@ struct OperationTraits {
   // service's own protocols.
   const char* name;
   // Whether a forwarded operation is well-formed and belongs to its group. Sets Operation::key.
-  bool (*validate)(Operation* operation, uint32_t shards);
+  bool (*validate)(Operation* operation, const ShardMap& map);
 };
 
 // Indexed by kind.

@@ -67,6 +67,7 @@ RangeJob::~RangeJob() {
 }
 
 void RangeJob::run(MemoryAccount* account) {
+  account_ = Ref<MemoryAccount>::share(account);
   memory_.open(router_->results(), account);
   const bool is_scarce = !memory_.reserve_spare(full_parts_bytes());
   ask_all(is_scarce ? std::max(kScarcePartsBytes / part_count(), kSmallestPartBytes) : UINT64_MAX);
@@ -174,6 +175,12 @@ void RangeJob::round_ended() {
 }
 
 void RangeJob::respond() {
+  if (const auto request = request_after_split()) {
+    memory_.trim(0);
+    (new RangeJob(router_, *request, demand(), done_))->run(account_.get());
+    delete this;
+    return;
+  }
   if (has_failed()) {
     items_.clear();
     more_ = false;

@@ -58,6 +58,7 @@ class RangeJob final : private RangeScans {
   bool precedes(ByteView key, ByteView other) const;
 
   KvRangeDone* done_;
+  Ref<MemoryAccount> account_;
   const uint32_t limit_;
   const uint64_t max_bytes_;
   const uint64_t part_bytes_;  // that a shard's part may have at most, but for a single value

@@ -37,7 +37,7 @@ class CountJob final : private RangeScans {
   void start() {
     std::string_view key = std::string_view(reverse_ ? end_ : start_).substr(1);
     if (!reverse_ && key.ends_with('\0')) key.remove_suffix(1);
-    start_round({part_count() == 1 ? 0 : shard_of(view_of(key), part_count())}, 1);
+    start_round({part_of(view_of(key))}, 1);
   }
 
  private:
@@ -94,6 +94,11 @@ class CountJob final : private RangeScans {
 
   void round_ended() override {
     is_pilot_round_ = false;
+    if (const auto request = request_after_split()) {
+      (new CountJob(router_, *request, demand(), done_))->start();
+      delete this;
+      return;
+    }
     if (has_failed()) return respond(0, "");
     std::vector<uint32_t> uncounted;
     uint64_t keys = 0;

@@ -57,9 +57,9 @@ RangeScans::RangeScans(Router* router, const KvRangeRequest& request, KvDemand* 
       end_(request.end.size != 0 ? scan_bound(request.end)
                                  : std::string(1, static_cast<char>(kDataEnd))),
       demand_(demand),
-      consistency_(request.consistency),
-      only_shard_(shard_of_range(request.start, request.end, router->shards())),
-      part_count_(only_shard_ ? 1 : router->shards()),
+      request_(request),
+      topology_(router->current_topology()),
+      groups_(topology_->map.groups_of_range(request.start, request.end)),
       steps_(router->own_loop()->now_ns()) {}
 
 void RangeScans::start_round(std::vector<uint32_t> parts, uint32_t window) {
@@ -78,8 +78,8 @@ void RangeScans::send_scans() {
   while (sent_ < round_.size() && awaited_ < window_ && !has_failed()) {
     const uint32_t part = round_[sent_++];
     auto* operation = new Operation(OperationKind::scan);
-    operation->consistency = consistency_;
-    operation->group = group_of_shard(only_shard_.value_or(part));
+    operation->consistency = request_.consistency;
+    operation->group = groups_[part];
     operation->deadline_ns = deadline_ns_;
     operation->payload = prepare_scan(part);
     operation->sink = this;
@@ -98,12 +98,20 @@ void RangeScans::operation_done(Operation* operation) noexcept {
     fail(KvCode::busy);
   } else {
     current_at_ns_ = std::min(current_at_ns_, operation->current_at_ns);
-    scanned(operation->group - group_of_shard(only_shard_.value_or(0)),
+    const ShardMap& map = topology_->map;
+    scanned(part_count() == 1 ? 0 : map.index_of_slot(map.slots(operation->group).begin),
             std::move(operation->value));
   }
   delete operation;
   send_scans();
   if (awaited_ == 0) round_ended();
+}
+
+std::optional<KvRangeRequest> RangeScans::request_after_split() const {
+  if (code_ != kMoved) return std::nullopt;
+  KvRangeRequest request = request_;
+  request.deadline_ns = deadline_ns_;
+  return request;
 }
 
 RangeScans::Outcome RangeScans::conclude() {
@@ -112,7 +120,7 @@ RangeScans::Outcome RangeScans::conclude() {
   if (!is_unwanted(demand_)) router_->count(OperationKind::scan, code_);
   router_->slow_log()->request_ended("range", code_, steps_, now_ns);
   const char* message = *message_ != '\0' ? message_ : usual_message(code_);
-  if (code_ == KvCode::no_quorum && consistency_ == KvConsistency::stale) {
+  if (code_ == KvCode::no_quorum && request_.consistency == KvConsistency::stale) {
     message =
         "cannot list all keys: a shard has no reachable replica, or its replica restarted and no "
         "leader has confirmed the end of its log. Ask another node, or save the keys with greyctl "

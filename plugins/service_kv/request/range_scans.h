@@ -4,7 +4,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -40,12 +42,18 @@ class RangeScans : private OperationSink {
   RangeScans(Router* router, const KvRangeRequest& request, KvDemand* demand);
   ~RangeScans() = default;
 
-  uint32_t part_count() const { return part_count_; }
+  uint32_t part_count() const { return static_cast<uint32_t>(groups_.size()); }
+  uint32_t part_of(ByteView key) const {
+    return part_count() == 1 ? 0 : topology_->map.index_of_slot(slot_of(key));
+  }
   // Scans at least one part, up to `window` at a time, and later calls round_ended().
   void start_round(std::vector<uint32_t> parts, uint32_t window);
   // The round starts no further scan. An empty message stands for the code's usual one.
   void fail(KvCode code, const char* message = "");
   bool has_failed() const { return code_ != KvCode::ok; }
+  // A shard has split, so the request must start again with this, instead of concluding.
+  std::optional<KvRangeRequest> request_after_split() const;
+  KvDemand* demand() const { return demand_; }
   // Records the request in the metrics and the slow-request log.
   Outcome conclude();
 
@@ -65,9 +73,9 @@ class RangeScans : private OperationSink {
   void operation_done(Operation* operation) noexcept override;
 
   KvDemand* const demand_;
-  const KvConsistency consistency_;
-  const std::optional<uint32_t> only_shard_;
-  const uint32_t part_count_;
+  const KvRangeRequest request_;
+  const std::shared_ptr<const Topology> topology_;
+  const std::span<const uint32_t> groups_;  // by part
   std::vector<uint32_t> round_;
   size_t sent_ = 0;  // of round_
   uint32_t window_ = 0;

@@ -19,6 +19,8 @@ constexpr uint8_t kNoSpaceBit = 2;
 constexpr char kProblemIdsTopic[] = "kv.problem_ids";
 constexpr uint8_t kProblemIdsMarker = 1;  // cannot begin a JSON text
 constexpr size_t kMaxProblemIds = 8;      // per group
+// Likewise. It is sent only once a split has been planned.
+constexpr char kSplitsTopic[] = "kv.splits";
 
 void encode_replica(const ReplicaReport& replica, VectorWriter* writer) {
   writer->number<uint64_t>(replica.replica_id);
@@ -101,18 +103,51 @@ void decode_problem_ids(ByteView bytes, std::vector<GroupReport>* groups) {
   }
 }
 
+std::string encode_split_reports(const std::vector<GroupReport>& groups) {
+  std::string out;
+  WireWriter writer(&out);
+  for (uint32_t position = 0; position < groups.size(); ++position) {
+    const SplitReport& split = groups[position].split;
+    if (split == SplitReport{}) continue;
+    if (out.empty()) writer.number<uint8_t>(kProblemIdsMarker);
+    writer.number(position);
+    writer.number(static_cast<uint8_t>(split.has_inherited));
+    writer.number(static_cast<uint8_t>(split.step));
+    writer.number(split.copied_bytes);
+    writer.number(split.total_bytes);
+    writer.text(split.waits_for);
+  }
+  return out;
+}
+
+void decode_split_reports(ByteView bytes, std::vector<GroupReport>* groups) {
+  WireReader reader(bytes);
+  if (reader.number<uint8_t>() != kProblemIdsMarker) return;
+  while (reader.remaining() != 0) {
+    const auto position = reader.number<uint32_t>();
+    SplitReport split{reader.number<uint8_t>() != 0,
+                      static_cast<SplitStep>(reader.number<uint8_t>()), reader.number<uint64_t>(),
+                      reader.number<uint64_t>(), std::string(reader.text())};
+    if (!reader.ok() || position >= groups->size() || split.step > SplitStep::sealed) return;
+    (*groups)[position].split = std::move(split);
+  }
+}
+
 void encode_notices(const NodeReport& report, VectorWriter* writer) {
   const auto write = [writer](const NodeNotice& notice) {
     writer->number<uint8_t>(static_cast<uint8_t>(notice.kind));
     writer->text(notice.topic);
     writer->text(notice.text);
   };
-  const NodeNotice ids{NoticeKind::fact, kProblemIdsTopic, encode_problem_ids(report.groups)};
-  const size_t extra = ids.text.empty() ? 0 : 1;
+  std::vector<NodeNotice> facts = {
+      {NoticeKind::fact, kProblemIdsTopic, encode_problem_ids(report.groups)},
+      {NoticeKind::fact, kSplitsTopic, encode_split_reports(report.groups)}};
+  std::erase_if(facts, [](const NodeNotice& fact) { return fact.text.empty(); });
+  const size_t extra = facts.size();
   const size_t count = std::min(report.notices.size(), kMaxNotices - extra);
   writer->number<uint32_t>(static_cast<uint32_t>(count + extra));
   std::for_each_n(report.notices.begin(), count, write);
-  if (extra != 0) write(ids);
+  std::ranges::for_each(facts, write);
 }
 
 }  // namespace
@@ -197,6 +232,10 @@ bool decode_report(ByteView bytes, NodeReport* out) {
     const uint8_t kind = reader.number<uint8_t>();
     const std::string topic(reader.text());
     if (kind > static_cast<uint8_t>(NoticeKind::fact)) return false;
+    if (topic == kSplitsTopic) {
+      decode_split_reports(reader.bytes(), &out->groups);
+      continue;
+    }
     if (topic == kProblemIdsTopic) {
       decode_problem_ids(reader.bytes(), &out->groups);
       continue;

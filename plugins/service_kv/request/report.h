@@ -26,6 +26,26 @@ struct ReplicaReport {
 // In GroupReport::problem, followed by their number.
 inline constexpr char kStuckLocksProblem[] = "transaction locks older than 10 s: ";
 
+// What the leader of a parent is doing.
+enum class SplitStep : uint8_t {
+  none = 0,
+  measuring = 1,
+  copying = 2,
+  catching_up = 3,
+  draining = 4,
+  sealed = 5
+};
+
+struct SplitReport {
+  bool has_inherited = false;  // the replica is a child's, and complete
+  SplitStep step = SplitStep::none;
+  uint64_t copied_bytes = 0;
+  uint64_t total_bytes = 0;
+  std::string waits_for = {};  // why the leader makes no progress
+
+  bool operator==(const SplitReport&) const = default;
+};
+
 struct GroupReport {
   uint32_t group = 0;
   GroupRole role = GroupRole::follower;
@@ -47,6 +67,7 @@ struct GroupReport {
   std::vector<std::string> problem_ids;  // classify `problem`; see cluster/replica_problems.h
   std::string waits_for;  // of a leader: why the group is not yet where it should be; ""
   std::vector<ReplicaReport> replicas;  // of a leader only
+  SplitReport split = {};
 };
 
 struct NodeNotice {

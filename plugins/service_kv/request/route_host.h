@@ -17,6 +17,7 @@ class CorruptionMarks;
 class GroupRoute;
 class InternalCalls;
 class RewriteBudget;
+class ShardReplica;
 class TxnResolver;
 class TxnShared;
 
@@ -35,6 +36,12 @@ class RouteHost {
   virtual void forget(Operation* operation) = 0;
   // Takes the operation back, with its outcome.
   virtual void finish(Operation* operation) = 0;
+  // Takes the operation back, and sends it to Operation::group, which has changed.
+  virtual void redirect(Operation* operation) = 0;
+  // Operations wait for a split to be committed, or for this node to learn of that.
+  virtual void hurry_topology() = 0;
+  // The replica leads a group with work in a split. See ShardReplica::has_split_driver.
+  virtual void drive_split(ShardReplica* replica) = 0;
   // Calls pump() of the route in this turn, after what runs now.
   virtual void attend(GroupRoute* route) = 0;
   virtual FetchQueue* fetches() = 0;

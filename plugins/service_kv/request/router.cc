@@ -44,47 +44,6 @@ void Router::listen() {
   listening_ = true;
 }
 
-void Router::begin(std::shared_ptr<const Topology> topology,
-                   const std::vector<ReplicaAtStart>& replicas) {
-  topology_ = std::move(topology);
-  routes_.resize(topology_->groups());
-  for (uint32_t group = 0; group < topology_->groups(); ++group) {
-    if (shared_->consensus->loop_of(group) != index_) continue;
-    routes_[group] = std::make_unique<GroupRoute>(this, group);
-    here_.push_back(routes_[group].get());
-    replicas_.push_back(here_.back()->replica());
-    if (replicas[group].replica.id != 0) open(replicas_.back(), replicas[group]);
-  }
-}
-
-void Router::open(ShardReplica* replica, const ReplicaAtStart& start) {
-  ErrorText error = empty_error_text();
-  Status status = start.status;
-  if (status.ok()) {
-    status = replica->open(shared_->consensus, start.replica, &error);
-  } else {
-    set_error(&error,
-              "the storage engine cannot open the shard; stop this node and run greyctl repair");
-    if (is_data_fault(status)) shared_->corrupt->add(replica->group_number(), status);
-  }
-  if (status.ok()) return;
-  replica->set_problem(describe(status) + ": " + error.text);
-  if (start.status.ok() && status.code == StatusCode::unsupported && start.replica.founds &&
-      replica->group_number() == kControlGroup) {
-    const std::string reason =
-        std::string("the consensus plugin cannot run this cluster: ") + error.text +
-        ". Change the settings, and start again with an empty data directory";
-    return shared_->host->request_shutdown(reason.c_str());
-  }
-  log_line(shared_->host, LogLevel::error, "the replica of ", group_name(replica->group_number()),
-           " cannot be opened: ", describe(status), ": ", error.text);
-}
-
-void Router::set_topology(std::shared_ptr<const Topology> topology) {
-  topology_ = std::move(topology);
-  for (GroupRoute* next : here_) next->topology_changed();
-}
-
 std::optional<uint32_t> Router::submit(const KvRequest* request, uint64_t connection,
                                        MemoryAccount* account, KvDone* done, bool over_quota) {
   auto* operation = new Operation(static_cast<OperationKind>(request->operation));
@@ -178,7 +137,7 @@ KvCode Router::fill(const KvRequest& request, bool over_quota, Operation* operat
     operation->key = {operation->payload.data() + 1, key.size};
   }
   operation->key_hash = std::hash<std::string_view>{}(text_of(key));
-  operation->group = group_of_shard(shard_of(key, topology_->shards()));
+  operation->group = map().group_of(key);
   return KvCode::ok;
 }
 
@@ -232,14 +191,21 @@ void Router::hand_over(uint32_t loop, Operation* operation) {
 
 void Router::arrive(Operation* operation) {
   GroupRoute* home = route(operation->group);
-  if (!home) {  // another loop serves already, this one not yet
-    operation->code = KvCode::starting;
-    operation->forward_outcome = ForwardOutcome::not_leader;
-    finish(operation);
-    return;
-  }
+  // Another loop or node may know of the group, or serve, before this loop does.
+  if (!home && (!topology_ || stop_done_)) return refuse_unrouted(operation);
   want_tick();
-  home->start(operation);
+  home ? home->start(operation) : topology_wait_.hold(operation);
+}
+
+void Router::refuse_unrouted(Operation* operation) {
+  const bool is_running = topology_ && !stop_done_;
+  operation->code =
+      sequel_of(is_running ? Ending::nobody_to_ask : Ending::service_stops, operation->is_write())
+          .code;
+  if (operation->is_write() && operation->write().doubtful)
+    operation->code = KvCode::unknown_outcome;
+  operation->forward_outcome = ForwardOutcome::not_leader;
+  finish(operation);
 }
 
 void Router::want_tick() {
@@ -385,36 +351,6 @@ void Router::flush_local() {
   }
 }
 
-GroupRoute* Router::route(uint32_t group) {
-  return group < routes_.size() ? routes_[group].get() : nullptr;
-}
-
-ShardReplica* Router::replica(uint32_t group) {
-  GroupRoute* home = route(group);
-  return home ? home->replica() : nullptr;
-}
-
-void Router::collect(std::vector<GroupReport>* out) {
-  if (!topology_) return;
-  for (ShardReplica* next : replicas_) {
-    if (!next->group() && next->problem().empty()) continue;
-    GroupReport& report =
-        out->emplace_back(report_group(next->group_number(), next->group(), next->problem()));
-    if (*next->health().problem() != '\0') report.installed = false;
-    report.replica_id = next->replica_id();
-    report.no_space = report.no_space || next->engine_is_full();
-    report.waits_for = next->waits_for;
-    if (const StuckLocks& stuck = next->stuck_locks(); stuck.count != 0) {
-      if (!report.problem.empty()) report.problem += "; ";
-      report.problem += kStuckLocksProblem + std::to_string(stuck.count) +
-                        ". Their keys are blocked, and the oldest waits for " +
-                        group_name(stuck.blocker) +
-                        ". Bring that shard's nodes back or free their disk space; if they are "
-                        "permanently lost, run greyctl recover plan";
-    }
-  }
-}
-
 void Router::on_peer_up(const PeerInfo* info) noexcept {
   if (info->number == 0 || info->number > 1u << 20) return;
   if (linked_.size() <= info->number) linked_.resize(info->number + 1);
@@ -432,7 +368,11 @@ void Router::on_peer_down(uint32_t number, PeerDown) noexcept {
 
 void Router::run() noexcept {
   ticking_ = false;
-  bool again = !replies_.empty();
+  const auto is_late = [this](const Operation& each) {
+    return each.deadline_ns <= loop_->now_ns();
+  };
+  for (Operation* operation : topology_wait_.take(is_late)) refuse_unrouted(operation);
+  bool again = !replies_.empty() || !topology_wait_.is_empty();
   double waiting = 0;
   // The first shard that asks gets the engine's slot for a large write, so the order varies.
   const uint64_t first = (loop_->now_ns() * 0x9E3779B97F4A7C15) >> 32;
@@ -484,6 +424,8 @@ void Router::stop(Completion* done) {
   listening_ = false;
   calls_.stop();
   results_.shared_account->disconnect();
+  for (Operation* held : topology_wait_.take([](const Operation&) { return true; }))
+    refuse_unrouted(held);
   routes_stopping_ = 1;
   auto stopped = [this](Status) {
     if (--routes_stopping_ != 0) return;

@@ -24,6 +24,7 @@
 #include "request/router_shared.h"
 #include "request/shard_load.h"
 #include "request/slow_log.h"
+#include "request/topology_wait.h"
 #include "request/txn_resolver.h"
 
 namespace grey::kv {
@@ -77,6 +78,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   LoopResults* results() { return &results_; }
   InternalCalls* calls() override { return &calls_; }
   TxnResolver* resolver() override { return &resolver_; }
+  void hurry_topology() override { topology_wait_.hurry(); }
   LeaseCalls* lease_calls() { return &lease_calls_; }
   TxnShared* txn_shared() override { return &shared_->txns; }
 
@@ -88,10 +90,13 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   ShardReplica* replica(uint32_t group);
   Loop* own_loop() { return loop_; }  // any thread
   Host* host() { return shared_->host; }
+  Storage* storage_engine() { return shared_->storage; }
   std::string access_rules() const { return shared_->access_rules(); }
   uint64_t max_key_bytes() const { return shared_->max_key_bytes; }
   uint64_t max_value_bytes() const { return shared_->max_value_bytes; }
   uint32_t shards() const { return topology_ ? topology_->shards() : 0; }
+  // Needs a topology, and is valid until the next one. To keep it, keep current_topology().
+  const ShardMap& map() const { return topology_->map; }
   // Of what has a time to live, or came with it: not all nodes may know what that is.
   Refusal refusal_of_time() const;
   // Whether the other node answers.
@@ -142,6 +147,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void forget(Operation* operation) override { forwarded_.erase(operation->id); }
   void finish(Operation* operation) override;
   void attend(GroupRoute* route) override;
+  void redirect(Operation* operation) override { send_home(operation); }
+
+  void drive_split(ShardReplica* replica) override { shared_->drive_split(this, replica); }
   FetchQueue* fetches() override { return &fetches_; }
   LargeValues* large_values() override { return &large_values_; }
   TransitMemory* transit_memory() override { return &shared_->transit; }
@@ -156,11 +164,9 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   ServedClock* served_clock() override { return &served_clock_; }
   void expired(uint64_t keys) override { shared_->expired->add(static_cast<double>(keys)); }
   void check_lease(uint32_t group, const LeaseId& id) override {
-    lease_calls_.check_reference(group, id, shards());
+    lease_calls_.check_reference(group, id, map());
   }
-  void end_lease(uint32_t group, const LeaseId& id) override {
-    lease_calls_.end(group, id, shards());
-  }
+  void end_lease(uint32_t group, const LeaseId& id) override { lease_calls_.end(group, id, map()); }
   void fenced(uint32_t group, const FenceId& id, FencedView view) override {
     if (shared_->fences) shared_->fences->fenced(group, id, std::move(view));
   }
@@ -174,6 +180,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   KvCode fill(const KvRequest& request, bool over_quota, Operation* operation);
   void fill_write(const KvRequest& request, bool over_quota, Operation* operation);
   GroupRoute* route(uint32_t group);
+  void add_routes();
+  void refuse_unrouted(Operation* operation);
   void send_home(Operation* operation);
   void hand_over(uint32_t loop, Operation* operation);
   void arrive(Operation* operation);
@@ -231,6 +239,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   bool forward_flush_due_ = false;
 
   InternalCalls calls_{loop_, [this](Operation* operation) { submit_internal(operation); }};
+  TopologyWait topology_wait_{&calls_};
   TxnResolver resolver_{&calls_};
   LeaseCalls lease_calls_{&calls_};
   std::map<uint64_t, std::string> undecided_messages_;  // by group

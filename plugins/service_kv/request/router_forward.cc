@@ -166,9 +166,11 @@ bool Router::accept_request(uint32_t from, uint32_t reply_route, const Forwarded
   operation->deadline_ns = loop_->now_ns() + std::min(request.remaining_ns, kMaxRemainingNs);
   operation->allowance_bytes = request.allowance_bytes;
   operation->payload = part_of(message, request.payload);
-  if (topology_) {
-    if (request.group >= topology_->groups()) return false;
-    if (!traits_of(request.kind).validate(operation.get(), topology_->shards())) return false;
+  if (request.group >= kMaxGroups) return false;
+  if (topology_ && request.group >= topology_->groups()) {
+    topology_wait_.hurry();
+  } else if (topology_) {
+    if (!traits_of(request.kind).validate(operation.get(), map())) return false;
     send_home(operation.release());
     return true;
   }

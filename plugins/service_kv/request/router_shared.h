@@ -22,6 +22,7 @@ namespace grey::kv {
 
 class PeerRpc;
 class Router;
+class ShardReplica;
 
 // Told of changes in the partition of the control group, on its loop.
 class ControlObserver {
@@ -54,6 +55,9 @@ struct RouterShared {
   std::unique_ptr<CorruptionMarks> corrupt;
   std::function<void(uint32_t group)> save_replica;               // any loop; see RouteHost
   std::function<void(JournalSize, JournalSize)> journal_resized;  // likewise
+  std::function<void(Router*, ShardReplica*)> drive_split;  // on the replica's loop; see RouteHost
+  // On the group's loop; may be empty. Whether a backup still reads the replica.
+  std::function<bool(uint32_t group)> has_backup_views;
   std::function<std::string()> access_rules;  // any loop; encoded, or empty if there are none
   std::atomic<bool> draining{false};
   std::atomic<uint64_t> unflushed_bytes{0};

@@ -10,6 +10,8 @@ Status ShardReplica::open(Consensus* consensus, const LocalReplica& replica, Err
   machine_ = std::make_unique<KvMachine>(host_->loop(), host_->storage(), group_number_,
                                          replica.applied, static_cast<MachineObserver*>(this));
   machine_->set_floor_lead(topology.record.revisions.lead);
+  if (topology.map.parent_of(group_number_) != 0) machine_->set_child();
+  unsealed_at_ns_ = 0;
   keeper_ = std::make_unique<TimeKeeper>(static_cast<TimeKeeperHost*>(this), host_->loop());
   Group* group = nullptr;
   const Status status = consensus->open_group(&options, machine_.get(), &group, error);
@@ -86,8 +88,32 @@ void ShardReplica::refresh() {
 
 void ShardReplica::update_keepers() {
   if (!machine_) return;
-  keeper_->lead(leads() ? status_.term : 0);
-  lock_keeper_.lead(leads() && group_ && !closing_ ? &machine_->txns().table() : nullptr);
+  const bool serves = leads() && owns_slots();
+  keeper_->lead(serves ? status_.term : 0);
+  lock_keeper_.lead(serves && group_ && !closing_ ? &machine_->txns().table() : nullptr);
+  if (leads() && group_ && !closing_ && !has_split_driver && has_split_work())
+    host_->drive_split(this);
+}
+
+bool ShardReplica::has_split_work() const {
+  const ShardMap& map = host_->topology().map;
+  if (map.is_gone(group_number_) || !machine_->txns().known()) return false;
+  if (!machine_->is_complete()) return map.is_gone(map.parent_of(group_number_));
+  return map.children_of(group_number_) != 0 ||
+         machine_->split().handover.phase != HandoverPhase::none;
+}
+
+bool ShardReplica::owns_slots() const {
+  return machine_ && machine_->is_complete() && !machine_->is_sealed() &&
+         host_->topology().map.is_live(group_number_);
+}
+
+SplitReport ShardReplica::split_report() const {
+  const ShardMap& map = host_->topology().map;
+  const uint32_t parent = map.parent_of(group_number_);
+  SplitReport report = split_progress;
+  report.has_inherited = parent != 0 && !map.is_gone(parent) && machine_ && machine_->is_complete();
+  return report;
 }
 
 uint64_t ShardReplica::current_at_ns() noexcept {
@@ -110,11 +136,13 @@ bool ShardReplica::usable() const {
 bool ShardReplica::is_current() const {
   if (leads()) return status_.installed != 0;
   if (status_.installed == 0 || status_.current_at_ns == 0 || status_.slow_disk != 0) return false;
+  if (machine_ && !machine_->is_complete()) return false;
   return host_->loop()->now_ns() < status_.current_at_ns + host_->topology().election_timeout_ns;
 }
 
 bool ShardReplica::serves_stale() const {
-  return usable() && status_.installed != 0 && replay_.may_serve(status_, host_->loop()->now_ns());
+  return usable() && status_.installed != 0 && machine_->is_complete() &&
+         replay_.may_serve(status_, host_->loop()->now_ns());
 }
 
 // A replica whose peers all left the group while its node was down never learns of its own removal.

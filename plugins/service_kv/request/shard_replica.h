@@ -12,6 +12,7 @@
 #include "request/lock_keeper.h"
 #include "request/replay_gate.h"
 #include "request/replica_health.h"
+#include "request/report.h"
 #include "request/route_host.h"
 #include "request/time_keeper.h"
 #include "request/txn_shared.h"
@@ -88,7 +89,16 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   // It has everything that it may have served before it was opened.
   bool caught_up() const { return replay_.caught_up(status_); }
   bool may_be_leftover() const;
+  // False for a sealed parent, and for a child until this node knows that its split is committed.
+  bool owns_slots() const;
+  // A time at which no child can have served yet; 0: unknown.
+  uint64_t unsealed_at_ns() const {
+    return machine_ && machine_->is_sealed() ? unsealed_at_ns_ : UINT64_MAX;
+  }
+  SplitReport split_report() const;
 
+  // Proposes one of the leader's own commands. False: not now, and `proposal` is not called.
+  bool propose_upkeep(const Buffer& command, Proposal* proposal) override;
   // Reports a failed engine call.
   void machine_failed(Status status) noexcept override;
 
@@ -96,8 +106,16 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   std::string waits_for;
   // Set by the resident: even after a crash, the node opens no replica with a lower id.
   uint64_t durable_lowest_id = 0;
+  // The node has looked for a replica to open. A group that appears later is left to the resident.
+  bool was_examined = false;
+  // Set by the driver of a split, which runs until its work or the leadership ends.
+  bool has_split_driver = false;
+  SplitReport split_progress;
+  uint64_t drains_until_ns = 0;  // it starts no cross-shard transaction before then
 
  private:
+  bool has_split_work() const;
+
   void machine_changed() noexcept override;
   void machine_applied(uint64_t bytes) noexcept override { host_->applied(group_number_, bytes); }
   void machine_rewrote(uint64_t bytes) noexcept override { large_writes_.applied(bytes); }
@@ -116,14 +134,18 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   void machine_timed(ShardTime soonest) noexcept override { keeper_->timed(soonest); }
   bool may_send_snapshot() noexcept override { return health_.may_send_snapshot(); }
   bool prepare_install() noexcept override { return health_.prepare_install(); }
-  void machine_installed() noexcept override { health_.installed(); }
+  void machine_installed() noexcept override {
+    health_.installed();
+    unsealed_at_ns_ = 0;
+  }
   void machine_txns_changed() noexcept override { lock_keeper_.wake(); }
+  void machine_seals() noexcept override { unsealed_at_ns_ = current_at_ns(); }
   void machine_history_changed() noexcept override { observer_->replica_unblocked(); }
   uint64_t current_at_ns() noexcept override;
 
   KvMachine* timed_machine() override { return machine_.get(); }
   ServedClock* served_clock() override { return host_->served_clock(); }
-  bool propose_upkeep(const Buffer& command, Proposal* proposal) override;
+
   void time_has_begun() override { observer_->replica_unblocked(); }
   void reference_is_due(const LeaseId& id) override { host_->check_lease(group_number_, id); }
   void reference_is_revoked(uint32_t group, const LeaseId& id) override {
@@ -148,6 +170,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   GroupStatus status_{};
   std::pair<uint32_t, uint32_t> quorums_{0, 0};  // as last passed to the group
   uint64_t replica_id_ = 0;
+  uint64_t unsealed_at_ns_ = 0;
   uint64_t reported_sessions_ = 0;
   JournalSize reported_journal_;
   bool closing_ = false;

@@ -76,6 +76,12 @@ void AppliedClock::advance(ShardTime stamp, uint64_t entry_timestamp_ms) {
   moved_ = true;
 }
 
+void AppliedClock::adopt(ShardTime time) {
+  if (time <= now_) return;
+  now_ = time;
+  moved_ = true;
+}
+
 void AppliedClock::save() {
   if (!moved_) return;
   batch_->put(batch_->copy(view_of(clock_key())), batch_->copy(view_of(encode_clock(now_))));

@@ -33,6 +33,8 @@ class AppliedClock final : private Task {
   // The rest is for applying entries. load() comes first and may return would_block.
   Status load();
   void advance(ShardTime stamp, uint64_t entry_timestamp_ms);
+  // In the child of a split: continues at the time of its parent.
+  void adopt(ShardTime time);
   ShardTime now() const { return now_; }
   bool has_expired(ShardTime expires) const { return expires != 0 && expires <= now_; }
   // 0 for no TTL.

@@ -68,6 +68,18 @@ void AppliedHistory::open_area(const AreaCommand& command) {
   for (Area& each : table_.areas) trim(&each);
 }
 
+// A child that was recovered may have served before, and watchers may have seen writes that it
+// lost.
+void AppliedHistory::adopt(HistoryTable table, uint64_t revision) {
+  table_ = std::move(table);
+  table_.epoch = epoch_;
+  revision_ = revision;
+  changed_ = true;
+  if (epoch_ == 0) return;
+  for (const Area& area : std::exchange(table_.areas, {}))
+    erase(area, area.complete_after, area.newest());
+}
+
 void AppliedHistory::store_change_set(const ChangeOrigin& origin) {
   const HistoryPosition position = history_position(revision_, next_set_++);
   events_.origin = origin;

@@ -45,6 +45,9 @@ class AppliedHistory {
   // The rest is for applying entries. This comes first and may return would_block.
   Status entry_begins(const CommittedEntry& entry, uint64_t revision);
   void open_area(const AreaCommand& command);
+  // In the child of a split, which has the change sets of its parent's table. `revision` replaces
+  // that of the entry.
+  void adopt(HistoryTable table, uint64_t revision);
   // Key and value must stay valid until end_change_set().
   void add(const KvEvent& event) { events_.events.push_back(event); }
   void end_change_set(const ChangeOrigin& origin = {}) {

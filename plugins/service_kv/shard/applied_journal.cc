@@ -53,11 +53,11 @@ Status AppliedJournal::entry_begins(const CommittedEntry& entry, uint64_t revisi
     return epoch_ != table_.epoch || idle_ms > reader.limits.retention_ms ||
            table_.written - reader.acknowledged().offset > reader.limits.bytes;
   });
-  first_operation_ = batch_->operations().size();
   return ok_status();
 }
 
 void AppliedJournal::add_point(const JournalId& point, const JournalMark& mark) {
+  if (mark.reader == kSplitReader) return;
   const JournalPoint now{point, revision_, table_.written, mark.rules_checksum};
   const auto reader = std::ranges::find(table_.readers, mark.reader, &JournalReader::id);
   const bool exists = reader != table_.readers.end();
@@ -67,12 +67,36 @@ void AppliedJournal::add_point(const JournalId& point, const JournalMark& mark) 
     const auto stored = std::ranges::find(reader->points, mark.after, &JournalPoint::id);
     renewed.points.assign(stored, reader->points.end());
     if (renewed.points.size() == kMaxJournalPoints) renewed.points.erase(++renewed.points.begin());
-  } else if (!exists && table_.readers.size() == kMaxJournalReaders) {
+  } else if (!exists && table_.readers.size() - (serves_split() ? 1 : 0) == kMaxJournalReaders) {
     return;
   }
   renewed.points.push_back(now);
   table_.epoch = epoch_;
   change_readers([&] { (exists ? *reader : table_.readers.emplace_back()) = std::move(renewed); });
+}
+
+void AppliedJournal::open_for_split(uint64_t limit_bytes) {
+  if (table_.readers.empty()) table_.last_change = revision_;
+  table_.epoch = epoch_;
+  table_.readers.push_back({kSplitReader,
+                            {limit_bytes, UINT64_MAX},
+                            timestamp_ms_,
+                            {{kSplitReader, revision_, table_.written}}});
+  changed_ = true;
+  first_operation_ = batch_->operations().size();
+}
+
+// The table gets the epoch in which groups start, so a recovered child drops its readers.
+void AppliedJournal::adopt(JournalTable table, uint64_t revision) {
+  std::erase_if(table.readers, [](const JournalReader& each) { return each.id == kSplitReader; });
+  table_ = table.readers.empty() ? JournalTable{} : std::move(table);
+  table_.epoch = 0;
+  revision_ = revision;
+  changed_ = true;
+  const uint64_t unneeded = table_.readers.empty() ? revision : table_.start().revision;
+  batch_->erase_range(batch_->copy(view_of(journal_key_after(0))),
+                      batch_->copy(view_of(journal_key_after(unneeded))));
+  first_operation_ = batch_->operations().size();
 }
 
 void AppliedJournal::close(const JournalId& reader) {
@@ -82,7 +106,7 @@ void AppliedJournal::close(const JournalId& reader) {
 
 void AppliedJournal::record_entry(const CommittedEntry& entry) {
   pieces_.clear();
-  write_journal_pieces(revision_, batch_->operations().subspan(first_operation_),
+  write_journal_pieces(revision_, batch_->operations().subspan(first_operation_), serves_split(),
                        [this](ByteView key, ByteView value, bool lasts) {
                          pieces_.push_back({WriteKind::put, 0, batch_->copy(key),
                                             lasts ? value : batch_->copy(value)});

@@ -23,6 +23,7 @@ class AppliedJournal {
   // The stored table may differ from the cached one: discards that.
   void invalidate();
 
+  void batch_begins() { first_operation_ = 0; }
   // This comes first for each entry, and may return would_block.
   Status entry_begins(const CommittedEntry& entry, uint64_t revision);
   // Makes the entry a point of the mark's reader. It has no effect if the reader lacks the mark's
@@ -30,9 +31,18 @@ class AppliedJournal {
   void add_point(const JournalId& point, const JournalMark& mark);
   // kNoJournalId closes all readers.
   void close(const JournalId& reader);
+  const JournalTable& table() const { return table_; }
+  bool serves_split() const { return table_.find(kSplitReader) != nullptr; }
+  // Starts kSplitReader after this entry. There must be none.
+  void open_for_split(uint64_t limit_bytes);
+  // In the child of a split, which has the pieces of its parent's table. `revision` replaces that
+  // of the entry.
+  void adopt(JournalTable table, uint64_t revision);
+
   // Journals what the entry has added to the batch.
   void entry_ends(const CommittedEntry& entry) {
     if (!table_.readers.empty()) record_entry(entry);
+    first_operation_ = batch_->operations().size();
   }
   // Adds the table to the batch if it has changed.
   void save();

@@ -209,6 +209,12 @@ void AppliedTxns::set_revision_offset(uint64_t offset) {
   put(txn_record_prefix(TxnRecord::revision_offset), encode_revision_record(offset));
 }
 
+void AppliedTxns::set_split(SplitState split) {
+  table_.split = std::move(split);
+  mark_changed();
+  put(txn_record_prefix(TxnRecord::split), encode_split_state(table_.split));
+}
+
 void AppliedTxns::mark_changed() {
   changed_ = true;
   if (!std::exchange(marked_, true)) put(txn_record_prefix(TxnRecord::marker), "\1");

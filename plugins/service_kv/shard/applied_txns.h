@@ -47,6 +47,9 @@ class AppliedTxns final : private Task {
   // Whether the key is locked. If so, the leader looks at `timer` again when a lock is released.
   bool recheck_on_release(std::string_view key, ShardTime timer);
   bool is_full() const;
+  bool has_open_txns() const {
+    return table_.locks.size() != released_.size() || !table_.decisions.empty();
+  }
   // Of the locks that this batch has added, which stay in memory until it is written.
   uint64_t added_bytes() const { return added_bytes_; }
 
@@ -59,6 +62,7 @@ class AppliedTxns final : private Task {
   // Sets TxnTable::tracked_since, which must be 0.
   void track_erases(uint64_t revision);
   void set_revision_offset(uint64_t offset);
+  void set_split(SplitState split);
   // Adds the new locks and decisions to the batch. On a follower, most have already ended by then.
   void save();
   void batch_written();

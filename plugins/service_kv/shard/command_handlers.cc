@@ -4,6 +4,7 @@
 #include "shard/command_type.h"
 #include "shard/fence.h"
 #include "shard/lease_handler.h"
+#include "shard/split_handler.h"
 #include "shard/sweep_handler.h"
 #include "shard/txn_handler.h"
 #include "shard/txn_steps.h"
@@ -102,6 +103,7 @@ constexpr CommandHandler kCommandHandlers[] = {
     {CommandType::resolve, apply_resolve}, {CommandType::verdict, apply_verdict},
     {CommandType::finish, apply_finish},   {CommandType::lease, apply_leases},
     {CommandType::area, apply_area},       {CommandType::close_journal, apply_journal_close},
+    {CommandType::split, apply_split},
 };
 
 }  // namespace

@@ -23,6 +23,7 @@ enum class CommandType : uint8_t {
   area = 12,
   fence = 13,
   close_journal = 14,
+  split = 15,
 };
 
 inline bool has_type(ByteView command, CommandType type) {

@@ -22,7 +22,8 @@ std::string journal_end_key();
 using JournalPieceSink = std::function<void(ByteView key, ByteView value, bool lasts)>;
 
 // Encodes the puts and erases of users' keys among `operations` as the pieces of one entry.
-void write_journal_pieces(uint64_t revision, std::span<const WriteOp> operations,
+// `for_split` adds the writes to the other records that a child inherits.
+void write_journal_pieces(uint64_t revision, std::span<const WriteOp> operations, bool for_split,
                           const JournalPieceSink& sink);
 
 // Whether the piece ends within a write, which the next piece continues.

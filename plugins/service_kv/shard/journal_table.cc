@@ -95,7 +95,7 @@ Status decode_journal_table(ByteView bytes, JournalTable* out) {
   WireReader reader(bytes);
   if (reader.number<uint8_t>() != kJournalVersion && reader.ok()) return newer_journal();
   *out = {reader.number<uint64_t>(), reader.number<uint64_t>(), reader.number<uint64_t>(), {}};
-  while (reader.remaining() != 0 && out->readers.size() < kMaxJournalReaders) {
+  while (reader.remaining() != 0 && out->readers.size() <= kMaxJournalReaders) {
     out->readers.push_back(read_journal_reader(&reader, out->written));
   }
   if (reader.done()) return ok_status();

@@ -21,6 +21,9 @@ inline constexpr size_t kMaxJournalPoints = 8;  // per reader
 
 using JournalId = std::array<uint8_t, 16>;  // of a reader or a point
 inline constexpr JournalId kNoJournalId{};
+// The reader of a split. It is not counted among the others, and makes the journal record more than
+// users' keys.
+inline constexpr JournalId kSplitReader{'s', 'p', 'l', 'i', 't'};
 
 JournalId read_journal_id(WireReader* reader);
 

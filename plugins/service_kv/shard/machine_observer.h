@@ -36,6 +36,8 @@ class MachineObserver {
   virtual void machine_installed() noexcept {}  // a snapshot has replaced the data
   // Locks or decisions were added, released or loaded.
   virtual void machine_txns_changed() noexcept {}
+  // The seal of a split is being applied.
+  virtual void machine_seals() noexcept {}
   // A batch has changed the watch history.
   virtual void machine_history_changed() noexcept {}
   // The size of the change journal after a batch.

@@ -38,6 +38,13 @@ class Sessions {
   // is not remembered, so that the client can retry with the same serial.
   Status run_once(const CommandSession& tag, const CommittedEntry& entry,
                   const std::function<Status()>& execute, EntryOutcome* outcome);
+  const SessionTable& table() const { return table_; }
+  // In the child of a split, which has the records of its parent's table.
+  void adopt(const SessionTable& table) {
+    table_ = table;
+    changed_ = true;
+  }
+
   // Adds the table to the batch if it has changed.
   void save();
   // Of this batch.

@@ -10,6 +10,8 @@
 #include "shard/data_fault.h"
 #include "shard/revision.h"
 #include "shard/snapshot.h"
+#include "shard/split_command.h"
+#include "shard/split_handler.h"
 
 namespace grey::kv {
 namespace {
@@ -64,6 +66,8 @@ bool KvMachine::foretell(const CommittedEntry* entry) noexcept {
   const auto key = key_of_plain_put(view_of(entry->payload));
   if (!key || applied_.term != entry->term) return false;
   if (!txns_.known() || txns_.conflicts({*key, true})) return false;
+  // A seal may precede it in the log. A leader proposes one only after it has applied the begin.
+  if (split().handover.phase != HandoverPhase::none || !is_complete()) return false;
   // An acknowledged put waits for a full batch, which would delay its event.
   if (history_.tail().active() && history_.covers(*key)) return false;
   auto* proposal = static_cast<WriteProposal*>(entry->proposal);
@@ -72,7 +76,8 @@ bool KvMachine::foretell(const CommittedEntry* entry) noexcept {
   return true;
 }
 
-// A fence ends the batch, so that the engine's state is the one that the fence marks.
+// A fence ends the batch, so that the engine's state is the one that the fence marks. So does a
+// split command, whose range erases a later lookup would miss.
 void KvMachine::begin_batch() {
   batch_begin_ = next_;
   batch_end_ = next_;
@@ -81,12 +86,13 @@ void KvMachine::begin_batch() {
   for (bool fenced = false; batch_end_ < count_ && !fenced; ++batch_end_) {
     const BufferRef& payload = entries_[batch_end_].payload;
     room += payload.size + 1 + kValueHeaderBytes;
-    fenced = is_fence(view_of(payload));
+    fenced = is_fence(view_of(payload)) || has_type(view_of(payload), CommandType::split);
   }
   batch_.begin(room);
   sessions_.batch_begins();
   clock_.batch_begins();
   keys_.batch_begins();
+  journal_.batch_begins();
 }
 
 // Ok: all applied. would_block: an engine operation or a timer goes on with it.
@@ -103,6 +109,8 @@ Status KvMachine::proceed() {
     if (!status.ok()) return status;
     history_.end_change_set();
     journal_.entry_ends(entries_[next_]);
+    check_split_journal(&txns_, journal_);
+
     batch_.end_entry();
     ++next_;
     // A small entry may have a large value written again: those behind it are another batch.
@@ -165,14 +173,22 @@ Status KvMachine::apply_next() {
   const CommittedEntry& entry = entries_[next_];
   if (entry.term != term_) enter_term(entry);
   const uint64_t entry_revision = revision(entry.term, entry.index);
+  const bool is_early = !is_complete() && entry.payload.size != 0 &&
+                        !has_type(view_of(entry.payload), CommandType::split);
+  if (is_early || is_stopped_by_seal(split().handover, view_of(entry.payload))) {
+    outcomes_[next_].code = kMoved;
+    return ok_status();
+  }
   Status status = clock_.load();
   if (status.ok()) status = history_.entry_begins(entry, entry_revision);
   if (status.ok()) status = journal_.entry_begins(entry, entry_revision);
   if (status.ok()) status = sessions_.advance(entry.timestamp_ms);
   if (!status.ok() || entry.payload.size == 0) return status;  // empty: the consensus's own entry
   keys_.entry_begins(entry_revision);
-  return apply_command({&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &txns_, &history_,
-                        &journal_, &batch_, observer_->result_memory()});
+  status = apply_command({&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &txns_, &history_,
+                          &journal_, &batch_, observer_->result_memory()});
+  if (is_sealed()) observer_->machine_seals();
+  return status;
 }
 
 Status KvMachine::finish_batch() {
@@ -195,9 +211,18 @@ Status KvMachine::finish_batch() {
   txns_.batch_written();
   if (history_.batch_written()) observer_->machine_history_changed();
   if (keys_.soonest_expiry() != 0) observer_->machine_timed(keys_.soonest_expiry());
-  if (!is_fence(view_of(last.payload))) return next_batch();
+  if (has_type(view_of(last.payload), CommandType::split)) split_applied();
+  if (!is_fence(view_of(last.payload)) || is_sealed() || !is_complete()) return next_batch();
   view_by_ns_ = engine_.loop()->now_ns() + kViewPatienceNs;
   return open_view();
+}
+
+void KvMachine::split_applied() {
+  const Intake& intake = split().intake;
+  if (intake.cursor == first_split_cursor()) usage_.reset();
+  if (std::exchange(intake_is_written_, intake.complete) != intake.complete)
+    changes_ = RecentChanges(position_);
+  observer_->machine_changed();
 }
 
 Status KvMachine::next_batch() {
@@ -289,6 +314,7 @@ void KvMachine::history_loaded(uint64_t revision, Status status, ByteView value)
 void KvMachine::txns_loaded(Status status) {
   const bool cancelled = status.code == StatusCode::cancelled;
   if (status.ok()) {
+    intake_is_written_ = split().intake.complete;
     const uint64_t loaded = revision(applied_.term, applied_.index);
     if (std::exchange(position_, loaded) != loaded) changes_ = RecentChanges(loaded);
     observer_->machine_txns_changed();
@@ -343,6 +369,7 @@ ByteView KvMachine::installed_label() noexcept {
 void KvMachine::installed(AppliedState state) noexcept {
   applied_ = state;
   position_ = revision_at(state.term, state.index);
+  intake_is_written_ = false;
   observer_->machine_installed();
   batch_.forget_full_engine();
   sessions_.invalidate();

@@ -94,6 +94,14 @@ class KvMachine final : public StateMachine, private BatchOwner {
   // The cluster's RevisionStart::lead. Call it before the first apply().
   void set_floor_lead(uint64_t lead) { floor_lead_ = lead; }
 
+  // A split has created the group. Call it before the first apply().
+  void set_child() { is_child_ = true; }
+  // Valid once txns() is known. It includes the batch that is being applied.
+  const SplitState& split() const { return txns_.table().split; }
+  bool is_sealed() const { return split().handover.phase == HandoverPhase::sealed; }
+  // False for a child until the engine has everything that it inherits.
+  bool is_complete() const { return !is_child_ || intake_is_written_; }
+
   // The engine has no room for what is being applied: nothing is applied until it has.
   bool engine_is_full() const { return batch_.engine_is_full(); }
 
@@ -111,6 +119,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   uint64_t revision(uint64_t term, uint64_t index) const;
   Status write_batch();
   Status finish_batch();
+  void split_applied();
   Status open_view();
   Status next_batch();
   void resume(Status status);
@@ -127,6 +136,8 @@ class KvMachine final : public StateMachine, private BatchOwner {
   AppliedState applied_;
   uint64_t position_ = revision_at(applied_.term, applied_.index);
   uint64_t floor_lead_ = 0;
+  bool is_child_ = false;
+  bool intake_is_written_ = false;
   MachineObserver* observer_;
   EngineCalls engine_;
   ApplyBatch batch_{&engine_, this};

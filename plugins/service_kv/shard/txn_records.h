@@ -22,6 +22,7 @@ enum class TxnRecord : uint8_t {
   floor = 0x23,
   tracking = 0x24,
   revision_offset = 0x25,
+  split = 0x26,
   end,                // of those that a replica keeps in memory
   last_erase = 0x30,  // one per bucket of keys
 };

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "grey/storage.h"
+#include "shard/split_state.h"
 #include "shard/txn_records.h"
 
 namespace grey::kv {
@@ -21,6 +22,7 @@ struct TxnTable {
   // Added to revision_at(), modulo 2^64. It is in this table because, like the locks, it is needed
   // before anything is applied or read, and in backup views.
   uint64_t revision_offset = 0;
+  SplitState split;  // likewise
 
   // Decodes and indexes it. There must be no lock with this id.
   Status add_lock(const TxnId& id, std::string record);

@@ -24,7 +24,8 @@ constexpr char kNoReplyMemory[] =
 
 TxnAnswer refusal_for(const Operation& answer) {
   if (answer.code == kKeyLocked) return {KvCode::busy, kLockedMessage};
-  return {answer.code, answer.message};
+  return {
+      .code = answer.code, .message = answer.message, .may_be_applied = answer.write().doubtful};
 }
 
 }  // namespace

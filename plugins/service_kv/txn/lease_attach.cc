@@ -21,10 +21,11 @@ class Attachment : public std::enable_shared_from_this<Attachment> {
         done_(std::move(done)) {}
 
   void look(const LeaseId& id, uint32_t group) {
-    const uint32_t home = home_of(id, router_->shards());
-    call(home, {LeaseVerb::look, id}, [this, id, group, home](const LeaseReply& lease) {
+    const uint32_t home = home_of(id, router_->map());
+    call(home, {LeaseVerb::look, id}, [this, id, group](const LeaseReply& lease) {
       if (const std::optional<Denial> denied = check_(lease.owner)) return end(*denied);
-      if (group == home) return end({});
+      // A group that has the lease's slot is its home, or was before a split.
+      if (router_->map().slots(group).contains(lease_slot(id) % kSlots)) return end({});
       call(group, {LeaseVerb::join, id, lease.remaining_ms},
            [this, id, group](const LeaseReply& reference) {
              reference.pending == 0 ? end({}) : note(id, group, reference.pending);
@@ -34,7 +35,7 @@ class Attachment : public std::enable_shared_from_this<Attachment> {
 
  private:
   void note(const LeaseId& id, uint32_t group, uint64_t pending) {
-    call(home_of(id, router_->shards()), {LeaseVerb::note, id, group},
+    call(home_of(id, router_->map()), {LeaseVerb::note, id, group},
          [this, id, group, pending](const auto&) {
            call(group, {LeaseVerb::enable, id, pending}, [this](const auto&) { end({}); });
          });
@@ -70,13 +71,14 @@ class Attachment : public std::enable_shared_from_this<Attachment> {
 
 }  // namespace
 
-bool attach_leases(Router* router, const Txn& txn, const OwnerCheck& check, uint64_t deadline_ns,
-                   std::function<void(const Denial&)> done) {
+bool attach_leases(Router* router, const TxnPlan& plan, const OwnerCheck& check,
+                   uint64_t deadline_ns, std::function<void(const Denial&)> done) {
   std::set<std::pair<LeaseId, uint32_t>> needed;
-  for (const auto* branch : {&txn.then, &txn.otherwise}) {
-    for (const TxnOperation& operation : *branch) {
-      if (operation.lease == kNoLease) continue;
-      needed.emplace(operation.lease, group_of_shard(shard_of(operation.key, router->shards())));
+  for (const TxnPlan::Part& part : plan.parts()) {
+    for (const auto* branch : {&part.program.then, &part.program.otherwise}) {
+      for (const TxnOperation& operation : *branch) {
+        if (operation.lease != kNoLease) needed.emplace(operation.lease, part.group);
+      }
     }
   }
   if (needed.empty()) return false;

@@ -13,6 +13,7 @@
 #include "grey/common/client_identity.h"
 #include "request/router.h"
 #include "shard/txn.h"
+#include "txn/txn_plan.h"
 
 namespace grey::kv {
 
@@ -24,9 +25,10 @@ using OwnerCheck = std::function<std::optional<Denial>(std::string_view owner)>;
 
 // Calls `done` once, later, with `ok` or with the response to a transaction that wrote nothing.
 // That is condition_failed only if a lease has ended and nothing else is wrong.
+// After kMoved, the transaction must be planned and attached again.
 // Returns false instead if the transaction has no lease.
-bool attach_leases(Router* router, const Txn& txn, const OwnerCheck& check, uint64_t deadline_ns,
-                   std::function<void(const Denial&)> done);
+bool attach_leases(Router* router, const TxnPlan& plan, const OwnerCheck& check,
+                   uint64_t deadline_ns, std::function<void(const Denial&)> done);
 
 }  // namespace grey::kv
 

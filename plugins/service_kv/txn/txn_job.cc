@@ -4,8 +4,10 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/common/kv_batching.h"
 #include "grey/common/kv_retries.h"
 #include "grey/glue/crc32c.h"
+#include "grey/glue/mark.h"
 #include "txn/atomic_read.h"
 #include "txn/level_wait.h"
 #include "txn/txn_draft.h"
@@ -115,7 +117,7 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
 
 // A write cannot be repeated with more memory, so it waits for what the client needed last time.
 void TxnJob::run_with_memory() {
-  if (!plan_.has_gets() || plan_.txn().only_reads()) return run();
+  if (!plan_->has_gets() || plan_->txn().only_reads()) return run();
   const uint64_t bytes = std::min(memory_.expected_bytes(), memory_.max_bytes());
   if (memory_.keep(bytes)) return run();
   memory_.reserve(bytes, &settings_.deadline_ns, [this](bool granted) {
@@ -124,20 +126,20 @@ void TxnJob::run_with_memory() {
 }
 
 TxnJob::TxnJob(Router* router, const Txn& txn, KvTransactionDone* done)
-    : router_(router), done_(done), plan_(txn, router->shards()) {
-  router_->begun(plan_.encoded().size());
+    : router_(router), done_(done), plan_(std::make_unique<TxnPlan>(txn, router->map())) {
+  router_->begun(plan_->encoded().size());
   settings_.steps = &steps_;
   settings_.memory = &memory_;
 }
 
 TxnJob::~TxnJob() {
-  router_->ended(plan_.encoded().size());
+  router_->ended(plan_->encoded().size());
 }
 
 void TxnJob::run() {
   const ControlState& control = *router_->current_topology()->control;
   const bool enabled = control.cluster.level >= kTxnLevel;
-  if (enabled && plan_.txn().only_reads()) return run_without_log();
+  if (enabled && plan_->txn().only_reads()) return run_without_log();
   if (fits_older_levels()) return run_as_plain_entry();
   if (enabled && attaches_leases()) return;
   if (enabled) return coordinate();
@@ -155,12 +157,12 @@ bool TxnJob::attaches_leases() {
     settings_.must_not_write ? coordinate() : respond({result.code, result.message.c_str()});
   };
   return owner_check_ &&
-         attach_leases(router_, plan_.txn(), owner_check_, settings_.deadline_ns, attached);
+         attach_leases(router_, *plan_, owner_check_, settings_.deadline_ns, attached);
 }
 
 bool TxnJob::fits_older_levels() const {
-  return plan_.parts().size() == 1 && !settings_.abort_on_error && !settings_.session &&
-         !plan_.txn().needs_txn_level();
+  return plan_->parts().size() == 1 && !settings_.abort_on_error && !settings_.session &&
+         !plan_->txn().needs_txn_level();
 }
 
 void TxnJob::run_as_plain_entry() {
@@ -173,7 +175,7 @@ void TxnJob::run_as_plain_entry() {
     respond({.held = result.succeeded, .outcomes = std::move(result.outcomes)});
   };
   router_->calls()->call(
-      {OperationKind::txn, plan_.parts().front().group, plan_.encoded(), settings_.deadline_ns},
+      {OperationKind::txn, plan_->parts().front().group, plan_->encoded(), settings_.deadline_ns},
       applied);
 }
 
@@ -182,30 +184,52 @@ void TxnJob::run_as_plain_entry() {
 void TxnJob::run_without_log() {
   const auto read = [this](std::optional<TxnAnswer> answer) {
     if (answer) return respond(std::move(*answer));
-    may_lock_ || plan_.parts().size() == 1 ? coordinate() : respond({.held = false});
+    may_lock_ || plan_->parts().size() == 1 ? coordinate() : respond({.held = false});
   };
-  std::make_shared<AtomicRead>(router_, &plan_, &settings_, read)->start();
+  std::make_shared<AtomicRead>(router_, plan_.get(), &settings_, read)->start();
 }
 
 void TxnJob::coordinate() {
   const auto ended = [this](const TxnAnswer& answer) {
     if (settings_.must_not_write && answer.aborted)
       return respond({KvCode::condition_failed, kLeaseEndedMessage});
-    const bool read_in_doubt = answer.code == KvCode::unknown_outcome && plan_.txn().only_reads();
+    const bool read_in_doubt = answer.code == KvCode::unknown_outcome && plan_->txn().only_reads();
     respond(read_in_doubt ? TxnAnswer{KvCode::no_quorum} : answer);
   };
-  std::make_shared<Coordinator>(router_, &plan_, settings_, ended)->start();
+  std::make_shared<Coordinator>(router_, plan_.get(), settings_, ended)->start();
+}
+
+// A batch of independent commands is declined instead of becoming a cross-shard transaction.
+void TxnJob::plan_again() {
+  GREY_MARK("split: a transaction is planned again");
+  const bool had_one_part = plan_->parts().size() == 1;
+  plan_ = std::make_unique<TxnPlan>(plan_->txn(), router_->map());
+  ++steps_.restarts;
+  settings_.must_not_write = false;
+  const auto is_batched = [](const TxnOperation& each) { return (each.flags & kKvInOrder) != 0; };
+  if (had_one_part && plan_->parts().size() != 1 &&
+      std::ranges::any_of(plan_->txn().then, is_batched)) {
+    return respond({.held = false});
+  }
+  run();
 }
 
 void TxnJob::respond(TxnAnswer answer) {
-  if (plan_.has_gets() && answer.code == KvCode::ok) {
+  if (answer.code == kMoved) {
+    in_doubt_ = in_doubt_ || answer.may_be_applied;
+    return router_->calls()->soon([this] { plan_again(); });
+  }
+  const bool is_final = answer.code == KvCode::ok || answer.code == KvCode::bad_request ||
+                        (settings_.must_not_write && answer.code == KvCode::condition_failed);
+  if (in_doubt_ && !is_final) answer = {KvCode::unknown_outcome};
+  if (plan_->has_gets() && answer.code == KvCode::ok) {
     uint64_t bytes = 0;
     for (const TxnOutcome& outcome : answer.outcomes) bytes += outcome.value.size;
     memory_.note(bytes);
     if (!memory_.keep_written(bytes)) withhold_values(&answer.outcomes, KvCode::busy);
   }
   router_->count(OperationKind::txn, answer.code);
-  count_load(plan_, answer, router_);
+  count_load(*plan_, answer, router_);
   router_->slow_log()->request_ended("txn", answer.code, steps_, router_->exact_now_ns());
   deliver_txn_answer(answer, done_);
   delete this;

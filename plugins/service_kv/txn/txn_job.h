@@ -3,6 +3,7 @@
 #define GREY_SERVICE_KV_TXN_JOB_H_
 
 #include <cstdint>
+#include <memory>
 
 #include "grey/kv_transactions.h"
 #include "txn/coordinator.h"
@@ -31,16 +32,18 @@ class TxnJob {
   void run_as_plain_entry();
   void run_without_log();
   void coordinate();
+  void plan_again();
   void respond(TxnAnswer answer);
 
   Router* const router_;
   KvTransactionDone* const done_;
-  const TxnPlan plan_;
+  std::unique_ptr<const TxnPlan> plan_;
   RequestSteps steps_{router_->own_loop()->now_ns()};
   ResultMemory memory_;
   TxnSettings settings_;
   OwnerCheck owner_check_;
   bool may_lock_ = true;  // if it only reads
+  bool in_doubt_ = false;  // an attempt may have been applied before its shard split
 };
 
 // Calls `done` with the answer, before it returns.

@@ -37,18 +37,18 @@ void withhold_values(std::vector<TxnOutcome>* outcomes, KvCode code) {
   }
 }
 
-TxnPlan::TxnPlan(const Txn& txn, uint32_t shards) : encoded_(encode_txn(txn)) {
+TxnPlan::TxnPlan(const Txn& txn, const ShardMap& map) : encoded_(encode_txn(txn)) {
   (void)decode_txn(encoded_.view(), &txn_);
-  const auto group_of = [shards](ByteView key) { return group_of_shard(shard_of(key, shards)); };
+
   std::map<uint32_t, Part> parts;
   for (const TxnCompare& compare : txn_.compares) {
-    parts[group_of(compare.key)].program.compares.push_back(compare);
+    parts[map.group_of(compare.key)].program.compares.push_back(compare);
   }
   uint32_t home = 0;
   for (const Branch branch : {Branch::then, Branch::otherwise}) {
     uint32_t position = 0;
     for (const TxnOperation& operation : operations_of(txn_, branch)) {
-      const uint32_t group = group_of(operation.key);
+      const uint32_t group = map.group_of(operation.key);
       if (home == 0 && operation.verb != TxnVerb::get) home = group;
       Part& part = parts[group];
       (branch == Branch::then ? part.program.then : part.program.otherwise).push_back(operation);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "layout/shard_map.h"
 #include "request/operation.h"
 #include "shard/txn_steps.h"
 
@@ -20,6 +21,7 @@ struct TxnAnswer {
   bool aborted = false;
   uint32_t failed_operation = 0;
   std::vector<TxnOutcome> outcomes = {};  // they borrow from the replies
+  bool may_be_applied = false;            // with kMoved: an attempt before the split may have been
 };
 
 // A shard's reply and the bytes that it borrows.
@@ -44,7 +46,7 @@ class TxnPlan {
     std::array<std::vector<uint32_t>, 2> positions;  // by branch: its operations in the whole
   };
 
-  TxnPlan(const Txn& txn, uint32_t shards);
+  TxnPlan(const Txn& txn, const ShardMap& map);
 
   // The last one is the home: the shard of the first key that is written. A retry therefore meets
   // its session there, whichever node coordinates it.

@@ -64,9 +64,9 @@ void Watch::open() {
 
 Denial Watch::choose_shards(uint32_t shards) {
   const auto [start, limit] = key_range_of(filter_);
-  const std::optional<uint32_t> only = filter_.is_prefix
-                                           ? shard_of_range(view_of(start), view_of(limit), shards)
-                                           : shard_of(view_of(start), shards);
+  const std::optional<uint32_t> slot =
+      filter_.is_prefix ? slot_of_range(view_of(start), view_of(limit)) : slot_of(view_of(start));
+  const std::optional<uint32_t> only = slot ? std::optional(*slot * shards / kSlots) : std::nullopt;
   first_shard_ = only.value_or(0);
   const uint32_t count = only ? 1 : shards;
   WatchShared* shared = hub_->shared();

@@ -1,0 +1,53 @@
+// One attempt to split a shard: the control state's record `split/GROUP`, named after its first
+// child (docs/formats/splits.md).
+#ifndef GREY_SERVICE_KV_LAYOUT_SPLIT_RECORD_H_
+#define GREY_SERVICE_KV_LAYOUT_SPLIT_RECORD_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "grey/glue/wire.h"
+
+namespace grey::kv {
+
+inline constexpr uint32_t kSplitLevel = 4;  // the feature level
+// Group numbers are never reused, and each attempt takes two.
+inline constexpr uint32_t kMaxGroups = 65'536;
+
+enum class SplitPhase : uint8_t {
+  copying = 0,    // the parent serves
+  committed = 1,  // the children serve; the parent still has its data
+  finished = 2,   // the parent is deleted
+  abandoned = 3,  // the children are deleted
+};
+
+struct Split {
+  uint32_t parent = 0;    // a group
+  uint32_t boundary = 0;  // the first slot of the second child
+  SplitPhase phase = SplitPhase::copying;
+  // Asks the parent's leader to abandon it. Only that leader knows whether this is still safe.
+  bool cancelled = false;
+  bool failed = false;         // it was abandoned, and another attempt would fail too
+  uint64_t epoch = 0;          // of the cluster, when it was planned
+  uint64_t job = 0;            // that it belongs to
+  uint64_t bytes = 0;          // of the parent, as estimated when it was planned
+  uint64_t seal_revision = 0;  // the parent's last, once committed; the children's are higher
+  uint64_t changed_ms = 0;     // the wall time at which it entered the phase
+  std::string note = {};       // why it was cancelled or abandoned
+
+  bool is_committed() const {
+    return phase == SplitPhase::committed || phase == SplitPhase::finished;
+  }
+  bool operator==(const Split&) const = default;
+};
+
+// By the group of the first child. The second child has the next number.
+using Splits = std::map<uint32_t, Split>;
+
+void encode(const Split& split, WireWriter<std::string>* out);
+bool decode(WireReader* in, Split* split);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_LAYOUT_SPLIT_RECORD_H_

@@ -1,0 +1,48 @@
+#include "request/topology_wait.h"
+
+#include <string>
+#include <utility>
+
+#include "grey/consensus.h"
+#include "layout/control_state.h"
+#include "shard/value_record.h"
+
+namespace grey::kv {
+
+namespace {
+
+constexpr uint64_t kHurryNs = 40'000'000;
+constexpr uint64_t kHurryPauseNs = 4'000'000;
+constexpr uint64_t kHurryReadNs = 1'000'000'000;
+
+}  // namespace
+
+void TopologyWait::hurry() {
+  hurry_until_ns_ = calls_->loop()->now_ns() + kHurryNs;
+  if (calls_->stopping() || std::exchange(is_reading_, true)) return;
+  calls_->soon([this] { read_control_group(); });
+}
+
+void TopologyWait::read_control_group() {
+  const uint64_t now_ns = calls_->loop()->now_ns();
+  is_reading_ = !calls_->stopping() && now_ns < hurry_until_ns_;
+  if (!is_reading_) return;
+  const std::string key = static_cast<char>(kDataPrefix) + std::string(kClusterRecordKey);
+  calls_->call(
+      {OperationKind::get, kControlGroup, Buffer::copy_of(key), now_ns + kHurryReadNs},
+      [this](const Operation&) { calls_->after(kHurryPauseNs, [this] { read_control_group(); }); });
+}
+
+void TopologyWait::hold(Operation* operation) {
+  held_.push_back(operation);
+  hurry();
+}
+
+std::vector<Operation*> TopologyWait::take(const std::function<bool(const Operation&)>& selects) {
+  std::vector<Operation*> taken;
+  for (Operation* operation : std::exchange(held_, {}))
+    (selects(*operation) ? taken : held_).push_back(operation);
+  return taken;
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,92 @@
+#include "shard/split_handler.h"
+
+#include <utility>
+
+#include "grey/glue/mark.h"
+#include "shard/command_type.h"
+#include "shard/inheritance.h"
+#include "shard/split_command.h"
+#include "shard/split_load.h"
+
+namespace grey::kv {
+
+namespace {
+
+// Beyond the size of the shard. Writes that outrun the copy by so much end the attempt.
+constexpr uint64_t kSplitJournalBytes = uint64_t{1} << 30;
+
+void set_handover(AppliedTxns* txns, Handover handover) {
+  txns->set_split({std::move(handover), txns->table().split.intake});
+}
+
+bool begin_handover(const ApplyContext& context, const SplitCommand& command) {
+  if (context.txns->table().split.handover.phase != HandoverPhase::none) return false;
+  context.journal->open_for_split(kSplitJournalBytes + command.bytes);
+  set_handover(context.txns,
+               {HandoverPhase::copying, command.plan, context.revision(), command.bytes});
+  return true;
+}
+
+// A lock or a decision could not follow its keys into two children.
+bool seal_handover(const ApplyContext& context, const SplitCommand& command) {
+  Handover handover = context.txns->table().split.handover;
+  if (handover.phase != HandoverPhase::copying || handover.attempt != command.attempt ||
+      !context.journal->serves_split()) {
+    return false;
+  }
+  if (context.txns->has_open_txns() && !command.ignores_locks) {
+    GREY_MARK("split: a seal meets a transaction");
+    return false;
+  }
+  handover.phase = HandoverPhase::sealed;
+  handover.seal_revision = context.revision();
+  handover.tables =
+      encode_inherited_tables({context.sessions->table(), context.history->table(),
+                               context.journal->table(), context.txns->table().tracked_since});
+  set_handover(context.txns, std::move(handover));
+  return true;
+}
+
+bool aborts_handover(const SplitCommand& command, const Handover& handover) {
+  return command.verb == SplitVerb::abort && handover.phase != HandoverPhase::none &&
+         handover.attempt == command.attempt;
+}
+
+bool abort_handover(const ApplyContext& context, const SplitCommand& command) {
+  const Handover& handover = context.txns->table().split.handover;
+  if (!aborts_handover(command, handover)) return false;
+  if (handover.phase == HandoverPhase::sealed) GREY_MARK("split: a sealed parent serves again");
+  context.journal->close(kSplitReader);
+  set_handover(context.txns, {});
+  return true;
+}
+
+}  // namespace
+
+Status apply_split(const ApplyContext& context) {
+  SplitCommand command;
+  const Status status = decode_split_command(context.command(), &command);
+  if (!status.ok()) return status;
+  if (command.verb >= SplitVerb::load) return apply_split_load(context, command);
+  const bool took_effect = command.verb == SplitVerb::begin  ? begin_handover(context, command)
+                           : command.verb == SplitVerb::seal ? seal_handover(context, command)
+                                                             : abort_handover(context, command);
+  if (!took_effect) context.outcome->code = KvCode::condition_failed;
+  return status;
+}
+
+bool is_stopped_by_seal(const Handover& handover, ByteView command) {
+  if (handover.phase != HandoverPhase::sealed) return false;
+  SplitCommand split;
+  return !has_type(command, CommandType::split) || !decode_split_command(command, &split).ok() ||
+         !aborts_handover(split, handover);
+}
+
+void check_split_journal(AppliedTxns* txns, const AppliedJournal& journal) {
+  if (txns->table().split.handover.phase != HandoverPhase::copying || journal.serves_split())
+    return;
+  GREY_MARK("split: an attempt loses its journal");
+  set_handover(txns, {});
+}
+
+}  // namespace grey::kv

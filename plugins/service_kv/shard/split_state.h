@@ -1,0 +1,73 @@
+// A shard's replicated part in splits: as the child of one, and as the parent of the next
+// (docs/formats/splits.md).
+#ifndef GREY_SERVICE_KV_SHARD_SPLIT_STATE_H_
+#define GREY_SERVICE_KV_SHARD_SPLIT_STATE_H_
+
+#include <cstdint>
+#include <string>
+
+#include "grey/glue/wire.h"
+#include "grey/kv.h"
+#include "grey/status.h"
+
+namespace grey::kv {
+
+// A code between the service's parts, which clients never see. The group does not serve its slots
+// now, and this attempt read and wrote nothing.
+inline constexpr KvCode kMoved{66};
+
+// Names a record of the control state. A recovery can undo a plan and reuse its group numbers.
+struct SplitPlanId {
+  uint32_t children = 0;
+  uint64_t epoch = 0;
+
+  bool operator==(const SplitPlanId&) const = default;
+};
+
+enum class HandoverPhase : uint8_t {
+  none = 0,
+  copying = 1,  // the journal has everything after `attempt`
+  sealed = 2,   // no entry changes anything, except an abort
+};
+
+// In a parent.
+struct Handover {
+  HandoverPhase phase = HandoverPhase::none;
+  SplitPlanId plan;
+  uint64_t attempt = 0;  // the revision of the entry that began it
+  uint64_t bytes = 0;    // to be copied, for progress reports
+  // Once sealed.
+  uint64_t seal_revision = 0;
+  std::string tables = {};  // encoded InheritedTables
+
+  bool operator==(const Handover&) const = default;
+};
+
+// In a child.
+struct Intake {
+  uint64_t attempt = 0;     // of the parent; 0: loading has not started
+  std::string cursor = {};  // where the next load must start; see split_command.h
+  uint64_t bytes = 0;       // loaded so far
+  bool complete = false;    // permanently
+  uint64_t seal_revision = 0;
+
+  bool operator==(const Intake&) const = default;
+};
+
+struct SplitState {
+  Handover handover;
+  Intake intake;
+
+  bool operator==(const SplitState&) const = default;
+};
+
+void write_intake(const Intake& intake, WireWriter<>* writer);
+Intake read_intake(WireReader* reader);
+
+std::string encode_split_state(const SplitState& state);
+// `corruption`, or `incompatible` when a newer version wrote it.
+Status decode_split_state(ByteView bytes, SplitState* out);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SHARD_SPLIT_STATE_H_
