@@ -24,12 +24,14 @@
 #include "shard/command.h"
 #include "shard/fence.h"
 #include "shard/history_table.h"
+#include "shard/inheritance.h"
 #include "shard/journal_records.h"
 #include "shard/lease_command.h"
 #include "shard/lease_records.h"
 #include "shard/session_names.h"
 #include "shard/session_table.h"
 #include "shard/snapshot.h"
+#include "shard/split_command.h"
 #include "shard/txn_table.h"
 #include "shard/value_record.h"
 #include "watch/watch_token.h"
@@ -117,6 +119,19 @@ void decode_stored(ByteView input) {
   if (decode_scan_arguments(input, &arguments)) touch(arguments.end);
   GenesisRecord genesis;
   (void)decode_genesis_record(input, &genesis);
+}
+
+void decode_split(ByteView input) {
+  SplitCommand command;
+  if (decode_split_command(input, &command).ok()) {
+    if (encode_split_command(command).text() != text_of(input)) std::abort();
+    for (const ScanItem& record : command.records) (void)classify_record(record.key);
+  }
+  (void)classify_record(input);
+  SplitState state;
+  (void)decode_split_state(input, &state);
+  InheritedTables tables;
+  (void)decode_inherited_tables(input, &tables);
 }
 
 void decode_journal(ByteView input) {
@@ -269,6 +284,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   decode_messages({data, size});
   decode_stored({data, size});
   decode_journal({data, size});
+  decode_split({data, size});
   decode_transactions({data, size});
   decode_watches({data, size});
   decode_leases({data, size});

@@ -21,6 +21,16 @@ struct Fixture : ::testing::Test {
 };
 using KeyGateTest = Fixture;
 
+TEST_F(KeyGateTest, AWriteToAChildWaitsForThoseSentToItsParent) {
+  Operation* to_parent = make(OperationKind::put);
+  Operation* to_child = make(OperationKind::put);
+  to_child->group = to_parent->group + 2;
+  EXPECT_TRUE(gate.enter(to_parent));
+  EXPECT_FALSE(gate.enter(to_child));
+  to_parent->group = to_child->group;
+  EXPECT_EQ(leave(to_parent), std::vector{to_child});
+}
+
 TEST_F(KeyGateTest, WritesPassWritesAndReadsPassReads) {
   EXPECT_TRUE(gate.enter(make(OperationKind::put)));
   EXPECT_TRUE(gate.enter(make(OperationKind::erase)));
