@@ -58,7 +58,11 @@ bool GroupRoute::pass_on(Operation* operation) {
 // The replica here does not own its slots. Returns as dispatch() does.
 bool GroupRoute::wait_for_split(Operation* operation) {
   host_->hurry_topology();
-  if (operation->from_node == 0) return false;
+  // The sender knows of the commit already. Turning its write away now could let its next one pass.
+  const bool is_about_to_serve =
+      host_->topology().map.phase(group_number_) == GroupPhase::loading && replica_.machine() &&
+      replica_.machine()->is_complete();
+  if (operation->from_node == 0 || is_about_to_serve) return false;
   operation->forward_outcome = ForwardOutcome::not_leader;
   operation->leader_hint = 0;
   complete(operation, kMoved);
