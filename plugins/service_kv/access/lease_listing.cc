@@ -4,7 +4,6 @@
 #include <boost/algorithm/hex.hpp>
 #include <boost/json.hpp>
 #include <memory>
-#include <numeric>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,7 +13,6 @@
 #include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
 #include "grey/common/text.h"
-#include "layout/placement.h"
 #include "layout/slots.h"
 #include "request/record_scan.h"
 #include "request/router.h"
@@ -43,17 +41,28 @@ std::optional<std::string> bytes_from_hex(const std::string& text) {
 std::string lease_cursor_of(const WalkPosition& position) {
   std::string bytes;
   WireWriter writer(&bytes);
-  writer.number(position.group);
-  return boost::algorithm::hex_lower(bytes + position.name);
+  writer.number(static_cast<uint16_t>(position.slot));
+  for (const WalkPosition::Mark& mark : position.marks) {
+    writer.number(static_cast<uint16_t>(mark.end_slot));
+    writer.text(mark.name);
+  }
+  return boost::algorithm::hex_lower(bytes);
 }
 
 std::optional<WalkPosition> parse_lease_cursor(const std::string& text, const Router& router) {
   const std::string bytes = bytes_from_hex(text).value_or("");
   WireReader reader(view_of(bytes));
-  WalkPosition position{reader.number<uint32_t>(), string_of(reader.rest())};
-  const bool valid = position.group != kControlGroup && position.group <= router.shards() &&
-                     position.name.size() <= router.max_key_bytes() + 1;
-  return valid ? std::optional(std::move(position)) : std::nullopt;
+  WalkPosition position{reader.number<uint16_t>(), {}};
+  for (uint32_t slot = position.slot; position.marks.empty() || !reader.done();) {
+    WalkPosition::Mark mark{reader.number<uint16_t>(), std::string(reader.text())};
+    if (!reader.ok() || mark.end_slot <= slot || mark.end_slot > kSlots ||
+        mark.name.size() > router.max_key_bytes() + 1) {
+      return std::nullopt;
+    }
+    slot = mark.end_slot;
+    position.marks.push_back(std::move(mark));
+  }
+  return position;
 }
 
 void set_text_or_base64(const std::string& name, std::string_view bytes, json::object* out) {
@@ -112,8 +121,7 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
 
   void list_leases() {
     if (!admit()) return;
-    walk_.groups.resize(router_->shards());
-    std::iota(walk_.groups.begin(), walk_.groups.end(), group_of_shard(0));
+    walk_.slots = {{0, kSlots}};
     walk_.prefix = lease_key(kNoLease);
     walk_.prefix.resize(walk_.prefix.size() - sizeof(LeaseId));
     walk_.visit = [this](std::string_view id, ByteView value, ShardTime now) {
@@ -130,17 +138,19 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     }
     std::ranges::copy(id, id_.begin());
     RecordWalk home;
-    home.groups = {home_of(id_, router_->map())};
+    const uint32_t slot = lease_slot(id_) % kSlots;
+    home.slots = {{slot, slot + 1}};
+    // Taken before the read: a lease does not list its home, which may split at any time.
+    walk_.slots = {router_->map().slots(home_of(id_, router_->map()))};
     home.prefix = lease_key(id_);
     home.deadline_ns = walk_.deadline_ns;
     home.visit = [this](std::string_view, ByteView value, ShardTime now) {
       lease_ = live_lease(value, now);
       return true;
     };
-    walk_records(router_->calls(), std::move(home),
-                 [self = shared_from_this()](const WalkEnd& end) {
-                   if (self->succeeded(end)) self->walk_attachments();
-                 });
+    walk_records(router_, std::move(home), [self = shared_from_this()](const WalkEnd& end) {
+      if (self->succeeded(end)) self->walk_attachments();
+    });
   }
 
  private:
@@ -194,7 +204,7 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
   }
 
   void walk(void (LeasePageJob::*then)()) {
-    walk_records(router_->calls(), walk_, [self = shared_from_this(), then](const WalkEnd& end) {
+    walk_records(router_, walk_, [self = shared_from_this(), then](const WalkEnd& end) {
       self->next_ = end.next;
       if (self->succeeded(end)) (*self.*then)();
     });
@@ -241,11 +251,11 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     if (!authorizer_.allow_lease_of(lease_->owner)) {
       return fail(authorizer_.denial().code, authorizer_.denial().message);
     }
-    for (uint32_t shard = 0; shard < router_->shards(); ++shard) {
-      const uint32_t group = group_of_shard(shard);
-      if (group == home_of(id_, router_->map()) || std::ranges::count(lease_->groups, group)) {
-        walk_.groups.push_back(group);
-      }
+    // The slots of a group that has been split are those of its descendants. This node may not know
+    // the newest groups yet.
+    for (const uint32_t group : lease_->groups) {
+      const SlotRange slots = router_->map().slots(group);
+      walk_.slots.push_back(slots.size() != 0 ? slots : SlotRange{0, kSlots});
     }
     walk_.prefix = attachment_key(id_, {nullptr, 0});
     if (is_restricted()) {
@@ -265,23 +275,26 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
   // A plain put overwrites a key without removing its attachment.
   void check_keys() {
     if (keys_.empty()) return respond_with_keys();
-    if (router_->calls()->stopping()) {
-      return fail(KvCode::starting, usual_message(KvCode::starting));
-    }
     unchecked_ = keys_.size();
-    for (AttachedKey& each : keys_) {
-      const std::string start = static_cast<char>(kDataPrefix) + each.key;
-      const std::string end = start + '\0';
-      const Buffer scan = encode_record_scan({view_of(start), view_of(end), 1});
-      const uint32_t group = group_of_shard(shard_of(view_of(each.key), router_->shards()));
-      router_->calls()->call({OperationKind::records, group, scan, walk_.deadline_ns},
-                             [self = shared_from_this(), key = &each](const Operation& answer) {
-                               self->checked(answer, key);
-                             });
+    for (AttachedKey& each : keys_) check(&each);
+  }
+
+  void check(AttachedKey* key) {
+    if (router_->calls()->stopping()) {
+      failure_ = {KvCode::starting, usual_message(KvCode::starting)};
+      return count_checked();
     }
+    const std::string start = static_cast<char>(kDataPrefix) + key->key;
+    const std::string end = start + '\0';
+    const Buffer scan = encode_record_scan({view_of(start), view_of(end), 1});
+    const uint32_t group = router_->map().group_of(view_of(key->key));
+    router_->calls()->call(
+        {OperationKind::records, group, scan, walk_.deadline_ns},
+        [self = shared_from_this(), key](const Operation& answer) { self->checked(answer, key); });
   }
 
   void checked(const Operation& answer, AttachedKey* key) {
+    if (answer.code == kMoved) return check(key);
     RecordPage page;
     ValueRecord record;
     if (answer.code != KvCode::ok || !decode_record_page(answer.value.view(), &page)) {
@@ -291,6 +304,10 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
                record.lease == id_) {
       key->revision = record.revision;
     }
+    count_checked();
+  }
+
+  void count_checked() {
     if (--unchecked_ == 0 && succeeded({})) respond_with_keys();
   }
 

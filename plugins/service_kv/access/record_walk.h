@@ -9,19 +9,28 @@
 #include <string_view>
 #include <vector>
 
-#include "request/internal_calls.h"
+#include "request/router.h"
 #include "shard/shard_clock.h"
 
 namespace grey::kv {
 
-// A record's name is its engine key without the prefix.
+// Shards are visited in order of their slots, and the records of one in order of name. A record's
+// name is its engine key without the prefix.
+//
+// A position names slots and not shards, so it stays valid when shards split: each child continues
+// from the name that its parent had reached.
 struct WalkPosition {
-  uint32_t group = 0;
-  std::string name;  // inclusive
+  struct Mark {
+    uint32_t end_slot = 0;  // it applies to the shards from `slot` to before this one
+    std::string name;       // inclusive
+  };
+
+  uint32_t slot = 0;        // the shards before it are done
+  std::vector<Mark> marks;  // by ascending end_slot; a shard uses the first that applies
 };
 
 struct RecordWalk {
-  std::vector<uint32_t> groups;  // ascending
+  std::vector<SlotRange> slots;  // only the shards that have some of these are read
   std::string prefix;
   WalkPosition start;
   uint64_t deadline_ns = 0;
@@ -44,7 +53,7 @@ struct WalkEnd {
 std::string shard_failure_message(uint32_t group, KvCode code, const char* message);
 
 // Holds at most 16 pages of records at a time. `done` is called once, possibly inside the call.
-void walk_records(InternalCalls* calls, RecordWalk walk, std::function<void(WalkEnd)> done);
+void walk_records(Router* router, RecordWalk walk, std::function<void(WalkEnd)> done);
 
 }  // namespace grey::kv
 

@@ -1,9 +1,11 @@
 #include "cluster/cluster_view.h"
 
 #include <algorithm>
+#include <numeric>
 
 #include "cluster/replica_problems.h"
 #include "cluster/split_guard.h"
+#include "layout/placement.h"
 
 namespace grey::kv {
 namespace {
@@ -65,6 +67,12 @@ void look_at_leader(const ClusterView& view, GroupSummary* out) {
   out->writable =
       before.answering >= before.quorum(wanted) && after.answering >= after.quorum(wanted);
   out->fault_tolerance = std::min(before.tolerance(wanted), after.tolerance(wanted));
+  out->stalled = std::ranges::count(problem_codes(leader), ProblemCode::split_stalled) != 0;
+  // A child without its data serves no stale reads either.
+  const ShardMap& map = view.topology->map;
+  if (out->stalled && map.parent_of(out->group) != 0 && map.children_of(out->group) == 0) {
+    out->readable = 0;
+  }
 }
 
 bool any_node_reports(const ClusterView& view, std::string_view topic) {
@@ -121,6 +129,25 @@ std::vector<uint32_t> members_without_control(const ClusterView& view) {
   return numbers;
 }
 
+std::vector<uint32_t> live_shard_groups(const ClusterView& view) {
+  std::vector<uint32_t> groups;
+  if (view.topology) {
+    groups = view.topology->map.live();
+    std::ranges::sort(groups);
+  } else {
+    groups.resize(view.shards);
+    std::iota(groups.begin(), groups.end(), group_of_shard(0));
+  }
+  return groups;
+}
+
+std::vector<uint32_t> serving_groups(const ClusterView& view) {
+  if (!view.topology) return {};
+  std::vector<uint32_t> groups = live_shard_groups(view);
+  groups.insert(groups.begin(), kControlGroup);
+  return groups;
+}
+
 GroupSummary summarize(const ClusterView& view, uint32_t group) {
   GroupSummary out;
   out.group = group;
@@ -150,7 +177,7 @@ ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& 
   if (view.rules_unconfirmed) state = ClusterState::read_only;
   for (const GroupSummary& group : groups) {
     ClusterState own = ClusterState::healthy;
-    if (!group.writable || group.leader->no_space || group.good_voters == 0) {
+    if (!group.writable || group.stalled || group.leader->no_space || group.good_voters == 0) {
       // Without the control group all shards may still be written; a shard without a readable
       // replica serves not even stale reads.
       own = group.group == kControlGroup ? ClusterState::degraded
@@ -167,7 +194,7 @@ ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& 
 
 bool all_shards_have_quorum(const std::vector<GroupSummary>& groups) {
   return !groups.empty() && std::all_of(groups.begin(), groups.end(), [](const auto& group) {
-    return group.writable || group.group == kControlGroup;
+    return (group.writable && !group.stalled) || group.group == kControlGroup;
   });
 }
 

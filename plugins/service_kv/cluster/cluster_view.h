@@ -57,6 +57,7 @@ struct GroupSummary {
   bool low_on_space = false;  // some replica lacks disk space
   bool has_quorum = false;
   bool writable = false;  // as many voters answer the leader as a write needs
+  bool stalled = false;   // a split keeps its leader from serving
   uint32_t fault_tolerance =
       0;  // how many more voters may go, whichever: the lesser of both halves
 };
@@ -71,6 +72,11 @@ bool is_whole(const GroupReport& leader, const ReplicaReport& replica);
 // The active members that respond but have no replica of the control group, not even a learner.
 // They cannot follow changes of membership, placement or access rules.
 std::vector<uint32_t> members_without_control(const ClusterView& view);
+// The groups of the live shards, in order of number. Before there is a cluster, the configured
+// ones.
+std::vector<uint32_t> live_shard_groups(const ClusterView& view);
+// The control group, followed by those. Empty before there is a cluster.
+std::vector<uint32_t> serving_groups(const ClusterView& view);
 GroupSummary summarize(const ClusterView& view, uint32_t group);
 ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& groups);
 // Whether every shard has a leader with a write quorum. A full disk does not count against it:

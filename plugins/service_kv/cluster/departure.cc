@@ -40,7 +40,7 @@ bool is_taken_for_leader(const ClusterView& view) {
 std::string voter_to_wait_for(const ClusterView& view) {
   if (!view.topology) return "";
   const uint32_t own = view.topology->own_number;
-  for (uint32_t group = 0; group < view.topology->groups(); ++group) {
+  for (const uint32_t group : serving_groups(view)) {
     const GroupSummary summary = summarize(view, group);
     if (!summary.leader) continue;
     uint32_t whole = 0;

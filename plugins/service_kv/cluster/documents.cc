@@ -20,10 +20,7 @@ namespace json = boost::json;
 
 std::vector<GroupSummary> summaries_of(const ClusterView& view) {
   std::vector<GroupSummary> groups;
-  if (!view.topology) return groups;
-  for (uint32_t group = 0; group < view.topology->groups(); ++group) {
-    groups.push_back(summarize(view, group));
-  }
+  for (const uint32_t group : serving_groups(view)) groups.push_back(summarize(view, group));
   return groups;
 }
 
@@ -174,7 +171,7 @@ Document members_document(const ClusterView& view) {
       const auto found = view.members.find(member.number);
       const MemberView seen = found == view.members.end() ? MemberView{} : found->second;
       uint64_t shards = 0;
-      for (uint32_t group = 1; group < view.topology->groups(); ++group) {
+      for (const uint32_t group : view.topology->map.live()) {
         if (view.topology->control->groups[group].on(member.number)) ++shards;
       }
       json::object out;
@@ -248,15 +245,16 @@ json::array replicas_of(const ClusterView& view, const GroupSummary& group) {
 
 Document replication_document(const ClusterView& view) {
   json::array shards;
-  for (uint32_t shard = 0; shard < view.shards; ++shard) {
+  for (const uint32_t number : live_shard_groups(view)) {
     json::object out;
-    out["shard"] = shard;
+    out["shard"] = shard_of_group(number);
     if (view.topology) {
-      const GroupSummary group = summarize(view, group_of_shard(shard));
+      const GroupSummary group = summarize(view, number);
       out["leader"] = node_name(view, group.leader_number);
       out["term"] = known(group.term);
       out["commit_index"] = known(group.commit_index);
       out["replicas"] = replicas_of(view, group);
+      add_shard_origin(view.topology->map, number, &out);
     } else {
       out["leader"] = nullptr;
       out["term"] = nullptr;
@@ -292,6 +290,13 @@ Document make_document(std::string_view name, const ClusterView& view) {
   if (name == "cluster/replication") return replication_document(view);
   if (name == "readyz") return ready_document(view);
   return error_document(404, "not_found", "no such document", false);
+}
+
+void add_shard_origin(const ShardMap& map, uint32_t group, json::object* out) {
+  const uint32_t parent = map.parent_of(group);
+  (*out)["first_slot"] = map.slots(group).begin;
+  (*out)["last_slot"] = map.slots(group).end - 1;
+  (*out)["parent"] = parent == 0 ? json::value(nullptr) : json::value(shard_of_group(parent));
 }
 
 Document error_document(uint32_t http_status, std::string_view code, std::string_view message,

@@ -2,6 +2,7 @@
 #ifndef GREY_SERVICE_KV_DOCUMENTS_H_
 #define GREY_SERVICE_KV_DOCUMENTS_H_
 
+#include <boost/json/object.hpp>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -18,6 +19,9 @@ struct Document {
 
 // By the name that the API gives it; an unknown name answers 404.
 Document make_document(std::string_view name, const ClusterView& view);
+
+// Adds the slots of a live shard and the shard that it was split from.
+void add_shard_origin(const ShardMap& map, uint32_t group, boost::json::object* out);
 
 // {"error": {...}}.
 Document error_document(uint32_t http_status, std::string_view code, std::string_view message,

@@ -18,6 +18,15 @@ namespace {
 
 constexpr uint64_t kUsualJoinMs = 3000;
 
+// The groups of a split that serve no clients start, catch up and end all the time. Their faults
+// still show that the node's disk or data is bad.
+bool matters(ProblemCode code, GroupPhase phase) {
+  if (phase == GroupPhase::live) return true;
+  return phase != GroupPhase::gone &&
+         (code == ProblemCode::corrupt || code == ProblemCode::no_intact_replica ||
+          code == ProblemCode::diverged || code == ProblemCode::failed);
+}
+
 class ProblemFinder {
  public:
   explicit ProblemFinder(const ClusterView& view) : view_(view) {}
@@ -170,7 +179,7 @@ class ProblemFinder {
     Problem unwritable{ProblemCode::write_quorum,
                        "fewer replicas respond than write_quorum requires"};
     Problem lagging{ProblemCode::lagging, "not every replica is connected and up to date"};
-    for (uint32_t number = 0; number < view_.topology->groups(); ++number) {
+    for (const uint32_t number : serving_groups(view_)) {
       const GroupSummary group = summarize(view_, number);
       if (!group.has_quorum) {
         include(group, &leaderless);
@@ -191,7 +200,9 @@ class ProblemFinder {
       std::map<std::pair<std::string, ProblemCode>, std::set<uint32_t>> alike;
       for (const GroupReport& group : node.groups) {
         for (const ProblemCode code : problem_codes(group)) {
-          alike[{group.problem, code}].insert(group.group);
+          if (matters(code, view_.topology->map.phase(group.group))) {
+            alike[{group.problem, code}].insert(group.group);
+          }
         }
       }
       for (const auto& [what, groups] : alike) {

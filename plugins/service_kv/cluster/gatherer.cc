@@ -117,7 +117,7 @@ void Gatherer::begin() {
   view_ = empty_view();
   missing_ = 1;
   if (view_.topology) {
-    view_.notices = settings_notices(host_->config(), topology_->control->cluster);
+    view_.notices = settings_notices(host_->config(), *topology_->control);
     for (const Member* member : topology_->members) {
       if (member->number != topology_->own_number) ask(member->number, deadline_ns);
     }

@@ -32,8 +32,8 @@ std::string why_node_is_not_ready(const ClusterView& view) {
     return "this node is still joining the cluster";
   }
   const NodeReport& own = view.reports.at(topology.own_number);
-  for (uint32_t shard = 0; shard < topology.shards(); ++shard) {
-    if (!reaches_quorum(topology, own, group_of_shard(shard))) continue;
+  for (const uint32_t group : topology.map.live()) {
+    if (!reaches_quorum(topology, own, group)) continue;
     return view.rules_unconfirmed ? "this node cannot confirm its access rules" : "";
   }
   return "this node reaches the quorum of no shard";

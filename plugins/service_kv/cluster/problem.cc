@@ -125,6 +125,10 @@ constexpr ProblemKind kProblemKinds[] = {
      "Correct the error; the next stored backup clears it. If the repository is retired, run "
      "greyctl cluster set --forget-repository NAME.",
      kOnClient, "greyctl backup list --from REPOSITORY"},
+    {ProblemCode::split_stalled, "splits.stalled", kCritical,
+     "The shard resumes automatically once the control group and both sides of its split have a "
+     "quorum. Bring the missing nodes back, or free their disk space.",
+     kOnClient, "greyctl cluster jobs"},
 };
 
 constexpr bool has_every_code_in_order() {

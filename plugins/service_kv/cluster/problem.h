@@ -47,6 +47,7 @@ enum class ProblemCode {
   zone_down,
   backup_overdue,
   backup_failed,
+  split_stalled,
   count,
 };
 

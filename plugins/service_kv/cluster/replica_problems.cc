@@ -7,6 +7,18 @@
 namespace grey::kv {
 namespace {
 
+// A split normally pauses its shard for a fraction of a second.
+constexpr uint64_t kLongPauseNs = 3'000'000'000;
+
+void add_stalled_split(ShardReplica* replica, GroupReport* report) {
+  if (report->role != GroupRole::leader || replica->paused_ns() < kLongPauseNs) return;
+  if (!report->problem.empty()) report->problem += "; ";
+  report->problem += replica->machine()->is_sealed()
+                         ? "requests are paused for a split that has not completed"
+                         : "requests wait for data from the shard that it was split from";
+  report->problem_ids.emplace_back(problem_kind(ProblemCode::split_stalled).id);
+}
+
 std::optional<ProblemCode> local_problem(ShardReplica* replica, const GroupReport& report) {
   if (const ReplicaHealth& health = replica->health(); *health.problem() != '\0') {
     if (health.outvoted() || health.state() == RebuildState::intact) return ProblemCode::diverged;
@@ -26,13 +38,13 @@ std::optional<ProblemCode> local_problem(ShardReplica* replica, const GroupRepor
 }  // namespace
 
 void add_problem_ids(ShardReplica* replica, GroupReport* report) {
-  if (report->problem.empty()) return;
-  if (const auto code = local_problem(replica, *report)) {
+  if (const auto code = report->problem.empty() ? std::nullopt : local_problem(replica, *report)) {
     report->problem_ids.emplace_back(problem_kind(*code).id);
   }
   if (replica->stuck_locks().count != 0) {
     report->problem_ids.emplace_back(problem_kind(ProblemCode::stuck_locks).id);
   }
+  add_stalled_split(replica, report);
 }
 
 std::vector<ProblemCode> problem_codes(const GroupReport& report) {

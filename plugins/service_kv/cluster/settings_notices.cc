@@ -11,7 +11,8 @@ uint32_t quorum_of(uint32_t given, const ClusterWish& cluster) {
 
 }  // namespace
 
-std::vector<std::string> settings_notices(ConfigView* yaml, const ClusterWish& in_force) {
+std::vector<std::string> settings_notices(ConfigView* yaml, const ControlState& state) {
+  const ClusterWish& in_force = state.cluster;
   // What nobody has given follows from bootstrap_peers, which need not name all members.
   const uint32_t peers = std::max(yaml->count("cluster.bootstrap_peers"), 1u);
   const uint32_t factor = std::min(peers, kUsualFactor);
@@ -29,6 +30,8 @@ std::vector<std::string> settings_notices(ConfigView* yaml, const ClusterWish& i
   std::vector<std::string> out;
   for (const auto& [name, value, usual, fixed] : settings) {
     const int64_t said = yaml->integer((std::string("storage.") + name).c_str(), value);
+    // After a split, storage.shards no longer describes the cluster, whatever its value.
+    if (fixed && state.shard_map().shards() != value) continue;
     // Who has more copies than the configuration speaks of lacks nothing, and may have grown.
     if (fixed ? said == value : said <= value || said == usual) continue;
     const std::string text = std::to_string(said);
@@ -39,6 +42,12 @@ std::vector<std::string> settings_notices(ConfigView* yaml, const ClusterWish& i
                : "; run greyctl cluster set " + std::string(name) + "=" + text + " to change it"));
   }
   return out;
+}
+
+std::vector<std::string> settings_notices(ConfigView* yaml, const ClusterWish& in_force) {
+  ControlState state;
+  state.cluster = in_force;
+  return settings_notices(yaml, state);
 }
 
 }  // namespace grey::kv

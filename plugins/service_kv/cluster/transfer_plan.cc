@@ -42,11 +42,22 @@ bool read_shard(const json::value& value, const Topology& topology, TransferWish
     out->all = value.get_string() == "all";
     return out->all || value.get_string() == "control";
   }
-  if (!value.is_int64() || value.get_int64() < 0 || value.get_int64() >= topology.shards()) {
+  if (!value.is_int64() || value.get_int64() < 0 || value.get_int64() >= topology.groups()) {
     return false;
   }
   out->group = group_of_shard(static_cast<uint32_t>(value.get_int64()));
-  return true;
+  return topology.map.is_live(out->group);
+}
+
+Document no_such_shard(const ShardMap& map, uint32_t group) {
+  if (map.has_ended(group) && map.children_of(group) != 0) {
+    return bad_request(group_name(group) +
+                       " has been split; greyctl cluster shards lists the current shards");
+  }
+  const std::string numbers = map.groups() == map.shards() + 1
+                                  ? "a number from 0 to " + std::to_string(map.shards() - 1)
+                                  : "a number that greyctl cluster shards lists";
+  return bad_request("\"shard\" must be " + numbers + ", \"control\" or \"all\"");
 }
 
 class Planner {
@@ -59,16 +70,19 @@ class Planner {
       refuse("starting", "this node is joining the cluster or has left it; ask another member");
       return std::move(plan_);
     }
-    const uint32_t groups = view_.topology->groups();
-    for (uint32_t group = 0; group < groups; ++group) {
+    if (!view_.topology->map.is_live(wish_.group)) {
+      plan_.refusal = no_such_shard(view_.topology->map, wish_.group);
+      return std::move(plan_);
+    }
+    const std::vector<uint32_t> groups = serving_groups(view_);
+    for (const uint32_t group : groups) {
       const GroupSummary summary = summarize(view_, group);
       if (!summary.leader) continue;
       plan_.leaders[group] = {summary.leader_number, summary.term};
       ++leads_[summary.leader_number];
     }
-    const uint32_t first = wish_.all ? 0 : wish_.group;
-    const uint32_t end = wish_.all ? groups : wish_.group + 1;
-    for (uint32_t group = first; group < end && !plan_.refusal; ++group) {
+    for (const uint32_t group : groups) {
+      if (plan_.refusal || (!wish_.all && group != wish_.group)) continue;
       const GroupSummary summary = summarize(view_, group);
       summary.leader ? with_leader(summary) : without_leader(group);
     }
@@ -201,10 +215,7 @@ std::optional<Document> read_transfer_wish(ByteView body, const Topology& topolo
   if (!read_node(fields, "to", topology, &out->to, &refusal)) return refusal;
   if (!read_node(fields, "from", topology, &out->from, &refusal)) return refusal;
   const json::value* shard = fields.if_contains("shard");
-  if (shard && !read_shard(*shard, topology, out)) {
-    return bad_request("\"shard\" must be a number from 0 to " +
-                       std::to_string(topology.shards() - 1) + ", \"control\" or \"all\"");
-  }
+  if (shard && !read_shard(*shard, topology, out)) return no_such_shard(topology.map, out->group);
   if (out->all && out->from == 0) return bad_request("\"shard\": \"all\" needs \"from\"");
   if (out->from != 0 && out->from == out->to)
     return bad_request("\"from\" and \"to\" are the same");

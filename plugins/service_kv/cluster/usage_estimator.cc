@@ -30,9 +30,12 @@ UsageEstimator::UsageEstimator(Host* host, Storage* storage)
       tick_timer_(Ref<Timer>::adopt(loop_->make_timer(&tick_task_))) {}
 
 void UsageEstimator::set_topology(const std::shared_ptr<const Topology>& topology) {
-  if (std::exchange(groups_, topology->groups()) == 0 && tick_timer_) {
-    tick_timer_->arm(loop_->now_ns() + kUsagePeriodNs);
-  }
+  const std::vector<uint32_t>& live = topology->map.live();
+  const std::set<uint32_t> before = std::exchange(groups_, {live.begin(), live.end()});
+  if (!tick_timer_ || before == groups_) return;
+  if (before.empty()) return tick_timer_->arm(loop_->now_ns() + kUsagePeriodNs);
+  // The totals are unknown until the new shards have estimates.
+  begin_pass(true);
 }
 
 // A pass over a large store takes longer than a request waits, so it needs recent estimates.
@@ -58,10 +61,13 @@ void UsageEstimator::begin_pass(bool skips_unchanged) {
 }
 
 void UsageEstimator::measure_from(uint32_t first_group) {
-  if (first_group >= groups_ || !tick_timer_) return end_pass();
-  const uint32_t end = std::min(groups_, first_group + kUsageGroupsPerTask);
   std::map<uint32_t, CachedUsage> batch;
-  for (uint32_t group = first_group; group < end; ++group) batch[group] = cache_[group];
+  for (auto group = groups_.lower_bound(first_group);
+       group != groups_.end() && batch.size() < kUsageGroupsPerTask; ++group) {
+    batch[*group] = cache_[*group];
+  }
+  if (batch.empty() || !tick_timer_) return end_pass();
+  const uint32_t end = batch.rbegin()->first + 1;
   auto work = [this, end, batch = std::move(batch)]() mutable {
     for (auto& [group, cached] : batch) {
       const uint64_t durable_index = storage_->durable_index(group);
@@ -100,6 +106,7 @@ NodeUsage UsageEstimator::current_usage() const {
 
 void UsageEstimator::end_pass() {
   measuring_ = false;
+  std::erase_if(cache_, [this](const auto& each) { return !groups_.contains(each.first); });
   const uint64_t now_ns = loop_->now_ns();
   const uint64_t cost_ns = std::min(now_ns - began_ns_, kUsageMaxCostNs);
   repaid_ns_ = std::max(repaid_ns_, now_ns) + cost_ns * kUsageCostFactor;

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "cluster/replica_usage.h"
@@ -45,7 +46,7 @@ class UsageEstimator final : public Component {
   Storage* const storage_;
   const Ref<StorageSizes> sizes_;           // null if the engine lacks it
   const Ref<StorageKeyCounts> key_counts_;  // likewise
-  uint32_t groups_ = 0;
+  std::set<uint32_t> groups_;               // of the live shards
   std::map<uint32_t, CachedUsage> cache_;  // by group
   std::vector<Done> waiting_;
   bool measuring_ = false;

@@ -40,7 +40,7 @@ struct ShardEstimate {
 
 }  // namespace
 
-std::vector<Usage> shard_usage(const ClusterView& view) {
+std::map<uint32_t, Usage> shard_usage(const ClusterView& view) {
   std::map<uint32_t, ShardEstimate> shards;  // by group
   for (const auto& [number, node] : view.reports) {
     NodeUsage usage = usage_of_node(view, node);
@@ -48,11 +48,11 @@ std::vector<Usage> shard_usage(const ClusterView& view) {
       if (replica.installed) shards[replica.group].add(usage[replica.group]);
     }
   }
-  std::vector<Usage> usage(view.shards);
-  for (uint32_t number = 0; number < view.shards; ++number) {
-    const ShardEstimate& shard = shards[group_of_shard(number)];
-    usage[number].keys = shard.keys;
-    if (shard.sizes != 0) usage[number].bytes = shard.bytes / shard.sizes;
+  std::map<uint32_t, Usage> usage;
+  for (const uint32_t group : live_shard_groups(view)) {
+    const ShardEstimate& shard = shards[group];
+    usage[group].keys = shard.keys;
+    if (shard.sizes != 0) usage[group].bytes = shard.bytes / shard.sizes;
   }
   return usage;
 }
@@ -60,7 +60,7 @@ std::vector<Usage> shard_usage(const ClusterView& view) {
 Usage cluster_usage(const ClusterView& view) {
   if (view.shards == 0) return {};
   Usage total{0, 0};
-  for (const Usage& shard : shard_usage(view)) {
+  for (const auto& [group, shard] : shard_usage(view)) {
     add_estimate(shard.keys, &total.keys);
     add_estimate(shard.bytes, &total.bytes);
   }
@@ -74,6 +74,7 @@ Usage member_usage(const ClusterView& view, uint32_t number) {
   Usage total{0, 0};
   for (const GroupReport& replica : node->second.groups) {
     if (replica.group == kControlGroup) continue;
+    if (view.topology && !view.topology->map.is_live(replica.group)) continue;
     add_estimate(usage[replica.group].keys, &total.keys);
     add_estimate(usage[replica.group].bytes, &total.bytes);
   }

@@ -2,17 +2,17 @@
 #ifndef GREY_SERVICE_KV_CLUSTER_USAGE_TOTALS_H_
 #define GREY_SERVICE_KV_CLUSTER_USAGE_TOTALS_H_
 
-#include <vector>
+#include <map>
 
 #include "cluster/cluster_view.h"
 
 namespace grey::kv {
 
-// Estimated usage of one replica of each shard.
-std::vector<Usage> shard_usage(const ClusterView& view);
+// Estimated usage of one replica of each live shard, by group.
+std::map<uint32_t, Usage> shard_usage(const ClusterView& view);
 // Of one copy of each shard.
 Usage cluster_usage(const ClusterView& view);
-// Of all shard replicas on the member.
+// Of all replicas of live shards on the member.
 Usage member_usage(const ClusterView& view, uint32_t number);
 
 }  // namespace grey::kv

@@ -36,11 +36,12 @@ bool has_lost_replica(const ControlState& state, const Observations& seen, uint3
           std::ranges::any_of(seen.groups[group].replicas, is_there, &ObservedReplica::placement));
 }
 
-LossEffect effect_of(const ControlState& state, const Observations& seen, const WhatIf& what_if,
-                     const IsLost& is_lost) {
+LossEffect effect_of(const ControlState& state, const ShardMap& map, const Observations& seen,
+                     const WhatIf& what_if, const IsLost& is_lost) {
   LossEffect effect;
   std::vector<bool> known(state.groups.size());
   for (const GroupOutlook& group : what_if.groups) {
+    if (!map.is_live(group.group)) continue;
     if (!group.has_quorum_before() || is_changing_voters(seen.groups[group.group])) continue;
     known[group.group] = true;
     if (group.group == kControlGroup) {
@@ -51,7 +52,8 @@ LossEffect effect_of(const ControlState& state, const Observations& seen, const 
     }
   }
   for (uint32_t group = group_of_shard(0); group < known.size(); ++group) {
-    if (known[group] || !has_lost_replica(state, seen, group, is_lost)) continue;
+    if (known[group] || !map.is_live(group) || !has_lost_replica(state, seen, group, is_lost))
+      continue;
     effect.unknown.push_back(shard_of_group(group));
   }
   return effect;
@@ -61,14 +63,16 @@ LossEffect effect_of(const ControlState& state, const Observations& seen, const 
 
 LossOutlook loss_outlook(const ControlState& state, const Observations& seen) {
   LossOutlook outlook;
+  const ShardMap map = state.shard_map();
   for (const auto& [number, member] : state.members) {
     if (!member.belongs()) continue;
     const auto is_lost = [lost = number](const Member& each) { return each.number == lost; };
-    outlook.nodes[number] = effect_of(state, seen, if_node_fails(state, seen, number), is_lost);
+    outlook.nodes[number] =
+        effect_of(state, map, seen, if_node_fails(state, seen, number), is_lost);
   }
   for (const ZoneOutlook& zone : zone_outlooks(state, seen)) {
     const auto is_lost = [&zone](const Member& each) { return each.zone == zone.zone; };
-    outlook.zones[zone.zone] = effect_of(state, seen, zone.loss, is_lost);
+    outlook.zones[zone.zone] = effect_of(state, map, seen, zone.loss, is_lost);
   }
   return outlook;
 }

@@ -141,8 +141,9 @@ json::object shard_stats(const SurveyedCluster& cluster, const GroupSummary& sha
       lag = std::max(lag, lag_behind(shard, replica));
     }
   }
-  json::object out(13);
+  json::object out(16);
   out["shard"] = shard_of_group(shard.group);
+  add_shard_origin(view.topology->map, shard.group, &out);
   out["leader"] = node_name(view, shard.leader_number);
   out["has_quorum"] = shard.has_quorum;
   out["has_write_quorum"] = shard.writable;
@@ -194,8 +195,8 @@ Document stats_document(const SurveyedCluster& cluster) {
   json::array shards;
   if (view.topology) {
     std::vector<GroupSummary> summaries;
-    for (const Usage& usage : shard_usage(view)) {
-      summaries.push_back(summarize(view, group_of_shard(static_cast<uint32_t>(shards.size()))));
+    for (const auto& [group, usage] : shard_usage(view)) {
+      summaries.push_back(summarize(view, group));
       shards.push_back(shard_stats(cluster, summaries.back(), usage));
     }
     std::map<uint32_t, NodeLags> lags = lags_by_node(*view.topology, summaries);

@@ -5,6 +5,7 @@
 
 #include "cluster/document_values.h"
 #include "cluster/job_view.h"
+#include "layout/placement.h"
 #include "layout/recovery_reports.h"
 
 namespace grey::kv {
@@ -95,6 +96,31 @@ class ControlDiff {
     log_->add(std::move(event));
   }
 
+  // A node that skips control states reports the steps that it has missed.
+  void add_splits() {
+    for (const auto& [children, split] : after_.splits) {
+      const auto old = before_.splits.find(children);
+      const bool is_new = old == before_.splits.end() || old->second.epoch != split.epoch;
+      const auto add = [this, first = children, &split = split](
+                           std::string_view type, EventSeverity severity, const std::string& what) {
+        log_->add({time_of(split.changed_ms),
+                   type,
+                   severity,
+                   "the split of " + group_name(split.parent) + " into shards " +
+                       std::to_string(shard_of_group(first)) + " and " +
+                       std::to_string(shard_of_group(first + 1)) + " " + what,
+                   {},
+                   {split.parent, first, first + 1}});
+      };
+      if (is_new) add("split_started", EventSeverity::info, "started");
+      if (!is_new && old->second.phase != SplitPhase::copying) continue;
+      if (split.is_committed()) add("split_committed", EventSeverity::info, "was committed");
+      if (split.phase != SplitPhase::abandoned) continue;
+      add("split_abandoned", split.cancelled ? EventSeverity::info : EventSeverity::warning,
+          split.note.empty() ? "was abandoned" : "was abandoned: " + split.note);
+    }
+  }
+
  private:
   uint64_t time_of(uint64_t recorded_ms) const {
     return recorded_ms == 0 ? now_ms_ : std::min(recorded_ms, now_ms_);
@@ -124,6 +150,7 @@ void add_control_events(const ControlState& before, const ControlState& after, u
   diff.add_members();
   diff.add_settings();
   diff.add_level();
+  diff.add_splits();
   diff.add_ended_jobs();
 }
 

@@ -18,6 +18,7 @@ void sample_leaders(Router* router, ReplicaSample* sample) {
   const Topology& topology = *router->current_topology();
   for (const ShardReplica* replica : router->replicas()) {
     const uint32_t group = replica->group_number();
+    if (!topology.map.is_live(group)) continue;
     if (!replica->group() || !topology.control->groups[group].on(topology.own_number)) continue;
     GroupStatus status{};
     status.struct_size = sizeof(status);

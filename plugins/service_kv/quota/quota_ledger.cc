@@ -1,13 +1,18 @@
 #include "quota/quota_ledger.h"
 
+#include <algorithm>
+
+#include "layout/placement.h"
+
 namespace grey::kv {
 
-void QuotaLedger::set_limits(const QuotaLimits& limits, uint32_t shards) {
+void QuotaLedger::set_limits(const QuotaLimits& limits, const ShardMap& map) {
+  map_ = map;
   std::erase_if(accounts_, [&limits](const auto& each) { return !limits.contains(each.first); });
   for (const auto& [prefix, bytes] : limits) {
     Account& account = accounts_[prefix];
     account.limit_bytes = bytes;
-    account.shards.resize(shards);
+    account.shards.resize(map.groups() - 1);
   }
 }
 
@@ -37,16 +42,24 @@ std::vector<std::string> QuotaLedger::prefixes() const {
 std::vector<QuotaStatus> QuotaLedger::statuses() const {
   std::vector<QuotaStatus> all;
   for (const auto& [prefix, account] : accounts_) {
-    QuotaStatus& status = all.emplace_back(QuotaStatus{prefix, account.limit_bytes});
-    for (const Figure& figure : account.shards) {
-      if (figure.bytes == kUncounted) {
-        status.is_complete = false;
-      } else {
-        status.used_bytes += figure.bytes;
-      }
+    Sum total;
+    for (uint32_t group = group_of_shard(0); group < map_.groups(); ++group) {
+      if (map_.parent_of(group) == 0) total.add(sum_of(account, group));
     }
+    all.push_back({prefix, account.limit_bytes, total.bytes, total.is_complete});
   }
   return all;
+}
+
+QuotaLedger::Sum QuotaLedger::sum_of(const Account& account, uint32_t group) const {
+  Sum children{0, false};
+  if (map_.has_ended(group)) {
+    children = sum_of(account, map_.children_of(group));
+    children.add(sum_of(account, map_.children_of(group) + 1));
+  }
+  const uint64_t own = account.shards[shard_of_group(group)].bytes;
+  if (children.is_complete || own == kUncounted) return children;
+  return {std::max(own, children.bytes), true};
 }
 
 }  // namespace grey::kv

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "layout/shard_map.h"
 #include "quota/quota_limits.h"
 #include "quota/usage_report.h"
 
@@ -23,13 +24,14 @@ struct QuotaStatus {
 };
 
 // A shard's figure is that of its most advanced replica, and stays while no replica reports.
+// After a split, the parent's last figure stands in until both children have one.
 class QuotaLedger {
  public:
   // After this time without a report, a replica that is further behind may replace the figure. A
   // recovery or a repair can discard the entries that it was based on.
   static constexpr uint64_t kFigureOutdatedNs = 10'000'000'000;
 
-  void set_limits(const QuotaLimits& limits, uint32_t shards);
+  void set_limits(const QuotaLimits& limits, const ShardMap& map);
   // Ignores prefixes without a quota, and unknown shards.
   void add(const UsageReport& report, uint64_t now_ns);
 
@@ -44,9 +46,22 @@ class QuotaLedger {
   };
   struct Account {
     uint64_t limit_bytes = 0;
-    std::vector<Figure> shards;
+    std::vector<Figure> shards;  // by number, including those that are not live
+  };
+  struct Sum {
+    uint64_t bytes = 0;
+    bool is_complete = true;
+
+    void add(Sum part) {
+      bytes += part.bytes;
+      is_complete = is_complete && part.is_complete;
+    }
   };
 
+  // Of the slots of a group that is live or has been split.
+  Sum sum_of(const Account& account, uint32_t group) const;
+
+  ShardMap map_;
   std::map<std::string, Account> accounts_;  // by prefix
 };
 

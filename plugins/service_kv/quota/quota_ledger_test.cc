@@ -9,7 +9,7 @@ namespace grey::kv {
 namespace {
 
 struct QuotaLedgerTest : ::testing::Test {
-  QuotaLedgerTest() { ledger.set_limits({{"a/", 100}}, 2); }
+  QuotaLedgerTest() { ledger.set_limits({{"a/", 100}}, ShardMap(2)); }
   QuotaStatus report(uint32_t shard, uint64_t index, uint64_t bytes, uint64_t now_ns = 1) {
     ledger.add({{"other/", "a/"}, {{shard, 1, index, {999, bytes}}}}, now_ns);
     return ledger.statuses().at(0);
@@ -42,11 +42,30 @@ TEST_F(QuotaLedgerTest, APartialSumCanExceedTheLimit) {
 
 TEST_F(QuotaLedgerTest, ANewLimitKeepsTheFiguresAndADeletionDropsThem) {
   report(0, 5, 40);
-  ledger.set_limits({{"a/", 40}}, 2);
+  ledger.set_limits({{"a/", 40}}, ShardMap(2));
   EXPECT_TRUE(ledger.statuses().at(0).exceeded());
-  ledger.set_limits({}, 2);
-  ledger.set_limits({{"a/", 40}}, 2);
+  ledger.set_limits({}, ShardMap(2));
+  ledger.set_limits({{"a/", 40}}, ShardMap(2));
   EXPECT_EQ(ledger.statuses().at(0).used_bytes, 0U);
+}
+
+TEST_F(QuotaLedgerTest, AParentCountsUntilBothChildrenServeAndHaveReported) {
+  const auto enter = [this](SplitPhase phase) {
+    const Split split{.parent = 1, .boundary = 4096, .phase = phase};
+    ledger.set_limits({{"a/", 100}}, ShardMap(2, {{3, split}}));
+    return ledger.statuses().at(0);
+  };
+  report(0, 5, 70);
+  report(1, 5, 30);
+  enter(SplitPhase::copying);
+  EXPECT_EQ(report(2, 1, 45).used_bytes, 100U);
+  EXPECT_EQ(enter(SplitPhase::committed).used_bytes, 100U);
+  EXPECT_TRUE(enter(SplitPhase::finished).is_complete);
+  EXPECT_EQ(report(2, 2, 80).used_bytes, 110U);
+  report(2, 3, 10);
+  EXPECT_EQ(report(3, 1, 25).used_bytes, 65U);
+  EXPECT_EQ(report(0, 6, 70).used_bytes, 65U);
+  EXPECT_EQ(enter(SplitPhase::abandoned).used_bytes, 100U);
 }
 
 TEST(QuotaUsageReport, SurvivesEncodingAndRejectsOtherLengths) {

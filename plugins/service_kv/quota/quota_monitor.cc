@@ -48,7 +48,7 @@ void QuotaMonitor::adopt(const ControlState& state) {
   if (!topology_ || state.revision < revision_) return;
   revision_ = state.revision;
   const QuotaLimits limits = quota_limits_of(state);
-  ledger_.set_limits(limits, topology_->shards());
+  ledger_.set_limits(limits, topology_->map);
   publish();
   if (!limits.empty() && !std::exchange(is_active_, true)) timer_->arm(loop_->now_ns());
 }
@@ -81,6 +81,8 @@ std::vector<UsageReport::Replica> QuotaMonitor::collect(Router* router,
     usage->track(prefixes);
     replica->refresh();
     if (replica->status().installed == 0 || *replica->health().problem() != '\0') continue;
+    // A child counts while it loads, so that it has a figure as soon as it serves.
+    if (!replica->machine()->is_complete()) continue;
     const AppliedState applied = replica->machine()->applied();
     UsageReport::Replica& figure = figures.emplace_back();
     figure = {shard_of_group(replica->group_number()), applied.term, applied.index, {}};

@@ -88,6 +88,11 @@ void ShardReplica::refresh() {
 
 void ShardReplica::update_keepers() {
   if (!machine_) return;
+  if (owns_slots() || !host_->topology().map.is_live(group_number_)) {
+    paused_at_ns_ = 0;
+  } else if (paused_at_ns_ == 0) {
+    paused_at_ns_ = host_->loop()->now_ns();
+  }
   const bool serves = leads() && owns_slots();
   keeper_->lead(serves ? status_.term : 0);
   lock_keeper_.lead(serves && group_ && !closing_ ? &machine_->txns().table() : nullptr);
@@ -106,6 +111,10 @@ bool ShardReplica::has_split_work() const {
 bool ShardReplica::owns_slots() const {
   return machine_ && machine_->is_complete() && !machine_->is_sealed() &&
          host_->topology().map.is_live(group_number_);
+}
+
+uint64_t ShardReplica::paused_ns() const {
+  return paused_at_ns_ == 0 || owns_slots() ? 0 : host_->loop()->now_ns() - paused_at_ns_;
 }
 
 SplitReport ShardReplica::split_report() const {

@@ -96,6 +96,8 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
     return machine_ && machine_->is_sealed() ? unsealed_at_ns_ : UINT64_MAX;
   }
   SplitReport split_report() const;
+  // How long its shard has been live while it does not own its slots; otherwise 0.
+  uint64_t paused_ns() const;
 
   // Proposes one of the leader's own commands. False: not now, and `proposal` is not called.
   bool propose_upkeep(const Buffer& command, Proposal* proposal) override;
@@ -171,6 +173,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   std::pair<uint32_t, uint32_t> quorums_{0, 0};  // as last passed to the group
   uint64_t replica_id_ = 0;
   uint64_t unsealed_at_ns_ = 0;
+  uint64_t paused_at_ns_ = 0;  // 0: it is not paused
   uint64_t reported_sessions_ = 0;
   JournalSize reported_journal_;
   bool closing_ = false;
