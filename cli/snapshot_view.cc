@@ -36,8 +36,9 @@ std::string time_text(uint64_t wall_ms) {
 boost::json::object stale_json(const grey::backup::Staleness& staleness) {
   boost::json::array sources;
   boost::json::array missing;
-  for (size_t shard = 0; shard < staleness.shards.size(); ++shard) {
-    const grey::backup::ShardSource& source = staleness.shards[shard];
+  for (size_t position = 0; position < staleness.shards.size(); ++position) {
+    const grey::backup::ShardSource& source = staleness.shards[position];
+    const uint32_t shard = staleness.number_of(position);
     if (source.node.empty()) {
       missing.emplace_back(shard);
       continue;

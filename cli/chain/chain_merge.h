@@ -22,6 +22,8 @@ namespace greyctl {
 // Feed it the increments, oldest first, and then the base. The first increment may begin before the
 // base, and there may be none. Output is written while the base is read, and is complete only if
 // end_file() of the base returns. Methods throw Failure if a file is corrupt or does not fit.
+//
+// Shards may split between any two files, so they are matched by slot. The output has the base's.
 class ChainMerge final : private grey::backup::ReaderHandler {
  public:
   using Output = std::function<void(std::string_view)>;
@@ -65,7 +67,9 @@ class ChainMerge final : private grey::backup::ReaderHandler {
 
   // Of the last increment, or of the base if there is none. It has no link.
   std::optional<grey::backup::Heading> point_;
-  std::vector<grey::backup::LinkShard> covered_;  // by all increments together
+  std::vector<grey::backup::LinkShard> covered_;   // by all increments; the last one's shards
+  std::vector<grey::backup::LinkShard> grouping_;  // the shards by which changes_ is sorted
+  bool is_grouped_ = true;                         // the current increment has those shards
   bool has_base_ = false;
 
   grey::backup::Writer writer_;

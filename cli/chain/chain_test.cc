@@ -8,6 +8,7 @@
 #include "chain/byte_views.h"
 #include "chain/chain_merge.h"
 #include "failure.h"
+#include "grey/backup/slots.h"
 
 namespace greyctl {
 namespace {
@@ -54,24 +55,37 @@ struct Key {
   uint64_t ttl_ms = 0;
 };
 
-// Of one shard. Its id is the revision `through`, and it follows the file with the id `after`.
-std::string link_file(bool is_base, backup::LinkShard range, const std::vector<Key>& keys) {
+// Its id is the first shard's `through`, and it follows the file with the id `after`.
+std::string file_of_shards(bool is_base, const std::vector<backup::LinkShard>& shards,
+                           const std::vector<Key>& keys) {
   backup::Heading heading;
-  heading.id = {static_cast<uint8_t>(range.through)};
-  heading.shards = 1;
-  heading.link = {is_base, {static_cast<uint8_t>(range.after)}, {range}};
+  heading.id = {static_cast<uint8_t>(shards[0].through)};
+  heading.shards = static_cast<uint32_t>(shards.size());
+  heading.link = {is_base, {static_cast<uint8_t>(shards[0].after)}, shards};
   backup::Writer writer;
   std::string file = writer.begin(heading);
-  backup::Totals totals;
-  for (const Key& each : keys) {
-    backup::PartBuilder part;
-    part.add({to_view(each.key), to_view(each.value), each.revision, each.ttl_ms});
-    const std::string packed = part.pack(0).value_or("");
-    file += writer.part(to_view(packed)) + packed;
-    totals = {totals.items + 1, totals.bytes + part.bytes()};
+  backup::Totals all;
+  for (uint32_t shard = 0; shard < shards.size(); ++shard) {
+    const uint32_t end =
+        shard + 1 < shards.size() ? shards[shard + 1].first_slot : backup::kSlotCount;
+    backup::Totals totals;
+    for (const Key& each : keys) {
+      const uint32_t slot = backup::key_slot(to_view(each.key));
+      if (slot < shards[shard].first_slot || slot >= end) continue;
+      backup::PartBuilder part;
+      part.add({to_view(each.key), to_view(each.value), each.revision, each.ttl_ms});
+      const std::string packed = part.pack(shard).value_or("");
+      file += writer.part(to_view(packed)) + packed;
+      totals = {totals.items + 1, totals.bytes + part.bytes()};
+    }
+    file += writer.end_of_shard(shard, totals);
+    all = {all.items + totals.items, all.bytes + totals.bytes};
   }
-  file += writer.end_of_shard(0, totals);
-  return file + writer.end(totals);
+  return file + writer.end(all);
+}
+
+std::string link_file(bool is_base, backup::LinkShard range, const std::vector<Key>& keys) {
+  return file_of_shards(is_base, {range}, keys);
 }
 
 struct Listing final : backup::ReaderHandler {
@@ -122,6 +136,23 @@ TEST(ChainMergeTest, TtlsAgeWithTheShardsTimeAndLeasesDoNot) {
               ElementsAre("leased= for 50", "timed= for 300"));
 }
 
+// The slots of "b" and "c" are below 8192, and those of "a" and "d" above.
+TEST(ChainMergeTest, KeysAgeWithTheChildThatHasTheirSlot) {
+  EXPECT_THAT(
+      merged({link_file(false, {1, 3, 0}, {{"a", "1"}, {"b", "1"}}),
+              file_of_shards(false, {{3, 5, 200, 0}, {3, 9, 700, 8192}}, {{"a", "2"}}),
+              link_file(true, {0, 2, 100}, {{"a", "0"}, {"c", "", 1, 900}, {"d", "", 1, 900}})}),
+      ElementsAre("a=2", "b=1", "c= for 700", "d= for 200"));
+}
+
+TEST(ChainMergeTest, TheBaseMayHaveMoreShardsThanTheFirstIncrement) {
+  EXPECT_THAT(merged({link_file(false, {1, 3, 0}, {{"a", "1"}, {"b", "1"}, {"d", "1"}}),
+                      file_of_shards(false, {{3, 6, 0, 0}, {3, 9, 0, 8192}}, {{"d", "", 0}}),
+                      file_of_shards(true, {{0, 4, 0, 0}, {0, 8, 0, 8192}},
+                                     {{"a", "1"}, {"b", "1"}, {"c", "0"}, {"d", "1"}})}),
+              ElementsAre("b=1", "c=0", "a=1"));
+}
+
 TEST(ChainMergeTest, FilesThatDoNotFitAreRefused) {
   const std::string base = link_file(true, {0, 4, 0}, {});
   const std::string first = link_file(false, {3, 5, 0}, {{"k", "v"}});
@@ -132,6 +163,7 @@ TEST(ChainMergeTest, FilesThatDoNotFitAreRefused) {
       {{link_file(false, {5, 6, 0}, {}), base}, "after the full backup are missing"},
       {{link_file(false, {1, 3, 0}, {}), base}, "older than its full backup"},
       {{first.substr(0, first.size() - 1), base}, "truncated"},
+      {{first, file_of_shards(false, {{5, 7, 0, 0}, {6, 7, 0, 99}}, {}), base}, "99 are missing"},
       {{flipped, base}, "corrupt"},
       {{base, first}, "follows its full backup"}};
   for (const auto& each : cases) {

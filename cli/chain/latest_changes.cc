@@ -59,7 +59,9 @@ grey::backup::Item LatestChanges::Cursor::item(std::string* buffer) const {
 }
 
 LatestChanges::LatestChanges(const ScratchFactory& make_scratch, size_t memory_bytes)
-    : make_scratch_(make_scratch), sort_(make_scratch, memory_bytes) {}
+    : make_scratch_(make_scratch),
+      memory_bytes_(memory_bytes),
+      sort_(std::make_unique<ExternalSort>(make_scratch, memory_bytes)) {}
 
 void LatestChanges::add(uint32_t shard, const grey::backup::Item& item) {
   std::string_view value = to_text(item.value);
@@ -70,11 +72,20 @@ void LatestChanges::add(uint32_t shard, const grey::backup::Item& item) {
     large_values_->append(std::exchange(value, {}));
   }
   // The shard only groups the keys, so its byte order does not matter.
-  sort_.add(with_head(shard, to_text(item.key)), with_head(head, value));
+  sort_->add(with_head(shard, to_text(item.key)), with_head(head, value));
+}
+
+void LatestChanges::regroup(const std::function<uint32_t(std::string_view)>& shard_of) {
+  const RecordSource records = sort_->finish();
+  sort_ = std::make_unique<ExternalSort>(make_scratch_, memory_bytes_);
+  while (const std::optional<SortRecord> record = records->next()) {
+    const std::string_view key = record->key.substr(sizeof(uint32_t));
+    sort_->add(with_head(shard_of(key), key), record->value);
+  }
 }
 
 void LatestChanges::finish() {
-  const RecordSource records = sort_.finish();
+  const RecordSource records = sort_->finish();
   std::string key;
   std::string value;
   for (std::optional<SortRecord> record = records->next(); record;) {

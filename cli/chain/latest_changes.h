@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -38,13 +39,16 @@ class LatestChanges {
 
   // In the order in which the changes were made.
   void add(uint32_t shard, const grey::backup::Item& item);
+  // Moves the changes so far to other shards. Each key must have been added with only one shard.
+  void regroup(const std::function<uint32_t(std::string_view key)>& shard_of);
   // Comes once, between add() and read().
   void finish();
   Cursor read(uint32_t shard) const;
 
  private:
   const ScratchFactory make_scratch_;
-  ExternalSort sort_;
+  const size_t memory_bytes_;
+  std::unique_ptr<ExternalSort> sort_;
   std::shared_ptr<Scratch> large_values_;  // are not sorted, so that merging needs little memory
   std::shared_ptr<Scratch> sorted_;
   std::map<uint32_t, ScratchRange> shards_;

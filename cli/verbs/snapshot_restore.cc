@@ -60,7 +60,8 @@ Command snapshot_restore_command() {
               "Restores into the empty data directory of a stopped node. Run it with the same\n"
               "file on every node in cluster.bootstrap_peers, then start them to form a new\n"
               "cluster. The node count, shard count, replication factor and storage engine may\n"
-              "differ from the original.",
+              "differ from the original. The new cluster has storage.shards shards, even if the\n"
+              "original had split into more; greyctl snapshot inspect shows the backup's count.",
           .flags = {{.name = "input", .value = "FILE", .help = "backup file; - for stdin"},
                     {.name = "config",
                      .value = "FILE",

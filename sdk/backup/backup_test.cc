@@ -109,8 +109,8 @@ TEST(BackupTest, ForeignFilesAndNewerOnesAreToldApart) {
   Kept kept;
   EXPECT_EQ(read("PK\3\4 something else", 100, &kept), "is not a Grey Distributed backup");
   std::string newer = example();
-  newer[8] = 5;
-  EXPECT_NE(read(newer, 100, &kept).find("has format 5"), std::string::npos);
+  newer[8] = 6;
+  EXPECT_NE(read(newer, 100, &kept).find("has format 6"), std::string::npos);
 }
 
 TEST(BackupTest, AMissingShardIsFound) {

@@ -47,6 +47,12 @@ bool read_part_head(ByteView packed, uint32_t* shard, Totals* totals) {
   return head.ok();
 }
 
+void renumber_part(uint32_t shard, std::string* packed) {
+  std::string number;
+  WireWriter(&number).number(shard);
+  packed->replace(0, number.size(), number);
+}
+
 bool unpack_part(ByteView packed, Part* out) {
   Totals totals;
   out->items.clear();

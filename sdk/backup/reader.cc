@@ -6,6 +6,7 @@
 
 #include "blocks.h"
 #include "grey/backup/part.h"
+#include "grey/backup/slots.h"
 #include "grey/glue/crc32c.h"
 #include "grey/glue/wire.h"
 
@@ -59,9 +60,12 @@ Link read_link(WireReader* reader, uint32_t shards) {
   link.is_base = is_base != 0;
   read_id(reader, &link.follows);
   while (link.shards.size() < shards && reader->ok()) {
-    link.shards.push_back(
-        {reader->number<uint64_t>(), reader->number<uint64_t>(), reader->number<uint64_t>()});
-    if (link.shards.back().after > link.shards.back().through) reader->spoil();
+    const LinkShard shard{reader->number<uint64_t>(), reader->number<uint64_t>(),
+                          reader->number<uint64_t>(), reader->number<uint32_t>()};
+    const bool ascends = link.shards.empty() ? shard.first_slot == 0
+                                             : shard.first_slot > link.shards.back().first_slot;
+    if (shard.after > shard.through || !ascends || shard.first_slot >= kSlotCount) reader->spoil();
+    link.shards.push_back(shard);
   }
   return link;
 }
@@ -122,9 +126,9 @@ bool Reader::read_preamble() {
   }
   WireReader reader(view_of(std::string_view(held_).substr(sizeof(kMagic))));
   version_ = reader.number<uint32_t>();
-  if (version_ < kBackupVersion || version_ > kLinkBackupVersion) {
+  if (version_ < kBackupVersion || version_ > kNumberedBackupVersion) {
     return fail("has format " + std::to_string(version_) + "; this version reads up to format " +
-                std::to_string(kLinkBackupVersion) + "; use a newer greyctl");
+                std::to_string(kNumberedBackupVersion) + "; use a newer greyctl");
   }
   if (version_ == kLinkBackupVersion && accept_ != Accept::links) {
     return fail("is one part of a continuous backup; get a whole one with greyctl backup fetch");
@@ -186,7 +190,8 @@ bool Reader::read_heading(ByteView body) {
   heading.highest_index = reader.number<uint64_t>();
   heading.held_us = reader.number<uint64_t>();
   bool stale = version_ == kStaleBackupVersion;
-  if (version_ == kRulesBackupVersion) {
+  const bool numbered = version_ == kNumberedBackupVersion;
+  if (version_ == kRulesBackupVersion || numbered) {
     heading.access_rules = reader.text();
     stale = reader.number<uint8_t>() != 0;
   }
@@ -195,6 +200,12 @@ bool Reader::read_heading(ByteView body) {
     if (stale) read_partial_transactions(&reader, &*heading.stale);
     const bool has_partial = stale && heading.stale->partial_count != 0;
     if (heading.access_rules.empty() && !has_partial) reader.spoil();
+  }
+  if (numbered && !stale) reader.spoil();
+  if (numbered && stale) {
+    read_partial_transactions(&reader, &*heading.stale);
+    heading.stale->numbers.resize(heading.stale->shards.size());
+    for (uint32_t& number : heading.stale->numbers) number = reader.number<uint32_t>();
   }
   if (version_ == kLinkBackupVersion) {
     heading.access_rules = reader.text();

@@ -25,7 +25,8 @@ std::vector<std::string> stale_warnings(const Staleness& staleness) {
   std::vector<std::string> missing;
   uint64_t unconfirmed = 0;
   for (size_t shard = 0; shard < staleness.shards.size(); ++shard) {
-    if (staleness.shards[shard].node.empty()) missing.push_back(std::to_string(shard));
+    if (staleness.shards[shard].node.empty())
+      missing.push_back(std::to_string(staleness.number_of(shard)));
     unconfirmed += staleness.shards[shard].unconfirmed_entries;
   }
   std::vector<std::string> warnings;

@@ -41,6 +41,7 @@ void write_link(const Link& link, WireWriter<>* writer) {
     writer->number(shard.after);
     writer->number(shard.through);
     writer->number(shard.time_ms);
+    writer->number(shard.first_slot);
   }
 }
 
@@ -58,10 +59,11 @@ std::string Writer::head(BlockType type, ByteView body) {
 
 std::string Writer::begin(const Heading& heading) {
   std::string preamble(kMagic, sizeof(kMagic));
-  const bool extended =
-      !heading.access_rules.empty() || (heading.stale && heading.stale->partial_count != 0);
+  const bool numbered = heading.stale && !heading.stale->numbers.empty();
+  const bool extended = numbered || !heading.access_rules.empty() ||
+                        (heading.stale && heading.stale->partial_count != 0);
   uint32_t version = heading.stale ? kStaleBackupVersion : kBackupVersion;
-  if (extended) version = kRulesBackupVersion;
+  if (extended) version = numbered ? kNumberedBackupVersion : kRulesBackupVersion;
   WireWriter(&preamble).number(heading.link ? kLinkBackupVersion : version);
   checksum_ = crc32c(view_of(preamble));
   std::string body;
@@ -85,6 +87,7 @@ std::string Writer::begin(const Heading& heading) {
   }
   if (heading.stale) write_staleness(*heading.stale, &writer);
   if (heading.stale && extended) write_partial_transactions(*heading.stale, &writer);
+  for (size_t i = 0; numbered && i < heading.shards; ++i) writer.number(heading.stale->numbers[i]);
   return preamble + head(BlockType::heading, view_of(body)) + body;
 }
 

@@ -20,6 +20,8 @@ inline constexpr uint32_t kStaleBackupVersion = 2;
 inline constexpr uint32_t kRulesBackupVersion = 3;
 // Only the files of a chain have it. They cannot be restored until they have been merged.
 inline constexpr uint32_t kLinkBackupVersion = 4;
+// Only stale backups of a cluster that has split have it, because they name their shards.
+inline constexpr uint32_t kNumberedBackupVersion = 5;
 
 using Id = std::array<uint8_t, 16>;
 
@@ -45,6 +47,11 @@ struct Staleness {
   std::vector<std::string> unreadable;   // ids of the members with a replica that was skipped
   uint64_t partial_count = 0;            // transactions that may be partial
   std::vector<PartialTransaction> partial{};  // the first of them, up to kListedTransactions
+  std::vector<uint32_t> numbers{};            // of `shards` in the cluster; empty: their positions
+
+  uint32_t number_of(size_t position) const {
+    return numbers.empty() ? static_cast<uint32_t>(position) : numbers[position];
+  }
 };
 
 // The revisions of one shard that a file of a chain covers.
@@ -52,6 +59,7 @@ struct LinkShard {
   uint64_t after = 0;  // 0 in a base
   uint64_t through = 0;
   uint64_t time_ms = 0;  // the shard's own time at `through`
+  uint32_t first_slot = 0;  // it has the slots up to the next shard's first (slots.h)
 };
 
 // Makes a file part of a continuous backup. A base has all keys. An increment has changes, in the
@@ -59,7 +67,7 @@ struct LinkShard {
 struct Link {
   bool is_base = false;
   Id follows{};                   // the previous increment; zeros in a base and at a chain's start
-  std::vector<LinkShard> shards;  // one per shard
+  std::vector<LinkShard> shards;  // one per shard; a split adds one
 };
 
 // In a file with a link, Item::ttl_ms is the shard time of the expiry, or this bit with the TTL of

@@ -37,6 +37,9 @@ bool read_part_head(ByteView packed, uint32_t* shard, Totals* totals);
 // False when it is not what PartBuilder::pack makes.
 bool unpack_part(ByteView packed, Part* out);
 
+// Assigns a packed part to another shard of the file.
+void renumber_part(uint32_t shard, std::string* packed);
+
 }  // namespace grey::backup
 
 #endif  // GREY_BACKUP_PART_H_
