@@ -21,6 +21,8 @@ constexpr uint64_t kLargePartBytes = 1 << 20;  // of a page with one large value
 constexpr uint64_t kFirstHoldNs = 200'000'000;
 constexpr uint64_t kLongestHoldNs = 2'000'000'000;
 constexpr uint64_t kCutNs = 15'000'000'000;  // after which no further one is tried
+// How many times its longest pause a restore point may spend on cuts that meet a split.
+constexpr uint64_t kSplitHolds = 8;
 constexpr uint64_t kLeasePeriodNs = 10'000'000'000;
 constexpr uint64_t kAnswerNs = 10'000'000'000;  // a page takes no longer, or is asked elsewhere
 constexpr uint64_t kPauseNs = 100'000'000;      // when all replicas have failed
@@ -47,7 +49,6 @@ BackupJob::BackupJob(Host* host, Router* router, PeerRpc* rpc, BackupHost* backu
       topology_(std::move(topology)),
       deliver_(std::move(deliver)),
       ended_(std::move(ended)),
-      shards_(topology_->shards()),
       hold_ns_(kFirstHoldNs) {}
 
 void BackupJob::start(const BackupRequest& request) {
@@ -93,34 +94,45 @@ void BackupJob::make_cut() {
 }
 
 // After one that failed tick() makes the next: the cluster may be slow, or choosing a leader.
-void BackupJob::cut_made(const CutResult& cut) {
-  if (cut.code != KvCode::ok) {
-    backups_->lease(cut.id, 0);
-    held_before_us_ += cut.held_us;
-    // Restore points are frequent, so the client's next attempt is soon enough.
-    if (mark_) {
-      const bool broke =
-          cut.code == KvCode::condition_failed || cut.code == KvCode::unknown_outcome;
-      return end(broke ? KvCode::no_quorum : cut.code,
-                 "cannot make a restore point: " +
-                     (broke ? "not all shards paused within the allowed time" : cut.message));
-    }
-    if (cut.held_us != 0 && !request_.chain) hold_ns_ = std::min(2 * hold_ns_, kLongestHoldNs);
-    const bool late = host_->loop(0)->now_ns() - started_ns_ > kCutNs;
-    if (!late && cut.code != KvCode::starting) return;
-    std::string why = "cannot take a consistent backup: " + cut.message;
-    if (cut.code != KvCode::starting) {
-      why +=
-          ". To save what the reachable nodes have, run greyctl snapshot create --consistency "
-          "stale";
-    }
-    return end(cut.code, why);
+void BackupJob::cut_failed(const CutResult& cut) {
+  backups_->lease(cut.id, 0);
+  held_before_us_ += cut.held_us;
+  const bool late = host_->loop(0)->now_ns() - started_ns_ > kCutNs;
+  const bool may_pause = held_before_us_ * 1000 < kSplitHolds * hold_ns_;
+  if (cut.met_split && mark_ && !late && may_pause) return;
+  // Restore points are frequent, so otherwise the client's next attempt is soon enough.
+  if (mark_) {
+    const bool broke = cut.code == KvCode::condition_failed || cut.code == KvCode::unknown_outcome;
+    return end(broke ? KvCode::no_quorum : cut.code,
+               "cannot make a restore point: " +
+                   (broke ? "not all shards paused within the allowed time" : cut.message));
   }
+  if (cut.held_us != 0 && !request_.chain) hold_ns_ = std::min(2 * hold_ns_, kLongestHoldNs);
+  if (!late && cut.code != KvCode::starting) return;
+  std::string why = "cannot take a consistent backup: " + cut.message;
+  if (cut.code != KvCode::starting) {
+    why +=
+        ". To save what the reachable nodes have, run greyctl snapshot create --consistency "
+        "stale";
+  }
+  end(cut.code, why);
+}
+
+void BackupJob::cut_made(const CutResult& cut) {
+  if (cut.code != KvCode::ok) return cut_failed(cut);
   fence_ = cut.id;
   leased_ns_ = host_->loop(0)->now_ns();
-  for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
-    const GroupTarget& target = router_->current_topology()->control->groups[group_of_shard(shard)];
-    std::vector<uint32_t>& nodes = shards_[shard].nodes;
+  topology_ = cut.topology;
+  const ShardMap& map = topology_->map;
+  for (const uint32_t group : map.live()) {
+    const Topology& latest =
+        router_->map().is_live(group) ? *router_->current_topology() : *topology_;
+    const GroupTarget& target = latest.control->groups[group];
+    Shard& shard = shards_.emplace_back();
+    shard.group = group;
+    // A child inherits the journal of its parent's slots.
+    if (mark_ && map.parent_of(group) != 0) shard.slots = map.slots(group);
+    std::vector<uint32_t>& nodes = shard.nodes;
     for (const ReplicaPlacement& replica : target.replicas) nodes.push_back(replica.node_number);
     // While the shard moves, these may hold its only intact replica.
     nodes.insert(nodes.end(), target.former.begin(), target.former.end());
@@ -145,11 +157,15 @@ void BackupJob::survey() {
     if (backups_->ask_offer(node, fence_)) survey_->reached(node);
   }
   if (!pending.empty()) return;
-  StalePlan plan = survey_->plan();
+  stale_plan_ = survey_->plan();
+  StalePlan& plan = stale_plan_;
   if (!plan.error.empty())
     return end(KvCode::no_quorum, "cannot take a stale backup: " + plan.error);
-  for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
-    shards_[shard].nodes = std::move(plan.nodes[shard]);
+  for (const StalePiece& piece : plan.pieces) {
+    Shard& shard = shards_.emplace_back();
+    shard.group = piece.group;
+    if (!piece.is_whole) shard.slots = piece.slots;
+    shard.nodes = piece.nodes;
   }
   backup::Heading heading;
   heading.highest_index = plan.highest_revision;
@@ -185,12 +201,14 @@ bool BackupJob::take_link_listing_of(uint32_t shard, ByteView* listing) {
     failed(shard, ViewPageStatus::failed);
     return false;
   }
-  pending_heading_->link->shards[shard] = {journal.after, 0, journal.time};
+  const uint32_t group = shards_[shard].group;
+  pending_heading_->link->shards[shard] = {journal.after, 0, journal.time,
+                                           topology_->map.slots(group).begin};
   if (!mark_) return true;
   shards_[shard].after = journal_key_after(journal.after);
   shards_[shard].unchanged = !journal.changed;
   if (journal.is_point) return true;
-  const ChainOutcome missing = missing_point(*mark_, shard);
+  const ChainOutcome missing = missing_point(*mark_, shard_of_group(group));
   end(missing.code, missing.message);
   return false;
 }
@@ -198,14 +216,17 @@ bool BackupJob::take_link_listing_of(uint32_t shard, ByteView* listing) {
 void BackupJob::listed(uint32_t shard, const ViewPage& page) {
   ByteView listing = view_of(page.part);
   if (request_.chain && !take_link_listing_of(shard, &listing)) return;
-  if (!txns_.add(group_of_shard(shard), listing)) return failed(shard, ViewPageStatus::failed);
+  if (!txns_.add(shards_[shard].group, listing)) return failed(shard, ViewPageStatus::failed);
   shards_[shard].listed = true;
   shards_[shard].failing_since_ns = 0;
   if (!pending_heading_ || !std::ranges::all_of(shards_, &Shard::listed)) return;
   backup::Heading heading = std::move(*pending_heading_);
   pending_heading_.reset();
   if (heading.stale) {
-    for (const PartialTxn& txn : txns_.maybe_partial()) {
+    const auto is_inherited = [this](uint32_t group) {
+      return stale_plan_.has_heirs_of(group, topology_->map);
+    };
+    for (const PartialTxn& txn : txns_.maybe_partial(is_inherited)) {
       if (++heading.stale->partial_count > backup::kListedTransactions) continue;
       heading.stale->partial.push_back({txn.id.text(), txn.group - group_of_shard(0), txn.key});
     }
@@ -221,18 +242,18 @@ void BackupJob::begin_file(backup::Heading heading) {
   heading.taken_ms = host_->clock()->wall_ms();
   heading.highest_index = revision_bound(*topology_, heading, !heading.stale);
   heading.version = identity.version;
-  heading.shards = settings.shards;
+  heading.shards = static_cast<uint32_t>(shards_.size());
   heading.replication_factor = settings.replication_factor;
   heading.write_quorum = settings.write_quorum;
   heading.read_quorum = settings.read_quorum;
   heading.access_rules = mark_ ? marked_rules_ : backups_->access_rules();
   for (uint32_t shard = 0; heading.link && shard < shards_.size(); ++shard) {
-    heading.link->shards[shard].through = txns_.position_of(group_of_shard(shard));
+    heading.link->shards[shard].through = txns_.position_of(shards_[shard].group);
   }
   put(writer_.begin(heading));
   for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
     const Shard& each = shards_[shard];
-    const bool is_idle = each.unchanged && txns_.committed_in(group_of_shard(shard)).empty();
+    const bool is_idle = each.unchanged && txns_.committed_in(each.group).empty();
     if (is_idle || (heading.stale && each.nodes.empty())) finish_shard(shard);
   }
   ask_more();
@@ -280,9 +301,9 @@ void BackupJob::ask(uint32_t shard) {
     each.failing_since_ns += now_ns - each.failed_ns - kRetryGapNs;
   }
   const auto encode = [&](uint64_t id) {
-    const uint32_t group = group_of_shard(shard);
-    return encode_view_page_request({id, fence_, group, each.after, pending_heading_.has_value(),
-                                     txns_.committed_in(group), form()});
+    return encode_view_page_request({id, fence_, each.group, each.after,
+                                     pending_heading_.has_value(), txns_.committed_in(each.group),
+                                     form(), each.slots});
   };
   const auto replied = [this, shard](ByteView reply) {
     uint64_t id = 0;
@@ -318,9 +339,11 @@ void BackupJob::take(uint32_t shard, ViewPage page) {
   if (!page.part.empty()) {
     uint32_t of = 0;
     backup::Totals totals;
-    if (!backup::read_part_head(view_of(page.part), &of, &totals) || of != shard) {
+    if (!backup::read_part_head(view_of(page.part), &of, &totals) ||
+        of != shard_of_group(each.group)) {
       return failed(shard, ViewPageStatus::failed);
     }
+    backup::renumber_part(shard, &page.part);
     if (totals.bytes > kLargePartBytes) window_ = 2;
     each.totals.items += totals.items;
     each.totals.bytes += totals.bytes;
@@ -360,7 +383,8 @@ void BackupJob::failed(uint32_t shard, ViewPageStatus status) {
           "reading it failed; see the node logs. Run the command again to skip corrupt replicas, "
           "or first run greyctl repair on their nodes";
     }
-    return end(KvCode::no_quorum, "cannot back up shard " + std::to_string(shard) + ": " + why);
+    return end(KvCode::no_quorum,
+               "cannot back up shard " + std::to_string(shard_of_group(each.group)) + ": " + why);
   }
   ++each.replica;
   if (status == ViewPageStatus::busy || each.replica % each.nodes.size() == 0) {

@@ -57,7 +57,10 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   bool is_full() const { return request_.is_full(); }
 
  private:
+  // Of the file, which numbers them by position.
   struct Shard {
+    uint32_t group = 0;
+    SlotRange slots = kAllSlots;  // to be taken from its view
     std::string after;            // engine key: all up to it is in the backup
     backup::Totals totals;        // so far
     std::vector<uint32_t> nodes;  // that have its view
@@ -75,6 +78,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   PageForm form() const;
   void make_cut();
   void cut_made(const CutResult& cut);
+  void cut_failed(const CutResult& cut);
   void survey();
   void begin_reading(backup::Heading heading);
   void listed(uint32_t shard, const ViewPage& page);
@@ -101,6 +105,7 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   std::string marked_rules_;         // the access rules that the mark refers to
   FenceId fence_{};
   std::optional<StaleSurvey> survey_;  // of a stale backup
+  StalePlan stale_plan_;
   // Set while the open transactions are listed, which precedes the file.
   std::optional<backup::Heading> pending_heading_;
   OpenTxns txns_;

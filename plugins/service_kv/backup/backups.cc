@@ -71,6 +71,7 @@ Backups::Backups(RouterShared* shared, LastBackup* last_backup)
   constexpr const char* kHelp = "Backups taken through this node, by result.";
   made_ = make(MetricKind::counter, kName, kHelp, "result=\"complete\"");
   failed_ = make(MetricKind::counter, kName, kHelp, "result=\"failed\"");
+  shared->has_backup_views = [this](uint32_t group) { return views_.has_any(group); };
 }
 
 void Backups::set_topology(const std::shared_ptr<const Topology>& topology) {
@@ -83,7 +84,7 @@ void Backups::forget_restore() {
   RestoredFile file;
   if (!load_restored_file(host_->files(), &file).ok()) return;
   if (file.number == 0) {
-    for (uint32_t group = group_of_shard(0); group < topology_->groups(); ++group) {
+    for (uint32_t group = group_of_shard(0); group <= topology_->record.settings.shards; ++group) {
       if (shared_->consensus->replica_of(group, nullptr) != 0) continue;
       ++under_way_;
       shared_->storage->submit_drop(loop_, group, completion([this](Status) { let_go(); }));
@@ -173,8 +174,9 @@ void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> d
   };
   post(home, [this, home, answer = std::move(answer), wanted = std::move(request)] {
     const FencedView* kept = views_.find(wanted.group, wanted.fence);
-    if (!kept) return answer({ViewPageStatus::missing, false, {}, {}});
-    ReplicaHealth* health = &shared_->routers[home->index()]->replica(wanted.group)->health();
+    ShardReplica* replica = shared_->routers[home->index()]->replica(wanted.group);
+    if (!kept || !replica) return answer({ViewPageStatus::missing, false, {}, {}});
+    ReplicaHealth* health = &replica->health();
     if (health->state() == RebuildState::rebuilding || (health->outvoted() && !kept->stale)) {
       return answer({ViewPageStatus::failed, false, {}, {}});
     }
@@ -190,9 +192,9 @@ void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> d
       const FencedView fenced{std::move(source), view.time};
       const uint32_t shard = shard_of_group(wanted.group);
       if (wanted.form == PageForm::increment) {
-        return read_journal_page(host_, home, fenced, shard, wanted.after, read);
+        return read_journal_page(host_, home, fenced, shard, wanted.slots, wanted.after, read);
       }
-      read_view_page(host_, home, fenced, shard, wanted.after, read, wanted.form);
+      read_view_page(host_, home, fenced, shard, wanted.after, read, wanted.form, wanted.slots);
     };
     if (wanted.committed.empty()) return read_from(kept->view);
     if (const auto& cached = *views_.resolved(wanted.group, wanted.fence)) return read_from(cached);
@@ -216,7 +218,7 @@ void Backups::listen(PeerRpc* rpc) {
     FenceId backup{};
     if (!decode_stale_request(message.bytes, &backup)) return false;
     if (!topology_) return true;
-    rpc->send(message.from, encode_stale_offer(stale_views_.poll(backup, topology_->groups())));
+    rpc->send(message.from, encode_stale_offer(stale_views_.poll(backup)));
     return true;
   });
   rpc->listen(MessageType::stale_offer, [this](const PeerMessage& message) {
@@ -238,7 +240,12 @@ bool Backups::on_page_request(const PeerMessage& message) {
   ViewPageRequest request;
   if (!decode_view_page_request(message.bytes, &request)) return false;
   if (!topology_ || stop_done_) return true;
-  if (request.group == kControlGroup || request.group >= topology_->groups()) return false;
+  if (request.group == kControlGroup) return false;
+  if (request.group >= topology_->groups()) {  // this node has not heard of the split yet
+    const ViewPage none{ViewPageStatus::missing, false, {}, {}};
+    shared_->rpc->send(message.from, encode_view_page_reply(request.id, none));
+    return true;
+  }
   read_page(request, [this, from = message.from, id = request.id](const ViewPage& page) {
     shared_->rpc->send(from, encode_view_page_reply(id, page));  // lost: asked again
   });

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <utility>
 
 #include "grey/glue/crc32c.h"
@@ -31,28 +32,57 @@ void add_chain_outcome(ChainOutcome* all, ChainOutcome one) {
   if (one.code != KvCode::ok && (all->code == KvCode::ok || outranks)) *all = std::move(one);
 }
 
-void call_every_shard(Router* router, OperationKind kind, const Buffer& payload,
-                      const std::function<ChainOutcome(const Operation&)>& judge,
-                      std::function<void(ChainOutcome)> done) {
-  struct Gathering {
-    uint32_t missing;
-    std::function<void(ChainOutcome)> done;
-    ChainOutcome outcome{.unchanged = true};
-  };
-  const auto gathering = std::make_shared<Gathering>(Gathering{router->shards(), std::move(done)});
-  const auto replied = [gathering, judge](const Operation& answer) {
-    const std::string message = *answer.message ? answer.message : usual_message(answer.code);
-    const std::string shard = std::to_string(shard_of_group(answer.group));
-    add_chain_outcome(&gathering->outcome,
-                      answer.code == KvCode::ok
-                          ? judge(answer)
-                          : ChainOutcome{answer.code, "shard " + shard + ": " + message});
-    if (--gathering->missing == 0) gathering->done(std::move(gathering->outcome));
-  };
-  const uint64_t deadline_ns = router->own_loop()->now_ns() + kChainCallNs;
-  for (uint32_t shard = 0; shard < router->shards(); ++shard) {
-    router->calls()->call({kind, group_of_shard(shard), payload, deadline_ns}, replied);
+// Sends one operation to every shard, and to the children of those that split meanwhile.
+class ChainCall final : public std::enable_shared_from_this<ChainCall> {
+ public:
+  using Judge = std::function<ChainOutcome(const Operation&)>;
+
+  ChainCall(Router* router, OperationKind kind, Buffer payload, Judge judge,
+            std::function<void(ChainOutcome)> done)
+      : router_(router),
+        kind_(kind),
+        payload_(std::move(payload)),
+        judge_(std::move(judge)),
+        done_(std::move(done)) {}
+
+  void start() { call(router_->map().live()); }
+
+ private:
+  void call(std::span<const uint32_t> groups) {
+    const uint64_t deadline_ns = router_->own_loop()->now_ns() + kChainCallNs;
+    missing_ += groups.size();
+    for (const uint32_t group : groups) {
+      router_->calls()->call(
+          {kind_, group, payload_, deadline_ns},
+          [self = shared_from_this()](const Operation& answer) { self->replied(answer); });
+    }
   }
+
+  void replied(const Operation& answer) {
+    if (answer.code == kMoved) {
+      call(router_->map().heirs_of(answer.group));
+    } else if (answer.code == KvCode::ok) {
+      add_chain_outcome(&outcome_, judge_(answer));
+    } else {
+      const std::string why = *answer.message ? answer.message : usual_message(answer.code);
+      const std::string shard = std::to_string(shard_of_group(answer.group));
+      add_chain_outcome(&outcome_, {answer.code, "shard " + shard + ": " + why});
+    }
+    if (--missing_ == 0) done_(std::move(outcome_));
+  }
+
+  Router* const router_;
+  const OperationKind kind_;
+  const Buffer payload_;
+  const Judge judge_;
+  const std::function<void(ChainOutcome)> done_;
+  size_t missing_ = 0;
+  ChainOutcome outcome_{.unchanged = true};
+};
+
+void call_every_shard(Router* router, OperationKind kind, const Buffer& payload,
+                      ChainCall::Judge judge, std::function<void(ChainOutcome)> done) {
+  std::make_shared<ChainCall>(router, kind, payload, std::move(judge), std::move(done))->start();
 }
 
 // An idle chain still needs a point now and then, or the shard's next entry would end it.
@@ -83,6 +113,9 @@ ChainOutcome check_chain_request(const KvChainRequest& request, const ControlSta
   if ((marks && journal_id_at(request.chain) == kNoJournalId) ||
       (request.verb == KvChainVerb::advance && journal_id_at(request.after) == kNoJournalId)) {
     return {KvCode::bad_request, "the id of a chain or a restore point must not be all zeros"};
+  }
+  if (journal_id_at(request.chain) == kSplitReader) {
+    return {KvCode::bad_request, "this chain id is reserved; choose a random one"};
   }
   if (request.verb != KvChainVerb::close && (request.max_pause_ms < kShortestChainPauseMs ||
                                              request.max_pause_ms > kLongestChainPauseMs)) {

@@ -17,20 +17,22 @@ void Cut::make(Router* router, Random* random, uint64_t hold_ns,
   auto* cut = new Cut(router, hold_ns, std::move(done));
   cut->mark_ = mark;
   cut->result_.id = new_fence_id(random);
+  cut->result_.topology = router->current_topology();
   cut->ask_all(Stage::look, kLookNs);
 }
 
 void Cut::ask_all(Stage stage, uint64_t limit_ns) {
   stage_ = stage;
-  missing_ = router_->shards();
+  const ShardMap& map = result_.topology->map;
+  missing_ = map.shards();
   const uint64_t now_ns = router_->own_loop()->now_ns();
   if (stage == Stage::hold) hold_began_ns_ = now_ns;
   const Buffer payload = stage == Stage::hold ? encode_fence({result_.id, true, mark_})
                                               : Buffer::copy_of(bytes_of(result_.id));
-  for (uint32_t shard = 0; shard < router_->shards(); ++shard) {
+  for (const uint32_t group : map.live()) {
     auto* operation =
         new Operation(stage == Stage::hold ? OperationKind::fence : OperationKind::release);
-    operation->group = group_of_shard(shard);
+    operation->group = group;
     operation->deadline_ns = now_ns + limit_ns;
     operation->payload = payload;
     // Only the leader knows of its hold.
@@ -48,13 +50,23 @@ void Cut::operation_done(Operation* operation) noexcept {
       uint64_t& highest = stage_ == Stage::hold ? result_.highest_index : result_.held_us;
       highest = std::max(highest, operation->revision);
     }
-  } else if (std::exchange(whole_, false)) {
-    result_.code = operation->code;
-    result_.message = "shard " + std::to_string(operation->group - 1) + ": " +
-                      (*operation->message ? operation->message : usual_message(operation->code));
+  } else {
+    fail(*operation);
   }
   delete operation;
   if (--missing_ == 0) judge();
+}
+
+// A sealed parent makes operations wait, so a split can also show as a timeout.
+void Cut::fail(const Operation& operation) {
+  const bool moved = operation.code == kMoved;
+  const bool splits = moved || router_->map().children_of(operation.group) != 0;
+  result_.met_split = result_.met_split || splits;
+  if (!std::exchange(whole_, false)) return;
+  result_.code = moved ? KvCode::no_quorum : operation.code;
+  const char* why = *operation.message ? operation.message : usual_message(result_.code);
+  result_.message = "shard " + std::to_string(shard_of_group(operation.group)) + ": " +
+                    (moved ? "it has just been split; retry" : why);
 }
 
 void Cut::judge() {

@@ -4,6 +4,7 @@
 #define GREY_SERVICE_KV_CUT_H_
 
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "request/router.h"
@@ -17,6 +18,8 @@ struct CutResult {
   FenceId id{};                // of its fences
   uint64_t highest_index = 0;  // of a fence
   uint64_t held_us = 0;        // for how long writes waited, at most
+  std::shared_ptr<const Topology> topology;  // the fences are in its live shards
+  bool met_split = false;                    // it failed in a shard that splits
 };
 
 // Deletes itself after its answer. On the loop of its router.
@@ -35,6 +38,7 @@ class Cut final : private OperationSink {
 
   void ask_all(Stage stage, uint64_t limit_ns);
   void operation_done(Operation* operation) noexcept override;
+  void fail(const Operation& operation);
   void judge();
 
   Router* router_;

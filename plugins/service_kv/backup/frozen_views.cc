@@ -34,6 +34,10 @@ const FencedView* FrozenViews::find(uint32_t group, const FenceId& id) {
   return kept ? &kept->view : nullptr;
 }
 
+bool FrozenViews::has_any(uint32_t group) const {
+  return shelves_[consensus_->loop_of(group)]->has_any(group);
+}
+
 Ref<StorageView>* FrozenViews::resolved(uint32_t group, const FenceId& id) {
   Kept* kept = shelves_[consensus_->loop_of(group)]->find(group, id);
   return kept ? &kept->resolved : nullptr;
@@ -76,6 +80,10 @@ void FrozenViews::Shelf::add(Kept kept) {
   kept_.push_back(std::move(kept));
   if (!timer_) timer_ = Ref<Timer>::adopt(loop_->make_timer(this));
   if (kept_.size() == 1) timer_->arm(loop_->now_ns() + kCheckNs);
+}
+
+bool FrozenViews::Shelf::has_any(uint32_t group) const {
+  return std::ranges::find(kept_, group, &Kept::group) != kept_.end();
 }
 
 FrozenViews::Kept* FrozenViews::Shelf::find(uint32_t group, const FenceId& id) {

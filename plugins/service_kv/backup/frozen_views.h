@@ -27,6 +27,9 @@ class FrozenViews final : public FenceObserver {
   // Null: there is none (yet, any more). On the group's loop; valid during the turn.
   const FencedView* find(uint32_t group, const FenceId& id);
 
+  // On the group's loop.
+  bool has_any(uint32_t group) const;
+
   // Like find(), for the same view with its committed transactions applied (open_txns.h). The
   // reference is empty until the caller sets it.
   Ref<StorageView>* resolved(uint32_t group, const FenceId& id);
@@ -52,6 +55,7 @@ class FrozenViews final : public FenceObserver {
    public:
     explicit Shelf(Loop* loop) : loop_(loop) {}
     void add(Kept kept);
+    bool has_any(uint32_t group) const;
     Kept* find(uint32_t group, const FenceId& id);
     void lease(const FenceId& id, uint64_t duration_ns);
     void stop();

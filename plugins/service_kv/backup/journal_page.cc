@@ -57,9 +57,14 @@ ViewPage unreadable_page(Status status) {
 // A page ends with a whole write, so that the next one needs no state.
 class JournalPageReader final : public std::enable_shared_from_this<JournalPageReader> {
  public:
-  JournalPageReader(Host* host, Loop* loop, Ref<StorageView> view, uint32_t shard,
+  JournalPageReader(Host* host, Loop* loop, Ref<StorageView> view, uint32_t shard, SlotRange slots,
                     std::function<void(ViewPage)> done)
-      : host_(host), loop_(loop), view_(std::move(view)), shard_(shard), done_(std::move(done)) {}
+      : host_(host),
+        loop_(loop),
+        view_(std::move(view)),
+        shard_(shard),
+        slots_(slots),
+        done_(std::move(done)) {}
 
   void read_from(std::string start) {
     RangeRead::start(loop_, view_, std::move(start), journal_end_key(),
@@ -95,7 +100,7 @@ class JournalPageReader final : public std::enable_shared_from_this<JournalPageR
       return make_status(StatusCode::corruption, "malformed journal record");
     }
     for (const WriteOp& write : writes) {
-      if (write.key.data[0] != kDataPrefix) continue;
+      if (write.key.data[0] != kDataPrefix || !is_in_slots(write.key, slots_)) continue;
       ValueRecord record;  // of an erase: revision 0
       if (write.kind == WriteKind::put) {
         if (const Status status = decode_value_record(write.value, &record); !status.ok()) {
@@ -111,6 +116,7 @@ class JournalPageReader final : public std::enable_shared_from_this<JournalPageR
   Loop* const loop_;
   const Ref<StorageView> view_;
   const uint32_t shard_;
+  const SlotRange slots_;
   std::function<void(ViewPage)> done_;
   std::string joined_;
 };
@@ -156,8 +162,9 @@ void list_for_link(Loop* loop, const FencedView& view, const FenceId& fence,
 }
 
 void read_journal_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                       const std::string& start, std::function<void(ViewPage)> done) {
-  std::make_shared<JournalPageReader>(host, loop, view.view, shard, std::move(done))
+                       SlotRange slots, const std::string& start,
+                       std::function<void(ViewPage)> done) {
+  std::make_shared<JournalPageReader>(host, loop, view.view, shard, slots, std::move(done))
       ->read_from(std::max(start, journal_key_after(0)));
 }
 

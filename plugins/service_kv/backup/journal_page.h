@@ -25,9 +25,10 @@ struct LinkListing {
 void list_for_link(Loop* loop, const FencedView& view, const FenceId& fence,
                    std::function<void(ViewPage)> done);
 // Reads about half a MiB of changes, or one large one, from the engine key `start`. The page's
-// `last` is the start of the next page.
+// `last` is the start of the next page. It skips keys outside `slots`, which a child inherits too.
 void read_journal_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                       const std::string& start, std::function<void(ViewPage)> done);
+                       SlotRange slots, const std::string& start,
+                       std::function<void(ViewPage)> done);
 
 }  // namespace grey::kv
 

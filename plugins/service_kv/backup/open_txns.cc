@@ -125,7 +125,7 @@ bool OpenTxns::add(uint32_t group, ByteView listing) {
     decisions[txn.id] = {txn, read_branch(&reader), read_participants(&reader)};
   }
   if (!reader.done()) return false;
-  positions_[group] = position;
+  if (!positions_.emplace(group, position).second) return true;
   locks_.merge(locks);
   decisions_.merge(decisions);
   return true;
@@ -141,13 +141,16 @@ std::vector<Resolution> OpenTxns::committed_in(uint32_t group) const {
   return committed;
 }
 
-std::vector<PartialTxn> OpenTxns::maybe_partial() const {
+std::vector<PartialTxn> OpenTxns::maybe_partial(
+    const std::function<bool(uint32_t)>& is_inherited) const {
   std::map<TxnId, PartialTxn> found;
   // The home's view may be from before the decision, or from after it was erased.
   for (const auto& [group, lock] : locks_) {
     if (!decisions_.contains(lock.id)) found.emplace(lock.id, lock);
   }
-  const auto lacks_prepare = [this](const Participant& participant) {
+  const auto lacks_prepare = [&](const Participant& participant) {
+    // A parent is sealed only after it has resolved its locks.
+    if (is_inherited && is_inherited(participant.group)) return false;
     const auto position = positions_.find(participant.group);
     return position == positions_.end() || position->second < participant.revision;
   };

@@ -25,7 +25,7 @@ void resolve_view(Loop* loop, const FencedView& view, std::vector<Resolution> co
 // The listings of all shards.
 class OpenTxns {
  public:
-  // False: the listing is malformed.
+  // False: the listing is malformed. A group's second listing is ignored.
   bool add(uint32_t group, ByteView listing);
 
   // The revision of the last entry in the group's view. Its listing must have been added.
@@ -34,7 +34,9 @@ class OpenTxns {
   std::vector<Resolution> committed_in(uint32_t group) const;
   // For views that are not of one point in time: the transactions that some shards may have and
   // others not. A transaction that no view has open any more cannot be detected.
-  std::vector<PartialTxn> maybe_partial() const;
+  // `is_inherited` tells whether views of its descendants stand in for a group.
+  std::vector<PartialTxn> maybe_partial(
+      const std::function<bool(uint32_t group)>& is_inherited = nullptr) const;
 
  private:
   struct Decided {

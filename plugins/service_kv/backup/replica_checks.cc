@@ -109,7 +109,8 @@ void ReplicaChecks::inspect(const InspectionRequest& request, ReplicaInspector::
 }
 
 void ReplicaChecks::scrub(uint32_t group) {
-  if (group >= topology_->groups() || !scrubbing_.insert(group).second) return;
+  if (group >= topology_->groups() || topology_->map.is_gone(group)) return;
+  if (!scrubbing_.insert(group).second) return;
   with_inspector(group, &ReplicaInspector::scrub,
                  [this, group](const Inspection&) { scrubbing_.erase(group); });
 }
@@ -127,7 +128,7 @@ void ReplicaChecks::demote_outvoted() {
   if (loop_->now_ns() < demote_at_ns_) return;
   demote_at_ns_ = loop_->now_ns() + kScheduleNs;
   for (const uint32_t group : shared_->corrupt->groups(ReplicaMark::outvoted)) {
-    if (group >= topology_->groups()) continue;
+    if (group >= topology_->groups() || topology_->map.is_gone(group)) continue;
     with_inspector(group, &ReplicaInspector::yield_leadership, [](const Inspection&) {});
   }
 }
@@ -159,11 +160,13 @@ bool ReplicaChecks::on_request(const PeerMessage& message) {
   const auto respond = [this, from = message.from, id = request.id](const Inspection& response) {
     shared_->rpc->send(from, encode_view_digest_reply(id, response));
   };
-  if (!topology_) {
-    respond(no_view());  // a joining node; without a response the sender would wait for minutes
+  if (request.group == kControlGroup) return false;
+  // This node is joining, or has not heard of a split. Without a response the sender would wait for
+  // minutes.
+  if (!topology_ || request.group >= topology_->groups()) {
+    respond(no_view());
     return true;
   }
-  if (request.group == kControlGroup || request.group >= topology_->groups()) return false;
   inspect(request, respond);
   return true;
 }

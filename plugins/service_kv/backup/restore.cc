@@ -99,6 +99,12 @@ class Restoration final : private backup::ReaderHandler {
     if (rules.mode == KvAccessMode::enforced) {
       warnings_ = ". Access control stays enabled, with the tokens of the backup" + warnings_;
     }
+    if (heading.shards > file_.settings.shards) {
+      warnings_ = ". The backup has " + std::to_string(heading.shards) +
+                  " shards, more than storage.shards; raise that and restore again, or run greyctl "
+                  "cluster split later" +
+                  warnings_;
+    }
     RestoredFrom& from = file_.settings.restored;
     from.backup = heading.id;
     from.begin_index = kProvisionalRevision;

@@ -25,6 +25,7 @@ struct StaleSurveyTest : ::testing::Test {
     topology->control = control;
     topology->own_number = 1;
     topology->record.settings.shards = 2;
+    topology->map = ShardMap(2);
     return topology;
   }
   void offer(uint32_t node, std::vector<StaleCopy> copies) {
@@ -32,6 +33,11 @@ struct StaleSurveyTest : ::testing::Test {
     const std::string message = encode_stale_offer({{}, true, std::move(copies)});
     ASSERT_TRUE(decode_stale_offer(view_of(message), &decoded));
     survey.offered(node, decoded, 0);
+  }
+  std::vector<std::vector<uint32_t>> chosen_nodes() const {
+    std::vector<std::vector<uint32_t>> nodes;
+    for (const StalePiece& piece : survey.plan().pieces) nodes.push_back(piece.nodes);
+    return nodes;
   }
   StaleSurvey survey{three_members(), 0};
 };
@@ -41,14 +47,14 @@ TEST_F(StaleSurveyTest, TheNewestTermWinsOverTheLongestLog) {
   offer(2, {{1, true, 3, 50}, {2, true, 3, 10}});
   EXPECT_EQ(survey.pending(0), std::vector<uint32_t>{3});
   const StalePlan plan = survey.plan();
-  EXPECT_EQ(plan.nodes, (std::vector<std::vector<uint32_t>>{{2}, {1, 2}}));
+  EXPECT_EQ(chosen_nodes(), (std::vector<std::vector<uint32_t>>{{2}, {1, 2}}));
   EXPECT_EQ(plan.highest_revision, 50u);
 }
 
 TEST_F(StaleSurveyTest, AnOutvotedReplicaIsUsedOnlyIfItHasTheNewestLog) {
   offer(1, {{1, true, 2, 90, 0, 0, true}, {2, true, 3, 11, 0, 0, true}});
   offer(2, {{1, true, 2, 90}, {2, true, 3, 10}});
-  EXPECT_EQ(survey.plan().nodes, (std::vector<std::vector<uint32_t>>{{2}, {1}}));
+  EXPECT_EQ(chosen_nodes(), (std::vector<std::vector<uint32_t>>{{2}, {1}}));
 }
 
 TEST_F(StaleSurveyTest, AShardIsLeftOutOnlyIfNoRunningNodeMayHaveIt) {
@@ -59,6 +65,41 @@ TEST_F(StaleSurveyTest, AShardIsLeftOutOnlyIfNoRunningNodeMayHaveIt) {
   offer(2, {{2, false}});
   EXPECT_EQ(survey.plan().error, "");
   EXPECT_EQ(survey.plan().staleness.unreadable.size(), 1U);
+}
+
+// Group 1 splits into 3 and 4, which the coordinator does not know.
+struct StaleSplitTest : StaleSurveyTest {
+  static constexpr SlotRange kParent{0, 8192};
+  static constexpr SlotRange kFirst{0, 4000};
+  static constexpr SlotRange kSecond{4000, 8192};
+
+  static StaleCopy copy(uint32_t group, StaleLineage lineage) {
+    return {.group = group, .readable = true, .term = 1, .index = 9, .lineage = lineage};
+  }
+  std::vector<uint32_t> shards() const { return survey.plan().staleness.numbers; }
+};
+
+TEST_F(StaleSplitTest, CompleteChildrenReplaceASealedParent) {
+  offer(1, {copy(1, {kParent, true, 0, 100}), {2, true, 1, 5}});
+  offer(2, {copy(3, {kFirst, false, 100, 130}), copy(4, {kSecond, false, 100, 100})});
+  EXPECT_EQ(shards(), (std::vector<uint32_t>{2, 3, 1}));
+  EXPECT_EQ(survey.plan().highest_revision, 130U);
+  EXPECT_TRUE(survey.plan().has_heirs_of(1, ShardMap(2)));
+}
+
+TEST_F(StaleSplitTest, TheParentProvidesOnlyTheSlotsOfAMissingChild) {
+  offer(1, {{1, true, 1, 80}, {2, true, 1, 5}, copy(3, {kFirst, true, 100, 130})});
+  EXPECT_EQ(shards(), (std::vector<uint32_t>{2, 0, 1}));
+  const StalePlan plan = survey.plan();
+  EXPECT_EQ(plan.pieces[1].slots, kSecond);
+  EXPECT_FALSE(plan.pieces[1].is_whole);
+  EXPECT_FALSE(plan.has_heirs_of(1, ShardMap(2)));
+}
+
+TEST_F(StaleSplitTest, AParentThatServedAgainOutranksItsAbandonedChildren) {
+  offer(1, {{1, true, 1, 120}, {2, true, 1, 5}, copy(3, {kFirst, false, 100, 140})});
+  EXPECT_TRUE(shards().empty());
+  EXPECT_EQ(chosen_nodes().size(), 2U);
 }
 
 struct OfferRequests final : BackupHost {

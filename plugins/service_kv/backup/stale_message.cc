@@ -6,6 +6,9 @@
 namespace grey::kv {
 namespace {
 
+constexpr uint8_t kOutvotedFlag = 1;
+constexpr uint8_t kLineageFlag = 2;
+
 std::string write_stale_head(MessageType type, const FenceId& backup) {
   std::string out;
   WireWriter writer(&out);
@@ -44,7 +47,14 @@ std::string encode_stale_offer(const StaleOffer& offer) {
     writer.number(copy.index);
     writer.number(copy.timestamp_ms);
     writer.number(copy.unconfirmed);
-    writer.number(static_cast<uint8_t>(copy.outvoted));
+    writer.number(static_cast<uint8_t>((copy.outvoted ? kOutvotedFlag : 0) |
+                                       (copy.lineage ? kLineageFlag : 0)));
+    if (!copy.lineage) continue;
+    writer.number(copy.lineage->slots.begin);
+    writer.number(copy.lineage->slots.end);
+    writer.number(static_cast<uint8_t>(copy.lineage->committed));
+    writer.number(copy.lineage->inherited);
+    writer.number(copy.lineage->revision);
   }
   return out;
 }
@@ -61,7 +71,13 @@ bool decode_stale_offer(ByteView message, StaleOffer* out) {
     copy.index = reader.number<uint64_t>();
     copy.timestamp_ms = reader.number<uint64_t>();
     copy.unconfirmed = reader.number<uint64_t>();
-    copy.outvoted = reader.number<uint8_t>() != 0;
+    const auto flags = reader.number<uint8_t>();
+    copy.outvoted = (flags & kOutvotedFlag) != 0;
+    if ((flags & kLineageFlag) == 0) continue;
+    const SlotRange slots{reader.number<uint32_t>(), reader.number<uint32_t>()};
+    if (slots.begin >= slots.end || slots.end > kSlots) reader.spoil();
+    copy.lineage = {slots, reader.number<uint8_t>() != 0, reader.number<uint64_t>(),
+                    reader.number<uint64_t>()};
   }
   return reader.ok();
 }

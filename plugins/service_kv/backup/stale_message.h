@@ -3,12 +3,22 @@
 #define GREY_SERVICE_KV_STALE_MESSAGE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "layout/slots.h"
 #include "shard/fence.h"
 
 namespace grey::kv {
+
+// Places a copy among those of its ancestors and descendants, which the coordinator may not know.
+struct StaleLineage {
+  SlotRange slots;
+  bool committed = false;  // the node knows that the group serves, or has served
+  uint64_t inherited = 0;  // of a child: the revision at which its parent was sealed
+  uint64_t revision = 0;   // of its last entry, including the offset; of a sealed group, the seal's
+};
 
 // What one replica can contribute to a stale backup.
 struct StaleCopy {
@@ -20,6 +30,8 @@ struct StaleCopy {
   uint64_t timestamp_ms = 0;
   uint64_t unconfirmed = 0;  // included entries that the replica does not know to be committed
   bool outvoted = false;     // verify found that it differs from a majority
+  // None: a bootstrap shard without a seal or a revision offset.
+  std::optional<StaleLineage> lineage = std::nullopt;
 };
 
 struct StaleOffer {

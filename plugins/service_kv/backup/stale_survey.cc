@@ -57,9 +57,20 @@ StalePlan StaleSurvey::plan() const {
       plan.staleness.unreadable.push_back(source_name(*topology_, node));
     }
   }
-  for (uint32_t shard = 0; shard < topology_->shards() && plan.error.empty(); ++shard) {
-    choose(shard, &plan);
+  add_pieces(candidates(), &plan);
+  std::vector<uint32_t> numbers;
+  bool is_renumbered = false;
+  const std::string silent = obstacle();
+  for (const StalePiece& piece : plan.pieces) {
+    const uint32_t shard = shard_of_group(piece.group);
+    is_renumbered = is_renumbered || shard != numbers.size();
+    numbers.push_back(shard);
+    // A shard is left out only if no running node may have a readable copy.
+    if (piece.nodes.empty() && !silent.empty() && plan.error.empty()) {
+      plan.error = "found no copy of shard " + std::to_string(shard) + ": " + silent;
+    }
   }
+  if (is_renumbered) plan.staleness.numbers = std::move(numbers);
   if (plan.error.empty() && plan.highest_revision == 0) {
     const std::vector<std::string>& unreadable = plan.staleness.unreadable;
     plan.error = unreadable.empty()
@@ -72,35 +83,80 @@ StalePlan StaleSurvey::plan() const {
 
 // The newest log by Raft's election rule has every committed entry that any of the others has.
 // Among equal logs, a replica that differs from a majority comes last.
-void StaleSurvey::choose(uint32_t shard, StalePlan* plan) const {
-  std::vector<uint32_t>& nodes = plan->nodes.emplace_back();
-  backup::ShardSource& source = plan->staleness.shards.emplace_back();
-  std::tuple<uint64_t, uint64_t, bool> newest{0, 0, false};
-  std::string obstacle;
+std::map<uint32_t, StaleSurvey::Candidate> StaleSurvey::candidates() const {
+  const ShardMap& map = topology_->map;
+  std::map<uint32_t, Candidate> found;
   for (const auto& [node, peer] : peers_) {
-    const std::string id = source_name(*topology_, node);
-    if (peer.connected && !peer.complete) {
-      obstacle = id + " is connected but does not respond; upgrade or stop it";
-    }
-    const auto found = peer.copies.find(group_of_shard(shard));
-    if (found == peer.copies.end() || !found->second.readable) continue;
-    const StaleCopy& copy = found->second;
-    const std::tuple position(copy.term, copy.index, !copy.outvoted);
-    if (position > newest) {
-      newest = position;
-      nodes = {node};
-      source = {id, copy.timestamp_ms, copy.unconfirmed};
-    } else if (position == newest) {
-      nodes.push_back(node);
-      source.unconfirmed_entries = std::min(source.unconfirmed_entries, copy.unconfirmed);
+    for (const auto& [group, copy] : peer.copies) {
+      if (!copy.readable) continue;
+      const StaleLineage lineage = copy.lineage.value_or(
+          StaleLineage{map.slots(group), true, 0, revision_at(copy.term, copy.index)});
+      const std::tuple position(copy.term, copy.index, !copy.outvoted);
+      Candidate& best = found[group];
+      const bool committed = best.lineage.committed || lineage.committed || map.is_live(group) ||
+                             map.children_of(group) != 0;
+      if (best.nodes.empty() || position > best.position) {
+        best = {group,
+                position,
+                lineage,
+                {node},
+                {source_name(*topology_, node), copy.timestamp_ms, copy.unconfirmed}};
+      } else if (position == best.position) {
+        best.nodes.push_back(node);
+        best.source.unconfirmed_entries =
+            std::min(best.source.unconfirmed_entries, copy.unconfirmed);
+      }
+      best.lineage.committed = committed;
     }
   }
-  plan->highest_revision =
-      std::max(plan->highest_revision, revision_at(std::get<0>(newest), std::get<1>(newest)));
-  // A shard is left out only if no running node may have a readable copy.
-  if (nodes.empty() && !obstacle.empty()) {
-    plan->error = "found no copy of shard " + std::to_string(shard) + ": " + obstacle;
+  return found;
+}
+
+// A child may have served although no reachable node knows of the commit. It may also have been
+// abandoned, but then it is at least as new as a parent that has not gone past the seal.
+bool StaleSurvey::Candidate::supersedes(const Candidate& earlier) const {
+  const StaleLineage& other = earlier.lineage;
+  return lineage.committed ||
+         lineage.inherited >= (other.committed ? other.revision : other.inherited);
+}
+
+void StaleSurvey::add_pieces(const std::map<uint32_t, Candidate>& candidates,
+                             StalePlan* plan) const {
+  std::vector<const Candidate*> owners(kSlots);
+  for (const auto& [group, candidate] : candidates) {  // ancestors have lower numbers
+    const SlotRange slots = candidate.lineage.slots;
+    for (uint32_t slot = slots.begin; slot < slots.end; ++slot) {
+      if (!owners[slot] || candidate.supersedes(*owners[slot])) owners[slot] = &candidate;
+    }
+    plan->highest_revision = std::max(plan->highest_revision, candidate.lineage.revision);
   }
+  const auto group_at = [&](uint32_t slot) {
+    return owners[slot] ? owners[slot]->group : topology_->map.group_of_slot(slot);
+  };
+  for (uint32_t begin = 0, end = 0; begin < kSlots; begin = end) {
+    const Candidate* owner = owners[begin];
+    while (end < kSlots && owners[end] == owner && group_at(end) == group_at(begin)) ++end;
+    const SlotRange slots{begin, end};
+    plan->pieces.push_back({group_at(begin), slots, !owner || owner->lineage.slots == slots,
+                            owner ? owner->nodes : std::vector<uint32_t>{}});
+    plan->staleness.shards.push_back(owner ? owner->source : backup::ShardSource{});
+  }
+}
+
+std::string StaleSurvey::obstacle() const {
+  for (const auto& [node, peer] : peers_) {
+    if (!peer.connected || peer.complete) continue;
+    return source_name(*topology_, node) + " is connected but does not respond; upgrade or stop it";
+  }
+  return "";
+}
+
+bool StalePlan::has_heirs_of(uint32_t group, const ShardMap& map) const {
+  const SlotRange slots = map.slots(group);
+  return slots.size() != 0 && std::ranges::all_of(pieces, [&](const StalePiece& piece) {
+           const bool overlaps = piece.slots.begin < slots.end && slots.begin < piece.slots.end;
+           return !overlaps || (piece.group > group && !piece.nodes.empty());
+         });
 }
 
 }  // namespace grey::kv

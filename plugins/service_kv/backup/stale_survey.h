@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "backup/stale_message.h"
@@ -13,10 +14,21 @@
 
 namespace grey::kv {
 
+// The source of one shard of the file.
+struct StalePiece {
+  uint32_t group = 0;
+  SlotRange slots;
+  bool is_whole = true;  // false: descendants of the group provide its other slots
+  // Those that have the newest copy, all at one log position. None: the piece is missing.
+  std::vector<uint32_t> nodes;
+};
+
 struct StalePlan {
+  // Whether descendants of the group provide all of its slots.
+  bool has_heirs_of(uint32_t group, const ShardMap& map) const;
+
   std::string error;  // if not empty, the backup fails
-  // By shard: the nodes that have the newest copy, all at one log position. None: it is missing.
-  std::vector<std::vector<uint32_t>> nodes;
+  std::vector<StalePiece> pieces;  // in order of their slots; every slot is in one
   backup::Staleness staleness;
   uint64_t highest_revision = 0;
 };
@@ -42,7 +54,20 @@ class StaleSurvey {
     std::map<uint32_t, StaleCopy> copies;  // by group
   };
 
-  void choose(uint32_t shard, StalePlan* plan) const;
+  // The newest copy of one group.
+  struct Candidate {
+    bool supersedes(const Candidate& earlier) const;
+
+    uint32_t group = 0;
+    std::tuple<uint64_t, uint64_t, bool> position;
+    StaleLineage lineage;
+    std::vector<uint32_t> nodes;
+    backup::ShardSource source;
+  };
+
+  std::map<uint32_t, Candidate> candidates() const;  // by group
+  void add_pieces(const std::map<uint32_t, Candidate>& candidates, StalePlan* plan) const;
+  std::string obstacle() const;
 
   std::shared_ptr<const Topology> topology_;
   std::map<uint32_t, Peer> peers_;  // by node number, this node included

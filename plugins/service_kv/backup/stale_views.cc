@@ -12,21 +12,24 @@ constexpr uint32_t kMaxReplayRetries = 25;
 
 }  // namespace
 
-StaleOffer StaleViews::poll(const FenceId& backup, uint32_t groups) {
+StaleOffer StaleViews::poll(const FenceId& backup) {
   const uint64_t now_ns = shared_->host->loop(0)->now_ns();
   std::erase_if(preparations_, [now_ns](const auto& entry) {
     return !entry.second.running && now_ns - entry.second.polled_ns > FrozenViews::kLeaseNs;
   });
   Preparation& work = preparations_[backup];
   work.offer.backup = backup;
-  work.groups = groups;
   work.polled_ns = now_ns;
   if (!work.running) advance(&work);
   return work.offer;
 }
 
+// Children come after their parent, so one or the other is found even while they split.
 void StaleViews::advance(Preparation* work) {
-  work->offer.complete = work->group >= work->groups;
+  if (work->offer.complete || !shared_->routers[0]->current_topology()) return;
+  const ShardMap& map = shared_->routers[0]->map();
+  while (map.is_gone(work->group)) ++work->group;
+  work->offer.complete = work->group >= map.groups();
   if (work->offer.complete || stopped_) return;
   work->running = true;
   ++running_;
@@ -41,6 +44,7 @@ void StaleViews::replay(Preparation* work, const FenceId& backup, Router* home) 
     post(shared_->host->loop(0), [this, work, status, copy] { replayed(work, status, copy); });
   };
   ShardReplica* replica = home->replica(group);
+  if (replica && home->map().is_gone(group)) return report(ok_status(), std::nullopt);
   if (!replica || replica->closing()) {
     return report(make_status(StatusCode::busy), StaleCopy{.group = group});
   }
@@ -56,15 +60,13 @@ void StaleViews::replay(Preparation* work, const FenceId& backup, Router* home) 
   }
   const uint64_t generation = replica->health().generation();
   TailReplay::start(
-      home->own_loop(), shared_->storage, replica->group(), group,
-      home->current_topology()->record.revisions.lead,
+      home->own_loop(), shared_->storage, replica->group(), group, *home->current_topology(),
       [this, backup, report, generation](Status status, StaleCopy copy, FencedView view) {
         copy.outvoted = shared_->corrupt->contains(copy.group, ReplicaMark::outvoted);
         view.generation = generation;
         view.stale = true;
-        // A replica that has not received a single entry is no evidence of an empty
-        // shard.
-        const bool blank = status.ok() && copy.index == 0;
+        // A replica without a single entry, or an incomplete child, is no evidence of missing keys.
+        const bool blank = status.ok() && (copy.index == 0 || !copy.readable);
         if (status.ok() && !blank) views_->fenced(copy.group, backup, std::move(view));
         view = {};  // the engine may stop after the report
         report(status, blank ? std::nullopt : std::optional(copy));

@@ -19,7 +19,7 @@ class StaleViews {
 
   // Starts or resumes the preparation for a backup and returns its state. The coordinator polls
   // until the offer is complete; that also paces the retries after transient failures.
-  StaleOffer poll(const FenceId& backup, uint32_t groups);
+  StaleOffer poll(const FenceId& backup);
 
   // Calls `done`, possibly at once, when nothing uses the engine any more.
   void stop(std::function<void()> done);
@@ -27,8 +27,7 @@ class StaleViews {
  private:
   struct Preparation {
     StaleOffer offer;
-    uint32_t group = 1;  // in progress or next
-    uint32_t groups = 0;
+    uint32_t group = 1;    // in progress or next
     uint32_t retries = 0;  // of that group
     uint64_t polled_ns = 0;
     bool running = false;

@@ -4,17 +4,23 @@
 #include <utility>
 
 #include "grey/glue/plugin.h"
+#include "shard/revision.h"
+#include "shard/txn_table.h"
 
 namespace grey::kv {
 
 void TailReplay::start(Loop* loop, Storage* engine, Group* group, uint32_t number,
-                       uint64_t floor_lead, Done done) {
+                       const Topology& topology, Done done) {
   StorageView* base = nullptr;
   const Status status = engine->open_view(number, &base);
   if (!status.ok()) return done(status, {.group = number}, {});
   auto* replay =
       new TailReplay(loop, Ref<StorageView>::adopt(base), group, number, std::move(done));
-  replay->machine_->set_floor_lead(floor_lead);
+  replay->machine_->set_floor_lead(topology.record.revisions.lead);
+  replay->lineage_ = {topology.map.slots(number),
+                      topology.map.phase(number) != GroupPhase::loading};
+  replay->is_child_ = topology.map.parent_of(number) != 0;
+  if (replay->is_child_) replay->machine_->set_child();
   replay->advance(status);
 }
 
@@ -61,14 +67,31 @@ void TailReplay::entries(Status status, const CommittedEntry* entries, uint32_t 
 }
 
 void TailReplay::got(Status status, ByteView clock) noexcept {
-  if (status.code == StatusCode::not_found) return finish(ok_status(), 0);  // no TTL was ever set
+  if (status.code == StatusCode::not_found) return read_lineage(0);  // no TTL was ever set
   ShardTime time = 0;
   if (status.ok()) status = decode_clock(clock, &time);
-  finish(status, time);
+  status.ok() ? read_lineage(time) : finish(status, 0);
+}
+
+// From the view, because the machine loads its table only when it has something to apply.
+void TailReplay::read_lineage(ShardTime time) {
+  const auto loaded = [this, time](Status status, const TxnTable& table) {
+    const Handover& handover = table.split.handover;
+    const bool is_sealed = handover.phase == HandoverPhase::sealed;
+    is_complete_ = !is_child_ || table.split.intake.complete;
+    lineage_.inherited = table.split.intake.seal_revision;
+    lineage_.revision = is_sealed ? handover.seal_revision
+                                  : revision_at(copy_.term, copy_.index) + table.revision_offset;
+    if (is_child_ || is_sealed || table.revision_offset != 0) copy_.lineage = lineage_;
+    finish(status, time);
+  };
+  load_txn_table(
+      [this](ScanRequest* request, ScanDone* page) { view_->submit_scan(loop_, request, page); },
+      loaded);
 }
 
 void TailReplay::finish(Status status, ShardTime time) {
-  copy_.readable = status.ok();
+  copy_.readable = status.ok() && is_complete_;
   copy_.unconfirmed = copy_.index - std::min(copy_.index, commit_index_);
   // Posted, because the state machine may be the caller.
   const auto report = [this, status, time] {

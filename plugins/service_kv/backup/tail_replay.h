@@ -13,6 +13,7 @@
 #include "backup/overlay_storage.h"
 #include "backup/stale_message.h"
 #include "grey/group_log.h"
+#include "layout/topology.h"
 #include "shard/state_machine.h"
 
 namespace grey::kv {
@@ -21,16 +22,18 @@ namespace grey::kv {
 class TailReplay final : private LogEntriesDone, private ValueDone, private MachineObserver {
  public:
   // `busy` and `not_found` are transient: the engine is overloaded, or the log has changed.
+  // The copy of a child that is still loading is unreadable, although the status is ok.
   using Done = std::function<void(Status, const StaleCopy&, FencedView)>;
 
   // Calls `done` once, possibly inside the call.
-  static void start(Loop* loop, Storage* engine, Group* group, uint32_t number, uint64_t floor_lead,
-                    Done done);
+  static void start(Loop* loop, Storage* engine, Group* group, uint32_t number,
+                    const Topology& topology, Done done);
 
  private:
   TailReplay(Loop* loop, Ref<StorageView> base, Group* group, uint32_t number, Done done);
 
   void advance(Status status);
+  void read_lineage(ShardTime time);
   void finish(Status status, ShardTime time);
   void entries(Status status, const CommittedEntry* entries, uint32_t count) noexcept override;
   void got(Status status, ByteView clock) noexcept override;
@@ -49,6 +52,9 @@ class TailReplay final : private LogEntriesDone, private ValueDone, private Mach
   Done done_;
   std::optional<KvMachine> machine_;
   StaleCopy copy_;
+  StaleLineage lineage_;
+  bool is_child_ = false;
+  bool is_complete_ = true;
   uint64_t commit_index_ = 0;
   uint64_t last_index_ = 0;  // at the start, so that the replay ends while the log grows
   std::vector<CommittedEntry> batch_;

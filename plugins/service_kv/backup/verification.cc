@@ -4,6 +4,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <utility>
 
 #include "backup/frozen_views.h"
 #include "backup/view_message.h"
@@ -42,17 +43,20 @@ bool Verification::reachable(uint32_t node) const {
 
 void Verification::next_shard() {
   if (over_) return;
-  if (shard_ == topology().shards()) {
+  if (next_slot_ == kSlots) {
     over_ = true;
     log_line(host_, findings_.empty() ? LogLevel::info : LogLevel::warning,
-             "replica verification finished: ", equal_, " of ", shard_, " shards match");
+             "replica verification finished: ", equal_, " of ", checked_, " shards match");
     return;
   }
+  const uint32_t group = topology().map.group_of_slot(next_slot_);
+  if (std::exchange(group_, group) != group) attempts_ = 0;
+  end_slot_ = topology().map.slots(group).end;
   ++attempts_;
   fence_ = new_fence_id(host_->random());
   comparison_ = {};
   auto* operation = new Operation(OperationKind::fence);
-  operation->group = group_of_shard(shard_);
+  operation->group = group_;
   operation->deadline_ns = host_->loop(0)->now_ns() + kFenceNs;
   operation->payload = encode_fence({fence_, false});
   operation->sink = this;
@@ -64,6 +68,7 @@ void Verification::operation_done(Operation* operation) noexcept {
   const std::shared_ptr<Verification> self = std::move(self_);
   const std::unique_ptr<Operation> fence(operation);
   if (over_) return;
+  if (fence->code == kMoved || has_split()) return release_fence();
   if (fence->code == KvCode::unknown_outcome && attempts_ < kMostFences) return release_fence();
   if (fence->code != KvCode::ok) {
     found(false, {}, *fence->message ? fence->message : usual_message(fence->code));
@@ -92,7 +97,7 @@ void Verification::ask(const std::vector<uint32_t>& nodes) {
   for (const uint32_t node : nodes) {
     if (in_flight_.contains(node) || !reachable(node)) continue;
     const auto encode = [this](uint64_t id) {
-      return encode_view_digest_request({id, fence_, group_of_shard(shard_), step_});
+      return encode_view_digest_request({id, fence_, group_, step_});
     };
     const auto replied = [this, node](ByteView reply) {
       uint64_t id = 0;
@@ -111,7 +116,7 @@ void Verification::ask(const std::vector<uint32_t>& nodes) {
 // The responses are ignored. The null fence keeps earlier releases from taking a digest.
 void Verification::notify(InspectionStep step, const std::vector<uint32_t>& nodes) {
   for (const uint32_t node : nodes) {
-    rpc_->send(node, encode_view_digest_request({0, FenceId{}, group_of_shard(shard_), step}));
+    rpc_->send(node, encode_view_digest_request({0, FenceId{}, group_, step}));
   }
 }
 
@@ -137,13 +142,18 @@ void Verification::tick() {
     checks_->lease(fence_, FrozenViews::kLeaseNs);
   }
   const bool hope =
-      now_ns - step_began_ns_ <= kBehindNs &&
+      !has_split() && now_ns - step_began_ns_ <= kBehindNs &&
       std::ranges::any_of(pending_, [this](uint32_t node) { return reachable(node); });
   if (!hope && in_flight_.empty()) return end_step();
   ask(pending_);
 }
 
+// The children were copied from the parent's leader, so a difference is still worth a report.
 void Verification::end_step() {
+  if (has_split() && comparison_.verdict().differing.empty()) return release_fence();
+  if (has_split()) {
+    return finish_shard("the shard has since been split, and its children have its leader's data");
+  }
   if (step_ == InspectionStep::compare) return compared();
   if (step_ == InspectionStep::confirm) return resolve_difference();
   finish_shard(replaced_ == comparison_.verdict().differing.size()
@@ -199,19 +209,19 @@ void Verification::finish_shard(const std::string& difference) {
   if (!verdict.silent.empty()) {
     found(false, verdict.silent, "unreachable, lagging, or unable to read its data");
   }
-  if (findings_.empty() || findings_.back().shard != shard_) ++equal_;
+  if (findings_.empty() || findings_.back().shard != shard()) ++equal_;
   release_fence();
-  attempts_ = 0;
-  ++shard_;
+  ++checked_;
+  next_slot_ = end_slot_;
   next_shard();
 }
 
 void Verification::found(bool different, std::vector<uint32_t> nodes, std::string why) {
   std::string names;
   for (const uint32_t node : nodes) names += std::string(" ") + topology().node_id(node);
-  log_line(host_, different ? LogLevel::error : LogLevel::warning, "shard ", shard_,
+  log_line(host_, different ? LogLevel::error : LogLevel::warning, "shard ", shard(),
            different ? ": a replica differs:" : ": replicas were not compared:", names, ": ", why);
-  findings_.push_back({shard_, different, std::move(nodes), std::move(why)});
+  findings_.push_back({shard(), different, std::move(nodes), std::move(why)});
 }
 
 void Verification::release_fence() {
@@ -230,14 +240,16 @@ std::string Verification::json() const {
                         {"nodes", std::move(nodes)},
                         {"reason", finding.why}});
   }
+  const ShardMap& map = topology().map;
+  const uint32_t left = next_slot_ == kSlots ? 0 : map.shards() - map.index_of_slot(next_slot_);
   return json::serialize(json::object{{"state", over_ ? "done" : "running"},
                                       {"started_at_ms", started_ms_},
                                       {"shards",
-                                       {{"total", topology().shards()},
-                                        {"checked", shard_},
+                                       {{"total", checked_ + left},
+                                        {"checked", checked_},
                                         {"equal", equal_},
                                         {"different", different_},
-                                        {"unknown", shard_ - equal_ - different_}}},
+                                        {"unknown", checked_ - equal_ - different_}}},
                                       {"findings", std::move(findings)}});
 }
 

@@ -1,4 +1,5 @@
-// Compares the replicas of every shard at one index of its log, one shard after the other.
+// Compares the replicas of every shard at one index of its log, in order of their slots.
+// A shard that splits before its comparison has ended is replaced by its children.
 #ifndef GREY_SERVICE_KV_VERIFICATION_H_
 #define GREY_SERVICE_KV_VERIFICATION_H_
 
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "backup/shard_comparison.h"
+#include "layout/placement.h"
 #include "layout/topology.h"
 #include "request/router.h"
 #include "runtime/peer_rpc.h"
@@ -58,6 +60,8 @@ class Verification final : public std::enable_shared_from_this<Verification>,
 
   const Topology& topology() const { return *router_->current_topology(); }
   bool reachable(uint32_t node) const;
+  uint32_t shard() const { return shard_of_group(group_); }
+  bool has_split() const { return topology().map.has_ended(group_); }
   void next_shard();
   void operation_done(Operation* operation) noexcept override;
   void begin_step(InspectionStep step, std::vector<uint32_t> nodes);
@@ -78,7 +82,10 @@ class Verification final : public std::enable_shared_from_this<Verification>,
   const VerifyTrigger trigger_;
   const uint64_t started_ms_;
   std::shared_ptr<Verification> self_;  // while an operation is under way
-  uint32_t shard_ = 0;                  // that is looked at
+  uint32_t checked_ = 0;                // shards
+  uint32_t next_slot_ = 0;              // the slots before it are checked
+  uint32_t group_ = 0;                  // that is looked at
+  uint32_t end_slot_ = 0;               // of that group
   uint32_t attempts_ = 0;               // fences proposed for it
   FenceId fence_{};
   bool fenced_ = false;  // otherwise tick() proposes the next fence

@@ -1,11 +1,13 @@
 #include "backup/view_export.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "backup/revision_bound.h"
 #include "backup/view_page.h"
 #include "grey/backup/writer.h"
+#include "layout/placement.h"
 #include "shard/revision.h"
 
 namespace grey::kv {
@@ -37,7 +39,7 @@ struct CorruptCopies final : FileVisitor {
   std::vector<std::string> partial;   // of this shard
 };
 
-backup::Heading export_heading(Router* router, StorageView* view) {
+backup::Heading export_heading(Router* router, uint32_t group, StorageView* view) {
   Host* host = router->host();
   const Topology& topology = *router->current_topology();
   Identity identity{};
@@ -57,6 +59,10 @@ backup::Heading export_heading(Router* router, StorageView* view) {
   uint64_t index = 0;
   view->position(&index, &term);
   heading.highest_index = revision_at(term, index);
+  const ShardReplica* replica = router->replica(group);
+  if (replica && replica->machine()) {
+    heading.highest_index = std::max(heading.highest_index, replica->machine()->position());
+  }
   heading.highest_index = revision_bound(topology, heading, false);
   return heading;
 }
@@ -70,17 +76,18 @@ class ViewExporter final : public Task {
         loop_(router->own_loop()),
         view_(std::move(view)),
         shard_(shard),
+        position_(router->map().index_of_slot(router->map().slots(group_of_shard(shard)).begin)),
         kind_(kind),
         stop_(stop),
         done_(std::move(done)),
-        heading_(export_heading(router, view_.view.get())),
+        heading_(export_heading(router, group_of_shard(shard), view_.view.get())),
         path_(std::string(kExportDirectory) + "/shard-" + std::to_string(shard) + "-" +
               std::to_string(heading_.taken_ms) +
               (kind == ExportKind::corrupt ? kCorruptSuffix : ".backup")),
         timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
   void run() noexcept override {
-    read_view_page(host_, loop_, view_, shard_, after_, [this](const ViewPage& page) {
+    read_view_page(host_, loop_, view_, position_, after_, [this](const ViewPage& page) {
       retries_ = page.status == ViewPageStatus::busy ? retries_ + 1 : 0;
       const bool busy = retries_ != 0 && retries_ < kMaxExportRetries && !stop_->load();
       if (!busy && submit(host_->workers(), [this, page] { store(page); })) return;
@@ -143,7 +150,7 @@ class ViewExporter final : public Task {
   Status commit() {
     std::string tail;
     for (uint32_t shard = 0; shard < heading_.shards; ++shard) {
-      tail += writer_.end_of_shard(shard, shard == shard_ ? totals_ : backup::Totals{});
+      tail += writer_.end_of_shard(shard, shard == position_ ? totals_ : backup::Totals{});
     }
     Files* files = host_->files();
     Status status = append(tail + writer_.end(totals_));
@@ -169,6 +176,7 @@ class ViewExporter final : public Task {
   Loop* loop_;
   FencedView view_;
   const uint32_t shard_;
+  const uint32_t position_;  // in the file
   const ExportKind kind_;
   const std::atomic<bool>* stop_;
   ExportDone done_;

@@ -35,11 +35,16 @@ std::string encode_request(MessageType type, const ViewPageRequest& request) {
   writer.raw(bytes_of(request.fence));
   writer.number(request.group);
   writer.text(request.after);
-  const bool is_for_link = request.form != PageForm::backup;
-  if (!request.lists_txns && request.committed.empty() && !is_for_link) return out;
+  const bool has_slots = request.slots != kAllSlots;
+  const bool has_form = request.form != PageForm::backup || has_slots;
+  if (!request.lists_txns && request.committed.empty() && !has_form) return out;
   writer.number(static_cast<uint8_t>(request.lists_txns));
   write_resolutions(request.committed, &writer);
-  if (is_for_link) writer.number(static_cast<uint8_t>(request.form));
+  if (has_form) writer.number(static_cast<uint8_t>(request.form));
+  if (has_slots) {
+    writer.number(request.slots.begin);
+    writer.number(request.slots.end);
+  }
   return out;
 }
 
@@ -55,7 +60,11 @@ bool decode_request(MessageType type, ByteView message, ViewPageRequest* out) {
   }
   if (reader.remaining() != 0) {
     out->form = static_cast<PageForm>(reader.number<uint8_t>());
-    if (out->form != PageForm::base && out->form != PageForm::increment) return false;
+    if (out->form > PageForm::increment) return false;
+    if (out->form == PageForm::backup || reader.remaining() != 0) {
+      out->slots = {reader.number<uint32_t>(), reader.number<uint32_t>()};
+      if (out->slots == kAllSlots) return false;
+    }
   }
   return reader.done();
 }

@@ -22,6 +22,7 @@ struct ViewPageRequest {
   bool lists_txns = false;
   std::vector<Resolution> committed = {};
   PageForm form = PageForm::backup;
+  SlotRange slots = kAllSlots;  // of the keys that are wanted; others only after a split
 };
 std::string encode_view_page_request(const ViewPageRequest& request);
 bool decode_view_page_request(ByteView message, ViewPageRequest* out);

@@ -16,13 +16,14 @@ constexpr uint32_t kItemsOfPage = 16384;
 class PageReader final : private ScanDone {
  public:
   PageReader(Host* host, Loop* loop, const FencedView& view, uint32_t shard, PageForm form,
-             std::function<void(ViewPage)> done)
+             SlotRange slots, std::function<void(ViewPage)> done)
       : host_(host),
         loop_(loop),
         view_(view.view),
         now_(view.time),
         shard_(shard),
         form_(form),
+        slots_(slots),
         done_(std::move(done)) {}
 
   void start(std::string after) {
@@ -47,7 +48,7 @@ class PageReader final : private ScanDone {
     page_.more = more;
     for (uint32_t i = 0; i < count && page_.status == ViewPageStatus::ok; ++i) take(items[i]);
     if (page_.status == ViewPageStatus::ok && builder_.items() == 0 && more) {
-      start_ = string_of(items[count - 1].key) + '\0';  // all of it has expired
+      start_ = string_of(items[count - 1].key) + '\0';  // all of it has expired, or has other slots
       return scan();
     }
     view_ = {};
@@ -58,6 +59,7 @@ class PageReader final : private ScanDone {
   }
 
   void take(const ScanItem& item) {
+    if (!is_in_slots(item.key, slots_)) return;
     ValueRecord record;
     page_.fault = decode_value_record(item.value, &record);
     if (!page_.fault.ok()) {
@@ -79,6 +81,7 @@ class PageReader final : private ScanDone {
   const ShardTime now_;
   const uint32_t shard_;
   const PageForm form_;
+  const SlotRange slots_;
   std::function<void(ViewPage)> done_;
   std::string start_;
   const std::string end_ = std::string(1, static_cast<char>(kDataEnd));
@@ -102,8 +105,9 @@ ViewPageStatus status_of(StatusCode code) {
 }
 
 void read_view_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                    std::string after, std::function<void(ViewPage)> done, PageForm form) {
-  (new PageReader(host, loop, view, shard, form, std::move(done)))->start(std::move(after));
+                    std::string after, std::function<void(ViewPage)> done, PageForm form,
+                    SlotRange slots) {
+  (new PageReader(host, loop, view, shard, form, slots, std::move(done)))->start(std::move(after));
 }
 
 backup::Item link_item(ByteView engine_key, const ValueRecord& record) {

@@ -7,6 +7,7 @@
 
 #include "grey/backup/part.h"
 #include "grey/host.h"
+#include "layout/slots.h"
 #include "shard/fence.h"
 #include "shard/value_record.h"
 
@@ -23,6 +24,13 @@ enum class ViewPageStatus : uint8_t {
 // The kind of file that a page is for. Numbers of the wire; the last two need feature level 4.
 enum class PageForm : uint8_t { backup = 0, base = 1, increment = 2 };
 
+inline constexpr SlotRange kAllSlots{0, kSlots};
+
+// Whether the user's key with this engine key is in one of the slots.
+inline bool is_in_slots(ByteView engine_key, SlotRange slots) {
+  return slots == kAllSlots || slots.contains(slot_of({engine_key.data + 1, engine_key.size - 1}));
+}
+
 // What the engine's status for a scan of a view means.
 ViewPageStatus status_of(StatusCode code);
 
@@ -38,7 +46,7 @@ struct ViewPage {
 // or one value. Packed on a worker. `done` once, on `loop`, perhaps inside the call.
 void read_view_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
                     std::string after, std::function<void(ViewPage)> done,
-                    PageForm form = PageForm::backup);
+                    PageForm form = PageForm::backup, SlotRange slots = kAllSlots);
 
 // A key as a base or an increment has it. It borrows from the arguments.
 backup::Item link_item(ByteView engine_key, const ValueRecord& record);
