@@ -1,5 +1,7 @@
 #include "shard/command_handlers.h"
 
+#include <algorithm>
+
 #include "grey/glue/mark.h"
 #include "shard/command_type.h"
 #include "shard/fence.h"
@@ -67,10 +69,25 @@ Status apply_time(const ApplyContext& context) {
   return status;
 }
 
+// Whether an area may still have change sets from before the split that created this shard.
+bool has_inherited_history(const ApplyContext& context) {
+  const uint64_t seal_revision = context.txns->table().split.intake.seal_revision;
+  return seal_revision != 0 &&
+         std::ranges::any_of(context.history->table().areas, [&](const Area& area) {
+           return !area.segments.empty() && area.complete_after < history_position(seal_revision);
+         });
+}
+
 Status apply_area(const ApplyContext& context) {
   AreaCommand command;
   const Status status = decode_area_command(context.command(), &command);
-  if (status.ok()) context.history->open_area(command);
+  if (!status.ok()) return status;
+  const uint64_t current_bytes = context.history->table().limits.bytes;
+  if (command.limits.bytes < current_bytes && has_inherited_history(context)) {
+    GREY_MARK("split: inherited history keeps its parent's size limit");
+    command.limits.bytes = current_bytes;
+  }
+  context.history->open_area(command);
   return status;
 }
 

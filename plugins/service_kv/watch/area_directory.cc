@@ -28,6 +28,13 @@ std::optional<AreaChoice> choose_area(const std::string& area, std::optional<His
   return since ? std::optional(AreaChoice{kCompacted}) : std::nullopt;
 }
 
+// Each split halves its shard's share, and leaves those of other shards alone.
+uint64_t share_of_history(uint64_t bytes, const Topology& topology, uint32_t group) {
+  const ShardMap& map = topology.map;
+  for (; map.parent_of(group) != 0; group = map.parent_of(group)) bytes /= 2;
+  return bytes / topology.control->cluster.shards;
+}
+
 }  // namespace
 
 void AreaDirectory::find(const AreaKey& key, std::optional<HistoryPosition> since,
@@ -86,6 +93,14 @@ void AreaDirectory::create(const AreaKey& key, Waiters waiters) {
 }
 
 void AreaDirectory::keep(const AreaKey& key) {
+  const ShardMap& map = router_->map();
+  if (!map.has_ended(group_of_shard(key.first))) return renew(key);
+  for (const uint32_t heir : map.heirs_of(group_of_shard(key.first))) {
+    renew({shard_of_group(heir), key.second});
+  }
+}
+
+void AreaDirectory::renew(const AreaKey& key) {
   const uint64_t now_ns = router_->own_loop()->now_ns();
   if (!renewed_ns_.emplace(key, now_ns).second) return;
   send_area(key, now_ns + kDefaultTimeoutNs, [this, key](const Operation& answer) {
@@ -102,10 +117,13 @@ void AreaDirectory::forget_old_renewals() {
 }
 
 void AreaDirectory::send_area(const AreaKey& key, uint64_t deadline_ns, InternalCalls::Done done) {
-  const HistoryLimits limits{shared_->history_bytes / router_->shards(), shared_->retention_ms};
-  router_->calls()->call({OperationKind::area, group_of_shard(key.first),
-                          encode_area_command({key.second, limits}), deadline_ns, true},
-                         std::move(done));
+  const uint32_t group = group_of_shard(key.first);
+  const uint64_t bytes =
+      share_of_history(shared_->history_bytes, *router_->current_topology(), group);
+  const HistoryLimits limits{bytes, shared_->retention_ms};
+  router_->calls()->call(
+      {OperationKind::area, group, encode_area_command({key.second, limits}), deadline_ns, true},
+      std::move(done));
 }
 
 }  // namespace grey::kv

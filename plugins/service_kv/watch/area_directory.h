@@ -38,10 +38,10 @@ class AreaDirectory {
       : router_(router), reader_(reader), shared_(shared) {}
 
   // Without `since`, the watch starts after every write that has been acknowledged. `done` is
-  // called once, later.
+  // called once, later, with kMoved if the shard has been split.
   void find(const AreaKey& key, std::optional<HistoryPosition> since, uint64_t deadline_ns,
             Done done);
-  // Call it regularly for each area that is in use.
+  // Call it regularly for each area that is in use. A split shard stands for its descendants.
   void keep(const AreaKey& key);
   void forget_old_renewals();
 
@@ -56,6 +56,7 @@ class AreaDirectory {
   void ask_next(const AreaKey& key);
   void answered(const AreaKey& key, const Waiters& waiters, const ReceivedPage& page);
   void create(const AreaKey& key, Waiters waiters);
+  void renew(const AreaKey& key);
   void send_area(const AreaKey& key, uint64_t deadline_ns, InternalCalls::Done done);
 
   Router* const router_;

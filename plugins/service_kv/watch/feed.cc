@@ -2,12 +2,18 @@
 
 #include <algorithm>
 
+#include "grey/glue/mark.h"
+#include "layout/placement.h"
+
 namespace grey::kv {
 namespace {
 
 constexpr uint64_t kRunBytes = 32 << 10;
 constexpr uint64_t kRecentBytes = 256 << 10;
 constexpr uint64_t kPollRetryNs = 50'000'000;
+// Another loop may have seen a split just before this one.
+constexpr uint64_t kPollMovedNs = 1'000'000;
+constexpr uint64_t kReadToSealNs = 1'000'000'000;
 
 }  // namespace
 
@@ -39,7 +45,7 @@ bool Feed::follow(HistoryPosition position, const std::string& prefix, uint64_t 
 // The poll is deferred, so that watches that open together share it.
 void Feed::restart() {
   recent_.reset(position_);
-  calls_->soon([self = shared_from_this(), generation = ++generation_] {
+  router_->calls()->soon([self = shared_from_this(), generation = ++generation_] {
     if (generation == self->generation_) self->poll();
   });
 }
@@ -50,14 +56,37 @@ void Feed::poll() {
     recent_.reset(position_);
     return exchange_->leave(key_);
   }
-  const auto replied = [self = shared_from_this(), generation = generation_](ReceivedPage page) {
+  if (router_->map().has_ended(group_of_shard(key_.first))) return read_to_seal();
+  exchange_->poll(key_, {prefix_, position_, receiver(false)});
+}
+
+void Feed::read_to_seal() {
+  const ShardMap& map = router_->map();
+  const uint32_t group = group_of_shard(key_.first);
+  const HistoryPosition seal = history_position(map.seal_revision(group));
+  if (position_ >= seal) {
+    GREY_MARK("split: a feed passes its watches to the children");
+    observer_->feed_ended(this);
+    return restart();
+  }
+  reader_->read(OperationKind::watch_changes, shard_of_group(map.heirs_of(group).front()),
+                {key_.second, {prefix_}, position_, seal},
+                router_->own_loop()->now_ns() + kReadToSealNs, receiver(true));
+}
+
+WatchPageReader::Done Feed::receiver(bool is_from_heir) {
+  return [self = shared_from_this(), generation = generation_, is_from_heir](ReceivedPage page) {
+    if (is_from_heir) {
+      page.current_at_ns = 0;  // the page ends at the seal
+      // Followers try their own heirs, which may be available.
+      if (page.code != KvCode::ok && page.code != kMoved) page.code = KvCode::internal;
+    }
     const bool has_events = !page.sets.empty();
     auto deliver = [self, generation, page = std::move(page)] {
       if (generation == self->generation_) self->polled(page);
     };
     has_events ? self->observer_->pace(*self, std::move(deliver)) : deliver();
   };
-  exchange_->poll(key_, {prefix_, position_, replied});
 }
 
 void Feed::polled(const ReceivedPage& page) {
@@ -66,7 +95,8 @@ void Feed::polled(const ReceivedPage& page) {
     return poll();
   }
   if (page.code != KvCode::ok) {
-    return calls_->after(kPollRetryNs, [self = shared_from_this(), generation = generation_] {
+    const uint64_t delay_ns = page.code == kMoved ? kPollMovedNs : kPollRetryNs;
+    return router_->calls()->after(delay_ns, [self = shared_from_this(), generation = generation_] {
       if (generation == self->generation_) self->poll();
     });
   }

@@ -1,4 +1,5 @@
 // Follows one area of one shard for all watches of a loop, by polling the node's NodeFeed.
+// Once the shard has been split, it reads the rest of its history from a live descendant.
 #ifndef GREY_SERVICE_KV_FEED_H_
 #define GREY_SERVICE_KV_FEED_H_
 
@@ -31,6 +32,8 @@ class FeedObserver {
   virtual void feed_advances(Feed* feed, SetRun run) = 0;
   // The feed cannot continue from its position, so its followers must find out about their own.
   virtual void feed_failed(Feed* feed) = 0;
+  // Its shard was split, and it has delivered everything up to the seal. Its followers must leave.
+  virtual void feed_ended(Feed* feed) = 0;
 
  protected:
   ~FeedObserver() = default;
@@ -41,8 +44,13 @@ class FeedObserver {
 class Feed : public std::enable_shared_from_this<Feed> {
  public:
   // The pointers outlive its last poll.
-  Feed(AreaKey key, InternalCalls* calls, FeedExchange* exchange, FeedObserver* observer)
-      : key_(std::move(key)), calls_(calls), exchange_(exchange), observer_(observer) {}
+  Feed(AreaKey key, Router* router, WatchPageReader* reader, FeedExchange* exchange,
+       FeedObserver* observer)
+      : key_(std::move(key)),
+        router_(router),
+        reader_(reader),
+        exchange_(exchange),
+        observer_(observer) {}
 
   const AreaKey& key() const { return key_; }
   uint64_t followers() const { return followers_; }
@@ -65,9 +73,12 @@ class Feed : public std::enable_shared_from_this<Feed> {
   void restart();
   void poll();
   void polled(const ReceivedPage& page);
+  void read_to_seal();
+  WatchPageReader::Done receiver(bool is_from_heir);
 
   const AreaKey key_;
-  InternalCalls* const calls_;
+  Router* const router_;
+  WatchPageReader* const reader_;
   FeedExchange* const exchange_;
   FeedObserver* const observer_;
   uint64_t followers_ = 0;

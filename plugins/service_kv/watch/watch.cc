@@ -78,9 +78,12 @@ ByteView Watch::token() {
 
 std::string Watch::make_token() const {
   if (phase_ != Phase::streaming) return "";
-  WatchToken token{cluster_, first_shard_, {}};
+  WatchToken token{cluster_, cursors_.front().shard, {}, {}, split_epoch_.value_or(0)};
   token.positions.reserve(cursors_.size());
-  for (const Cursor& cursor : cursors_) token.positions.push_back(cursor.reached());
+  for (const Cursor& cursor : cursors_) {
+    token.positions.push_back(cursor.reached());
+    if (split_epoch_) token.shards.push_back(cursor.shard);
+  }
   return encode_watch_token(token);
 }
 
@@ -94,34 +97,39 @@ uint64_t Watch::behind_ms() const {
   return age_ms(oldest_ns, hub_->router()->exact_now_ns());
 }
 
-std::optional<uint32_t> Watch::index_of_followed(const Feed& feed) const {
-  const uint32_t index = feed.key().first - first_shard_;
-  const bool follows =
-      index < cursors_.size() && cursors_[index].follows && cursors_[index].feed.get() == &feed;
-  return follows ? std::optional(index) : std::nullopt;
+Watch::Cursor* Watch::find_cursor(uint32_t shard) {
+  if (cursors_.empty()) return nullptr;
+  // Shards are consecutive unless some were split.
+  const uint32_t guess = shard - cursors_.front().shard;
+  if (guess < cursors_.size() && cursors_[guess].shard == shard) return &cursors_[guess];
+  const auto found = std::ranges::lower_bound(cursors_, shard, {}, &Cursor::shard);
+  return found != cursors_.end() && found->shard == shard ? &*found : nullptr;
+}
+
+Watch::Cursor* Watch::followed_cursor(const Feed& feed) {
+  Cursor* cursor = find_cursor(feed.key().first);
+  return cursor && cursor->follows && cursor->feed.get() == &feed ? cursor : nullptr;
 }
 
 bool Watch::mark_matched(const Feed& feed) {
-  if (matched_ || !index_of_followed(feed)) return false;
+  if (matched_ || !followed_cursor(feed)) return false;
   matched_ = true;
   return true;
 }
 
 void Watch::offer_from(const Feed& feed, SetRun run) {
   matched_ = false;
-  const std::optional<uint32_t> index = index_of_followed(feed);
-  if (index && !offer_run(*index, run, std::nullopt)) fall_behind(feed);
+  if (followed_cursor(feed) && !offer_run(feed.key().first, run, std::nullopt)) fall_behind(feed);
 }
 
 void Watch::fall_behind(const Feed& feed) {
-  const std::optional<uint32_t> index = index_of_followed(feed);
-  if (!index) return;
-  Cursor& cursor = cursors_[*index];
+  if (!followed_cursor(feed)) return;
+  Cursor& cursor = cursor_of(feed.key().first);
   cursor.position = cursor.reached();
   cursor.current_at_ns = std::max(cursor.current_at_ns, feed.current_at_ns());
   cursor.follows = cursor.caught_up = false;
   cursor.feed->leave();
-  lagging_.push_back({*index, std::nullopt});
+  lagging_.push_back({cursor.shard, std::nullopt});
   if (!paused_) hub_->request_tick();
 }
 
@@ -142,18 +150,18 @@ bool Watch::is_permitted() {
 }
 
 // Returns false if the watcher has refused some of them, or the watch has ended.
-bool Watch::offer_sets(uint32_t index, SetRun sets, const std::optional<std::string>& up_to_key) {
+bool Watch::offer_sets(uint32_t shard, SetRun sets, const std::optional<std::string>& up_to_key) {
   while (!sets.empty()) {
     const SetRun run = first_run(sets);
-    if (!offer_run(index, run, up_to_key)) return false;
+    if (!offer_run(shard, run, up_to_key)) return false;
     sets = sets.subspan(run.size());
   }
   return true;
 }
 
-bool Watch::offer_run(uint32_t index, SetRun run, const std::optional<std::string>& up_to_key) {
+bool Watch::offer_run(uint32_t shard, SetRun run, const std::optional<std::string>& up_to_key) {
   if (paused_) return false;
-  Cursor& cursor = cursors_[index];
+  Cursor& cursor = cursor_of(shard);
   const HistoryPosition before = cursor.reached();
   std::vector<KvEvent> events;
   events.reserve(run.size());

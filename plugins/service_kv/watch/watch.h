@@ -45,6 +45,8 @@ class Watch : public std::enable_shared_from_this<Watch> {
   void offer_from(const Feed& feed, SetRun run);
   // Stops following the feed, if it does.
   void fall_behind(const Feed& feed);
+  // The feed has delivered all changes of a shard that was split. A follower moves to the children.
+  void pass_seal(const Feed& feed);
   // Checks the permission and the deadline, and repeats what has failed.
   void tick();
 
@@ -52,7 +54,8 @@ class Watch : public std::enable_shared_from_this<Watch> {
   enum class Phase : uint8_t { opening, listing, streaming };
 
   struct Cursor {
-    std::shared_ptr<Feed> feed;
+    uint32_t shard = 0;  // live, or split since
+    std::shared_ptr<Feed> feed = nullptr;
     // Everything up to here was accepted. For a follower, the feed's position counts if it is
     // later.
     HistoryPosition position = 0;
@@ -67,33 +70,47 @@ class Watch : public std::enable_shared_from_this<Watch> {
 
   // A shard that needs a read of its own.
   struct Lag {
-    uint32_t index;                     // in cursors_
+    uint32_t shard;
     std::optional<std::string> listed;  // while it is listed: the last key so far, or empty
   };
 
   // watch_open.cc
   void open();
-  Denial choose_shards(uint32_t shards);
-  void shard_opened(uint32_t index, const AreaChoice& choice);
+  void open_later();
+  Denial choose_shards(const Topology& topology);
+  Denial resume_shards(const Topology& topology);
+  uint64_t count_against_limit();
+  void shard_opened(uint32_t shard, const AreaChoice& choice);
 
   // watch_catch_up.cc
   void catch_up();
   uint64_t max_reads() const;
-  bool try_to_follow(uint32_t index);
+  bool try_to_follow(uint32_t shard);
   void read(OperationKind kind, const Lag& lag, HistoryPosition until,
             std::function<void(ReceivedPage)> next);
   void read_changes(const Lag& lag);
   void read_listing(const Lag& lag);
   void offer_listing(const Lag& lag, const std::shared_ptr<ReceivedPage>& listing);
+  bool offer_changes(const Lag& lag, const ReceivedPage& page);
   void step_ended(const Lag& next);
 
+  // watch_split.cc
+  void fork_at_seals();
+  void fork(const Lag& lag);
+  void read_to_seal(const Lag& lag);
+  bool has_ended(uint32_t shard) const;
+  HistoryPosition seal_of(uint32_t shard) const;
+  uint32_t heir_of(uint32_t shard) const;
+
   // watch.cc
-  bool offer_sets(uint32_t index, SetRun sets, const std::optional<std::string>& up_to_key = {});
-  bool offer_run(uint32_t index, SetRun run, const std::optional<std::string>& up_to_key);
+  bool offer_sets(uint32_t shard, SetRun sets, const std::optional<std::string>& up_to_key = {});
+  bool offer_run(uint32_t shard, SetRun run, const std::optional<std::string>& up_to_key);
   bool offer(std::span<const KvEvent> events, const ChangeOrigin& origin, bool listed);
   std::string make_token() const;
   bool is_permitted();
-  std::optional<uint32_t> index_of_followed(const Feed& feed) const;
+  Cursor* find_cursor(uint32_t shard);
+  Cursor& cursor_of(uint32_t shard) { return *find_cursor(shard); }
+  Cursor* followed_cursor(const Feed& feed);
 
   const KeyFilter filter_;
   const uint32_t flags_;
@@ -109,8 +126,11 @@ class Watch : public std::enable_shared_from_this<Watch> {
 
   Phase phase_ = Phase::opening;
   uint64_t cluster_ = 0;
-  uint32_t first_shard_ = 0;
-  std::vector<Cursor> cursors_;  // of consecutive shards
+  std::optional<uint32_t> slot_;  // of all its keys, if they share one
+  uint32_t open_attempt_ = 0;     // replies to earlier ones are ignored
+  // By shard number. Each of the watch's slots belongs to one.
+  std::vector<Cursor> cursors_;
+  std::optional<uint64_t> split_epoch_;  // the cluster's, once a cursor is in the child of a split
   uint32_t unfinished_ = 0;      // shards that are still opening, or being listed
   std::vector<Lag> lagging_;     // without those whose reads are in flight
   uint32_t reading_ = 0;

@@ -46,7 +46,7 @@ std::shared_ptr<Feed> WatchHub::feed(const AreaKey& key) {
   std::shared_ptr<Feed> feed = known.lock();
   if (feed) return feed;
   known = feed =
-      std::make_shared<Feed>(key, router_->calls(), &exchange_, static_cast<FeedObserver*>(this));
+      std::make_shared<Feed>(key, router_, &reader_, &exchange_, static_cast<FeedObserver*>(this));
   areas_.keep(key);
   return feed;
 }
@@ -90,6 +90,10 @@ void WatchHub::feed_advances(Feed* feed, SetRun run) {
 
 void WatchHub::feed_failed(Feed* feed) {
   for (const auto& [id, watch] : watches_) watch->fall_behind(*feed);
+}
+
+void WatchHub::feed_ended(Feed* feed) {
+  for (const auto& watch : all_watches()) watch->pass_seal(*feed);
 }
 
 void WatchHub::run() noexcept {

@@ -41,6 +41,7 @@ class WatchHub final : private FeedObserver, private Task {
   void pace(const Feed& feed, std::function<void()> deliver) override;
   void feed_advances(Feed* feed, SetRun run) override;
   void feed_failed(Feed* feed) override;
+  void feed_ended(Feed* feed) override;
   void run() noexcept override;  // the tick
 
   Router* const router_;

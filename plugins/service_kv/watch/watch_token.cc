@@ -6,11 +6,13 @@
 #include "grey/common/base64.h"
 #include "grey/glue/crc32c.h"
 #include "layout/slots.h"
+#include "layout/split_record.h"
 
 namespace grey::kv {
 namespace {
 
 constexpr uint8_t kWatchTokenVersion = 1;
+constexpr uint8_t kSplitWatchTokenVersion = 2;
 constexpr size_t kUsualTokenBytes = 128;
 constexpr uint64_t kHasSet = 1;
 constexpr uint64_t kFalls = 2;
@@ -31,6 +33,25 @@ uint64_t read_varint(WireReader* reader) {
   return 0;
 }
 
+bool read_token_positions(WireReader* reader, bool names_shards, WatchToken* out) {
+  uint64_t revision = 0;
+  uint64_t next_shard = 0;
+  while (reader->remaining() != 0 && out->positions.size() < kSlots) {
+    if (names_shards) {
+      const uint64_t skipped = read_varint(reader);
+      if (skipped >= kMaxGroups - next_shard) return false;
+      out->shards.push_back(static_cast<uint32_t>(next_shard + skipped));
+      next_shard += skipped + 1;
+    }
+    const uint64_t step = read_varint(reader);
+    revision = (step & kFalls) != 0 ? revision - (step >> 2) : revision + (step >> 2);
+    const uint64_t set = (step & kHasSet) != 0 ? read_varint(reader) : kEndOfEntry;
+    if (set > kEndOfEntry || revision >> (63 - kChangeSetBits) != 0) return false;
+    out->positions.push_back(history_position(revision, set));
+  }
+  return reader->done() && !out->positions.empty();
+}
+
 }  // namespace
 
 // Shards have similar revisions, so each is stored as the difference from the one before.
@@ -38,11 +59,16 @@ std::string encode_watch_token(const WatchToken& token) {
   std::string bytes;
   bytes.reserve(kUsualTokenBytes);
   WireWriter writer(&bytes);
-  writer.number(kWatchTokenVersion);
+  const bool names_shards = !token.shards.empty();
+  writer.number(names_shards ? kSplitWatchTokenVersion : kWatchTokenVersion);
   writer.number(token.cluster);
-  write_varint(token.first_shard, &bytes);
+  write_varint(names_shards ? token.epoch : token.first_shard, &bytes);
   uint64_t previous = 0;
-  for (const HistoryPosition position : token.positions) {
+  for (size_t index = 0; index < token.positions.size(); ++index) {
+    if (names_shards) {
+      write_varint(token.shards[index] - (index == 0 ? 0 : token.shards[index - 1] + 1), &bytes);
+    }
+    const HistoryPosition position = token.positions[index];
     const uint64_t revision = position >> kChangeSetBits;
     const uint64_t set = position & kEndOfEntry;
     const bool falls = revision < previous;
@@ -69,19 +95,17 @@ bool decode_watch_token(std::string_view text, WatchToken* out) {
   WireReader whole(view_of(*bytes));
   const ByteView body = whole.raw(bytes->size() - sizeof(uint32_t));
   WireReader reader(body);
-  if (whole.number<uint32_t>() != crc32c(body) || reader.number<uint8_t>() != kWatchTokenVersion) {
+  if (whole.number<uint32_t>() != crc32c(body)) return false;
+  const auto version = reader.number<uint8_t>();
+  *out = {reader.number<uint64_t>(), 0, {}};
+  if (version == kWatchTokenVersion) {
+    out->first_shard = static_cast<uint32_t>(read_varint(&reader) % kSlots);
+  } else if (version == kSplitWatchTokenVersion) {
+    out->epoch = read_varint(&reader);
+  } else {
     return false;
   }
-  *out = {reader.number<uint64_t>(), static_cast<uint32_t>(read_varint(&reader) % kSlots), {}};
-  uint64_t revision = 0;
-  while (reader.remaining() != 0 && out->positions.size() < kSlots) {
-    const uint64_t step = read_varint(&reader);
-    revision = (step & kFalls) != 0 ? revision - (step >> 2) : revision + (step >> 2);
-    const uint64_t set = (step & kHasSet) != 0 ? read_varint(&reader) : kEndOfEntry;
-    if (set > kEndOfEntry || revision >> (63 - kChangeSetBits) != 0) return false;
-    out->positions.push_back(history_position(revision, set));
-  }
-  return reader.done() && !out->positions.empty();
+  return read_token_positions(&reader, version == kSplitWatchTokenVersion, out);
 }
 
 }  // namespace grey::kv

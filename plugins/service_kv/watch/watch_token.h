@@ -14,7 +14,15 @@ namespace grey::kv {
 struct WatchToken {
   uint64_t cluster = 0;  // the first half of its id
   uint32_t first_shard = 0;
-  std::vector<HistoryPosition> positions;  // of consecutive shards
+  std::vector<HistoryPosition> positions;  // of consecutive bootstrap shards, or of `shards`
+  // Instead of `first_shard`, once the watch has passed a split (version 2). Ascending.
+  std::vector<uint32_t> shards = {};
+  uint64_t epoch = 0;  // with `shards`: the cluster's
+
+  uint32_t shard_at(uint32_t index) const {
+    return shards.empty() ? first_shard + index : shards[index];
+  }
+  bool operator==(const WatchToken&) const = default;
 };
 
 std::string encode_watch_token(const WatchToken& token);

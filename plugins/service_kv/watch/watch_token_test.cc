@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "layout/split_record.h"
 #include "shard/revision.h"
 
 namespace grey::kv {
@@ -27,12 +28,33 @@ TEST(WatchToken, RoundTripsAsUrlSafeText) {
   }
 }
 
+TEST(WatchToken, NamesItsShardsAfterASplit) {
+  WatchToken token = sample_token();
+  token.first_shard = 0;
+  token.shards = {0, 2, 3, 400, kMaxGroups - 2};
+  token.epoch = 3;
+  WatchToken decoded;
+  ASSERT_TRUE(decode_watch_token(encode_watch_token(token), &decoded));
+  EXPECT_EQ(decoded, token);
+  token.shards.back() = kMaxGroups;
+  EXPECT_FALSE(decode_watch_token(encode_watch_token(token), &decoded));
+  token.shards.back() = 400;
+  EXPECT_FALSE(decode_watch_token(encode_watch_token(token), &decoded));
+}
+
+TEST(WatchToken, VersionOneKeepsItsText) {
+  const WatchToken token{7, 2, {history_position(100), history_position(98, 3)}};
+  EXPECT_EQ(encode_watch_token(token), "AQcAAAAAAAAAApADCwNwNDkr");
+}
+
 TEST(WatchToken, SimilarRevisionsMakeAShortToken) {
   WatchToken token;
   for (uint64_t shard = 0; shard < 32; ++shard) {
     token.positions.push_back(history_position(1'000'000'000 + shard * 7919 % 2000));
   }
   EXPECT_LT(encode_watch_token(token).size(), 120U);
+  for (uint32_t shard = 32; shard < 64; ++shard) token.shards.push_back(shard);
+  EXPECT_LT(encode_watch_token(token).size(), 165U);
 }
 
 TEST(WatchToken, ATruncatedOrAlteredTokenIsRejected) {
