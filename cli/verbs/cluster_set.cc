@@ -31,7 +31,9 @@ void refuse_misplaced_setting(const std::string& name, std::string_view value) {
                                 "cluster, use greyctl cluster set " + last + "=VALUE");
     }
     if (name == "storage.shards") {
-      throw Failure(kUsage, "storage.shards is fixed when the cluster is bootstrapped");
+      throw Failure(kUsage,
+                    "storage.shards applies only when the cluster is bootstrapped; add shards with "
+                    "greyctl cluster split");
     }
     throw Failure(kUsage, "'" + name +
                               "' is not a cluster setting. To change a node setting, edit each "
@@ -157,6 +159,9 @@ int forget_repository(Context& context, const std::string& name) {
 }
 
 std::string setting_text(const json::key_value_pair& setting) {
+  if (const int64_t* size = setting.value().if_int64(); size && setting.key() == "split_size") {
+    return *size == 0 ? "0 (no automatic splits)" : size_text(static_cast<uint64_t>(*size));
+  }
   if (setting.key() != "snapshot_rate") return display(setting.value());
   const int64_t* rate = setting.value().if_int64();
   return rate ? size_text(static_cast<uint64_t>(*rate)) + "/s" : "default (configured per node)";
@@ -187,8 +192,8 @@ Command cluster_set_command() {
   return {
       .words = {"cluster", "set"},
       .arguments = "[NAME=VALUE...]",
-      .max_arguments = 5,
-      .summary = "Show or change the replication factor, quorums and speed of moves",
+      .max_arguments = 6,
+      .summary = "Show or change the replication factor, quorums, move speed and split size",
       .details =
           "Without arguments, shows the settings. replication_factor is the number of\n"
           "voters per shard; a change starts adding or removing replicas immediately, shard\n"
@@ -200,6 +205,9 @@ Command cluster_set_command() {
           "the replica data that each node sends and receives. The value 'default' resets\n"
           "them, to each node's configured rate and to 2 moves.\n"
           "\n"
+          "A shard larger than split_size (at least 64KiB) is split automatically; 0 turns\n"
+          "this off. It is 4GiB, the 'default', in a new cluster, and 0 after an upgrade.\n"
+          "\n"
           "Node settings, such as log.level, are in each node's configuration file.",
       .flags = {{.name = "yes", .value = "", .help = "do not ask for confirmation", .letter = 'y'},
                 {.name = "forget-repository",
@@ -210,7 +218,8 @@ Command cluster_set_command() {
                    {"greyctl cluster set replication_factor=5", "after growing to five nodes"},
                    {"greyctl cluster set replication_factor=2", "before shrinking to two nodes"},
                    {"greyctl cluster set snapshot_rate=400MiB concurrent_moves=8",
-                    "move and rebuild replicas faster"}},
+                    "move and rebuild replicas faster"},
+                   {"greyctl cluster set split_size=4GiB", "split large shards automatically"}},
       .run = cluster_set};
 }
 

@@ -9,6 +9,7 @@
 #include "failure.h"
 #include "json_view.h"
 #include "progress_line.h"
+#include "snapshot_view.h"
 #include "table.h"
 
 namespace greyctl {
@@ -59,9 +60,20 @@ void show(const json::value& job, ProgressLine* progress) {
   const double part = percent && percent->is_number() ? percent->to_number<double>() / 100 : -1;
   const std::string left = field(job, "eta_s");
   const std::string member_id = field(job, "member");
-  progress->show((member_id.empty() ? field(job, "subject") : member_id) + " is " +
-                     field(job, "phase") + (left.empty() ? "" : ", about " + left + " s left"),
-                 part);
+  const std::string eta = left.empty() ? "" : ", about " + left + " s left";
+  if (const json::value* split = member(job, "split")) {
+    const auto size = [split](const char* name) {
+      const json::value* bytes = member(*split, name);
+      return size_text(bytes && bytes->is_number() ? bytes->to_number<uint64_t>() : 0);
+    };
+    return progress->show(field(*split, "shards_done") + " of " + field(*split, "shards_total") +
+                              " shards split, " + size("copied_bytes") + " of " +
+                              size("total_bytes") + eta,
+                          part);
+  }
+  progress->show(
+      (member_id.empty() ? field(job, "subject") : member_id) + " is " + field(job, "phase") + eta,
+      part);
 }
 
 }  // namespace
@@ -90,7 +102,7 @@ int follow_job(Context& context, HttpRequest request, const std::string& success
       if (context.json()) {
         context.print_verbatim(text);
       } else if (good) {
-        context.out() << success << '\n';
+        context.out() << (success.empty() ? field(job, "note") : success) << '\n';
       }
       if (good) return kDone;
       const std::string note = field(job, "note");
@@ -100,6 +112,17 @@ int follow_job(Context& context, HttpRequest request, const std::string& success
     tell_once(context, member(job, "blockers"), "", &told, &progress);
     std::this_thread::sleep_for(kJobPause);
   }
+}
+
+int start_job(Context& context, const HttpRequest& request, Missing missing) {
+  const std::string text = ask(context, request, missing, false);
+  if (context.json()) {
+    context.print_verbatim(text);
+  } else {
+    context.out() << "job " << field(parse_document(text), "job")
+                  << " has started; see greyctl cluster jobs\n";
+  }
+  return kDone;
 }
 
 Flag plan_flag() {

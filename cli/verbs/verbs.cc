@@ -11,6 +11,7 @@ const std::vector<Command>& all_commands() {
       cluster_add_member_command(),
       cluster_remove_member_command(),
       cluster_replace_member_command(),
+      cluster_split_command(),
       cluster_jobs_command(),
       cluster_events_command(),
       cluster_set_command(),

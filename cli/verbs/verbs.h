@@ -17,6 +17,7 @@ Command cluster_replication_command();
 Command cluster_add_member_command();
 Command cluster_remove_member_command();
 Command cluster_replace_member_command();
+Command cluster_split_command();
 Command cluster_jobs_command();
 Command cluster_events_command();
 Command cluster_set_command();

@@ -86,6 +86,8 @@ constexpr Route kRoutes[] = {
      act_on_body, "finalize"},
     {Method::post, "/v1/cluster/rotate-gossip-key", Needs::cluster_write, "timeout", Body::action,
      act_on_body, "rotate-gossip-key"},
+    {Method::post, "/v1/cluster/split", Needs::cluster_write, "timeout", Body::action, act_on_body,
+     "split"},
     {Method::post, "/v1/cluster/transfer", Needs::cluster_write, "timeout", Body::action,
      act_on_body, "transfer"},
     {Method::post, "/v1/cluster/recover/plan", Needs::cluster_write, "timeout", Body::action,

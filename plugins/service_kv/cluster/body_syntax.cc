@@ -8,7 +8,7 @@ std::optional<Document> check_body_syntax(std::string_view operation, std::strin
   const bool reads_body = operation == "members/add" || operation == "settings" ||
                           operation == "transfer" || operation == "recover/plan" ||
                           operation == "recover/apply" || operation == "quotas/set" ||
-                          operation == "backups/report";
+                          operation == "backups/report" || operation == "split";
   if (!reads_body || body.empty()) return std::nullopt;
   boost::system::error_code failure;
   boost::json::parser parser;

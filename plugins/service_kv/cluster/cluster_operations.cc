@@ -64,6 +64,7 @@ void add_cluster_actions(ClusterVerbs* verbs, Transfers* transfers, ReplicaCheck
       {"settings", {KvPermission::cluster_write, AdminKind::change, on_leader}},
       {"finalize", {KvPermission::cluster_write, AdminKind::change, on_leader}},
       {"rotate-gossip-key", {KvPermission::cluster_write, AdminKind::change, on_leader}},
+      {"split", {KvPermission::cluster_write, AdminKind::change, on_leader}},
       {"transfer", {KvPermission::cluster_write, AdminKind::change, transfer}},
       {"verify", {KvPermission::cluster_write, AdminKind::change, verify}},
   });

@@ -97,13 +97,14 @@ void ClusterVerbs::carry_out(const VerbRequest& request, Done done) {
   if (request.name == "settings") return set(request, std::move(done));
   if (request.name == "finalize") return finalize(request, std::move(done));
   if (request.name == "rotate-gossip-key") return rotate_key(request, std::move(done));
+  if (request.name == "split") return split(request, std::move(done));
   if (request.name == "jobs/cancel") return cancel(request, std::move(done));
   if (request.name == "jobs/get") return get_job(request, std::move(done));
   list_jobs(std::move(done));
 }
 
-void ClusterVerbs::begin(const std::string& subject, JobEdit edit, uint64_t deadline_ns,
-                         Done done) {
+void ClusterVerbs::begin(const std::string& subject, JobEdit edit, uint64_t deadline_ns, Done done,
+                         JobWait wait) {
   auto job = std::make_shared<uint64_t>(0);
   auto refusal = std::make_shared<std::string>();
   const auto begun = [job, refusal, edit = std::move(edit)](ControlState* state) {
@@ -112,9 +113,10 @@ void ClusterVerbs::begin(const std::string& subject, JobEdit edit, uint64_t dead
     *job = edit(state, refusal.get());
     return refusal->empty() && state->cluster.next_job != next;  // a new one
   };
-  const auto changed = [this, job, refusal, subject, deadline_ns, done](KvCode) {
+  const auto changed = [this, job, refusal, subject, deadline_ns, wait, done](KvCode) {
     if (!refusal->empty()) return done(unsafe(*refusal));
-    wait_for(*job, subject, deadline_ns, done);
+    const uint64_t soon_ns = std::min(deadline_ns, loop_->now_ns() + 3 * kAskAgainNs);
+    wait_for(*job, subject, wait == JobWait::until_begun ? soon_ns : deadline_ns, done);
   };
   change(begun, deadline_ns, changed, done);
 }

@@ -58,7 +58,9 @@ class ClusterVerbs final : public Component, private Task {
   // `edit` returns the job's id, or 0 when all is as it should be; or it says why nothing is
   // changed.
   using JobEdit = std::function<uint64_t(ControlState* state, std::string* refusal)>;
-  void begin(const std::string& subject, JobEdit edit, uint64_t deadline_ns, Done done);
+  enum class JobWait { until_ended, until_begun };
+  void begin(const std::string& subject, JobEdit edit, uint64_t deadline_ns, Done done,
+             JobWait wait = JobWait::until_ended);
   void list_jobs(Done done);
   void confirm_balance();
   void catch_up(uint64_t deadline_ns, std::function<void()> done);
@@ -69,6 +71,8 @@ class ClusterVerbs final : public Component, private Task {
   void set(const VerbRequest& request, Done done);
   void finalize(const VerbRequest& request, Done done);
   void rotate_key(const VerbRequest& request, Done done);
+  void split(const VerbRequest& request, Done done);
+  void split_as_seen(const VerbRequest& request, Done done);
   // One of the two is called.
   void change(ControlWriter::Edit edit, uint64_t deadline_ns, ControlWriter::Done changed,
               Done failed);

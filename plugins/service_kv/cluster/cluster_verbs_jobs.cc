@@ -7,6 +7,7 @@
 #include "control/gossip_keys.h"
 #include "control/levels.h"
 #include "control/membership.h"
+#include "split/split_job.h"
 
 namespace grey::kv {
 namespace {
@@ -36,6 +37,7 @@ std::string take_back(ControlState* state, Job* job, uint64_t now_ms) {
   }
   if (job->kind == JobKind::replace) keep_replaced(state, *job, now_ms);
   if (job->kind == JobKind::finalize) state->cluster.next_level = 0;
+  if (job->kind == JobKind::split) cancel_splits_of(state, job->id);
   if (job->kind == JobKind::rotate_key && !take_back_gossip_key(state)) {
     return "the new key is already in use";
   }
@@ -69,10 +71,10 @@ std::string change_settings(const json::object& fields, uint32_t members, Cluste
   for (const auto& field : fields) {
     const std::string_view name = field.key();
     if (name != "replication_factor" && name != "write_quorum" && name != "read_quorum" &&
-        name != kSnapshotRate.name && name != kConcurrentMoves.name) {
+        name != kSnapshotRate.name && name != kConcurrentMoves.name && name != kSplitSize.name) {
       return "unknown setting \"" + std::string(name) +
              "\" (available: replication_factor, write_quorum, read_quorum, snapshot_rate, "
-             "concurrent_moves)";
+             "concurrent_moves, split_size)";
     }
   }
   std::string refusal;
@@ -103,10 +105,13 @@ std::string change_settings(const json::object& fields, uint32_t members, Cluste
 // Returns "" or why a value is invalid. Null restores the default.
 std::string change_move_settings(const json::object& fields,
                                  std::map<std::string, std::string>* settings) {
-  for (const MoveSetting& setting : {kSnapshotRate, kConcurrentMoves}) {
+  for (const MoveSetting& setting : {kSnapshotRate, kConcurrentMoves, kSplitSize}) {
     const json::value* value = fields.if_contains(setting.name);
     if (!value) continue;
-    if (value->is_null()) {
+    const bool is_split_size = std::string_view(setting.name) == kSplitSize.name;
+    if (is_split_size && value->is_null()) {
+      (*settings)[setting.name] = std::to_string(kNewClusterSplitSize);
+    } else if (value->is_null() || (is_split_size && *value == 0)) {
       settings->erase(setting.name);
     } else if (value->is_int64() && setting.allows(static_cast<uint64_t>(value->get_int64()))) {
       (*settings)[setting.name] = std::to_string(value->get_int64());
@@ -119,15 +124,6 @@ std::string change_move_settings(const json::object& fields,
   return "";
 }
 
-Document move_settings_unavailable(const ControlState& state) {
-  const std::string needs = "snapshot_rate and concurrent_moves require feature level 4";
-  if (state.revision == 0 || state.cluster.next_level >= kMoveSettingsLevel) {
-    return error_document(503, "starting", needs + ", which is not active yet; retry later", true);
-  }
-  return error_document(501, "not_implemented",
-                        needs + "; upgrade all nodes, then run greyctl cluster finalize", false);
-}
-
 // The planner postpones moves while a member is unreachable, so an empty plan is not enough.
 bool is_balanced(const ControlState& state, const ScheduleView& latest) {
   for (const auto& [number, member] : state.members) {
@@ -138,7 +134,7 @@ bool is_balanced(const ControlState& state, const ScheduleView& latest) {
       return false;
     }
   }
-  return latest.plan.blockers.empty() && !latest.plan.leaders_wait &&
+  return latest.plan.blockers.empty() && !latest.plan.leaders_wait && !has_running_splits(state) &&
          moving_groups(state, latest.seen, latest.plan) == 0;
 }
 
@@ -294,7 +290,8 @@ void ClusterVerbs::set(const VerbRequest& request, Done done) {
       return false;
     }
     if (settings != state->settings && cluster.level < kMoveSettingsLevel) {
-      *response = move_settings_unavailable(*state);
+      *response = level_unavailable(*state, kMoveSettingsLevel,
+                                    "snapshot_rate, concurrent_moves and split_size");
       return false;
     }
     const bool differs = cluster != state->cluster || settings != state->settings;

@@ -10,6 +10,7 @@
 
 #include "cluster/cluster_view.h"
 #include "layout/move_settings.h"
+#include "split/split_plan.h"
 
 namespace grey::kv {
 
@@ -85,6 +86,7 @@ inline boost::json::object settings_of(const ControlState& state) {
   out[kSnapshotRate.name] = nullptr;
   if (const uint64_t rate = kSnapshotRate.value_in(state)) out[kSnapshotRate.name] = rate;
   out[kConcurrentMoves.name] = kConcurrentMoves.value_in(state);
+  out[kSplitSize.name] = kSplitSize.value_in(state);
   return out;
 }
 

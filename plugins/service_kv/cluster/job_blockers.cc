@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/documents.h"
+#include "cluster/split_view.h"
 #include "control/control_group.h"
 #include "control/gossip_keys.h"
 #include "control/levels.h"
@@ -73,11 +74,17 @@ void add_drain_blockers(const Member& leaving, const ControlState& state,
   }
   bool queued = false;
   const size_t groups = std::min(state.groups.size(), latest.seen.groups.size());
+  const ShardMap map = state.shard_map();
   for (uint32_t group = 0; group < groups; ++group) {
+    if (map.is_gone(group)) continue;
     if (!delays_removal(state.groups[group], latest.seen.groups[group], group, leaving.number)) {
       continue;
     }
-    const auto [text, kind] = group_obstacle(latest, group);
+    const auto [text, kind] =
+        map.is_live(group) || !latest.seen.groups[group].known ? group_obstacle(latest, group)
+        : map.has_ended(group)
+            ? JobBlocker{"was split, and is deleted once all replicas of the new shards respond"}
+            : JobBlocker{"belongs to a split that must end first", BlockerKind::progress};
     if (!text.empty()) out->push_back({group_name(group) + ": " + text, kind});
     queued = true;
   }
@@ -126,6 +133,9 @@ void add_observed_blockers(const Job& job, const ControlState& state, const Sche
     for (const std::string& name : without_gossip_keys(state, latest.seen)) {
       out->push_back({name + " does not have the new key yet"});
     }
+  } else if (job.kind == JobKind::split) {
+    const BlockerList blockers = split_blockers(job, {state, latest.seen});
+    out->insert(out->end(), blockers.begin(), blockers.end());
   } else {
     add_member_blockers(job, state, latest, out);
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cluster/job_blockers.h"
+#include "cluster/split_view.h"
 #include "control/membership.h"
 
 namespace grey::kv {
@@ -70,6 +71,8 @@ const char* job_name(JobKind kind) {
       return "finalize";
     case JobKind::rotate_key:
       return "rotate_gossip_key";
+    case JobKind::split:
+      return "split";
   }
   return "";
 }
@@ -82,13 +85,19 @@ json::object describe_job(const Job& job, const ControlState& state, const Sched
   const bool moves = empties && member && member->state != MemberPhase::joining && !over;
   const uint64_t left = moves && latest ? groups_on(state, latest->seen, drained_by(job))
                                         : (moves ? job.replicas : 0);
-  const double part = job.state == JobState::done ? 1 : moves ? emptied(job, left) : 0;
+  double part = job.state == JobState::done ? 1 : moves ? emptied(job, left) : 0;
   json::object out;
   out["job"] = job.id;
   out["kind"] = job_name(job.kind);
   out["member"] = member ? json::value(member->node_id) : json::value(nullptr);
   out["subject"] = job.subject;
   out["phase"] = phase_of(job, member, left);
+  if (job.kind == JobKind::split && !over && latest) {
+    SplitJobView view = view_split_job(job, {state, latest->seen});
+    out["phase"] = view.phase;
+    out["split"] = std::move(view.details);
+    part = view.part;
+  }
   out["percent"] = static_cast<uint64_t>(part * 100);
   out["done"] = over;
   set_blockers(over ? std::vector<JobBlocker>() : job_blockers(job, state, latest), &out);

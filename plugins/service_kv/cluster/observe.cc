@@ -19,6 +19,7 @@ ObservedReplica observe_replica(const ClusterView& view, const GroupSummary& gro
   out.gained = replica.match_index;
   if (const GroupReport* own = report_of(view, replica.node, group.group)) {
     out.gained += own->received_bytes;
+    out.has_inherited = own->split.has_inherited && own->replica_id == replica.replica_id;
   }
   return out;
 }
@@ -29,6 +30,14 @@ bool linked_by_all(const ClusterView& view, uint32_t number) {
     const std::vector<uint32_t>& linked = each.second.linked;
     return each.first == number || std::find(linked.begin(), linked.end(), number) != linked.end();
   });
+}
+
+void add_replica_problems(const Topology& topology, const NodeReport& node, Observations* out) {
+  for (const GroupReport& replica : node.groups) {
+    if (replica.problem.empty() || replica.group >= out->groups.size()) continue;
+    out->groups[replica.group].problem =
+        std::string(topology.node_id(node.number)) + ": " + replica.problem;
+  }
 }
 
 }  // namespace
@@ -55,6 +64,7 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
   if (!view.topology) return out;
   for (uint32_t group = 0; group < view.topology->groups(); ++group) {
     ObservedGroup& seen = out.groups.emplace_back();
+    if (view.topology->map.is_gone(group)) continue;
     const GroupSummary summary = summarize(view, group);
     if (!summary.leader) continue;
     seen.known = true;
@@ -62,6 +72,8 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
     seen.joint = summary.leader->joint;
     seen.waits_for = summary.leader->waits_for;
     seen.retired = summary.leader->retired;
+    seen.split = summary.leader->split;
+    seen.least_bytes = summary.leader->bytes;
     for (const ReplicaReport& replica : summary.leader->replicas) {
       seen.replicas.push_back(observe_replica(view, summary, replica));
       if (replica.node == seen.leader) {
@@ -69,10 +81,14 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
       }
       if (const GroupReport* own = report_of(view, replica.node, group)) {
         seen.bytes = std::max(seen.bytes, own->bytes);
+        if (replica.role != ReplicaRole::learner) {
+          seen.least_bytes = std::min(seen.least_bytes, own->bytes);
+        }
       }
     }
   }
   for (const auto& [number, report] : view.reports) {
+    add_replica_problems(*view.topology, report, &out);
     out.heard.insert(number);
     out.heard.insert(report.linked.begin(), report.linked.end());
     out.moved.insert(report.moved.begin(), report.moved.end());

@@ -6,12 +6,14 @@
 #include "control/levels.h"
 #include "control/membership.h"
 #include "layout/placement.h"
+#include "split/auto_split.h"
 
 namespace grey::kv {
 namespace {
 
 constexpr uint64_t kMovingLookNs = 1'000'000'000;
 constexpr uint64_t kChangedLookNs = 200'000'000;
+constexpr uint64_t kSplitStepLookNs = 50'000'000;
 constexpr uint64_t kQuietLookNs = 10'000'000'000;
 // What waits for so many looks, as for a node that is away, is looked at as seldom as a quiet
 // cluster.
@@ -24,6 +26,16 @@ bool comes_or_goes(const std::pair<const uint32_t, Member>& each) {
   return each.second.state == MemberPhase::joining || each.second.state == MemberPhase::draining;
 }
 
+// The steps of a small split follow each other quickly. Returns 0 if no split job needs a look.
+uint64_t split_look_ns(const ControlState& state, uint64_t now_ms) {
+  constexpr uint64_t kRecentMs = 2000;
+  for (const auto& [children, split] : state.splits) {
+    if (split.phase <= SplitPhase::committed && ms_between(now_ms, split.changed_ms) < kRecentMs)
+      return kSplitStepLookNs;
+  }
+  return has_running_splits(state) ? kMovingLookNs : 0;
+}
+
 }  // namespace
 
 // One look, from the reports to the state that is wanted. It is worked out on a worker.
@@ -34,6 +46,7 @@ struct Scheduler::Look {
   uint64_t now_ms = 0;
   GossipKeyRules gossip_keys;
   PlacerMemory memory;
+  LeaderlessSince leaderless;
   ControlState wanted;
   PlacerPlan plan;
 
@@ -45,6 +58,8 @@ struct Scheduler::Look {
     plan = plan_targets(wanted, seen, &memory);
     wanted.cluster.replication_factor = plan.replication_factor;
     for (const NewTarget& target : plan.targets) wanted.groups[target.group] = target.target;
+    advance_splits(&wanted, seen, &leaderless, now_ms);
+    start_automatic_splits(&wanted, seen, plan, now_ms);
   }
   bool changes() const { return encode_control_state(wanted) != encode_control_state(*state); }
 };
@@ -64,7 +79,8 @@ void Scheduler::set_topology(const std::shared_ptr<const Topology>& topology) {
   if (topology_->control->revision == before || !timer_) return;
   // Whoever hurried may have come before the change that it was about.
   // Only the first change arms the timer, or a stream of them would postpone planning indefinitely.
-  if (!std::exchange(changed_, true) && !looking_) timer_->arm(loop_->now_ns() + kChangedLookNs);
+  if (std::exchange(changed_, true) || looking_) return;
+  timer_->arm(loop_->now_ns() + (split_look_ns_ != 0 ? kSplitStepLookNs : kChangedLookNs));
 }
 
 void Scheduler::hurry() {
@@ -94,12 +110,13 @@ void Scheduler::look() {
 
 void Scheduler::judge(const ControlLeader& leader) {
   if (leader.node != topology_->own_number || stopped_) {
-    term_ = 0;
+    term_ = split_look_ns_ = 0;
     latest_.reset();
     return rest(false);
   }
   if (term_ != leader.term) {
     memory_ = PlacerMemory();
+    leaderless_.clear();
     silent_since_ns_.clear();
   }
   term_ = leader.term;
@@ -120,6 +137,9 @@ void Scheduler::found(const ClusterView& view) {
   log_line(shared_->host, LogLevel::info, "initializing the cluster's control state");
   const auto as_founded = [common](ControlState* state) {
     if (common > state->cluster.level) state->cluster.next_level = common;
+    if (common >= kSplitLevel) {
+      state->settings[kSplitSize.name] = std::to_string(kNewClusterSplitSize);
+    }
     return state->revision == 0;
   };
   control_->writer()->change(as_founded, loop_->now_ns() + kChangeNs,
@@ -134,6 +154,7 @@ void Scheduler::plan(const ClusterView& view) {
   look->now_ms = shared_->host->clock()->wall_ms();
   look->gossip_keys = gossip_key_rules();
   look->memory = memory_;
+  look->leaderless = leaderless_;
   for (const auto& [number, member] : look->state->members) {
     if (look->seen.heard.contains(number)) {
       silent_since_ns_.erase(number);
@@ -152,6 +173,8 @@ void Scheduler::plan(const ClusterView& view) {
 void Scheduler::planned(const std::shared_ptr<Look>& look) {
   if (stopped_) return rest(false);
   memory_ = look->memory;
+  leaderless_ = look->leaderless;
+  split_look_ns_ = split_look_ns(look->wanted, look->now_ms);
   const PlacerPlan& plan = look->plan;
   const auto& members = look->state->members;
   const bool moving = !plan.targets.empty() || !plan.blockers.empty() || plan.moves_waiting != 0 ||
@@ -202,10 +225,11 @@ void Scheduler::rest(bool moving) {
     }
   }
   if (stopped_) return std::exchange(stopped_, [] {})();
-  const uint64_t pause = changed_     ? kChangedLookNs
-                         : term_ == 0 ? kFollowerLookNs
-                         : moving     ? kMovingLookNs
-                                      : kQuietLookNs;
+  uint64_t pause = changed_     ? kChangedLookNs
+                   : term_ == 0 ? kFollowerLookNs
+                   : moving     ? kMovingLookNs
+                                : kQuietLookNs;
+  if (split_look_ns_ != 0) pause = std::min(pause, split_look_ns_);
   timer_->arm(loop_->now_ns() + (hurried_ ? 0 : pause));
 }
 

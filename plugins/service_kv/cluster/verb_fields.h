@@ -33,6 +33,17 @@ inline Document nobody_leads(const std::string& why) {
   return error_document(503, "no_quorum", why + "; nothing was changed", true);
 }
 
+// `features` is a plural.
+inline Document level_unavailable(const ControlState& state, uint32_t level,
+                                  const std::string& features) {
+  const std::string needs = features + " require feature level " + std::to_string(level);
+  if (state.revision == 0 || state.cluster.next_level >= level) {
+    return error_document(503, "starting", needs + ", which is not active yet; retry later", true);
+  }
+  return error_document(501, "not_implemented",
+                        needs + "; upgrade all nodes, then run greyctl cluster finalize", false);
+}
+
 // It would do harm; the message says what to do instead.
 inline Document unsafe(std::string_view why) {
   return error_document(409, "unsafe", why, false);

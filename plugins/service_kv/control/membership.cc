@@ -280,8 +280,10 @@ std::string why_gone(const ControlState& state, const Member& member) {
 }
 
 uint32_t groups_on(const ControlState& state, const Observations& seen, uint32_t node) {
+  const ShardMap map = state.shard_map();
   uint32_t count = 0;
   for (uint32_t group = kControlGroup + 1; group < state.groups.size(); ++group) {
+    if (map.is_gone(group)) continue;
     const bool known = group < seen.groups.size() && seen.groups[group].known;
     if (!known || seen.groups[group].joint || seen.groups[group].on(node) ||
         state.groups[group].on(node)) {

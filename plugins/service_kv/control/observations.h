@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "grey/consensus.h"
+#include "request/report.h"
 
 namespace grey::kv {
 
@@ -23,6 +24,7 @@ struct ObservedReplica {
   // Rises while it is being filled: its match index and the bytes of snapshots that it has taken
   // in, as far as known. Who gains nothing for long is given up as a place.
   uint64_t gained = 0;
+  bool has_inherited = false;  // it is a child's, and has all of the parent's data
 };
 
 struct ObservedGroup {
@@ -34,6 +36,9 @@ struct ObservedGroup {
   std::vector<ObservedReplica> replicas;  // of the configuration in force
   std::string waits_for = {};             // why its leader cannot reach the target yet
   bool leader_is_corrupt = false;
+  uint64_t least_bytes = 0;  // the smallest estimate of a voter
+  SplitReport split = {};    // of its leader
+  std::string problem = {};  // of some replica, with its node's id; set even without a leader
 
   const ObservedReplica* on(uint32_t node) const {  // null: none
     for (const ObservedReplica& replica : replicas) {

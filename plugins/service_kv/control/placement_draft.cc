@@ -28,9 +28,25 @@ PlacementDraft::PlacementDraft(const ControlState& state, const Observations& se
                                const PlacerMemory& memory, uint32_t factor)
     : memory_(memory), factor_(factor) {
   add_nodes(state, seen);
-  shards.reserve(state.groups.size());
+  const ShardMap map = state.shard_map();
+  shards.reserve(map.shards());
   for (uint32_t group = group_of_shard(0); group < state.groups.size(); ++group) {
+    if (!map.is_live(group)) continue;
     add_shard(group, state.groups[group], seen.groups[group]);
+    const uint32_t children = map.children_of(group);
+    if (children == 0) continue;
+    shards.back().splits = shards.back().keeps_leader = true;
+    const uint64_t bytes = seen.groups[group].bytes;
+    const uint64_t copied = seen.groups[children].bytes + seen.groups[children + 1].bytes;
+    reserve_for_split(state.groups[children], bytes - std::min(bytes, copied));
+  }
+}
+
+// The nodes' reports already include what has been copied, and the parents that are not deleted.
+void PlacementDraft::reserve_for_split(const GroupTarget& children, uint64_t bytes) {
+  for (const ReplicaPlacement& replica : children.replicas) {
+    const uint32_t node = position_of(replica.node_number);
+    if (node != kNoNode) nodes[node].disk_used += bytes;
   }
 }
 

@@ -61,6 +61,7 @@ struct DraftShard {
   bool arrived = false;         // the configuration in force is what the target wants
   bool moves = false;           // there is a Move of it
   bool keeps_leader = false;    // balancing must not transfer its leadership
+  bool splits = false;          // only a repair may move it
   NodeSet voters = 0;           // of the configuration in force, without lost nodes
   NodeSet live = 0;             // of these
   NodeSet holds = 0;            // `nodes` as a set
@@ -100,6 +101,7 @@ class PlacementDraft {
  private:
   void add_nodes(const ControlState& state, const Observations& seen);
   void add_shard(uint32_t group, const GroupTarget& target, const ObservedGroup& seen);
+  void reserve_for_split(const GroupTarget& children, uint64_t bytes);
   bool has_room(const DraftShard& shard, uint32_t node) const;
   void keep_voters(DraftShard* shard) const;
   uint32_t position_of(uint32_t number) const;

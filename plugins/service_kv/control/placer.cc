@@ -258,22 +258,27 @@ PlacerPlan plan_targets(const ControlState& state, const Observations& seen, Pla
   return plan;
 }
 
+bool has_arrived(const GroupTarget& target, const ObservedGroup& seen) {
+  const auto& wanted = target.replicas;
+  return seen.known && !seen.joint && seen.replicas.size() == wanted.size() &&
+         std::all_of(wanted.begin(), wanted.end(), [&seen](const ReplicaPlacement& replica) {
+           const ObservedReplica* found = seen.on(replica.node_number);
+           return found && found->placement.replica_id == replica.replica_id &&
+                  found->placement.role == replica.role;
+         });
+}
+
 uint64_t moving_groups(const ControlState& state, const Observations& observed,
                        const PlacerPlan& plan) {
+  const ShardMap map = state.shard_map();
   uint64_t count = plan.targets.size() + plan.moves_waiting;
   for (uint32_t group = 0; group < state.groups.size(); ++group) {
-    const ObservedGroup& seen = observed.groups[group];
-    const auto& wanted = state.groups[group].replicas;
-    const bool there =
-        seen.known && !seen.joint && seen.replicas.size() == wanted.size() &&
-        std::all_of(wanted.begin(), wanted.end(), [&seen](const ReplicaPlacement& replica) {
-          const ObservedReplica* found = seen.on(replica.node_number);
-          return found && found->placement.replica_id == replica.replica_id &&
-                 found->placement.role == replica.role;
-        });
-    if (!there) ++count;
+    if (!map.is_live(group)) continue;
+    if (group >= observed.groups.size() ||
+        !has_arrived(state.groups[group], observed.groups[group]))
+      ++count;
   }
-  return std::min<uint64_t>(count, state.groups.size());  // one may be on its way and get another
+  return std::min<uint64_t>(count, map.shards() + 1);  // one may be on its way and get another
 }
 
 }  // namespace grey::kv

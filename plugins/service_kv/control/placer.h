@@ -9,6 +9,9 @@
 // 3 is open or a node is away. Step 6 moves no data, so it also runs during an upgrade, and among
 // the survivors once an outage has lasted longer than a restart.
 //
+// Only live groups are placed. Steps 3 to 6 skip a shard that is being split; if step 1 or 2 moves
+// it, the split is cancelled (split/split_job.h).
+//
 // A pure function but for `memory`; some 10 ms for 1,000 shards on 50 nodes, so not for a loop.
 #ifndef GREY_SERVICE_KV_PLACER_H_
 #define GREY_SERVICE_KV_PLACER_H_
@@ -55,7 +58,10 @@ struct PlacerPlan {
 // planned.
 PlacerPlan plan_targets(const ControlState& state, const Observations& seen, PlacerMemory* memory);
 
-// How many groups have not reached their target, or are about to get another.
+// Whether the group's configuration is the one that its target asks for.
+bool has_arrived(const GroupTarget& target, const ObservedGroup& seen);
+
+// How many live groups have not reached their target, or are about to get another.
 uint64_t moving_groups(const ControlState& state, const Observations& observed,
                        const PlacerPlan& plan);
 

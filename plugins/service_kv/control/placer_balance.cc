@@ -20,7 +20,7 @@ constexpr double kCostOfCopy = 0.1;
 constexpr size_t kTriedNodes = 5;
 
 bool movable(const DraftShard& shard) {
-  return shard.arrived && !shard.moves;
+  return shard.arrived && !shard.moves && !shard.splits;
 }
 
 bool may_move(const PlacementDraft& draft, const DraftShard& shard, uint32_t from, uint32_t to) {

@@ -60,7 +60,7 @@ void discount_failed_nodes(PlacementDraft* draft, NodeSet failed, uint32_t quoru
   for (DraftShard& shard : draft->shards) {
     if (!(shard.holds & failed)) continue;
     // A new leader could not commit its first entry, and would stop serving reads as well.
-    shard.keeps_leader = static_cast<uint32_t>(std::popcount(shard.holds & ~failed)) < quorum;
+    shard.keeps_leader |= static_cast<uint32_t>(std::popcount(shard.holds & ~failed)) < quorum;
     if (!(failed & only(shard.nodes.front()))) continue;
     const auto elected = std::ranges::find_if(
         shard.nodes, [&](uint32_t node) { return draft->number(node) == shard.seen->leader; });

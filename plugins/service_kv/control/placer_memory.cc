@@ -20,7 +20,9 @@ void PlacerMemory::see(const ControlState& state, const Observations& seen) {
   now_ns_ = seen.at_ns;
   std::map<Pair, Fill> fills;
   shards_.resize(state.groups.size());
+  const ShardMap map = state.shard_map();
   for (uint32_t group = group_of_shard(0); group < state.groups.size(); ++group) {
+    if (!map.is_live(group)) continue;
     Shard& shard = shards_[group];
     std::vector<uint32_t> nodes;
     for (const auto& replica : state.groups[group].replicas) nodes.push_back(replica.node_number);

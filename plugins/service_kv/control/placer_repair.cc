@@ -124,7 +124,7 @@ void reach_factor(PlacementDraft* draft, std::vector<Blocker>* blockers) {
 
 void spread_over_zones(PlacementDraft* draft, std::vector<Blocker>* blockers) {
   for (DraftShard& shard : draft->shards) {
-    if (!shard.arrived || shard.moves) continue;
+    if (!shard.arrived || shard.moves || shard.splits) continue;
     uint32_t crowding = draft->crowding(shard);
     uint32_t from = kNoNode;
     uint32_t to = kNoNode;

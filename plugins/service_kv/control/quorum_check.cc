@@ -72,7 +72,9 @@ QuorumCheck check_quorums(const ControlState& state, const Observations& seen) {
     return running(replica) && replica.live && replica.up_to_date;
   };
   QuorumCheck check;
+  const ShardMap map = state.shard_map();
   for (uint32_t group = 0; group < state.groups.size(); ++group) {
+    if (map.is_gone(group)) continue;
     const std::vector<ObservedReplica> replicas = presumed_replicas(state, seen, group);
     if (!majority_is(replicas, running)) {
       check.lost.push_back(group);

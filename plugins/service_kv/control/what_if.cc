@@ -17,7 +17,9 @@ using Concerned = std::function<bool(const Member&)>;
 WhatIf outlook(const ControlState& state, const Observations& seen, const Concerned& fails,
                const Concerned& leaves) {
   WhatIf out;
+  const ShardMap map = state.shard_map();
   for (uint32_t group = 0; group < state.groups.size(); ++group) {
+    if (map.is_gone(group)) continue;
     if (group >= seen.groups.size() || !seen.groups[group].known) {
       ++out.unknown;
       continue;
@@ -82,7 +84,8 @@ Room room_without(const ControlState& state, const Observations& seen, uint32_t 
     const uint64_t usable = total / 100 * kFullDiskPercent;
     room.free += usable - std::min(usable, used);
   }
-  for (uint32_t group = group_of_shard(0); group < state.groups.size(); ++group) {
+  const ShardMap map = state.shard_map();
+  for (const uint32_t group : map.live()) {
     for (const ReplicaPlacement& replica : state.groups[group].replicas) {
       const Member* member = state.member(replica.node_number);
       const bool moves =
@@ -168,7 +171,9 @@ std::string why_not_remove(const ControlState& state, const Observations& seen, 
 
 bool holds_nothing(const ControlState& state, const Observations& seen, uint32_t node) {
   if (seen.groups.size() != state.groups.size()) return false;
+  const ShardMap map = state.shard_map();
   for (uint32_t group = 0; group < state.groups.size(); ++group) {
+    if (map.is_gone(group)) continue;
     const ObservedGroup& now = seen.groups[group];
     if (!now.known || now.joint) return false;
     const ReplicaPlacement* wanted = state.groups[group].on(node);
