@@ -23,7 +23,8 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc
   child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc
   sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc
-  combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc)
+  combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc
+  split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
@@ -64,8 +65,9 @@ endfunction()
 # Nearly every seed finds these. The others can take hundreds, and run only with --long.
 set(GREY_SIM_SAMPLE_MUTANTS commits_without_quorum reads_what_is_applied forgets_sessions
   read_old_at_once sweep_without_event token_too_high journal_omits_touches)
+# Splits would only make most searches slower. A later --splits overrides this one.
 function(grey_add_mutant_test name)
-  grey_add_sim_test(sim_finds_${name} greysim_mutants ${ARGN})
+  grey_add_sim_test(sim_finds_${name} greysim_mutants --splits never ${ARGN})
   set_tests_properties(sim_finds_${name} PROPERTIES ENVIRONMENT GREY_SIM_MUTANT=${name})
   if(NOT name IN_LIST GREY_SIM_SAMPLE_MUTANTS)
     grey_label_tests(extended sim_finds_${name})
@@ -188,6 +190,29 @@ grey_add_combined_mutant_test(recalls_no_results "returns no sum")
 grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target kv --clients combined
   --require-mark "sim: combined:" --require-mark "sim: loops:")
 grey_test_needs(sim_smoke_combined api_resp)
+
+# The arguments after `clients` are the violations that count as finding the bug.
+function(grey_add_split_mutant_test name first_seed clients)
+  list(TRANSFORM ARGN PREPEND "--expect;")
+  grey_add_mutant_test(split_${name} --seeds ${first_seed}..2999 --nodes both --target kv
+    --clients ${clients} --scenario fixed --splits always ${ARGN})
+  grey_test_needs(sim_finds_split_${name} api_resp)
+endfunction()
+grey_add_split_mutant_test(commits_early 1 watch "committed too early")
+grey_add_split_mutant_test(applies_after_seal 1 txn "two groups serve a slot")
+grey_add_split_mutant_test(foretells_behind_seal 1 keys "pipeline out of order" "not linearizable")
+grey_add_split_mutant_test(journal_omits_erases 1 watch "a child differs")
+grey_add_split_mutant_test(load_ignores_cursor 1 txn "a child differs")
+grey_add_split_mutant_test(restarts_revisions 1 watch "a revision falls")
+grey_add_split_mutant_test(forgets_sessions 1 keys "not linearizable")
+grey_add_split_mutant_test(reorders_writes 1 keys "pipeline out of order")
+grey_add_split_mutant_test(seals_despite_locks 1 txn "sealed with an open transaction")
+grey_add_split_mutant_test(revoke_omits_sibling 1 watch "outlives the revoke")
+grey_add_split_mutant_test(watch_forks_early 1 watch "missed")
+grey_add_split_mutant_test(forgets_areas 1 watch "missed" "compacted although")
+grey_add_sim_test(sim_smoke_splits greysim --seeds 21..32 --nodes both --target kv --clients combined
+  --splits always --require-mark "split: sim: a child" --require-mark "split: sim: a write")
+grey_test_needs(sim_smoke_splits api_resp)
 
 # The same seed gives the same run to the last byte, twice, and with the plugins as shipped.
 grey_add_sim_test(sim_determinism ${Python3_EXECUTABLE}

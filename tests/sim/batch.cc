@@ -183,6 +183,9 @@ std::string replay_command(const SimOptions& options, const std::string& program
   if (options.focus != TxnFocus::by_seed) {
     command += std::string(" --focus ") + kTxnFocusNames[static_cast<size_t>(options.focus)];
   }
+  if (options.splitting != Splitting::by_seed) {
+    command += std::string(" --splits ") + kSplittingNames[static_cast<size_t>(options.splitting)];
+  }
   if (options.lying_disk) command += " --lying-disk";
   if (options.tls) command += " --tls";
   return command;

@@ -86,7 +86,7 @@ void CarelessOperator::change_setting() {
 void CarelessOperator::transfer_leadership() {
   const char* direction = random_.chance(50) ? "to" : "from";
   boost::json::object fields = {{direction, machine_name(any_machine())}, {"shard", "all"}};
-  if (random_.chance(50)) fields["shard"] = random_.below(kShards + 1);
+  if (random_.chance(50)) fields["shard"] = random_.below(cluster_->map().groups());
   send("transfer", json_text(fields));
 }
 
@@ -105,7 +105,7 @@ void CarelessOperator::recover_without_confirmation() {
 // Often the smallest set that stops one shard, so that the control group still takes commands.
 void CarelessOperator::choose_outage() {
   if (random_.chance(60)) {
-    const auto group = static_cast<uint32_t>(random_.between(1, kShards));
+    const uint32_t group = cluster_->any_group(&random_, 1);
     const std::set<uint32_t> voters = cluster_->members_judge().voters_of(group);
     for (const uint32_t voter : voters) {
       const uint32_t machine = cluster_->machine_of(voter);

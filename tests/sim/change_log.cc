@@ -24,6 +24,11 @@ void ChangeLog::truncate(uint32_t shard, uint64_t index) {
   }
 }
 
+std::optional<uint32_t> ChangeLog::parent_of(uint32_t shard) const {
+  const auto found = parents_.find(shard);
+  return found == parents_.end() ? std::nullopt : std::optional(found->second);
+}
+
 std::optional<size_t> ChangeLog::find(const WatchEvent& event) const {
   const auto found = positions_.find(event.key);
   if (found == positions_.end()) return std::nullopt;

@@ -43,6 +43,10 @@ class ChangeLog {
   // Removes a shard's changes from `index` on, which invalidates all positions.
   void truncate(uint32_t shard, uint64_t index);
 
+  // All changes of a parent precede those of its children.
+  void set_parent(uint32_t shard, uint32_t parent) { parents_[shard] = parent; }
+  std::optional<uint32_t> parent_of(uint32_t shard) const;
+
   const std::vector<Change>& changes() const { return changes_; }
   // By key, type and revision.
   std::optional<size_t> find(const WatchEvent& event) const;
@@ -52,6 +56,7 @@ class ChangeLog {
 
  private:
   std::vector<Change> changes_;
+  std::map<uint32_t, uint32_t> parents_;
   std::map<std::string, std::vector<size_t>> positions_;  // by key
 };
 

@@ -11,37 +11,84 @@
 
 namespace grey::sim {
 
-ChangeObserver::ChangeObserver(SimCluster* cluster) : cluster_(cluster) {
+ChangeObserver::ChangeObserver(SimCluster* cluster) : cluster_(cluster), splits_(cluster) {
   cluster->observe_entries([this](uint32_t, uint32_t group, const CommittedEntry& entry) {
-    if (group != 0) applying(group - 1, entry);
+    group != 0 ? applying(group - 1, entry) : splits_.check_commits();
   });
 }
 
-std::optional<uint32_t> ChangeObserver::home_of(const LeaseId& lease) const {
-  const auto found = homes_.find(lease);
-  return found == homes_.end() ? std::nullopt : std::optional(found->second);
+const ShardReplay* ChangeObserver::replay_of(uint32_t group) const {
+  const auto found = shards_.find(group);
+  return found == shards_.end() ? nullptr : &found->second.replay;
 }
 
 bool ChangeObserver::has_leases() const {
-  return std::ranges::any_of(replays_, &ShardReplay::has_leases);
+  return std::ranges::any_of(cluster_->map().live(), [this](uint32_t group) {
+    return replay_of(group) && replay_of(group)->has_leases();
+  });
 }
 
 uint64_t ChangeObserver::watched_since(const std::string& key) const {
-  return replays_[kv::shard_of(view_of(key), kShards)].watched_since(key);
+  const ShardReplay* replay = replay_of(cluster_->map().group_of(view_of(key)));
+  return replay ? replay->watched_since(key) : 0;
 }
 
-bool ChangeObserver::was_recovered(uint32_t shard) const {
-  const ShardReplay& replay = replays_[shard];
-  return kv::epoch_of(replay.term_at(replay.last_index())) != 0;
+bool ChangeObserver::was_recovered(uint32_t group) const {
+  return replay_of(group) && replay_of(group)->revision() >= kv::kRevisionsPerEpoch;
+}
+
+bool ChangeObserver::was_refused(uint32_t group, uint64_t index) const {
+  return shards_.contains(group) && shards_.at(group).refused.contains(index);
+}
+
+std::string ChangeObserver::unfinished_split() const {
+  for (const uint32_t group : cluster_->map().live()) {
+    const ShardReplay* replay = replay_of(group);
+    const std::string name = "group " + std::to_string(group);
+    if (!replay || !replay->is_complete()) return name + " stays incomplete";
+    if (replay->is_sealed()) return name + " stays sealed";
+    if (replay->txns().split.handover.phase != kv::HandoverPhase::none) {
+      return name + " keeps the journal of a split";
+    }
+  }
+  return "";
+}
+
+// A child can keep writes that its parent's log has lost, and lose writes that it has inherited.
+// Changes that no later watch receives bring the log in line with the live shards.
+void ChangeObserver::end_data_loss() {
+  splits_.set_checking(true);
+  if (!cluster_->has_split()) return;
+  std::map<std::string, WatchEvent> latest;
+  for (const Change& change : log_.changes()) latest[change.event.key] = change.event;
+  for (const uint32_t group : cluster_->map().live()) {
+    if (!replay_of(group)) continue;
+    for (const auto& [engine_key, bytes] : replay_of(group)->records()) {
+      const auto record = key_record_of(view_of(bytes));
+      if (engine_key.front() != kv::kDataPrefix || !record) continue;
+      const WatchEvent put{KvEventType::put, engine_key.substr(1), record->revision, record->value,
+                           record->lease};
+      const auto known = latest.extract(put.key);
+      if (known && known.mapped().type == put.type && known.mapped().revision == put.revision)
+        continue;
+      log_.append({put, group - 1});
+    }
+  }
+  for (const auto& [key, event] : latest) {
+    if (event.type != KvEventType::put) continue;
+    log_.append({{KvEventType::erase, key}, cluster_->map().group_of(view_of(key)) - 1});
+  }
 }
 
 void ChangeObserver::applying(uint32_t shard, const CommittedEntry& entry) {
-  ShardReplay& replay = replays_[shard];
+  const uint32_t group = shard + 1;
+  auto& [replay, sweeps, refused] = shards_.try_emplace(group, group > kShards).first->second;
   if (entry.index <= replay.last_index()) {
     if (entry.term == replay.term_at(entry.index)) return;
     // Only a recovery replaces committed entries; otherwise the Raft judge fails the run.
     replay.rewind(entry.index);
-    sweeps_[shard] = {};
+    sweeps = {};
+    refused.erase(refused.lower_bound(entry.index), refused.end());
     log_.truncate(shard, entry.index);
   }
   if (entry.index != replay.last_index() + 1) return cluster_->fail("the replay has a gap");
@@ -49,10 +96,19 @@ void ChangeObserver::applying(uint32_t shard, const CommittedEntry& entry) {
     earliest_ms_ = std::min(earliest_ms_ == 0 ? UINT64_MAX : earliest_ms_, entry.timestamp_ms);
     latest_ms_ = std::max(latest_ms_, entry.timestamp_ms);
   }
-  if (const auto stall = sweeps_[shard].check(entry, replay); !stall.empty()) cluster_->fail(stall);
+  const bool was_complete = replay.is_complete();
+  const std::string stall = replay.is_sealed() ? "" : sweeps.check(entry, replay);
+  if (!stall.empty()) cluster_->fail(stall);
   const EntryEffect effect = replay.apply(entry);
   if (!effect.status.ok()) return cluster_->fail("the replay of an entry fails");
-  for (const LeaseId& lease : effect.leases) homes_.emplace(lease, shard);
+  if (effect.was_refused) refused.insert(entry.index);
+  const uint32_t parent = cluster_->map().parent_of(group);
+  if (!was_complete && replay.is_complete() && shards_.contains(parent)) {
+    log_.set_parent(shard, parent - 1);
+    sweeps = shards_.at(parent).sweeps;
+  }
+  splits_.applied(group, entry, effect, replay);
+  leases_.insert(effect.leases.begin(), effect.leases.end());
   record(shard, entry, effect);
   if (on_entry) on_entry(shard, entry, effect, replay);
 }
@@ -60,7 +116,7 @@ void ChangeObserver::applying(uint32_t shard, const CommittedEntry& entry) {
 void ChangeObserver::record(uint32_t shard, const CommittedEntry& entry,
                             const EntryEffect& effect) {
   const ByteView command = view_of(entry.payload);
-  Prepared current{"", replays_[shard].time()};
+  Prepared current{"", replay_of(shard + 1)->time()};
   kv::TxnPart part;
   if (kv::is_txn_part(command) && kv::decode_txn_part(command, &part).ok()) {
     if (effect.took_lock || !part.participants.empty()) {
@@ -77,7 +133,7 @@ void ChangeObserver::record(uint32_t shard, const CommittedEntry& entry,
     const WatchEvent event{.key = update.key, .revision = effect.revision};
     append_events(update, swept, source.time,
                   {event, shard, entry.index, source.txn, cluster_->world().now_ns()});
-    on_update(update, swept);
+    if (on_update) on_update(update, swept);
   }
 }
 

@@ -2,15 +2,15 @@
 #ifndef GREY_TESTS_SIM_CHANGE_OBSERVER_H_
 #define GREY_TESTS_SIM_CHANGE_OBSERVER_H_
 
-#include <array>
 #include <functional>
 #include <map>
-#include <optional>
+#include <set>
 #include <string>
 
 #include "change_log.h"
 #include "shard_replay.h"
 #include "sim_cluster.h"
+#include "split/split_checker.h"
 #include "sweep_checker.h"
 
 namespace grey::sim {
@@ -21,18 +21,24 @@ class ChangeObserver {
   explicit ChangeObserver(SimCluster* cluster);
 
   const ChangeLog& log() const { return log_; }
-  // The shard that first stored the lease.
-  std::optional<uint32_t> home_of(const LeaseId& lease) const;
+  bool was_stored(const LeaseId& lease) const { return leases_.contains(lease); }
   // See ShardReplay::has_leases().
   bool has_leases() const;
   // See ShardReplay::watched_since().
   uint64_t watched_since(const std::string& key) const;
-  // Whether the shard's log has entries from after a recovery.
-  bool was_recovered(uint32_t shard) const;
+  // Whether the group's revisions are from after a recovery, its own or an ancestor's.
+  bool was_recovered(uint32_t group) const;
+  // See EntryEffect::was_refused.
+  bool was_refused(uint32_t group, uint64_t index) const;
+  // "", or which live shard is still sealed, being copied or incomplete.
+  std::string unfinished_split() const;
+  // In between, a recovery may undo any step of a split.
+  void expect_data_loss() { splits_.set_checking(false); }
+  void end_data_loss();
   // Between the lowest and the highest timestamp of any entry.
   uint64_t timestamp_span_ms() const { return latest_ms_ - earliest_ms_; }
 
-  // Called for each write to a user's key. `swept`: no client asked for it.
+  // Optional. Called for each write to a user's key. `swept`: no client asked for it.
   std::function<void(const KeyUpdate&, bool swept)> on_update;
   // Optional. Called after each entry.
   std::function<void(uint32_t shard, const CommittedEntry&, const EntryEffect&, const ShardReplay&)>
@@ -45,17 +51,26 @@ class ChangeObserver {
     uint64_t time = 0;
   };
 
+  struct Shard {
+    explicit Shard(bool is_child) : replay(is_child) {}
+    ShardReplay replay;
+    SweepChecker sweeps;
+    std::set<uint64_t> refused;  // indexes
+  };
+
+  // Null before the group's first entry.
+  const ShardReplay* replay_of(uint32_t group) const;
   void applying(uint32_t shard, const CommittedEntry& entry);
   void record(uint32_t shard, const CommittedEntry& entry, const EntryEffect& effect);
   // `change` has all but the event's type, key and content.
   void append_events(const KeyUpdate& update, bool swept, uint64_t time, Change change);
 
   SimCluster* cluster_;
-  std::array<ShardReplay, kShards> replays_;
-  std::array<SweepChecker, kShards> sweeps_;
+  std::map<uint32_t, Shard> shards_;  // by group
+  SplitChecker splits_;
   ChangeLog log_;
   std::map<std::string, Prepared> prepared_;  // by key
-  std::map<LeaseId, uint32_t> homes_;
+  std::set<LeaseId> leases_;
   uint64_t earliest_ms_ = 0;
   uint64_t latest_ms_ = 0;
 };

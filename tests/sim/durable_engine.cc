@@ -1,6 +1,7 @@
 #include "durable_engine.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -87,6 +88,17 @@ void DurableEngine::replace(uint32_t partition, EnginePartition content) {
   current_[partition] = std::move(content);
 }
 
+Object* DurableEngine::query(const char* interface_id) noexcept {
+  const bool wants_sizes = std::string_view(interface_id) == StorageSizes::kInterfaceId;
+  return wants_sizes && !garbage_bytes.empty() ? &sizes_ : nullptr;
+}
+
+uint64_t DurableEngine::Sizes::partition_bytes(uint32_t partition) noexcept {
+  uint64_t bytes = engine->garbage_bytes[partition];
+  for (const auto& [key, value] : engine->records(partition)) bytes += key.size() + value.size();
+  return bytes;
+}
+
 void DurableEngine::limits(StorageLimits* out) noexcept {
   out->longest_key = out->longest_value = UINT32_MAX;
 }
@@ -146,7 +158,10 @@ void DurableEngine::submit_get(Loop* loop, uint32_t partition, ByteView key,
 }
 
 void DurableEngine::submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept {
-  make_ref<PartitionView>(current_[request->partition])->submit_scan(loop, request, done);
+  constexpr uint32_t kCopyPageItems = 2048;  // identifies the scans of split/parent_pages.cc
+  const uint32_t page_keys = request->max_items == kCopyPageItems ? copy_page_keys : UINT32_MAX;
+  make_ref<PartitionView>(current_[request->partition], page_keys)
+      ->submit_scan(loop, request, done);
 }
 
 Status DurableEngine::open_view(uint32_t partition, StorageView** out) noexcept {

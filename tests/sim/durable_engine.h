@@ -9,6 +9,7 @@
 #include <string>
 
 #include "grey/storage.h"
+#include "grey/storage_sizes.h"
 #include "grey/testkit/service.h"
 #include "grey/testkit/sim_process.h"
 
@@ -36,7 +37,12 @@ class DurableEngine final : public testkit::Service<Storage> {
   }
   std::function<void(const WriteBatch&)> before_write;  // optional
   uint32_t view_page_keys = UINT32_MAX;  // limits a page of users' keys from open_view()
+  uint32_t copy_page_keys = UINT32_MAX;  // the same for the copy of a split
 
+  // Makes it report sizes, and adds these bytes, as if deleted data still took space. By partition.
+  std::map<uint32_t, uint64_t> garbage_bytes;
+
+  Object* query(const char* interface_id) noexcept override;
   void limits(StorageLimits* out) noexcept override;
   Status open_partition(uint32_t partition, PartitionState* state) noexcept override;
   Status try_write(const WriteBatch* batch) noexcept override;
@@ -56,6 +62,11 @@ class DurableEngine final : public testkit::Service<Storage> {
 
  private:
   class Import;
+  struct Sizes final : testkit::Service<StorageSizes> {
+    explicit Sizes(DurableEngine* owner) : engine(owner) {}
+    uint64_t partition_bytes(uint32_t partition) noexcept override;
+    DurableEngine* engine;
+  };
 
   // Switches the partition to a new generation, durably.
   void replace(uint32_t partition, EnginePartition content);
@@ -63,6 +74,7 @@ class DurableEngine final : public testkit::Service<Storage> {
   testkit::SimProcess* process_;
   EnginePartitions* flushed_;
   EnginePartitions current_;
+  Sizes sizes_{this};
 };
 
 }  // namespace grey::sim

@@ -18,7 +18,7 @@ constexpr char kUsage[] =
     "        [--consensus FILE.so [--consensus-option NAME=VALUE]...]\n"
     "        [--membership FILE.so [--membership-option NAME=VALUE]...]\n"
     "        [--sim-seconds S] [--trace] [--debug] [--scenario NAME]\n"
-    "        [--clients NAME] [--focus NAME] [--require-mark PREFIX]...\n"
+    "        [--clients NAME] [--focus NAME] [--splits WHEN] [--require-mark PREFIX]...\n"
     "        [--min-operations N] [--require-marks] [--lying-disk] [--tls] [--expect TEXT]...\n"
     "greysim traffic [FLAGS]    counts messages between nodes; see greysim traffic --help\n"
     "\n"
@@ -32,6 +32,8 @@ constexpr char kUsage[] =
     "                   Redis clients, transactions, backups and token changes)\n"
     "  --focus          with --clients txn: general (all faults), leases, puts, outages or any\n"
     "                   (default: by seed)\n"
+    "  --splits         whether the kv target splits shards: never, always or any (default:\n"
+    "                   by seed)\n"
     "  --tls            use TLS between nodes; also inject certificate and date faults\n"
     "  --storage        use your storage engine; a power failure discards unsynced data\n"
     "  --consensus      use your consensus plugin instead of Raft. Faults that do not apply to\n"
@@ -119,6 +121,8 @@ bool parse_value(const std::string& name, const char* value, CommandLine* line) 
     return parse_name(text, grey::sim::kClientsNames, &line->options.clients);
   } else if (name == "--focus") {
     return parse_name(text, grey::sim::kTxnFocusNames, &line->options.focus);
+  } else if (name == "--splits") {
+    return parse_name(text, grey::sim::kSplittingNames, &line->options.splitting);
   } else if (name == "--expect") {
     line->batch.expected.push_back(text);
   } else if (name == "--require-mark") {

@@ -1,6 +1,6 @@
 #include "lease_client.h"
 
-#include <array>
+#include <map>
 #include <utility>
 
 #include "grey/glue/mark.h"
@@ -15,15 +15,20 @@ LeaseClient::LeaseClient(SimCluster* cluster, const ChangeObserver* truth)
 
 void LeaseClient::grant(uint64_t ttl_ms, const std::string& near_key,
                         std::function<void(LeasePtr)> done) {
-  std::array<uint64_t, kShards> served_ns{};
-  for (uint32_t shard = 0; shard < kShards; ++shard) served_ns[shard] = time_.now_ns(shard);
+  std::map<uint32_t, uint64_t> served_ns;  // by the end of each shard's slots
+  for (const uint32_t group : cluster_->map().live()) {
+    const kv::SlotRange slots = cluster_->map().slots(group);
+    served_ns[slots.end] = time_.now_ns(slots.begin);
+  }
   const auto granted = [this, ttl_ms, served_ns, sent_ns = cluster_->world().now_ns(),
                         done = std::move(done)](const LeaseResponse& response) {
     if (response.code != KvCode::ok) return done(nullptr);
-    const auto home = truth_->home_of(response.lease);
-    if (!home) return cluster_->fail("lease " + hex_of(response.lease) + " was never stored");
+    if (!truth_->was_stored(response.lease)) {
+      return cluster_->fail("lease " + hex_of(response.lease) + " was never stored");
+    }
     if (checking_ && sent_ns >= checking_since_ns_) {
-      checker_.granted(response.lease, ttl_ms, served_ns[*home]);
+      checker_.granted(response.lease, ttl_ms,
+                       served_ns.upper_bound(kv::lease_slot(response.lease))->second);
     }
     // Some keep-alives race with the expiry.
     const uint64_t every_ms = random_.chance(20) ? ttl_ms - random_.below(20) : ttl_ms / 3;
@@ -100,7 +105,7 @@ void LeaseClient::set_checking(bool checking) {
 }
 
 uint64_t LeaseClient::home_time_ns(const LeaseId& lease) {
-  return time_.now_ns(truth_->home_of(lease).value_or(0));
+  return time_.now_ns(kv::lease_slot(lease));
 }
 
 void LeaseClient::check(const std::string& violation) {

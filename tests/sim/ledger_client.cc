@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "layout/placement.h"
 #include "layout/slots.h"
 
 namespace grey::sim {
@@ -24,10 +23,15 @@ void LedgerClient::write() {
   request.kind = OpKind::put;
   request.value = ++sent_;
   request.key = "ledger/" + std::to_string(sent_);
-  const uint32_t group = kv::group_of_shard(kv::shard_of(view_of(request.key), kShards));
-  const uint64_t earlier = highest_revision_[group];
-  daemon->serve(request, [this, group, earlier, key = request.key](const ClientAnswer& response) {
+  const kv::ShardMap& map = cluster_->map();
+  uint64_t earlier = 0;
+  for (uint32_t group = map.group_of(view_of(request.key)); group != 0;
+       group = map.parent_of(group)) {
+    earlier = std::max(earlier, highest_revision_[group]);
+  }
+  daemon->serve(request, [this, earlier, key = request.key](const ClientAnswer& response) {
     if (response.kind != ClientAnswer::Kind::done) return;
+    const uint32_t group = cluster_->map().group_of(view_of(key));
     const std::string text = key + " in group " + std::to_string(group) + " has revision " +
                              std::to_string(response.revision);
     cluster_->trace("client: " + text);
@@ -59,8 +63,10 @@ void LedgerClient::audit() {
 }
 
 void LedgerClient::accept_loss(uint32_t group, uint32_t machine, uint64_t wall_ms) {
+  const kv::SlotRange slots = cluster_->members_judge().served_slots(group);
   for (Write& write : acknowledged_) {
-    if (write.group == group && write.wall_ms[machine - 1] >= wall_ms) write.may_be_lost = true;
+    if (!slots.contains(kv::slot_of(view_of(write.key)))) continue;
+    if (write.wall_ms[machine - 1] >= wall_ms) write.may_be_lost = true;
   }
 }
 

@@ -16,7 +16,8 @@ class LedgerClient {
  public:
   explicit LedgerClient(SimCluster* cluster);
 
-  // Writes and audits until stop(). Revisions must increase within each shard.
+  // Writes and audits until stop(). Revisions must increase within each shard, and
+  // from a parent to its children.
   void start();
   void stop() { stopped_ = true; }
 
@@ -31,7 +32,7 @@ class LedgerClient {
  private:
   struct Write {
     std::string key;
-    uint32_t group = 0;
+    uint32_t group = 0;             // that had its slot at the acknowledgement
     std::vector<uint64_t> wall_ms;  // of the acknowledgement, on each machine's clock
     bool may_be_lost = false;
   };

@@ -40,6 +40,7 @@ void MembersJudge::control_applied(AppliedState position, ByteView command, uint
   changed_ns_ = now_ns;
   if (!replay_.problem().empty()) return fail(replay_.problem());
   if (state().revision == 0) return;
+  update_map();
   check_change(before);
   std::set<uint32_t>& belonging = belonging_[index];
   for (const auto& [number, member] : state().members) {
@@ -47,11 +48,26 @@ void MembersJudge::control_applied(AppliedState position, ByteView command, uint
   }
 }
 
+// A group that is gone has no configuration, whatever its last replicas still report.
+void MembersJudge::update_map() {
+  map_ = state().revision != 0 ? state().shard_map() : kv::ShardMap();
+  for (const uint32_t group : map_.live()) served_slots_[group] = map_.slots(group);
+  for (auto& [group, watched] : groups_) {
+    if (map_.is_gone(group)) watched.places.clear();
+  }
+}
+
+kv::SlotRange MembersJudge::served_slots(uint32_t group) const {
+  const auto found = served_slots_.find(group);
+  return found == served_slots_.end() ? kv::SlotRange{} : found->second;
+}
+
 void MembersJudge::accept_loss(uint32_t group, uint64_t index) {
   Watched& forced = groups_[group];
   forced.recovered = forced.may_force = true;
   if (group != 0) return;
   replay_.rewind(index);
+  update_map();
   control_index_ = std::min(control_index_, index);
   belonging_.erase(belonging_.upper_bound(index), belonging_.end());
   for (auto& [number, watched] : groups_) {
@@ -135,7 +151,7 @@ void MembersJudge::check_target(uint32_t group, const kv::GroupTarget& before,
 
 void MembersJudge::observed(uint32_t group, uint64_t replica_id, const GroupStatus& status,
                             const std::vector<ReplicaStatus>& replicas) {
-  if (status.role == GroupRole::failed) return;
+  if (status.role == GroupRole::failed || map_.is_gone(group)) return;
   // Where damage took its log it does not know better, and does not vote.
   const bool votes = *status.problem == '\0' && status.role != GroupRole::removed;
   if (votes && false_founders_.contains({group, replica_id})) {
@@ -236,7 +252,7 @@ void MembersJudge::take(uint32_t group, uint64_t index, Places places) {
 
 void MembersJudge::opened(const GroupOptions& options, uint64_t known, ReplicaLog left) {
   const Watched& watched = groups_[options.group];
-  if (watched.recovered) return;
+  if (watched.recovered || map_.is_gone(options.group)) return;
   const bool replaces = left == ReplicaLog::kept && known != options.replica_id;
   // During a change, the configuration that removed it may have committed unobserved.
   const bool is_member = watched.seen <= watched.index && watched.places.contains(known);
@@ -246,7 +262,11 @@ void MembersJudge::opened(const GroupOptions& options, uint64_t known, ReplicaLo
   }
   const bool begun = !watched.places.empty() && !watched.places.contains(options.replica_id);
   const auto founder = std::make_pair(options.group, options.replica_id);
-  if (left != ReplicaLog::kept && options.replica_count != 0 && begun) {
+  // A node that catches up with the control log founds a child late, like any lagging replica.
+  const auto first = watched.targets.find(1);
+  const bool is_late = map_.parent_of(options.group) != 0 && left == ReplicaLog::none &&
+                       first != watched.targets.end() && first->second.contains(options.replica_id);
+  if (left != ReplicaLog::kept && options.replica_count != 0 && begun && !is_late) {
     false_founders_.insert(founder);
   } else {
     false_founders_.erase(founder);
@@ -255,7 +275,7 @@ void MembersJudge::opened(const GroupOptions& options, uint64_t known, ReplicaLo
 
 void MembersJudge::dropped(uint32_t group, uint64_t replica_id, ReplicaLog left) {
   const Watched& watched = groups_[group];
-  if (watched.recovered || watched.gone.contains(replica_id)) return;
+  if (watched.recovered || watched.gone.contains(replica_id) || map_.is_gone(group)) return;
   const auto filled = watched.filled.find(replica_id);
   const bool holds = filled != watched.filled.end() && filled->second != 0;
   if (left == ReplicaLog::kept && holds) {
@@ -334,6 +354,8 @@ std::string MembersJudge::unrest() const {
   const bool blocked = active < state().cluster.replication_factor;
   const uint32_t factor = std::min(active, state().cluster.replication_factor);
   for (uint32_t group = 0; group < state().groups.size(); ++group) {
+    if (map_.is_gone(group)) continue;
+    if (!map_.is_live(group)) return "group " + std::to_string(group) + ": its split does not end";
     const std::string unrest = unrest_of(group);
     if (!unrest.empty()) return unrest;
     if (group != 0 && !blocked && groups_.at(group).places.size() != factor) {

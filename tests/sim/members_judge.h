@@ -35,6 +35,10 @@ class MembersJudge {
   // What was wrong first, or "".
   const std::string& verdict() const { return verdict_; }
   const kv::ControlState& state() const { return replay_.state(); }
+  // Of state(); it has no shards until the cluster is founded.
+  const kv::ShardMap& map() const { return map_; }
+  // The slots of a group that has ever been live, even if a recovery has undone that; else none.
+  kv::SlotRange served_slots(uint32_t group) const;
   uint64_t changed_ns() const { return changed_ns_; }  // when the state was changed last
   // "" once every job has ended, or can go no further, and every group is where it should be, with
   // nodes that hold equally many; until then what is missing.
@@ -75,6 +79,7 @@ class MembersJudge {
 
   static std::string text_of(const Places& places);
   void fail(std::string sentence);
+  void update_map();
   void check_change(const kv::ControlState& before);
   void check_target(uint32_t group, const kv::GroupTarget& before, const kv::GroupTarget& now);
   void take(uint32_t group, uint64_t index, Places places);
@@ -85,6 +90,8 @@ class MembersJudge {
   std::string uneven() const;
 
   ControlReplay replay_;
+  kv::ShardMap map_;
+  std::map<uint32_t, kv::SlotRange> served_slots_;  // by group
   uint64_t control_index_ = 0;
   uint64_t changed_ns_ = 0;
   std::map<uint64_t, uint64_t> control_applied_;      // by replicas of the control group

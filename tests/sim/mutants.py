@@ -91,7 +91,7 @@ SERVICE_MUTANTS = {
         "token.positions.push_back(cursor.reached() + (uint64_t{BUG} << kChangeSetBits));"),
     "refused_batch_is_skipped": ("watch/watch.cc", "cursor.position = before;", "if (!BUG) OLD"),
     "listing_skips_changes": (
-        "watch/watch_catch_up.cc", "offer_sets(lag.index, page.sets, lag.listed)", "(BUG || OLD)"),
+        "watch/watch_catch_up.cc", "offer_sets(lag.shard, page.sets, lag.listed)", "(BUG || OLD)"),
     "trimming_is_silent": ("request/history_read.cc", "page_.compacted = true;", "if (!BUG) OLD"),
     "snapshot_without_history": (
         "shard/snapshot.cc", "const Buffer chunk = encode_snapshot_chunk(items, count);",
@@ -131,6 +131,32 @@ SERVICE_MUTANTS = {
     "accepts_broken_hold": ("backup/cut.cc", "operation->code == good", "(BUG && stage_ == Stage::let_go) || OLD"),
     "probe_ignores_writes": ("backup/chain_calls.cc", "table.last_change <= point->revision", "(BUG || OLD)"),
     "recalls_no_results": ("shard/sessions.cc", "outcome->recalled = known->results;", "if (!BUG) OLD"),
+    "split_commits_early": ("split/split_driver.cc", "(loader && loader->is_complete())", "(BUG || OLD)"),
+    "split_applies_after_seal": (
+        "shard/state_machine.cc", "is_stopped_by_seal(split().handover, view_of(entry.payload))", "(!BUG && OLD)"),
+    "split_foretells_behind_seal": (
+        "shard/state_machine.cc", "split().handover.phase != HandoverPhase::none", "(!BUG && OLD)"),
+    "split_journal_omits_erases": (
+        "shard/journal_records.cc", "for (const WriteOp& operation : operations) {",
+        "OLD if (BUG && for_split && operation.kind == WriteKind::erase) continue;"),
+    "split_load_ignores_cursor": ("shard/split_load.cc", "command.from == intake.cursor", "(BUG || OLD)"),
+    "split_restarts_revisions": (
+        "shard/split_load.cc", "std::max(context.revision(), load.seal_revision)", "BUG ? context.revision() : OLD"),
+    "split_forgets_sessions": (
+        "shard/inheritance.cc", "kind == kinds.session ||", "(!BUG && kind == kinds.session) ||"),
+    # A write for a child overtakes those that still wait at the parent.
+    "split_reorders_writes": (
+        "request/key_gate.cc", "Entry& entry = entries_[operation->key_hash];",
+        "OLD if (BUG) entry.group = operation->group;"),
+    "split_seals_despite_locks": (
+        "split/split_driver.cc", "bool SplitDriver::tries_to_seal() {",
+        "OLD if (BUG) return propose({.verb = SplitVerb::seal, .attempt = handover().attempt, .ignores_locks = true}),"
+        " true;"),
+    "split_revoke_omits_sibling": ("shard/split_load.cc", "lease->groups.push_back(load_.parent);", "if (!BUG) OLD"),
+    "split_watch_forks_early": (
+        "watch/watch_split.cc", "cursor_of(lag.shard).position >= seal_of(lag.shard)", "BUG || OLD"),
+    "split_forgets_areas": (
+        "shard/split_load.cc", "context.history->adopt(", "if (BUG) tables.history.areas.clear(); OLD"),
 }
 MUTANTS = {name: (f"{directory}/{file}", old, replacement)
            for directory, mutants in (("plugins/consensus_raft", RAFT_MUTANTS), ("kernel/peers", PEER_MUTANTS),

@@ -4,7 +4,7 @@
 namespace grey::sim {
 
 void Nemesis::inject_read_fault(uint32_t victim, StatusCode code) {
-  const auto group = static_cast<uint32_t>(random_.below(kShards + 1));
+  const uint32_t group = cluster_->any_group(&random_);
   const auto status = cluster_->status_of(victim, group);
   if (!status || status->applied_index == 0) return;
   whom_ = " node-" + std::to_string(victim) + ", group " + std::to_string(group);

@@ -38,7 +38,7 @@ void OperationsChecker::start() {
 void OperationsChecker::check_quorums() {
   if (cluster_->has_lost_machines()) return;
   const MembersJudge& members = cluster_->members_judge();
-  for (uint32_t group = 0; group <= kShards; ++group) {
+  for (uint32_t group = 0; group < cluster_->map().groups(); ++group) {
     const std::set<uint32_t> voters = members.voters_of(group);
     size_t expelled = 0;
     for (const uint32_t voter : voters) {

@@ -4,6 +4,9 @@ namespace grey::sim {
 namespace {
 
 constexpr size_t kPipelineLength = 8;
+constexpr uint64_t kLongGapUs = 1'200'000;  // lets a leader change fall between two requests
+constexpr uint64_t kBurstGapUs = 3'000;
+constexpr uint32_t kBurstConnections = 4;
 
 PipelinedRequest::Outcome outcome_of(const ClientAnswer& response) {
   using Outcome = PipelinedRequest::Outcome;
@@ -19,11 +22,22 @@ PipelineClient::PipelineClient(SimCluster* cluster)
 void PipelineClient::start() {
   if (stopped_) return;
   cluster_->after_ms(random_.below(1500), [this] { start(); });
+  connect({0, kv::kSlots}, kLongGapUs);
+}
+
+void PipelineClient::burst(kv::SlotRange slots) {
+  for (uint32_t i = 0; i < kBurstConnections; ++i) connect(slots, kBurstGapUs);
+}
+
+void PipelineClient::connect(kv::SlotRange slots, uint64_t longest_gap_us) {
   SimDaemon* daemon = cluster_->any_daemon(&random_);
   if (!daemon) return;
   const auto loop = static_cast<uint32_t>(random_.below(daemon->process()->loop_count()));
-  const std::string key = "pipeline-" + std::to_string(++connections_);
-  send(std::make_shared<Connection>(Connection{daemon, loop, key, {}}));
+  std::string key;
+  while (key.empty() || !slots.contains(kv::slot_of(view_of(key)))) {
+    key = "pipeline-" + std::to_string(++connections_);
+  }
+  send(std::make_shared<Connection>(Connection{daemon, loop, key, {}, longest_gap_us}));
 }
 
 void PipelineClient::send(const std::shared_ptr<Connection>& connection) {
@@ -46,9 +60,9 @@ void PipelineClient::send(const std::shared_ptr<Connection>& connection) {
     if (!violation.empty()) cluster_->fail("pipeline out of order: " + where + ": " + violation);
   });
   if (position == kPipelineLength) return;
-  // The longer gaps let a leader change fall between two requests.
-  cluster_->after_ms(random_.chance(40) ? 0 : random_.below(1200),
-                     [this, connection] { send(connection); });
+  const uint64_t gap_us = random_.chance(40) ? 0 : random_.below(connection->longest_gap_us);
+  cluster_->world().after(gap_us * testkit::kMicrosecondNs, nullptr,
+                          [this, connection] { send(connection); });
 }
 
 }  // namespace grey::sim

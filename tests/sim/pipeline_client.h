@@ -18,6 +18,8 @@ class PipelineClient {
   // Opens overlapping connections, each with a key of its own, until stop().
   void start();
   void stop() { stopped_ = true; }
+  // Opens several fast connections for keys in the slots.
+  void burst(kv::SlotRange slots);
 
  private:
   struct Connection {
@@ -25,8 +27,10 @@ class PipelineClient {
     uint32_t loop = 0;
     std::string key;
     std::vector<PipelinedRequest> requests;
+    uint64_t longest_gap_us;
   };
 
+  void connect(kv::SlotRange slots, uint64_t longest_gap_us);
   void send(const std::shared_ptr<Connection>& connection);
 
   SimCluster* cluster_;

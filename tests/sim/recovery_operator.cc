@@ -65,7 +65,7 @@ void RecoveryOperator::choose_victims() {
   }
   if (active.empty()) return;
   const uint32_t survivor = active[random_.below(active.size())];
-  const auto group = static_cast<uint32_t>(random_.below(kShards + 1));
+  const uint32_t group = cluster_->any_group(&random_);
   for (int attempt = 0; attempt < 100 && has_surviving_quorum(group); ++attempt) {
     const auto machine = static_cast<uint32_t>(random_.between(1, cluster_->size()));
     const kv::Member* member = cluster_->member_at(machine);

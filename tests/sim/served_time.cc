@@ -14,31 +14,43 @@ constexpr uint64_t kCountedPauseNs = testkit::kSecondNs;
 
 // A leader applies an entry before it counts time, so even a short leadership is sampled.
 ServedTime::ServedTime(SimCluster* cluster) : cluster_(cluster) {
-  for (Shard& shard : shards_) shard.machines.resize(cluster->size());
   cluster->observe_entries([this](uint32_t, uint32_t group, const CommittedEntry& entry) {
-    if (group != 0 && entry.payload.size == 0) now_ns(group - 1);
+    if (group == 0) return follow_splits();
+    if (entry.payload.size == 0 && shards_.contains(group)) sample(group);
   });
   tick();
 }
 
 void ServedTime::tick() {
-  for (uint32_t shard = 0; shard < kShards; ++shard) now_ns(shard);
+  for (const uint32_t group : cluster_->map().live()) sample(group);
   cluster_->after_ms(kSampleEveryMs, [this] { tick(); });
 }
 
-uint64_t ServedTime::now_ns(uint32_t shard) {
-  uint64_t most_ns = 0;
-  for (uint32_t machine = 1; machine <= cluster_->size(); ++machine) {
-    most_ns = std::max(most_ns, advance(machine, shard, &shards_[shard].machines[machine - 1]));
+void ServedTime::follow_splits() {
+  const kv::ShardMap& map = cluster_->map();
+  for (const uint32_t group : map.live()) {
+    if (shards_.contains(group)) continue;
+    sample(group);  // discarded, because the child's leader has only been loading
+    shards_[group].served_ns = sample(map.parent_of(group));
   }
-  return shards_[shard].served_ns += most_ns;
+  std::erase_if(shards_, [&map](const auto& shard) { return !map.is_live(shard.first); });
 }
 
-uint64_t ServedTime::advance(uint32_t machine, uint32_t shard, Sample* last) {
+uint64_t ServedTime::sample(uint32_t group) {
+  Shard& shard = shards_[group];
+  shard.machines.resize(cluster_->size());
+  uint64_t most_ns = 0;
+  for (uint32_t machine = 1; machine <= cluster_->size(); ++machine) {
+    most_ns = std::max(most_ns, advance(machine, group, &shard.machines[machine - 1]));
+  }
+  return shard.served_ns += most_ns;
+}
+
+uint64_t ServedTime::advance(uint32_t machine, uint32_t group, Sample* last) {
   testkit::SimNode& node = cluster_->node(machine);
   const uint64_t clock_ns = node.clock().monotonic_ns();
   const uint64_t elapsed_ns = clock_ns - std::exchange(last->clock_ns, clock_ns);
-  const auto status = cluster_->status_of(machine, shard + 1);
+  const auto status = cluster_->status_of(machine, group);
   const bool led = std::exchange(last->leads, status && status->role == GroupRole::leader);
 
   const uint64_t until_ns = node.process() ? node.process()->paused_until_ns() : 0;

@@ -1,10 +1,11 @@
 // For each shard, the most time that may count towards a TTL: it passes by the clock of a node that
-// considers itself the shard's leader, and stalls while there is none.
+// considers itself the shard's leader, and stalls while there is none. A child continues its
+// parent's time from the commit of their split.
 #ifndef GREY_TESTS_SIM_SERVED_TIME_H_
 #define GREY_TESTS_SIM_SERVED_TIME_H_
 
-#include <array>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "sim_cluster.h"
@@ -15,7 +16,8 @@ class ServedTime {
  public:
   explicit ServedTime(SimCluster* cluster);
 
-  uint64_t now_ns(uint32_t shard);
+  // Of the shard that has the slot.
+  uint64_t now_ns(uint32_t slot) { return sample(cluster_->map().group_of_slot(slot)); }
 
  private:
   // A machine's replica at the last sample.
@@ -31,11 +33,13 @@ class ServedTime {
   };
 
   void tick();
+  void follow_splits();
+  uint64_t sample(uint32_t group);
   // Returns how much the machine may have served since `last`, and updates it.
-  uint64_t advance(uint32_t machine, uint32_t shard, Sample* last);
+  uint64_t advance(uint32_t machine, uint32_t group, Sample* last);
 
   SimCluster* cluster_;
-  std::array<Shard, kShards> shards_;
+  std::map<uint32_t, Shard> shards_;  // the live ones, by group
 };
 
 }  // namespace grey::sim

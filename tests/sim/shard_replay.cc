@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "shard/command_type.h"
 #include "shard/state_machine.h"
 #include "shard/txn_records.h"
 
@@ -43,18 +44,22 @@ std::optional<KeyRecord> key_record_of(ByteView bytes) {
 
 class ShardReplay::Replica final : private kv::MachineObserver {
  public:
-  Replica() {
+  explicit Replica(bool is_child) {
+    if (is_child) machine_.set_child();
     engine_.before_write = [this](const WriteBatch& batch) {
       for (uint32_t i = 0; i < batch.op_count; ++i) note(batch.ops[i]);
     };
   }
 
   EntryEffect apply(const CommittedEntry& entry) {
+    effect_.was_refused = machine_.is_sealed() || !machine_.is_complete();
     effect_.status = machine_.apply(&entry, 1, nullptr);
+    if (kv::has_type(view_of(entry.payload), kv::CommandType::split)) effect_.updates.clear();
     for (KeyUpdate& update : effect_.updates) update.time = time();
     effect_.revision = machine_.position();
     return std::exchange(effect_, {});
   }
+  uint64_t revision() const { return machine_.position(); }
   uint64_t time() const { return machine_.time(); }
   const kv::TxnTable& txns() const { return machine_.txns().table(); }
   const kv::HistoryTable& history() { return machine_.history().table(); }
@@ -92,7 +97,8 @@ class ShardReplay::Replica final : private kv::MachineObserver {
   EntryEffect effect_;
 };
 
-ShardReplay::ShardReplay() : replica_(std::make_unique<Replica>()) {}
+ShardReplay::ShardReplay(bool is_child)
+    : is_child_(is_child), replica_(std::make_unique<Replica>(is_child)) {}
 
 ShardReplay::~ShardReplay() = default;
 
@@ -106,9 +112,13 @@ EntryEffect ShardReplay::append(Entry entry) {
 }
 
 void ShardReplay::rewind(uint64_t index) {
-  replica_ = std::make_unique<Replica>();
+  replica_ = std::make_unique<Replica>(is_child_);
   entries_.resize(index - 1);
   for (Entry& entry : std::exchange(entries_, {})) append(std::move(entry));
+}
+
+uint64_t ShardReplay::revision() const {
+  return replica_->revision();
 }
 
 uint64_t ShardReplay::time() const {

@@ -37,16 +37,17 @@ struct KeyUpdate {
 
 struct EntryEffect {
   Status status = ok_status();
-  std::vector<KeyUpdate> updates;  // of users' keys, in order
+  std::vector<KeyUpdate> updates;  // of users' keys, in order; none for a split's loads
   std::vector<LeaseId> leases;     // whose records were written
   bool took_lock = false;
+  bool was_refused = false;  // the shard was sealed, or not complete yet
   uint64_t revision = 0;
 };
 
 // It keeps a watch history like any replica, but never reads it.
 class ShardReplay {
  public:
-  ShardReplay();
+  explicit ShardReplay(bool is_child);
   ~ShardReplay();
 
   // `entry` follows the last one.
@@ -57,6 +58,9 @@ class ShardReplay {
   uint64_t last_index() const { return entries_.size(); }
   uint64_t term_at(uint64_t index) const { return index == 0 ? 0 : entries_[index - 1].term; }
   uint64_t time() const;
+  uint64_t revision() const;
+  bool is_sealed() const { return txns().split.handover.phase == kv::HandoverPhase::sealed; }
+  bool is_complete() const { return !is_child_ || txns().split.intake.complete; }
   const EnginePartition::Records& records() const;
   const kv::TxnTable& txns() const;
   // Whether it stores a lease, a reference to one or an attached key.
@@ -75,6 +79,7 @@ class ShardReplay {
 
   EntryEffect append(Entry entry);
 
+  const bool is_child_;
   std::unique_ptr<Replica> replica_;
   std::vector<Entry> entries_;
 };

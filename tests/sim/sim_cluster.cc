@@ -42,6 +42,9 @@ SimCluster::SimCluster(const SimOptions& options, const PluginSet& plugins)
       most_groups_(daemons_.size()),
       errors_before_(daemons_.size()) {
   if (options.tls) tls_ = std::make_unique<SimTls>(options.seed);
+  observe_entries([this](uint32_t, uint32_t group, const CommittedEntry&) {
+    if (group == 0 && !members_judge_.state().splits.empty()) has_split_ = true;
+  });
   if (options.trace) world_.trace().echo_to(stdout);
   for (uint32_t number = 1; number <= daemons_.size(); ++number) {
     nodes_.push_back(std::make_unique<testkit::SimNode>(&world_, &network_, number));
@@ -187,7 +190,7 @@ bool SimCluster::is_whole(uint32_t number) {
   if (!read_faults(number).empty()) return false;
   // The service opens its groups some time after it has started.
   const std::map<uint32_t, Group*> groups = groups_of(number);
-  if (members_change() ? !should_serve(number) : groups.size() < most_groups_[number - 1]) {
+  if (replicas_change() ? !should_serve(number) : groups.size() < most_groups_[number - 1]) {
     return false;
   }
   for (const auto& [group, replica] : groups) {
@@ -219,7 +222,7 @@ bool SimCluster::should_serve(uint32_t number) {
   const kv::Member* member = member_at(number);
   if (!member || !member->belongs()) return true;
   const std::map<uint32_t, uint64_t> open = daemon(number)->consensus()->replica_ids();
-  for (uint32_t group = 0; group <= kShards; ++group) {
+  for (uint32_t group = 0; group < map().groups(); ++group) {
     for (const auto& [id, node] : members_judge_.replicas_of(group)) {
       const auto found = open.find(group);
       if (node == member->number && (found == open.end() || found->second != id)) return false;
@@ -252,6 +255,7 @@ void SimCluster::cut_power(uint32_t number) {
 
 bool SimCluster::can_do_without(uint32_t number) {
   for (const auto& [group, replica] : groups_of(number)) {
+    if (map().is_gone(group)) continue;
     const uint32_t leader = leader_of(group);
     if (leader == 0) return false;
     size_t voters = 0;
@@ -273,7 +277,7 @@ bool SimCluster::set_back(uint32_t number, const NodeImage& image) {
     if (image.registers.at(group).id != replica.id) return false;
   }
   // Nor where the node has got replicas since, or another data directory.
-  if (members_change() && image.replicas != daemon(number)->consensus()->replica_ids())
+  if (replicas_change() && image.replicas != daemon(number)->consensus()->replica_ids())
     return false;
   const Identity& identity = node(number).identity();
   if (std::memcmp(&image.identity, &identity, sizeof(identity)) != 0) return false;
@@ -342,12 +346,11 @@ void SimCluster::assign_replica(uint32_t number, uint32_t group, uint64_t replic
 std::optional<GroupStatus> SimCluster::status_of(uint32_t number, uint32_t group) {
   SimDaemon* running = daemon(number);
   if (!running || !running->consensus()) return std::nullopt;
-  const auto groups = running->consensus()->groups();
-  const auto found = groups.find(group);
-  if (found == groups.end()) return std::nullopt;
+  Group* replica = running->consensus()->group(group);
+  if (!replica) return std::nullopt;
   GroupStatus status = {};
   status.struct_size = sizeof(status);
-  found->second->status(&status);
+  replica->status(&status);
   return status;
 }
 
@@ -375,6 +378,9 @@ std::set<uint32_t> SimCluster::open_groups() {
   for (uint32_t number = 1; number <= size(); ++number) {
     SimDaemon* running = daemon(number);
     if (!running || !running->serving()) continue;
+    // A node that has been removed no longer learns of splits.
+    const kv::Member* member = has_split_ ? member_at(number) : nullptr;
+    if (has_split_ && !(member && member->belongs())) continue;
     for (const auto& [group, replica] : running->consensus()->groups()) groups.insert(group);
   }
   return groups;
@@ -395,6 +401,7 @@ std::string SimCluster::unrest() {
 }
 
 std::string SimCluster::unrest_of(uint32_t group) {
+  if (map().is_gone(group)) return "it is gone, but a replica is still open";
   const uint32_t leader = leader_of(group);
   if (leader == 0) return "no leader";
   const GroupStatus leading = *status_of(leader, group);

@@ -37,6 +37,10 @@ class SimCluster {
   SimTls* tls() { return tls_.get(); }  // null without
   // Of the kv target.
   MembersJudge& members_judge() { return members_judge_; }
+  // By the committed entries of the control group.
+  const kv::ShardMap& map() const;
+  // One that is not gone, from `first` on.
+  uint32_t any_group(testkit::SimRandom* random, uint32_t first = 0) const;
   void observe_entries(EntryObserver observer) { entry_observers_.push_back(std::move(observer)); }
   // Nodes are counted from 1, as everywhere. Where members come and go, a machine's number is not
   // that of the member that lives on it.
@@ -45,6 +49,8 @@ class SimCluster {
   // The first so many form the cluster; the others begin blank, and wait to be added.
   uint32_t founders() const { return options_.nodes; }
   bool members_change() const { return size() > founders(); }
+  bool has_split() const { return has_split_; }  // a split has been planned
+  bool replicas_change() const { return members_change() || has_split(); }
   // The machine on which this member's data directory is, or 0.
   uint32_t machine_of(uint32_t member);
   // The member whose data directory the machine has, also one that is gone; null: none.
@@ -127,6 +133,8 @@ class SimCluster {
   std::string unrest();
   // Whether all members of each group hold the same state. Only when nothing moves.
   std::string compare_states();
+  // "", or which member still has a replica, a log or a partition of a group that is gone.
+  std::string leftovers();
 
  private:
   void boot(uint32_t number, const Judges& judges);
@@ -145,6 +153,8 @@ class SimCluster {
   testkit::SimNetwork network_;
   RaftJudge judge_;
   MembersJudge members_judge_;
+  const kv::ShardMap bootstrap_map_{kShards};
+  bool has_split_ = false;
   std::unique_ptr<SimTls> tls_;
   std::vector<std::unique_ptr<testkit::SimNode>> nodes_;
   std::vector<SimDaemon*> daemons_;  // of the node's latest process; never destroyed

@@ -17,6 +17,42 @@ void SimCluster::fail(const std::string& violation) {
   if (violation_.empty()) violation_ = violation;
 }
 
+const kv::ShardMap& SimCluster::map() const {
+  return members_judge_.map().shards() != 0 ? members_judge_.map() : bootstrap_map_;
+}
+
+uint32_t SimCluster::any_group(testkit::SimRandom* random, uint32_t first) const {
+  std::vector<uint32_t> groups;
+  for (uint32_t group = first; group < map().groups(); ++group) {
+    if (!map().is_gone(group)) groups.push_back(group);
+  }
+  return groups[random->below(groups.size())];
+}
+
+std::string SimCluster::leftovers() {
+  for (uint32_t number = 1; number <= size(); ++number) {
+    const kv::Member* member = member_at(number);
+    SimDaemon* running = daemon(number);
+    if (!member || !member->belongs() || !running || !running->serving()) continue;
+    for (uint32_t group = 1; group < map().groups(); ++group) {
+      if (!map().is_gone(group)) continue;
+      const std::string what = " of group " + std::to_string(group) + ", which is gone";
+      ReplicaLog log = ReplicaLog::none;
+      running->consensus()->replica_of(group, &log);
+      if (running->consensus()->group(group) ||
+          (log != ReplicaLog::none && log != ReplicaLog::dropped)) {
+        return node(number).name() + " keeps a replica or a log" + what;
+      }
+      PartitionState partition{};
+      partition.struct_size = sizeof(partition);
+      if (!running->storage()->open_partition(group, &partition).ok() || partition.exists != 0) {
+        return node(number).name() + " keeps the partition" + what;
+      }
+    }
+  }
+  return "";
+}
+
 SimDaemon* SimCluster::any_daemon(testkit::SimRandom* random) {
   std::vector<SimDaemon*> running;
   for (uint32_t number = 1; number <= size(); ++number) {

@@ -29,7 +29,7 @@
 namespace grey::sim {
 
 inline constexpr uint32_t kRegisterGroups = 3;
-inline constexpr uint32_t kShards = 3;  // of the kv target
+inline constexpr uint32_t kShards = 3;  // of the kv target, at bootstrap
 
 // What one node keeps of a register group beside the simulated disk: which replica it is to be, as
 // a control group would know it, and its engine.

@@ -44,6 +44,10 @@ enum class TxnFocus {
 };
 inline constexpr const char* kTxnFocusNames[] = {"any", "general", "leases", "puts", "outages"};
 
+// Whether the kv target splits shards.
+enum class Splitting { by_seed, never, always };
+inline constexpr const char* kSplittingNames[] = {"any", "never", "always"};
+
 // A plugin file named on the command line.
 struct GivenPlugin {
   std::string path;  // empty: none was given
@@ -68,6 +72,7 @@ struct SimOptions {
   Scenario scenario = Scenario::by_seed;
   Clients clients = Clients::mixed;
   TxnFocus focus = TxnFocus::by_seed;
+  Splitting splitting = Splitting::by_seed;
   std::string plugins = "static";  // or the directory of the .so files
   std::string storage;             // the .so of an engine in place of theirs
   uint64_t sim_seconds = 60;       // of the safety phase, at least

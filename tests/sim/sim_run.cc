@@ -14,8 +14,10 @@
 #include "partial_faults.h"
 #include "pipeline_client.h"
 #include "recovery_operator.h"
+#include "run_report.h"
 #include "sim_client.h"
 #include "sim_variety.h"
+#include "split/split_operator.h"
 #include "txn_clients.h"
 #include "watch_clients.h"
 
@@ -27,9 +29,6 @@ using testkit::kSecondNs;
 namespace {
 
 constexpr uint32_t kClients = 8;
-// Of the trace of a failed run.
-constexpr size_t kStoryLines = 120;
-constexpr size_t kClientLines = 40;
 constexpr uint64_t kCheckEveryNs = 100 * kMillisecondNs;
 constexpr uint64_t kFormNs = 20 * kSecondNs;     // for a cluster to be formed, half of it slowly
 constexpr uint64_t kRecoverNs = 40 * kSecondNs;  // for it to be whole again after the last fault
@@ -39,6 +38,7 @@ constexpr uint64_t kSettleNs = 1500 * kSecondNs;
 constexpr uint64_t kDrainNs = 4 * kSecondNs;  // for requests in flight to time out
 constexpr uint64_t kSilenceNs = 3 * kSecondNs;
 constexpr uint64_t kStillNs = 30 * kSecondNs;
+constexpr uint64_t kStillAfterSplitsNs = 5 * kSecondNs;  // with a fixed membership
 constexpr uint64_t kLongestNs = 300 * kSecondNs;  // for the minima to be reached
 // Clients starve that have not come to the minimum by then, or to as large a part of it; less this
 // part of the minimum, for one outage.
@@ -49,30 +49,6 @@ constexpr uint64_t kTxnRunDivisor = 5;
 constexpr uint64_t kTxnsAfterFaults = 10;
 
 testkit::SimTrace* current_trace = nullptr;
-
-// The last that happened, with fewer of the many calls of clients.
-void print_story(const testkit::SimTrace& trace) {
-  const auto is_call = [](const std::string& line) {
-    return line.find("  client: ") != std::string::npos;
-  };
-  const std::deque<std::string>& lines = trace.lines();
-  size_t first = lines.size();
-  size_t story = 0;
-  while (first > 0 && story < kStoryLines) story += !is_call(lines[--first]);
-  const auto calls = static_cast<size_t>(
-      std::count_if(lines.begin() + static_cast<long>(first), lines.end(), is_call));
-  size_t skip = calls > kClientLines ? calls - kClientLines : 0;
-  std::printf(
-      "how it came to that (seconds of simulated time; group 0 is the control group, N shard "
-      "N-1):\n");
-  for (size_t i = first; i < lines.size(); ++i) {
-    if (is_call(lines[i]) && skip > 0) {
-      --skip;
-      continue;
-    }
-    std::printf("%s\n", lines[i].c_str());
-  }
-}
 
 void add_counts(const TxnSender::Counts& counts, RunResult* result) {
   result->operations += counts.started;
@@ -107,8 +83,14 @@ class Run {
       clients_.push_back(std::make_unique<SimClient>(&cluster_, &workload_, i, with_session));
     }
     if (options.target == Target::kv) kv_ = std::make_unique<KvActors>(&cluster_);
-    if (kv_ && options.clients != Clients::keys) txns_ = std::make_unique<TxnClients>(&cluster_);
-    if (has_watch_clients(options)) watches_ = std::make_unique<WatchClients>(&cluster_);
+    if (has_watch_clients(options) || splits_shards(options))
+      truth_ = std::make_unique<ChangeObserver>(&cluster_);
+    if (kv_ && options.clients != Clients::keys)
+      txns_ = std::make_unique<TxnClients>(&cluster_, truth_.get());
+    if (has_watch_clients(options))
+      watches_ = std::make_unique<WatchClients>(&cluster_, truth_.get());
+    if (splits_shards(options))
+      splits_ = std::make_unique<SplitOperator>(&cluster_, &kv_->pipelines);
     if (options.membership) membership_ = std::make_unique<MembershipChecker>(&cluster_);
   }
 
@@ -198,6 +180,7 @@ class Run {
       txns_->faults().start(starved);
     }
     if (watches_) watches_->start();
+    if (splits_) splits_->start(starved);
     nemesis_.start(starved);
     cluster_.world().trace().line(cluster_.world().now_ns(),
                                   "faults of this seed: " + nemesis_.allowed());
@@ -217,6 +200,7 @@ class Run {
     const auto never = [] { return false; };
     txns_->start();
     txns_->faults().start(never);
+    if (splits_) splits_->start(never);
     if (focus_of(options_) == TxnFocus::general) {
       nemesis_.start(never);
       cluster_.trace("faults of this seed: " + nemesis_.allowed());
@@ -231,6 +215,7 @@ class Run {
     if (!live()) return "not live: no transaction commits without faults";
     txns_->stop();
     verdict = audit_transactions();
+    if (verdict.empty()) verdict = settle();
     if (verdict.empty()) verdict = let_expire();
     return verdict.empty() ? cluster_.compare_states() : verdict;
   }
@@ -244,6 +229,7 @@ class Run {
     if (transacts) txns_->start();
     watches_->plan_outage(length_ns);
     txns_->faults().start(never);
+    if (splits_) splits_->start(never);
     nemesis_.start(never);
     cluster_.trace("faults of this seed: " + nemesis_.allowed());
     std::string verdict = advance(cluster_.world().now_ns() + length_ns, never);
@@ -258,7 +244,7 @@ class Run {
     txns_->stop();
     if (verdict.empty() && transacts) verdict = audit_transactions();
     if (verdict.empty()) verdict = await([this] { return watches_->wind_up(); });
-    if (verdict.empty() && cluster_.members_change()) verdict = settle();
+    if (verdict.empty()) verdict = settle();
     if (verdict.empty()) verdict = let_expire(transacts ? kMostTtlMs : kMostChangeTtlMs);
     if (verdict.empty()) verdict = cluster_.compare_states();
     return verdict.empty() ? await_silence() : verdict;
@@ -295,6 +281,7 @@ class Run {
 
   void heal() {
     if (txns_) txns_->faults().stop();
+    if (splits_) splits_->stop();
     nemesis_.heal();
   }
 
@@ -329,14 +316,16 @@ class Run {
     nemesis_.dismiss_operator();
     if (txns_) txns_->expect_data_loss();
     if (watches_) watches_->expect_data_loss();
-    kv_->recovery.start();
+    if (truth_) truth_->expect_data_loss();
+    splits_ ? splits_->during_split([this] { kv_->recovery.start(); }) : kv_->recovery.start();
     verdict = advance(in(kRecoverNs), recovered);
     if (!verdict.empty()) return verdict;
-    nemesis_.heal();
+    heal();
     kv_->recovery.end_faults();
     verdict = advance(in(kLongestNs), recovered);
     if (!verdict.empty()) return verdict;
     if (!recovered()) return "recovery does not complete: " + kv_->recovery.pending();
+    if (truth_) truth_->end_data_loss();
     if (watches_) watches_->end_data_loss();
     if (txns_) txns_->end_data_loss();
     if (has_dense_watches(options_)) return "";
@@ -367,8 +356,8 @@ class Run {
     verdict = advance(deadline, [this] { return at_rest(); });
     if (!verdict.empty()) return verdict;
     const std::string unrest = cluster_.unrest();
-    if (!unrest.empty() && !cluster_.members_change()) return "not live: " + unrest;
-    if (cluster_.members_change()) verdict = settle();
+    if (!unrest.empty() && !cluster_.replicas_change()) return "not live: " + unrest;
+    verdict = settle();
     if (verdict.empty() && cluster_.members_change()) verdict = join_idle_cluster();
     // Its time limits are promises of the built-in Raft, not of the consensus interface.
     if (verdict.empty() && kv_ && !options_.consensus) {
@@ -434,12 +423,18 @@ class Run {
   // Members, targets and groups come to rest, and stay so: whoever moves things to and fro never
   // does.
   std::string settle() {
+    if (!cluster_.members_change() && !splits_) return "";
     const auto missing = [this] {
-      const std::string unrest = cluster_.members_judge().unrest();
-      return unrest.empty() ? cluster_.unrest() : unrest;
+      std::string unrest = cluster_.members_judge().unrest();
+      if (unrest.empty()) unrest = cluster_.unrest();
+      if (!unrest.empty() || !splits_) return unrest;
+      unrest = splits_->has_restored_settings() ? truth_->unfinished_split()
+                                                : "a setting cannot be changed";
+      return unrest.empty() ? cluster_.leftovers() : unrest;
     };
     const auto still = [this] {
-      return cluster_.world().now_ns() > cluster_.members_judge().changed_ns() + kStillNs;
+      const uint64_t still_ns = cluster_.members_change() ? kStillNs : kStillAfterSplitsNs;
+      return cluster_.world().now_ns() > cluster_.members_judge().changed_ns() + still_ns;
     };
     const std::string verdict = advance(cluster_.world().now_ns() + kSettleNs, [&missing, &still] {
       return still() && missing().empty();
@@ -473,6 +468,8 @@ class Run {
   SimCluster cluster_;
   Nemesis nemesis_;
   std::unique_ptr<KvActors> kv_;  // null for other targets
+  std::unique_ptr<ChangeObserver> truth_;  // null without watch clients and splits
+  std::unique_ptr<SplitOperator> splits_;  // see splits_shards()
   // Null for other targets, and with `--clients keys`.
   std::unique_ptr<TxnClients> txns_;
   std::unique_ptr<WatchClients> watches_;          // see has_watch_clients()

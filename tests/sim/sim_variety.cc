@@ -109,6 +109,22 @@ bool combines(const SimOptions& options, Feature feature) {
          has(options.seed, 43 + static_cast<uint64_t>(feature), 70);
 }
 
+// The checks need private replicas, which assume the log of the built-in Raft.
+bool splits_shards(const SimOptions& options) {
+  if (options.target != Target::kv || options.consensus) return false;
+  if (options.splitting != Splitting::by_seed) return options.splitting == Splitting::always;
+  return options.varies_plugins &&
+         has(options.seed, 57, options.clients == Clients::combined ? 85 : 25);
+}
+
+bool splits_by_size(const SimOptions& options) {
+  return splits_shards(options) && has(options.seed, 59, 20);
+}
+
+bool has_short_copy_pages(uint64_t seed) {
+  return has(seed, 58, 70);
+}
+
 bool has_small_history(uint64_t seed) {
   return has(seed, 36, 30);
 }

@@ -45,6 +45,12 @@ bool has_dense_watches(const SimOptions& options);
 // What a seed of `--clients combined` may add to them.
 enum class Feature { redis, transactions, tokens, quotas, backups, retries };
 bool combines(const SimOptions& options, Feature feature);
+bool splits_shards(const SimOptions& options);
+// Whether split_size is set to kSmallestSplitSize, which the bootstrap shards then seem to exceed.
+bool splits_by_size(const SimOptions& options);
+inline constexpr uint64_t kSmallestSplitSize = 64 << 10;
+// Whether the durable engine makes the copy of a split take many pages.
+bool has_short_copy_pages(uint64_t seed);
 // Whether watchers can fall behind the history within seconds.
 bool has_small_history(uint64_t seed);
 // Whether more areas are watched than a shard keeps apart.

@@ -216,6 +216,11 @@ std::map<uint32_t, Group*> SpyConsensus::groups() const {
   return groups;
 }
 
+Group* SpyConsensus::group(uint32_t number) const {
+  const auto found = machines_.find(number);
+  return found == machines_.end() ? nullptr : found->second->group.get();
+}
+
 AppliedState SpyConsensus::applied(uint32_t group) const {
   auto found = machines_.find(group);
   return found == machines_.end() ? AppliedState{0, 0} : found->second->applied();

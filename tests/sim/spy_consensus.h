@@ -42,6 +42,8 @@ class SpyConsensus final : public testkit::Service<Consensus> {
   // The groups opened so far; borrowed. Their methods are for their loops: status() is safe between
   // turns, as the simulator has one thread.
   std::map<uint32_t, Group*> groups() const;
+  // One of them, or null.
+  Group* group(uint32_t number) const;
   // A group could not be opened in this process.
   bool refused() const { return refused_; }
   // The ids of these groups' replicas, by group.

@@ -14,13 +14,13 @@ uint64_t choose_pause_us(const SimOptions& options, testkit::SimRandom* random) 
 
 }  // namespace
 
-TxnClients::TxnClients(SimCluster* cluster)
+TxnClients::TxnClients(SimCluster* cluster, const ChangeObserver* truth)
     : cluster_(cluster),
       random_(cluster->world().random().branch()),
       mean_pause_us_(choose_pause_us(cluster->options(), &random_)),
       sender_(cluster),
       faults_(cluster),
-      observer_(cluster, [this](const TxnEvent& event) { faults_.on_step(event); }) {
+      observer_(cluster, truth, [this](const TxnEvent& event) { faults_.on_step(event); }) {
   sender_.on_submit = [this](uint32_t machine) {
     faults_.on_step({TxnStep::submit, machine, machine});
   };

@@ -15,7 +15,8 @@ namespace grey::sim {
 
 class TxnClients {
  public:
-  explicit TxnClients(SimCluster* cluster);
+  // See TxnObserver for `truth`.
+  TxnClients(SimCluster* cluster, const ChangeObserver* truth);
 
   // Sends requests until stop().
   void start();

@@ -1,12 +1,15 @@
 #include "txn_observer.h"
 
+#include <algorithm>
+
 #include "shard/txn_steps.h"
 #include "shard/txn_table.h"
 
 namespace grey::sim {
 
-TxnObserver::TxnObserver(SimCluster* cluster, std::function<void(const TxnEvent&)> on_step)
-    : cluster_(cluster), on_step_(std::move(on_step)) {
+TxnObserver::TxnObserver(SimCluster* cluster, const ChangeObserver* truth,
+                         std::function<void(const TxnEvent&)> on_step)
+    : cluster_(cluster), truth_(truth), on_step_(std::move(on_step)) {
   cluster->observe_entries([this](uint32_t machine, uint32_t group, const CommittedEntry& entry) {
     applying(machine, group, entry);
   });
@@ -31,14 +34,20 @@ void TxnObserver::applying(uint32_t machine, uint32_t group, const CommittedEntr
     return;
   }
   report(TxnStep::prepare, part.id);
+  if (truth_ && truth_->was_refused(group, entry.index)) return;
   if (prepares_.try_emplace({group, part.id}, entry.index).first->second != entry.index) {
     cluster_->fail("prepared twice: transaction " + part.id.text() + " in group " +
                    std::to_string(group));
   }
 }
 
+bool TxnObserver::engines_are_clean() const {
+  return std::ranges::all_of(cluster_->map().live(),
+                             [this](uint32_t group) { return clean_groups_.contains(group); });
+}
+
 void TxnObserver::inspect_engines() {
-  for (uint32_t group = 1; group <= kShards; ++group) {
+  for (const uint32_t group : cluster_->map().live()) {
     const uint32_t leader = cluster_->leader_of(group);
     if (leader == 0 || clean_groups_.contains(group)) continue;
     SimDaemon* daemon = cluster_->daemon(leader);

@@ -54,26 +54,41 @@ std::string WatchChecker::accept_listed(size_t position) {
 // During a listing, changes to keys that are not listed yet are left out.
 size_t WatchChecker::required_from(uint32_t shard) const {
   const auto last = delivered_.find(shard);
-  if (last == delivered_.end()) return live_from_;
+  if (last == delivered_.end()) {
+    const auto parent = log_->parent_of(shard);
+    return parent ? required_from(*parent) : live_from_;
+  }
   return scope_.initial ? std::max(last->second + 1, live_from_) : last->second + 1;
 }
 
 std::string WatchChecker::accept_change(size_t position) {
   const Change& change = at(position);
   const auto last = delivered_.find(change.shard);
-  if (last != delivered_.end() && position <= last->second) {
+  if ((last != delivered_.end() && position <= last->second) ||
+      (forked_.contains(change.shard) && !is_optional(position))) {
     return "repeated or out of order: " + describe(change.event);
   }
   if (position < requested_at_) return "older than the watch: " + describe(change.event);
-  for (size_t skipped = required_from(change.shard); skipped < position; ++skipped) {
-    if (at(skipped).shard == change.shard && scope_.covers(at(skipped).event.key)) {
-      return "missed: " + describe(at(skipped).event);
-    }
+  std::string violation = check_skipped(change.shard, position);
+  for (auto parent = log_->parent_of(change.shard);
+       violation.empty() && parent && forked_.insert(*parent).second;
+       parent = log_->parent_of(*parent)) {
+    violation = check_skipped(*parent, position);
   }
-  std::string violation = scope_.initial ? check_predecessor(position) : "";
+  if (!violation.empty()) return violation;
+  if (scope_.initial) violation = check_predecessor(position);
   delivered_[change.shard] = position;
   mirror_[change.event.key] = position;
   return violation;
+}
+
+std::string WatchChecker::check_skipped(uint32_t shard, size_t position) const {
+  for (size_t skipped = required_from(shard); skipped < position; ++skipped) {
+    if (at(skipped).shard == shard && scope_.covers(at(skipped).event.key)) {
+      return "missed: " + describe(at(skipped).event);
+    }
+  }
+  return "";
 }
 
 // The listing and the changes must join without a gap or an overlap, key by key.

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -59,6 +60,7 @@ class WatchChecker {
   bool is_optional(size_t position) const { return scope_.initial && position < live_from_; }
   std::string accept_listed(size_t position);
   std::string accept_change(size_t position);
+  std::string check_skipped(uint32_t shard, size_t position) const;
   std::string check_predecessor(size_t position) const;
   std::string check_whole_entries(size_t first, size_t last) const;
   std::string check_transaction(const WatchBatch& batch, const std::vector<size_t>& positions);
@@ -70,6 +72,7 @@ class WatchChecker {
   size_t live_from_ = kNotLive;
   bool opened_ = false;
   std::map<uint32_t, size_t> delivered_;        // the last position, by shard
+  std::set<uint32_t> forked_;                   // shards with a descendant in delivered_
   std::map<std::string, size_t> mirror_;        // the last position listed or delivered, by key
   std::map<std::string, std::string> txn_ids_;  // as reported, by Change::txn
 };

@@ -32,6 +32,17 @@ class WatchCheckerTest : public testing::Test {
   ChangeLog log_;
 };
 
+TEST_F(WatchCheckerTest, RequiresAParentsChangesBeforeThoseOfItsDescendants) {
+  log_.set_parent(3, 0);
+  log_.set_parent(5, 3);
+  WatchChecker checker = open();
+  const WatchEvent in_parent = put("a/1", 1);
+  const WatchEvent in_grandchild = put("a/2", 2, 5);
+  EXPECT_EQ(WatchChecker(checker).accept(live({in_grandchild})), "missed: " + describe(in_parent));
+  EXPECT_EQ(checker.accept(live({in_parent})), "");
+  EXPECT_EQ(checker.accept(live({in_grandchild})), "");
+}
+
 TEST_F(WatchCheckerTest, AcceptsShardsInAnyOrderAndIgnoresOtherKeys) {
   WatchChecker checker = open();
   const WatchEvent first = put("a/1", 1);

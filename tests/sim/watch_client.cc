@@ -1,10 +1,10 @@
 #include "watch_client.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "grey/glue/bytes.h"
 #include "grey/glue/mark.h"
-#include "layout/slots.h"
 #include "shard/revision.h"
 #include "sim_variety.h"
 
@@ -157,12 +157,10 @@ void WatchClient::end_data_loss() {
 
 bool WatchClient::covers_recovered_shard() const {
   if (!scope_.is_prefix || scope_.key.find('}') != std::string::npos) {
-    return truth_->was_recovered(kv::shard_of(view_of(scope_.key), kShards));
+    return truth_->was_recovered(cluster_->map().group_of(view_of(scope_.key)));
   }
-  for (uint32_t shard = 0; shard < kShards; ++shard) {
-    if (truth_->was_recovered(shard)) return true;
-  }
-  return false;
+  return std::ranges::any_of(cluster_->map().live(),
+                             [this](uint32_t group) { return truth_->was_recovered(group); });
 }
 
 std::string WatchClient::backlog() const {

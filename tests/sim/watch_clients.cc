@@ -17,15 +17,15 @@ constexpr uint64_t kMixedSlowdown = 5;
 
 }  // namespace
 
-WatchClients::WatchClients(SimCluster* cluster)
+WatchClients::WatchClients(SimCluster* cluster, ChangeObserver* truth)
     : cluster_(cluster),
       random_(cluster->world().random().branch()),
-      truth_(cluster),
+      truth_(truth),
       sender_(cluster, kWatchSessionBase),
-      leases_(cluster, &truth_),
+      leases_(cluster, truth_),
       workload_(cluster, &sender_, &leases_) {
   sender_.on_submit = [](uint32_t) {};
-  truth_.on_update = [this](const KeyUpdate& update, bool swept) {
+  truth_->on_update = [this](const KeyUpdate& update, bool swept) {
     leases_.on_update(update, swept);
     workload_.check_lifetime(update);
     check_fence(update);
@@ -33,13 +33,13 @@ WatchClients::WatchClients(SimCluster* cluster)
   };
   const uint32_t watchers = has_many_areas(cluster->options().seed) ? 24 : 6;
   for (uint32_t number = 1; number <= watchers; ++number) {
-    watchers_.emplace_back(cluster, &truth_, number, [this] { return workload_.choose_scope(); });
+    watchers_.emplace_back(cluster, truth_, number, [this] { return workload_.choose_scope(); });
   }
   for (uint32_t i = 0; i < kContenders; ++i) contenders_.emplace_back(cluster, &sender_, &leases_);
-  if (combines(cluster->options(), Feature::redis)) redis_.emplace(cluster, &truth_);
+  if (combines(cluster->options(), Feature::redis)) redis_.emplace(cluster, truth_);
   if (combines(cluster->options(), Feature::tokens)) tokens_.emplace(cluster);
   if (combines(cluster->options(), Feature::quotas)) quotas_.emplace(cluster);
-  if (combines(cluster->options(), Feature::backups)) backups_.emplace(cluster, &truth_);
+  if (combines(cluster->options(), Feature::backups)) backups_.emplace(cluster, truth_);
   if (combines(cluster->options(), Feature::retries)) retries_.emplace(cluster, &sender_);
 }
 
@@ -132,7 +132,7 @@ std::string WatchClients::wind_up() {
       !std::ranges::all_of(contenders_, &LockContender::idle)) {
     return "writes do not end";
   }
-  if (truth_.has_leases()) return "the records or keys of an abandoned lease remain";
+  if (truth_->has_leases()) return "the records or keys of an abandoned lease remain";
   for (const WatchClient& watcher : watchers_) {
     if (std::string backlog = watcher.backlog(); !backlog.empty()) return backlog;
   }

@@ -22,7 +22,7 @@ namespace grey::sim {
 class WatchClients {
  public:
   // Must exist before any entry is applied.
-  explicit WatchClients(SimCluster* cluster);
+  WatchClients(SimCluster* cluster, ChangeObserver* truth);
 
   // Writes until stop(), and watches until wind_up() has succeeded.
   void start();
@@ -46,7 +46,7 @@ class WatchClients {
 
   SimCluster* cluster_;
   testkit::SimRandom random_;
-  ChangeObserver truth_;
+  ChangeObserver* truth_;
   TxnSender sender_;
   LeaseClient leases_;
   ChangeWorkload workload_;

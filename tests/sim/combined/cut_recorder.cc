@@ -15,17 +15,21 @@ CutRecorder::CutRecorder(SimCluster* cluster, ChangeObserver* truth) : cluster_(
 void CutRecorder::applied(uint32_t shard, const CommittedEntry& entry, const EntryEffect& effect,
                           const ShardReplay& replay) {
   ++entries_;
-  if (!effect.updates.empty()) {
-    for (ShardCut* cut : unchanged_.at(shard)) cut->changed_at = entries_;
-    unchanged_.at(shard).clear();
+  const kv::ShardMap& map = cluster_->map();
+  for (uint32_t group = shard + 1; group != 0 && !effect.updates.empty();
+       group = map.parent_of(group)) {
+    for (ShardCut* cut : unchanged_[group]) cut->changed_at = entries_;
+    unchanged_[group].clear();
   }
+  if (effect.was_refused) return;
   kv::Fence fence;
   const ByteView command = view_of(entry.payload);
   if (!kv::is_fence(command) || !kv::decode_fence(command, &fence).ok() || !fence.holds) return;
   check_journal_size(replay);
   if (!cuts_.contains(fence.id)) on_first_fence(shard);
   ShardCut& cut = cuts_[fence.id][shard] = {};
-  unchanged_.at(shard).push_back(&cut);
+  unchanged_[shard + 1].push_back(&cut);
+  cut.slots = map.slots(shard + 1).size();
   cut.committed_at = entries_;
   cut.shard_time = replay.time();
   for (const auto& [key, bytes] : replay.records()) {
@@ -62,7 +66,10 @@ void CutRecorder::check_journal_size(const ShardReplay& replay) {
 
 bool CutRecorder::has(const kv::FenceId& cut) const {
   const auto found = cuts_.find(cut);
-  return found != cuts_.end() && found->second.size() == kShards;
+  if (found == cuts_.end()) return false;
+  uint32_t slots = 0;
+  for (const auto& [number, shard] : found->second) slots += shard.slots;
+  return slots == kv::kSlots;
 }
 
 BackedUpKeys CutRecorder::content_at(const kv::FenceId& cut) const {

@@ -34,7 +34,7 @@ class CutRecorder {
 
   // Counts the entries that have been committed, in any shard.
   uint64_t now() const { return entries_; }
-  // Whether every shard has the cut's fence.
+  // Whether every slot is in one shard that has the cut's fence.
   bool has(const kv::FenceId& cut) const;
   // The rest require has().
   BackedUpKeys content_at(const kv::FenceId& cut) const;
@@ -47,6 +47,7 @@ class CutRecorder {
   using Writes = std::map<std::string, std::optional<KeyRecord>>;
 
   struct ShardCut {
+    uint32_t slots = 0;  // how many
     uint64_t committed_at = 0;
     uint64_t changed_at = UINT64_MAX;  // the first write after it
     uint64_t shard_time = 0;
@@ -62,7 +63,7 @@ class CutRecorder {
   SimCluster* cluster_;
   uint64_t entries_ = 0;
   std::map<kv::FenceId, std::map<uint32_t, ShardCut>> cuts_;
-  std::array<std::vector<ShardCut*>, kShards> unchanged_;  // the cuts since the last write
+  std::map<uint32_t, std::vector<ShardCut*>> unchanged_;  // by group: the cuts since the last write
 };
 
 }  // namespace grey::sim

@@ -1,0 +1,47 @@
+// Checks the invariants of splits in the shards' committed entries.
+#ifndef GREY_TESTS_SIM_SPLIT_SPLIT_CHECKER_H_
+#define GREY_TESTS_SIM_SPLIT_SPLIT_CHECKER_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "shard_replay.h"
+#include "sim_cluster.h"
+
+namespace grey::sim {
+
+// The run fails unless one group writes to each slot, a key's revision never falls, a parent is
+// sealed without open transactions, and its children have exactly its keys before they serve.
+class SplitChecker {
+ public:
+  explicit SplitChecker(SimCluster* cluster) : cluster_(cluster) {}
+
+  // `replay` has just applied the entry.
+  void applied(uint32_t group, const CommittedEntry& entry, const EntryEffect& effect,
+               const ShardReplay& replay);
+  // Call it after each entry of the control group.
+  void check_commits();
+  void set_checking(bool checking) { checking_ = checking; }
+
+ private:
+  void check_write(uint32_t group, const KeyUpdate& update, bool is_sealed);
+  void record_seal(uint32_t group, const ShardReplay& replay);
+  void check_inheritance(uint32_t group, const ShardReplay& replay);
+  void fail(const std::string& violation);
+
+  SimCluster* cluster_;
+  // The parents' records of users' keys, by group and seal revision. A child may become complete
+  // after its parent has given up the split.
+  std::map<uint32_t, std::map<uint64_t, EnginePartition::Records>> seals_;
+  std::set<uint32_t> sealed_;
+  std::set<uint32_t> complete_;
+  std::set<uint32_t> committed_;               // first children
+  std::map<std::string, uint64_t> revisions_;  // the highest, by key
+  bool checking_ = true;
+};
+
+}  // namespace grey::sim
+
+#endif  // GREY_TESTS_SIM_SPLIT_SPLIT_CHECKER_H_
