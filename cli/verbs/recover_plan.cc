@@ -34,7 +34,17 @@ std::string plan_time(uint64_t wall_ms) {
 }
 
 std::string surviving_data(const json::value& group) {
-  if (field(group, "action") == "recreate") return "no replica is left; needs --accept-empty";
+  const bool is_lost = field(group, "action") == "recreate";
+  const std::string split = field(group, "split");
+  if (split == "unused") return "part of an unfinished split; see its parent";
+  if (split == "reloaded") return "reloaded from its parent as of the split";
+  if (split == "damaged") return "unusable; needs --accept-empty to be reloaded from its parent";
+  if (split == "replaced") return "no replica is left; its new shards are complete";
+  if (split == "incomplete") {
+    return is_lost ? "no replica is left and its new shards lack keys; needs --accept-empty"
+                   : "its split is unfinished and its parent is lost; keys may be missing";
+  }
+  if (is_lost) return "no replica is left; needs --accept-empty";
   std::string text = "completeness unknown";
   if (const uint64_t proven_ms = plan_number(group, "complete_until_ms")) {
     text = "complete up to " + plan_time(proven_ms);

@@ -49,7 +49,11 @@ std::vector<std::string> valid_encodings() {
   SurveyReply reply;
   reply.node.level = kDurableDiscardLevel;
   reply.node.replicas.emplace_back().configuration = replicas;
-  const RecoveryPlan plan{"id", 1, {{2, "b"}}, {{1, false, "a", {2, 3}, 4, 5, 6}}, {}};
+  const Split split{.parent = 1, .boundary = 2};
+  const GroupTarget target{1, 2, replicas, {3}};
+  reply.node.splits = {{2, split, {target, target}}};
+  const PlannedGroup group{1, false, "a", {2, 3}, 4, 5, 6, SplitData::reloaded};
+  const RecoveryPlan plan{"id", 1, {{2, "b"}}, {group}, {}, {{2, split}}};
   return {encode_survey_request({1, {{{1, 2, {3, 4}, 5, replicas}}, 6}}),
           encode_survey_reply(reply), boost::json::serialize(plan_to_json(plan)),
           valid_restore_marker()};

@@ -4,7 +4,9 @@
 // 1. Force the control group, if it has no quorum.
 // 2. Record the lost members, the epoch and the report in the control state.
 // 3. Wait until every survivor has that record, and therefore rejects the lost nodes.
-// 4. Force the shards. A shard without a replica first gets an empty one.
+// 4. Force the shards. A shard without a replica first gets an empty one. The parent of an
+//    uncommitted split waits for its children, which show whether it must be committed.
+// 5. Delete the parents that have no quorum and are not needed, or have no replica left.
 #ifndef GREY_SERVICE_KV_RECOVERY_APPLY_STEP_H_
 #define GREY_SERVICE_KV_RECOVERY_APPLY_STEP_H_
 

@@ -5,6 +5,9 @@
 #include "control/membership.h"
 #include "layout/recovery_reports.h"
 #include "layout/superseded_replicas.h"
+#include "recovery/known_splits.h"
+#include "recovery/survivors.h"
+#include "split/split_edits.h"
 
 namespace grey::kv {
 namespace {
@@ -23,11 +26,20 @@ void cancel_removals(ControlState* state, uint64_t now_ms) {
   }
 }
 
+// No survivor had founded their children, so the plan does not recover them.
+void abandon_unplanned_splits(ControlState* state, const RecoveryPlan& plan, uint64_t now_ms) {
+  for (const auto& [children, split] : state->splits) {
+    if (is_unplanned_split(plan, children, split))
+      abandon_split(state, {children, split.epoch}, "a recovery interrupted it", false, now_ms);
+  }
+}
+
 }  // namespace
 
-bool record_recovery(ControlState* state, const RecoveryPlan& plan,
-                     const std::vector<uint64_t>& highest_ids, uint64_t now_ms) {
-  if (state->cluster.epoch >= plan.epoch) return false;
+bool record_recovery(ControlState* state, const RecoveryPlan& plan, const Survey& survey) {
+  if (state->cluster.epoch >= plan.epoch || merge_splits(state, survey, plan)) return false;
+  const uint64_t now_ms = survey.started_ms;
+  abandon_unplanned_splits(state, plan, now_ms);
   state->cluster.epoch = plan.epoch;
   const std::string digest = plan_digest(plan);
   const std::string report = loss_report(plan);
@@ -39,9 +51,10 @@ bool record_recovery(ControlState* state, const RecoveryPlan& plan,
     end_job(&job, JobState::done, "removed by recovery plan " + digest, now_ms);
   }
   if (state->active_members() < state->cluster.replication_factor) cancel_removals(state, now_ms);
+  const auto survivors = survivors_by_group(survey, static_cast<uint32_t>(state->groups.size()));
   for (size_t group = 0; group < state->groups.size(); ++group) {
     uint64_t& next_id = state->groups[group].next_replica_id;
-    next_id = std::max(next_id, highest_ids[group] + 1);
+    next_id = std::max(next_id, survivors[group].highest_id() + 1);
   }
   const std::string epoch = std::to_string(plan.epoch);
   std::string& groups = state->others[kRecoveredGroupsPrefix + epoch] = " ";

@@ -2,18 +2,15 @@
 #ifndef GREY_SERVICE_KV_RECOVERY_CONTROL_EDITS_H_
 #define GREY_SERVICE_KV_RECOVERY_CONTROL_EDITS_H_
 
-#include <vector>
-
 #include "layout/control_state.h"
 #include "recovery/plan.h"
 
 namespace grey::kv {
 
-// Expels the lost members, starts the plan's epoch and stores the report. `highest_ids`, by group,
-// are the replica ids in use: the entries that allocated them may be lost. Returns false, and
-// changes nothing, if the epoch has already started.
-bool record_recovery(ControlState* state, const RecoveryPlan& plan,
-                     const std::vector<uint64_t>& highest_ids, uint64_t now_ms);
+// Expels the lost members, starts the plan's epoch and stores the report. Adds the splits and the
+// replica ids that the survey shows, because their entries may be lost. Returns false, and the
+// state must be discarded, if the epoch has already started or those splits do not fit.
+bool record_recovery(ControlState* state, const RecoveryPlan& plan, const Survey& survey);
 
 bool is_latest_recovery(const ControlState& state, const RecoveryPlan& plan);
 

@@ -26,6 +26,16 @@ Status force_replica(Router* router, const ForceOrder& order) {
   return status;
 }
 
+void inspect_split_state(const KvMachine& machine, AppliedState applied, SurveyedReplica* out) {
+  if (!machine.txns().known()) return;
+  out->sealed = machine.is_sealed();
+  out->complete = machine.is_complete();
+  out->current = out->leader == out->node && applied.term == out->term;
+  if (!out->complete) return;
+  out->parent_seal_revision = machine.split().intake.seal_revision;
+  out->last_revision = machine.revision_of({out->last.index, out->last.term}).value_or(0);
+}
+
 void inspect_open_replica(Router* router, const ShardReplica& local, SurveyedReplica* out) {
   const auto recovery = query_interface<GroupRecovery>(local.group());
   if (!recovery) {
@@ -57,6 +67,7 @@ void inspect_open_replica(Router* router, const ShardReplica& local, SurveyedRep
   for (const ReplicaStatus& member : members) {
     out->configuration.push_back({member.replica_id, member.node_number, member.role});
   }
+  if (KvMachine* machine = local.machine()) inspect_split_state(*machine, machine->applied(), out);
 }
 
 }  // namespace
@@ -80,7 +91,10 @@ std::vector<SurveyedReplica> survey_loop(Router* router, Consensus* consensus,
       if (!status.ok()) replica.problem = describe(status);
     }
     if (local->group()) inspect_open_replica(router, *local, &replica);
-    if (replica.id != 0 || !replica.problem.empty()) replicas.push_back(std::move(replica));
+    // It may be about to found a new child.
+    if (!local->was_examined) replica.settling = true;
+    if (replica.id != 0 || !replica.problem.empty() || replica.settling)
+      replicas.push_back(std::move(replica));
   }
   return replicas;
 }

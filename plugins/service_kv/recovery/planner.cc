@@ -5,6 +5,8 @@
 
 #include "cluster/documents.h"
 #include "layout/superseded_replicas.h"
+#include "recovery/known_splits.h"
+#include "recovery/split_remains.h"
 #include "recovery/survivors.h"
 #include "shard/revision.h"
 #include "upkeep/shard_names.h"
@@ -71,6 +73,14 @@ PlannedGroup plan_empty_shard(const Topology& topology, const Survey& survey, ui
       std::min_element(survey.nodes.begin(), survey.nodes.end(),
                        [&cost](const auto& a, const auto& b) { return cost(a) < cost(b); });
   return {.group = group, .recreate = true, .source = topology.node_id(home->first), .last = {}};
+}
+
+// A log that is up to date proves nothing about writes that went to another group.
+void account_for_split(const SplitRemains& remains, PlannedGroup* plan) {
+  plan->data = remains.data_of(plan->group);
+  if (plan->data == SplitData::own && !remains.has_lost_split(plan->group)) return;
+  plan->complete_until_ms = plan->last_entry_ms = 0;
+  if (plan->data == SplitData::unused) plan->missing_entries = 0;
 }
 
 std::vector<std::string> replica_warnings(const Topology& topology, const RecoveryPlan& plan,
@@ -193,16 +203,21 @@ Objection check_members_known(const Topology& topology, const Survivors& survivo
   return {};
 }
 
-Objection make_recovery_plan(const Topology& topology, const Survey& survey,
+Objection make_recovery_plan(const Topology& own, const Survey& survey,
                              const std::vector<std::string>& lost_ids, RecoveryPlan* out) {
-  if (Objection unknown = resolve_lost(*topology.control, survey, lost_ids, &out->lost)) {
+  if (Objection unknown = resolve_lost(*own.control, survey, lost_ids, &out->lost)) {
     return unknown;
   }
-  if (Objection absent = check_attendance(topology, survey, out->lost)) return absent;
+  if (Objection absent = check_attendance(own, survey, out->lost)) return absent;
+  std::shared_ptr<const Topology> merged;
+  if (Objection misfit = merge_topology(own, survey, *out, &merged)) return misfit;
+  const Topology& topology = *merged;
   const std::vector<Survivors> all = survivors_by_group(survey, topology.groups());
+  const SplitRemains remains(topology.map, all);
   for (uint32_t group = 0; group < all.size(); ++group) {
     const Survivors& survivors = all[group];
-    if (survivors.have_quorum()) continue;
+    if (topology.map.is_gone(group) || survivors.have_quorum() || remains.is_redundant(group))
+      continue;
     if (Objection unknown = check_members_known(topology, survivors)) return unknown;
     if (!survivors.settled()) {
       return {group_name(group) + " still has a leader or is starting; repeat the command", true};
@@ -215,6 +230,7 @@ Objection make_recovery_plan(const Topology& topology, const Survey& survey,
       return {std::string("no survivor has a recoverable replica of the control group; ") +
               kRestoreInstead};
     }
+    account_for_split(remains, &out->groups.back());
   }
   if (out->groups.empty()) {
     return {
@@ -222,6 +238,7 @@ Objection make_recovery_plan(const Topology& topology, const Survey& survey,
         "greyctl cluster remove-member --force"};
   }
   out->cluster_id = uuid_text(topology.record.cluster_id);
+  out->splits = unsettled_splits(*topology.control, survey);
   out->epoch = next_epoch(topology, survey, *out);
   out->warnings = replica_warnings(topology, *out, all);
   if (uses_revision_floor(topology, survey)) warn_of_future_entries(survey, all, out);

@@ -6,20 +6,13 @@
 #include <vector>
 
 #include "layout/topology.h"
+#include "recovery/objection.h"
 #include "recovery/plan.h"
 #include "recovery/survivors.h"
 
 namespace grey::kv {
 
 inline constexpr uint32_t kRecoveryLevel = 3;
-
-// Why recovery cannot go on, and what the operator can do.
-struct Objection {
-  std::string message;     // empty: there is none
-  bool transient = false;  // it may clear within seconds, so another survey is worthwhile
-
-  explicit operator bool() const { return !message.empty(); }
-};
 
 Objection check_recovery_level(const std::string& node_id, uint32_t level);
 
@@ -32,7 +25,7 @@ Objection check_attendance(const Topology& topology, const Survey& survey, const
 // A node that joined after this node's last control state could be running and hold a quorum.
 Objection check_members_known(const Topology& topology, const Survivors& survivors);
 
-Objection make_recovery_plan(const Topology& topology, const Survey& survey,
+Objection make_recovery_plan(const Topology& own, const Survey& survey,
                              const std::vector<std::string>& lost_ids, RecoveryPlan* out);
 
 }  // namespace grey::kv

@@ -28,6 +28,7 @@ class SurveyEncoder {
     writer_.number(value);
   }
   void put(ReplicaRole role) { put(static_cast<uint8_t>(role)); }
+  void put(const Split& split) { encode(split, &writer_); }
   void put(const std::string& text) { writer_.text(text); }
 
   WireWriter<std::string> writer_;
@@ -62,6 +63,9 @@ class SurveyDecoder {
     *role = static_cast<ReplicaRole>(reader_.number<uint8_t>());
     if (*role > ReplicaRole::outgoing) reader_.spoil();
   }
+  void get(Split* split) {
+    if (!decode(&reader_, split)) reader_.spoil();
+  }
   void get(std::string* text) { *text = reader_.text(); }
 
   WireReader reader_;
@@ -80,6 +84,15 @@ void survey_request_fields(auto& codec, auto& request) {
   });
 }
 
+void surveyed_split_fields(auto& codec, auto& known) {
+  codec(known.children, known.split);
+  for (auto& target : known.targets) {
+    codec(target.generation, target.next_replica_id);
+    placement_fields(codec, target.replicas);
+    codec.list(target.former, [&](auto& node) { codec(node); });
+  }
+}
+
 void survey_reply_fields(auto& codec, auto& reply) {
   codec.header(MessageType::survey_reply);
   codec(reply.round, reply.node.level, reply.node.epoch);
@@ -91,7 +104,11 @@ void survey_reply_fields(auto& codec, auto& reply) {
           each.problem);
     placement_fields(codec, each.configuration);
     if (reply.node.level >= kDurableDiscardLevel) codec(each.durable_lowest_id);
+    if (reply.node.level < kSplitLevel) return;
+    codec(each.sealed, each.complete, each.current, each.parent_seal_revision, each.last_revision);
   });
+  if (reply.node.level < kSplitLevel) return;
+  codec.list(reply.node.splits, [&](auto& each) { surveyed_split_fields(codec, each); });
 }
 
 }  // namespace

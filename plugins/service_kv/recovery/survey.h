@@ -3,6 +3,7 @@
 #ifndef GREY_SERVICE_KV_RECOVERY_SURVEY_H_
 #define GREY_SERVICE_KV_RECOVERY_SURVEY_H_
 
+#include <array>
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -11,6 +12,7 @@
 
 #include "grey/consensus.h"
 #include "grey/kv.h"
+#include "layout/control_state.h"
 
 namespace grey::kv {
 
@@ -44,6 +46,19 @@ struct SurveyedReplica {
   uint64_t durable_lowest_id = 0;               // see ShardReplica; from kDurableDiscardLevel
   std::vector<ReplicaPlacement> configuration;  // empty: the replica has no data
   std::string problem;                          // also why an order was not carried out
+
+  // From kSplitLevel. They describe the entries that it has applied.
+  bool sealed = false;
+  bool complete = false;              // see KvMachine::is_complete()
+  bool current = false;               // it leads, and has applied the entries of all earlier terms
+  uint64_t parent_seal_revision = 0;  // of a complete child
+  uint64_t last_revision = 0;         // that `last` has or will get; 0: unknown
+};
+
+struct SurveyedSplit {
+  uint32_t children = 0;
+  Split split;
+  std::array<GroupTarget, 2> targets;  // of the children
 };
 
 struct NodeSurvey {
@@ -51,6 +66,7 @@ struct NodeSurvey {
   uint64_t epoch = 0;  // in its copy of the control state
   std::vector<uint32_t> linked;
   std::vector<SurveyedReplica> replicas;
+  std::vector<SurveyedSplit> splits = {};  // of its control state, ascending; from kSplitLevel
 };
 
 struct Survey {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "recovery/known_splits.h"
 #include "recovery/local_survey.h"
 
 namespace grey::kv {
@@ -74,7 +75,10 @@ void Surveyor::survey_here(NodeOrders orders, std::function<void(NodeSurvey)> do
     post(each->own_loop(), [this, all, router = each.get()] {
       post(loop_, [this, all, part = survey_loop(router, shared_->consensus, all->orders.forces)] {
         all->node.replicas.insert(all->node.replicas.end(), part.begin(), part.end());
-        if (--all->loops_left == 0 && timer_) all->done(std::move(all->node));
+        if (--all->loops_left != 0 || !timer_) return;
+        // Last, so that they explain every replica that a split has added or deleted.
+        all->node.splits = surveyed_splits(*topology_->control);
+        all->done(std::move(all->node));
       });
     });
   }

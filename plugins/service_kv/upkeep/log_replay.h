@@ -27,6 +27,10 @@ class LogReplay final : public RemainsReader, private MachineObserver {
   LogReplay(Host* host, Storage* storage, const Topology& topology, bool only_look);
   ~LogReplay();
 
+  // Replays only the control group, and only if its log continues the engine's state. It has the
+  // shard map, which the other groups need.
+  void limit_to_control_group() { only_control_ = true; }
+
   // After the last entry: groups that the log does not know count as having lost their newest
   // writes.
   Status finish();
@@ -36,6 +40,10 @@ class LogReplay final : public RemainsReader, private MachineObserver {
   uint64_t highest_index() const { return highest_index_; }
   // Like highest_index(), but without the log's estimates of what it has lost.
   uint64_t highest_seen_index() const { return highest_seen_index_; }
+  // Those that the log knows, including any that the topology lacks.
+  const std::set<uint32_t>& groups() const { return seen_; }
+  // Gone groups whose logs are marked as having lost entries.
+  const std::vector<uint32_t>& damaged_leftovers() const { return damaged_leftovers_; }
   uint64_t highest_term() const { return highest_term_; }
 
   // --- grey::RemainsReader
@@ -52,13 +60,17 @@ class LogReplay final : public RemainsReader, private MachineObserver {
 
   Status open(uint32_t group, PartitionState* state);
   Status open_whole(const GroupRemains& remains, PartitionState* state);
+  Status prepare_child(const GroupRemains& remains, const PartitionState& state);
+  void note_newest_lost(uint32_t group, uint64_t after_ms);
   void end_group();
 
   Host* host_;
   Storage* storage_;
   const Topology& topology_;
   const bool only_look_;
+  bool only_control_ = false;
   std::set<uint32_t> seen_;  // groups
+  std::vector<uint32_t> damaged_leftovers_;
   std::unique_ptr<KvMachine> machine_;
   uint64_t applied_ = 0;  // by the machine
   LostWrites older_;

@@ -13,7 +13,7 @@
 #include "layout/engine_owner.h"
 #include "layout/growth_marker.h"
 #include "layout/placement.h"
-#include "layout/topology.h"
+#include "upkeep/offline_engine.h"
 #include "upkeep/shard_names.h"
 
 namespace grey::kv {
@@ -63,6 +63,49 @@ bool has_shard_data(Storage* storage, uint32_t shards) {
   return false;
 }
 
+// The engine's control state names every group of which the engine has data. If it is lost, only
+// the log shows the children of splits.
+std::vector<uint32_t> groups_to_check(const ShardMap& map, LogRecord* log, uint32_t level) {
+  std::vector<uint32_t> groups;
+  for (uint32_t group = 0; group < map.groups(); ++group) {
+    if (!map.is_gone(group)) groups.push_back(group);
+  }
+  for (uint32_t group = map.groups(); level >= kSplitLevel && group < kMaxGroups; ++group) {
+    const LogFit fit = log->compare(group, 0, 0, {nullptr, 0});
+    if (fit == LogFit::fits || fit == LogFit::behind) groups.push_back(group);
+  }
+  return groups;
+}
+
+// Damage that the engine's own check cannot see. Sets `map` if the engine has one.
+Status check_split_records(Host* host, Storage* storage, Examiner* examiner, ShardMap* map) {
+  const char* name = host->config()->text("storage.engine");
+  const OfflineEngine engine(host, storage);
+  ControlState state;
+  Status status = engine.read_control_state(&state);
+  if (!status.ok() && status.code != StatusCode::corruption) return status;
+  if (state.revision != 0 && !has_whole_map(state)) {
+    tell(examiner, Damage::beyond_repair, name,
+         "the control state has lost a part of the shard map",
+         "replace this node, or restore a backup if it is the only one");
+  } else if (state.revision != 0) {
+    *map = state.shard_map();
+  }
+  std::vector<uint32_t> malformed;
+  for (uint32_t group = 1; !state.splits.empty() && group < map->groups(); ++group) {
+    StoredShard shard;
+    status = map->is_gone(group) ? ok_status() : engine.read_shard(group, &shard);
+    if (!status.ok() && status.code != StatusCode::corruption) return status;
+    if (!status.ok()) malformed.push_back(group);
+  }
+  if (!malformed.empty()) {
+    tell(examiner, Damage::marked, name,
+         "the split state or the revision offset is malformed in " + name_shards(malformed),
+         "these replicas do not serve until they are rebuilt from other nodes, if there are any");
+  }
+  return ok_status();
+}
+
 }  // namespace
 
 Status RecordUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
@@ -92,7 +135,15 @@ Status RecordUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
          kForeignEngineProblem, kForeignEngineRemedy);
     return ok_status();
   }
-  return compare_shards(found.good, identity.number, examiner, error);
+  ShardMap map(found.good.settings.shards);
+  auto* storage = static_cast<Storage*>(host_->interface_of(Storage::kInterfaceId));
+  if (storage && identity.level >= kSplitLevel) {
+    if (const Status status = check_split_records(host_, storage, examiner, &map); !status.ok()) {
+      set_error(error, "the shard map cannot be checked: " + describe(status));
+      return status;
+    }
+  }
+  return compare_shards(found.good, map, examiner, error);
 }
 
 // What was restored is nowhere else, before the cluster has been formed.
@@ -145,15 +196,14 @@ Status RecordUpkeep::repair(Examiner* examiner, ErrorText* error) noexcept {
 }
 
 // What a start will find, see consensus: both kinds it sees to by itself.
-Status RecordUpkeep::compare_shards(const GenesisRecord& record, uint32_t own_number,
+Status RecordUpkeep::compare_shards(const GenesisRecord& record, const ShardMap& map,
                                     Examiner* examiner, ErrorText* error) {
   auto* log = static_cast<LogRecord*>(host_->interface_of(LogRecord::kInterfaceId));
   auto* storage = static_cast<Storage*>(host_->interface_of(Storage::kInterfaceId));
   if (!log) return ok_status();
-  const auto topology = make_topology(record, own_number, 0);
   std::vector<uint32_t> behind;
   std::vector<uint32_t> ahead;
-  for (uint32_t group = 0; group < topology->groups(); ++group) {
+  for (const uint32_t group : groups_to_check(map, log, identity_of(host_).level)) {
     PartitionState state{};
     state.struct_size = sizeof(state);
     ByteView label{nullptr, 0};

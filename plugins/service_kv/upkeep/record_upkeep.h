@@ -6,6 +6,7 @@
 #include "grey/glue/plugin.h"
 #include "grey/maintenance.h"
 #include "layout/genesis_record.h"
+#include "layout/shard_map.h"
 
 namespace grey::kv {
 
@@ -32,7 +33,7 @@ class RecordUpkeep final : public InterfaceOf<Maintenance> {
   };
 
   Status check_restored(Examiner* examiner);
-  Status compare_shards(const GenesisRecord& record, uint32_t own_number, Examiner* examiner,
+  Status compare_shards(const GenesisRecord& record, const ShardMap& map, Examiner* examiner,
                         ErrorText* error);
 
   Host* host_;
