@@ -194,7 +194,7 @@ void decode_token(std::string_view text) {
   if (!decode_watch_token(text, &token)) return;
   WatchToken again;
   require(decode_watch_token(encode_watch_token(token), &again));
-  require(again.first_shard == token.first_shard && again.positions == token.positions);
+  require(again == token);
 }
 
 void decode_events(ByteView input) {
@@ -208,10 +208,12 @@ void decode_events(ByteView input) {
 void decode_watches(ByteView input) {
   decode_token(text_of(input));
   // With a valid version and checksum, so that the fuzzer reaches the positions.
-  std::string token = '\1' + string_of(input);
-  WireWriter writer(&token);
-  writer.number(crc32c(view_of(token)));
-  decode_token(to_base64(token));
+  for (const char version : {'\1', '\2'}) {
+    std::string token = version + string_of(input);
+    WireWriter writer(&token);
+    writer.number(crc32c(view_of(token)));
+    decode_token(to_base64(token));
+  }
   decode_events(input);
   WatchRead read;
   if (decode_watch_read(input, &read)) (void)key_range_of(read.filter);

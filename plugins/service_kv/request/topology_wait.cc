@@ -17,6 +17,11 @@ constexpr uint64_t kHurryReadNs = 1'000'000'000;
 
 }  // namespace
 
+InternalCall control_revision_read(uint64_t deadline_ns) {
+  const std::string key = static_cast<char>(kDataPrefix) + std::string(kClusterRecordKey);
+  return {OperationKind::get, kControlGroup, Buffer::copy_of(key), deadline_ns};
+}
+
 void TopologyWait::hurry() {
   hurry_until_ns_ = calls_->loop()->now_ns() + kHurryNs;
   if (calls_->stopping() || std::exchange(is_reading_, true)) return;
@@ -27,10 +32,10 @@ void TopologyWait::read_control_group() {
   const uint64_t now_ns = calls_->loop()->now_ns();
   is_reading_ = !calls_->stopping() && now_ns < hurry_until_ns_;
   if (!is_reading_) return;
-  const std::string key = static_cast<char>(kDataPrefix) + std::string(kClusterRecordKey);
-  calls_->call(
-      {OperationKind::get, kControlGroup, Buffer::copy_of(key), now_ns + kHurryReadNs},
-      [this](const Operation&) { calls_->after(kHurryPauseNs, [this] { read_control_group(); }); });
+
+  calls_->call(control_revision_read(now_ns + kHurryReadNs), [this](const Operation&) {
+    calls_->after(kHurryPauseNs, [this] { read_control_group(); });
+  });
 }
 
 void TopologyWait::hold(Operation* operation) {

@@ -12,6 +12,9 @@
 
 namespace grey::kv {
 
+// A linearizable read whose revision is that of the newest control state.
+InternalCall control_revision_read(uint64_t deadline_ns);
+
 // On one loop.
 class TopologyWait {
  public:

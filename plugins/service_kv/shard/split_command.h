@@ -37,7 +37,7 @@ inline std::string first_split_cursor() {
 // Views borrow from what it was decoded from.
 struct SplitCommand {
   SplitVerb verb = SplitVerb::load;
-  uint64_t attempt = 0;  // of all but `begin` and `open`
+  uint64_t attempt = 0;  // not of `begin`; of `open`, the revision floor
 
   // Of `begin`.
   SplitPlanId plan = {};

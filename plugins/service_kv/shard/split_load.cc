@@ -109,12 +109,17 @@ void erase_earlier_attempt(ApplyBatch* batch) {
   erase_between(batch, txn_record_prefix(TxnRecord::last_erase), {static_cast<char>(kDataEnd)});
 }
 
+uint64_t raise_revision(const ApplyContext& context, uint64_t lowest) {
+  const uint64_t revision = std::max(context.revision(), lowest);
+  context.txns->set_revision_offset(revision -
+                                    revision_at(context.entry->term, context.entry->index));
+  return revision;
+}
+
 // The child's revisions continue the parent's, so ETags, watch positions and the points of backup
 // chains stay comparable.
 void take_over(const ApplyContext& context, const SplitCommand& load, InheritedTables tables) {
-  const uint64_t revision = std::max(context.revision(), load.seal_revision);
-  context.txns->set_revision_offset(revision -
-                                    revision_at(context.entry->term, context.entry->index));
+  const uint64_t revision = raise_revision(context, load.seal_revision);
   if (tables.tracked_since != 0) context.txns->track_erases(tables.tracked_since);
   context.sessions->adopt(tables.sessions);
   context.history->adopt(std::move(tables.history), revision);
@@ -157,6 +162,7 @@ Status apply_split_load(const ApplyContext& context, const SplitCommand& command
   if (intake.complete) {
     GREY_MARK("split: a load meets a complete child");
   } else if (command.verb == SplitVerb::open) {
+    raise_revision(context, command.attempt);
     open_incomplete(context, &intake);
   } else if (command.attempt > intake.attempt) {
     if (intake.attempt != 0) erase_earlier_attempt(context.batch);

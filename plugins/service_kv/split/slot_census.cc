@@ -25,14 +25,13 @@ void SlotCensus::add(std::span<const ScanItem> records) {
     Size& size = sizes_[record.slot - slots_.begin];
     ++size.keys;
     size.bytes += bytes;
+    key_bytes_ += bytes;
   }
 }
 
 std::optional<uint32_t> SlotCensus::dominant_slot() const {
-  uint64_t total = 0;
-  for (const Size& size : sizes_) total += size.bytes;
   const auto largest = std::ranges::max_element(sizes_, {}, &Size::bytes);
-  if (largest == sizes_.end() || largest->bytes < total / 100 * kDominantPercent)
+  if (largest == sizes_.end() || largest->bytes < key_bytes_ / 100 * kDominantPercent)
     return std::nullopt;
   if (largest->keys < kMinDominantKeys && largest->bytes < kMinDominantBytes) return std::nullopt;
   return slots_.begin + static_cast<uint32_t>(largest - sizes_.begin());

@@ -21,6 +21,7 @@ class SlotCensus {
 
   // What both children will load together.
   uint64_t bytes() const { return bytes_; }
+  uint64_t key_bytes() const { return key_bytes_; }  // of users' keys and values
   // A slot with so much of the data that a split would not help. A nearly empty shard has none.
   std::optional<uint32_t> dominant_slot() const;
 
@@ -33,6 +34,7 @@ class SlotCensus {
   SlotRange slots_;
   std::vector<Size> sizes_;  // of users' keys, by slot
   uint64_t bytes_ = 0;
+  uint64_t key_bytes_ = 0;
 };
 
 }  // namespace grey::kv

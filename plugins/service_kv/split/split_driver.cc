@@ -7,8 +7,8 @@
 #include "grey/glue/status.h"
 #include "layout/move_settings.h"
 #include "layout/placement.h"
-#include "shard/journal_records.h"
-#include "shard/value_record.h"
+#include "layout/revision_floor.h"
+#include "split/auto_split.h"
 #include "split/split_edits.h"
 
 namespace grey::kv {
@@ -85,9 +85,9 @@ void SplitDriver::step() {
   if (!readable_handover())
     return pause(kSplitRetryNs, "its leader's replica is unreadable or differs from the others");
   if (!replica_->machine()->is_complete()) {
-    return map.is_gone(map.parent_of(group_)) && map.phase(group_) != GroupPhase::loading
-               ? propose({SplitVerb::open})
-               : end();
+    if (!map.is_gone(map.parent_of(group_))) return end();
+    const uint64_t lead = router_->current_topology()->record.revisions.lead;
+    return propose({SplitVerb::open, revision_floor(router_->host()->clock()->wall_ms(), lead)});
   }
   const uint32_t children = map.children_of(group_);
   if (children == 0) return handover().phase == HandoverPhase::none ? end() : abort_unplanned();
@@ -182,6 +182,10 @@ void SplitDriver::measure(SplitPlanId plan) {
           pause(0);
         });
   }
+  const ControlState& state = *router_->current_topology()->control;
+  const std::string needless =
+      why_not_worth_splitting(state, state.splits.at(plan.children), census.key_bytes());
+  if (!needless.empty()) return abandon(plan, needless, true);
   if (const std::optional<uint32_t> slot = census.dominant_slot()) {
     return abandon(plan,
                    "one hash tag fills it: slot " + std::to_string(*slot) +
@@ -318,7 +322,6 @@ void SplitDriver::change_control_state(ControlWriter::Edit edit) {
 }
 
 void SplitDriver::confirm_control_state(std::function<void()> next) {
-  const std::string key = static_cast<char>(kDataPrefix) + std::string(kClusterRecordKey);
   const auto replied = [this, self = shared_from_this(),
                         next = std::move(next)](const Operation& answer) {
     if (answer.code != KvCode::ok) return pause(kSplitRetryNs, kNoControlQuorum);
@@ -326,8 +329,7 @@ void SplitDriver::confirm_control_state(std::function<void()> next) {
       return pause(kDrainPollNs);
     next();
   };
-  router_->calls()->call(
-      {OperationKind::get, kControlGroup, Buffer::copy_of(key), now_ns() + kSplitCallNs}, replied);
+  router_->calls()->call(control_revision_read(now_ns() + kSplitCallNs), replied);
 }
 
 }  // namespace grey::kv
