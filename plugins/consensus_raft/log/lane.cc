@@ -46,7 +46,7 @@ LaneGroup* Lane::add(uint32_t number, GroupState state) {
 }
 
 RestoredState start_replica(GroupState* state, std::optional<LogPosition> lost) {
-  if (lost) {
+  if (lost && !state->is_new) {
     GREY_MARK("damage: a new replica where an old log may have been lost");
     // Above all terms it may have voted in, for the reason that lane_recovery.cc gives.
     state->hard_state.term = Term(lost->term.value() + 1);

@@ -41,6 +41,7 @@ struct GroupState {
   SnapshotMeta boundary;
   std::optional<LogPosition> damaged_until;
   bool removed = false;  // from its group, for good: nothing is left but this
+  bool is_new = false;   // not stored; see kGroupIsNew
   // Nor is there any state that its engine could hold: the id is all that is to be remembered.
   bool dropped() const {
     return removed && boundary.position == LogPosition{} &&

@@ -17,6 +17,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint64_t kPrepareAgainNs = 10'000'000'000;
+constexpr uint64_t kFirstNewGroupNs = 10'000'000'000;
 constexpr uint64_t kRefusalChangeNs = 5'000'000'000;
 
 // Whether a node that bootstrapped alone may share data or votes with another. A newcomer has only
@@ -136,8 +137,8 @@ void Control::read(Status status, const std::shared_ptr<const ControlState>& sta
   if (state && state->groups.size() >= topology_->groups() &&
       state->shard_map().groups() == state->groups.size()) {
     const bool had_company = founder_has_company(*topology_);
-    topology_ =
-        make_topology(record_, state, topology_->own_number, topology_->election_timeout_ns);
+    topology_ = make_topology(record_, state, topology_->own_number, topology_->election_timeout_ns,
+                              first_new_group_);
     // Blocks, once: the marker must be on disk before the keepers can act on this state.
     if (!had_company && founder_has_company(*topology_) && !has_grown(host_->files())) {
       note_growth(host_->files());
@@ -207,6 +208,21 @@ void Control::distribute() {
          });
   }
   changed_(topology_);
+  find_first_new_group();
+}
+
+// The stored control state may be old, so only a confirmed one shows which groups do not exist yet.
+void Control::find_first_new_group() {
+  if (first_new_group_ != UINT32_MAX || topology_->control->cluster.level < kSplitLevel) return;
+  InternalCalls* calls = shared_->routers[0]->calls();
+  if (calls->stopping() || std::exchange(finding_first_new_group_, true)) return;
+  calls->call(control_revision_read(calls->loop()->now_ns() + kFirstNewGroupNs),
+              [this](const Operation& answer) {
+                finding_first_new_group_ = false;
+                const bool is_confirmed =
+                    answer.code == KvCode::ok && topology_->control->revision >= answer.revision;
+                if (is_confirmed) first_new_group_ = topology_->groups();
+              });
 }
 
 // Before anything of a level is written anywhere, every data directory refuses builds that could

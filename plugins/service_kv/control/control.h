@@ -73,6 +73,7 @@ class Control final : public Component, private ControlObserver {
   void report_fault(Status status);
   void open_replicas();
   void distribute();
+  void find_first_new_group();
   void refuse_joining(const std::vector<ReplicaPlacement>& replicas, Status why);
   void meet_members();
   void prepare_levels();
@@ -95,6 +96,8 @@ class Control final : public Component, private ControlObserver {
   FunctionTask prepare_again_{[this] { prepare_levels(); }};
   Ref<Timer> prepare_timer_;        // of a directory that could not be written
   uint64_t gossip_generation_ = 0;  // of the keys that membership has
+  uint32_t first_new_group_ = UINT32_MAX;  // see Topology
+  bool finding_first_new_group_ = false;
   bool opening_ = false;
   bool following_ = false;
   bool stopped_ = false;

@@ -1,4 +1,5 @@
 #include "layout/topology.h"
+#include "grey/common/new_group.h"
 
 #include <tuple>
 #include <utility>
@@ -19,6 +20,7 @@ GroupOptions Topology::options_of(uint32_t group, uint64_t replica_id, bool foun
   options.replica_id = replica_id;
   std::tie(options.write_quorum, options.read_quorum) = quorums_of(group);
   if (!founds) return options;
+  if (group >= first_new_group) options.reserved = kGroupIsNew;
   options.replicas = placement(group).data();
   options.replica_count = static_cast<uint32_t>(placement(group).size());
   const uint64_t begin_index = record.begin_index();
@@ -47,12 +49,14 @@ const char* Topology::node_id(uint32_t number) const {
 
 std::shared_ptr<const Topology> make_topology(const GenesisRecord& record,
                                               std::shared_ptr<const ControlState> control,
-                                              uint32_t own_number, uint64_t election_timeout_ns) {
+                                              uint32_t own_number, uint64_t election_timeout_ns,
+                                              uint32_t first_new_group) {
   auto topology = std::make_shared<Topology>();
   topology->record = record;
   topology->control = std::move(control);
   topology->map = topology->control->shard_map();
   topology->own_number = own_number;
+  topology->first_new_group = first_new_group;
   topology->election_timeout_ns = election_timeout_ns;
   for (const auto& [number, member] : topology->control->members) {
     if (member.belongs()) topology->members.push_back(&member);

@@ -20,6 +20,8 @@ struct Topology {
   ShardMap map;                        // of `control`
   uint32_t own_number = 0;
   uint64_t election_timeout_ns = 0;
+  uint32_t first_new_group =
+      UINT32_MAX;  // from it on, groups were created after this process started
 
   // Including those that a split has not started or has ended; see ShardMap::phase().
   uint32_t groups() const { return map.groups(); }
@@ -45,7 +47,8 @@ struct Topology {
 
 std::shared_ptr<const Topology> make_topology(const GenesisRecord& record,
                                               std::shared_ptr<const ControlState> control,
-                                              uint32_t own_number, uint64_t election_timeout_ns);
+                                              uint32_t own_number, uint64_t election_timeout_ns,
+                                              uint32_t first_new_group = UINT32_MAX);
 // Of a cluster that has no control state yet: as it was founded.
 std::shared_ptr<const Topology> make_topology(const GenesisRecord& record, uint32_t own_number,
                                               uint64_t election_timeout_ns);
