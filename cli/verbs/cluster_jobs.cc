@@ -62,7 +62,7 @@ Command cluster_jobs_command() {
           .details =
               "Lists jobs such as adding or removing a member, newest first, with what blocks\n"
               "each. If a removal is cancelled, the node stays a member and replicas move back\n"
-              "automatically.",
+              "automatically. Cancelling a split job does not undo its completed splits.",
           .flags = {{.name = "cancel", .value = "JOB", .help = "cancel the job with this number"}},
           .examples = {{"greyctl cluster jobs", "list jobs"},
                        {"greyctl cluster jobs --cancel 12", "keep the member that job 12 removes"}},

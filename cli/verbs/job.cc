@@ -85,6 +85,8 @@ int follow_job(Context& context, HttpRequest request, const std::string& success
   while (true) {
     const std::string text = ask(context, request, missing, begun);
     const json::value job = parse_document(text);
+    // A split responds before its first step, so it has nothing to report yet.
+    const bool is_fresh_split = !begun && field(job, "kind") == "split";
     if (!begun) {
       // Asked for anew it would begin again if somebody has taken it back meanwhile.
       request = {.method = "GET",
@@ -109,7 +111,7 @@ int follow_job(Context& context, HttpRequest request, const std::string& success
       throw Failure(kFailed, note.empty() ? "the job was " + phase : note);
     }
     show(job, &progress);
-    tell_once(context, member(job, "blockers"), "", &told, &progress);
+    if (!is_fresh_split) tell_once(context, member(job, "blockers"), "", &told, &progress);
     std::this_thread::sleep_for(kJobPause);
   }
 }

@@ -155,7 +155,7 @@ void KvPlugin::make_components() {
                                          config->duration_ns("transfer_hold", kTransferHoldNs));
   auto* checks = parts.add<ReplicaChecks>(&shared_, backups_->views(),
                                           config->duration_ns("verify_period", kVerifyNs));
-  auto* scheduler = parts.add<Scheduler>(&shared_, control_, gatherer_);
+  auto* scheduler = parts.add<Scheduler>(&shared_, control_, gatherer_, genesis_);
   auto* verbs = parts.add<ClusterVerbs>(&shared_, control_, scheduler);
   parts.add<Admissions>(&shared_, control_, scheduler);
   auto* introductions = parts.add<Introductions>(host(), control_, yaml_.peers);
@@ -262,8 +262,7 @@ void KvPlugin::begin(std::shared_ptr<const Topology> topology, Control::Replicas
 void KvPlugin::serve(const Topology& topology) {
   if (stopping_) return;
   control_->follow();
-  for (const std::string& difference :
-       settings_notices(host()->config(), topology.control->cluster)) {
+  for (const std::string& difference : settings_notices(host()->config(), *topology.control)) {
     log_line(host(), LogLevel::warning, difference);
   }
   if (expulsion_->expelled()) return;

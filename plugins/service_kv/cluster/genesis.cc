@@ -441,7 +441,7 @@ void Genesis::join() {
   if (!status.ok()) return not_written("the identity file cannot be written: " + describe(status));
   // Without the copy the node works as well.
   (void)save_genesis_record(host_->files(), *record_, kGenesisCopyPath);
-  joined_ = true;
+  joined_ = is_new_ = true;
   problem_.clear();
   // Numbers were places in the list of peers until now.
   for (const auto& [number, peer] : peers_) {

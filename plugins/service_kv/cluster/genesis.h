@@ -48,6 +48,8 @@ class Genesis final : public Component, private PeerObserver, private Task {
   const std::string& problem() const { return problem_; }
   bool needs_operator() const { return needs_operator_; }  // to resolve problem()
   bool joined() const { return joined_; }
+  // The node has joined since its start, and not in an earlier run or release.
+  bool is_new() const { return is_new_; }
 
  private:
   struct PeerView {
@@ -106,6 +108,7 @@ class Genesis final : public Component, private PeerObserver, private Task {
   bool may_write_ = true;    // not after a write that failed, until the timer comes
   std::string write_error_;  // of that write
   bool joined_ = false;
+  bool is_new_ = false;
   bool observing_ = false;
   std::string refusal_;  // why an offer was refused
   std::string problem_;

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "layout/placement.h"
+#include "shard/revision.h"
+
 namespace grey::kv {
 namespace {
 
@@ -67,6 +70,7 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
     if (view.topology->map.is_gone(group)) continue;
     const GroupSummary summary = summarize(view, group);
     if (!summary.leader) continue;
+    if (group == kControlGroup) out.epoch = epoch_of(summary.term);
     seen.known = true;
     seen.leader = summary.leader_number;
     seen.joint = summary.leader->joint;

@@ -64,10 +64,12 @@ struct Scheduler::Look {
   bool changes() const { return encode_control_state(wanted) != encode_control_state(*state); }
 };
 
-Scheduler::Scheduler(RouterShared* shared, Control* control, Gatherer* gatherer)
+Scheduler::Scheduler(RouterShared* shared, Control* control, Gatherer* gatherer,
+                     const Genesis* genesis)
     : shared_(shared),
       control_(control),
       gatherer_(gatherer),
+      genesis_(genesis),
       loop_(shared->host->loop(0)),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
@@ -135,9 +137,11 @@ void Scheduler::found(const ClusterView& view) {
   if (!all && !std::exchange(asked_again_, true)) return rest(true);
   const uint32_t common = level_of_reports(view);
   log_line(shared_->host, LogLevel::info, "initializing the cluster's control state");
-  const auto as_founded = [common](ControlState* state) {
+  // A cluster of a release without a control state is also founded here, after its upgrade.
+  const bool splits = genesis_->is_new() && common >= kSplitLevel;
+  const auto as_founded = [common, splits](ControlState* state) {
     if (common > state->cluster.level) state->cluster.next_level = common;
-    if (common >= kSplitLevel) {
+    if (splits) {
       state->settings[kSplitSize.name] = std::to_string(kNewClusterSplitSize);
     }
     return state->revision == 0;

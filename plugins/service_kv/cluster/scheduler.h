@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "cluster/gatherer.h"
+#include "cluster/genesis.h"
 #include "cluster/observe.h"
 #include "control/control.h"
 #include "control/gossip_keys.h"
@@ -27,7 +28,7 @@ struct ScheduleView {
 // Everything on loop 0.
 class Scheduler final : public Component, private Task {
  public:
-  Scheduler(RouterShared* shared, Control* control, Gatherer* gatherer);
+  Scheduler(RouterShared* shared, Control* control, Gatherer* gatherer, const Genesis* genesis);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   // Looks now, as after a change that somebody waits for.
@@ -60,6 +61,7 @@ class Scheduler final : public Component, private Task {
   RouterShared* shared_;
   Control* control_;
   Gatherer* gatherer_;
+  const Genesis* genesis_;
   Loop* loop_;
   std::shared_ptr<const Topology> topology_;
   Ref<Timer> timer_;

@@ -20,8 +20,9 @@ const char* split_step_name(SplitStep step) {
     case SplitStep::catching_up:
       return "catching_up";
     case SplitStep::draining:
+      return "draining";
     case SplitStep::sealed:
-      return "switching";
+      return "sealed";
   }
   return "";
 }

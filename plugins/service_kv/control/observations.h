@@ -71,6 +71,8 @@ struct Observations {
   std::set<uint32_t> heard;  // nodes that reported, or to which one that did has a link
   // Members that answer at another address than the control state has, by number.
   std::map<uint32_t, std::string> moved;
+  // Of the control group's term. The control state has a lower one while a recovery is applied.
+  uint64_t epoch = 0;
 };
 
 }  // namespace grey::kv

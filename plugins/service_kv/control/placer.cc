@@ -60,6 +60,7 @@ class Placer {
     begin_moves();
     write_control_group();
     for (const DraftShard& shard : draft_.shards) write(shard);
+    write_groups_of_splits();
     return std::move(plan_);
   }
 
@@ -229,6 +230,34 @@ class Placer {
     if (!next) return;
     const std::string reason = shard.reason.empty() ? "membership changed" : shard.reason;
     plan_.targets.push_back({shard.group, std::move(*next), reason});
+  }
+
+  void write_groups_of_splits() {
+    for (const auto& [children, split] : state_.splits) {
+      if (split.phase == SplitPhase::committed) drop_lost_members(split.parent);
+      if (split.phase != SplitPhase::copying) continue;
+      drop_lost_members(children);
+      drop_lost_members(children + 1);
+    }
+  }
+
+  // A loading or retired group gets no new replicas. It keeps the voters that it still has, even
+  // one that a recovery has chosen outside its target.
+  void drop_lost_members(uint32_t group) {
+    const GroupTarget& target = state_.groups[group];
+    const ObservedGroup& seen = seen_.groups[group];
+    const auto is_lost = [this](const ReplicaPlacement& replica) {
+      const Member* member = state_.member(replica.node_number);
+      return !member || !member->belongs();
+    };
+    if (!seen.known || seen.joint || std::ranges::none_of(target.replicas, is_lost)) return;
+    std::vector<Seat> seats;
+    for (const ObservedReplica& replica : seen.replicas) {
+      if (replica.placement.role != ReplicaRole::voter || is_lost(replica.placement)) continue;
+      seats.push_back({replica.placement.node_number});
+    }
+    const auto next = seats.empty() ? std::nullopt : next_target(target, seen, seats);
+    if (next) plan_.targets.push_back({group, *next, "membership changed"});
   }
 
   const ControlState& state_;

@@ -19,7 +19,7 @@ WhatIf outlook(const ControlState& state, const Observations& seen, const Concer
   WhatIf out;
   const ShardMap map = state.shard_map();
   for (uint32_t group = 0; group < state.groups.size(); ++group) {
-    if (map.is_gone(group)) continue;
+    if (!map.is_live(group)) continue;
     if (group >= seen.groups.size() || !seen.groups[group].known) {
       ++out.unknown;
       continue;

@@ -95,6 +95,8 @@ std::string SplitPlanner::lack_of_disk_space(uint32_t group) const {
 
 std::string SplitPlanner::why_later(uint32_t group) const {
   const GroupTarget& target = state_.groups[group];
+  // A survivor may know splits that this control state lacks, and their numbers are taken.
+  if (seen_.epoch > state_.cluster.epoch) return "greyctl recover apply must finish first";
   if (!observed(group).known) return "it has no leader";
   for (const ReplicaPlacement& replica : target.replicas) {
     const Member* member = state_.member(replica.node_number);
