@@ -65,6 +65,16 @@ campaign_combined() {
   python3 tests/combined/combined_test.py
 }
 
+campaign_splits() {
+  build_release bde5898d
+  for engine in rocksdb lmdb; do
+    for variant in without_faults with_kills; do
+      GREY_RELEASED_GREYD=$PWD/build/bde5898d/build/package/bin/greyd \
+        python3 tests/splits/growth_test.py --long --engine "$engine" "Growth.test_$variant"
+    done
+  done
+}
+
 campaign_overload() {
   python3 tests/overload/overload_test.py --long
 }

@@ -119,7 +119,7 @@ class BankClient:
 
     def _run(self) -> None:
         try:
-            while not self.bank.closing.wait(self.random.uniform(0, 0.02)):
+            while not self.bank.closing.wait(self.random.uniform(0, self.bank.max_pause_s)):
                 self.step()
                 if self.random.random() < 0.03:
                     self._change_node()
@@ -234,8 +234,9 @@ def check_total(snapshot: Snapshot) -> None:
 class Bank:
     """Opens the accounts, and runs the clients inside a `with` block. The test may replace `nodes` meanwhile."""
 
-    def __init__(self, nodes: list[AccessNode]) -> None:
+    def __init__(self, nodes: list[AccessNode], max_pause_s: float = 0.02) -> None:
         self.nodes = list(nodes)
+        self.max_pause_s = max_pause_s  # between a client's steps
         self.closing = threading.Event()  # clients finish their current step
         self.aborted = threading.Event()  # clients stop retrying
         self.tellers: list[Teller] = [HttpTeller(self, f"http-teller-{number}") for number in range(4)]
