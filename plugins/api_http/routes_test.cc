@@ -457,8 +457,9 @@ TEST_F(Routes, ExchangesOnOneKeyWait) {
 
 TEST_F(Routes, ClusterRoutesRefuseLargeBodies) {
   const std::string limit(64 << 10, ' ');
-  for (const char* path : {"/v1/cluster/members", "/v1/cluster/transfer", "/v1/cluster/verify",
-                           "/v1/cluster/finalize", "/v1/cluster/rotate-gossip-key"}) {
+  for (const char* path :
+       {"/v1/cluster/members", "/v1/cluster/transfer", "/v1/cluster/verify", "/v1/cluster/finalize",
+        "/v1/cluster/rotate-gossip-key", "/v1/cluster/split"}) {
     EXPECT_EQ(ask(Method::post, path, limit).status, 501) << path;
     EXPECT_EQ(ask(Method::post, path, limit + " ").status, 413) << path;
   }

@@ -20,9 +20,16 @@ TEST_F(ServiceTest, MoveSettingsNeedTheirFeatureLevel) {
   };
   EXPECT_EQ(set(R"({"snapshot_rate": 1000000})").status, 501u);
   EXPECT_EQ(set(R"({"concurrent_moves": 4, "write_quorum": 3})").status, 501u);
+  EXPECT_EQ(set(R"({"split_size": 1000000})").status, 501u);
+  JsonAnswer split;
+  servers[1]->kv->act(servers[1]->loop(), "split", view_of(R"({"shard": 0})"),
+                      world.now_ns + 2'000'000'000, &split);
+  EXPECT_TRUE(world.run_until([&] { return split.calls != 0; }));
+  EXPECT_EQ(split.status, 501u);
   JsonAnswer reset = set(R"({"concurrent_moves": null, "read_quorum": 3})");
   EXPECT_EQ(reset.document["read_quorum"], 3);
   EXPECT_EQ(reset.document["write_quorum"], 2);
+  EXPECT_EQ(reset.document["split_size"], 0);
 }
 
 }  // namespace

@@ -113,6 +113,7 @@ ROUTES = [
     Route("DELETE", "/v1/cluster/jobs/{id}", CLUSTER_WRITE, "/v1/cluster/jobs/999", statuses=REJECTED),
     Route("POST", "/v1/cluster/finalize", CLUSTER_WRITE, body={}),
     Route("POST", "/v1/cluster/rotate-gossip-key", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
+    Route("POST", "/v1/cluster/split", CLUSTER_WRITE, body={"shard": 999}, statuses=REJECTED),
     Route("POST", "/v1/cluster/transfer", CLUSTER_WRITE, body={"to": "node-9"}, statuses=REJECTED),
     Route("POST", "/v1/cluster/recover/plan", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
     Route("POST", "/v1/cluster/recover/apply", CLUSTER_WRITE, body={}, statuses=REJECTED),

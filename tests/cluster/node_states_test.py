@@ -19,6 +19,7 @@ BODIES = {
     "/v1/batch": {"ops": [{"put": {"key": "a", "value": "1"}}, {"get": {"key": "b"}}]},
     "/v1/txn": {"then": [{"put": {"key": "a", "value": "1"}}]},
     "/v1/cluster/transfer": {"shard": "all", "from": "node-4"},
+    "/v1/cluster/split": {"shard": "all", "dry_run": True},
     "/v1/cluster/members": {"address": "127.0.0.1:1", "replaces": "node-2", "plan": True},
 }
 VARIANTS = ("/v1/kv/a?consistency=stale", "/v1/kv/a?ttl=1s", "/v1/kv?consistency=stale", "/readyz?scope=node",

@@ -17,8 +17,9 @@ BINARY_GROUP = "/y9h"  # a key below a prefix that is not UTF-8
 UNKNOWN_LEASE = "0001" + "ab" * 14
 SESSION_WINDOW = 64
 # They need faults, identities or amounts of data that this test does not produce.
-RARE_FIELDS = {"AuditEvent.suppressed", "Job.note", "KeyCount.next", "Lease.owner_base64",
-               "RecoveryGroup.last_entry_ms", "RecoveryGroup.missing_entries"}
+RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Lease.owner_base64",
+               "RecoveryGroup.last_entry_ms", "RecoveryGroup.missing_entries", "RecoveryGroup.split",
+               "RecoveryPlan.splits"}
 
 
 def session(serial):
@@ -279,6 +280,11 @@ class Responses(AccessTest):
             client.expect(404, name, id=999)
         client.ok("finalizeUpgrade")
         wait_until(lambda: client.send("rotateGossipKey", timeout="500ms").status == 200, PATIENCE_S, "a gossip key")
+        self.assertTrue(client.ok("splitShard", {"shard": "all", "dry_run": True})["allowed"])
+        client.expect(404, "splitShard", {"shard": 999})
+        job = client.ok("splitShard", {"shard": 0})["job"]
+        wait_until(lambda: client.ok("getJob", id=job, timeout="200ms")["done"], PATIENCE_S, "the split")
+        client.expect(409, "splitShard", {"shard": 0})
 
     def administration(self):
         client = self.client
@@ -286,7 +292,7 @@ class Responses(AccessTest):
             client.ok("transferLeadership", {"to": target})
         client.ok("transferLeadership", {"shard": "all", "from": "node-3"})
         client.ok("updateSettings", {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2})
-        client.ok("updateSettings", {"snapshot_rate": 1 << 26, "concurrent_moves": None})
+        client.ok("updateSettings", {"snapshot_rate": 1 << 26, "concurrent_moves": None, "split_size": 0})
         client.ok("setQuota", {"prefix": "quota/", "bytes": 1000})
         client.ok("setQuota", {"prefix_base64": "/w==", "bytes": 1000})
         client.ok("listQuotas")

@@ -59,6 +59,7 @@ class Document(AccessTest):
             "runTransaction": [{"if": [{"key": "a"}]}, {"if": [{"key": "a", "revision": -2}]},
                                *({"then": [each]} for each in [*operations, {"put": {**put, "if_match": "2"}}])],
             "addMember": [{}], "transferLeadership": [{"shard": "some"}], "updateSettings": [{"shards": 1}],
+            "splitShard": [{}, {"shard": "some"}, {"shard": 0, "dryrun": True}],
             "planRecovery": [{"lost": []}], "setRole": [{"name": "a b"}], "createToken": [{"name": "a", "roles": []}],
             "addGrant": [{"identity": "token:root", "roles": ["admin"]}]}
         for name, body in ((name, body) for name in bodies for body in bodies[name]):

@@ -1,0 +1,168 @@
+#include "split/split_job.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "control/membership.h"
+#include "control/quorum_check.h"
+#include "split/auto_split.h"
+#include "split/split_edits.h"
+#include "testing/placed_cluster.h"
+
+namespace grey::kv {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+class SplitJobTest : public ::testing::Test {
+ protected:
+  SplitJobTest() : cluster(3, 2, 3) {
+    cluster.state.cluster.level = kSplitLevel;
+    for (const auto& [number, node] : cluster.seen.nodes) cluster.seen.heard.insert(number);
+  }
+
+  // As the scheduler does it; 10 s pass. New children elect leaders unless they are `stuck`.
+  void look() {
+    const PlacerPlan plan = cluster.look();
+    now_ms += 10'000;
+    advance_splits(&cluster.state, cluster.seen, &leaderless, now_ms);
+    start_automatic_splits(&cluster.state, cluster.seen, plan, now_ms);
+    EXPECT_EQ(check_control_state(cluster.state), "");
+    const auto known = static_cast<uint32_t>(cluster.seen.groups.size());
+    cluster.seen.groups.resize(cluster.state.groups.size());
+    for (uint32_t group = known; group < cluster.state.groups.size() && !stuck; ++group) {
+      cluster.arrive(group);
+    }
+  }
+  void commit(uint32_t children) {
+    ASSERT_TRUE(commit_split(&cluster.state, {children, 0}, 1, now_ms));
+    for (const uint32_t child : {children, children + 1}) {
+      for (ObservedReplica& replica : cluster.group(child).replicas) replica.has_inherited = true;
+    }
+  }
+  void abandon(bool failed, const std::string& why = "") {
+    const uint32_t children = cluster.state.splits.rbegin()->first;
+    ASSERT_TRUE(abandon_split(&cluster.state, {children, 0}, why, failed, now_ms));
+  }
+  std::vector<uint32_t> copying_parents() const {
+    std::vector<uint32_t> parents;
+    for (const auto& [children, split] : cluster.state.splits) {
+      if (split.phase == SplitPhase::copying) parents.push_back(split.parent);
+    }
+    return parents;
+  }
+  void resize(uint32_t group, uint64_t bytes) {
+    cluster.group(group).bytes = cluster.group(group).least_bytes = bytes;
+  }
+  Job& begin(uint32_t subject) { return begin_split_job(&cluster.state, subject, false, now_ms); }
+  std::string refusal(uint32_t subject) {
+    return why_not_split({cluster.state, cluster.seen}, subject);
+  }
+
+  PlacedCluster cluster;
+  LeaderlessSince leaderless;
+  uint64_t now_ms = 1'000'000'000;
+  bool stuck = false;
+};
+
+TEST_F(SplitJobTest, AllShardsAreSplitOnceAndOneAtATime) {
+  const Job& job = begin(kAllShards);
+  look();
+  look();
+  EXPECT_THAT(copying_parents(), ElementsAre(1));
+  commit(3);
+  cluster.group(4).replicas[2].has_inherited = false;
+  look();
+  EXPECT_EQ(cluster.state.splits[3].phase, SplitPhase::committed);
+  EXPECT_THAT(copying_parents(), IsEmpty());
+  cluster.group(4).replicas[2].has_inherited = true;
+  look();
+  EXPECT_THAT(copying_parents(), ElementsAre(2));
+  commit(5);
+  look();
+  EXPECT_EQ(job.note, "split 2 of 2 shards; the cluster has 4");
+  EXPECT_THAT(refusal(1), HasSubstr("its keys are in shards 2 and 3"));
+
+  cluster.group(1) = cluster.group(2) = {};
+  EXPECT_TRUE(check_quorums(cluster.state, cluster.seen).safe());
+  EXPECT_EQ(groups_on(cluster.state, cluster.seen, 1), 4u);
+  EXPECT_EQ(cluster.look().rests, "");
+}
+
+TEST_F(SplitJobTest, NeedsAQuorumAndDiskSpace) {
+  EXPECT_EQ(refusal(kAllShards), "");
+  resize(2, cluster.seen.nodes[3].disk_free / 4 * 3);
+  EXPECT_EQ(refusal(1), "");
+  EXPECT_THAT(refusal(kAllShards), HasSubstr("free disk space"));
+  cluster.seen.heard = {1};
+  EXPECT_THAT(refusal(1), HasSubstr("no quorum; start node-"));
+}
+
+TEST_F(SplitJobTest, ASingleSlotCannotBeSplit) {
+  uint32_t group = 1;
+  while (cluster.state.shard_map().slots(group).size() > 1) {
+    group = plan_split(&cluster.state, group, 0, 0, now_ms);
+    commit_split(&cluster.state, {group, 0}, 1, now_ms);
+  }
+  EXPECT_THAT(refusal(group), HasSubstr("single hash slot"));
+  EXPECT_EQ(refusal(kAllShards), "");
+}
+
+TEST_F(SplitJobTest, FailsIfTheChildrenNeverElectALeader) {
+  stuck = true;
+  const Job& job = begin(1);
+  for (int i = 0; i < 100 && job.state == JobState::running; ++i) {
+    look();
+    if (!copying_parents().empty() && cluster.state.splits.rbegin()->second.cancelled) {
+      abandon(false);
+    }
+  }
+  EXPECT_EQ(job.state, JobState::failed);
+  EXPECT_EQ(cluster.state.splits.size(), kMaxSplitPlans);
+  EXPECT_THAT(job.note, HasSubstr("elected no leader"));
+}
+
+TEST_F(SplitJobTest, BalancingLeavesTheParentAloneButADrainCancelsItsSplit) {
+  begin(1);
+  look();
+  const GroupTarget before = cluster.state.groups[1];
+  cluster.seen.heard.insert(cluster.add());
+  look();
+  EXPECT_EQ(cluster.moves, 1u);
+  EXPECT_EQ(cluster.state.groups[1], before);
+  EXPECT_FALSE(cluster.state.splits[3].cancelled);
+  cluster.member(2).state = MemberPhase::draining;
+  look();
+  EXPECT_TRUE(cluster.state.splits[3].cancelled);
+}
+
+TEST_F(SplitJobTest, AutomaticSplitsTakeTheLargestAndDoNotRepeatAFailure) {
+  resize(1, 3 << 20);
+  resize(2, 4 << 20);
+  look();
+  cluster.state.settings[kSplitSize.name] = std::to_string(2 << 20);
+  cluster.group(1).replicas[1].live = false;
+  look();
+  EXPECT_THAT(copying_parents(), IsEmpty());
+  cluster.group(1).replicas[1].live = true;
+  look();
+  ASSERT_THAT(copying_parents(), ElementsAre(2));
+  EXPECT_NE(why_not_worth_splitting(cluster.state, cluster.state.splits[3], 1000), "");
+  EXPECT_EQ(why_not_worth_splitting(cluster.state, cluster.state.splits[3], 1 << 20), "");
+  abandon(true, "one hash tag fills it");
+  look();
+  ASSERT_THAT(copying_parents(), ElementsAre(1));
+
+  end_job(&cluster.state.jobs.rbegin()->second, JobState::cancelled, "", now_ms);
+  abandon(false);
+  look();
+  EXPECT_THAT(copying_parents(), IsEmpty());
+  resize(2, 8 << 20);
+  look();
+  EXPECT_THAT(copying_parents(), ElementsAre(2));
+}
+
+}  // namespace
+}  // namespace grey::kv
