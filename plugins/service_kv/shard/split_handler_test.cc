@@ -156,6 +156,16 @@ TEST_P(SplitTest, NeitherAnIncompleteChildNorASealedParentTakesWrites) {
   EXPECT_TRUE(records(journal_table_key()).empty());
 }
 
+TEST_P(SplitTest, ARefusedCommitLeavesABackupReadersTableAlone) {
+  propose(encode_fence({{1}, false, JournalMark{{1}, {}, {1 << 20, 3'600'000}}}));
+  views.clear();
+  begin();
+  seal();
+  const AllItems::Content frozen = content(1);
+  EXPECT_EQ(commit({put_of("key", "value")}), kMoved);
+  EXPECT_EQ(content(1), frozen);
+}
+
 TEST_P(SplitTest, TheSealWaitsForLocksAndNeedsItsJournal) {
   begin();
   lock(1, {put_of("{b}key", "value")});

@@ -108,8 +108,10 @@ Status KvMachine::proceed() {
     }
     if (!status.ok()) return status;
     history_.end_change_set();
-    journal_.entry_ends(entries_[next_]);
-    check_split_journal(&txns_, journal_);
+    if (outcomes_[next_].code != kMoved) {
+      journal_.entry_ends(entries_[next_]);
+      check_split_journal(&txns_, journal_);
+    }
 
     batch_.end_entry();
     ++next_;

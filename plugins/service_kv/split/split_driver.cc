@@ -23,8 +23,21 @@ constexpr uint64_t kDrainPauseNs = 3'000'000'000;  // after a drain that has fai
 constexpr uint64_t kChildCheckNs = 30'000'000'000;
 constexpr uint64_t kSealedElections = 5;  // how long a sealed parent waits for its children
 constexpr uint32_t kMaxSplitAttempts = 3;
+constexpr uint64_t kCensusSpeedup = 8;  // over the copy, because it only reads
 
+constexpr char kUnreadableParent[] =
+    "its leader's replica is unreadable or differs from the others";
 constexpr char kNoControlQuorum[] = "the control group has no quorum, or this node lags behind it";
+
+// It probably waits for a shard that is down, and a drain would refuse other transactions in vain.
+bool has_old_txn(const TxnTable& table, uint64_t now_ns) {
+  return std::ranges::any_of(
+             table.locks,
+             [now_ns](const auto& each) { return each.second->since_ns + kDrainNs < now_ns; }) ||
+         std::ranges::any_of(table.decisions, [now_ns](const auto& each) {
+           return each.second.since_ns + kDrainNs < now_ns;
+         });
+}
 
 // Delete themselves.
 struct SplitProposal final : WriteProposal {
@@ -68,22 +81,24 @@ bool SplitDriver::leads() {
          replica_->health().generation() == generation_;
 }
 
+bool SplitDriver::knows_state() {
+  if (!leads()) return false;
+  const KvMachine* machine = replica_->machine();
+  // The state includes a batch that the engine may not have yet.
+  return machine->txns().known() && machine->knows_time() &&
+         machine->position() >= std::max(handover().attempt, handover().seal_revision);
+}
+
 // The children must not inherit data that may be wrong.
 const Handover* SplitDriver::readable_handover() {
-  if (!leads() || *replica_->health().problem() != '\0') return nullptr;
-  const KvMachine* machine = replica_->machine();
-  if (!machine->txns().known() || !machine->knows_time()) return nullptr;
-  // The state includes a batch that the engine may not have yet.
-  return machine->position() >= std::max(handover().attempt, handover().seal_revision) ? &handover()
-                                                                                       : nullptr;
+  return knows_state() && *replica_->health().problem() == '\0' ? &handover() : nullptr;
 }
 
 void SplitDriver::step() {
   const ShardMap& map = router_->map();
   if (!leads() || map.is_gone(group_)) return end();
   if (!is_confirmed_) return confirm_leadership();
-  if (!readable_handover())
-    return pause(kSplitRetryNs, "its leader's replica is unreadable or differs from the others");
+  if (!knows_state()) return pause(kSplitRetryNs, kUnreadableParent);
   if (!replica_->machine()->is_complete()) {
     if (!map.is_gone(map.parent_of(group_))) return end();
     const uint64_t lead = router_->current_topology()->record.revisions.lead;
@@ -116,10 +131,10 @@ void SplitDriver::drive_plan(SplitPlanId plan, const Split& split) {
     return abandon(plan, "a new shard holds the data of an earlier attempt", false);
   if (parent.phase == HandoverPhase::sealed) {
     if (loader && loader->is_complete()) return commit(plan);
-    if (progress_.sealed_ns &&
-        now_ns() > *progress_.sealed_ns + kSealedElections * topology.election_timeout_ns) {
-      return abandon(plan, "the new shards did not take over in time", false);
-    }
+    if (!progress_.sealed_ns) progress_.sealed_ns = now_ns();
+    const bool is_overdue =
+        now_ns() > *progress_.sealed_ns + kSealedElections * topology.election_timeout_ns;
+    if (is_overdue && split.epoch == topology.control->cluster.epoch) return abandon_sealed(plan);
     return load(plan, parent.attempt);
   }
   if (split.cancelled) return abandon(plan, "", false);
@@ -166,6 +181,7 @@ void SplitDriver::abort_unplanned() {
 }
 
 void SplitDriver::measure(SplitPlanId plan) {
+  if (!may_read()) return;
   replica_->split_progress.step = SplitStep::measuring;
   SlotCensus& census =
       progress_.census ? *progress_.census : progress_.census.emplace(router_->map().slots(group_));
@@ -179,6 +195,9 @@ void SplitDriver::measure(SplitPlanId plan) {
             return pause(kSplitRetryNs, "its leader cannot read it: " + describe(page.status));
           progress_.census->add(page.records);
           progress_.census_cursor = page.next;
+          uint64_t bytes = 0;
+          for (const ScanItem& record : page.records) bytes += record.key.size + record.value.size;
+          pace(bytes / kCensusSpeedup);
           pause(0);
         });
   }
@@ -203,9 +222,23 @@ void SplitDriver::measure(SplitPlanId plan) {
   propose({.verb = SplitVerb::begin, .plan = plan, .bytes = census.bytes()});
 }
 
+// Otherwise it ends the step. A long wait is divided, because it would hold up a shutdown or a
+// cancellation.
+bool SplitDriver::may_read() {
+  const bool is_readable = readable_handover() != nullptr;
+  if (is_readable && now_ns() >= resume_ns_) return true;
+  is_readable ? pause(std::min(resume_ns_ - now_ns(), kSplitRetryNs))
+              : pause(kSplitRetryNs, kUnreadableParent);
+  return false;
+}
+
+void SplitDriver::pace(uint64_t bytes) {
+  const uint64_t rate = kSnapshotRate.value_in(*router_->current_topology()->control);
+  resume_ns_ = now_ns() + (rate != 0 ? bytes * 1'000'000'000 / rate : 0);
+}
+
 void SplitDriver::load(SplitPlanId plan, uint64_t attempt) {
-  // A long wait is divided, because it would hold up a shutdown or a cancellation.
-  if (now_ns() < resume_ns_) return pause(std::min(resume_ns_ - now_ns(), kSplitRetryNs));
+  if (!may_read()) return;
   if (!progress_.loader || progress_.loader->attempt() != attempt) {
     ++progress_.attempts;
     progress_.loader = std::make_unique<ChildLoader>(router_, group_, plan.children, attempt,
@@ -236,15 +269,17 @@ void SplitDriver::loaded(const std::string& obstacle) {
     return pause(kSplitRetryNs,
                  "cross-shard transactions keep locks in it; see greyctl cluster status");
   }
-  const uint64_t rate = kSnapshotRate.value_in(*router_->current_topology()->control);
-  const bool is_paced = rate != 0 && report.step == SplitStep::copying;
-  resume_ns_ = now_ns() + (is_paced ? loader.last_page_bytes() * 1'000'000'000 / rate : 0);
+  pace(report.step == SplitStep::copying ? loader.last_page_bytes() : 0);
   pause(0);
 }
 
 // Returns false if it has not ended the step. Only the commit releases a sealed parent's clients,
 // so the control group must have a quorum.
 bool SplitDriver::tries_to_seal() {
+  if (now_ns() >= progress_.next_drain_ns &&
+      has_old_txn(replica_->machine()->txns().table(), now_ns())) {
+    progress_.next_drain_ns = now_ns() + kDrainNs;
+  }
   if (now_ns() >= progress_.next_drain_ns) {
     confirm_control_state([this] {
       replica_->drains_until_ns = now_ns() + kDrainNs;
@@ -256,13 +291,11 @@ bool SplitDriver::tries_to_seal() {
   if (now_ns() >= replica_->drains_until_ns || replica_->machine()->txns().has_open_txns())
     return false;
   replica_->time_keeper()->record_time();
-  progress_.sealed_ns = now_ns();
   propose({.verb = SplitVerb::seal, .attempt = handover().attempt});
   return true;
 }
 
 void SplitDriver::commit(SplitPlanId plan) {
-  progress_.sealed_ns.reset();
   change_control_state([plan, revision = handover().seal_revision,
                         now_ms = router_->host()->clock()->wall_ms()](ControlState* state) {
     return commit_split(state, plan, revision, now_ms);
@@ -276,6 +309,21 @@ void SplitDriver::abandon(SplitPlanId plan, const std::string& why, bool failed)
       [plan, why, failed, now_ms = router_->host()->clock()->wall_ms()](ControlState* state) {
         return abandon_split(state, plan, why, failed, now_ms);
       });
+}
+
+// A recovery may have undone a commit, and have yet to raise the cluster's epoch. The children have
+// then served. A first write gives the control state a revision that shows this.
+void SplitDriver::abandon_sealed(SplitPlanId plan) {
+  GREY_MARK("split: a sealed parent gives up waiting");
+  const uint64_t now_ms = router_->host()->clock()->wall_ms();
+  if (progress_.overdue_ms == 0) progress_.overdue_ms = now_ms;
+  change_control_state([plan, now_ms, marker_ms = progress_.overdue_ms](ControlState* state) {
+    const auto found = state->splits.find(plan.children);
+    if (found == state->splits.end() || found->second.phase != SplitPhase::copying) return false;
+    if (std::exchange(found->second.changed_ms, marker_ms) != marker_ms) return true;
+    return std::max(state->cluster.epoch, state->revision / kRevisionsPerEpoch) <= plan.epoch &&
+           abandon_split(state, plan, "the new shards did not take over in time", false, now_ms);
+  });
 }
 
 void SplitDriver::pause(uint64_t delay_ns, std::string waits_for) {
@@ -325,7 +373,7 @@ void SplitDriver::confirm_control_state(std::function<void()> next) {
   const auto replied = [this, self = shared_from_this(),
                         next = std::move(next)](const Operation& answer) {
     if (answer.code != KvCode::ok) return pause(kSplitRetryNs, kNoControlQuorum);
-    if (answer.revision != router_->current_topology()->control->revision || !readable_handover())
+    if (answer.revision != router_->current_topology()->control->revision || !knows_state())
       return pause(kDrainPollNs);
     next();
   };

@@ -38,6 +38,7 @@ class SplitDriver final : public std::enable_shared_from_this<SplitDriver> {
   void loaded(const std::string& obstacle);
   bool tries_to_seal();
   void commit(SplitPlanId plan);
+  void abandon_sealed(SplitPlanId plan);
   void abandon(SplitPlanId plan, const std::string& why, bool failed);
 
   // Each of these ends a step.
@@ -49,6 +50,9 @@ class SplitDriver final : public std::enable_shared_from_this<SplitDriver> {
   void confirm_control_state(std::function<void()> next);
 
   bool leads();
+  bool knows_state();
+  bool may_read();
+  void pace(uint64_t bytes);
   const Handover* readable_handover();
   const Handover& handover() const { return replica_->machine()->split().handover; }
   uint64_t now_ns() const { return router_->own_loop()->now_ns(); }
@@ -70,8 +74,8 @@ class SplitDriver final : public std::enable_shared_from_this<SplitDriver> {
     uint32_t attempts = 0;
     std::unique_ptr<ChildLoader> loader = {};
     uint64_t next_drain_ns = 0;
-    // Set while the children cannot have served: this leader has proposed the seal, but no commit.
-    std::optional<uint64_t> sealed_ns = {};
+    std::optional<uint64_t> sealed_ns = {};  // since when this leader has known of the seal
+    uint64_t overdue_ms = 0;                 // see abandon_sealed()
     // Of a committed plan: when, and in which epoch, both children were found complete.
     uint64_t checked_ns = 0;
     uint64_t checked_epoch = 0;

@@ -207,7 +207,7 @@ void TxnJob::plan_again() {
   ++steps_.restarts;
   settings_.must_not_write = false;
   const auto is_batched = [](const TxnOperation& each) { return (each.flags & kKvInOrder) != 0; };
-  if (had_one_part && plan_->parts().size() != 1 &&
+  if (!in_doubt_ && had_one_part && plan_->parts().size() != 1 &&
       std::ranges::any_of(plan_->txn().then, is_batched)) {
     return respond({.held = false});
   }
