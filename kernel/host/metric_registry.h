@@ -16,7 +16,8 @@ namespace greyd {
 class MetricSeries;
 
 // Families come in order of names, series in order of labels. Series live as long as the registry
-// and are never removed: labels must come from small sets. Any thread.
+// and are never removed: labels must come from small sets. A gauge that is set to NaN is not shown.
+// Any thread.
 class MetricRegistry {
  public:
   MetricRegistry();

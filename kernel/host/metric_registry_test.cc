@@ -50,6 +50,16 @@ TEST(MetricRegistry, ShowsFamiliesAndSeriesInOrder) {
             "grey_z kind 1 Last.\n  {} 2.5\n");
 }
 
+TEST(MetricRegistry, HidesAGaugeWhileItIsNotANumber) {
+  MetricRegistry registry;
+  grey::Instrument* gauge =
+      registry.meter()->instrument(MetricKind::gauge, "g", "G.", "", nullptr, 0);
+  gauge->set(std::nan(""));
+  EXPECT_EQ(shown(registry), "g kind 1 G.\n");
+  gauge->set(1);
+  EXPECT_EQ(shown(registry), "g kind 1 G.\n  {} 1\n");
+}
+
 TEST(MetricRegistry, TheFirstCallDecidesKindAndBounds) {
   MetricRegistry registry;
   const double bounds[] = {1, 2};

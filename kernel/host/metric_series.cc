@@ -36,7 +36,7 @@ void MetricSeries::observe(double value) {
 void MetricSeries::show(grey::MetricVisitor* visitor) const {
   const double value = value_.load(std::memory_order_relaxed);
   if (kind_ != grey::MetricKind::histogram) {
-    visitor->value(labels_.c_str(), value);
+    if (!std::isnan(value)) visitor->value(labels_.c_str(), value);
     return;
   }
   std::vector<uint64_t> counts;

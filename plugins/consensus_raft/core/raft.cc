@@ -64,6 +64,9 @@ Status Raft::transfer_leadership(ReplicaId target) {
 void Raft::set_has_room(bool has_room) {
   state_->set_has_room(has_room);
 }
+void Raft::set_recent_entry_bytes(uint64_t bytes) {
+  state_->set_recent_entry_bytes(bytes);
+}
 void Raft::set_quorums(uint32_t write, uint32_t read) {
   state_->set_quorums(write, read);
 }

@@ -70,6 +70,8 @@ class Raft {
   // The leader is told (Progress::has_room), so that it hands over to a replica that has. Decides
   // nothing here.
   void set_has_room(bool has_room);
+  // Changes RaftOptions::recent_entry_bytes, and frees what exceeds it. It has no effects.
+  void set_recent_entry_bytes(uint64_t bytes);
   // The driver's log now begins after `index`, which must be applied and stable. Aborts otherwise.
   void compacted(LogIndex index);
   // Answers EntryFetch: entries from its `first` on, at least one. Empty: they are gone or cannot

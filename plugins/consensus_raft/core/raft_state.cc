@@ -265,6 +265,11 @@ void RaftState::applied(LogIndex index) {
   log_.trim_memory(index, options_.recent_entry_bytes);
 }
 
+void RaftState::set_recent_entry_bytes(uint64_t bytes) {
+  options_.recent_entry_bytes = bytes;
+  if (!failed_) log_.trim_memory(applied_, bytes);
+}
+
 // A damaged replica may not have been told all that it confirms, and the state of one that installs
 // is about to be another.
 uint64_t RaftState::current_at_ns() const {

@@ -38,6 +38,7 @@ class RaftState {
   void campaign_soon();
   void set_log_progress(bool progress);
   void set_has_room(bool has_room);
+  void set_recent_entry_bytes(uint64_t bytes);
   bool quiesced() const;
   void vouch(ReplicaId peer, uint64_t heard_ns);
   void wake();
@@ -188,7 +189,7 @@ class RaftState {
   void on_message(ReplicaId from, const ReadIndexRequest& request);
   void on_message(ReplicaId from, const ReadIndexResponse& response);
 
-  const RaftOptions options_;
+  RaftOptions options_;
   uint32_t write_quorum_;
   uint32_t read_quorum_;
   const ReplicaId self_;

@@ -1,5 +1,7 @@
 #include "driver/driver_metrics.h"
 
+#include <limits>
+
 #include <iterator>
 
 #include "grey/consensus.h"
@@ -68,11 +70,16 @@ GroupMetrics GroupMetrics::make(Meter* meter, uint32_t group) {
   metrics.term = Ref<Instrument>::adopt(meter->instrument(MetricKind::gauge, "grey_raft_term",
                                                           "The group's term as seen by this node.",
                                                           labels.c_str(), nullptr, 0));
-  // grey_raft_leader cannot serve an alert, because its series outlives a removed replica.
+  // grey_raft_leader cannot serve an alert, because its series can outlive a removed replica.
   metrics.leaderless = Ref<Instrument>::adopt(meter->instrument(
       MetricKind::gauge, "grey_raft_leaderless_groups",
       "Groups with a replica on this node for which it knows no leader.", "", nullptr, 0));
   return metrics;
+}
+
+void GroupMetrics::hide() {
+  leader->set(std::numeric_limits<double>::quiet_NaN());
+  term->set(std::numeric_limits<double>::quiet_NaN());
 }
 
 void GroupMetrics::set_leaderless(bool is_leaderless) {

@@ -37,6 +37,8 @@ struct GroupMetrics {
   bool counted_as_leaderless = false;
 
   void set_leaderless(bool is_leaderless);
+  // Removes the group's own series from the output until they are set again.
+  void hide();
 
   static GroupMetrics make(Meter* meter, uint32_t group);
 };

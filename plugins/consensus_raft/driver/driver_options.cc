@@ -29,14 +29,11 @@ DriverOptions DriverOptions::from(Host* host) {
   options.log_budget = config->size_bytes(
       "log_budget", std::clamp(loops * kLogBytesPerLoop, options.log_budget, kMaxDefaultLogBytes));
   options.min_free = config->size_bytes("min_free", options.min_free);
-  const auto groups = static_cast<uint64_t>(config->integer("storage.shards", 32)) + 1;
-  const uint64_t group_share = memory_share(config, {7 * groups, 64 << 10, options.entry_cache});
-  options.max_inflight_bytes =
-      config->size_bytes("max_inflight", std::max<uint64_t>(2 * group_share, 1 << 20));
+  options.bootstrap_groups = static_cast<uint64_t>(config->integer("storage.shards", 32)) + 1;
+  options.share_memory(config, 0);
   options.max_append_bytes = config->size_bytes("max_append", options.max_append_bytes);
   options.max_uncommitted_bytes =
       config->size_bytes("max_uncommitted", options.max_uncommitted_bytes);
-  options.entry_cache = config->size_bytes("entry_cache", group_share);
   options.max_queued_proposals =
       static_cast<uint32_t>(config->integer("max_queued_proposals", options.max_queued_proposals));
   options.snapshot_rate =
@@ -53,6 +50,13 @@ DriverOptions DriverOptions::from(Host* host) {
   return options;
 }
 
+void DriverOptions::share_memory(ConfigView* config, uint64_t replicas) {
+  const uint64_t groups = std::max(bootstrap_groups, replicas);
+  const uint64_t share = memory_share(config, {7 * groups, 64 << 10, DriverOptions().entry_cache});
+  max_inflight_bytes = config->size_bytes("max_inflight", std::max<uint64_t>(2 * share, 1 << 20));
+  entry_cache = config->size_bytes("entry_cache", share);
+}
+
 LaneSetOptions DriverOptions::log() const {
   LaneSetOptions log;
   log.lanes = lanes;
@@ -60,6 +64,7 @@ LaneSetOptions DriverOptions::log() const {
   log.each.segment_size = segment_size;
   log.each.commit_delay_ns = commit_delay_ns;
   log.each.kept_bytes = entry_cache;
+  log.each.kept_groups = (bootstrap_groups + lanes - 1) / lanes;
   return log;
 }
 

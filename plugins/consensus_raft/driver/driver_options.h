@@ -29,8 +29,12 @@ struct DriverOptions {
   uint64_t slow_disk_cooldown_ns = 30'000'000'000;
   bool lease_reads = false;
   bool rebalance = true;
+  uint64_t bootstrap_groups = 33;
 
   static DriverOptions from(Host* host);
+  // Sets the defaults of the per-group caches for a node with this many replicas. It counts at
+  // least one for each bootstrap shard; splits add more.
+  void share_memory(ConfigView* config, uint64_t replicas);
   LaneSetOptions log() const;
 
   // Deadlines are rounded up to multiples of this, so that many groups share a turn.

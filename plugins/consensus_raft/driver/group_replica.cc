@@ -71,6 +71,10 @@ GroupReplica::GroupReplica(GroupHost* host, LogHandle* log, Restoration restored
 
 GroupReplica::~GroupReplica() = default;
 
+void GroupReplica::keep_leadership(uint64_t for_ns) noexcept {
+  elections_.keep(host_->now().monotonic_ns, for_ns);
+}
+
 Raft& GroupReplica::core() {
   tick();
   host_->wake(this);

@@ -48,9 +48,7 @@ class GroupReplica final : public Implements<Group>,
   void transfer(uint32_t node_number, Completion* done) noexcept override;
   void reconfigure(const ReplicaPlacement* replicas, uint32_t count,
                    Completion* done) noexcept override;
-  void keep_leadership(uint64_t for_ns) noexcept override {
-    elections_.keep(host_->now().monotonic_ns, for_ns);
-  }
+  void keep_leadership(uint64_t for_ns) noexcept override;
   void stop(Completion* done) noexcept override;
   void set_quorums(uint32_t write_quorum, uint32_t read_quorum) noexcept override {
     write_quorum_ = write_quorum;
@@ -58,6 +56,7 @@ class GroupReplica final : public Implements<Group>,
   }
 
   // --- From the driver.
+  void resize_entry_cache() { core_.set_recent_entry_bytes(host_->options().entry_cache); }
   // False for a message that no correct peer sends.
   bool receive(uint32_t from_node, Message message);
   // What `message` borrows lies in `frame`.

@@ -2,6 +2,7 @@
 #ifndef GREY_CONSENSUS_RAFT_DRIVER_KNOWN_REPLICAS_H_
 #define GREY_CONSENSUS_RAFT_DRIVER_KNOWN_REPLICAS_H_
 
+#include <algorithm>
 #include <map>
 #include <mutex>
 
@@ -33,6 +34,17 @@ class KnownReplicas {
     const std::lock_guard lock(mutex_);
     Known& known = replicas_[group];
     if (known.id == id) known.left = left;
+  }
+  // Including dropped ones.
+  bool has_more_groups_than(uint64_t groups) const {
+    const std::lock_guard lock(mutex_);
+    return replicas_.size() > groups;
+  }
+  // The replicas that have a log.
+  uint64_t count() const {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::count_if(
+        replicas_, [](const auto& each) { return each.second.left == ReplicaLog::kept; });
   }
   // 0: none.
   uint64_t find(uint32_t group, ReplicaLog* left) const {

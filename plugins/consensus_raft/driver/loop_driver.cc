@@ -112,6 +112,7 @@ Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Grou
                                         restore_replica(host_, group, machine), machine, options);
   groups_.emplace(options.group, replica);
   known_->opened(options.group, options.replica_id);
+  share_memory();
   for (const auto& [node, peer] : peers_) {
     if (peer.gone) replica->node_gone(node);
   }
@@ -119,8 +120,20 @@ Status LoopDriver::open(const GroupOptions& options, StateMachine* machine, Grou
   return ok_status();
 }
 
+// New groups are spread over the loops, so each loop soon learns of a higher count.
+void LoopDriver::share_memory() {
+  if (!known_->has_more_groups_than(options_.bootstrap_groups)) return;
+  const uint64_t before = options_.entry_cache;
+  options_.share_memory(host_->config(), known_->count());
+  if (options_.entry_cache == before) return;
+  for (const auto& [number, group] : groups_) group->resize_entry_cache();
+}
+
 void LoopDriver::drop(uint32_t group, uint64_t replica_id, Completion* done) {
-  if (!stopping_ && groups_.count(group) == 0) return drops_.drop(logs_, group, replica_id, done);
+  if (!stopping_ && groups_.count(group) == 0) {
+    GroupMetrics::make(host_->meter(), group).hide();
+    return drops_.drop(logs_, group, replica_id, done);
+  }
   const Status status = stopping_
                             ? make_status(StatusCode::cancelled, "the plugin is stopping")
                             : make_status(StatusCode::failed_precondition, "the replica is open");

@@ -116,12 +116,13 @@ class LoopDriver final : public GroupHost, private PeerObserver {
   void node_gone(uint32_t node);
   void continue_drain();
   void drain_again();
+  void share_memory();
   void finish_stop();
 
   Host* host_;
   Loop* loop_;
   LoopLogs* logs_;
-  const DriverOptions options_;
+  DriverOptions options_;
   SnapshotLimits* snapshots_;
   SpaceWatch* space_;
   SlowDiskWatch* disks_;

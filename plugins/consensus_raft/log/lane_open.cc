@@ -44,9 +44,9 @@ Status Lane::take_over(Manifest manifest) {
   if (manifest.lane != context_.options.lane || manifest.segments.empty()) {
     return make_status(StatusCode::corruption, "a log manifest belongs to another lane");
   }
-  Result<RecoveredLane> result =
-      recover_lane(context_.host->files(), context_.options.folder, manifest,
-                   context_.options.kept_bytes, context_.options.doubt);
+  Result<RecoveredLane> result = recover_lane(context_.host->files(), context_.options.folder,
+                                              manifest, context_.options.kept_bytes,
+                                              context_.options.doubt, context_.options.kept_groups);
   if (!result.ok()) return result.status();
   RecoveredLane& found = result.value();
   damage_ = found.damage;

@@ -16,6 +16,7 @@ struct LaneOptions {
   uint64_t segment_size = 16 << 20;
   uint64_t budget_bytes = 512 << 20;  // of all segments; half of it is kept for slow followers
   uint64_t kept_bytes = 4 << 20;      // of each group's newest entries, in memory after a start
+  uint64_t kept_groups = UINT64_MAX;  // if the lane has more, they share the bytes of this many
   // Group commit under load: a write that follows one of many entries begins so long after that one
   // began, or when it has ended if that is later. 0: as soon as it has ended.
   uint64_t commit_delay_ns = 2'000'000;

@@ -26,11 +26,12 @@ struct FinalBoundary {
 class Recovery {
  public:
   Recovery(Files* files, const std::string& folder, const Manifest& manifest, uint64_t kept_bytes,
-           const std::string& doubt)
+           const std::string& doubt, uint64_t kept_groups)
       : files_(files),
         folder_(folder),
         manifest_(manifest),
         kept_bytes_(kept_bytes),
+        kept_groups_(kept_groups),
         doubt_(doubt) {}
 
   Status run() {
@@ -260,6 +261,9 @@ class Recovery {
         if (!entry) return false;
         grow_run(scan, record, *entry);
         if (before_reset) return true;
+        if (lane_.groups.size() > kept_groups_) {
+          group->set_kept_bytes(kept_bytes_ / lane_.groups.size() * kept_groups_);
+        }
         if (record.type == RecordType::entry) {
           group->add(std::move(*entry), run_);
         } else {
@@ -400,6 +404,7 @@ class Recovery {
   const std::string& folder_;
   const Manifest& manifest_;
   const uint64_t kept_bytes_;
+  const uint64_t kept_groups_;
   const std::string& doubt_;
   RecoveredLane lane_;
   TailFile tail_;
@@ -419,8 +424,8 @@ class Recovery {
 
 Result<RecoveredLane> recover_lane(Files* files, const std::string& folder,
                                    const Manifest& manifest, uint64_t kept_bytes,
-                                   const std::string& doubt) {
-  Recovery recovery(files, folder, manifest, kept_bytes, doubt);
+                                   const std::string& doubt, uint64_t kept_groups) {
+  Recovery recovery(files, folder, manifest, kept_bytes, doubt, kept_groups);
   if (const Status status = recovery.run(); !status.ok()) return status;
   return recovery.take();
 }

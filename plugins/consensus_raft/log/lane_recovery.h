@@ -34,9 +34,11 @@ struct RecoveredLane {
 // Reads what `manifest` lists. The newest `kept_bytes` of each group's entries stay in memory.
 // Fails for a fault of the disk and for records of a newer version; never for damaged bytes. With a
 // `doubt`, see LaneOptions, it counts as damaged at its end where nothing else is wrong.
+// More than `kept_groups` groups share the bytes of that many.
 Result<RecoveredLane> recover_lane(Files* files, const std::string& folder,
                                    const Manifest& manifest, uint64_t kept_bytes,
-                                   const std::string& doubt = "");
+                                   const std::string& doubt = "",
+                                   uint64_t kept_groups = UINT64_MAX);
 
 }  // namespace grey::raft
 

@@ -19,6 +19,7 @@ class RecoveredGroup {
   // `kept_bytes` of entries stay in memory; the others are read back when they are wanted.
   RecoveredGroup(GroupState state, SnapshotMeta boundary, uint64_t kept_bytes);
 
+  void set_kept_bytes(uint64_t bytes) { kept_bytes_ = bytes; }
   void set_state(GroupState state);
   void set_hard_state(HardState state) { state_.hard_state = state; }
   void truncate(LogIndex from);
