@@ -27,6 +27,9 @@ CheckResult check_jobs(const Documents& documents);
 // backup_check.cc
 CheckResult check_backup(const Documents& documents, BackupAgeLimit max_age);
 
+// shard_check.cc
+CheckResult check_shards(const Documents& documents);
+
 // quota_check.cc
 CheckResult check_quotas(const Documents& documents);
 

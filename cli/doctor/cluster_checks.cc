@@ -138,8 +138,9 @@ Finding hot_shard_finding(const ShardLoad& load, double others_mean,
                    " writes per second; the other shards average " + whole_text(others_mean) +
                    " requests" + busiest_suffix(stats, load.shard) + ".",
           .remedy =
-              "One thread serves a shard. If it is saturated, spread the load over more keys "
-              "or hash tags, or use stale reads. greyctl top lists more keys and clients.",
+              "One thread serves a shard. If it is saturated, split it with greyctl cluster split, "
+              "spread the load over more keys or hash tags, or use stale reads. greyctl top lists "
+              "more keys and clients.",
           .command = "top -H -b -n 1 -p \"$(pidof -s greyd)\"",
           .run_on = load.leader};
 }

@@ -141,7 +141,7 @@ class Doctor : public testing::Test {
 };
 
 TEST_F(Doctor, PassesAHealthyCluster) {
-  EXPECT_EQ(checks_with("passed").size(), 16U) << text();
+  EXPECT_EQ(checks_with("passed").size(), 17U) << text();
   EXPECT_TRUE(report().is_healthy());
 }
 
@@ -150,7 +150,8 @@ TEST_F(Doctor, ReportsADeadNodeOnceAndPassesNothingThatNeedsIt) {
   add_finding("nodes.no_response", "c");
   add_finding("replicas.lagging", "c");
   EXPECT_THAT(findings(), ElementsAre("critical nodes.no_response c"));
-  EXPECT_THAT(checks_with("passed"), ElementsAre("quorum", "quotas", "backup", "jobs", "status"));
+  EXPECT_THAT(checks_with("passed"),
+              ElementsAre("quorum", "shards", "quotas", "backup", "jobs", "status"));
   EXPECT_FALSE(report().is_healthy());
 }
 
@@ -389,6 +390,36 @@ TEST_F(Doctor, AHotShardNeedsBothLoadAndSkew) {
   set_load({100, 2000, 100});
   EXPECT_THAT(findings(), ElementsAre("warning hot_shards.hot b"));
   EXPECT_THAT(text(), HasSubstr("Shard 1 serves 2000 reads"));
+}
+
+TEST_F(Doctor, SuggestsASplitForTooFewShardsPerNodeOrEventLoop) {
+  set("/feature_level", 4);
+  set_load(std::vector(15, 10));
+  EXPECT_THAT(findings(), ElementsAre("advice shards.too_few"));
+  EXPECT_THAT(text(), HasSubstr("greyctl cluster split all --endpoint E"));
+  set_load(std::vector(32, 10));
+  documents_.stats.body.as_object()["replication_factor"] = 3;
+  for (const std::string node : {"0", "1", "2"})
+    set("/nodes/" + node + "/config/runtime.loops", "32");
+  EXPECT_THAT(findings(), IsEmpty());
+  set("/nodes/2/config/runtime.loops", "63");
+  EXPECT_THAT(text(), HasSubstr("32 shards for 3 nodes with 127 event loops. About 43"));
+  EXPECT_TRUE(report().is_healthy());
+  set("/feature_level", 3);
+  EXPECT_THAT(findings(), IsEmpty());
+}
+
+TEST_F(Doctor, SuggestsAutomaticSplitsForALargeShard) {
+  set("/feature_level", 4);
+  set("/settings", json::object{{"split_size", 0}});
+  set_load(std::vector(32, 10));
+  documents_.stats.body.at_pointer("/shards/7").as_object()["estimated_bytes"] = int64_t{8} << 30;
+  EXPECT_THAT(findings(), IsEmpty());
+  documents_.stats.body.at_pointer("/shards/9").as_object()["estimated_bytes"] = int64_t{25} << 30;
+  EXPECT_THAT(findings(), ElementsAre("advice shards.too_large"));
+  EXPECT_THAT(text(), HasSubstr("shard 9 holds 25"));
+  set("/settings/split_size", int64_t{32} << 30);
+  EXPECT_THAT(findings(), IsEmpty());
 }
 
 TEST_F(Doctor, GradesBackups) {

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "context.h"
@@ -16,15 +17,26 @@ int cluster_replication(Context& context) {
     return kDone;
   }
   const boost::json::value document = parse_document(text);
-  Table table({"SHARD", "LEADER", "TERM", "COMMIT", "REPLICA", "ROLE", "MATCH", "LAG", "STATE"});
+  const boost::json::array& shards = array_field(document, "shards");
+  // Until a shard has been split, the slots follow from the numbers.
+  const bool has_split = std::ranges::any_of(
+      shards, [](const boost::json::value& shard) { return !field(shard, "parent").empty(); });
+  std::vector<std::string> titles = {"SHARD", "LEADER", "TERM", "COMMIT", "REPLICA",
+                                     "ROLE",  "MATCH",  "LAG",  "STATE"};
+  if (has_split) titles.insert(titles.end(), {"SLOTS", "PARENT"});
+  Table table(titles);
   table.colour_states(8);
-  for (const auto& shard : array_field(document, "shards")) {
-    const std::vector<std::string> start = {field(shard, "shard"), field(shard, "leader"),
-                                            field(shard, "term"), field(shard, "commit_index")};
+  for (const auto& shard : shards) {
     const auto add = [&](const boost::json::value& replica) {
-      table.add_row({start[0], start[1], start[2], start[3], field(replica, "node"),
-                     field(replica, "role"), field(replica, "match_index"), field(replica, "lag"),
-                     field(replica, "state")});
+      std::vector<std::string> row = {
+          field(shard, "shard"),         field(shard, "leader"), field(shard, "term"),
+          field(shard, "commit_index"),  field(replica, "node"), field(replica, "role"),
+          field(replica, "match_index"), field(replica, "lag"),  field(replica, "state")};
+      if (has_split) {
+        row.push_back(field(shard, "first_slot") + "-" + field(shard, "last_slot"));
+        row.push_back(field(shard, "parent"));
+      }
+      table.add_row(std::move(row));
     };
     const boost::json::value* replicas = member(shard, "replicas");
     if (replicas == nullptr || !replicas->is_array() || replicas->get_array().empty()) {
@@ -43,7 +55,9 @@ Command cluster_replication_command() {
   return {.words = {"cluster", "replication"},
           .arguments = "",
           .summary = "List each shard's replicas and their replication lag",
-          .details = "One row for each replica. LAG is in log entries.",
+          .details =
+              "One row for each replica. LAG is in log entries. After a split, shard numbers\n"
+              "have gaps, and SLOTS and PARENT show each shard's hash slots and its origin.",
           .flags = {},
           .examples = {{"greyctl cluster replication", "list all replicas"},
                        {"set -o pipefail; greyctl cluster replication | awk '$8 > 1000'",

@@ -62,7 +62,7 @@ class Faults(DoctorTest):
     def test_1_healthy(self):
         def is_clean(report):
             others = {result for check, result in results(report).items()
-                      if check not in ("backup", "file_limits", "disk_space", "disk_latency")}
+                      if check not in ("backup", "file_limits", "disk_space", "disk_latency", "shards")}
             return report["result"] == "healthy" and others == {"passed"}
 
         for node in self.cluster.nodes:

@@ -44,10 +44,4 @@ std::vector<std::string> settings_notices(ConfigView* yaml, const ControlState& 
   return out;
 }
 
-std::vector<std::string> settings_notices(ConfigView* yaml, const ClusterWish& in_force) {
-  ControlState state;
-  state.cluster = in_force;
-  return settings_notices(yaml, state);
-}
-
 }  // namespace grey::kv

@@ -13,7 +13,6 @@ namespace grey::kv {
 
 // One sentence for each setting of which the YAML promises more, or another number of shards.
 std::vector<std::string> settings_notices(ConfigView* yaml, const ControlState& state);
-std::vector<std::string> settings_notices(ConfigView* yaml, const ClusterWish& in_force);
 
 }  // namespace grey::kv
 

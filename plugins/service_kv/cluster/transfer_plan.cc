@@ -52,11 +52,11 @@ bool read_shard(const json::value& value, const Topology& topology, TransferWish
 Document no_such_shard(const ShardMap& map, uint32_t group) {
   if (map.has_ended(group) && map.children_of(group) != 0) {
     return bad_request(group_name(group) +
-                       " has been split; greyctl cluster shards lists the current shards");
+                       " has been split; greyctl cluster replication lists the current shards");
   }
   const std::string numbers = map.groups() == map.shards() + 1
                                   ? "a number from 0 to " + std::to_string(map.shards() - 1)
-                                  : "a number that greyctl cluster shards lists";
+                                  : "a number that greyctl cluster replication lists";
   return bad_request("\"shard\" must be " + numbers + ", \"control\" or \"all\"");
 }
 

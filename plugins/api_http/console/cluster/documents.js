@@ -119,7 +119,10 @@
 
 /**
  * @typedef {object} Shard
- * @property {number} shard
+ * @property {number} shard Ascending, with gaps after a split.
+ * @property {number} [first_slot]
+ * @property {number} [last_slot]
+ * @property {number | null} [parent]
  * @property {string | null} leader
  * @property {boolean} has_quorum
  * @property {boolean} has_write_quorum

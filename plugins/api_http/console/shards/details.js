@@ -28,6 +28,7 @@ export function shardDetails(shard, cells, factor, stale) {
       facts([
         ["State", shardState(shard, factor, stale)],
         ["Leader", shard.leader ?? UNKNOWN],
+        ["Slots", shard.first_slot === undefined ? UNKNOWN : slotsText(shard)],
         ["Est. keys", formatCompact(shard.estimated_keys)],
         ["Est. size", formatBytes(shard.estimated_bytes)],
         ["Reads", rate(shard.reads_per_s)],
@@ -59,6 +60,11 @@ export function shardDetails(shard, cells, factor, stale) {
       { title: "Lag", number: true, cell: ({ replica }) => formatCount(replica?.lag) },
     ]),
   ];
+}
+
+/** @param {Shard} shard */
+function slotsText({ first_slot: first, last_slot: last, parent }) {
+  return `${first}–${last}${parent === null ? "" : `, split from shard ${parent}`}`;
 }
 
 /**

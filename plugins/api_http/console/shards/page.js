@@ -96,7 +96,7 @@ class ShardsPage {
     if (this.#showsLoss()) view = lossView(stale ? undefined : lossOf(stats, this.#selection));
     this.#map.update(zones, this.#selection, view.classesOf);
     patch(this.#legend, legendItems(view));
-    patch(this.#toolbar, this.#viewSwitch(), this.#finder(stats.shards.length));
+    patch(this.#toolbar, this.#viewSwitch(), this.#finder(stats.shards.at(-1)?.shard ?? 0));
 
     const { title, body } = this.#describeSelection(stats, zones, stale);
     const selected = Object.values(this.#selection).some((value) => value !== null);
@@ -144,7 +144,7 @@ class ShardsPage {
       .flatMap((each) => each.cells.filter((cell) => cell.shard === shard));
     const body = shard
       ? shardDetails(shard, cells, factor, stale)
-      : emptyState("No such shard", `The shards are 0 to ${formatCount(stats.shards.length - 1)}.`);
+      : emptyState("No such shard", describeNumbers(stats.shards));
     return { title: `Shard ${number}`, body };
   }
 
@@ -160,8 +160,8 @@ class ShardsPage {
     return el("div", { class: "segmented", role: "group", "aria-label": "Show" }, buttons);
   }
 
-  /** @param {number} count */
-  #finder(count) {
+  /** @param {number} highest The highest shard number. */
+  #finder(highest) {
     /** @param {{target: HTMLInputElement}} event */
     const oninput = ({ target }) =>
       this.#select(/^\d+$/.test(target.value) ? { shard: Number(target.value) } : {});
@@ -173,12 +173,19 @@ class ShardsPage {
         id: "find-shard",
         type: "number",
         min: 0,
-        max: count - 1,
-        placeholder: `0–${count - 1}`,
+        max: highest,
+        placeholder: `0–${highest}`,
         oninput,
       }),
     );
   }
+}
+
+/** @param {import("./model.js").Shard[]} shards */
+function describeNumbers(shards) {
+  return shards.at(-1)?.shard === shards.length - 1
+    ? `The shards are 0 to ${formatCount(shards.length - 1)}.`
+    : "A shard that is split is replaced by two shards with new numbers.";
 }
 
 /**
