@@ -35,6 +35,47 @@ TEST(FindingsTest, ProblemIdsFitIntoAReportThatIsFullOfNotices) {
               ::testing::ElementsAre(ProblemCode::stuck_locks, ProblemCode::unclassified));
 }
 
+// One node, on which shard 0 (group 1) is split into groups 2 and 3.
+ClusterView view_of_split(SplitPhase phase, uint32_t troubled_group, const char* problem_id) {
+  auto control = std::make_shared<ControlState>();
+  control->cluster.shards = control->cluster.replication_factor = 1;
+  control->groups.resize(4);
+  control->splits[2] = {.parent = 1, .boundary = 8192, .phase = phase};
+  ClusterView view;
+  view.topology = make_topology({}, control, 1, 1);
+  view.reports[1].number = 1;
+  for (uint32_t group = 0; group < 4; ++group) {
+    GroupReport& report = view.reports[1].groups.emplace_back();
+    report.group = group;
+    report.role = GroupRole::leader;
+    report.quorum_reachable = report.installed = true;
+    report.replicas = {{1, 1, ReplicaRole::voter, ReplicaProgress::replicate, true, 0}};
+  }
+  view.reports[1].groups[troubled_group].problem = "any text";
+  view.reports[1].groups[troubled_group].problem_ids = {problem_id};
+  return view;
+}
+
+TEST(FindingsTest, AShardThatWaitsForItsSplitIsNotHealthy) {
+  const ClusterView sealed = view_of_split(SplitPhase::copying, 1, "splits.stalled");
+  EXPECT_EQ(state_of(sealed, {summarize(sealed, 1)}), ClusterState::read_only);
+  EXPECT_FALSE(all_shards_have_quorum({summarize(sealed, 1)}));
+  EXPECT_EQ(find_problems(sealed).at(0).code, ProblemCode::split_stalled);
+  const ClusterView incomplete = view_of_split(SplitPhase::committed, 3, "splits.stalled");
+  EXPECT_EQ(state_of(incomplete, {summarize(incomplete, 3)}), ClusterState::unavailable);
+}
+
+TEST(FindingsTest, OnlyFaultsCountInGroupsThatDoNotServe) {
+  const auto count = [](SplitPhase phase, uint32_t group, const char* problem_id) {
+    return find_problems(view_of_split(phase, group, problem_id)).size();
+  };
+  EXPECT_EQ(count(SplitPhase::copying, 2, "replicas.rebuilding"), 0U);
+  EXPECT_EQ(count(SplitPhase::copying, 2, "replicas.corrupt"), 1U);
+  EXPECT_EQ(count(SplitPhase::committed, 1, "splits.stalled"), 0U);
+  EXPECT_EQ(count(SplitPhase::committed, 1, "replicas.corrupt"), 1U);
+  EXPECT_EQ(count(SplitPhase::finished, 1, "replicas.corrupt"), 0U);
+}
+
 TEST(FindingsTest, TheStateDependsOnIdsAndIsCautiousWithoutThem) {
   ClusterView view;
   view.topology = std::make_shared<Topology>();
