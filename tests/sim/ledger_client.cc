@@ -62,10 +62,12 @@ void LedgerClient::audit() {
   });
 }
 
-void LedgerClient::accept_loss(uint32_t group, uint32_t machine, uint64_t wall_ms) {
+void LedgerClient::accept_loss(uint32_t group, uint32_t machine, uint64_t wall_ms,
+                               bool since_split) {
   const kv::SlotRange slots = cluster_->members_judge().served_slots(group);
   for (Write& write : acknowledged_) {
     if (!slots.contains(kv::slot_of(view_of(write.key)))) continue;
+    if (since_split && write.group < group) continue;
     if (write.wall_ms[machine - 1] >= wall_ms) write.may_be_lost = true;
   }
 }

@@ -26,8 +26,8 @@ class LedgerClient {
   uint64_t completed_audits() const { return completed_audits_; }
 
   // The operator confirmed that `group` may lose the writes acknowledged between `wall_ms`, on the
-  // clock of `machine`, and now.
-  void accept_loss(uint32_t group, uint32_t machine, uint64_t wall_ms);
+  // clock of `machine`, and now. `since_split`: it keeps those that it has inherited.
+  void accept_loss(uint32_t group, uint32_t machine, uint64_t wall_ms, bool since_split);
 
  private:
   struct Write {

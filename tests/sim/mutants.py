@@ -141,7 +141,7 @@ SERVICE_MUTANTS = {
         "OLD if (BUG && for_split && operation.kind == WriteKind::erase) continue;"),
     "split_load_ignores_cursor": ("shard/split_load.cc", "command.from == intake.cursor", "(BUG || OLD)"),
     "split_restarts_revisions": (
-        "shard/split_load.cc", "std::max(context.revision(), load.seal_revision)", "BUG ? context.revision() : OLD"),
+        "shard/split_load.cc", "raise_revision(context, load.seal_revision)", "BUG ? context.revision() : OLD"),
     "split_forgets_sessions": (
         "shard/inheritance.cc", "kind == kinds.session ||", "(!BUG && kind == kinds.session) ||"),
     # A write for a child overtakes those that still wait at the parent.

@@ -159,8 +159,7 @@ void RecoveryOperator::confirm(uint32_t coordinator, const json::object& plan) {
     const json::value& complete_until = step.at("complete_until_ms");
     if (!complete_until.is_null()) GREY_MARK("sim: recovery proves a group complete up to a time");
     if (step.at("action") == "recreate") GREY_MARK("sim: recovery recreates a shard");
-    ledger_->accept_loss(group, coordinator,
-                         complete_until.is_null() ? 0 : complete_until.to_number<uint64_t>());
+    accept_ledger_loss(coordinator, step.as_object());
     // The source may be a deposed leader, whose last entries the lost nodes had replaced.
     const uint64_t kept = std::min({step.at("last_index").to_number<uint64_t>(),
                                     cluster_->judge().highest_applied(group, lost_),
@@ -172,6 +171,17 @@ void RecoveryOperator::confirm(uint32_t coordinator, const json::object& plan) {
   plan_ = plan;
   ++plans_;
   phase_ = Phase::applying;
+}
+
+// See the field `split` in docs/formats/recovery-plan.md.
+void RecoveryOperator::accept_ledger_loss(uint32_t coordinator, const json::object& step) {
+  const std::string split = kv::text_at(step, "split");
+  if (split == "unused" || split == "replaced") return;
+  const json::value& complete_until = step.at("complete_until_ms");
+  const bool is_dated = split.empty() && !complete_until.is_null();
+  ledger_->accept_loss(step.at("group").to_number<uint32_t>(), coordinator,
+                       is_dated ? complete_until.to_number<uint64_t>() : 0,
+                       split == "reloaded" || split == "damaged");
 }
 
 void RecoveryOperator::apply() {

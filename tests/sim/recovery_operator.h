@@ -36,6 +36,7 @@ class RecoveryOperator {
   void step();
   void request_plan(SimDaemon* daemon, const std::string& members);
   void confirm(uint32_t coordinator, const boost::json::object& plan);
+  void accept_ledger_loss(uint32_t coordinator, const boost::json::object& step);
   void apply();
   void crash_survivor();
   void expel();

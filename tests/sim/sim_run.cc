@@ -228,11 +228,13 @@ class Run {
     const bool transacts = combines(options_, Feature::transactions);
     if (transacts) txns_->start();
     watches_->plan_outage(length_ns);
-    txns_->faults().start(never);
+    const uint64_t begin_ns = cluster_.world().now_ns();
     if (splits_) splits_->start(never);
+    std::string verdict = advance(begin_ns + split_head_start_ns(options_), never);
+    txns_->faults().start(never);
     nemesis_.start(never);
     cluster_.trace("faults of this seed: " + nemesis_.allowed());
-    std::string verdict = advance(cluster_.world().now_ns() + length_ns, never);
+    if (verdict.empty()) verdict = advance(begin_ns + length_ns, never);
     if (verdict.empty() && scenario_of(options_) == Scenario::recovery) verdict = lose_majority();
     if (!verdict.empty()) return verdict;
     heal();

@@ -117,12 +117,16 @@ bool splits_shards(const SimOptions& options) {
          has(options.seed, 57, options.clients == Clients::combined ? 85 : 25);
 }
 
+uint64_t split_head_start_ns(const SimOptions& options) {
+  return splits_shards(options) && has(options.seed, 60, 60) ? 3'000'000'000 : 0;
+}
+
 bool splits_by_size(const SimOptions& options) {
   return splits_shards(options) && has(options.seed, 59, 20);
 }
 
 bool has_short_copy_pages(uint64_t seed) {
-  return has(seed, 58, 70);
+  return has(seed, 58, 50);
 }
 
 bool has_small_history(uint64_t seed) {

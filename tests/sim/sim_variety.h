@@ -46,6 +46,9 @@ bool has_dense_watches(const SimOptions& options);
 enum class Feature { redis, transactions, tokens, quotas, backups, retries };
 bool combines(const SimOptions& options, Feature feature);
 bool splits_shards(const SimOptions& options);
+// For how long a run with dense watches has only the faults that are aimed at splits. The others
+// can keep it from completing more than one.
+uint64_t split_head_start_ns(const SimOptions& options);
 // Whether split_size is set to kSmallestSplitSize, which the bootstrap shards then seem to exceed.
 bool splits_by_size(const SimOptions& options);
 inline constexpr uint64_t kSmallestSplitSize = 64 << 10;

@@ -27,14 +27,15 @@ SplitOperator::SplitOperator(SimCluster* cluster, PipelineClient* pipelines)
       random_(cluster->world().random().branch()),
       faults_(cluster, pipelines),
       most_shards_(static_cast<uint32_t>(random_.between(kShards + 2, kShards + 5))),
-      longest_pause_ms_(has_short_run(cluster->options()) ? 3'000 : 15'000),
+      longest_pause_ms_(has_short_run(cluster->options()) ? 1'000 : 15'000),
       is_slow_(random_.chance(35)) {}
 
 void SplitOperator::start(std::function<bool()> starving) {
   faults_.start(std::move(starving));
   if (is_slow_) set(kCopyRateSetting, kSlowCopyRate);
   if (splits_by_size(cluster_->options())) set(kSplitSizeSetting, kSmallestSplitSize);
-  cluster_->after_ms(random_.below(longest_pause_ms_), [this] { step(); });
+  // Early, because faults keep the cluster from accepting commands for much of a short run.
+  cluster_->after_ms(random_.below(longest_pause_ms_ / 4), [this] { step(); });
 }
 
 void SplitOperator::stop() {
@@ -53,7 +54,15 @@ uint32_t SplitOperator::planned_shards() const {
   const auto copying = std::ranges::count_if(
       cluster_->members_judge().state().splits,
       [](const auto& each) { return each.second.phase == kv::SplitPhase::copying; });
-  return cluster_->map().shards() + static_cast<uint32_t>(copying);
+  return cluster_->map().shards() + std::max(static_cast<uint32_t>(copying), running_jobs());
+}
+
+uint32_t SplitOperator::running_jobs() const {
+  const auto is_running_split = [](const auto& each) {
+    return each.second.kind == kv::JobKind::split && each.second.state == kv::JobState::running;
+  };
+  return static_cast<uint32_t>(
+      std::ranges::count_if(cluster_->members_judge().state().jobs, is_running_split));
 }
 
 void SplitOperator::step() {
@@ -63,9 +72,11 @@ void SplitOperator::step() {
     if (is_set(kSplitSizeSetting, kSmallestSplitSize)) set(kSplitSizeSetting, 0);
     return;
   }
+  if (running_jobs() != 0 && !random_.chance(20)) return;
   const bool splits_all = 2 * planned_shards() <= most_shards_ && random_.chance(25);
   splits_all ? send("split", R"({"shard":"all"})") : split_one();
-  if (random_.chance(20)) cluster_->after_ms(random_.below(2'000), [this] { cancel(); });
+  if (random_.chance(20))
+    cluster_->after_ms(random_.below(uint64_t{4} << random_.below(10)), [this] { cancel(); });
 }
 
 // Often the newest shard, for several generations, and sometimes one that cannot be split.

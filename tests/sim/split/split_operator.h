@@ -31,8 +31,9 @@ class SplitOperator {
   bool is_set(const char* setting, uint64_t value) const;
   void set(const char* setting, uint64_t value);
   void send(const std::string& verb, const std::string& arguments);
-  // Once the splits in progress have ended.
+  // At least, once the splits that have been requested have ended.
   uint32_t planned_shards() const;
+  uint32_t running_jobs() const;
 
   SimCluster* cluster_;
   testkit::SimRandom random_;
