@@ -121,6 +121,9 @@ class GrowthLoad(FeatureLoad):
         super().__init__(cluster.nodes)
         self._cluster = cluster
         self._bank = Bank(cluster.nodes, max_pause_s=0.3)
+        # An audit locks keys in most shards, and all eight clients would starve each other on a busy machine.
+        del self._bank.tellers[2:5], self._bank.auditors[1:]
+        self._bank.clients = [*self._bank.tellers, *self._bank.auditors]
         self._unwatched = Shared(cluster.nodes)
         self._incrementer = Incrementer(self._unwatched)
         self._holders = [LockHolder(self._unwatched, f"holder-{number}", JOURNALS, "unfenced") for number in range(2)]

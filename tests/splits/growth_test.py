@@ -13,7 +13,7 @@ from unittest import mock
 from split_cluster import BULK_KEY_BYTES, MIB, SplitCluster
 import harness
 from growth_load import GrowthLoad, OldState
-from harness import ClusterTest, Settings, main, on_each, report, wait_until
+from harness import ClusterTest, Settings, alone, main, on_each, report, wait_until
 from split_killer import STEPS, SplitKiller
 
 FIRST_SHARDS = 4
@@ -61,8 +61,8 @@ class Growth(ClusterTest):
             node.start()
             cluster.wait_healthy()
         cluster.greyctl("cluster", "finalize")
-        load.check_progress(cluster.nodes[0])
         self.log("upgraded and finalized")
+        load.check_progress(cluster.nodes[0])
 
     def grow(self, load, split_all):
         """New members join before each doubling, so that splits and moves overlap."""
@@ -79,8 +79,8 @@ class Growth(ClusterTest):
             shards *= 2
             cluster.wait_healthy()
             self.assertEqual(cluster.shard_count(), shards)
-            load.check_progress(cluster.nodes[-1])
             self.log(f"{shards} shards")
+            load.check_progress(cluster.nodes[-1])
         shares = cluster.wait_balanced()
         self.assertEqual((len(shares), sum(shares)), (self.options.nodes, 3 * shards))
         self.log(f"balanced; replicas per node: {shares}")
@@ -132,6 +132,7 @@ class Growth(ClusterTest):
         self.check_disk_space(disk_before)
         self.check_backup_and_files()
 
+    @alone  # a starved machine would let requests time out
     def test_without_faults(self):
         self.exercise(lambda _: self.cluster.greyctl("cluster", "split", "all"), may_fail=False)
 
