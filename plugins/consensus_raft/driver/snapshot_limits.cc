@@ -50,6 +50,11 @@ bool SnapshotSlot::take() {
   return true;
 }
 
+bool SnapshotSlot::is_contended() const {
+  const std::lock_guard lock(limits_->mutex_);
+  return !limits_->lane(direction_).waiting.empty();
+}
+
 void SnapshotSlot::give_back() {
   const std::lock_guard lock(limits_->mutex_);
   SnapshotLimits::Lane& lane = limits_->lane(direction_);

@@ -73,6 +73,8 @@ class SnapshotSlot {
   // keeps its place there until give_back().
   bool take();
   void give_back();
+  // Whether another transfer waits for a slot.
+  bool is_contended() const;
 
  private:
   SnapshotLimits* limits_;

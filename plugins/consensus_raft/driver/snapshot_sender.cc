@@ -283,6 +283,14 @@ void SnapshotSender::on_time() {
     GREY_MARK("snapshot: the sender gives up a silent receiver");
     return end(false);
   }
+  // A node ignores offers for a group that it learns of only through another snapshot.
+  const bool is_ignored =
+      state_ == State::offered && read_offset_ == 0 && now() - heard_ns_ >= offer_patience_ns_;
+  if (is_ignored && slot_.is_contended()) {
+    GREY_MARK("split: an ignored snapshot offer yields its slot");
+    offer_patience_ns_ *= 2;
+    return wait_again();
+  }
   if (now() >= next_offer_ns()) {
     offered_ns_ = now();
     owner_->offer_snapshot(peer_, meta_.position);

@@ -100,6 +100,7 @@ class SnapshotSender final : public std::enable_shared_from_this<SnapshotSender>
   uint64_t try_at_ns_ = 0;                // to get a slot
   uint64_t offered_ns_ = 0;
   uint64_t heard_ns_ = 0;
+  uint64_t offer_patience_ns_ = 1'000'000'000;  // grows, in case the follower is only slow
   uint64_t read_at_ns_ = 0;  // not before; 0: at once
   uint64_t free_at_ns_ = 0;  // the throttle
 };
