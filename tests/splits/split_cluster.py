@@ -31,7 +31,9 @@ class SplitCluster(AccessCluster):
     nodes: list[Any]
 
     def __init__(self, shards: int, engine: str, memory: str = "256MiB", loops: int = 1) -> None:
-        super().__init__(3, shards, options={"raft": {"log_budget": "128MiB", "segment_size": "4MiB"}})
+        # The watch history is divided among the shards, and a long run must still resume from its first token.
+        super().__init__(3, shards, options={"raft": {"log_budget": "128MiB", "segment_size": "4MiB"},
+                                             "kv": {"watch_history": "1GiB", "watch_retention": "6h"}})
         self.replace["engine: rocksdb"] = f"engine: {engine}"
         self.more = f"\nruntime: {{loops: {loops}, memory: {memory}}}\n"
         for node in self.nodes:
