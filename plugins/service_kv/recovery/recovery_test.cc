@@ -15,7 +15,7 @@ using ::testing::HasSubstr;
 
 struct RecoveryTest : ::testing::Test {
   RecoveryTest() {
-    record.settings.shards = 1;
+    record.settings.shards = state.cluster.shards = 1;
     std::vector<ReplicaPlacement> voters;
     for (uint32_t node = 1; node <= 5; ++node) {
       state.members[node].number = node;

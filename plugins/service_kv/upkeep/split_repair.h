@@ -1,4 +1,4 @@
-// The part of `greyctl repair --accept-loss` that concerns splits (docs/formats/splits.md).
+// The part of `greyctl repair --accept-loss` that concerns splits.
 //
 // The repair erases every journal, so no copy can continue. A parent starts its copy again, unless
 // its children may have served.
