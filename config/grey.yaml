@@ -69,7 +69,7 @@ storage:
   # Default: rocksdb. Allowed: a plugin's name, 1 to 64 of A-Z a-z 0-9 _ - after a letter. Since
   # 0.1.
   engine: rocksdb
-  # Number of shards. It cannot be changed after bootstrap.
+  # Number of shards at bootstrap. Shards can be split later, but not merged.
   # Default: 32. Allowed: an integer from 1 to 16384. Since 0.1.
   shards: 32
   # Number of replicas per shard; at most the number of bootstrap_peers.

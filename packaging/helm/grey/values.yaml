@@ -8,6 +8,7 @@ imagePullSecrets: []
 # Number of nodes, at least replicationFactor. Change it only with helm upgrade.
 replicas: 3
 # These two apply only at bootstrap. The first replicationFactor pods are the bootstrap peers.
+# Shards can be split later; see docs/splitting.md.
 replicationFactor: 3
 shards: 32
 
