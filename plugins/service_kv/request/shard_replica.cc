@@ -108,9 +108,15 @@ bool ShardReplica::has_split_work() const {
          machine_->split().handover.phase != HandoverPhase::none;
 }
 
+// A recovery may have cut the seal off a parent's log, so it serves only once the control state has
+// ended that split.
 bool ShardReplica::owns_slots() const {
-  return machine_ && machine_->is_complete() && !machine_->is_sealed() &&
-         host_->topology().map.is_live(group_number_);
+  const Topology& topology = host_->topology();
+  if (!machine_ || !machine_->is_complete() || machine_->is_sealed() ||
+      !topology.map.is_live(group_number_))
+    return false;
+  const uint32_t children = topology.map.children_of(group_number_);
+  return children == 0 || epoch_of(status_.term) <= topology.control->splits.at(children).epoch;
 }
 
 uint64_t ShardReplica::paused_ns() const {

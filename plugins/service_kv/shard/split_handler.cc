@@ -82,6 +82,13 @@ bool is_stopped_by_seal(const Handover& handover, ByteView command) {
          !aborts_handover(split, handover);
 }
 
+EntryOutcome outcome_behind_seal(const Intake& intake, ByteView command) {
+  SplitCommand split;
+  const bool is_load = has_type(command, CommandType::split) &&
+                       decode_split_command(command, &split).ok() && split.verb == SplitVerb::load;
+  return is_load ? EntryOutcome{.value = encode_intake(intake)} : EntryOutcome{kMoved};
+}
+
 void check_split_journal(AppliedTxns* txns, const AppliedJournal& journal) {
   if (txns->table().split.handover.phase != HandoverPhase::copying || journal.serves_split())
     return;

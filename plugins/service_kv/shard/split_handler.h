@@ -12,6 +12,10 @@ Status apply_split(const ApplyContext& context);
 // Whether the seal keeps the entry from having any effect, even on the shard's upkeep.
 bool is_stopped_by_seal(const Handover& handover, ByteView command);
 
+// The outcome of an entry that the seal has stopped. A child that has become a parent still tells
+// its own parent that it is complete.
+EntryOutcome outcome_behind_seal(const Intake& intake, ByteView command);
+
 // After each entry. Ends an attempt whose journal was dropped.
 void check_split_journal(AppliedTxns* txns, const AppliedJournal& journal);
 

@@ -166,6 +166,17 @@ TEST_P(SplitTest, ARefusedCommitLeavesABackupReadersTableAlone) {
   EXPECT_EQ(content(1), frozen);
 }
 
+TEST_P(SplitTest, ASealedChildStillReportsThatItIsComplete) {
+  begin();
+  copy();
+  finish();
+  in_child([&] { return begin(); });
+  ASSERT_EQ(in_child([&] { return seal(); }), KvCode::ok);
+  send({});
+  WireReader reader(reply.view());
+  EXPECT_TRUE(read_intake(&reader).complete);
+}
+
 TEST_P(SplitTest, TheSealWaitsForLocksAndNeedsItsJournal) {
   begin();
   lock(1, {put_of("{b}key", "value")});

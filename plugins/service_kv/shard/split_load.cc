@@ -156,6 +156,13 @@ void open_incomplete(const ApplyContext& context, Intake* intake) {
 
 }  // namespace
 
+Buffer encode_intake(const Intake& intake) {
+  std::string bytes;
+  WireWriter writer(&bytes);
+  write_intake(intake, &writer);
+  return Buffer::copy_of(bytes);
+}
+
 Status apply_split_load(const ApplyContext& context, const SplitCommand& command) {
   SplitState state = context.txns->table().split;
   Intake& intake = state.intake;
@@ -172,12 +179,7 @@ Status apply_split_load(const ApplyContext& context, const SplitCommand& command
     if (const Status status = continue_intake(context, command, &intake); !status.ok())
       return status;
   }
-  if (context.entry->proposal) {
-    std::string reply;
-    WireWriter writer(&reply);
-    write_intake(intake, &writer);
-    context.outcome->value = Buffer::copy_of(reply);
-  }
+  if (context.entry->proposal) context.outcome->value = encode_intake(intake);
   if (state != context.txns->table().split) context.txns->set_split(std::move(state));
   return ok_status();
 }

@@ -7,6 +7,8 @@
 
 namespace grey::kv {
 
+Buffer encode_intake(const Intake& intake);
+
 // For `load` and `open`.
 Status apply_split_load(const ApplyContext& context, const SplitCommand& command);
 

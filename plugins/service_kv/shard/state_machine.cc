@@ -178,7 +178,7 @@ Status KvMachine::apply_next() {
   const bool is_early = !is_complete() && entry.payload.size != 0 &&
                         !has_type(view_of(entry.payload), CommandType::split);
   if (is_early || is_stopped_by_seal(split().handover, view_of(entry.payload))) {
-    outcomes_[next_].code = kMoved;
+    outcomes_[next_] = outcome_behind_seal(split().intake, view_of(entry.payload));
     return ok_status();
   }
   Status status = clock_.load();

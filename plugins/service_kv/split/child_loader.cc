@@ -108,7 +108,11 @@ void ChildLoader::send(uint32_t child, const SplitCommand& load) {
   const auto replied = [this, child](const Operation& answer) {
     WireReader reader(answer.value.view());
     intakes_.at(child) = read_intake(&reader);
-    if (answer.code != KvCode::ok || !reader.done()) {
+    // A child that has been split and deleted needs nothing.
+    const ShardMap& map = router_->map();
+    if (answer.code == kMoved && map.children_of(children_ + child) != 0) {
+      intakes_.at(child) = {.attempt = attempt_, .complete = true};
+    } else if (answer.code != KvCode::ok || !reader.done()) {
       intakes_.at(child).reset();
       obstacle_ = load_obstacle(children_ + child, answer.code);
       is_current_ = false;

@@ -169,14 +169,15 @@ void SplitDriver::supply_children(SplitPlanId plan) {
 void SplitDriver::abort_unplanned() {
   replica_->drains_until_ns = 0;
   confirm_control_state([this, plan = handover().plan, attempt = handover().attempt] {
-    const Splits& splits = router_->current_topology()->control->splits;
-    const auto found = splits.find(plan.children);
-    const bool is_planned = found != splits.end() && found->second.parent == group_ &&
-                            found->second.epoch == plan.epoch &&
-                            found->second.phase != SplitPhase::abandoned;
-    is_planned || !router_->map().is_live(group_)
-        ? pause(0)
-        : propose({.verb = SplitVerb::abort, .attempt = attempt});
+    const ControlState& state = *router_->current_topology()->control;
+    const auto found = state.splits.find(plan.children);
+    const bool is_known = found != state.splits.end() && found->second.parent == group_ &&
+                          found->second.epoch == plan.epoch;
+    // Until a recovery is recorded, other survivors may still contribute the plan and its commit.
+    const bool is_over =
+        is_known ? found->second.phase == SplitPhase::abandoned : state.cluster.epoch > plan.epoch;
+    if (!is_over || !router_->map().is_live(group_)) return pause(kSplitRetryNs);
+    propose({.verb = SplitVerb::abort, .attempt = attempt});
   });
 }
 

@@ -139,6 +139,8 @@ Status begin_all_anew(Host* host, Storage* storage, LogRemains* log, const Topol
   StoredShards shards;
   Status status = read_split_shards(OfflineEngine(host, storage), topology, &shards);
   if (!status.ok()) return status;
+  for (auto& [group, shard] : shards)
+    shard.lacks_old_data = std::ranges::count(replay.older().groups, group) != 0;
   const uint64_t begin = index_after_loss(host, topology.record, replay, shards);
   const uint64_t term = std::max(replay.highest_term(), kBeginTerm);
   if (!shards.empty())

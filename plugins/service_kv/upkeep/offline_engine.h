@@ -16,6 +16,7 @@ struct StoredShard {
   AppliedState applied{};
   uint64_t revision_offset = 0;
   SplitState split;
+  bool lacks_old_data = false;  // it was rebuilt from a log that had been compacted
 
   uint64_t revision() const { return applied.index + revision_offset; }  // in epoch 0
 };

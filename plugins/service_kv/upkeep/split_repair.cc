@@ -19,10 +19,13 @@ void settle_splits(ControlState* state, const StoredShards& shards, uint64_t beg
     // A parent that has gone on after the seal has had this split abandoned.
     const bool is_sealed = parent.split.handover.phase == HandoverPhase::sealed;
     const SplitPlanId plan{children, split.epoch};
-    if (seal_revision != 0 && (is_sealed || parent.revision() < seal_revision))
+    if (seal_revision != 0 &&
+        (is_sealed || parent.lacks_old_data || parent.revision() < seal_revision))
       commit_split(state, plan, seal_revision, now_ms);
     // Loading the children from an empty parent would erase what they have.
-    if (parent.applied.index != 0) continue;
+    const bool is_worse_copy =
+        parent.lacks_old_data && (seal_revision != 0 || split.is_committed());
+    if (parent.applied.index != 0 && !is_worse_copy) continue;
     commit_split(state, plan, begin_index, now_ms);
     finish_split(state, children, now_ms);
   }

@@ -45,6 +45,13 @@ TEST_F(SplitRepairTest, ALostParentNeverOverwritesItsChildren) {
   EXPECT_EQ(settled(), SplitPhase::finished);
 }
 
+TEST_F(SplitRepairTest, CompleteChildrenReplaceAParentThatHasOnlyItsLogsTail) {
+  complete_a_child();
+  shards[1].revision_offset = 10;
+  shards[1].lacks_old_data = true;
+  EXPECT_EQ(settled(), SplitPhase::finished);
+}
+
 TEST_F(SplitRepairTest, AMissingRecordBreaksTheMap) {
   EXPECT_TRUE(has_whole_map(state));
   ControlState without_split = state;
