@@ -418,6 +418,8 @@ TEST_F(Doctor, SuggestsAutomaticSplitsForALargeShard) {
   documents_.stats.body.at_pointer("/shards/9").as_object()["estimated_bytes"] = int64_t{25} << 30;
   EXPECT_THAT(findings(), ElementsAre("advice shards.too_large"));
   EXPECT_THAT(text(), HasSubstr("shard 9 holds 25"));
+  set("/settings/split_size", int64_t{4} << 30);
+  EXPECT_THAT(text(), HasSubstr("greyctl cluster split 9 --dry-run"));
   set("/settings/split_size", int64_t{32} << 30);
   EXPECT_THAT(findings(), IsEmpty());
 }

@@ -47,23 +47,32 @@ void add_too_few_shards(const Documents& documents, size_t shards, CheckResult* 
        .command = "greyctl cluster split all"});
 }
 
-void add_large_shards(const boost::json::array& shards, CheckResult* result) {
+void add_large_shards(const boost::json::array& shards, double split_size, CheckResult* result) {
+  const double limit = std::max(kLargeShardBytes, 2 * split_size);
   const auto bytes_of = [](const boost::json::value& shard) {
     return number_at(shard, "estimated_bytes").value_or(0);
   };
   const auto large = std::ranges::count_if(
-      shards, [&](const boost::json::value& shard) { return bytes_of(shard) > kLargeShardBytes; });
+      shards, [&](const boost::json::value& shard) { return bytes_of(shard) > limit; });
   if (large == 0) return;
   const boost::json::value& largest = *std::ranges::max_element(shards, {}, bytes_of);
+  const bool is_off = split_size == 0;
   result->findings.push_back(
       {.id = "shards.too_large",
        .severity = Severity::advice,
-       .cause = "Automatic splits are off, and shard " + field(largest, "shard") + " holds " +
+       .cause = (is_off ? "Automatic splits are off, and shard "
+                        : "Automatic splits have not kept up, and shard ") +
+                field(largest, "shard") + " holds " +
                 size_text(static_cast<uint64_t>(bytes_of(largest))) +
-                (large == 1 ? "" : " (" + std::to_string(large) + " shards exceed 8 GiB)") +
+                (large == 1 ? ""
+                            : " (" + std::to_string(large) + " shards exceed " +
+                                  size_text(static_cast<uint64_t>(limit)) + ")") +
                 ". Large shards are slow to move and to rebuild.",
-       .remedy = "Turn on automatic splits, or run greyctl cluster split SHARD.",
-       .command = "greyctl cluster set split_size=4GiB"});
+       .remedy = is_off ? "Turn on automatic splits, or run greyctl cluster split SHARD."
+                        : "They need a healthy cluster and disk space for a second copy. A dry run "
+                          "shows what is missing.",
+       .command = is_off ? "greyctl cluster set split_size=4GiB"
+                         : "greyctl cluster split " + field(largest, "shard") + " --dry-run"});
 }
 
 }  // namespace
@@ -80,9 +89,8 @@ CheckResult check_shards(const Documents& documents) {
   const boost::json::value& diagnostics = documents.diagnostics.body;
   if (number_at(diagnostics, "feature_level").value_or(0) < kSplitFeatureLevel) return result;
   add_too_few_shards(documents, shards.size(), &result);
-  if (number_at(value_at(diagnostics, "settings"), "split_size").value_or(0) == 0) {
-    add_large_shards(shards, &result);
-  }
+  add_large_shards(shards, number_at(value_at(diagnostics, "settings"), "split_size").value_or(0),
+                   &result);
   return result;
 }
 

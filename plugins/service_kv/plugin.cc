@@ -29,8 +29,8 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "size",
           .default_text = "256MiB",
           .allowed = "1KiB..1TiB",
-          .documentation = "Disk space for the events from which watches resume, divided evenly "
-                           "among the shards. Use the same value on all nodes."},
+          .documentation = "Disk space for the events from which watches resume, divided "
+                           "among the shards by their slots. Use the same value on all nodes."},
          {.name = "watch_retention",
           .type = "duration",
           .default_text = "1h",
@@ -48,8 +48,9 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "integer",
           .default_text = "1000000",
           .allowed = "0..1000000000",
-          .documentation = "Maximum leases in the cluster, divided evenly among the shards and "
-                           "rounded up. Use the same value on all nodes."},
+          .documentation =
+              "Maximum leases in the cluster, divided among the shards by their slots and "
+              "rounded up. Use the same value on all nodes."},
          {.name = "gossip_key_period",
           .type = "duration",
           .default_text = "720h",
