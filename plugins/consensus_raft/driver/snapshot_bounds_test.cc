@@ -113,6 +113,19 @@ TEST_F(SnapshotBoundsTest, TransfersBeyondTheBoundWaitForTheirTurn) {
 }
 
 // As one whose engine is full: nobody waits for it with a view and a turn of its leader's.
+// As a node that has missed a split: it opens the other groups only after the last has caught up.
+TEST_F(SnapshotBoundsTest, OffersForUnknownGroupsDoNotHoldUpOthers) {
+  settings_["snapshot_transfers"] = 1;
+  const uint32_t groups = 6;
+  fall_behind_in(groups, 200);
+  crash(behind_);
+  start(behind_);
+  world_.run_for(2 * kSecond);
+  nodes_[behind_]->open(groups, {1, 2, 3});
+  EXPECT_TRUE(
+      world_.run_until([&] { return equal_everywhere(expected_[groups], groups); }, 15 * kSecond));
+}
+
 TEST_F(SnapshotTest, OneThatStillAppliesSaysThatItIsBusy) {
   start_all();
   put_many(1);
