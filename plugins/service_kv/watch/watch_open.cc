@@ -124,7 +124,16 @@ Denial Watch::resume_shards(const Topology& topology) {
       break;
   }
   cursors_.reserve(starts.size());
-  for (const auto& [shard, position] : starts) cursors_.push_back({shard, nullptr, position});
+  for (const auto& [shard, position] : starts) {
+    // A split that is newer than the token has taken the numbers of one that a recovery lost.
+    const uint32_t parent = topology.map.parent_of(group_of_shard(shard));
+    if (parent != 0 &&
+        topology.control->splits.at(topology.map.children_of(parent)).epoch > token.epoch) {
+      cursors_.clear();
+      return {kCompacted, ""};
+    }
+    cursors_.push_back({shard, nullptr, position});
+  }
   return {};
 }
 
