@@ -15,6 +15,10 @@ ChangeObserver::ChangeObserver(SimCluster* cluster) : cluster_(cluster), splits_
   cluster->observe_entries([this](uint32_t, uint32_t group, const CommittedEntry& entry) {
     group != 0 ? applying(group - 1, entry) : splits_.check_commits();
   });
+  cluster->observe_reuse([this](uint32_t group) {
+    shards_.erase(group);
+    splits_.forget(group);
+  });
 }
 
 const ShardReplay* ChangeObserver::replay_of(uint32_t group) const {

@@ -7,7 +7,9 @@
 namespace grey::sim {
 
 LedgerClient::LedgerClient(SimCluster* cluster)
-    : cluster_(cluster), random_(cluster->world().random().branch()) {}
+    : cluster_(cluster), random_(cluster->world().random().branch()) {
+  cluster->observe_reuse([this](uint32_t group) { highest_revision_.erase(group); });
+}
 
 void LedgerClient::start() {
   if (stopped_) return;

@@ -40,6 +40,7 @@ void MembersJudge::control_applied(AppliedState position, ByteView command, uint
   changed_ns_ = now_ns;
   if (!replay_.problem().empty()) return fail(replay_.problem());
   if (state().revision == 0) return;
+  check_plans(before);
   update_map();
   check_change(before);
   std::set<uint32_t>& belonging = belonging_[index];
@@ -54,6 +55,25 @@ void MembersJudge::update_map() {
   for (const uint32_t group : map_.live()) served_slots_[group] = map_.slots(group);
   for (auto& [group, watched] : groups_) {
     if (map_.is_gone(group)) watched.places.clear();
+  }
+}
+
+// Only accept_loss() removes a plan. It returns if a survivor knows it; otherwise a split of a
+// later epoch may take its numbers.
+void MembersJudge::check_plans(const kv::ControlState& before) {
+  for (const auto& [children, split] : state().splits) {
+    const kv::Split old = std::exchange(plans_.try_emplace(children, split).first->second, split);
+    if (old.epoch == split.epoch && old.parent == split.parent) continue;
+    if (before.splits.contains(children) || split.epoch <= old.epoch) {
+      return fail("group " + std::to_string(children) + " is allocated twice");
+    }
+    GREY_MARK("split: sim: the numbers of a lost plan are used again");
+    for (const uint32_t group : {children, children + 1}) {
+      groups_.erase(group);
+      served_slots_.erase(group);
+      std::erase_if(false_founders_, [group](const auto& each) { return each.first == group; });
+      if (on_reuse) on_reuse(group);
+    }
   }
 }
 
@@ -117,8 +137,13 @@ void MembersJudge::check_change(const kv::ControlState& before) {
   }
   for (uint32_t group = 0; group < state().groups.size(); ++group) {
     const kv::GroupTarget& now = state().groups[group];
-    check_target(group, group < before.groups.size() ? before.groups[group] : kv::GroupTarget(),
-                 now);
+    kv::GroupTarget was = group < before.groups.size() ? before.groups[group] : kv::GroupTarget();
+    // Nodes delete a group by opening its next replica id, which a recovery then reserves.
+    if (map_.is_gone(group) && state().cluster.epoch > before.cluster.epoch &&
+        now.next_replica_id == was.next_replica_id + 1) {
+      ++was.next_replica_id;
+    }
+    check_target(group, was, now);
     Places& places = groups_[group].targets[now.generation];
     places.clear();
     for (const ReplicaPlacement& replica : now.replicas) {

@@ -4,6 +4,7 @@
 #define GREY_TESTS_SIM_MEMBERS_JUDGE_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -31,6 +32,9 @@ class MembersJudge {
   void check_members();
   // The operator confirmed a recovery, which may replace the group's entries after `index`.
   void accept_loss(uint32_t group, uint64_t index);
+
+  // Optional. Called when a split takes the number of a group whose plan a recovery has lost.
+  std::function<void(uint32_t group)> on_reuse;
 
   // What was wrong first, or "".
   const std::string& verdict() const { return verdict_; }
@@ -80,6 +84,7 @@ class MembersJudge {
   static std::string text_of(const Places& places);
   void fail(std::string sentence);
   void update_map();
+  void check_plans(const kv::ControlState& before);
   void check_change(const kv::ControlState& before);
   void check_target(uint32_t group, const kv::GroupTarget& before, const kv::GroupTarget& now);
   void take(uint32_t group, uint64_t index, Places places);
@@ -92,6 +97,7 @@ class MembersJudge {
   ControlReplay replay_;
   kv::ShardMap map_;
   std::map<uint32_t, kv::SlotRange> served_slots_;  // by group
+  std::map<uint32_t, kv::Split> plans_;             // by first child, including lost ones
   uint64_t control_index_ = 0;
   uint64_t changed_ns_ = 0;
   std::map<uint64_t, uint64_t> control_applied_;      // by replicas of the control group

@@ -186,8 +186,12 @@ def mutate(source: str) -> str:
 def main() -> None:
     if sys.argv[1:] == ["--list"]:
         print(";".join(sorted({file for file, _, _ in MUTANTS.values()})))
-    else:
-        pathlib.Path(sys.argv[1]).write_text(PROLOGUE + "".join(map(mutate, sys.argv[2:])), "utf-8")
+        return
+    output = pathlib.Path(sys.argv[1])
+    text = PROLOGUE + "".join(map(mutate, sys.argv[2:]))
+    # An unchanged file keeps its time, so that a new mutant recompiles only its own batch.
+    if not output.exists() or output.read_text("utf-8") != text:
+        output.write_text(text, "utf-8")
 
 
 if __name__ == "__main__":

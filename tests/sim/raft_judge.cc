@@ -100,6 +100,14 @@ void RaftJudge::accept_loss(uint32_t group, uint64_t index) {
   committed_.erase(first, end);
 }
 
+void RaftJudge::forget(uint32_t group) {
+  const auto is_of_group = [group](const auto& each) { return each.first.first == group; };
+  std::erase_if(committed_, is_of_group);
+  std::erase_if(leaders_, is_of_group);
+  std::erase_if(replicas_, [group](const auto& each) { return each.first.second == group; });
+  std::erase_if(discarded_, [group](const auto& each) { return each[0] == group; });
+}
+
 void RaftJudge::committed(uint32_t node, uint32_t group, uint64_t index, uint64_t term,
                           uint64_t payload_hash) {
   // A replica that a recovery has superseded may replay its own log before its node deletes it.

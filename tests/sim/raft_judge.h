@@ -39,6 +39,8 @@ class RaftJudge {
   uint64_t committed_until_term(uint32_t group, uint64_t term) const;
   // The operator confirmed a recovery, which may replace the group's entries after `index`.
   void accept_loss(uint32_t group, uint64_t index);
+  // The number now belongs to a new group.
+  void forget(uint32_t group);
 
   // What was wrong first, or "".
   const std::string& verdict() const { return verdict_; }

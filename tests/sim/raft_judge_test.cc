@@ -97,5 +97,16 @@ TEST(RaftJudge, NoticesEachBrokenRule) {
             "the commit index fell");
 }
 
+TEST(RaftJudge, ForgetsOnlyTheGroupWhoseNumberIsReused) {
+  RaftJudge judge;
+  judge.applied(1, 4, 1, 1, 100);
+  judge.applied(1, 5, 1, 1, 100);
+  judge.forget(4);
+  judge.applied(1, 4, 1, 1, 200);
+  EXPECT_EQ(judge.verdict(), "");
+  judge.applied(2, 5, 1, 1, 200);
+  EXPECT_NE(judge.verdict(), "");
+}
+
 }  // namespace
 }  // namespace grey::sim

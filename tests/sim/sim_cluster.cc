@@ -45,6 +45,7 @@ SimCluster::SimCluster(const SimOptions& options, const PluginSet& plugins)
   observe_entries([this](uint32_t, uint32_t group, const CommittedEntry&) {
     if (group == 0 && !members_judge_.state().splits.empty()) has_split_ = true;
   });
+  members_judge_.on_reuse = [this](uint32_t group) { reuse_group(group); };
   if (options.trace) world_.trace().echo_to(stdout);
   for (uint32_t number = 1; number <= daemons_.size(); ++number) {
     nodes_.push_back(std::make_unique<testkit::SimNode>(&world_, &network_, number));

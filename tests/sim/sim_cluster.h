@@ -42,6 +42,10 @@ class SimCluster {
   // One that is not gone, from `first` on.
   uint32_t any_group(testkit::SimRandom* random, uint32_t first = 0) const;
   void observe_entries(EntryObserver observer) { entry_observers_.push_back(std::move(observer)); }
+  // See MembersJudge::on_reuse. Observers must forget the earlier group.
+  void observe_reuse(std::function<void(uint32_t group)> observer) {
+    reuse_observers_.push_back(std::move(observer));
+  }
   // Nodes are counted from 1, as everywhere. Where members come and go, a machine's number is not
   // that of the member that lives on it.
   testkit::SimNode& node(uint32_t number) { return *nodes_[number - 1]; }
@@ -138,6 +142,7 @@ class SimCluster {
 
  private:
   void boot(uint32_t number, const Judges& judges);
+  void reuse_group(uint32_t group);
   // Of the node's configuration: the machines of the cluster that it knows of.
   std::vector<uint32_t> bootstrap_peers(uint32_t number);
   // That are open anywhere.
@@ -169,6 +174,7 @@ class SimCluster {
   RaftJudge lost_judge_;
   std::string violation_;
   std::vector<EntryObserver> entry_observers_;
+  std::vector<std::function<void(uint32_t)>> reuse_observers_;
 };
 
 }  // namespace grey::sim

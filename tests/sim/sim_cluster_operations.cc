@@ -29,6 +29,18 @@ uint32_t SimCluster::any_group(testkit::SimRandom* random, uint32_t first) const
   return groups[random->below(groups.size())];
 }
 
+// Lost machines keep their replicas of the earlier group, but report to a judge of their own.
+void SimCluster::reuse_group(uint32_t group) {
+  const std::string name = "group " + std::to_string(group);
+  trace("the number of " + name + " is used again");
+  for (uint32_t number = 1; number <= size(); ++number) {
+    if (daemon(number) && daemon(number)->serving() && daemon(number)->consensus()->group(group))
+      fail(name + " is allocated again, although " + node(number).name() + " has a replica");
+  }
+  judge_.forget(group);
+  for (const auto& observer : reuse_observers_) observer(group);
+}
+
 std::string SimCluster::leftovers() {
   for (uint32_t number = 1; number <= size(); ++number) {
     const kv::Member* member = member_at(number);

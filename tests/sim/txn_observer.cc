@@ -13,6 +13,9 @@ TxnObserver::TxnObserver(SimCluster* cluster, const ChangeObserver* truth,
   cluster->observe_entries([this](uint32_t machine, uint32_t group, const CommittedEntry& entry) {
     applying(machine, group, entry);
   });
+  cluster->observe_reuse([this](uint32_t group) {
+    std::erase_if(prepares_, [group](const auto& each) { return each.first.first == group; });
+  });
 }
 
 void TxnObserver::applying(uint32_t machine, uint32_t group, const CommittedEntry& entry) {

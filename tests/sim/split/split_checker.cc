@@ -98,6 +98,13 @@ void SplitChecker::check_inheritance(uint32_t group, const ShardReplay& replay) 
        (is_missing ? missing : wrong)->first.substr(1));
 }
 
+void SplitChecker::forget(uint32_t group) {
+  seals_.erase(group);
+  sealed_.erase(group);
+  complete_.erase(group);
+  committed_.erase(group);
+}
+
 void SplitChecker::check_commits() {
   for (const auto& [children, split] : cluster_->members_judge().state().splits) {
     if (!split.is_committed() || !committed_.insert(children).second) continue;

@@ -23,6 +23,8 @@ class SplitChecker {
                const ShardReplay& replay);
   // Call it after each entry of the control group.
   void check_commits();
+  // The number now belongs to a new group.
+  void forget(uint32_t group);
   void set_checking(bool checking) { checking_ = checking; }
 
  private:

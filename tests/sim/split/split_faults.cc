@@ -36,6 +36,7 @@ SplitFaults::SplitFaults(SimCluster* cluster, PipelineClient* pipelines)
   cluster->observe_entries([this](uint32_t, uint32_t group, const CommittedEntry& entry) {
     group == 0 ? follow_control_state() : applying(group, entry);
   });
+  cluster->observe_reuse([this](uint32_t group) { phases_.erase(group); });
 }
 
 void SplitFaults::start(std::function<bool()> starving) {
