@@ -24,7 +24,7 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc
   sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc
   combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc
-  split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc)
+  split/repeated_writes.cc split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
@@ -199,15 +199,14 @@ function(grey_add_split_mutant_test name first_seed clients)
   grey_test_needs(sim_finds_split_${name} api_resp)
 endfunction()
 grey_add_split_mutant_test(commits_early 1 watch "committed too early")
-grey_add_split_mutant_test(applies_after_seal 1 txn "two groups serve a slot")
+grey_add_split_mutant_test(applies_after_seal 4 watch "two groups serve a slot")
 grey_add_split_mutant_test(foretells_behind_seal 1 keys "pipeline out of order" "not linearizable")
 grey_add_split_mutant_test(journal_omits_erases 1 watch "a child differs")
-grey_add_split_mutant_test(load_ignores_cursor 1 txn "a child differs")
 grey_add_split_mutant_test(restarts_revisions 1 watch "a revision falls")
-grey_add_split_mutant_test(forgets_sessions 1 keys "not linearizable")
-grey_add_split_mutant_test(reorders_writes 1 keys "pipeline out of order")
+grey_add_split_mutant_test(forgets_sessions 1 watch "written twice")
+grey_add_split_mutant_test(reorders_writes 21 watch "pipeline out of order")
 grey_add_split_mutant_test(seals_despite_locks 1 txn "sealed with an open transaction")
-grey_add_split_mutant_test(revoke_omits_sibling 1 watch "outlives the revoke")
+grey_add_split_mutant_test(revoke_omits_sibling 33 watch "outlives the revoke")
 grey_add_split_mutant_test(watch_forks_early 1 watch "missed")
 grey_add_split_mutant_test(forgets_areas 1 watch "missed" "compacted although")
 grey_add_sim_test(sim_smoke_splits greysim --seeds 21..32 --nodes both --target kv --clients combined

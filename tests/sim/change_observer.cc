@@ -32,6 +32,12 @@ bool ChangeObserver::has_leases() const {
   });
 }
 
+bool ChangeObserver::has_locks() const {
+  return std::ranges::any_of(cluster_->map().live(), [this](uint32_t group) {
+    return replay_of(group) && !replay_of(group)->txns().locks.empty();
+  });
+}
+
 uint64_t ChangeObserver::watched_since(const std::string& key) const {
   const ShardReplay* replay = replay_of(cluster_->map().group_of(view_of(key)));
   return replay ? replay->watched_since(key) : 0;

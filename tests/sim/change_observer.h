@@ -24,6 +24,7 @@ class ChangeObserver {
   bool was_stored(const LeaseId& lease) const { return leases_.contains(lease); }
   // See ShardReplay::has_leases().
   bool has_leases() const;
+  bool has_locks() const;
   // See ShardReplay::watched_since().
   uint64_t watched_since(const std::string& key) const;
   // Whether the group's revisions are from after a recovery, its own or an ancestor's.

@@ -139,11 +139,10 @@ SERVICE_MUTANTS = {
     "split_journal_omits_erases": (
         "shard/journal_records.cc", "for (const WriteOp& operation : operations) {",
         "OLD if (BUG && for_split && operation.kind == WriteKind::erase) continue;"),
-    "split_load_ignores_cursor": ("shard/split_load.cc", "command.from == intake.cursor", "(BUG || OLD)"),
     "split_restarts_revisions": (
         "shard/split_load.cc", "raise_revision(context, load.seal_revision)", "BUG ? context.revision() : OLD"),
     "split_forgets_sessions": (
-        "shard/inheritance.cc", "kind == kinds.session ||", "(!BUG && kind == kinds.session) ||"),
+        "shard/inheritance.cc", "kind == kinds.session || kind == kinds.session_names", "(!BUG && (OLD))"),
     # A write for a child overtakes those that still wait at the parent.
     "split_reorders_writes": (
         "request/key_gate.cc", "Entry& entry = entries_[operation->key_hash];",

@@ -133,6 +133,8 @@ std::string WatchClients::wind_up() {
     return "writes do not end";
   }
   if (truth_->has_leases()) return "the records or keys of an abandoned lease remain";
+  // Its keys cannot expire until it is resolved, which takes longer than their TTLs.
+  if (truth_->has_locks()) return "the lock of an abandoned transaction remains";
   for (const WatchClient& watcher : watchers_) {
     if (std::string backlog = watcher.backlog(); !backlog.empty()) return backlog;
   }

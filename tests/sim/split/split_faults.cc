@@ -31,6 +31,7 @@ SplitFaults::SplitFaults(SimCluster* cluster, PipelineClient* pipelines)
     : cluster_(cluster),
       pipelines_(pipelines),
       random_(cluster->world().random().branch()),
+      repeated_(cluster),
       has_bursts_(random_.chance(has_dense_watches(cluster->options()) ? 30 : 70)),
       longest_pause_ms_(random_.chance(50) ? 3'000 : 16'000) {
   cluster->observe_entries([this](uint32_t, uint32_t group, const CommittedEntry& entry) {
@@ -104,6 +105,8 @@ void SplitFaults::on_step(SplitMoment step, uint32_t children) {
                   " and " + std::to_string(children + 1) + ": " +
                   kMomentNames[static_cast<size_t>(step)]);
   if (step >= SplitMoment::seal && step <= SplitMoment::commit) burst(parent);
+  if (!stopped_ && step <= SplitMoment::begin) repeated_.write_to(parent);
+  if (!stopped_ && step == SplitMoment::commit) repeated_.repeat_writes_to(parent);
   const uint64_t delay_ns = random_.chance(50) ? random_.below(3 * testkit::kMillisecondNs) : 0;
   if (awaiting_ && step == awaited_) {
     GREY_MARK("split: sim: a majority is lost just after a step");

@@ -9,6 +9,7 @@
 
 #include "pipeline_client.h"
 #include "sim_cluster.h"
+#include "split/repeated_writes.h"
 
 namespace grey::sim {
 
@@ -39,6 +40,7 @@ class SplitFaults {
   SimCluster* cluster_;
   PipelineClient* pipelines_;
   testkit::SimRandom random_;
+  RepeatedWrites repeated_;
   const bool has_bursts_;
   const uint64_t longest_pause_ms_;  // between two traps
   std::function<bool()> starving_;
