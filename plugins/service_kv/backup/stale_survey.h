@@ -27,7 +27,7 @@ struct StalePlan {
   // Whether descendants of the group provide all of its slots.
   bool has_heirs_of(uint32_t group, const ShardMap& map) const;
 
-  std::string error;  // if not empty, the backup fails
+  std::string error;               // if not empty, the backup fails
   std::vector<StalePiece> pieces;  // in order of their slots; every slot is in one
   backup::Staleness staleness;
   uint64_t highest_revision = 0;

@@ -37,7 +37,8 @@ std::optional<Document> read_split_subject(const json::object& fields, const Con
 }  // namespace
 
 void ClusterVerbs::split(const VerbRequest& request, Done done) {
-  with_current_reports(done, [this, request, done] { split_as_seen(request, done); });
+  const Done respond = std::move(done);
+  with_current_reports(respond, [this, request, respond] { split_as_seen(request, respond); });
 }
 
 // Responds as soon as the job exists. A client that waited for its end, and lost the response,

@@ -47,7 +47,7 @@ class UsageEstimator final : public Component {
   const Ref<StorageSizes> sizes_;           // null if the engine lacks it
   const Ref<StorageKeyCounts> key_counts_;  // likewise
   std::set<uint32_t> groups_;               // of the live shards
-  std::map<uint32_t, CachedUsage> cache_;  // by group
+  std::map<uint32_t, CachedUsage> cache_;   // by group
   std::vector<Done> waiting_;
   bool measuring_ = false;
   bool skips_unchanged_ = false;  // this pass keeps the count of a replica whose size is the same

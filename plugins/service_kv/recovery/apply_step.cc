@@ -141,13 +141,12 @@ class StepFinder {
     for (const PlannedGroup& planned : plan_.groups) {
       const uint32_t group = planned.group;
       if (group == kControlGroup || map_.is_gone(group)) continue;
-      if (forced(group)) {
-        recover(planned);
-      } else if (!survivors_[group].best() && map_.children_of(group) != 0) {
+      const bool is_forced = forced(group);
+      if (!is_forced && !survivors_[group].best() && map_.children_of(group) != 0) {
         lost_parents_.push_back(group);
-      } else if (planned.needs_accept_empty() && !accept_empty) {
+      } else if (!is_forced && planned.needs_accept_empty() && !accept_empty) {
         step_.skipped.push_back(group);
-      } else if (!survivors_[group].have_quorum() && !awaits_split(group)) {
+      } else if (is_forced || (!survivors_[group].have_quorum() && !awaits_split(group))) {
         recover(planned);
       }
     }

@@ -131,8 +131,8 @@ class Watch : public std::enable_shared_from_this<Watch> {
   // By shard number. Each of the watch's slots belongs to one.
   std::vector<Cursor> cursors_;
   std::optional<uint64_t> split_epoch_;  // the cluster's, once a cursor is in the child of a split
-  uint32_t unfinished_ = 0;      // shards that are still opening, or being listed
-  std::vector<Lag> lagging_;     // without those whose reads are in flight
+  uint32_t unfinished_ = 0;              // shards that are still opening, or being listed
+  std::vector<Lag> lagging_;             // without those whose reads are in flight
   uint32_t reading_ = 0;
   uint64_t page_bytes_ = 64 << 10;  // an estimate for the next page of the listing
   uint64_t largest_page_bytes_ = 0;

@@ -44,7 +44,8 @@ void Watch::fork(const Lag& lag) {
   const HistoryPosition seal = seal_of(lag.shard);
   // A recovery has discarded the shard, or changes that this watch has delivered.
   if (children == 0 || parent.position > seal) return end(kCompacted);
-  if (lag.listed.value_or("") != "") GREY_MARK("split: an initial listing continues in children");
+  if (lag.listed && !lag.listed->empty())
+    GREY_MARK("split: an initial listing continues in children");
   cursors_.erase(std::ranges::lower_bound(cursors_, lag.shard, {}, &Cursor::shard));
   for (const uint32_t child : {children, children + 1}) {
     if (slot_ && !map.slots(child).contains(*slot_)) continue;
