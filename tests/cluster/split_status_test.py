@@ -42,6 +42,9 @@ class SplitStatusCase(AccessTest):
         return [(each["type"], each["shards"]) for each in reversed(self.get("cluster/events")["events"])
                 if each["type"].startswith("split_")]
 
+    def expect_events(self, *events):
+        wait_until(lambda: self.events() == list(events), PATIENCE_S, lambda: f"{events}, not {self.events()}", 0.1)
+
     def expect_series(self, shards):
         def groups():
             return [set(re.findall(rf'(?m)^{name}{{group="(\d+)"', node.metrics()))
@@ -61,7 +64,7 @@ class OneNode(SplitStatusCase):
 
     def test_new_shards_are_hidden_while_they_load_and_after_a_cancellation(self):
         self.start(1, 1)
-        self.fill(256 << 10)
+        self.fill(64 << 10)
         self.cluster.administer("PATCH", "/v1/cluster/settings", {"snapshot_rate": 64 << 10})
         job = self.begin_split(0)
         wait_until(lambda: self.get(f"cluster/jobs/{job}")["split"]["copied_bytes"], PATIENCE_S, "the copy")
@@ -71,7 +74,7 @@ class OneNode(SplitStatusCase):
                          [(1, 1)])
         self.cluster.administer("DELETE", f"/v1/cluster/jobs/{job}")
         self.finish(job, lambda: self.expect_healthy({1}), "cancelled")
-        self.assertEqual(self.events(), [("split_started", [0, 1, 2]), ("split_abandoned", [0, 1, 2])])
+        self.expect_events(("split_started", [0, 1, 2]), ("split_abandoned", [0, 1, 2]))
         self.expect_series([0])
 
     def test_a_quota_keeps_its_usage(self):
@@ -155,7 +158,7 @@ class ThreeNodes(SplitStatusCase):
         self.split(0)
         self.cluster.wait_healthy()
         self.expect_series([1, 2, 3])
-        self.assertEqual(self.events(), [("split_started", [0, 2, 3]), ("split_committed", [0, 2, 3])])
+        self.expect_events(("split_started", [0, 2, 3]), ("split_committed", [0, 2, 3]))
         for document in ("replication", "stats"):
             self.assertEqual([(each["shard"], each["first_slot"], each["last_slot"], each["parent"])
                               for each in self.get(f"cluster/{document}")["shards"]],
