@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "grey/glue/plugin.h"
 #include "grey/glue/status.h"
 #include "layout/move_settings.h"
 #include "layout/placement.h"
@@ -96,6 +97,7 @@ const Handover* SplitDriver::readable_handover() {
 
 void SplitDriver::step() {
   const ShardMap& map = router_->map();
+  log_outcome();
   if (!leads() || map.is_gone(group_)) return end();
   if (!is_confirmed_) return confirm_leadership();
   if (!knows_state()) return pause(kSplitRetryNs, kUnreadableParent);
@@ -108,8 +110,24 @@ void SplitDriver::step() {
   if (children == 0) return handover().phase == HandoverPhase::none ? end() : abort_unplanned();
   const Split& split = router_->current_topology()->control->splits.at(children);
   const SplitPlanId plan{children, split.epoch};
-  if (progress_.plan != plan) progress_ = {plan};
+  if (progress_.plan != plan) {
+    progress_ = {plan};
+    if (!split.is_committed())
+      log_line(router_->host(), LogLevel::info, group_name(group_), ": splitting into shards ",
+               shard_of_group(children), " and ", shard_of_group(children + 1));
+  }
   split.is_committed() ? supply_children(plan) : drive_plan(plan, split);
+}
+
+void SplitDriver::log_outcome() {
+  const Splits& splits = router_->current_topology()->control->splits;
+  const auto found = splits.find(progress_.plan.children);
+  if (found == splits.end() || found->second.phase == SplitPhase::copying) return;
+  if (std::exchange(logged_children_, found->first) == found->first) return;
+  const Split& split = found->second;
+  log_line(router_->host(), split.failed ? LogLevel::warning : LogLevel::info, group_name(group_),
+           split.is_committed() ? ": the split is committed" : ": the split was abandoned: ",
+           split.note);
 }
 
 // The replica may have become the leader of a later term meanwhile.

@@ -30,6 +30,7 @@ class SplitDriver final : public std::enable_shared_from_this<SplitDriver> {
  private:
   void step();
   void end();
+  void log_outcome();
   void drive_plan(SplitPlanId plan, const Split& split);
   void supply_children(SplitPlanId plan);
   void abort_unplanned();
@@ -64,6 +65,7 @@ class SplitDriver final : public std::enable_shared_from_this<SplitDriver> {
   const uint64_t term_;
   const uint64_t generation_;  // see ReplicaHealth
   uint64_t resume_ns_ = 0;     // no page is loaded before then
+  uint32_t logged_children_ = 0;
   bool is_confirmed_ = false;  // the replica has applied all entries of earlier terms
 
   // Of one plan.
