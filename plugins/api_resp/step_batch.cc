@@ -116,8 +116,10 @@ void StepBatch::run_first_alone() {
 void StepBatch::collect_steps() {
   const bool has_watch_flags = members_.front().work->login().has_watch_flags();
   WrittenKeys written;
+  size_t writers = 0;
   steps_.clear();
   for (size_t i = 0; i < group_size_; ++i) {
+    if (members_[i].work->plan().writes()) ++writers;
     for (const Step& step : members_[i].work->plan().steps) {
       uint32_t& flags = steps_.emplace_back(step).flags;
       if (has_watch_flags && step.verb != KvTxnVerb::get) flags |= kKvInOrder;
@@ -125,7 +127,8 @@ void StepBatch::collect_steps() {
     }
   }
   writes_ = !written.empty();
-  if (!writes_) steps_.front().flags |= kKvWithoutLocks;
+  if (!writes_ || !context_->settings.is_bulk_load(writers))
+    steps_.front().flags |= kKvWithoutLocks;
 }
 
 void StepBatch::submit(bool abort_on_error) {

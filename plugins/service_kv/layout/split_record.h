@@ -12,7 +12,7 @@
 namespace grey::kv {
 
 inline constexpr uint32_t kSplitLevel = 4;  // the feature level
-// Group numbers are never reused, and each attempt takes two.
+// Each attempt takes two group numbers. Only a recovery that loses a plan frees them.
 inline constexpr uint32_t kMaxGroups = 65'536;
 
 enum class SplitPhase : uint8_t {

@@ -63,7 +63,7 @@ void TxnDraft::take(const KvTxnOperation* operations, uint32_t count,
     operation.value = writes ? view_of(asked.value) : ByteView{nullptr, 0};
     operation.key = take(view_of(asked.key), operation.value);
     const bool reads = asked.verb == KvTxnVerb::get;
-    const uint32_t flags = reads ? asked.flags & ~kKvWithoutLocks : asked.flags;
+    const uint32_t flags = asked.flags & ~kKvWithoutLocks;
     if (flags != asked.flags) may_lock_ = false;
     operation.gets_version = reads && flags == kKvGetVersion;
     operation.flags = operation.gets_version ? 0 : flags;

@@ -4,7 +4,6 @@
 #include <cstring>
 #include <utility>
 
-#include "grey/common/kv_batching.h"
 #include "grey/common/kv_retries.h"
 #include "grey/glue/crc32c.h"
 #include "grey/glue/mark.h"
@@ -141,6 +140,10 @@ void TxnJob::run() {
   const bool enabled = control.cluster.level >= kTxnLevel;
   if (enabled && plan_->txn().only_reads()) return run_without_log();
   if (fits_older_levels()) return run_as_plain_entry();
+  // A shard has split since the caller put these writes together.
+  if (!may_lock_ && !in_doubt_ && plan_->parts().size() != 1 && !plan_->txn().only_reads()) {
+    return router_->calls()->soon([this] { respond({.held = false}); });
+  }
   if (enabled && attaches_leases()) return;
   if (enabled) return coordinate();
   const Refusal refusal =
@@ -199,18 +202,13 @@ void TxnJob::coordinate() {
   std::make_shared<Coordinator>(router_, plan_.get(), settings_, ended)->start();
 }
 
-// A batch of independent commands is declined instead of becoming a cross-shard transaction.
 void TxnJob::plan_again() {
   GREY_MARK("split: a transaction is planned again");
-  const bool had_one_part = plan_->parts().size() == 1;
+
   plan_ = std::make_unique<TxnPlan>(plan_->txn(), router_->map());
   ++steps_.restarts;
   settings_.must_not_write = false;
-  const auto is_batched = [](const TxnOperation& each) { return (each.flags & kKvInOrder) != 0; };
-  if (!in_doubt_ && had_one_part && plan_->parts().size() != 1 &&
-      std::ranges::any_of(plan_->txn().then, is_batched)) {
-    return respond({.held = false});
-  }
+
   run();
 }
 

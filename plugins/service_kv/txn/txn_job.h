@@ -42,7 +42,7 @@ class TxnJob {
   ResultMemory memory_;
   TxnSettings settings_;
   OwnerCheck owner_check_;
-  bool may_lock_ = true;   // if it only reads
+  bool may_lock_ = true;   // see kKvWithoutLocks
   bool in_doubt_ = false;  // an attempt may have been applied before its shard split
 };
 

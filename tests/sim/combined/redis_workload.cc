@@ -2,7 +2,6 @@
 
 #include <array>
 #include <memory>
-#include <utility>
 
 #include "grey/glue/mark.h"
 
@@ -13,8 +12,6 @@ namespace {
 constexpr std::array kRedisKeys{"a/1", "a/{t}1", "b:1", "a/r1", "a/r2", "a/r3", "b:r"};
 constexpr char kRedisCounter[] = "a/count";
 constexpr uint64_t kShortPipeline = 16;
-// From applying the commit of a split until all loops of that node route by it.
-constexpr uint64_t kMapDelayNs = testkit::kSecondNs;
 
 constexpr char kSwapScript[] =
     "local old = redis.call('GET', KEYS[1]) redis.call('SET', KEYS[1], ARGV[1]) return old";
@@ -30,19 +27,7 @@ RedisWrite::Outcome outcome_of_reply(const std::string& reply) {
 }  // namespace
 
 RedisWorkload::RedisWorkload(SimCluster* cluster, const ChangeObserver* truth)
-    : cluster_(cluster), truth_(truth), random_(cluster->world().random().branch()) {
-  cluster->observe_entries([this](uint32_t, uint32_t group, const CommittedEntry& entry) {
-    if (group == 0) follow_splits(entry.index);
-  });
-}
-
-// A batch for a parent becomes a cross-shard transaction when its node learns of the split.
-void RedisWorkload::follow_splits(uint64_t control_index) {
-  const uint32_t shards = cluster_->map().shards();
-  if (std::exchange(shards_, shards) != shards) split_commits_.insert(control_index);
-  if (split_commits_.contains(control_index))
-    old_map_until_ns_ = cluster_->world().now_ns() + kMapDelayNs;
-}
+    : cluster_(cluster), truth_(truth), random_(cluster->world().random().branch()) {}
 
 void RedisWorkload::set_checking(bool checking) {
   checking_ = checking;
@@ -55,7 +40,6 @@ void RedisWorkload::set_checking(bool checking) {
 void RedisWorkload::step() {
   const auto pipeline = std::make_shared<Pipeline>();
   pipeline->acknowledged = acknowledged_;
-  pipeline->sent_ns = cluster_->world().now_ns();
   pipeline->is_long = random_.chance(5);
   const uint64_t length = pipeline->is_long ? kShortPipeline + 8 : random_.between(1, 6);
   for (uint64_t i = 0; i < length; ++i) add_command(pipeline.get());
@@ -137,7 +121,6 @@ void RedisWorkload::expect_write(Pipeline* pipeline, const std::string& key,
   pipeline->recorders.emplace(pipeline->commands.size() - 1, [=, this](const std::string& reply) {
     RedisWrite& recorded = history_.writes.emplace_back(write);
     recorded.outcome = outcome_of_reply(reply);
-    recorded.may_lock = write.may_lock || pipeline->sent_ns < old_map_until_ns_;
     recorded.watched = watched_since != 0 && truth_->watched_since(key) == watched_since;
     recorded.after = pipeline->acknowledged[key];
     if (recorded.outcome != RedisWrite::Outcome::acknowledged) return;

@@ -33,10 +33,8 @@ class RedisWorkload {
     std::multimap<size_t, std::function<void(const std::string&)>> recorders;
     std::map<std::string, std::string> acknowledged;  // by key, as of the reply being recorded
     bool is_long = false;
-    uint64_t sent_ns = 0;
   };
 
-  void follow_splits(uint64_t control_index);
   void add_command(Pipeline* pipeline);
   void add_transaction(Pipeline* pipeline);
   void add_read(Pipeline* pipeline, const std::string& key);
@@ -55,9 +53,6 @@ class RedisWorkload {
   uint32_t in_flight_ = 0;
   bool checking_ = true;
   uint32_t generation_ = 0;  // of history_
-  uint32_t shards_ = kShards;
-  std::set<uint64_t> split_commits_;  // indexes in the control log
-  uint64_t old_map_until_ns_ = 0;     // some node may have batched keys by a parent's slots
 };
 
 }  // namespace grey::sim

@@ -11,7 +11,7 @@ namespace grey {
 // Further flags of the `then` operations of a transaction without an `else` branch. A service that
 // offers KvBatching accepts them. A transaction that is *declined* ends as if a compare had failed.
 
-// Of the first get of a read-only transaction: decline it instead of locking keys.
+// Of the first operation: decline the transaction instead of locking keys.
 inline constexpr uint32_t kKvWithoutLocks = 1U << 16;
 // Of a write: decline the transaction if the shard records the key's changes for watches.
 inline constexpr uint32_t kKvIfUnwatched = 1U << 17;
