@@ -1,8 +1,9 @@
-// Wraps a storage engine and makes some of its reads fail.
+// Wraps a storage engine, makes some of its reads fail and stalls some of its writes.
 #ifndef GREY_TESTS_SIM_MISREADING_STORAGE_H_
 #define GREY_TESTS_SIM_MISREADING_STORAGE_H_
 
 #include <map>
+#include <set>
 
 #include "grey/storage.h"
 #include "grey/testkit/service.h"
@@ -21,7 +22,8 @@ using ReadFaults = std::map<uint32_t, ReadFault>;
 
 class MisreadingStorage final : public testkit::Service<Storage> {
  public:
-  MisreadingStorage(Storage* engine, ReadFaults* faults) : engine_(engine), faults_(faults) {}
+  MisreadingStorage(Storage* engine, ReadFaults* faults, const std::set<uint32_t>* stalled)
+      : engine_(engine), faults_(faults), stalled_(stalled) {}
 
   Object* query(const char* interface_id) noexcept override;
   Status try_get(uint32_t partition, ByteView key, ValueSink* sink) noexcept override;
@@ -37,7 +39,10 @@ class MisreadingStorage final : public testkit::Service<Storage> {
   Status open_partition(uint32_t partition, PartitionState* state) noexcept override {
     return engine_->open_partition(partition, state);
   }
-  Status try_write(const WriteBatch* batch) noexcept override { return engine_->try_write(batch); }
+  Status try_write(const WriteBatch* batch) noexcept override {
+    if (stalled_->contains(batch->partition)) return make_status(StatusCode::busy);
+    return engine_->try_write(batch);
+  }
   void submit_write(Loop* loop, const WriteBatch* batch, Completion* done) noexcept override {
     engine_->submit_write(loop, batch, done);
   }
@@ -55,6 +60,7 @@ class MisreadingStorage final : public testkit::Service<Storage> {
  private:
   Storage* engine_;
   ReadFaults* faults_;
+  const std::set<uint32_t>* stalled_;  // partitions
 };
 
 }  // namespace grey::sim

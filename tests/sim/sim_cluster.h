@@ -97,6 +97,9 @@ class SimCluster {
   void start_lost(uint32_t number);
   bool has_lost_machines() const { return !lost_.empty(); }
   ReadFaults& read_faults(uint32_t number) { return engine_disks_[number].read_faults; }
+  std::set<uint32_t>& stalled_partitions(uint32_t number) {
+    return engine_disks_[number].stalled_partitions;
+  }
 
   // A random running daemon, or null.
   SimDaemon* any_daemon(testkit::SimRandom* random);

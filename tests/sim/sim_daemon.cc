@@ -115,8 +115,8 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
     if (!start_plugin(plugins.storage)) return false;
     storage_ = query_interface<Storage>(loaded_.back().plugin.get());
   }
-  misreading_storage_ =
-      std::make_unique<MisreadingStorage>(storage_.get(), &engine_disk_->read_faults);
+  misreading_storage_ = std::make_unique<MisreadingStorage>(
+      storage_.get(), &engine_disk_->read_faults, &engine_disk_->stalled_partitions);
   process_->interfaces[Storage::kInterfaceId] = misreading_storage_.get();
 
   if (!start_consensus() || !start_membership()) return false;

@@ -45,6 +45,7 @@ using RegisterDisk = std::map<uint32_t, RegisterReplica>;  // by group
 struct EngineDisk {
   EnginePartitions flushed;
   ReadFaults read_faults;
+  std::set<uint32_t> stalled_partitions;
 };
 
 struct ClientRequest {

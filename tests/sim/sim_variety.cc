@@ -129,6 +129,10 @@ bool has_short_copy_pages(uint64_t seed) {
   return has(seed, 58, 50);
 }
 
+bool stalls_a_child(uint64_t seed) {
+  return has(seed, 61, 10);
+}
+
 bool has_small_history(uint64_t seed) {
   return has(seed, 36, 30);
 }

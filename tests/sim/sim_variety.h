@@ -54,6 +54,8 @@ bool splits_by_size(const SimOptions& options);
 inline constexpr uint64_t kSmallestSplitSize = 64 << 10;
 // Whether the durable engine makes the copy of a split take many pages.
 bool has_short_copy_pages(uint64_t seed);
+// Whether the engines stall a child for about as long as its sealed parent waits.
+bool stalls_a_child(uint64_t seed);
 // Whether watchers can fall behind the history within seconds.
 bool has_small_history(uint64_t seed);
 // Whether more areas are watched than a shard keeps apart.

@@ -33,7 +33,8 @@ SplitFaults::SplitFaults(SimCluster* cluster, PipelineClient* pipelines)
       random_(cluster->world().random().branch()),
       repeated_(cluster),
       has_bursts_(random_.chance(has_dense_watches(cluster->options()) ? 30 : 70)),
-      longest_pause_ms_(random_.chance(50) ? 3'000 : 16'000) {
+      longest_pause_ms_(random_.chance(50) ? 3'000 : 16'000),
+      will_stall_(stalls_a_child(cluster->options().seed)) {
   cluster->observe_entries([this](uint32_t, uint32_t group, const CommittedEntry& entry) {
     group == 0 ? follow_control_state() : applying(group, entry);
   });
@@ -105,6 +106,8 @@ void SplitFaults::on_step(SplitMoment step, uint32_t children) {
                   " and " + std::to_string(children + 1) + ": " +
                   kMomentNames[static_cast<size_t>(step)]);
   if (step >= SplitMoment::seal && step <= SplitMoment::commit) burst(parent);
+  if (!stopped_ && step == SplitMoment::seal && std::exchange(will_stall_, false))
+    stall(children + static_cast<uint32_t>(random_.below(2)));
   if (!stopped_ && step <= SplitMoment::begin) repeated_.write_to(parent);
   if (!stopped_ && step == SplitMoment::commit) repeated_.repeat_writes_to(parent);
   const uint64_t delay_ns = random_.chance(50) ? random_.below(3 * testkit::kMillisecondNs) : 0;
@@ -124,7 +127,17 @@ void SplitFaults::burst(uint32_t parent) {
   if (has_bursts_ && !stopped_ && slots.size() != 0) pipelines_->burst(slots);
 }
 
-// The long outages outlast a sealed parent's wait for its children.
+// The stall may end just before or after the parent gives up, so that the commit races with that.
+void SplitFaults::stall(uint32_t child) {
+  cluster_->trace("FAULT: the engines stall the writes of group " + std::to_string(child));
+  const uint64_t length_ms = random_.between(4'500, 7'500);
+  for (uint32_t machine = 1; machine <= cluster_->size(); ++machine) {
+    cluster_->stalled_partitions(machine).insert(child);
+    cluster_->after_ms(length_ms,
+                       [this, machine] { cluster_->stalled_partitions(machine).clear(); });
+  }
+}
+
 void SplitFaults::strike(SplitMoment step, uint32_t group) {
   const uint32_t machine = cluster_->leader_of(group);
   if (stopped_ || machine == 0) return;

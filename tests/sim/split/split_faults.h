@@ -32,6 +32,7 @@ class SplitFaults {
   void follow_control_state();
   void on_step(SplitMoment step, uint32_t children);
   void burst(uint32_t parent);
+  void stall(uint32_t child);
   void set_trap();
   SplitMoment any_step();
   void strike(SplitMoment step, uint32_t group);
@@ -48,6 +49,7 @@ class SplitFaults {
   SplitMoment awaited_ = SplitMoment::plan;
   std::function<void()> awaiting_;
   std::map<uint32_t, kv::SplitPhase> phases_;  // by first child
+  bool will_stall_;
   bool stopped_ = true;
 };
 
