@@ -43,6 +43,8 @@ void ControlReader::begin() {
   }
   view_ = Ref<StorageView>::adopt(view);
   state_ = std::make_unique<ControlState>();
+  uint64_t index = 0;
+  view_->position(&index, &state_->term);
   from_ = kFirstKey;
   wrong_ = ok_status();
   next_page();

@@ -109,12 +109,14 @@ struct Job {
   uint64_t replicas = 0;  // to be moved, when it began
   uint64_t bytes = 0;     // of them
   std::string note;       // why it failed, or what to know
+  uint64_t request_id = 0;  // of a split, if the client gave one
 
   bool operator==(const Job&) const = default;
 };
 
 struct ControlState {
   uint64_t revision = 0;  // of the record `cluster`; 0: there is none yet, genesis holds
+  uint64_t term = 0;      // of the last entry applied when it was read; not stored
   ClusterWish cluster;
   std::map<uint32_t, Member> members;           // by number
   std::vector<GroupTarget> groups;              // by group, the control group first

@@ -330,18 +330,12 @@ void SplitDriver::abandon(SplitPlanId plan, const std::string& why, bool failed)
       });
 }
 
-// A recovery may have undone a commit, and have yet to raise the cluster's epoch. The children have
-// then served. A first write gives the control state a revision that shows this.
 void SplitDriver::abandon_sealed(SplitPlanId plan) {
   GREY_MARK("split: a sealed parent gives up waiting");
   const uint64_t now_ms = router_->host()->clock()->wall_ms();
   if (progress_.overdue_ms == 0) progress_.overdue_ms = now_ms;
   change_control_state([plan, now_ms, marker_ms = progress_.overdue_ms](ControlState* state) {
-    const auto found = state->splits.find(plan.children);
-    if (found == state->splits.end() || found->second.phase != SplitPhase::copying) return false;
-    if (std::exchange(found->second.changed_ms, marker_ms) != marker_ms) return true;
-    return std::max(state->cluster.epoch, state->revision / kRevisionsPerEpoch) <= plan.epoch &&
-           abandon_split(state, plan, "the new shards did not take over in time", false, now_ms);
+    return abandon_sealed_split(state, plan, marker_ms, now_ms);
   });
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "shard/revision.h"
+
 namespace grey::kv {
 
 namespace {
@@ -84,6 +86,15 @@ bool abandon_split(ControlState* state, SplitPlanId plan, const std::string& why
   clear_target(&state->groups[plan.children]);
   clear_target(&state->groups[plan.children + 1]);
   return true;
+}
+
+bool abandon_sealed_split(ControlState* state, SplitPlanId plan, uint64_t marker_ms,
+                          uint64_t now_ms) {
+  Split* split = open_plan(state, plan);
+  if (!split) return false;
+  if (std::exchange(split->changed_ms, marker_ms) != marker_ms) return true;
+  return std::max(state->cluster.epoch, epoch_of(state->term)) <= plan.epoch &&
+         abandon_split(state, plan, "the new shards did not take over in time", false, now_ms);
 }
 
 }  // namespace grey::kv

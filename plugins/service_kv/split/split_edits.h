@@ -29,6 +29,10 @@ bool commit_split(ControlState* state, SplitPlanId plan, uint64_t seal_revision,
 // An empty `why` keeps the reason of a cancellation.
 bool abandon_split(ControlState* state, SplitPlanId plan, const std::string& why, bool failed,
                    uint64_t now_ms);
+// Takes two changes with the same `marker_ms`. A recovery may have undone a commit, and have yet to
+// raise the cluster's epoch. After the first change, the control state's term shows this.
+bool abandon_sealed_split(ControlState* state, SplitPlanId plan, uint64_t marker_ms,
+                          uint64_t now_ms);
 
 }  // namespace grey::kv
 

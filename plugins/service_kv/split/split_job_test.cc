@@ -5,6 +5,7 @@
 
 #include "control/membership.h"
 #include "control/quorum_check.h"
+#include "shard/revision.h"
 #include "split/auto_split.h"
 #include "split/split_edits.h"
 #include "testing/placed_cluster.h"
@@ -122,6 +123,20 @@ TEST_F(SplitJobTest, FailsIfTheChildrenNeverElectALeader) {
   EXPECT_EQ(job.state, JobState::failed);
   EXPECT_EQ(cluster.state.splits.size(), kMaxSplitPlans);
   EXPECT_THAT(job.note, HasSubstr("elected no leader"));
+}
+
+TEST_F(SplitJobTest, OnlyARecoveryKeepsASealedParentFromGivingUp) {
+  begin(1);
+  look();
+  const SplitPlanId plan{cluster.state.splits.begin()->first, 0};
+  cluster.state.revision = 200 * kRevisionsPerEpoch;  // as after a lossy repair
+  ASSERT_TRUE(abandon_sealed_split(&cluster.state, plan, 1, now_ms));
+  cluster.state.term = first_term_of(1);
+  EXPECT_FALSE(abandon_sealed_split(&cluster.state, plan, 1, now_ms));
+  EXPECT_EQ(copying_parents().size(), 1U);
+  cluster.state.term = 7;
+  EXPECT_TRUE(abandon_sealed_split(&cluster.state, plan, 1, now_ms));
+  EXPECT_TRUE(copying_parents().empty());
 }
 
 TEST_F(SplitJobTest, BalancingLeavesTheParentAloneButADrainCancelsItsSplit) {
