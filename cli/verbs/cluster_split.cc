@@ -1,5 +1,6 @@
 #include <boost/json.hpp>
 #include <charconv>
+#include <random>
 
 #include "context.h"
 #include "encoding.h"
@@ -14,6 +15,8 @@ namespace greyctl {
 namespace {
 
 namespace json = boost::json;
+
+constexpr int64_t kLargestExactInteger = (int64_t{1} << 53) - 1;  // in any JSON parser
 
 json::value shard_to_split(const std::string& text) {
   if (text == "all") return "all";
@@ -61,6 +64,9 @@ int cluster_split(Context& context) {
   json::object body{{"shard", shard_to_split(context.values()[0])}};
   const bool is_dry_run = context.has("dry-run") || context.has("plan");
   if (is_dry_run) body["dry_run"] = true;
+  // Lets the cluster recognize a request that is sent again after a lost response.
+  std::random_device entropy;
+  body["request_id"] = std::uniform_int_distribution<int64_t>(1, kLargestExactInteger)(entropy);
   const HttpRequest request{.method = "POST",
                             .target = "/v1/cluster/split?" + context.api().timeout_parameter(),
                             .headers = {{"Content-Type", "application/json"}},

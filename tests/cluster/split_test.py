@@ -138,7 +138,8 @@ class Engines(SplitTest):
 class Jobs(SplitTest):
     def test_refusals(self):
         cluster = self.start(1)
-        for body in ({}, {"shard": -1}, {"shard": "0"}, {"shard": 0, "dryrun": True}, {"shard": 0, "dry_run": 1}, "{"):
+        for body in ({}, {"shard": -1}, {"shard": "0"}, {"shard": 0, "dryrun": True}, {"shard": 0, "dry_run": 1},
+                     {"shard": 0, "request_id": 0}, "{"):
             self.assertEqual(self.node.served(None, "POST", SPLIT, body).status, 400, body)
         self.assertIn("no such shard: 2", self.ctl("split", "2", succeeds=False))
         self.assertIn("invalid shard", self.ctl("split", "first", succeeds=False))
@@ -153,6 +154,18 @@ class Jobs(SplitTest):
         self.wait_for_groups(4)
         self.assert_intact()
         cluster.wait_healthy(PATIENCE_S)
+
+    def test_a_retry_with_a_request_id_returns_the_ended_job(self):
+        cluster = self.start(1)
+        body = {"shard": "all", "request_id": 7}
+        job = self.node.served(None, "POST", SPLIT, body).json()["job"]
+        self.wait_for_job(lambda each: each["done"])
+        self.assertEqual(self.node.stop(), 0)
+        self.node.start()
+        cluster.wait_healthy(PATIENCE_S)
+        repeated = self.node.served(None, "POST", SPLIT, body).json()
+        self.assertEqual((repeated["job"], repeated["phase"], len(self.replication())), (job, "done", 4))
+        self.assertGreater(self.node.served(None, "POST", SPLIT, {**body, "request_id": 8}).json()["job"], job)
 
     def test_a_cancelled_split_leaves_nothing_and_a_node_may_be_down(self):
         cluster = self.start()

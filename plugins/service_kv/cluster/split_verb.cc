@@ -8,14 +8,22 @@ namespace {
 
 namespace json = boost::json;
 
+// 0 if it is missing or invalid.
+uint64_t request_id_in(const json::object& fields) {
+  const json::value* id = fields.if_contains("request_id");
+  return id && id->is_int64() && id->get_int64() > 0 ? static_cast<uint64_t>(id->get_int64()) : 0;
+}
+
 // Returns the refusal, if any. A misspelled "dry_run" must not start a split.
 std::optional<Document> read_split_subject(const json::object& fields, const ControlState& state,
                                            uint32_t* subject) {
   for (const auto& field : fields) {
     if (field.key() == "shard" || (field.key() == "dry_run" && field.value().is_bool())) continue;
+    if (field.key() == "request_id" && request_id_in(fields) != 0) continue;
     return error_document(400, "bad_request",
                           "invalid field \"" + std::string(field.key()) +
-                              "\": the body has \"shard\", and optionally the boolean \"dry_run\"",
+                              "\": the body has \"shard\", and optionally the boolean \"dry_run\" "
+                              "and the positive integer \"request_id\"",
                           false);
   }
   *subject = kAllShards;
@@ -54,14 +62,30 @@ void ClusterVerbs::split_as_seen(const VerbRequest& request, Done done) {
   if (flag_at(fields, "dry_run")) {
     return done({200, json::serialize(describe_split_plan({*state(), seen}, subject))});
   }
-  const auto start = [subject, seen, now_ms = shared_->host->clock()->wall_ms()](
-                         ControlState* state, std::string* refusal) {
+  const auto start = [subject, seen, request_id = request_id_in(fields),
+                      now_ms = shared_->host->clock()->wall_ms()](ControlState* state,
+                                                                  std::string* refusal) {
+    for (const auto& [id, job] : state->jobs) {
+      if (request_id != 0 && job.request_id == request_id && split_subject(job) == subject)
+        return id;
+    }
     if (const Job* job = running_split_job(*state, subject)) return job->id;
     *refusal = why_not_split({*state, seen}, subject);
-    return refusal->empty() ? begin_split_job(state, subject, false, now_ms).id : uint64_t{0};
+    if (!refusal->empty()) return uint64_t{0};
+    Job& job = begin_split_job(state, subject, false, now_ms);
+    job.request_id = request_id;
+    return job.id;
+  };
+  const bool is_repeatable = subject != kAllShards || request_id_in(fields) != 0;
+  const auto respond = [is_repeatable, done = std::move(done)](Document response) {
+    if (response.http_status != 504 || is_repeatable) return done(std::move(response));
+    done(error_document(504, "unknown_outcome",
+                        "the control group did not confirm the split in time; check "
+                        "/v1/cluster/jobs first, because a retry may split all shards twice",
+                        false));
   };
   begin(subject == kAllShards ? "all shards" : shard_list({subject}), start, request.deadline_ns,
-        std::move(done), JobWait::until_begun);
+        respond, JobWait::until_begun);
 }
 
 }  // namespace grey::kv

@@ -145,6 +145,7 @@ void encode(const Job& job, TextWriter* out) {
   out->number(job.replicas);
   out->number(job.bytes);
   out->text(job.note);
+  if (job.kind == JobKind::split) out->number(job.request_id);
 }
 
 bool decode(WireReader* in, Job* job) {
@@ -160,6 +161,7 @@ bool decode(WireReader* in, Job* job) {
   job->replicas = in->number<uint64_t>();
   job->bytes = in->number<uint64_t>();
   job->note = std::string(in->text());
+  if (job->kind == JobKind::split) job->request_id = in->number<uint64_t>();
   return kind >= static_cast<uint8_t>(JobKind::add) &&
          kind <= static_cast<uint8_t>(JobKind::split) &&
          state <= static_cast<uint8_t>(JobState::failed);
