@@ -48,7 +48,9 @@ std::optional<Severity> stall_severity(const boost::json::value& job, BlockerKin
                                        double age_ms) {
   if (age_ms < kJobStepLimitMs) return std::nullopt;
   const std::string phase = field(job, "phase");
-  if (phase != "moving" && phase != "leaving") return Severity::warning;
+  // A split job also waits while other shards split.
+  const bool copies_data = phase == "moving" || phase == "leaving" || field(job, "kind") == "split";
+  if (!copies_data) return Severity::warning;
   if (kind == BlockerKind::obstacle) return Severity::warning;
   const bool has_moved = number_at(job, "percent").value_or(0) > 0;
   if (kind == BlockerKind::unclear || age_ms >= (has_moved ? kJobLimitMs : kJobFirstMoveLimitMs)) {

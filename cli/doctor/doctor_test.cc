@@ -330,6 +330,17 @@ TEST_F(Doctor, PassesADrainThatMakesProgress) {
   EXPECT_THAT(findings(), IsEmpty());
 }
 
+TEST_F(Doctor, ReportsASplitOnlyIfItIsBlocked) {
+  const auto findings_of_split = [this](const char* phase, const char* blocker_kind) {
+    set_job(phase, 40, 10, {"shard 1: a blocker"}, {blocker_kind});
+    documents_.jobs.body.at_pointer("/jobs/0").as_object()["kind"] = "split";
+    return findings();
+  };
+  EXPECT_THAT(findings_of_split("splitting", "progress"), IsEmpty());
+  EXPECT_THAT(findings_of_split("waiting", "progress"), IsEmpty());
+  EXPECT_THAT(findings_of_split("waiting", "obstacle"), ElementsAre("warning jobs.stalled c"));
+}
+
 TEST_F(Doctor, ADrainThatMayBeStuckIsAdvice) {
   for (const char* kind : {"unclear", "something_new"}) {
     set_job("moving", 40, 60, {"shard 1: b does not respond"}, {kind});
