@@ -18,6 +18,7 @@ namespace {
 
 constexpr uint64_t kPrepareAgainNs = 10'000'000'000;
 constexpr uint64_t kFirstNewGroupNs = 10'000'000'000;
+constexpr uint64_t kFirstNewGroupRetryNs = 100'000'000;
 constexpr uint64_t kRefusalChangeNs = 5'000'000'000;
 
 // Whether a node that bootstrapped alone may share data or votes with another. A newcomer has only
@@ -222,6 +223,9 @@ void Control::find_first_new_group() {
                 const bool is_confirmed =
                     answer.code == KvCode::ok && topology_->control->revision >= answer.revision;
                 if (is_confirmed) first_new_group_ = topology_->groups();
+                InternalCalls* own = shared_->routers[0]->calls();
+                if (answer.code != KvCode::ok && !own->stopping())
+                  own->after(kFirstNewGroupRetryNs, [this] { find_first_new_group(); });
               });
 }
 

@@ -53,11 +53,12 @@ uint32_t copies_by_record(const GenesisRecord& record, Files* files) {
   return has_others ? std::max(copies, 2u) : copies;
 }
 
+// The control group counts too, because splits may have deleted all bootstrap shards.
 bool has_shard_data(Storage* storage, uint32_t shards) {
-  for (uint32_t shard = 0; shard < shards; ++shard) {
+  for (uint32_t group = kControlGroup; group <= shards; ++group) {
     PartitionState state{};
     state.struct_size = sizeof(state);
-    const bool opened = storage->open_partition(group_of_shard(shard), &state).ok();
+    const bool opened = storage->open_partition(group, &state).ok();
     if (opened && state.applied_index != 0) return true;
   }
   return false;
