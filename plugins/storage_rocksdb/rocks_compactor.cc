@@ -10,6 +10,8 @@ namespace grey::rocks {
 namespace {
 
 constexpr std::chrono::milliseconds kShortestCompactorPause{500};
+constexpr uint64_t kLeastUnusedBytes = 1 << 20;
+constexpr uint64_t kMostRewrittenPerFreed = 16;
 
 std::vector<rocksdb::LiveFileMetaData> live_tables(rocksdb::DB* db) {
   std::vector<rocksdb::LiveFileMetaData> tables;
@@ -19,7 +21,9 @@ std::vector<rocksdb::LiveFileMetaData> live_tables(rocksdb::DB* db) {
 
 // Removes the tables that any compaction of recent writes rewrites, and returns their size: level 0
 // spans all shards, and so takes the next level with it.
-uint64_t take_upper_levels(std::vector<rocksdb::LiveFileMetaData>* tables, uint64_t base_level) {
+uint64_t take_upper_levels(std::vector<rocksdb::LiveFileMetaData>* tables, rocksdb::DB* db) {
+  uint64_t base_level = 0;
+  db->GetIntProperty(rocksdb::DB::Properties::kBaseLevel, &base_level);
   uint64_t bytes = 0;
   std::erase_if(*tables, [&](const rocksdb::LiveFileMetaData& table) {
     const bool upper = static_cast<uint64_t>(table.level) <= base_level;
@@ -93,6 +97,7 @@ void Compactor::run(uint64_t block_cache_bytes) {
   while (!stopped_.wait_for(lock, pause, [this] { return !running_; })) {
     lock.unlock();
     const auto began = Clock::now();
+    drop_unused_data();
     drop_tombstones();
     partition_next_table();
     merge_small_tables();
@@ -131,34 +136,50 @@ bool Compactor::has_space() const {
          8 * options.target_file_size_base + options.write_buffer_size;
 }
 
+// Dropping a partition deletes its tables, except while a view is open, and except for those that
+// are in level 0, shared or being compacted. A range that fails is left until the next drop.
+void Compactor::drop_unused_data() {
+  if (!has_unused_data_) has_unused_data_ = engine_->take_unused_notice();
+  if (!has_unused_data_ || !has_space()) return;
+  has_unused_data_ = false;
+  uint64_t unused_bytes = 0;
+  const auto ranges = engine_->unused_ranges(kLeastUnusedBytes, &unused_bytes);
+  auto lower = live_tables(engine_->db());
+  if (unused_bytes * kMostRewrittenPerFreed < take_upper_levels(&lower, engine_->db())) return;
+  for (const KeyRange& keys : ranges) {
+    for (const KeyRange& slice : slices_of(keys, lower)) {
+      // A view may have kept the data while its tombstone reached the last level.
+      if (!compact(slice, rocksdb::BottommostLevelCompaction::kForceOptimized)) return;
+    }
+  }
+}
+
 // An open view would keep the tombstones. A range that fails is forgotten until scans report it.
 void Compactor::drop_tombstones() {
   if (!engine_->tombstones().has_news() || engine_->has_views()) return;
   rocksdb::DB* db = engine_->db();
   uint64_t buffered = 0;
-  uint64_t base_level = 0;
   db->GetIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &buffered);
-  db->GetIntProperty(rocksdb::DB::Properties::kBaseLevel, &base_level);
   auto lower = live_tables(db);
-  const uint64_t upper_bytes = take_upper_levels(&lower, base_level);
+  const uint64_t upper_bytes = take_upper_levels(&lower, db);
   const auto ranges = engine_->tombstones().take_worthwhile(lower, buffered + upper_bytes);
   if (ranges.empty() || !has_space() || !engine_->flush().ok()) return;
   for (const KeyRange& keys : ranges) {
     for (const KeyRange& slice : slices_of(keys, lower)) {
-      if (!compact(slice)) return;
+      // RocksDB itself drops the tombstones that reach the last level.
+      if (!compact(slice, rocksdb::BottommostLevelCompaction::kSkip)) return;
     }
   }
 }
 
 // Holds up the quarantine meanwhile, so the range must be small.
-bool Compactor::compact(const KeyRange& keys) {
+bool Compactor::compact(const KeyRange& keys, rocksdb::BottommostLevelCompaction last_level) {
   const auto permit = engine_->quarantine().permit_compaction();
   if (!permit || !has_space()) return false;
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;
   options.allow_write_stall = true;  // the wait for no stall cannot be cancelled
-  // RocksDB itself drops the tombstones that reach the last level.
-  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kSkip;
+  options.bottommost_level_compaction = last_level;
   const rocksdb::Slice from = keys.from;
   const rocksdb::Slice to = keys.to;
   return engine_->db()->CompactRange(options, &from, &to).ok();

@@ -1,5 +1,6 @@
-// Runs, on its own thread, the compactions that reads need and RocksDB does not schedule:
+// Runs, on its own thread, the compactions that RocksDB does not schedule:
 //
+// - What is left of dropped and replaced partitions, which would take disk space indefinitely.
 // - Ranges whose deleted keys slow scans down (TombstoneTracker).
 // - Tables of earlier releases, whose index and filter are read whole, if they crowd the cache.
 // - Runs of small tables, which ascending keys leave behind, if there are too many to keep open.
@@ -32,8 +33,9 @@ class Compactor {
   void run(uint64_t block_cache_bytes);
   void find_unpartitioned_tables(uint64_t block_cache_bytes);
   bool has_space() const;
+  void drop_unused_data();
   void drop_tombstones();
-  bool compact(const KeyRange& keys);
+  bool compact(const KeyRange& keys, rocksdb::BottommostLevelCompaction last_level);
   void partition_next_table();
   void merge_small_tables();
   bool rewrite(const std::vector<std::string>& tables, int level);
@@ -45,6 +47,7 @@ class Compactor {
   std::thread thread_;
 
   // Used by the thread only.
+  bool has_unused_data_ = false;
   std::vector<std::string> unpartitioned_;  // file names, the next one last
   std::string unmergeable_count_;           // of tables in the last level when none could be merged
 };

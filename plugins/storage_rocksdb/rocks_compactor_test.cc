@@ -112,6 +112,65 @@ TEST_F(CompactorTest, DeletedKeysThatScansStepOverAreDropped) {
   }));
 }
 
+class DroppedPartitionTest : public CompactorTest {
+ protected:
+  // Of 4 MB, with an open view, and between two partitions that stay.
+  void SetUp() override {
+    rocksdb::Options options = usual_options();
+    options.compression_per_level.assign(options.compression_per_level.size(),
+                                         rocksdb::kNoCompression);
+    options_ = options;
+    open(options_);
+    write(WriteKind::put, 0, 10);
+    const std::string value(1000, 'v');
+    for (const uint32_t partition : {1U, 2U}) {
+      PartitionState state{};
+      ASSERT_TRUE(engine_->open_partition(partition, &state).ok());
+      for (int number = 0; number < (partition == 1 ? 4000 : 10); ++number) {
+        const std::string key = key_of(number);
+        const WriteOp op{WriteKind::put, 0, view_of(key), view_of(value)};
+        ASSERT_TRUE(
+            engine_->write({sizeof(WriteBatch), partition, ++index_, 1, &op, 1, 0}, true).ok());
+      }
+    }
+    compact_all();
+    view_ = engine_->view_snapshot();
+    ASSERT_TRUE(engine_->drop(1).ok());
+    ASSERT_FALSE(is_free());
+  }
+  bool is_free() {
+    uint64_t bytes = 0;
+    engine_->db()->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
+    return bytes < 100'000;
+  }
+  void expect_space_is_freed() {
+    EXPECT_TRUE(eventually([this] { return is_free(); }));
+    PartitionState state{};
+    ASSERT_TRUE(engine_->open_partition(2, &state).ok());
+    Found found;
+    for (const uint32_t partition : {0U, 2U})
+      EXPECT_TRUE(engine_->get(partition, view_of(key_of(9)), false, &found).ok());
+  }
+
+  rocksdb::Options options_;
+  std::shared_ptr<const rocksdb::Snapshot> view_;
+};
+
+TEST_F(DroppedPartitionTest, IsFreedOnceTheOlderViewsAreClosed) {
+  EXPECT_FALSE(engine_->take_unused_notice());
+  compactor_->start(kCacheBytes);
+  const auto later_view = engine_->view_snapshot();
+  view_.reset();
+  expect_space_is_freed();
+}
+
+TEST_F(DroppedPartitionTest, IsFreedAfterARestart) {
+  view_.reset();
+  open(options_);
+  compactor_->start(kCacheBytes);
+  expect_space_is_freed();
+}
+
 TEST_F(CompactorTest, TablesOfAnEarlierReleaseAreRewrittenIfTheyCrowdTheCache) {
   rocksdb::BlockBasedTableOptions whole;
   whole.format_version = kTableFormatVersion;

@@ -111,6 +111,11 @@ class RocksEngine {
   // While a view holds its snapshot, no tables are deleted under it.
   std::shared_ptr<const rocksdb::Snapshot> view_snapshot();
   bool has_views() const { return views_ != 0; }
+  // True once after the start, and once after partitions were dropped or replaced, as soon as no
+  // view can read what they held.
+  bool take_unused_notice();
+  // The ranges between the current generations that still take at least `min_bytes` of tables each.
+  std::vector<KeyRange> unused_ranges(uint64_t min_bytes, uint64_t* total_bytes);
   // Whether the memtables may hold range tombstones. Ask after taking a snapshot.
   bool buffers_tombstones() const { return tombstones_flushed_ != tombstones_begun_; }
   // Ask after a read: a generation that has been replaced looks empty.
@@ -167,6 +172,8 @@ class RocksEngine {
   std::atomic<uint64_t> flushes_begun_{0};
   uint64_t last_successful_flush_ = 0;  // its value of `flushes_begun_`; under `flush_mutex_`
   std::atomic<uint64_t> views_{0};
+  static constexpr uint64_t kNoNotice = UINT64_MAX;
+  std::atomic<uint64_t> unused_since_{0};  // a sequence number; see take_unused_notice()
   KeyLookup lookup_;
   TombstoneTracker tombstones_;
   Quarantine quarantine_{this};

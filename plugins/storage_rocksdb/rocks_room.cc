@@ -143,11 +143,46 @@ Status RocksEngine::forget_unfinished(uint32_t partition, uint64_t generation) {
 }
 
 // The room of a range that was in force. Views may read it yet, whose tables must stay: then it
-// comes back with compactions, as it does where this fails.
+// comes back through the Compactor, as it does where this fails.
 void RocksEngine::give_back(const std::string& from, const std::string& to) {
-  if (views_ != 0) return;
   bool ignored = false;
-  (void)delete_tables(from, to, &ignored);
+  if (views_ == 0) (void)delete_tables(from, to, &ignored);
+  unused_since_ = db_->GetLatestSequenceNumber();
+}
+
+bool RocksEngine::take_unused_notice() {
+  uint64_t since = unused_since_;
+  if (since == kNoNotice) return false;
+  uint64_t oldest = 0;  // also without snapshots
+  db_->GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &oldest);
+  return (oldest == 0 || oldest >= since) &&
+         unused_since_.compare_exchange_strong(since, kNoNotice);
+}
+
+// A partition may be created or imported meanwhile, so these ranges may be compacted but not
+// deleted.
+std::vector<KeyRange> RocksEngine::unused_ranges(uint64_t min_bytes, uint64_t* total_bytes) {
+  std::map<std::string, std::string> used{{std::string(1, kDataTag + 1), ""}};
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [partition, entry] : partitions_) {
+      const uint64_t generation = entry.position.generation;
+      used[data_prefix(partition, generation)] = data_prefix(partition, generation + 2);
+    }
+    for (const auto& [partition, records] : unopened_)
+      used[data_prefix(partition, 0)] = behind_partition(partition);
+  }
+  std::vector<KeyRange> unused;
+  std::string from(1, kDataTag);
+  for (const auto& [begin, end] : used) {
+    const uint64_t bytes = from < begin ? range_bytes(from, begin, false) : 0;
+    if (bytes >= min_bytes) {
+      unused.push_back({from, begin});
+      *total_bytes += bytes;
+    }
+    from = std::max(from, end);
+  }
+  return unused;
 }
 
 // Of a range that nobody reads. Whole files are deleted; a range deletion sees to keys in
