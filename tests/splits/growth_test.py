@@ -10,7 +10,7 @@ import sys
 import time
 from unittest import mock
 
-from split_cluster import BULK_KEY_BYTES, MIB, SplitCluster
+from split_cluster import BULK_KEY_BYTES, MIB, STEP_LIMIT_S, SplitCluster
 import harness
 from growth_load import GrowthLoad, OldState
 from harness import ClusterTest, Settings, alone, main, on_each, report, wait_until
@@ -106,7 +106,7 @@ class Growth(ClusterTest):
         restored = self.new_cluster(FIRST_SHARDS)
         on_each(restored.nodes, lambda node: restored.greyctl(
             "snapshot", "restore", "--input", backup, "--config", node.config_file, node=node))
-        restored.start().wait_healthy()
+        restored.start().wait_healthy(STEP_LIMIT_S)  # the first start rewrites every key
         self.assertEqual(restored.fingerprint(), self.fingerprint)
         self.assertEqual(restored.other_values(), values)
         self.log("the restored cluster has the same contents")
