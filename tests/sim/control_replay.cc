@@ -39,12 +39,18 @@ bool ControlReplay::apply(AppliedState position, ByteView command) {
   return true;
 }
 
-void ControlReplay::rewind(uint64_t index) {
+ControlReplay::Entries ControlReplay::rewind(uint64_t index) {
+  Entries undone;
   records_.clear();
   state_ = {};
   for (const auto& [position, command] : std::exchange(log_, {})) {
-    if (position.index <= index) apply(position, view_of(command));
+    if (position.index <= index) {
+      apply(position, view_of(command));
+    } else {
+      undone.emplace_back(position, command);
+    }
   }
+  return undone;
 }
 
 void ControlReplay::decode() {

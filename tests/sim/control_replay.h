@@ -15,10 +15,12 @@ namespace grey::sim {
 
 class ControlReplay {
  public:
+  using Entries = std::vector<std::pair<AppliedState, std::string>>;
+
   // The next entry of the control group. True: the state has changed.
   bool apply(AppliedState position, ByteView command);
-  // Undoes the entries after `index`.
-  void rewind(uint64_t index);
+  // Undoes the entries after `index`, and returns them.
+  Entries rewind(uint64_t index);
   // Of revision 0 until the cluster is founded.
   const kv::ControlState& state() const { return state_; }
   // Why what was written cannot be read, or "".
@@ -33,7 +35,7 @@ class ControlReplay {
   void decode();
 
   std::map<std::string, Record> records_;                  // by key
-  std::vector<std::pair<AppliedState, std::string>> log_;  // the entries that changed a record
+  Entries log_;                                            // the entries that changed a record
   kv::ControlState state_;
   std::string problem_;
 };

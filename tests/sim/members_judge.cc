@@ -34,6 +34,15 @@ void MembersJudge::fail(std::string sentence) {
 void MembersJudge::control_applied(AppliedState position, ByteView command, uint64_t now_ns) {
   const uint64_t index = position.index;
   if (index <= control_index_) return;
+  // A group that regains its quorum before the plan is applied loses nothing.
+  std::erase_if(undone_, [position](const auto& each) {
+    return kv::epoch_of(each.first.term) != kv::epoch_of(position.term);
+  });
+  while (!undone_.empty() && undone_.front().first.index < index) {
+    const auto [earlier, bytes] = std::move(undone_.front());
+    undone_.erase(undone_.begin());
+    control_applied(earlier, view_of(bytes), now_ns);
+  }
   control_index_ = index;
   const kv::ControlState before = replay_.state();
   if (!replay_.apply(position, command)) return;
@@ -86,7 +95,8 @@ void MembersJudge::accept_loss(uint32_t group, uint64_t index) {
   Watched& forced = groups_[group];
   forced.recovered = forced.may_force = true;
   if (group != 0) return;
-  replay_.rewind(index);
+  const ControlReplay::Entries undone = replay_.rewind(index);
+  undone_.insert(undone_.begin(), undone.begin(), undone.end());
   update_map();
   control_index_ = std::min(control_index_, index);
   belonging_.erase(belonging_.upper_bound(index), belonging_.end());

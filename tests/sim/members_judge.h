@@ -95,6 +95,7 @@ class MembersJudge {
   std::string uneven() const;
 
   ControlReplay replay_;
+  ControlReplay::Entries undone_;  // by accept_loss()
   kv::ShardMap map_;
   std::map<uint32_t, kv::SlotRange> served_slots_;  // by group
   std::map<uint32_t, kv::Split> plans_;             // by first child, including lost ones
