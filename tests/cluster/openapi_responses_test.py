@@ -282,7 +282,7 @@ class Responses(AccessTest):
         wait_until(lambda: client.send("rotateGossipKey", timeout="500ms").status == 200, PATIENCE_S, "a gossip key")
         self.assertTrue(client.ok("splitShard", {"shard": "all", "dry_run": True})["allowed"])
         client.expect(404, "splitShard", {"shard": 999})
-        job = client.ok("splitShard", {"shard": 0})["job"]
+        job = client.ok("splitShard", {"shard": 0, "request_id": 7})["job"]
         wait_until(lambda: client.ok("getJob", id=job, timeout="200ms")["done"], PATIENCE_S, "the split")
         client.expect(409, "splitShard", {"shard": 0})
 

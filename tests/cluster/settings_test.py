@@ -26,7 +26,7 @@ class ClusterSet(AccessTest):
 
     def test_1_misplaced_settings_get_a_hint(self):
         for setting, hint in (("log.level=debug", "SIGHUP"), ("replication_factor=default", "3 is usual"),
-                              ("write_quorum=default", "majority"), ("storage.shards=8", "fixed"),
+                              ("write_quorum=default", "majority"), ("storage.shards=8", "cluster split"),
                               ("storage.replication_factor=3", "greyctl cluster set replication_factor=")):
             done = self.node.greyctl(None, "cluster", "set", setting, succeeds=False)
             self.assertEqual(done.returncode, 2)

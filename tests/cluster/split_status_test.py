@@ -67,7 +67,7 @@ class OneNode(SplitStatusCase):
         self.fill(64 << 10)
         self.cluster.administer("PATCH", "/v1/cluster/settings", {"snapshot_rate": 64 << 10})
         job = self.begin_split(0)
-        wait_until(lambda: self.get(f"cluster/jobs/{job}")["split"]["copied_bytes"], PATIENCE_S, "the copy")
+        wait_until(lambda: self.get(f"cluster/jobs/{job}").get("split", {}).get("copied_bytes"), PATIENCE_S, "the copy")
         self.expect_healthy({1})
         self.assertEqual([each["shard"] for each in self.get("cluster/stats")["shards"]], [0])
         self.assertEqual([(each["shards"], each["shards_led"]) for each in self.get("cluster/members")["members"]],
