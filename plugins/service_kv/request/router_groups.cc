@@ -90,9 +90,12 @@ void Router::collect(std::vector<GroupReport>* out) {
       if (!report.problem.empty()) report.problem += "; ";
       report.problem += kStuckLocksProblem + std::to_string(stuck.count) +
                         ". Their keys are blocked, and the oldest waits for " +
-                        group_name(stuck.blocker) +
-                        ". Bring that shard's nodes back or free their disk space; if they are "
-                        "permanently lost, run greyctl recover plan";
+                        group_name(stuck.blocker);
+      report.problem += stuck.blocker < map().groups()
+                            ? ". Bring that shard's nodes back or free their disk space; if they "
+                              "are permanently lost, run greyctl recover plan"
+                            : ", which this node does not know. If a recovery has undone its "
+                              "split, run greyctl cluster split until that number is in use again";
     }
   }
 }
