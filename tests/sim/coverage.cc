@@ -49,6 +49,10 @@ const std::map<std::string, const char*>& out_of_reach() {
        "half a minute of silence is longer than nearly all faults"},
       {"snapshot: offered to an engine that is ahead of it",
        "the leader would have to lag behind a replica whose log was damaged"},
+      {"split: a child starts again",
+       "an attempt would have to lose its journal after a load, without ending its plan"},
+      {"split: a recovered parent is sealed again",
+       "a recovery would have to keep a commit, but lose the seal and a child"},
       {"transfer: the target is a voter no more",
        "a transfer would have to begin within the milliseconds of a joint configuration"},
   };

@@ -10,11 +10,26 @@
 namespace grey::sim {
 namespace {
 
-// A key can be locked between the leader's scan and its sweep.
 constexpr uint32_t kMaxListings = 8;
+// The lock may follow the scan, and a timer that is not overdue in the log yet is listed once.
+constexpr uint32_t kMaxListingsUnderLock = 3;
 constexpr uint64_t kMaxRevokeDelayMs = 500;
 
+std::optional<kv::TxnId> oldest_lock(const std::string& key, const ShardReplay& replay) {
+  std::optional<kv::TxnId> oldest;
+  replay.txns().keys.for_each_conflict({key, true}, [&oldest](const kv::Lock& lock) {
+    if (!oldest) oldest = lock.id;
+  });
+  return oldest;
+}
+
 }  // namespace
+
+// A new transaction can lock the key between each of the leader's scans and its sweep.
+bool SweepChecker::Listings::add(std::optional<kv::TxnId> lock) {
+  if (std::exchange(last_lock, lock) != lock) count = 0;
+  return ++count <= (lock ? kMaxListingsUnderLock : kMaxListings);
+}
 
 std::string SweepChecker::check(const CommittedEntry& entry, const ShardReplay& replay) {
   if (std::exchange(term_, entry.term) != entry.term) listed_.clear();
@@ -42,7 +57,8 @@ std::string SweepChecker::check_sweep(ByteView command, const ShardReplay& repla
   if (!kv::decode_sweep(command, &stamp, &due).ok()) return "";
   for (const kv::DueKey& item : due) {
     const uint64_t expires = item.kind == kv::DueKind::key ? item.expires : 0;
-    if (!item.key.empty() && ++listed_[{item.key, expires, item.lease}] > kMaxListings) {
+    if (!item.key.empty() &&
+        !listed_[{item.key, expires, item.lease}].add(oldest_lock(item.key, replay))) {
       return "not live: sweeps keep listing " + item.key;
     }
     const auto lease = replay.lease(item.lease);

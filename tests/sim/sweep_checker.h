@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 
@@ -17,12 +18,20 @@ class SweepChecker {
   std::string check(const CommittedEntry& entry, const ShardReplay& replay);
 
  private:
+  struct Listings {
+    uint32_t count = 0;  // in a row, under the same lock or under none
+    std::optional<kv::TxnId> last_lock;
+
+    // False: there are too many.
+    bool add(std::optional<kv::TxnId> lock);
+  };
+
   void note_revokes(ByteView command, const ShardReplay& replay);
   std::string check_sweep(ByteView command, const ShardReplay& replay);
 
   uint64_t term_ = 0;
   // How often this term's sweeps have listed a key, with its expiry or its lease.
-  std::map<std::tuple<std::string, uint64_t, LeaseId>, uint32_t> listed_;
+  std::map<std::tuple<std::string, uint64_t, LeaseId>, Listings> listed_;
   std::map<LeaseId, uint64_t> revoked_at_;  // in shard time, until a sweep meets it
 };
 
