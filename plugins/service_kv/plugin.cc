@@ -38,6 +38,13 @@ GREY_PLUGIN_DESCRIPTOR(
           .documentation = "How long events are kept within watch_history. Changes to keys are "
                            "recorded for twice as long after their last watch has ended. Use the "
                            "same value on all nodes."},
+         {.name = "keyspace_retention",
+          .type = "duration",
+          .default_text = "1h",
+          .allowed = "0s..8760h",
+          .documentation = "How long versioned keyspaces (the etcd API) keep replaced versions, "
+                           "unless a client compacts sooner; 0s: until a client compacts. Use the "
+                           "same value on all nodes."},
          {.name = "max_watches",
           .type = "integer",
           .default_text = "20000",

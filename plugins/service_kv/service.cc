@@ -25,6 +25,8 @@
 #include "request/engine_flusher.h"
 #include "shard/value_record.h"
 #include "split/split_driver.h"
+#include "versioned/keyspace_admin.h"
+#include "versioned/keyspace_janitor.h"
 
 namespace grey::kv {
 namespace {
@@ -179,6 +181,8 @@ void KvPlugin::make_components() {
   auto* quotas = parts.add<QuotaMonitor>(&shared_, &quota_gate_);
   parts.add<QuotaAdmin>(host()->loop(0), control_, quotas)->add_actions(&operations_.actions);
   parts.add<BackupRegistry>(host(), control_)->add_actions(&operations_.actions);
+  parts.add<KeyspaceJanitor>(&shared_);
+  add_keyspace_actions(&shared_, &operations_.actions);
   parts.add<EventRecorder>(&shared_)->add_documents(&operations_.documents);
 }
 

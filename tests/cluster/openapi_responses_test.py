@@ -61,8 +61,8 @@ class Responses(AccessTest):
         third.start()
         self.cluster.wait_healthy(PATIENCE_S)
         for step in (self.access_rules, self.denials, self.keys, self.listings, self.batches, self.transactions,
-                     self.leases, self.watches, self.jobs, self.administration, self.backups, self.busiest,
-                     self.reports):
+                     self.leases, self.watches, self.jobs, self.administration, self.keyspaces, self.backups,
+                     self.busiest, self.reports):
             step()
         third.kill()
         self.degraded()
@@ -301,6 +301,20 @@ class Responses(AccessTest):
         client.ok("getVerification")
         client.expect(409, "planRecovery", {"lost": ["node-9"]})
         client.ok("getReadiness")
+
+    def keyspaces(self):
+        client, name = self.client, {"name": "staging"}
+        client.expect(404, "importKeyspaceItems", name)
+        self.assertTrue(client.ok("createKeyspace", name)["created"])
+        client.expect(409, "importKeyspaceItems", name)
+        client.ok("changeKeyspaceImport", {**name, "step": "begin"})
+        client.ok("importKeyspaceItems", {**name, "leases": [{"id": "7", "ttl_s": 600}], "items": [
+            {"key": BINARY, "value": BINARY, "create_revision": "2", "mod_revision": 3, "version": 2, "lease": 7}]})
+        client.ok("changeKeyspaceImport", {**name, "step": "end", "revision": 3})
+        client.expect(409, "changeKeyspaceImport", {**name, "step": "begin"})
+        self.assertEqual([each["keys"] for each in client.ok("listKeyspaces")["keyspaces"]], [1])
+        for status in (200, 404):
+            client.expect(status, "deleteKeyspace", **name)
 
     def backups(self):
         client = self.client

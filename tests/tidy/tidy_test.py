@@ -21,7 +21,7 @@ LAYERS = {
     "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "split",
                            "backup",
                            "cluster", "events", "sampling", "diagnostics", "upkeep", "recovery", "quota",
-                           "access"],
+                           "versioned", "access"],
 }
 
 # The directories of api_resp group files by feature, so its layers are assigned per file, lowest first.

@@ -11,6 +11,7 @@
 #include "quota/quota_gate.h"
 #include "request/router.h"
 #include "sampling/request_sampler.h"
+#include "versioned/keyspace_feeds.h"
 #include "watch/watch_hub.h"
 
 namespace grey::kv {
@@ -32,6 +33,7 @@ struct ClientContext {
   Loop* loop;
   RuleWait* wait;
   WatchHub* watches;
+  KeyspaceFeeds* keyspace_feeds;
   RequestSampler* sampler;
   Authorizer authorizer;
   bool knows_access_codes;          // false for the unbound interfaces of SDK 1.0

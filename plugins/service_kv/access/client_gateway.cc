@@ -219,6 +219,8 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   for (uint32_t i = 0; i < host->loop_count(); ++i) {
     hubs_.push_back(std::make_unique<WatchHub>(parts.shared->routers[i].get(), watch_shared_.get(),
                                                [this] { return access_->active.version(); }));
+    keyspace_feeds_.push_back(
+        std::make_unique<KeyspaceFeeds>(parts.shared->routers[i].get(), watch_shared_.get()));
     waits_.push_back(std::make_unique<RuleWait>(host->loop(i), &access_->active,
                                                 [host, hurry] { post(host->loop(0), hurry); }));
     Presented nothing;
@@ -253,6 +255,7 @@ ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented pr
           loop,
           waits_[loop->index()].get(),
           hubs_[loop->index()].get(),
+          keyspace_feeds_[loop->index()].get(),
           &samplers_[loop->index()],
           Authorizer(access_.get(), loop, std::move(presented)),
           bound,

@@ -37,6 +37,7 @@ class ClientGateway final : private ClientSource {
   void stop(Loop* loop) {
     waits_[loop->index()]->stop();
     hubs_[loop->index()]->stop();
+    keyspace_feeds_[loop->index()]->stop();
   }
 
  private:
@@ -56,6 +57,7 @@ class ClientGateway final : private ClientSource {
   std::vector<std::unique_ptr<RuleWait>> waits_;  // by loop
   std::unique_ptr<WatchShared> watch_shared_;
   std::vector<std::unique_ptr<WatchHub>> hubs_;  // by loop
+  std::vector<std::unique_ptr<KeyspaceFeeds>> keyspace_feeds_;  // by loop
   std::vector<RequestSampler> samplers_;         // by loop
   std::vector<ClientContext> anonymous_;         // by loop
   ServiceInterfaces unbound_{plugin_, this};

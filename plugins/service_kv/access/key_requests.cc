@@ -89,19 +89,6 @@ bool check_quotas(const ClientContext& client, const Request& request, Done** do
   return refusal.has_value();
 }
 
-// A listing has an empty `key`, and counts only for its client.
-void sample_operation(ClientContext* client, ByteView key, bool is_write, uint64_t now_ns) {
-  RequestSampler* sampler = client->sampler;
-  if (!sampler->selects(now_ns)) return;
-  const Authorizer& authorizer = client->authorizer;
-  sampler->record_client(authorizer.principal().identity, authorizer.presented()->address,
-                         is_write);
-  if (key.size == 0 || key.size > client->service->shared->max_key_bytes) return;
-  const Router* router = client->router();
-  if (router->shards() == 0) return;
-  sampler->record_key(text_of(key), shard_of_group(router->map().group_of(key)), is_write);
-}
-
 // Which branch will run is not known yet, so the first one with operations counts.
 void sample_txn(ClientContext* client, const KvTxnRequest& request) {
   const uint64_t parts = uint64_t{request.compare_count} + request.then_count + request.else_count;
@@ -236,6 +223,18 @@ struct FirstVersionDone final : KvTransactionDone {
 };
 
 }  // namespace
+
+void sample_operation(ClientContext* client, ByteView key, bool is_write, uint64_t now_ns) {
+  RequestSampler* sampler = client->sampler;
+  if (!sampler->selects(now_ns)) return;
+  const Authorizer& authorizer = client->authorizer;
+  sampler->record_client(authorizer.principal().identity, authorizer.presented()->address,
+                         is_write);
+  if (key.size == 0 || key.size > client->service->shared->max_key_bytes) return;
+  const Router* router = client->router();
+  if (router->shards() == 0) return;
+  sampler->record_key(text_of(key), shard_of_group(router->map().group_of(key)), is_write);
+}
 
 void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done) {
   if (!client->must_wait(is_stale_read(request))) return serve_key(client, request, done);

@@ -8,6 +8,9 @@
 
 namespace grey::kv {
 
+// For the busiest keys and clients. A listing has an empty `key`, and counts only for its client.
+void sample_operation(ClientContext* client, ByteView key, bool is_write, uint64_t now_ns);
+
 // As the methods of KvService, KvRanges, KvTxns and KvTransactions.
 void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done);
 void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done,

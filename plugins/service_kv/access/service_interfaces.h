@@ -7,6 +7,7 @@
 
 #include "access/admin_requests.h"
 #include "access/key_requests.h"
+#include "access/keyspace_requests.h"
 #include "access/lease_requests.h"
 #include "access/watch_requests.h"
 #include "grey/glue/plugin.h"
@@ -32,6 +33,7 @@ class ServiceInterfaces {
         watches_(owner, source),
         leases_(owner, source),
         lease_sessions_(owner, source),
+        versioned_(owner, source),
         backups_(owner, source),
         chains_(owner, source),
         stale_(owner, source) {}
@@ -45,6 +47,7 @@ class ServiceInterfaces {
     if (std::strcmp(interface_id, KvLeases::kInterfaceId) == 0) return &leases_;
     if (std::strcmp(interface_id, KvBackups::kInterfaceId) == 0) return &backups_;
     if (std::strcmp(interface_id, KvLeaseSessions::kInterfaceId) == 0) return &lease_sessions_;
+    if (std::strcmp(interface_id, KvVersioned::kInterfaceId) == 0) return &versioned_;
     if (std::strcmp(interface_id, KvBackupChains::kInterfaceId) == 0) return &chains_;
     return std::strcmp(interface_id, KvStaleBackups::kInterfaceId) == 0 ? &stale_ : nullptr;
   }
@@ -124,6 +127,18 @@ class ServiceInterfaces {
     }
   };
 
+  struct Versioned final : Face<KvVersioned> {
+    using Face::Face;
+    void submit(Loop* loop, const KvVersionedRequest* request,
+                KvVersionedDone* done) noexcept override {
+      submit_keyspace_request(client(loop), *request, done);
+    }
+    KvVersionedWatch* watch(Loop* loop, const KvVersionedWatchRequest* request,
+                            KvVersionedWatcher* watcher) noexcept override {
+      return open_keyspace_watch(client(loop), *request, watcher);
+    }
+  };
+
   struct Chains final : Face<KvBackupChains> {
     using Face::Face;
     KvBackup* open(Loop* loop, const KvChainRequest* request,
@@ -146,6 +161,7 @@ class ServiceInterfaces {
   Watches watches_;
   Leases leases_;
   LeaseSessions lease_sessions_;
+  Versioned versioned_;
   Opener<KvBackups, KvConsistency::linearizable> backups_;
   Chains chains_;
   Opener<KvStaleBackups, KvConsistency::stale> stale_;

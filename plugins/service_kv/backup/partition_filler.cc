@@ -10,8 +10,12 @@
 #include "shard/history_table.h"
 #include "shard/journal_records.h"
 #include "shard/journal_table.h"
+#include "shard/lease_records.h"
 #include "shard/shard_clock.h"
+#include "shard/txn_records.h"
 #include "shard/value_record.h"
+#include "shard/versioned/keyspace_keys.h"
+#include "shard/versioned/keyspace_records.h"
 
 namespace grey::kv {
 namespace {
@@ -56,14 +60,16 @@ Status PartitionFiller::open(uint32_t partition) {
 
 Status PartitionFiller::add(uint32_t partition, const backup::Item& item, uint64_t revision) {
   const uint64_t key_size = item.key.size + 1;
-  const uint64_t value_size = kValueHeaderBytes + item.value.size;
+  const LeaseId lease = item.ttl_ms == 0 ? kNoLease : restore_lease(partition, item);
+  const ShardTime expires = item.ttl_ms == 0 || lease != kNoLease ? 0 : kFirstTime + item.ttl_ms;
+  const ValueRecord record{revision, expires, item.value, lease};
+  const uint64_t value_size = record.encoded_bytes();
   bytes_.push_back(std::make_unique_for_overwrite<uint8_t[]>(key_size + value_size));
   uint8_t* key = bytes_.back().get();
   uint8_t* value = key + key_size;
   key[0] = kDataPrefix;
   std::memcpy(key + 1, item.key.data, item.key.size);
-  const ShardTime expires = item.ttl_ms == 0 ? 0 : kFirstTime + item.ttl_ms;
-  encode_value_record({revision, expires, item.value}, value);
+  encode_value_record(record, value);
   ops_[partition].push_back({WriteKind::put, 0, {key, key_size}, {value, value_size}});
   gathered_ += key_size + value_size;
   if (expires != 0) {
@@ -71,6 +77,33 @@ Status PartitionFiller::add(uint32_t partition, const backup::Item& item, uint64
     keep(partition, clock_key(), encode_clock(kFirstTime));
   }
   return gathered_ < kGatheredBytes ? ok_status() : write();
+}
+
+// A backup gives a leased key the lease's whole TTL. In a keyspace, that and the lease's alias
+// determine the lease. kNoLease for other keys.
+LeaseId PartitionFiller::restore_lease(uint32_t partition, const backup::Item& item) {
+  const std::string_view key = text_of(item.key);
+  const std::string_view root = root_of(key);
+  if (root.empty() || item.ttl_ms > kMaxVersionedLeaseTtlMs) return kNoLease;
+  const int64_t alias =
+      has_mark(key, root, kAliasMark) ? alias_of(key) : lease_alias_in(item.value);
+  if (alias == 0) return kNoLease;
+  const LeaseId id = keyspace_lease_id(root, alias, item.ttl_ms);
+  keep(partition, attachment_key(id, item.key), "");
+  std::set<LeaseId>& leases = leases_[partition];
+  if (!leases.insert(id).second) return id;
+  const ShardTime expires = kFirstTime + item.ttl_ms;
+  keep(partition, lease_key(id),
+       encode_lease({true, LeaseState::live, expires, expires, std::string(root), {}}));
+  keep(partition, lease_timer_key(expires, DueKind::lease, id), "");
+  keep(partition, lease_count_key(), encode_lease_count(leases.size()));
+  keep(partition, clock_key(), encode_clock(kFirstTime));
+  return id;
+}
+
+void PartitionFiller::note_loss(uint32_t partition) {
+  keep(partition, txn_record_prefix(TxnRecord::marker), "\1");
+  keep(partition, txn_record_prefix(TxnRecord::intact_since), encode_revision_record(index_));
 }
 
 void PartitionFiller::erase_history(uint32_t partition) {

@@ -4,11 +4,13 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "grey/backup/format.h"
 #include "grey/host.h"
 #include "grey/storage.h"
+#include "shard/lease_id.h"
 
 namespace grey::kv {
 
@@ -24,6 +26,8 @@ class PartitionFiller {
   Status add(uint32_t partition, const backup::Item& item, uint64_t revision);
   // Erases the watch history and the change journal, so that their readers notice the gap.
   void erase_history(uint32_t partition);
+  // Notes that the shard continues after a loss, so that its keyspaces raise their revisions.
+  void note_loss(uint32_t partition);
   // Writes what has gathered, also the position of partitions without items, and makes it durable.
   Status finish();
   // Whether the engine says so, after finish().
@@ -31,6 +35,7 @@ class PartitionFiller {
 
  private:
   void keep(uint32_t partition, const std::string& key, const std::string& value);
+  LeaseId restore_lease(uint32_t partition, const backup::Item& item);
   Status write();
 
   Host* host_;
@@ -40,6 +45,7 @@ class PartitionFiller {
   std::map<uint32_t, std::vector<WriteOp>> ops_;   // by partition, of all that are open
   std::vector<std::unique_ptr<uint8_t[]>> bytes_;  // of ops_
   uint64_t gathered_ = 0;
+  std::map<uint32_t, std::set<LeaseId>> leases_;  // by partition
 };
 
 }  // namespace grey::kv

@@ -108,10 +108,10 @@ void LeaseJob::grant() {
 }
 
 // Each split halves the share. It limits only new grants, so inherited leases stay.
-uint64_t LeaseJob::leases_in(uint32_t group) const {
-  uint64_t parts = router_->current_topology()->control->cluster.shards;
-  while ((group = router_->map().parent_of(group)) != 0) parts *= 2;
-  return (shared_->max_leases + parts - 1) / parts;
+uint64_t max_leases_in(const RouterShared& shared, const Router& router, uint32_t group) {
+  uint64_t parts = router.current_topology()->control->cluster.shards;
+  while ((group = router.map().parent_of(group)) != 0) parts *= 2;
+  return (shared.max_leases + parts - 1) / parts;
 }
 
 // Every attempt must reach the shard that has the session, and can recall only the id's nonce. The

@@ -14,6 +14,9 @@
 
 namespace grey::kv {
 
+// The shard's share of max_leases.
+uint64_t max_leases_in(const RouterShared& shared, const Router& router, uint32_t group);
+
 struct LeaseRequest {
   LeaseRequest(const KvLeaseRequest& request, const KvSession& of_session);
 
@@ -50,7 +53,7 @@ class LeaseJob {
 
   void run();
   uint32_t home() const { return home_of(request_.id, router_->map()); }
-  uint64_t leases_in(uint32_t group) const;
+  uint64_t leases_in(uint32_t group) const { return max_leases_in(*shared_, *router_, group); }
   void end_in_references(std::span<const uint32_t> listed);
   void grant();
   void grant_once();

@@ -26,9 +26,10 @@ class QuotaGate {
   // Both branches count, because the compares have not been evaluated yet.
   std::optional<std::string> refusal_of(const KvTxnRequest& request) const;
 
- private:
+  bool any_exceeded() const { return any_exceeded_; }
   std::optional<std::string> refusal_of_key(std::string_view key) const;
 
+ private:
   std::atomic<bool> any_exceeded_{false};
   mutable StripedMutex mutex_;
   std::vector<std::pair<std::string, std::string>> exceeded_;  // prefix and message

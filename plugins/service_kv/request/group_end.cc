@@ -44,7 +44,7 @@ void GroupRoute::proposal_resolved(Operation* operation, ProposalOutcome outcome
       break;
   }
   // A keep-alive is not shed with the writes that fill the queue, but retried until its deadline.
-  const bool is_shed = why.code == StatusCode::busy && operation->kind != OperationKind::lease;
+  const bool is_shed = why.code == StatusCode::busy && !is_lease_kind(operation->kind);
   if (is_shed || why.code == StatusCode::no_space || why.code == StatusCode::too_large) {
     return complete(operation, answer_of(why.code));
   }

@@ -60,7 +60,9 @@ bool GroupRoute::dispatch(Operation* operation) {
     return pass_on(operation);
   refresh();
   if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
-    const bool may_lack_keys = operation->kind == OperationKind::scan && !replica_.caught_up();
+    const bool may_lack_keys = (operation->kind == OperationKind::scan ||
+                                operation->kind == OperationKind::keyspace_read) &&
+                               !replica_.caught_up();
     // The source of an unfinished move may still hold the only data.
     const auto& former = host_->topology().control->groups[group_number_].former;
     const bool outdated =
@@ -81,7 +83,7 @@ bool GroupRoute::dispatch(Operation* operation) {
     if (host_->loop()->now_ns() < local_not_before_ns_) return false;
     if (operation->is_write()) return write_here(operation);
     if (!replica_.owns_slots()) return wait_for_split(operation);
-    if (operation->kind == OperationKind::watch_changes) return reader_.poll(operation);
+    if (is_poll_kind(operation->kind)) return reader_.poll(operation);
     if (!leader_known()) return false;
     confirm(operation);
     return true;
@@ -126,7 +128,7 @@ bool GroupRoute::serve_remote(Operation* operation) {
     turn_away(operation, false);
   } else if (operation->is_watch_read() && !replica_.leads()) {
     turn_away(operation, false);
-  } else if (operation->kind == OperationKind::watch_changes) {
+  } else if (is_poll_kind(operation->kind)) {
     return replica_.owns_slots() ? reader_.poll(operation) : wait_for_split(operation);
   } else {
     replica_.is_current() && leader_known() ? confirm(operation) : turn_away(operation, false);
@@ -249,8 +251,7 @@ void GroupRoute::wait(Operation* operation) {
 }
 
 uint64_t GroupRoute::delayed() const {
-  const auto polls =
-      std::ranges::count(waiting_reads_, OperationKind::watch_changes, &Operation::kind);
+  const auto polls = std::ranges::count_if(waiting_reads_, is_poll_kind, &Operation::kind);
   return waiting() - static_cast<uint64_t>(polls);
 }
 

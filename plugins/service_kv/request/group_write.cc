@@ -123,7 +123,7 @@ bool GroupRoute::wait_for_clock(Operation* operation) {
 
 // For an operation that is refused or held: a lease must not age while it cannot be renewed.
 void GroupRoute::protect_leases(const Operation& operation) {
-  if (operation.kind == OperationKind::lease && replica_.machine()) replica_.time_keeper()->pause();
+  if (is_lease_kind(operation.kind) && replica_.machine()) replica_.time_keeper()->pause();
 }
 
 // From the fence's proposal on nothing else is proposed, until whoever sets the fences releases the

@@ -42,6 +42,7 @@ void InternalCalls::call(InternalCall call, Done done) {
   operation->session = call.idempotent;
   operation->allowance_bytes = call.allowance_bytes;
   operation->consistency = call.consistency;
+  operation->key = call.key;
   operation->sink = new Sink(this, std::move(done));
   ++outstanding_;
   submit_(operation);

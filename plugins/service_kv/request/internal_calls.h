@@ -19,6 +19,7 @@ struct InternalCall {
   bool idempotent = false;  // a write that may be sent again after an unknown outcome
   uint64_t allowance_bytes = UINT64_MAX;
   KvConsistency consistency = KvConsistency::linearizable;
+  ByteView key{nullptr, 0};  // within the payload; the operation follows it across splits
 };
 
 // On one loop. Callbacks never run inside the call.

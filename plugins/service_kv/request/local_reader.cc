@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "grey/common/keyspace_names.h"
+#include "request/keyspace_read.h"
 #include "request/lock_settler.h"
 #include "request/outcomes.h"
 #include "request/record_scan.h"
@@ -65,7 +67,8 @@ void for_each_lock(const Operation& operation, const TxnTable& table, Visit visi
     table.keys.for_each_in(text_of(scan.start).substr(1), text_of(scan.end).substr(1), visit);
   } else if (operation.kind == OperationKind::txn_read && decode_txn_read(payload, &txn)) {
     for (const KeyClaim& claim : claims_of(txn.program)) of_key(claim.key);
-  } else if (operation.is_watch_read() && decode_watch_read(payload, &watch)) {
+  } else if (operation.is_watch_read() && operation.key.size == 0 &&
+             decode_watch_read(payload, &watch)) {
     const auto [start, end] = key_range_of(watch.filter);
     table.keys.for_each_in(start, end, visit);
   }
@@ -151,14 +154,18 @@ void LocalReader::expire(Operation* operation) {
   routing_->complete(operation, KvCode::busy);
 }
 
-// Everything up to `last` has expired: a client could not continue from an empty page.
+// Everything up to `last` has expired or is hidden: a client could not continue from an empty page.
 void LocalReader::read_behind(Operation* operation, ScanArguments arguments, ByteView last) {
   if (routing_->stopping()) return routing_->retry(operation);
   if (host_->loop()->now_ns() >= operation->deadline_ns) {
     return routing_->complete(operation, KvCode::no_quorum);
   }
-  const std::string next = string_of(last) + '\0';
-  (arguments.reverse ? arguments.end : arguments.start) = arguments.reverse ? last : view_of(next);
+  std::string next = arguments.reverse ? string_of(last) : string_of(last) + '\0';
+  if (is_keyspace_key(text_of(last).substr(1))) {
+    next.replace(1, next.npos, arguments.reverse ? kKeyspacesBegin : kKeyspacesEnd);
+    next = std::clamp(next, string_of(arguments.start), string_of(arguments.end));
+  }
+  (arguments.reverse ? arguments.end : arguments.start) = view_of(next);
   operation->payload = encode_scan_arguments(arguments);
   operation->read_as<ScanProgress>().after_expired_page = true;
   read(operation);
@@ -237,9 +244,24 @@ void LocalReader::read_for_watch(Operation* operation) {
       [this, operation](Status status) { respond_or_repeat(operation, status); });
 }
 
+void LocalReader::read_keyspace(Operation* operation) {
+  serve_keyspace_read(host_, replica_, operation, [this, operation](Status status) {
+    const bool keeps_waiting =
+        status.ok() && operation->value.empty() && operation->read().withheld_bytes == 0;
+    keeps_waiting ? routing_->confirm_again(operation) : respond_or_repeat(operation, status);
+  });
+}
+
 bool LocalReader::poll(Operation* operation) {
   operation->current_at_ns = replica_->status().current_at_ns;
   operation->read().reader = replica_->data_id();
+  if (operation->kind == OperationKind::keyspace_changes) {
+    if (!is_keyspace_poll_due(host_, replica_, operation)) return false;
+    operation->read().engine_handler = this;
+    operation->state = OperationState::fetching;
+    read_keyspace(operation);
+    return true;
+  }
   return serve_watch_changes(host_, replica_, operation, [this, operation](Status status) {
     respond_or_repeat(operation, status);
   });
@@ -282,6 +304,10 @@ void LocalReader::read(Operation* operation) {
   }
   if (operation->kind == OperationKind::get) return read_value(operation);
   if (host_->fetches()->is_spent()) return wait_for_engine(operation);
+  if (operation->kind == OperationKind::keyspace_read ||
+      operation->kind == OperationKind::keyspace_changes) {
+    return read_keyspace(operation);
+  }
   if (operation->is_watch_read()) return read_for_watch(operation);
   if (operation->kind == OperationKind::records) return read_records(operation);
   operation->kind == OperationKind::scan ? read_page(operation) : read_for_txn(operation);

@@ -34,7 +34,7 @@ class LocalReader final : private EngineReadHandler {
 
   // Any kind of operation that only reads.
   void read(Operation* operation);
-  // For watch_changes instead. False: there is nothing to report yet, so call it again later.
+  // For a poll instead. False: there is nothing to report yet, so call it again later.
   bool poll(Operation* operation);
   // Ends a read that was in the FetchQueue until its deadline.
   void expire(Operation* operation);
@@ -44,6 +44,7 @@ class LocalReader final : private EngineReadHandler {
   bool waits_for_link(Operation* operation);
   void read_for_txn(Operation* operation);
   void read_for_watch(Operation* operation);
+  void read_keyspace(Operation* operation);
   void respond_or_repeat(Operation* operation, Status status);
   void read_value(Operation* operation);
   void read_page(Operation* operation);

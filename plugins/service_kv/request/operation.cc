@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "shard/txn_steps.h"
+#include "shard/versioned/keyspace_command.h"
 
 namespace grey::kv {
 
@@ -12,11 +13,12 @@ Operation::Operation(OperationKind of_kind) : kind(of_kind) {
   if (kind == OperationKind::get) detail = GetProgress{};
   if (kind == OperationKind::scan) detail = ScanProgress{};
   if (kind == OperationKind::release) detail = ReleaseProgress{};
-  if (kind == OperationKind::watch_changes) detail = PollProgress{};
+  if (is_poll_kind(kind)) detail = PollProgress{};
 }
 
 bool Operation::may_put() const {
   if (kind == OperationKind::put || kind == OperationKind::split) return true;
+  if (keyspace_command_head(payload.view()).adds_data) return true;
   TxnPart part;
   return decode_program(payload.view(), &part) && part.program.puts();
 }

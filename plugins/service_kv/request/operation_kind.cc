@@ -6,6 +6,7 @@
 #include "layout/placement.h"
 #include "layout/shard_map.h"
 #include "layout/slots.h"
+#include "request/keyspace_read.h"
 #include "request/operation.h"
 #include "request/record_scan.h"
 #include "request/scan_page.h"
@@ -123,6 +124,15 @@ bool validate_split(Operation* operation, const ShardMap& map) {
          command.slots == map.slots(operation->group);
 }
 
+bool validate_keyspace(Operation* operation, const ShardMap& map) {
+  const ByteView payload = operation->payload.view();
+  KeyspaceCommand command;
+  return decode_keyspace_command(payload, &command) && operation->group != kControlGroup &&
+         operation->kind == kind_of(keyspace_command_head(payload)) &&
+         (operation->kind == OperationKind::keyspace_read || is_for_shard_leader(*operation)) &&
+         (command.root.empty() || adopt_key(operation, view_of(command.root), map));
+}
+
 bool validate_journal_close(Operation* operation, const ShardMap&) {
   JournalId reader{};
   return is_for_shard_leader(*operation) &&
@@ -150,6 +160,10 @@ constexpr std::array<OperationTraits, kOperationKindCount> kOperationKinds = {{
     {OperationKind::records, OperationClass::read, nullptr, validate_record_scan},
     {OperationKind::close_journal, OperationClass::write, nullptr, validate_journal_close},
     {OperationKind::split, OperationClass::write, nullptr, validate_split},
+    {OperationKind::keyspace_read, OperationClass::read, "keyspace read", validate_keyspace},
+    {OperationKind::keyspace_write, OperationClass::write, "keyspace write", validate_keyspace},
+    {OperationKind::keyspace_lease, OperationClass::write, "keyspace lease", validate_keyspace},
+    {OperationKind::keyspace_changes, OperationClass::watch_read, nullptr, validate_keyspace},
 }};
 
 static_assert(std::ranges::all_of(kOperationKinds, [](const OperationTraits& row) {

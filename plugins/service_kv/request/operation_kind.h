@@ -33,9 +33,14 @@ enum class OperationKind : uint8_t {
   records = 15,        // see record_scan.h; the outcome's value is a RecordPage
   close_journal = 16,  // see shard/journal_table.h
   split = 17,          // see shard/split_command.h; only the verbs of a child
+  // See shard/versioned/keyspace_command.h; the outcome's value is a KeyspaceReply.
+  keyspace_read = 18,
+  keyspace_write = 19,
+  keyspace_lease = 20,
+  keyspace_changes = 21,
 };
 
-inline constexpr size_t kOperationKindCount = 18;
+inline constexpr size_t kOperationKindCount = 22;
 
 enum class OperationClass : uint8_t {
   read,        // any current replica serves it
@@ -59,6 +64,16 @@ extern const std::array<OperationTraits, kOperationKindCount> kOperationKinds;
 
 inline const OperationTraits& traits_of(OperationKind kind) {
   return kOperationKinds.at(static_cast<size_t>(kind));
+}
+
+// Whether it may renew a lease.
+inline bool is_lease_kind(OperationKind kind) {
+  return kind == OperationKind::lease || kind == OperationKind::keyspace_lease;
+}
+
+// Whether it waits at the leader for events.
+inline bool is_poll_kind(OperationKind kind) {
+  return kind == OperationKind::watch_changes || kind == OperationKind::keyspace_changes;
 }
 
 inline bool is_write_kind(OperationKind kind) {

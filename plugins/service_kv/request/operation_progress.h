@@ -60,10 +60,11 @@ struct ReleaseProgress {
   uint64_t held_term = 0;  // in which the hold began
 };
 
-// Of watch_changes while it waits for an event.
+// Of a poll while it waits for an event.
 struct PollProgress {
   uint64_t since_ns = 0;
   HistoryPosition through = 0;  // there is no event up to here
+  uint64_t keyspace_generation = 0;  // likewise, for a keyspace; see AppliedKeyspaces
 };
 
 struct ReadProgress {

@@ -7,6 +7,7 @@
 #include "layout/placement.h"
 #include "layout/slots.h"
 #include "shard/value_record.h"
+#include "shard/versioned/keyspace_keys.h"
 
 namespace grey::kv {
 namespace {
@@ -86,6 +87,10 @@ Refusal Router::refusal_of_time() const {
           "upgrade all nodes, then run greyctl cluster finalize. Nothing was written"};
 }
 
+bool Router::is_reserved(ByteView key) const {
+  return is_keyspace_key(text_of(key)) && topology_->control->cluster.level >= kKeyspaceLevel;
+}
+
 void Router::begun(uint64_t bytes) {
   ++live_;
   live_bytes_ += bytes;
@@ -124,6 +129,10 @@ KvCode Router::fill(const KvRequest& request, bool over_quota, Operation* operat
     return KvCode::starting;
   }
   if (const KvCode code = refusal(); code != KvCode::ok) return code;
+  if (is_reserved(key)) {
+    operation->message = kReservedKeyMessage;
+    return KvCode::bad_request;
+  }
   if (request.ttl_ms != 0) {
     const Refusal refused = refusal_of_time();
     operation->message = refused.message;

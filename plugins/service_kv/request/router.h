@@ -35,6 +35,9 @@ struct Refusal {
   const char* message = "";
 };
 
+inline constexpr char kReservedKeyMessage[] =
+    "keys that begin with __keyspace__/{ belong to versioned keyspaces; use the etcd API for them";
+
 // Of a request without a deadline.
 inline constexpr uint64_t kDefaultTimeoutNs = 5'000'000'000;
 
@@ -99,6 +102,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   const ShardMap& map() const { return topology_->map; }
   // Of what has a time to live, or came with it: not all nodes may know what that is.
   Refusal refusal_of_time() const;
+  // Whether only the interface of versioned keyspaces may use the key. Needs a topology.
+  bool is_reserved(ByteView key) const;
   // Whether the other node answers.
   bool linked_to(uint32_t node) { return linked(node); }
   // How many operations and ranges of clients on this loop are under way.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "grey/common/keyspace_names.h"
 #include "grey/glue/wire.h"
 #include "shard/value_record.h"
 
@@ -96,6 +97,7 @@ Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
   for (uint32_t i = 0; i < count; ++i) {
     ValueRecord record;
     if (const Status status = decode_scanned(items[i], &record); !status.ok()) return status;
+    if (is_keyspace_key(text_of(client_key(items[i])))) continue;
     if (record.expires_ms != 0) {
       record.expires_ms = left(client_key(items[i]), record.expires_ms);
       if (record.expires_ms == 0) continue;
@@ -157,6 +159,7 @@ Status encode_scan_count(const ScanItem* items, uint32_t count, bool more, const
   for (uint32_t i = 0; i < count; ++i) {
     ValueRecord record;
     if (const Status status = decode_scanned(items[i], &record); !status.ok()) return status;
+    if (is_keyspace_key(text_of(client_key(items[i])))) continue;
     if (record.expires_ms == 0 || left(client_key(items[i]), record.expires_ms) != 0) ++keys;
   }
   std::vector<uint8_t> bytes;

@@ -28,7 +28,8 @@ SlowLog::SlowLog(Host* host, const std::shared_ptr<const Topology>* topology)
 
 void SlowLog::log_operation(const Operation& operation, uint64_t now_ns) {
   const char* name = traits_of(operation.kind).name;
-  const bool is_step = operation.sink != nullptr && operation.kind != OperationKind::lease;
+  const bool is_step = operation.sink != nullptr && operation.kind != OperationKind::lease &&
+                       operation.key.size == 0;
   if (!name || is_step || operation.group == kControlGroup) return;
   if (operation.client) slow_requests_->add(1);
   if (!may_write(now_ns)) return;

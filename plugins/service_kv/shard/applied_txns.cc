@@ -209,6 +209,13 @@ void AppliedTxns::set_revision_offset(uint64_t offset) {
   put(txn_record_prefix(TxnRecord::revision_offset), encode_revision_record(offset));
 }
 
+void AppliedTxns::note_loss(uint64_t revision) {
+  if (revision <= table_.intact_since) return;
+  table_.intact_since = revision;
+  mark_changed();
+  put(txn_record_prefix(TxnRecord::intact_since), encode_revision_record(revision));
+}
+
 void AppliedTxns::set_split(SplitState split) {
   table_.split = std::move(split);
   mark_changed();

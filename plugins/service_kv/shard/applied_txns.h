@@ -63,6 +63,8 @@ class AppliedTxns final : private Task {
   void track_erases(uint64_t revision);
   void set_revision_offset(uint64_t offset);
   void set_split(SplitState split);
+  // Raises TxnTable::intact_since.
+  void note_loss(uint64_t revision);
   // Adds the new locks and decisions to the batch. On a follower, most have already ended by then.
   void save();
   void batch_written();

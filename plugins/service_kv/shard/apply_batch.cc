@@ -50,6 +50,19 @@ struct ApplyBatch::Fetch final : ValueDone {
   MachineObserver* slots;  // only of a prefetch
 };
 
+// Likewise.
+struct ApplyBatch::PageFetch final : ScanDone {
+  PageFetch(ApplyBatch* owner, ScanSpan what)
+      : batch(owner), generation(owner->generation_), span(std::move(what)) {}
+  void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
+    const std::unique_ptr<PageFetch> self(this);
+    batch->page_fetched(this, status, {items, count}, more);
+  }
+  ApplyBatch* batch;
+  const uint64_t generation;
+  ScanSpan span;
+};
+
 ApplyBatch::ApplyBatch(EngineCalls* engine, BatchOwner* owner)
     : engine_(engine), owner_(owner), retry_(Ref<Timer>::adopt(engine->loop()->make_timer(this))) {}
 
@@ -60,6 +73,8 @@ void ApplyBatch::begin(uint64_t expected_bytes) {
   overlay_.clear();
   overlaid_ = 0;
   wanted_.clear();
+  wanted_page_.reset();
+  fetched_page_.reset();
   large_heads_.clear();
   forget_prefetched();
   unyielded_bytes_ = rewritten_bytes_ = 0;
@@ -78,7 +93,9 @@ ByteView ApplyBatch::copy(ByteView bytes) {
 }
 
 Status ApplyBatch::lookup(std::string key, uint64_t least, uint64_t most, Lookup* out) {
-  if (const auto found = fetched_.find(key); found != fetched_.end()) {
+  if (const auto found = fetched_.find(key);
+      found != fetched_.end() &&
+      found->second.value.size() >= std::min(least, found->second.size)) {
     *out = found->second;
     return ok_status();
   }
@@ -125,9 +142,26 @@ void ApplyBatch::remember_head(const Lookup& lookup) {
       .key = {}, .size = lookup.size, .value = lookup.value.substr(0, kRememberedHeadBytes)};
 }
 
+Status ApplyBatch::scan(const ScanSpan& span, ScannedRecords* out) {
+  if (!fetched_page_) {
+    wanted_page_ = span;
+    return make_status(StatusCode::would_block);
+  }
+  *out = *std::exchange(fetched_page_, std::nullopt);
+  out->merge(ops_, span);
+  return ok_status();
+}
+
 void ApplyBatch::fetch() {
   unyielded_bytes_ = 0;
   wait_ = Wait::reads;
+  if (wanted_page_) {
+    auto* page = new PageFetch(this, *std::exchange(wanted_page_, std::nullopt));
+    const ScanRequest request = scan_request_of(engine_->partition(), page->span);
+    ++fetching_;
+    engine_->begin();
+    engine_->storage()->submit_scan(engine_->loop(), &request, page);
+  }
   while (!wanted_.empty() && fetching_ < kFetchesAtATime) {
     auto* next = new Fetch(this, std::move(wanted_.back()));
     wanted_.pop_back();
@@ -195,8 +229,25 @@ void ApplyBatch::fetched(Fetch* fetch, Status status, ByteView value) {
   continue_reads();
 }
 
+void ApplyBatch::page_fetched(PageFetch* fetch, Status status, std::span<const ScanItem> items,
+                              bool more) {
+  --fetching_;
+  if (!engine_->end() || wait_ != Wait::reads) return;
+  if (fetch->generation != generation_) return continue_reads();
+  if (status.code == StatusCode::busy) {
+    wanted_page_ = std::move(fetch->span);
+    return retry_->arm(engine_->loop()->now_ns() + kEngineBusyRetryNs);
+  }
+  if (!status.ok()) {
+    wait_ = Wait::nothing;
+    return owner_->batch_ended(status);
+  }
+  fetched_page_ = scanned_records_of(fetch->span, items, more);
+  continue_reads();
+}
+
 void ApplyBatch::continue_reads() {
-  if (fetching_ != 0 || !wanted_.empty()) return fetch();
+  if (fetching_ != 0 || !wanted_.empty() || wanted_page_) return fetch();
   uint64_t bytes = 0;
   for (const auto& [key, lookup] : fetched_) bytes += lookup.value.size();
   if (bytes >= kLargeRecordBytes && !owner_->may_evaluate(bytes)) {
@@ -216,7 +267,7 @@ void ApplyBatch::keep_fetched(Lookup lookup, bool exists, ByteView value) {
   }
   remember_head(lookup);
   std::string key = lookup.key;
-  fetched_.emplace(std::move(key), std::move(lookup));
+  fetched_.insert_or_assign(std::move(key), std::move(lookup));
 }
 
 Status ApplyBatch::write(AppliedState position) {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@
 #include "grey/state_machine.h"
 #include "shard/arena.h"
 #include "shard/engine_calls.h"
+#include "shard/scanned_records.h"
 
 namespace grey::kv {
 
@@ -75,6 +77,9 @@ class ApplyBatch final : private Task, private Completion {
   Status lookup(std::string key, uint64_t most, Lookup* out) {
     return lookup(std::move(key), most, most, out);
   }
+  // The first page of a span, with the same view as lookup(). After would_block, call fetch(), and
+  // then this again with the same span.
+  Status scan(const ScanSpan& span, ScannedRecords* out);
   void fetch();
   // After fetch(): also reads a key that a later entry will look up, and the owner waits for both.
   // Errors are left to that lookup. False if `slots` has none free, or enough has been read.
@@ -119,8 +124,10 @@ class ApplyBatch final : private Task, private Completion {
  private:
   enum class Wait { nothing, reads, write, write_retry };
   struct Fetch;
+  struct PageFetch;
 
   void fetched(Fetch* fetch, Status status, ByteView value);
+  void page_fetched(PageFetch* fetch, Status status, std::span<const ScanItem> items, bool more);
   void continue_reads();
   void keep_fetched(Lookup lookup, bool exists, ByteView value);
   void submit(Fetch* fetch);
@@ -149,6 +156,8 @@ class ApplyBatch final : private Task, private Completion {
   uint32_t overlaid_ = 0;  // the ops below it are in overlay_
 
   std::vector<Lookup> wanted_;
+  std::optional<ScanSpan> wanted_page_;
+  std::optional<ScannedRecords> fetched_page_;
   uint32_t fetching_ = 0;
   std::unordered_map<std::string, Lookup> fetched_;
   uint64_t fetched_bytes_ = 0;  // beyond each lookup's `least`

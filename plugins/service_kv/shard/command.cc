@@ -8,6 +8,7 @@
 #include "grey/glue/wire.h"
 #include "shard/lease_command.h"
 #include "shard/txn_steps.h"
+#include "shard/versioned/keyspace_command.h"
 
 namespace grey::kv {
 namespace {
@@ -63,6 +64,7 @@ uint64_t stamp_offset(ByteView command) {
                      command.data[0] == static_cast<uint8_t>(CommandType::put);
   if (timed) return kHeaderBytes;
   if (has_type(command, CommandType::lease)) return kLeaseStampOffset;
+  if (is_stamped_keyspace_command(command)) return kKeyspaceStampOffset;
   return is_txn_part(command) ? part_stamp_offset(command) : txn_stamp_offset(command);
 }
 

@@ -10,6 +10,8 @@
 #include "shard/sweep_handler.h"
 #include "shard/txn_handler.h"
 #include "shard/txn_steps.h"
+#include "shard/versioned/applied_keyspaces.h"
+#include "shard/versioned/keyspace_command.h"
 
 namespace grey::kv {
 namespace {
@@ -107,6 +109,10 @@ Status apply_journal_close(const ApplyContext& context) {
   return status;
 }
 
+Status apply_to_keyspace(const ApplyContext& context) {
+  return context.keyspaces->apply(context);
+}
+
 struct CommandHandler {
   CommandType type;
   Status (*apply)(const ApplyContext&);
@@ -120,7 +126,7 @@ constexpr CommandHandler kCommandHandlers[] = {
     {CommandType::resolve, apply_resolve}, {CommandType::verdict, apply_verdict},
     {CommandType::finish, apply_finish},   {CommandType::lease, apply_leases},
     {CommandType::area, apply_area},       {CommandType::close_journal, apply_journal_close},
-    {CommandType::split, apply_split},
+    {CommandType::split, apply_split},     {CommandType::keyspace, apply_to_keyspace},
 };
 
 }  // namespace
@@ -132,6 +138,12 @@ std::vector<ByteView> keys_read_by(ByteView payload, const Keyspace& keys) {
     Command command;
     if (decode_command(payload, &command).ok() && reads_its_key(command, keys)) {
       read.push_back(command.key);
+    }
+  } else if (has_type(payload, CommandType::keyspace)) {
+    KeyspaceCommand command;
+    if (payload.size > kMaxTxnBytes || !decode_keyspace_command(payload, &command)) return read;
+    for (const KvVersionedOperation& each : command.operations) {
+      if (each.key.size != 0 && each.end.size == 0) read.push_back(each.key);
     }
   } else if (TxnPart part; payload.size <= kMaxTxnBytes && decode_program(payload, &part)) {
     for (const TxnCompare& compare : part.program.compares) read.push_back(compare.key);

@@ -15,6 +15,8 @@
 
 namespace grey::kv {
 
+class AppliedKeyspaces;
+
 struct ApplyContext {
   const CommittedEntry* entry;
   EntryOutcome* outcome;
@@ -24,6 +26,7 @@ struct ApplyContext {
   AppliedTxns* txns;
   AppliedHistory* history;
   AppliedJournal* journal;
+  AppliedKeyspaces* keyspaces;
   ApplyBatch* batch;
   TransitMemory* result_memory;  // null: transaction results are not limited
 

@@ -24,6 +24,7 @@ enum class CommandType : uint8_t {
   fence = 13,
   close_journal = 14,
   split = 15,
+  keyspace = 16,
 };
 
 inline bool has_type(ByteView command, CommandType type) {

@@ -7,6 +7,7 @@
 #include "shard/shard_clock.h"
 #include "shard/txn_records.h"
 #include "shard/value_record.h"
+#include "shard/versioned/keyspace_keys.h"
 
 namespace grey::kv {
 
@@ -40,6 +41,9 @@ InheritedRecord classify_record(ByteView engine_key) {
     return {Inheritance::shared};
   }
   if (kind == kinds.journal) return {Inheritance::journal};
+  if (kind == kOldVersionKind || kind == kChangeLogKind) {
+    return {Inheritance::key, slot_after(engine_key, 2)};
+  }
   if (kind == kinds.timer && engine_key.size > kTimerPrefixBytes &&
       engine_key.data[kTimerPrefixBytes - 1] == static_cast<uint8_t>(DueKind::key)) {
     return {Inheritance::key, slot_after(engine_key, kTimerPrefixBytes)};
@@ -59,6 +63,7 @@ std::string encode_inherited_tables(const InheritedTables& tables) {
   writer.text(encode_history_table(tables.history));
   writer.text(encode_journal_table(tables.journal));
   writer.number(tables.tracked_since);
+  writer.number(tables.intact_since);
   return bytes;
 }
 
@@ -68,6 +73,7 @@ Status decode_inherited_tables(ByteView bytes, InheritedTables* out) {
   if (status.ok()) status = decode_history_table(reader.bytes(), &out->history);
   if (status.ok()) status = decode_journal_table(reader.bytes(), &out->journal);
   out->tracked_since = reader.number<uint64_t>();
+  out->intact_since = reader.number<uint64_t>();
   if (!status.ok() || reader.done()) return status;
   return make_status(StatusCode::corruption, "malformed tables in a split command");
 }

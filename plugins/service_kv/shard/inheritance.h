@@ -20,7 +20,7 @@ enum class Inheritance : uint8_t {
   none,        // the child derives it, or gets it in InheritedTables
   shared,      // both children
   journal,     // both children; not itself journaled
-  key,         // the child that has the user's key: its value or its timer
+  key,         // the child that has the user's key: its value, its timer or its old versions
   attachment,  // likewise, and that child needs a record of the lease
   lease,       // the child that has the lease's slot
 };
@@ -44,6 +44,7 @@ struct InheritedTables {
   HistoryTable history;
   JournalTable journal;
   uint64_t tracked_since = 0;  // see TxnTable
+  uint64_t intact_since = 0;   // likewise
 };
 
 std::string encode_inherited_tables(const InheritedTables& tables);

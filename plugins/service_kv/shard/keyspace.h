@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "grey/common/keyspace_names.h"
 #include "shard/applied_clock.h"
 #include "shard/applied_history.h"
 #include "shard/applied_txns.h"
@@ -42,7 +43,9 @@ class Keyspace {
   Status read(ByteView key, uint64_t least, uint64_t most, StoredKey* out);
 
   // Whether changes to the key are events. Then any write but a put must read it first.
-  bool is_watched(std::string_view key) const { return history_ && history_->covers(key); }
+  bool is_watched(std::string_view key) const {
+    return history_ && history_->covers(key) && !is_keyspace_key(key);
+  }
   // Whether a put must read the key too, so that watchers learn of the expiry of the old value.
   bool put_must_read(std::string_view key) const { return clock_->now() != 0 && is_watched(key); }
 

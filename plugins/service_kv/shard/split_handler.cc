@@ -40,9 +40,10 @@ bool seal_handover(const ApplyContext& context, const SplitCommand& command) {
   }
   handover.phase = HandoverPhase::sealed;
   handover.seal_revision = context.revision();
+  const TxnTable& txns = context.txns->table();
   handover.tables =
       encode_inherited_tables({context.sessions->table(), context.history->table(),
-                               context.journal->table(), context.txns->table().tracked_since});
+                               context.journal->table(), txns.tracked_since, txns.intact_since});
   set_handover(context.txns, std::move(handover));
   return true;
 }

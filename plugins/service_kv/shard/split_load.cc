@@ -121,6 +121,7 @@ uint64_t raise_revision(const ApplyContext& context, uint64_t lowest) {
 void take_over(const ApplyContext& context, const SplitCommand& load, InheritedTables tables) {
   const uint64_t revision = raise_revision(context, load.seal_revision);
   if (tables.tracked_since != 0) context.txns->track_erases(tables.tracked_since);
+  context.txns->note_loss(tables.intact_since);
   context.sessions->adopt(tables.sessions);
   context.history->adopt(std::move(tables.history), revision);
   context.journal->adopt(std::move(tables.journal), revision);
@@ -169,7 +170,7 @@ Status apply_split_load(const ApplyContext& context, const SplitCommand& command
   if (intake.complete) {
     GREY_MARK("split: a load meets a complete child");
   } else if (command.verb == SplitVerb::open) {
-    raise_revision(context, command.attempt);
+    context.txns->note_loss(raise_revision(context, command.attempt));
     open_incomplete(context, &intake);
   } else if (command.attempt > intake.attempt) {
     if (intake.attempt != 0) erase_earlier_attempt(context.batch);

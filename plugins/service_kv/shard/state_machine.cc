@@ -93,6 +93,7 @@ void KvMachine::begin_batch() {
   clock_.batch_begins();
   keys_.batch_begins();
   journal_.batch_begins();
+  keyspaces_.batch_begins();
 }
 
 // Ok: all applied. would_block: an engine operation or a timer goes on with it.
@@ -169,9 +170,12 @@ void KvMachine::enter_term(const CommittedEntry& entry) {
   const uint64_t next = revision_after_loss(revision(previous_term, entry.index - 1),
                                             revision_floor(entry.timestamp_ms, floor_lead_));
   txns_.set_revision_offset(next - revision_at(entry.term, entry.index));
+  txns_.note_loss(next);
+  keyspaces_.note_change();
 }
 
 Status KvMachine::apply_next() {
+  if (keyspaces_.is_suspended()) return keyspaces_.resume();
   const CommittedEntry& entry = entries_[next_];
   if (entry.term != term_) enter_term(entry);
   const uint64_t entry_revision = revision(entry.term, entry.index);
@@ -188,7 +192,7 @@ Status KvMachine::apply_next() {
   if (!status.ok() || entry.payload.size == 0) return status;  // empty: the consensus's own entry
   keys_.entry_begins(entry_revision);
   status = apply_command({&entry, &outcomes_[next_], &keys_, &sessions_, &clock_, &txns_, &history_,
-                          &journal_, &batch_, observer_->result_memory()});
+                          &journal_, &keyspaces_, &batch_, observer_->result_memory()});
   if (is_sealed()) observer_->machine_seals();
   return status;
 }
@@ -211,7 +215,8 @@ Status KvMachine::finish_batch() {
   usage_.batch_written();
   clock_.batch_written();
   txns_.batch_written();
-  if (history_.batch_written()) observer_->machine_history_changed();
+  const bool keyspace_changed = keyspaces_.batch_written();
+  if (history_.batch_written() || keyspace_changed) observer_->machine_history_changed();
   if (keys_.soonest_expiry() != 0) observer_->machine_timed(keys_.soonest_expiry());
   if (has_type(view_of(last.payload), CommandType::split)) split_applied();
   if (!is_fence(view_of(last.payload)) || is_sealed() || !is_complete()) return next_batch();
@@ -373,6 +378,8 @@ void KvMachine::installed(AppliedState state) noexcept {
   position_ = revision_at(state.term, state.index);
   intake_is_written_ = false;
   observer_->machine_installed();
+  keyspaces_.note_change();
+  keyspaces_.batch_written();
   batch_.forget_full_engine();
   sessions_.invalidate();
   clock_.invalidate();

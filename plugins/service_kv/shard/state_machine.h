@@ -24,6 +24,7 @@
 #include "shard/revision.h"
 #include "shard/sessions.h"
 #include "shard/txn.h"
+#include "shard/versioned/applied_keyspaces.h"
 
 namespace grey::kv {
 
@@ -85,6 +86,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   const AppliedClock& clock() const { return clock_; }
   const AppliedTxns& txns() const { return txns_; }
   AppliedHistory& history() { return history_; }
+  AppliedKeyspaces& keyspaces() { return keyspaces_; }
   RecentChanges& changes() { return changes_; }
   PrefixUsage& usage() { return usage_; }
   // The revision of the last entry that the engine has. Valid once txns() is known.
@@ -149,6 +151,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   AppliedJournal journal_{&batch_, applied_.index == 0};
   Keyspace keys_{&batch_, &clock_, &txns_, &changes_, &history_};
   Sessions sessions_{&batch_, applied_.index == 0};
+  AppliedKeyspaces keyspaces_;
   PrefixUsage usage_{&engine_, [this] { resume(write_batch()); }};
 
   bool loading_history_ = false;

@@ -6,6 +6,7 @@
 
 #include "grey/glue/mark.h"
 #include "shard/lease_edits.h"
+#include "shard/versioned/keyspace_expiry.h"
 
 namespace grey::kv {
 namespace {
@@ -28,6 +29,12 @@ class Sweep {
       if (!item.key.empty()) reads.add(context_.keys->read(view_of(item.key), 0, 0, &stored_[i]));
     }
     reads.add(leases_.load());
+    if (!reads.status().ok()) return reads.status();
+    for (size_t i = 0; i < due_.size(); ++i) {
+      if (due_[i].kind == DueKind::attachment && stored_[i].lease == due_[i].lease) {
+        reads.add(keyspaces_.read(due_[i].key, stored_[i].value_size));
+      }
+    }
     return reads.status();
   }
 
@@ -48,6 +55,7 @@ class Sweep {
       }
     }
     leases_.save();
+    keyspaces_.save();
     if (!revoked_.empty()) context_.outcome->value = Buffer::copy_of(revoked_);
     if (erased_ != 0) GREY_MARK("time: keys that have expired are erased");
     return erased_;
@@ -73,7 +81,13 @@ class Sweep {
         blocked_.insert(item.lease);
         return;
       }
-      context_.keys->expire(view_of(item.key), 0);
+      const KeyspaceExpiry::Outcome outcome = keyspaces_.expire(item.key);
+      if (outcome == KeyspaceExpiry::Outcome::postponed) {
+        blocked_.insert(item.lease);
+        return;
+      }
+      if (outcome == KeyspaceExpiry::Outcome::ordinary_key)
+        context_.keys->expire(view_of(item.key), 0);
       ++erased_;
     }
     context_.keys->detach(view_of(item.key), item.lease);
@@ -130,6 +144,7 @@ class Sweep {
   const std::vector<DueKey>& due_;
   std::vector<StoredKey> stored_;  // by item
   LeaseEdits leases_;
+  KeyspaceExpiry keyspaces_{context_};
   std::set<LeaseId> blocked_;
   std::string revoked_;
   uint64_t erased_ = 0;

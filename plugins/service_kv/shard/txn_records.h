@@ -23,6 +23,7 @@ enum class TxnRecord : uint8_t {
   tracking = 0x24,
   revision_offset = 0x25,
   split = 0x26,
+  intact_since = 0x27,
   end,                // of those that a replica keeps in memory
   last_erase = 0x30,  // one per bucket of keys
 };

@@ -48,6 +48,9 @@ class TableLoader final : private ScanDone {
     if (kind == TxnRecord::revision_offset) {
       return decode_revision_record(item.value, &table_.revision_offset);
     }
+    if (kind == TxnRecord::intact_since) {
+      return decode_revision_record(item.value, &table_.intact_since);
+    }
     if (kind == TxnRecord::split) return decode_split_state(item.value, &table_.split);
     const TxnId id = read_txn_id(&key);
     if (kind == TxnRecord::decision) return decode_decision(item.value, &table_.decisions[id]);

@@ -23,6 +23,8 @@ struct TxnTable {
   // before anything is applied or read, and in backup views.
   uint64_t revision_offset = 0;
   SplitState split;  // likewise
+  // The revision at which the shard continued after it last lost history; 0: it has lost none.
+  uint64_t intact_since = 0;
 
   // Decodes and indexes it. There must be no lock with this id.
   Status add_lock(const TxnId& id, std::string record);

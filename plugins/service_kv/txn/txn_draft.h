@@ -19,6 +19,7 @@ class TxnDraft {
  public:
   TxnDraft(const RouterShared* shared, const Router& router)
       : shared_(shared),
+        router_(&router),
         of_time_(router.refusal_of_time()),
         has_watch_flags_(accepts_watch_flags(router)) {}
 
@@ -36,6 +37,7 @@ class TxnDraft {
   void refuse(KvCode code, const char* message);
 
   const RouterShared* shared_;
+  const Router* router_;
   const Refusal of_time_;
   const bool has_watch_flags_;
   bool may_lock_ = true;

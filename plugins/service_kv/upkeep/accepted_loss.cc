@@ -8,6 +8,7 @@
 #include "cluster/genesis_store.h"
 #include "grey/glue/finding.h"
 #include "layout/growth_marker.h"
+#include "shard/versioned/keyspace_keys.h"
 #include "upkeep/log_replay.h"
 #include "upkeep/offline_engine.h"
 #include "upkeep/shard_names.h"
@@ -152,6 +153,7 @@ Status begin_all_anew(Host* host, Storage* storage, LogRemains* log, const Topol
     if (topology.map.is_gone(group)) continue;
     if (status = positions.open(group); !status.ok()) return status;
     positions.erase_history(group);
+    if (group != kControlGroup && level_of(host) >= kKeyspaceLevel) positions.note_loss(group);
     groups.push_back(
         topology.options_of(group, topology.placement(group).front().replica_id, true));
   }

@@ -1,0 +1,88 @@
+#include "shard/versioned/applied_keyspaces.h"
+
+#include "shard/versioned/keyspace_leases.h"
+#include "shard/versioned/keyspace_reads.h"
+#include "shard/versioned/keyspace_txn.h"
+#include "shard/versioned/keyspace_upkeep.h"
+#include "shard/versioned/keyspace_writer.h"
+
+namespace grey::kv {
+namespace {
+
+Async run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
+  const KvVersionedVerb verb = run->command.first().verb;
+  co_await run->load_state(&run->state);
+  if (verb < KvVersionedVerb::compact) require_active(run);
+  if (run->is_stopped()) co_return;
+  if (verb <= KvVersionedVerb::txn) {
+    co_await run_keyspace_txn(run, writer, nullptr);
+  } else {
+    KvVersionedResult result{};
+    if (verb < KvVersionedVerb::compact) co_await run_lease_verb(run, writer, &result);
+    if (verb >= KvVersionedVerb::compact) co_await run_upkeep_verb(run, writer, &result);
+    result.revision = run->state.status.revision;
+    run->reply.add(result);
+  }
+  if (!run->is_stopped()) writer->save();
+}
+
+}  // namespace
+
+struct AppliedKeyspaces::Entry {
+  Entry(const ApplyContext& given, KeyspaceCommand command)
+      : context(given),
+        run({context.batch, &context.txns->table(), false, context.entry->proposal != nullptr},
+            std::move(command)),
+        writer(context, run.command.root, &run.state) {}
+
+  const ApplyContext context;
+  KeyspaceRun run;
+  KeyspaceWriter writer;
+};
+
+AppliedKeyspaces::AppliedKeyspaces() = default;
+AppliedKeyspaces::~AppliedKeyspaces() = default;
+
+Status AppliedKeyspaces::apply(const ApplyContext& context) {
+  KeyspaceCommand command;
+  if (!decode_keyspace_command(context.command(), &command) ||
+      !keyspace_command_head(context.command()).writes) {
+    return make_status(StatusCode::incompatible,
+                       "a keyspace command is malformed or from a newer version");
+  }
+  if (is_stamped_keyspace_command(context.command())) context.advance_clock(command.stamp);
+  entry_ = std::make_unique<Entry>(context, std::move(command));
+  return finish(entry_->run.start(run_keyspace_write(&entry_->run, &entry_->writer)));
+}
+
+Status AppliedKeyspaces::resume() {
+  return finish(entry_->run.resume());
+}
+
+Status AppliedKeyspaces::finish(Status status) {
+  if (status.code == StatusCode::would_block) return status;
+  const std::unique_ptr<Entry> entry = std::move(entry_);
+  const KeyspaceRun& run = entry->run;
+  TransitMemory* memory = entry->context.result_memory;
+  EntryOutcome& outcome = *entry->context.outcome;
+  if (memory && run.code() == KvCode::ok && run.reply.bytes() > TransitMemory::kSmallResultBytes &&
+      memory->free_bytes() == 0) {
+    // The entry has taken effect on all replicas, so it cannot be refused here.
+    outcome.code = KvCode::unknown_outcome;
+    return status;
+  }
+  outcome.value = run.reply.finish(run.code(), run.state);
+  if (memory) outcome.value = memory->charge(std::move(outcome.value));
+  return status;
+}
+
+void AppliedKeyspaces::batch_begins() {
+  entry_.reset();
+}
+
+const std::shared_ptr<CountCache>& AppliedKeyspaces::counts() {
+  if (!counts_) counts_ = std::make_shared<CountCache>();
+  return counts_;
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,51 @@
+// The state machine's part for versioned keyspaces: it applies their commands, one at a time.
+#ifndef GREY_SERVICE_KV_SHARD_VERSIONED_APPLIED_KEYSPACES_H_
+#define GREY_SERVICE_KV_SHARD_VERSIONED_APPLIED_KEYSPACES_H_
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "shard/command_handlers.h"
+#include "shard/versioned/count_cache.h"
+
+namespace grey::kv {
+
+// On the group's loop. All replicated state is in the engine.
+class AppliedKeyspaces {
+ public:
+  AppliedKeyspaces();
+  ~AppliedKeyspaces();
+
+  // After would_block, the entry continues with resume() instead of being applied again.
+  Status apply(const ApplyContext& context);
+  bool is_suspended() const { return entry_ != nullptr; }
+  Status resume();
+  // Drops an entry whose batch has failed.
+  void batch_begins();
+
+  void note_change() { is_changed_ = true; }
+  // Returns whether a keyspace may have changed since the last call.
+  bool batch_written() {
+    generation_ += is_changed_ ? 1 : 0;
+    return std::exchange(is_changed_, false);
+  }
+  // Not 0. It rises when the engine has a change of a keyspace.
+  uint64_t generation() const { return generation_; }
+  // Reads in flight share it, because they can outlive the machine.
+  const std::shared_ptr<CountCache>& counts();
+
+ private:
+  struct Entry;
+
+  Status finish(Status status);
+
+  std::unique_ptr<Entry> entry_;
+  bool is_changed_ = false;
+  uint64_t generation_ = 1;
+  std::shared_ptr<CountCache> counts_;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SHARD_VERSIONED_APPLIED_KEYSPACES_H_

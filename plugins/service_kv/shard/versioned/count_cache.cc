@@ -1,0 +1,44 @@
+#include "shard/versioned/count_cache.h"
+
+#include <algorithm>
+
+namespace grey::kv {
+namespace {
+
+constexpr size_t kCachedListings = 8;
+constexpr size_t kMarksPerListing = 1024;
+constexpr size_t kMaxMarkKeyBytes = 512;
+constexpr uint64_t kMinCachedKeys = 1024;
+
+}  // namespace
+
+std::optional<CountCache::Mark> CountCache::find(const Listing& listing,
+                                                 const std::string& key) const {
+  for (const auto& [known, marks] : listings_) {
+    if (known != listing) continue;
+    const auto found = marks.lower_bound(key);
+    if (found != marks.end()) return *found;
+  }
+  return std::nullopt;
+}
+
+void CountCache::store(const Listing& listing, const std::vector<Mark>& passed, uint64_t total) {
+  if (total < kMinCachedKeys) return;
+  auto found = std::ranges::find(listings_, listing, [](const auto& each) { return each.first; });
+  if (found == listings_.end()) {
+    if (listings_.size() == kCachedListings) listings_.pop_front();
+    found = listings_.insert(listings_.end(), {listing, {}});
+  }
+  std::map<std::string, uint64_t>& marks = found->second;
+  // A listing moves forward, so the marks behind it are the least useful.
+  if (marks.size() >= kMarksPerListing / 2 && !passed.empty()) {
+    marks.erase(marks.begin(), marks.lower_bound(passed.front().first));
+  }
+  const size_t stride = passed.size() / (kMarksPerListing / 2) + 1;
+  for (size_t i = 0; i < passed.size() && marks.size() < kMarksPerListing; i += stride) {
+    if (passed[i].first.size() <= kMaxMarkKeyBytes)
+      marks[passed[i].first] = total - passed[i].second;
+  }
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,84 @@
+// A request to a versioned keyspace, as a log entry or as the payload of a read
+// (docs/formats/keyspaces.md).
+#ifndef GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_COMMAND_H_
+#define GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_COMMAND_H_
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "grey/common/kv_versioned.h"
+#include "grey/glue/bytes.h"
+#include "grey/kv_watch.h"
+#include "shard/shard_clock.h"
+
+namespace grey::kv {
+
+// What one log entry may visit and hold in memory. They are part of the log's meaning: never change
+// them.
+inline constexpr uint32_t kMaxEntryKeys = 10'000;
+inline constexpr uint64_t kMaxEntryBytes = 32 << 20;
+// Of a read's result, which must fit into a peer frame.
+inline constexpr uint64_t kMaxKeyspaceResultBytes = 48 << 20;
+
+// The service's own verbs.
+inline constexpr KvVersionedVerb kCreateKeyspace{64};  // `more`: it was missing
+// Starts a deletion, and continues like a trim.
+inline constexpr KvVersionedVerb kDeleteKeyspace{65};
+// Compacts what is older than `number` ms, if that is not 0, and erases some garbage. `more`: there
+// is more to do.
+inline constexpr KvVersionedVerb kTrimKeyspace{66};
+inline constexpr KvVersionedVerb kBeginImport{67};
+// Its branch has grants, and puts whose `number` and minimum revisions are those of the item.
+inline constexpr KvVersionedVerb kImportItems{68};
+inline constexpr KvVersionedVerb kEndImport{69};  // the keyspace continues above `number`
+// The events of the keyspace with the id `lease` after the revision `number`, as pairs of items.
+// If there are none, it waits up to `limit` ms. The result's revision is where they end.
+inline constexpr KvVersionedVerb kReadChanges{70};
+// Of one shard, without a root. Each item has a name and a state.
+inline constexpr KvVersionedVerb kListKeyspaces{71};
+
+inline constexpr auto kRevisionCompacted = static_cast<KvCode>(kKvCompacted);
+inline constexpr auto kFutureRevision = static_cast<KvCode>(kKvFutureRevision);
+inline constexpr auto kNoKeyspace = static_cast<KvCode>(kKvNoKeyspace);
+inline constexpr auto kNoKeyspaceLease = static_cast<KvCode>(kKvNoLease);
+inline constexpr auto kLeaseExists = static_cast<KvCode>(kKvLeaseExists);
+// It is being imported or deleted. Clients get `starting`.
+inline constexpr KvCode kKeyspaceInactive{82};
+
+// Keys and ends begin with the root, and an end is never a single zero byte. All bytes are
+// borrowed.
+struct KeyspaceCommand {
+  std::string_view root;
+  std::vector<KvVersionedOperation> operations;
+  uint64_t result_bytes = kMaxKeyspaceResultBytes;  // the limit of a read
+  ShardTime stamp = 0;
+
+  const KvVersionedOperation& first() const { return operations.front(); }
+};
+
+// What routing needs to know of a command, without decoding its operations.
+struct KeyspaceCommandHead {
+  KvVersionedVerb verb{};
+  bool writes = false;
+  bool adds_data = false;
+  std::string_view root;
+};
+
+inline constexpr uint64_t kKeyspaceStampOffset = 4;
+
+// Whether the verbs are known, and the transactions nest properly.
+bool is_well_formed(std::span<const KvVersionedOperation> operations);
+// Takes keys and ends as the SDK does, and puts them under the root.
+Buffer encode_keyspace_command(std::string_view root,
+                               std::span<const KvVersionedOperation> operations,
+                               uint64_t result_bytes = kMaxKeyspaceResultBytes);
+[[nodiscard]] bool decode_keyspace_command(ByteView bytes, KeyspaceCommand* out);
+// Zeros for other commands.
+KeyspaceCommandHead keyspace_command_head(ByteView bytes);
+bool is_stamped_keyspace_command(ByteView bytes);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_COMMAND_H_

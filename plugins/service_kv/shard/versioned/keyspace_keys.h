@@ -1,0 +1,61 @@
+// The keys of a versioned keyspace's records (docs/formats/keyspaces.md).
+//
+// A keyspace's *root* is `__keyspace__/{NAME}`. Its state, its keys and its lease aliases are
+// users' keys that begin with the root, so backups, quotas, leases and splits need nothing new for
+// them.
+#ifndef GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_KEYS_H_
+#define GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_KEYS_H_
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "grey/common/keyspace_names.h"
+#include "shard/lease_id.h"
+
+namespace grey::kv {
+
+inline constexpr uint32_t kKeyspaceLevel = 4;  // the feature level
+
+// The second byte of the engine keys of a keyspace's history.
+inline constexpr uint8_t kOldVersionKind = 0x70;
+inline constexpr uint8_t kChangeLogKind = 0x71;
+
+// What follows the root in a user's key.
+inline constexpr char kAliasMark = '#';
+inline constexpr char kKeyMark = '/';
+inline constexpr char kKeyspaceEndMark = '0';
+
+// The root that `key` begins with, or empty.
+std::string_view root_of(std::string_view key);
+inline bool has_mark(std::string_view key, std::string_view root, char mark) {
+  return key.size() > root.size() && key.starts_with(root) && key[root.size()] == mark;
+}
+
+// The engine key of a user's key.
+std::string data_record_key(std::string_view key);
+
+std::string alias_key(std::string_view root, int64_t alias);
+int64_t alias_of(std::string_view key);
+// It has no random part, so that a restore can derive it.
+LeaseId keyspace_lease_id(std::string_view root, int64_t alias, uint64_t ttl_ms);
+
+// Old versions are ordered by key, and then by the revision that replaced them.
+std::string old_version_key(std::string_view key, int64_t replaced_at);
+// Separates the old versions of lower keys from the others.
+std::string old_version_bound(std::string_view key);
+bool decode_old_version_key(std::string_view engine_key, std::string* key, int64_t* replaced_at);
+
+// Changes are ordered by revision, and then by their number in it.
+std::string change_key(std::string_view root, int64_t revision, uint32_t number,
+                       std::string_view key);
+std::string change_bound(std::string_view root, int64_t revision);
+struct ChangeKey {
+  int64_t revision = 0;
+  std::string_view key;  // borrowed
+};
+ChangeKey decode_change_key(std::string_view root, std::string_view engine_key);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_KEYS_H_

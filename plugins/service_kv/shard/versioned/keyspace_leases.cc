@@ -1,0 +1,171 @@
+#include "shard/versioned/keyspace_leases.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "grey/glue/prefix.h"
+#include "shard/lease_edits.h"
+#include "shard/versioned/keyspace_writer.h"
+#include "shard/versioned/range_walk.h"
+
+namespace grey::kv {
+namespace {
+
+Async look_up_alias(KeyspaceRun* run, int64_t alias, LeaseId* out) {
+  const std::string key = data_record_key(alias_key(run->command.root, alias));
+  std::string bytes;
+  co_await run->get(key, kMaxValueHeaderBytes, &bytes);
+  ValueRecord record;
+  *out =
+      !bytes.empty() && decode_value_record(view_of(bytes), &record).ok() ? record.lease : kNoLease;
+}
+
+Async load_leases(KeyspaceRun* run, LeaseEdits* leases) {
+  const auto load = [leases] { return leases->load(); };
+  co_await run->repeat(load);
+}
+
+// The users' keys that are attached to the lease, including its alias.
+Async list_attached(KeyspaceRun* run, const LeaseId& id, std::vector<std::string>* keys,
+                    bool* is_complete) {
+  const std::string start = attachment_key(id, {nullptr, 0});
+  const ScanSpan span{start, behind_prefix(start), kMaxEntryKeys + 2, 0};
+  ScannedRecords attachments;
+  co_await run->scan(span, &attachments);
+  *is_complete = attachments.end == span.end;
+  for (const EngineRecord& each : attachments.records) {
+    keys->push_back(each.key.substr(kAttachmentPrefixBytes));
+  }
+}
+
+Async report_attached(KeyspaceRun* run, const LeaseId& id) {
+  std::vector<std::string> keys;
+  bool is_complete = false;
+  co_await list_attached(run, id, &keys, &is_complete);
+  if (!is_complete) run->refuse(KvCode::too_large);
+  for (const std::string& key : keys) {
+    if (!has_mark(key, run->command.root, kKeyMark)) continue;
+    KvVersionedItem item{};
+    item.key = run->client_key(key);
+    run->hold(key.size() + kReplyItemBytes);
+    run->reply.add(item);
+  }
+}
+
+// Deletes the keys in one revision. The sweep deletes those that exceed an entry's limits.
+Async revoke_lease(KeyspaceRun* run, KeyspaceWriter* writer, const LeaseId& id,
+                   std::optional<LeaseRecord>* lease) {
+  const ApplyContext& context = writer->context();
+  const std::string alias = alias_key(run->command.root, run->command.first().lease);
+  std::vector<std::string> keys;
+  bool is_complete = false;
+  co_await list_attached(run, id, &keys, &is_complete);
+  std::string bytes;
+  for (const std::string& key : keys) {
+    if (key == alias) continue;
+    if (!has_mark(key, run->command.root, kKeyMark) || !run->can_hold(kMaxEntryBytes / 2)) {
+      is_complete = false;
+      continue;
+    }
+    const std::string engine_key = data_record_key(key);
+    co_await run->get(engine_key, kWholeValue, &bytes);
+    Version version;
+    if (decode_version(bytes, &version) && version.record.lease == id)
+      writer->change(key, bytes, "");
+    context.keys->detach(view_of(key), id);
+    run->hold(key.size() + bytes.size());
+  }
+  context.keys->detach(view_of(alias), id);
+  context.keys->write(view_of(alias), 0, std::nullopt);
+  if (is_complete || !*lease) {
+    lease->reset();
+  } else {
+    (*lease)->state = LeaseState::ended;
+    (*lease)->timer = context.clock->now();
+  }
+}
+
+}  // namespace
+
+Async find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias, LeaseId* out) {
+  co_await look_up_alias(run, alias, out);
+  if (*out == kNoLease) co_return;
+  bool is_alive = false;
+  const auto read = [&] { return context.keys->read_lease_alive(*out, &is_alive); };
+  co_await run->repeat(read);
+  if (!is_alive) *out = kNoLease;
+}
+
+Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersionedOperation& grant,
+                  KvCode* code) {
+  const std::string_view root = run->command.root;
+  LeaseId existing{};
+  co_await look_up_alias(run, grant.lease, &existing);
+  const auto ttl_ms = static_cast<uint64_t>(grant.number);
+  const LeaseId id = keyspace_lease_id(root, grant.lease, ttl_ms);
+  LeaseEdits leases(context.batch, context.keys);
+  leases.add(id);
+  co_await load_leases(run, &leases);
+  *code = leases.stored_count() < grant.limit ? KvCode::ok : KvCode::busy;
+  if (existing != kNoLease || leases.at(id)) *code = kLeaseExists;
+  if (run->is_stopped() || *code != KvCode::ok) co_return;
+  // Stamps are rounded up, which must not shorten a lease.
+  const ShardTime expires = context.clock->now() + ttl_ms + 1;
+  leases.at(id) = LeaseRecord{true, LeaseState::live, expires, expires, std::string(root), {}};
+  leases.save();
+  context.keys->write(view_of(alias_key(root, grant.lease)), 0,
+                      ValueRecord{context.revision(), 0, {nullptr, 0}, id});
+}
+
+Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+  const ApplyContext& context = writer->context();
+  const KvVersionedOperation& operation = run->command.first();
+  result->lease = operation.lease;
+  if (operation.verb == KvVersionedVerb::grant) {
+    KvCode code = KvCode::ok;
+    co_await grant_lease(run, context, operation, &code);
+    run->refuse(code);
+    result->ttl_ms = result->remaining_ms = static_cast<uint64_t>(operation.number);
+    co_return;
+  }
+  LeaseId id{};
+  co_await look_up_alias(run, operation.lease, &id);
+  if (id == kNoLease) run->refuse(kNoKeyspaceLease);
+  LeaseEdits leases(context.batch, context.keys);
+  leases.add(id);
+  co_await load_leases(run, &leases);
+  if (run->is_stopped()) co_return;
+  std::optional<LeaseRecord>& lease = leases.at(id);
+  const ShardTime now = context.clock->now();
+  result->ttl_ms = lease_ttl_ms(id);
+  if (operation.verb == KvVersionedVerb::revoke) {
+    co_await revoke_lease(run, writer, id, &lease);
+  } else if (!lease || !lease->is_alive(now)) {
+    run->refuse(kNoKeyspaceLease);
+  } else {
+    if (operation.verb == KvVersionedVerb::keep_alive) lease->expires = now + result->ttl_ms + 1;
+    result->remaining_ms = std::min(lease->expires - now, result->ttl_ms);
+    if ((operation.flags & kKvWithItems) != 0) co_await report_attached(run, id);
+  }
+  if (!run->is_stopped()) leases.save();
+}
+
+Async list_leases(KeyspaceRun* run) {
+  const std::string start = data_record_key(run->command.root) + kAliasMark;
+  ScanSpan span{start, behind_prefix(start), kWalkPageKeys, 0};
+  ScannedRecords page;
+  while (span.start < span.end) {
+    co_await run->scan_page(span, &page);
+    for (const EngineRecord& record : page.records) {
+      KvVersionedItem item{};
+      item.lease = alias_of(record.key);
+      run->hold(kReplyItemBytes);
+      run->reply.add(item);
+    }
+    span.start = page.end;
+  }
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,28 @@
+// The leases of a keyspace. Each is an ordinary lease in the keyspace's shard, and has an *alias*:
+// a key that maps the client's 64-bit id to the lease, is attached to it, and so ends with it.
+#ifndef GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_LEASES_H_
+#define GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_LEASES_H_
+
+#include <cstdint>
+
+#include "shard/command_handlers.h"
+#include "shard/versioned/keyspace_run.h"
+
+namespace grey::kv {
+
+class KeyspaceWriter;
+
+// kNoLease unless it exists and is alive.
+Async find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias, LeaseId* out);
+// The operation's `limit` is the number of leases that the shard may have. `code` says why it was
+// not granted.
+Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersionedOperation& grant,
+                  KvCode* code);
+// The command's grant, keep-alive, inspection or revoke.
+Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
+// Live.
+Async list_leases(KeyspaceRun* run);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_LEASES_H_

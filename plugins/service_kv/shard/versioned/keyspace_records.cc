@@ -1,0 +1,106 @@
+#include "shard/versioned/keyspace_records.h"
+
+#include <algorithm>
+
+namespace grey::kv {
+namespace {
+
+constexpr uint8_t kKeyspaceStateVersion = 1;
+
+template <typename State, typename Visit>
+void visit_state_numbers(State& state, Visit visit) {
+  visit(state.status.revision);
+  visit(state.status.compacted);
+  visit(state.status.term);
+  visit(state.status.keys);
+  visit(state.status.bytes);
+  visit(state.status.history_bytes);
+  visit(state.id);
+  visit(state.written);
+  visit(state.offset);
+  visit(state.trimmed);
+  visit(state.oldest_ms);
+  visit(state.leader_term);
+}
+
+}  // namespace
+
+void write_keyspace_state(const KeyspaceState& state, WireWriter<>* writer) {
+  writer->number(kKeyspaceStateVersion);
+  writer->number(static_cast<uint8_t>(state.phase));
+  visit_state_numbers(state, [writer](auto each) { writer->number(static_cast<uint64_t>(each)); });
+}
+
+KeyspaceState read_keyspace_state(WireReader* reader) {
+  KeyspaceState state;
+  const auto version = reader->number<uint8_t>();
+  state.phase = static_cast<KeyspacePhase>(reader->number<uint8_t>());
+  if (version != kKeyspaceStateVersion || state.phase > KeyspacePhase::deleting) reader->spoil();
+  visit_state_numbers(state, [reader]<typename Number>(Number& each) {
+    each = static_cast<Number>(reader->number<uint64_t>());
+  });
+  return state;
+}
+
+bool decode_keyspace_state(std::string_view record, uint64_t intact_since, KeyspaceState* out) {
+  ValueRecord stored;
+  if (!decode_value_record(view_of(record), &stored).ok()) return false;
+  WireReader reader(stored.value);
+  *out = read_keyspace_state(&reader);
+  KvKeyspaceStatus& status = out->status;
+  // A restore gives every key a new revision, and brings no history.
+  const bool is_restored = stored.revision != out->written;
+  if (is_restored) status.history_bytes = 0;
+  if (is_restored || out->written < intact_since) {
+    const uint64_t resumed = std::max(stored.revision, intact_since) + out->offset;
+    status.revision = std::max(status.revision + 1, static_cast<int64_t>(resumed));
+    status.compacted = status.revision;
+  }
+  return reader.done();
+}
+
+std::string encode_version(uint64_t shard_revision, const LeaseId& lease,
+                           const KvVersionedItem& item) {
+  const ValueRecord header{shard_revision, 0, {nullptr, 0}, lease};
+  std::string bytes;
+  bytes.reserve(kVersionHeadBytes + item.value.size);
+  bytes.resize(header.encoded_bytes());
+  encode_value_record(header, reinterpret_cast<uint8_t*>(bytes.data()));
+  WireWriter writer(&bytes);
+  for (const int64_t each : {item.create_revision, item.mod_revision, item.version, item.lease}) {
+    writer.number(static_cast<uint64_t>(each));
+  }
+  writer.raw(item.value);
+  return bytes;
+}
+
+bool decode_version(std::string_view bytes, Version* out) {
+  *out = {};
+  if (bytes.empty()) return true;
+  if (!decode_value_record(view_of(bytes), &out->record).ok()) return false;
+  WireReader reader(out->record.value);
+  KvVersionedItem& item = out->item;
+  for (int64_t* each : {&item.create_revision, &item.mod_revision, &item.version, &item.lease}) {
+    *each = static_cast<int64_t>(reader.number<uint64_t>());
+  }
+  item.value = reader.rest();
+  return reader.ok();
+}
+
+int64_t lease_alias_in(ByteView value) {
+  WireReader reader(value);
+  reader.raw(kItemHeaderBytes - sizeof(int64_t));
+  return static_cast<int64_t>(reader.number<uint64_t>());
+}
+
+void write_change_header(const ChangeHeader& header, WireWriter<WireMemory>* writer) {
+  writer->number(header.timestamp_ms);
+  writer->number(header.bytes);
+  writer->number(static_cast<uint8_t>(header.replaces));
+}
+
+ChangeHeader read_change_header(WireReader* reader) {
+  return {reader->number<uint64_t>(), reader->number<uint32_t>(), reader->number<uint8_t>() != 0};
+}
+
+}  // namespace grey::kv

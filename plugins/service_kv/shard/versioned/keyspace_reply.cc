@@ -1,0 +1,80 @@
+#include "shard/versioned/keyspace_reply.h"
+
+#include <utility>
+
+#include "grey/glue/wire.h"
+
+namespace grey::kv {
+namespace {
+
+int64_t read_signed(WireReader* reader) {
+  return static_cast<int64_t>(reader->number<uint64_t>());
+}
+
+}  // namespace
+
+void KeyspaceReplyWriter::add(const KvVersionedItem& item) {
+  if (!is_wanted_) return;
+  ++item_count_;
+  WireWriter writer(&items_);
+  writer.bytes(item.key);
+  writer.bytes(item.value);
+  for (const int64_t each : {item.create_revision, item.mod_revision, item.version, item.lease}) {
+    writer.number(static_cast<uint64_t>(each));
+  }
+}
+
+void KeyspaceReplyWriter::add(const KvVersionedResult& result) {
+  if (!is_wanted_) return;
+  WireWriter writer(&results_);
+  writer.number(result.operation);
+  writer.number(static_cast<uint8_t>(result.more));
+  writer.number(static_cast<uint64_t>(result.revision));
+  writer.number(result.count);
+  writer.number(static_cast<uint64_t>(result.lease));
+  writer.number(static_cast<uint32_t>(result.ttl_ms));
+  writer.number(static_cast<uint32_t>(result.remaining_ms));
+  writer.number(std::exchange(item_count_, 0));
+}
+
+Buffer KeyspaceReplyWriter::finish(KvCode code, const KeyspaceState& state) const {
+  constexpr size_t kStateBytes = 128;
+  if (!is_wanted_) return {};
+  const bool has_results = code == KvCode::ok;
+  std::string head;
+  head.reserve(kStateBytes + results_.size());
+  WireWriter writer(&head);
+  writer.number(static_cast<uint8_t>(code));
+  write_keyspace_state(state, &writer);
+  writer.text(has_results ? std::string_view(results_) : "");
+  const std::string_view items = has_results ? std::string_view(items_) : "";
+  Buffer out = Buffer::allocate(head.size() + items.size());
+  WireMemory memory(out.mutable_data());
+  WireWriter whole(&memory);
+  whole.raw(view_of(head));
+  whole.raw(view_of(items));
+  return out;
+}
+
+bool KeyspaceReply::decode(Buffer encoded) {
+  bytes = std::move(encoded);
+  WireReader reader(bytes.view());
+  code = static_cast<KvCode>(reader.number<uint8_t>());
+  state = read_keyspace_state(&reader);
+  WireReader listed(reader.bytes());
+  while (reader.remaining() != 0) {
+    items.push_back({reader.bytes(), reader.bytes(), read_signed(&reader), read_signed(&reader),
+                     read_signed(&reader), read_signed(&reader)});
+  }
+  uint64_t used = 0;
+  while (listed.remaining() != 0 && used <= items.size()) {
+    results.push_back({listed.number<uint32_t>(), listed.number<uint8_t>(), read_signed(&listed),
+                       listed.number<uint64_t>(), read_signed(&listed), listed.number<uint32_t>(),
+                       listed.number<uint32_t>(), items.data() + used, listed.number<uint32_t>()});
+    used += results.back().item_count;
+  }
+  return reader.done() && listed.done() && used == items.size() &&
+         results.empty() == (code != KvCode::ok);
+}
+
+}  // namespace grey::kv

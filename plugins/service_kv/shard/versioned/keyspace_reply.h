@@ -1,0 +1,57 @@
+// The result of a keyspace command, between loops and between nodes (docs/formats/keyspaces.md).
+#ifndef GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_REPLY_H_
+#define GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_REPLY_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "grey/glue/bytes.h"
+#include "shard/versioned/keyspace_records.h"
+
+namespace grey::kv {
+
+// What an item takes in a reply, beside its key and value.
+inline constexpr uint64_t kReplyItemBytes = kItemHeaderBytes + 2 * sizeof(uint32_t);
+
+class KeyspaceReplyWriter {
+ public:
+  // Only the replica that has proposed an entry needs its reply.
+  explicit KeyspaceReplyWriter(bool is_wanted) : is_wanted_(is_wanted) {}
+
+  // A result follows its items. Their number in `result` is ignored.
+  void add(const KvVersionedItem& item);
+  void add(const KvVersionedResult& result);
+  uint64_t bytes() const { return items_.size(); }
+  // Unless the code is `ok`, the results are left out.
+  Buffer finish(KvCode code, const KeyspaceState& state) const;
+
+ private:
+  const bool is_wanted_;
+  std::string items_;
+  std::string results_;
+  uint32_t item_count_ = 0;  // of the next result
+};
+
+// It cannot be copied, because the results point into `items`, and those into `bytes`.
+struct KeyspaceReply {
+  KeyspaceReply() = default;
+  KeyspaceReply(KvCode why, const char* text) : code(why), message(text) {}
+  KeyspaceReply(const KeyspaceReply&) = delete;
+  KeyspaceReply& operator=(const KeyspaceReply&) = delete;
+
+  [[nodiscard]] bool decode(Buffer encoded);
+
+  KvCode code = KvCode::ok;
+  // These two are not part of the encoding.
+  const char* message = "";
+  uint32_t leader = 0;
+  KeyspaceState state;
+  std::vector<KvVersionedResult> results;  // at least one with `ok`
+  std::vector<KvVersionedItem> items;
+  Buffer bytes;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_REPLY_H_

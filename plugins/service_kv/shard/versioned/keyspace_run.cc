@@ -1,0 +1,95 @@
+#include "shard/versioned/keyspace_run.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace grey::kv {
+
+Status KeyspaceRun::start(Async steps) {
+  steps_ = std::move(steps);
+  return progress();
+}
+
+Status KeyspaceRun::resume() {
+  std::exchange(waiting_, {}).resume();
+  return progress();
+}
+
+Status KeyspaceRun::progress() const {
+  return waiting_ ? make_status(StatusCode::would_block) : fault_;
+}
+
+Async KeyspaceRun::get(const std::string& engine_key, uint32_t value_bytes, std::string* out) {
+  Lookup found;
+  const auto look_up = [&] { return setting_.batch->lookup(engine_key, value_bytes, &found); };
+  co_await repeat(look_up);
+  read_bytes_ += found.size;
+  *out = std::move(found.value);
+  if (is_stopped()) out->clear();
+}
+
+Async KeyspaceRun::scan_page(const ScanSpan& span, ScannedRecords* out) {
+  out->records.clear();
+  out->end = span.end;
+  if (span.start >= span.end) co_return;
+  const auto read = [&] { return setting_.batch->scan(span, out); };
+  co_await repeat(read);
+}
+
+Async KeyspaceRun::scan(const ScanSpan& span, ScannedRecords* out) {
+  ScanSpan rest = span;
+  ScannedRecords page;
+  out->records.clear();
+  while (rest.start < span.end && out->records.size() < span.limit) {
+    rest.limit = span.limit - static_cast<uint32_t>(out->records.size());
+    co_await scan_page(rest, &page);
+    std::ranges::move(page.records, std::back_inserter(out->records));
+    rest.start = page.end;
+  }
+  out->end = span.end;
+  if (out->records.size() >= span.limit) out->end_at(out->records[span.limit - 1].key + '\0');
+}
+
+Async KeyspaceRun::load_state(KeyspaceState* out) {
+  const std::string key = data_record_key(command.root);
+  std::string record;
+  co_await get(key, kWholeValue, &record);
+  *out = {};
+  if (record.empty() || decode_keyspace_state(record, intact_since(), out)) co_return;
+  // An earlier release has let a client write this key. Only deleting the keyspace helps.
+  *out = {};
+  out->phase = KeyspacePhase::deleting;
+  if (command.first().verb != kDeleteKeyspace) refuse(KvCode::internal);
+}
+
+Async KeyspaceRun::check_latest(int64_t revision, int64_t* latest) {
+  KeyspaceState now;
+  co_await load_state(&now);
+  *latest = now.status.revision;
+  if (now.id != state.id || now.phase != KeyspacePhase::active) refuse(kKeyspaceInactive);
+  if (is_stopped() || revision >= now.status.compacted) co_return;
+  state = now;
+  refuse(kRevisionCompacted);
+}
+
+Version KeyspaceRun::version_of(std::string_view bytes) {
+  Version version;
+  if (!decode_version(bytes, &version)) refuse(KvCode::internal);
+  return version;
+}
+
+void KeyspaceRun::visit_keys(uint64_t count) {
+  visited_keys_ += count;
+  if (!is_live() && visited_keys_ > kMaxEntryKeys) refuse(KvCode::too_large);
+}
+
+void KeyspaceRun::hold(uint64_t bytes) {
+  constexpr uint64_t kAllowanceGrowth = 4;
+  held_bytes_ += bytes;
+  if (is_stopped() || held_bytes_ <= std::min(byte_limit(), setting_.allowance_bytes)) return;
+  if (held_bytes_ <= byte_limit())
+    wanted_bytes_ = std::min(byte_limit(), kAllowanceGrowth * held_bytes_);
+  refuse(KvCode::too_large);
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,197 @@
+#include "shard/versioned/keyspace_upkeep.h"
+
+#include <algorithm>
+#include <span>
+#include <string>
+
+#include "grey/glue/mark.h"
+#include "grey/glue/prefix.h"
+#include "shard/lease_edits.h"
+#include "shard/versioned/keyspace_leases.h"
+#include "shard/versioned/keyspace_writer.h"
+
+namespace grey::kv {
+namespace {
+
+// Part of the log's meaning: never change it.
+constexpr uint32_t kTrimmedRecords = 1000;
+
+void create_keyspace(KeyspaceWriter* writer, KeyspaceState* state) {
+  state->phase = KeyspacePhase::active;
+  state->id = writer->context().revision();
+  // Above the revisions of an earlier keyspace of this name, even one that a restore has lost.
+  state->trimmed = state->status.revision = static_cast<int64_t>(state->id);
+  writer->touch();
+}
+
+Async compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retention_ms, bool* more) {
+  KeyspaceState& state = run->state;
+  const std::string_view root = run->command.root;
+  const ScanSpan span{change_bound(root, state.status.compacted + 1),
+                      change_bound(root, state.status.revision + 1), kTrimmedRecords,
+                      kChangeHeaderBytes};
+  ScannedRecords changes;
+  co_await run->scan(span, &changes);
+  writer->touch();
+  for (const EngineRecord& change : changes.records) {
+    WireReader reader(view_of(change.value));
+    state.oldest_ms = std::max<uint64_t>(read_change_header(&reader).timestamp_ms, 1);
+    if (state.oldest_ms + retention_ms > writer->context().entry->timestamp_ms) co_return;
+    GREY_MARK("keyspace: history is compacted by age");
+    state.status.compacted = decode_change_key(root, change.key).revision;
+  }
+  *more = changes.end != span.end;
+  if (!*more) state.oldest_ms = 0;
+}
+
+// The changes of the compaction revision stay, because a watch may start there.
+Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer) {
+  KeyspaceState& state = run->state;
+  if (!state.has_garbage()) co_return;
+  const std::string_view root = run->command.root;
+  const ScanSpan span{change_bound(root, state.trimmed), change_bound(root, state.status.compacted),
+                      kTrimmedRecords, kChangeHeaderBytes};
+  ScannedRecords changes;
+  co_await run->scan(span, &changes);
+  for (const EngineRecord& change : changes.records) writer->forget(change);
+  state.trimmed = changes.end == span.end
+                      ? state.status.compacted
+                      : decode_change_key(root, changes.records.back().key).revision;
+  writer->touch();
+}
+
+Async erase_keys(KeyspaceRun* run, KeyspaceWriter* writer, bool* found) {
+  const ApplyContext& context = writer->context();
+  const std::string root = data_record_key(run->command.root);
+  const ScanSpan span{root + '\0', behind_prefix(root), kTrimmedRecords, kMaxValueHeaderBytes};
+  ScannedRecords page;
+  co_await run->scan(span, &page);
+  *found = !page.records.empty();
+  for (const EngineRecord& each : page.records) {
+    const std::string_view key = std::string_view(each.key).substr(1);
+    ValueRecord record;
+    if (!decode_value_record(view_of(each.value), &record).ok()) record = {};
+    context.keys->detach(view_of(key), record.lease);
+    context.keys->write(view_of(key), record.expires_ms, std::nullopt);
+    if (record.lease == kNoLease || !has_mark(key, run->command.root, kAliasMark)) continue;
+    LeaseEdits leases(context.batch, context.keys);
+    leases.add(record.lease);
+    const auto load = [&leases] { return leases.load(); };
+    co_await run->repeat(load);
+    leases.at(record.lease).reset();
+    leases.save();
+  }
+}
+
+// Not a range erase, which the later lookups of the batch would miss.
+Async erase_prefix(KeyspaceRun* run, KeyspaceWriter* writer, const std::string& prefix,
+                   bool* found) {
+  const ScanSpan span{prefix, behind_prefix(prefix), kTrimmedRecords, 0};
+  ScannedRecords page;
+  co_await run->scan(span, &page);
+  *found = *found || !page.records.empty();
+  for (const EngineRecord& each : page.records) writer->erase(each.key);
+}
+
+Async continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
+  const std::string versions = old_version_bound(run->command.root);
+  std::string changes = change_bound(run->command.root, 0);
+  changes.resize(2 + run->command.root.size());
+  bool found = false;
+  co_await erase_keys(run, writer, &found);
+  co_await erase_prefix(run, writer, versions, &found);
+  co_await erase_prefix(run, writer, changes, &found);
+  run->state.phase = found ? KeyspacePhase::deleting : KeyspacePhase::missing;
+  writer->touch();
+}
+
+// Repeating it changes nothing. A key whose lease has ended is left out, and counted.
+Async import_items(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+  const ApplyContext& context = writer->context();
+  std::string previous;
+  for (size_t i = 1; i < run->command.operations.size(); ++i) {
+    const KvVersionedOperation& each = run->command.operations[i];
+    if (each.verb == KvVersionedVerb::grant) {
+      KvCode code = KvCode::ok;
+      co_await grant_lease(run, context, each, &code);
+      if (code == KvCode::busy) result->more = 1;
+      continue;
+    }
+    LeaseId lease{};
+    if (each.lease != 0) co_await find_live_lease(run, context, each.lease, &lease);
+    if (each.lease != 0 && lease == kNoLease) {
+      ++result->count;
+      continue;
+    }
+    const std::string key = data_record_key(text_of(each.key));
+    co_await run->get(key, kVersionHeadBytes, &previous);
+    if (!previous.empty()) continue;
+    const KvVersionedItem item{
+        each.key,    each.value, each.min_create_revision, each.min_mod_revision,
+        each.number, each.lease};
+    writer->store(text_of(each.key), "", encode_version(context.revision(), lease, item));
+  }
+}
+
+void end_import(KeyspaceWriter* writer, int64_t source_revision, KeyspaceState* state) {
+  state->phase = KeyspacePhase::active;
+  state->status.revision = std::max(source_revision, state->status.revision) + 1;
+  state->status.compacted = state->status.revision;
+  const auto revision = static_cast<uint64_t>(state->status.revision);
+  state->offset =
+      std::max(state->offset, revision - std::min(revision, writer->context().revision()));
+  writer->touch();
+}
+
+KvCode upkeep_refusal(const KvVersionedOperation& operation, const KeyspaceState& state) {
+  const KvVersionedVerb verb = operation.verb;
+  const bool is_active = state.phase == KeyspacePhase::active;
+  if (state.phase == KeyspacePhase::missing) {
+    return verb == kCreateKeyspace || verb == kBeginImport ? KvCode::ok : kNoKeyspace;
+  }
+  if (verb == kDeleteKeyspace || verb == kTrimKeyspace) return KvCode::ok;
+  if (verb == kImportItems || verb == kEndImport) {
+    return state.phase == KeyspacePhase::importing ? KvCode::ok : KvCode::condition_failed;
+  }
+  if (!is_active) return kKeyspaceInactive;
+  if (verb == kBeginImport) return state.status.keys == 0 ? KvCode::ok : KvCode::condition_failed;
+  if (verb == kCreateKeyspace) return KvCode::ok;
+  if (operation.number <= state.status.compacted) return kRevisionCompacted;
+  return operation.number > state.status.revision ? kFutureRevision : KvCode::ok;
+}
+
+}  // namespace
+
+Async run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+  const KvVersionedOperation& operation = run->command.first();
+  const KvVersionedVerb verb = operation.verb;
+  KeyspaceState& state = run->state;
+  run->refuse(upkeep_refusal(operation, state));
+  if (run->is_stopped()) co_return;
+  if (verb == kCreateKeyspace || verb == kBeginImport) {
+    result->more = state.phase == KeyspacePhase::missing ? 1 : 0;
+    if (result->more != 0) create_keyspace(writer, &state);
+    if (verb == kCreateKeyspace) co_return;
+    state.phase = KeyspacePhase::importing;
+    writer->touch();
+  } else if (verb == kImportItems) {
+    co_await import_items(run, writer, result);
+  } else if (verb == kEndImport) {
+    end_import(writer, operation.number, &state);
+  } else if (verb == kDeleteKeyspace || state.phase == KeyspacePhase::deleting) {
+    co_await continue_deletion(run, writer);
+    result->more = state.phase == KeyspacePhase::deleting ? 1 : 0;
+  } else {
+    bool more = false;
+    if (verb == KvVersionedVerb::compact) {
+      state.status.compacted = operation.number;
+      writer->touch();
+    } else if (operation.number > 0) {
+      co_await compact_by_age(run, writer, static_cast<uint64_t>(operation.number), &more);
+    }
+    co_await erase_compacted(run, writer);
+    result->more = more || state.has_garbage() ? 1 : 0;
+  }
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,46 @@
+// The one path that changes a keyspace's records. It adds one log entry's writes to the batch.
+#ifndef GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_WRITER_H_
+#define GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_WRITER_H_
+
+#include <cstdint>
+#include <string_view>
+
+#include "shard/command_handlers.h"
+#include "shard/versioned/keyspace_records.h"
+
+namespace grey::kv {
+
+// Versions are as in keyspace_records.h, and empty for a missing key. The arguments outlive it.
+class KeyspaceWriter {
+ public:
+  KeyspaceWriter(const ApplyContext& context, std::string_view root, KeyspaceState* state)
+      : context_(context), root_(root), state_(state) {}
+
+  const ApplyContext& context() const { return context_; }
+
+  // Replaces a key's version, and records that in the history. All changes of one writer have the
+  // keyspace's next revision, and each key may change once.
+  void change(std::string_view key, std::string_view previous, std::string_view next);
+  // The same without a revision or history.
+  void store(std::string_view key, std::string_view previous, std::string_view next);
+  // Erases a record of the change log, of which the header suffices, and the version that it
+  // replaced.
+  void forget(const EngineRecord& change);
+  void erase(std::string_view engine_key);
+
+  // Makes save() write the state although no key has changed.
+  void touch() { is_touched_ = true; }
+  // Writes the state, or erases that of a missing keyspace.
+  void save();
+
+ private:
+  const ApplyContext& context_;
+  const std::string_view root_;
+  KeyspaceState* const state_;
+  uint32_t changes_ = 0;
+  bool is_touched_ = false;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_WRITER_H_

@@ -1,0 +1,133 @@
+#include "shard/versioned/range_walk.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "grey/glue/mark.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint32_t kMaxRecentChanges = 4096;
+constexpr uint32_t kOldVersionPageKeys = 1024;
+constexpr uint64_t kRestoredPageBytes = 1 << 20;
+
+std::string_view without_data_prefix(const std::string& engine_key) {
+  return std::string_view(engine_key).substr(1);
+}
+
+}  // namespace
+
+RangeWalk::RangeWalk(KeyspaceRun* run, const KvVersionedOperation& operation, int64_t revision)
+    : run_(run),
+      revision_(revision),
+      is_single_(operation.end.size == 0),
+      uses_change_log_(run->is_live()),
+      recent_through_(revision) {
+  span_.start = data_record_key(text_of(operation.key));
+  span_.end = is_single_ ? span_.start + '\0' : data_record_key(text_of(operation.end));
+}
+
+Async RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page) {
+  span_.limit = limit;
+  span_.value_bytes = value_bytes;
+  bool is_unchanged = false;
+  if (is_single_) {
+    EngineRecord record{span_.start, {}};
+    co_await run_->get(record.key, value_bytes, &record.value);
+    page->records.clear();
+    page->end = span_.end;
+    if (!record.value.empty()) {
+      is_unchanged = run_->version_of(record.value).item.mod_revision <= revision_;
+      page->records.push_back(std::move(record));
+    }
+  } else {
+    co_await run_->scan_page(span_, page);
+  }
+  int64_t latest = is_unchanged ? revision_ : run_->state.status.revision;
+  if (run_->is_live() && !is_unchanged) co_await run_->check_latest(revision_, &latest);
+  if (latest > revision_) {
+    FirstChanges replacements;
+    if (uses_change_log_) co_await read_recent_changes(latest);
+    if (!uses_change_log_) co_await find_replacements(page, &replacements);
+    const FirstChanges& changes = uses_change_log_ ? recent_ : replacements;
+    co_await restore_versions(changes, page);
+    if (run_->is_live()) co_await run_->check_latest(revision_, &latest);
+  } else {
+    run_->visit_keys(page->records.size());
+  }
+  span_.start = page->end;
+}
+
+Async RangeWalk::read_recent_changes(int64_t latest) {
+  uses_change_log_ = latest - revision_ < kMaxRecentChanges && recent_.size() < kMaxRecentChanges;
+  if (!uses_change_log_) co_return;
+  const std::string_view root = run_->command.root;
+  const ScanSpan span{change_bound(root, recent_through_ + 1), change_bound(root, latest + 1),
+                      kMaxRecentChanges, 0};
+  ScannedRecords changes;
+  co_await run_->scan(span, &changes);
+  uses_change_log_ = changes.end == span.end;
+  recent_through_ = latest;
+  for (const EngineRecord& record : changes.records) {
+    const ChangeKey change = decode_change_key(root, record.key);
+    std::string key = data_record_key(change.key);
+    if (key >= span_.start && key < span_.end) recent_.emplace(std::move(key), change.revision);
+  }
+}
+
+// Shortens the page if its keys have too many old versions. A key's entry is 0 if it has no
+// later replacement; it still counts as visited.
+Async RangeWalk::find_replacements(ScannedRecords* page, FirstChanges* out) {
+  ScanSpan span{old_version_bound(without_data_prefix(span_.start)),
+                old_version_bound(without_data_prefix(page->end)), kOldVersionPageKeys, 0};
+  ScannedRecords versions;
+  co_await run_->scan(span, &versions);
+  std::string key;
+  int64_t replaced_at = 0;
+  for (const EngineRecord& record : versions.records) {
+    if (!decode_old_version_key(record.key, &key, &replaced_at)) run_->refuse(KvCode::internal);
+    int64_t& first = (*out)[data_record_key(key)];
+    if (first == 0 && replaced_at > revision_) first = replaced_at;
+  }
+  if (versions.end == span.end) co_return;
+  page->end_at(data_record_key(key) + '\0');
+  int64_t& first = (*out)[data_record_key(key)];
+  if (first != 0) co_return;
+  span.start = old_version_key(key, revision_ + 1);
+  span.end = old_version_bound(without_data_prefix(page->end));
+  span.limit = 1;
+  co_await run_->scan(span, &versions);
+  if (!versions.records.empty()) decode_old_version_key(versions.records[0].key, &key, &first);
+}
+
+Async RangeWalk::restore_versions(const FirstChanges& changes, ScannedRecords* page) {
+  const auto is_newer = [this](const EngineRecord& record) {
+    return run_->version_of(record.value).item.mod_revision > revision_;
+  };
+  std::deque<std::string> versions;
+  RecordEdits edits;
+  uint64_t bytes = 0;
+  for (auto change = changes.lower_bound(span_.start);
+       change != changes.end() && change->first < page->end; ++change) {
+    if (bytes >= kRestoredPageBytes) {
+      page->end_at(change->first);
+      break;
+    }
+    run_->visit_keys(1);
+    if (change->second == 0) continue;
+    const std::string key = old_version_key(without_data_prefix(change->first), change->second);
+    std::string& version = versions.emplace_back();
+    co_await run_->get(key, span_.value_bytes, &version);
+    bytes += version.size();
+    if (version.empty() || run_->version_of(version).item.mod_revision > revision_) continue;
+    GREY_MARK("keyspace: a read finds an old version");
+    edits[change->first] = version;
+  }
+  run_->visit_keys(page->records.size());
+  std::erase_if(page->records, is_newer);
+  page->merge(edits, span_.value_bytes);
+}
+
+}  // namespace grey::kv

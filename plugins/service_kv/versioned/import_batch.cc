@@ -1,0 +1,90 @@
+#include "versioned/import_batch.h"
+
+#include <charconv>
+#include <deque>
+#include <vector>
+
+#include "cluster/verb_fields.h"
+#include "grey/common/base64.h"
+#include "lease/lease_job.h"
+#include "versioned/keyspace_call.h"
+
+namespace grey::kv {
+
+namespace {
+
+const char* read_imported_lease(const boost::json::object& lease, KvVersionedOperation* out) {
+  constexpr int64_t kMsPerSecond = 1000;
+  const int64_t ttl_s = integer_at(lease, "ttl_s").value_or(0);
+  out->verb = KvVersionedVerb::grant;
+  out->lease = integer_at(lease, "id").value_or(0);
+  if (out->lease == 0 || ttl_s < 1 ||
+      ttl_s > static_cast<int64_t>(kMaxVersionedLeaseTtlMs) / kMsPerSecond) {
+    return R"(a lease needs an "id", and a "ttl_s" from 1 to 4294967)";
+  }
+  out->number = ttl_s * kMsPerSecond;
+  return nullptr;
+}
+
+const char* read_imported_item(const boost::json::object& item, std::deque<std::string>* bytes,
+                               KvVersionedOperation* out) {
+  std::optional<std::string> key = from_base64(text_at(item, "key"));
+  std::optional<std::string> value = from_base64(text_at(item, "value"));
+  if (!key || key->empty() || !value) return R"(an item needs a "key" and a "value" in base64)";
+  const std::optional<int64_t> lease = integer_at(item, "lease");
+  out->verb = KvVersionedVerb::put;
+  out->key = view_of(bytes->emplace_back(std::move(*key)));
+  out->value = view_of(bytes->emplace_back(std::move(*value)));
+  out->min_create_revision = integer_at(item, "create_revision").value_or(0);
+  out->min_mod_revision = integer_at(item, "mod_revision").value_or(0);
+  out->number = integer_at(item, "version").value_or(0);
+  out->lease = lease.value_or(0);
+  if (lease && out->number > 0 && out->min_create_revision > 0 &&
+      out->min_mod_revision >= out->min_create_revision) {
+    return nullptr;
+  }
+  return R"(an item needs a positive "version", "create_revision" and "mod_revision")";
+}
+
+}  // namespace
+
+std::optional<int64_t> integer_at(const boost::json::object& fields, const char* name) {
+  const boost::json::value* value = fields.if_contains(name);
+  if (!value) return 0;
+  if (value->is_int64()) return value->get_int64();
+  if (!value->is_string()) return std::nullopt;
+  const std::string_view text = value->get_string();
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
+}
+
+std::string encode_import_batch(const RouterShared& shared, const Router& router,
+                                std::string_view root, const boost::json::object& fields,
+                                Buffer* out) {
+  const uint64_t max_leases = max_leases_in(shared, router, router.map().group_of(view_of(root)));
+  std::vector<KvVersionedOperation> operations(1);
+  std::deque<std::string> bytes;
+  for (const std::string_view part : {"leases", "items"}) {
+    const boost::json::value* list = fields.if_contains(part);
+    if (!list) continue;
+    if (!list->is_array()) return '"' + std::string(part) + "\" must be an array";
+    for (const boost::json::value& each : list->get_array()) {
+      if (!each.is_object()) return '"' + std::string(part) + "\" must contain objects";
+      if (operations.size() == kMaxVersionedOperations) return "more than 4095 leases and items";
+      KvVersionedOperation& operation = operations.emplace_back();
+      if (part == "leases") operation.limit = max_leases;
+      const char* problem = part == "leases"
+                                ? read_imported_lease(each.get_object(), &operation)
+                                : read_imported_item(each.get_object(), &bytes, &operation);
+      if (!problem) problem = keyspace_size_problem(router, root, operation);
+      if (problem) return problem;
+    }
+  }
+  operations.front().verb = kImportItems;
+  operations.front().then_count = static_cast<uint32_t>(operations.size() - 1);
+  *out = encode_keyspace_command(root, operations);
+  return "";
+}
+
+}  // namespace grey::kv

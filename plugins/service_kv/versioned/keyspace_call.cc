@@ -1,0 +1,169 @@
+#include "versioned/keyspace_call.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "request/keyspace_read.h"
+#include "shard/versioned/keyspace_keys.h"
+#include "txn/level_wait.h"
+
+namespace grey::kv {
+
+namespace {
+
+constexpr char kKeyspacesNeedLevel[] =
+    "versioned keyspaces require feature level 4; upgrade all nodes, then run greyctl cluster "
+    "finalize";
+
+const char* keyspace_message(KvCode code) {
+  if (code == kRevisionCompacted) return "the revision has been compacted";
+  if (code == kFutureRevision) return "the keyspace has not reached the revision";
+  if (code == kNoKeyspace) return "no such keyspace; see greyctl etcd keyspace list";
+  if (code == kNoKeyspaceLease) return "no such lease";
+  if (code == kLeaseExists) return "the lease already exists";
+  if (code == kKeyspaceInactive) return "the keyspace is being imported or deleted";
+  if (code == KvCode::busy) {
+    return "too many leases: the shard has its share of plugins.options.kv.max_leases";
+  }
+  if (code == KvCode::too_large) {
+    return "the request covers too many keys or bytes; nothing was written. Use a limit or smaller "
+           "ranges: a request that writes may cover 10000 keys and 32 MiB";
+  }
+  return usual_message(code);
+}
+
+// Deletes itself after its response.
+class KeyspaceJob {
+ public:
+  KeyspaceJob(Router* router, KeyspaceCall call, KeyspaceDone done)
+      : router_(router),
+        call_(std::move(call)),
+        done_(std::move(done)),
+        head_(keyspace_command_head(call_.command.view())),
+        kind_(kind_of(head_)) {
+    if (!is_poll_kind(kind_)) router_->begun(call_.command.size());
+    if (kind_ == OperationKind::keyspace_read) memory_.open(router->results(), call_.account.get());
+  }
+  KeyspaceJob(const KeyspaceJob&) = delete;
+  KeyspaceJob& operator=(const KeyspaceJob&) = delete;
+
+  void start() {
+    if (router_->current_topology()->control->cluster.level >= kKeyspaceLevel) {
+      return send(kind_ == OperationKind::keyspace_read ? memory_.first_allowance(1) : UINT64_MAX);
+    }
+    const Refusal refusal = wait_for_level(router_, kKeyspaceLevel, call_.deadline_ns,
+                                           kKeyspacesNeedLevel, [this] { start(); });
+    if (refusal.code == KvCode::ok) return;
+    router_->calls()->soon([this, refusal] { fail(refusal.code, refusal.message); });
+  }
+
+ private:
+  ~KeyspaceJob() {
+    if (!is_poll_kind(kind_)) router_->ended(call_.command.size());
+  }
+
+  void send(uint64_t allowance_bytes) {
+    const ByteView key = view_of(head_.root);
+    const uint32_t group = key.size == 0 ? call_.group : router_->map().group_of(key);
+    const bool is_idempotent = kind_ == OperationKind::keyspace_lease ||
+                               head_.verb == KvVersionedVerb::inspect_lease ||
+                               head_.verb == kCreateKeyspace || head_.verb == kImportItems;
+    const KvConsistency consistency =
+        kind_ == OperationKind::keyspace_read ? call_.consistency : KvConsistency::linearizable;
+    router_->calls()->call({kind_, group, call_.command, call_.deadline_ns, is_idempotent,
+                            allowance_bytes, consistency, key},
+                           [this](const Operation& operation) { replied(operation); });
+  }
+
+  void replied(const Operation& operation) {
+    if (operation.code == kResultWithheld) return send_with_memory(operation.revision);
+    if (operation.code == kMoved) return fail(KvCode::no_quorum, "the shard has been split; retry");
+    if (operation.code != KvCode::ok) return fail(operation.code, operation.message);
+    if (kind_ == OperationKind::keyspace_read) {
+      if (!memory_.keep(operation.value.size())) return send_with_memory(operation.value.size());
+      memory_.note(operation.value.size());
+    }
+    KeyspaceReply reply;
+    if (!reply.decode(operation.value)) return fail(KvCode::internal, "");
+    if (reply.code == kNoKeyspace && std::exchange(call_.creates_keyspace, false)) return create();
+    // The client may know the revision from a replica that is ahead of this one.
+    if (reply.code == kFutureRevision &&
+        std::exchange(call_.consistency, KvConsistency::linearizable) == KvConsistency::stale) {
+      return start();
+    }
+    reply.message = keyspace_message(reply.code);
+    if (kind_ == OperationKind::keyspace_read)
+      reply.leader = static_cast<uint32_t>(operation.revision);
+    if (reply.code == kKeyspaceInactive) reply.code = KvCode::starting;
+    finish(reply);
+  }
+
+  void send_with_memory(uint64_t bytes) {
+    memory_.trim(0);
+    memory_.reserve(bytes, &call_.deadline_ns, [this, bytes](bool granted) {
+      granted ? send(bytes) : fail(KvCode::busy, kNoResultMemory);
+    });
+  }
+
+  void create() {
+    call_.consistency = KvConsistency::linearizable;
+    call_keyspace(router_, {keyspace_verb(head_.root, kCreateKeyspace), call_.deadline_ns},
+                  [this](const KeyspaceReply& reply) {
+                    // The client's own request has had no effect.
+                    if (reply.code == KvCode::unknown_outcome) return fail(KvCode::no_quorum, "");
+                    reply.code == KvCode::ok ? start() : fail(reply.code, reply.message);
+                  });
+  }
+
+  void fail(KvCode code, const char* message) {
+    finish({code, *message != '\0' ? message : usual_message(code)});
+  }
+
+  void finish(const KeyspaceReply& reply) {
+    done_(reply);
+    delete this;
+  }
+
+  Router* const router_;
+  KeyspaceCall call_;
+  const KeyspaceDone done_;
+  const KeyspaceCommandHead head_;
+  const OperationKind kind_;
+  ResultMemory memory_;
+};
+
+}  // namespace
+
+void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done) {
+  const KvCode code = router->refusal();
+  const bool has_priority =
+      keyspace_command_head(call.command.view()).verb == KvVersionedVerb::keep_alive;
+  if (code == KvCode::ok || (code == KvCode::busy && has_priority)) {
+    return (new KeyspaceJob(router, std::move(call), std::move(done)))->start();
+  }
+  router->calls()->soon([code, done = std::move(done)] { done({code, usual_message(code)}); });
+}
+
+Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number) {
+  KvVersionedOperation operation{};
+  operation.verb = verb;
+  operation.number = number;
+  return encode_keyspace_command(root, {&operation, 1});
+}
+
+// The records of the history are larger than the key and the value.
+const char* keyspace_size_problem(const Router& router, std::string_view root,
+                                  const KvVersionedOperation& operation) {
+  constexpr uint64_t kKeyMarginBytes = 32;
+  constexpr uint64_t kValueMarginBytes = 64;
+  const auto fits = [&](ByteView key) {
+    const auto zeros = static_cast<uint64_t>(std::ranges::count(text_of(key), '\0'));
+    return 2 * root.size() + key.size + zeros + kKeyMarginBytes <= router.max_key_bytes();
+  };
+  if (!fits(operation.key) || !fits(operation.end)) return "a key exceeds limits.key";
+  const bool value_fits = operation.value.size <= kMaxVersionedValueBytes &&
+                          operation.value.size + kValueMarginBytes <= router.max_value_bytes();
+  return value_fits ? nullptr : "a value exceeds 4 MiB or limits.value";
+}
+
+}  // namespace grey::kv

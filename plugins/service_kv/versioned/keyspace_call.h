@@ -1,0 +1,39 @@
+// Carries one command to a keyspace's shard and returns its reply. It waits for the feature level
+// and for the memory of a read's result.
+#ifndef GREY_SERVICE_KV_VERSIONED_KEYSPACE_CALL_H_
+#define GREY_SERVICE_KV_VERSIONED_KEYSPACE_CALL_H_
+
+#include <functional>
+#include <string_view>
+
+#include "request/router.h"
+#include "shard/versioned/keyspace_command.h"
+#include "shard/versioned/keyspace_reply.h"
+
+namespace grey::kv {
+
+struct KeyspaceCall {
+  Buffer command;
+  uint64_t deadline_ns = 0;
+  KvConsistency consistency = KvConsistency::linearizable;  // of a read
+  bool creates_keyspace = false;                            // if it is missing
+  Ref<MemoryAccount> account = {};                          // null: the loop's
+  uint32_t group = 0;                                       // only of a command without a root
+};
+
+// The reply has a message unless its code is `ok`.
+using KeyspaceDone = std::function<void(const KeyspaceReply&)>;
+
+// On the router's loop. Calls `done` once, later.
+void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done);
+
+// A command of one operation without keys.
+Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number = 0);
+
+// Why a key or a value is too large for a keyspace, or null.
+const char* keyspace_size_problem(const Router& router, std::string_view root,
+                                  const KvVersionedOperation& operation);
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_VERSIONED_KEYSPACE_CALL_H_
