@@ -24,7 +24,9 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc
   sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc
   combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc
-  split/repeated_writes.cc split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc)
+  split/repeated_writes.cc split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc
+  keyspace/keyspace_call.cc keyspace/keyspace_model.cc keyspace/keyspace_truth.cc keyspace/keyspace_watcher.cc
+  keyspace/keyspace_workload.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
@@ -173,7 +175,7 @@ grey_add_sim_test(sim_smoke_watch greysim_mutants --seeds 1..30 --nodes both --t
 
 function(grey_add_combined_mutant_test name expected)
   grey_add_mutant_test(${name}
-    --seeds 1..500 --nodes both --target kv --clients combined --expect ${expected})
+    --seeds 1..500 --nodes both --target kv --clients combined --expect ${expected} ${ARGN})
   grey_test_needs(sim_finds_${name} api_resp)
 endfunction()
 grey_add_combined_mutant_test(merges_watched_writes "hidden from watchers")
@@ -187,8 +189,13 @@ grey_add_combined_mutant_test(trims_unstored_point "restore point has a gap")
 grey_add_combined_mutant_test(accepts_broken_hold "not of one instant")
 grey_add_combined_mutant_test(probe_ignores_writes "restore point misses a change")
 grey_add_combined_mutant_test(recalls_no_results "returns no sum")
+grey_add_combined_mutant_test(keyspace_lacks_old_versions "the model has another result")
+grey_add_combined_mutant_test(keyspace_hides_own_writes "the model has another result")
+grey_add_combined_mutant_test(keyspace_expires_silently "miscounts its keys")
+grey_add_combined_mutant_test(keyspace_ignores_recovery "uses the revision" --scenario recovery)
+grey_add_combined_mutant_test(keyspace_split_drops_history "keyspace" --splits always)
 grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target kv --clients combined
-  --require-mark "sim: combined:" --require-mark "sim: loops:")
+  --require-mark "sim: combined:" --require-mark "sim: loops:" --require-mark "keyspace: a")
 grey_test_needs(sim_smoke_combined api_resp)
 
 # The arguments after `clients` are the violations that count as finding the bug.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "grey/common/keyspace_names.h"
 #include "grey/glue/mark.h"
 #include "layout/slots.h"
 #include "shard/key_claims.h"
@@ -36,6 +37,18 @@ bool ChangeObserver::has_locks() const {
   return std::ranges::any_of(cluster_->map().live(), [this](uint32_t group) {
     return replay_of(group) && !replay_of(group)->txns().locks.empty();
   });
+}
+
+uint64_t ChangeObserver::keyspace_bytes() const {
+  uint64_t bytes = 0;
+  for (const uint32_t group : cluster_->map().live()) {
+    if (!replay_of(group)) continue;
+    for (const auto& [key, record] : replay_of(group)->records()) {
+      if (key.front() != kv::kDataPrefix || !is_keyspace_key(key.substr(1))) continue;
+      bytes += key.size() - 1 + key_record_of(view_of(record)).value_or(KeyRecord{}).value.size();
+    }
+  }
+  return bytes;
 }
 
 uint64_t ChangeObserver::watched_since(const std::string& key) const {
@@ -76,6 +89,7 @@ void ChangeObserver::end_data_loss() {
     for (const auto& [engine_key, bytes] : replay_of(group)->records()) {
       const auto record = key_record_of(view_of(bytes));
       if (engine_key.front() != kv::kDataPrefix || !record) continue;
+      if (is_keyspace_key(engine_key.substr(1))) continue;
       const WatchEvent put{KvEventType::put, engine_key.substr(1), record->revision, record->value,
                            record->lease};
       const auto known = latest.extract(put.key);
@@ -120,7 +134,7 @@ void ChangeObserver::applying(uint32_t shard, const CommittedEntry& entry) {
   splits_.applied(group, entry, effect, replay);
   leases_.insert(effect.leases.begin(), effect.leases.end());
   record(shard, entry, effect);
-  if (on_entry) on_entry(shard, entry, effect, replay);
+  for (const auto& observer : on_entry) observer(shard, entry, effect, replay);
 }
 
 void ChangeObserver::record(uint32_t shard, const CommittedEntry& entry,
@@ -139,6 +153,7 @@ void ChangeObserver::record(uint32_t shard, const CommittedEntry& entry,
   const bool resolves = kv::has_type(command, kv::CommandType::resolve);
   const bool swept = kv::has_type(command, kv::CommandType::sweep);
   for (const KeyUpdate& update : effect.updates) {
+    if (is_keyspace_key(update.key)) continue;
     const Prepared& source = resolves ? prepared_[update.key] : current;
     const WatchEvent event{.key = update.key, .revision = effect.revision};
     append_events(update, swept, source.time,

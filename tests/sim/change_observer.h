@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "change_log.h"
 #include "shard_replay.h"
@@ -25,6 +26,8 @@ class ChangeObserver {
   // See ShardReplay::has_leases().
   bool has_leases() const;
   bool has_locks() const;
+  // What the records of versioned keyspaces count for in quotas. The log leaves them out.
+  uint64_t keyspace_bytes() const;
   // See ShardReplay::watched_since().
   uint64_t watched_since(const std::string& key) const;
   // Whether the group's revisions are from after a recovery, its own or an ancestor's.
@@ -41,8 +44,9 @@ class ChangeObserver {
 
   // Optional. Called for each write to a user's key. `swept`: no client asked for it.
   std::function<void(const KeyUpdate&, bool swept)> on_update;
-  // Optional. Called after each entry.
-  std::function<void(uint32_t shard, const CommittedEntry&, const EntryEffect&, const ShardReplay&)>
+  // Called after each entry.
+  std::vector<std::function<void(uint32_t shard, const CommittedEntry&, const EntryEffect&,
+                                 const ShardReplay&)>>
       on_entry;
 
  private:

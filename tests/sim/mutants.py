@@ -156,6 +156,14 @@ SERVICE_MUTANTS = {
         "watch/watch_split.cc", "cursor_of(lag.shard).position >= seal_of(lag.shard)", "BUG || OLD"),
     "split_forgets_areas": (
         "shard/split_load.cc", "context.history->adopt(", "if (BUG) tables.history.areas.clear(); OLD"),
+    "keyspace_lacks_old_versions": (
+        "shard/versioned/range_walk.cc", "edits[change->first] = version;", "if (!BUG) OLD"),
+    "keyspace_hides_own_writes": ("shard/versioned/keyspace_txn.cc", "if (!written)", "if (BUG || !written)"),
+    "keyspace_expires_silently": (
+        "shard/versioned/keyspace_expiry.cc", "phase == KeyspacePhase::missing", "BUG || OLD"),
+    "keyspace_ignores_recovery": ("shard/applied_txns.cc", "revision <= table_.intact_since", "BUG || OLD"),
+    "keyspace_split_drops_history": (
+        "shard/inheritance.cc", "kind == kOldVersionKind || kind == kChangeLogKind", "!BUG && (OLD)"),
 }
 MUTANTS = {name: (f"{directory}/{file}", old, replacement)
            for directory, mutants in (("plugins/consensus_raft", RAFT_MUTANTS), ("kernel/peers", PEER_MUTANTS),

@@ -15,13 +15,19 @@ namespace {
 constexpr uint32_t kReplayPartition = 1;
 constexpr std::string_view kLeaseRecords{"\0\x50", 2};  // see docs/formats/leases.md
 
-// A machine that starts empty, on an engine that responds at once, never needs its loop.
+// A machine that starts empty, on an engine that responds at once, needs its loop only for scans.
 class IdleLoop final : public testkit::Service<Loop> {
  public:
+  void run_tasks() {
+    while (!tasks_.empty()) {
+      for (Task* task : std::exchange(tasks_, {})) task->run();
+    }
+  }
+
   uint32_t index() noexcept override { return 0; }
   bool is_current() noexcept override { return true; }
   uint64_t now_ns() noexcept override { return 0; }
-  void post(Task*) noexcept override { std::abort(); }
+  void post(Task* task) noexcept override { tasks_.push_back(task); }
   void defer(TurnPhase, Task*) noexcept override { std::abort(); }
   Timer* make_timer(Task*) noexcept override { return &timer_; }
 
@@ -32,6 +38,7 @@ class IdleLoop final : public testkit::Service<Loop> {
   };
 
   IdleTimer timer_;
+  std::vector<Task*> tasks_;
 };
 
 }  // namespace
@@ -42,7 +49,7 @@ std::optional<KeyRecord> key_record_of(ByteView bytes) {
   return KeyRecord{record.revision, record.expires_ms, record.lease, string_of(record.value)};
 }
 
-class ShardReplay::Replica final : private kv::MachineObserver {
+class ShardReplay::Replica final : private kv::MachineObserver, private Completion {
  public:
   explicit Replica(bool is_child) {
     if (is_child) machine_.set_child();
@@ -53,7 +60,8 @@ class ShardReplay::Replica final : private kv::MachineObserver {
 
   EntryEffect apply(const CommittedEntry& entry) {
     effect_.was_refused = machine_.is_sealed() || !machine_.is_complete();
-    effect_.status = machine_.apply(&entry, 1, nullptr);
+    effect_.status = machine_.apply(&entry, 1, this);
+    loop_.run_tasks();
     if (kv::has_type(view_of(entry.payload), kv::CommandType::split)) effect_.updates.clear();
     for (KeyUpdate& update : effect_.updates) update.time = time();
     effect_.revision = machine_.position();
@@ -83,6 +91,7 @@ class ShardReplay::Replica final : private kv::MachineObserver {
     }
   }
 
+  void complete(Status status) noexcept override { effect_.status = status; }
   void machine_changed() noexcept override {}
   void machine_applied(uint64_t) noexcept override {}
   void machine_failed(Status) noexcept override {}  // apply() reports it too

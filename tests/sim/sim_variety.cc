@@ -192,6 +192,7 @@ std::map<std::string, std::string> service_options(const SimOptions& options) {
   if (!options.varies_plugins) return {};
   const uint64_t seed = options.seed;
   return {{"session_retention", has(seed, 10, 50) ? "25s" : "180s"},
+          {"keyspace_retention", has(seed, 62, 30) ? "3s" : "1h"},
           {"watch_history", has_small_history(seed) ? "96KiB" : "256MiB"},
           {"watch_retention", std::to_string(watch_retention_ms(seed)) + "ms"}};
 }

@@ -43,7 +43,7 @@ bool has_watch_clients(const SimOptions& options);
 // Whether they set the pace, in a short run.
 bool has_dense_watches(const SimOptions& options);
 // What a seed of `--clients combined` may add to them.
-enum class Feature { redis, transactions, tokens, quotas, backups, retries };
+enum class Feature { redis, transactions, tokens, quotas, backups, retries, keyspaces };
 bool combines(const SimOptions& options, Feature feature);
 bool splits_shards(const SimOptions& options);
 // For how long a run with dense watches has only the faults that are aimed at splits. The others

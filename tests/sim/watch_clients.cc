@@ -41,6 +41,11 @@ WatchClients::WatchClients(SimCluster* cluster, ChangeObserver* truth)
   if (combines(cluster->options(), Feature::quotas)) quotas_.emplace(cluster);
   if (combines(cluster->options(), Feature::backups)) backups_.emplace(cluster, truth_);
   if (combines(cluster->options(), Feature::retries)) retries_.emplace(cluster, &sender_);
+  if (combines(cluster->options(), Feature::keyspaces)) {
+    // The name decides the shard, and the side of each split.
+    for (const char* name : {"a", "b"})
+      keyspaces_.emplace_back(cluster, truth_, name + std::to_string(random_.below(100)));
+  }
 }
 
 void WatchClients::start() {
@@ -52,6 +57,10 @@ void WatchClients::start() {
   if (quotas_) quotas_->start();
   if (backups_) backups_->start();
   if (retries_) repeat(random_.between(60'000, 200'000), [this] { retries_->step(); });
+  for (KeyspaceWorkload& keyspace : keyspaces_) {
+    keyspace.start();
+    repeat(random_.between(40'000, 160'000), [&keyspace] { keyspace.step(); });
+  }
   for (WatchClient& watcher : watchers_) watcher.start();
   for (LockContender& contender : contenders_) contender.start();
 }
@@ -70,6 +79,7 @@ void WatchClients::stop() {
   if (tokens_) tokens_->stop();
   if (quotas_) quotas_->stop();
   if (backups_) backups_->stop();
+  for (KeyspaceWorkload& keyspace : keyspaces_) keyspace.stop();
   for (WatchClient& watcher : watchers_) watcher.settle_down();
   for (LockContender& contender : contenders_) contender.stop();
 }
@@ -150,9 +160,15 @@ std::string WatchClients::wind_up() {
   }
   // A late resolve may still complete the history.
   if (std::string wrong = redis_ ? redis_->check() : ""; !wrong.empty()) return wrong;
-  if (std::string wrong = quotas_ ? quotas_->wind_up(*store_) : ""; !wrong.empty()) return wrong;
+  for (const KeyspaceWorkload& keyspace : keyspaces_) {
+    if (std::string wrong = keyspace.wind_up(); !wrong.empty()) return wrong;
+  }
+  if (std::string wrong = quotas_ ? quotas_->wind_up(*store_, truth_->keyspace_bytes()) : "";
+      !wrong.empty())
+    return wrong;
   if (std::string wrong = backups_ ? backups_->wind_up() : ""; !wrong.empty()) return wrong;
   if (std::string wrong = retries_ ? retries_->check() : ""; !wrong.empty()) return wrong;
+  for (KeyspaceWorkload& keyspace : keyspaces_) keyspace.finish();
   for (WatchClient& watcher : watchers_) watcher.finish();
   return "";
 }

@@ -14,6 +14,7 @@
 #include "combined/redis_workload.h"
 #include "combined/retry_workload.h"
 #include "combined/token_operator.h"
+#include "keyspace/keyspace_workload.h"
 #include "lock_contender.h"
 #include "watch_client.h"
 
@@ -55,6 +56,7 @@ class WatchClients {
   std::optional<QuotaOperator> quotas_;
   std::optional<BackupAgent> backups_;
   std::optional<RetryWorkload> retries_;
+  std::deque<KeyspaceWorkload> keyspaces_;
   std::deque<WatchClient> watchers_;
   std::deque<LockContender> contenders_;
   std::map<std::string, uint64_t> fences_;  // the highest token written, by key

@@ -8,8 +8,9 @@
 namespace grey::sim {
 
 CutRecorder::CutRecorder(SimCluster* cluster, ChangeObserver* truth) : cluster_(cluster) {
-  truth->on_entry = [this](uint32_t shard, const CommittedEntry& entry, const EntryEffect& effect,
-                           const ShardReplay& replay) { applied(shard, entry, effect, replay); };
+  truth->on_entry.emplace_back(
+      [this](uint32_t shard, const CommittedEntry& entry, const EntryEffect& effect,
+             const ShardReplay& replay) { applied(shard, entry, effect, replay); });
   cluster->observe_reuse([this](uint32_t group) { unchanged_.erase(group); });
 }
 

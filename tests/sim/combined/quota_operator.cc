@@ -53,23 +53,24 @@ void QuotaOperator::act(const std::string& action, const std::string& arguments,
       [respond](uint32_t status, const std::string& body) { respond(status == 200 ? body : ""); });
 }
 
-std::string QuotaOperator::wind_up(const StoreContent& store) {
+std::string QuotaOperator::wind_up(const StoreContent& store, uint64_t keyspace_bytes) {
   if (agreements_ >= kQuotaAgreements) return "";
   if (!std::exchange(is_listing_, true)) {
-    act("quotas/list", "{}", [this, store](const std::string& list) {
+    act("quotas/list", "{}", [this, store, keyspace_bytes](const std::string& list) {
       is_listing_ = false;
-      if (!list.empty()) compare(list, store);
+      if (!list.empty()) compare(list, store, keyspace_bytes);
     });
   }
   return difference_;
 }
 
-void QuotaOperator::compare(const std::string& list, const StoreContent& store) {
+void QuotaOperator::compare(const std::string& list, const StoreContent& store,
+                            uint64_t keyspace_bytes) {
   ++agreements_;
   const boost::json::value document = boost::json::parse(list);
   for (const boost::json::value& quota : document.at("quotas").as_array()) {
     const std::string prefix(quota.at("prefix").as_string());
-    uint64_t bytes = 0;
+    uint64_t bytes = prefix.empty() ? keyspace_bytes : 0;
     for (const auto& [key, put] : store) {
       if (key.starts_with(prefix)) bytes += key.size() + put.value.size();
     }

@@ -19,13 +19,13 @@ class QuotaOperator {
   void stop() { stopped_ = true; }
   // After stop(), compares the usage that a random node reports with `store`. Returns what differs,
   // or "" once several comparisons in a row have agreed.
-  std::string wind_up(const StoreContent& store);
+  std::string wind_up(const StoreContent& store, uint64_t keyspace_bytes);
 
  private:
   // `done` gets the body, or "" after a failure.
   void act(const std::string& action, const std::string& arguments,
            const std::function<void(const std::string&)>& done);
-  void compare(const std::string& list, const StoreContent& store);
+  void compare(const std::string& list, const StoreContent& store, uint64_t keyspace_bytes);
 
   SimCluster* cluster_;
   testkit::SimRandom random_;

@@ -1,0 +1,47 @@
+#include "keyspace/keyspace_truth.h"
+
+#include <algorithm>
+
+#include "grey/glue/mark.h"
+#include "shard/versioned/keyspace_keys.h"
+#include "shard/versioned/keyspace_records.h"
+
+namespace grey::sim {
+
+KeyspaceTruth::KeyspaceTruth(SimCluster* cluster, ChangeObserver* observer, const std::string& name)
+    : cluster_(cluster), name_(name), root_(kv::data_record_key(keyspace_root(name))) {
+  observer->on_entry.emplace_back([this](uint32_t, const CommittedEntry&, const EntryEffect&,
+                                         const ShardReplay& replay) { applied(replay); });
+}
+
+void KeyspaceTruth::applied(const ShardReplay& replay) {
+  const auto& records = replay.records();
+  const auto root = records.find(root_);
+  if (root == records.end() || !replay.is_complete() || replay.is_sealed()) return;
+  kv::KeyspaceState state;
+  if (!kv::decode_keyspace_state(root->second, replay.txns().intact_since, &state)) {
+    return cluster_->fail("the state of the keyspace " + name_ + " is malformed");
+  }
+  const int64_t revision = state.status.revision;
+  compacted_ = std::max({compacted_, state.status.compacted, static_cast<int64_t>(state.id)});
+  ModelKeys keys;
+  const std::string prefix = root_ + kv::kKeyMark;
+  for (auto each = records.lower_bound(prefix);
+       each != records.end() && each->first.starts_with(prefix); ++each) {
+    kv::Version version;
+    if (!kv::decode_version(each->second, &version)) return cluster_->fail("a malformed version");
+    const ModelItem& item = keys[each->first.substr(prefix.size())] = model_item_of(version.item);
+    if (written_.emplace(item.value, item.mod_revision).first->second != item.mod_revision) {
+      cluster_->fail("the keyspace " + name_ + " has written " + item.value + " twice");
+    }
+  }
+  if (latest() != 0 && revision > latest() + 1) GREY_MARK("sim: keyspace: the revision jumps");
+  if (keys.size() != state.status.keys)
+    cluster_->fail("the keyspace " + name_ + " miscounts its keys");
+  if (history_.try_emplace(revision, keys).first->second != keys) {
+    cluster_->fail("the keyspace " + name_ + " uses the revision " + std::to_string(revision) +
+                   " twice");
+  }
+}
+
+}  // namespace grey::sim

@@ -1,0 +1,39 @@
+// Derives from the shards' committed entries which keys a keyspace had at each revision. It reads
+// only current keys, never old versions or the change log.
+#ifndef GREY_TESTS_SIM_KEYSPACE_KEYSPACE_TRUTH_H_
+#define GREY_TESTS_SIM_KEYSPACE_KEYSPACE_TRUTH_H_
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "change_observer.h"
+#include "keyspace/keyspace_model.h"
+
+namespace grey::sim {
+
+// The run fails if a revision is used twice, also across a recovery, or a value is written twice.
+class KeyspaceTruth {
+ public:
+  KeyspaceTruth(SimCluster* cluster, ChangeObserver* observer, const std::string& name);
+
+  const std::string& name() const { return name_; }
+  const ModelHistory& history() const { return history_; }
+  int64_t latest() const { return history_.empty() ? 0 : history_.rbegin()->first; }
+  int64_t compacted() const { return compacted_; }
+  bool was_written(const std::string& value) const { return written_.contains(value); }
+
+ private:
+  void applied(const ShardReplay& replay);
+
+  SimCluster* cluster_;
+  const std::string name_;
+  const std::string root_;  // as an engine key
+  ModelHistory history_;
+  int64_t compacted_ = 0;
+  std::map<std::string, int64_t> written_;  // the revision of each value
+};
+
+}  // namespace grey::sim
+
+#endif  // GREY_TESTS_SIM_KEYSPACE_KEYSPACE_TRUTH_H_
