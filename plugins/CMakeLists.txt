@@ -1,6 +1,6 @@
 # One folder, one shared object. The folders know nothing of each other.
 foreach(plugin transport_tcp transport_tls consensus_raft storage_lmdb storage_memory storage_rocksdb
-               membership_swim metrics_prometheus service_kv api_http api_resp)
+               membership_swim metrics_prometheus service_kv api_http api_resp api_etcd)
   add_subdirectory(${plugin})
   add_dependencies(product ${plugin})
 endforeach()

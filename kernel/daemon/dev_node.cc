@@ -1,5 +1,7 @@
 #include "daemon/dev_node.h"
 
+#include <netinet/in.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -19,6 +21,7 @@ constexpr int kDevRaftPort = 9080;
 constexpr int kDevGossipPort = 7946;
 constexpr int kDevMetricsPort = 10080;
 constexpr int kDevRedisPort = 6379;
+constexpr int kDevEtcdPort = 2379;
 
 // The shard count stays at its default, so a cross-shard transaction fails here as it would in
 // production. Variables are expanded after parsing, so the path needs no YAML escaping.
@@ -32,14 +35,30 @@ network:
   gossip_addr: ${GOSSIP}
   metrics_addr: ${METRICS}
   advertise_host: 127.0.0.1
+log:
+  level: warning
 plugins:
-  api: [http, resp]
   options:
     resp:
       address: ${REDIS}
-log:
-  level: warning
 )";
+constexpr char kDevApis[] = "  api: [http, resp]\n";
+constexpr char kDevApisWithEtcd[] =
+    "    etcd:\n      address: ${ETCD}\n  api: [http, resp, etcd]\n";
+
+bool is_loopback_port_free(int port) {
+  const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (socket < 0) return false;
+  const int reuse = 1;  // as the listener does
+  ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(static_cast<uint16_t>(port));
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  const bool is_free = ::bind(socket, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0;
+  ::close(socket);
+  return is_free;
+}
 
 // Why `path` cannot become the data directory, or "".
 std::string unusable_because(const std::string& path) {
@@ -77,7 +96,10 @@ std::unique_ptr<DevNode> DevNode::create(const std::string& data_dir, uint16_t p
 }
 
 DevNode::DevNode(std::string data_dir, bool temporary, uint16_t port_offset)
-    : data_dir_(std::move(data_dir)), temporary_(temporary), port_offset_(port_offset) {}
+    : data_dir_(std::move(data_dir)),
+      temporary_(temporary),
+      port_offset_(port_offset),
+      serves_etcd_(is_loopback_port_free(kDevEtcdPort + port_offset)) {}
 
 DevNode::~DevNode() {
   if (!temporary_) return;
@@ -93,9 +115,11 @@ ConfigResult DevNode::config(ConfigOptions options) const {
                                                         {"RAFT", address(kDevRaftPort)},
                                                         {"GOSSIP", address(kDevGossipPort)},
                                                         {"METRICS", address(kDevMetricsPort)},
-                                                        {"REDIS", address(kDevRedisPort)}};
+                                                        {"REDIS", address(kDevRedisPort)},
+                                                        {"ETCD", address(kDevEtcdPort)}};
   options.environment = [&variables](const std::string& name) { return variables.at(name); };
-  ConfigResult result = parse_config(kDevConfig, "--dev", options);
+  const std::string text = std::string(kDevConfig) + (serves_etcd_ ? kDevApisWithEtcd : kDevApis);
+  ConfigResult result = parse_config(text, "--dev", options);
   if (result.config) {
     // Errors must not cite lines of a text that the user cannot see.
     for (auto& [key, mark] : result.config->source.given) mark = {};
@@ -110,6 +134,10 @@ std::string DevNode::banner() const {
        << "  HTTP     " << http << "\n"
        << "  Console  " << http << "/ui/\n"
        << "  Redis    " << address(kDevRedisPort) << "\n"
+       << "  etcd     "
+       << (serves_etcd_ ? address(kDevEtcdPort)
+                        : "off, because port " + port(kDevEtcdPort) + " is in use")
+       << "\n"
        << "  Metrics  http://" << address(kDevMetricsPort) << "/metrics\n"
        << "  Data     " << data_dir_
        << (temporary_ ? " (deleted on shutdown; use --data-dir to keep data)" : "") << "\n\n"

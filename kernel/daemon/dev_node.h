@@ -32,6 +32,7 @@ class DevNode {
   const std::string data_dir_;
   const bool temporary_;
   const uint16_t port_offset_;
+  const bool serves_etcd_;  // a developer's machine often runs etcd itself
 };
 
 }  // namespace greyd

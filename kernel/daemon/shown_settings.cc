@@ -11,7 +11,7 @@ namespace greyd {
 namespace {
 
 // Free text of the shipped plugins that is known to be harmless.
-constexpr std::array<std::string_view, 2> kPublicTextOptions = {"http.hosts",
+constexpr std::array<std::string_view, 3> kPublicTextOptions = {"etcd.keyspaces", "http.hosts",
                                                                 "resp.notify_keyspace_events"};
 constexpr std::array<std::string_view, 11> kSecretWords = {
     "credential", "key",  "pass",   "passphrase", "passwd", "password",

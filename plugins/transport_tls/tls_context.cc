@@ -11,6 +11,7 @@ namespace {
 // Application protocols as TLS writes them: each behind its length (RFC 7301).
 constexpr std::string_view kPeerProtocol = "\x0bgrey-peer/1";
 constexpr std::string_view kClientProtocol = "\x08http/1.1";
+constexpr std::string_view kGrpcProtocols = "\x02h2\x08http/1.1";
 
 // With these and nothing else an old key does not open what was recorded (forward secrecy).
 constexpr char kCiphers[] = "ECDHE+AESGCM:ECDHE+CHACHA20";
@@ -24,8 +25,10 @@ const uint8_t* bytes_of(std::string_view text) {
 // off as a node's, nor the other way round.
 int choose_protocol(SSL*, const uint8_t** out, uint8_t* out_size, const uint8_t* offered,
                     unsigned int size, void* context) {
-  const bool is_peer = static_cast<TlsContext*>(context)->policy().is_peer;
-  const std::string_view own = is_peer ? kPeerProtocol : kClientProtocol;
+  const TlsPolicy& policy = static_cast<TlsContext*>(context)->policy();
+  const std::string_view own = policy.is_peer        ? kPeerProtocol
+                               : policy.offers_http2 ? kGrpcProtocols
+                                                     : kClientProtocol;
   uint8_t* chosen = nullptr;
   const int found = SSL_select_next_proto(&chosen, out_size, bytes_of(own),
                                           static_cast<unsigned int>(own.size()), offered, size);

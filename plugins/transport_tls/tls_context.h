@@ -23,6 +23,7 @@ struct TlsPolicy {
   bool shows_certificate = true;  // a server always does
   // Between nodes: the newest protocol only, and an application protocol that no client speaks.
   bool is_peer = false;
+  bool offers_http2 = false;      // to clients, beside HTTP/1.1
   uint64_t expired_grace_ms = 0;  // of the other side's certificate
 };
 

@@ -75,6 +75,7 @@ void TlsListener::on_accept(Stream* stream) noexcept {
   const auto all = transport_->rules();
   const PortRules& rules = purpose_ == "peer"      ? all->peer
                            : purpose_ == "metrics" ? all->metrics
+                           : purpose_ == "grpc"    ? all->grpc
                                                    : all->api;
   transport_->newcomers(stream->loop())
       ->greet(Ref<Stream>::adopt(stream), rules, kHandshakeNs,

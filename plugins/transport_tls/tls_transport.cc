@@ -70,6 +70,7 @@ void TlsTransport::use(std::shared_ptr<const Credentials> credentials) {
 
   auto rules = std::make_shared<Rules>();
   rules->api = {context({.verify = clients}), plaintext, counted};
+  rules->grpc = {context({.verify = clients, .offers_http2 = true}), plaintext, counted};
   rules->metrics = {
       context({}), says("security.tls.metrics", "require") ? Plaintext::refuse : Plaintext::accept};
   rules->peer = {context({.verify = dialler, .is_peer = true, .expired_grace_ms = grace_ms}),

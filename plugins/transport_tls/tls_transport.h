@@ -18,6 +18,7 @@ namespace grey::tls {
 struct Rules {
   PortRules peer;
   PortRules api;  // and whatever else clients use
+  PortRules grpc;
   PortRules metrics;
   PortRules dialled_peer;
   PortRules dialled_plain_peer;

@@ -1,0 +1,19 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(api_etcd LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED COMPONENTS common)
+endif()
+
+find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
+find_path(PROTOZERO_INCLUDE_DIR protozero/pbf_reader.hpp REQUIRED)
+
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
+  calls/*.cc http/*.cc wire/*.cc)
+set(tests ${sources})
+list(FILTER tests INCLUDE REGEX "_test\\.cc$")
+list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
+grey_add_plugin(api_etcd ENTRY plugin.cc SOURCES endpoint.cc etcd_api.cc member_directory.cc ${sources}
+  LIBRARIES Boost::headers Boost::json PkgConfig::NGHTTP2 grey::common)
+target_include_directories(api_etcd_objects SYSTEM PUBLIC ${PROTOZERO_INCLUDE_DIR})

@@ -1,0 +1,85 @@
+#include "calls/rpc_call.h"
+
+#include <utility>
+
+namespace grey::etcd {
+
+// Deletes itself.
+struct RpcCall::Request final : KvVersionedDone {
+  void done(const KvVersionedResponse* response) noexcept override {
+    const std::unique_ptr<Request> self(this);
+    --call->setting_.load->requests;
+    if (call->is_open()) responded(*response);
+  }
+
+  std::shared_ptr<RpcCall> call;
+  Responded responded;
+  MemoryHold memory;  // for the service's copies
+};
+
+void RpcCall::close() {
+  if (std::exchange(channel_, nullptr)) closed();
+}
+
+uint32_t RpcCall::keyspace_flags() const {
+  return endpoint().keyspace == kDefaultKeyspace ? uint32_t{kKvCreateKeyspace} : 0;
+}
+
+void RpcCall::submit(std::span<const KvVersionedOperation> operations, KvConsistency consistency,
+                     Responded done) {
+  constexpr uint64_t kUnchargedBytes = 1 << 10;
+  auto* pending = new Request;
+  pending->call = shared_from_this();
+  pending->responded = std::move(done);
+  uint64_t bytes = 0;
+  for (const KvVersionedOperation& each : operations) {
+    bytes += sizeof(each) + each.key.size + each.end.size + each.value.size;
+  }
+  if (bytes > kUnchargedBytes) {
+    pending->memory.open(setting_.load->memory.get());
+    pending->memory.resize(kCopiesOfRequest * bytes);
+  }
+  ++setting_.load->requests;
+  const KvVersionedRequest request{sizeof(request),
+                                   keyspace_flags(),
+                                   view_of(endpoint().keyspace),
+                                   operations.data(),
+                                   static_cast<uint32_t>(operations.size()),
+                                   consistency,
+                                   setting_.loop->now_ns() + setting_.timeout_ns};
+  setting_.caller.keyspaces->submit(setting_.loop, &request, pending);
+}
+
+void RpcCall::send(std::string message) {
+  if (channel_) channel_->send(std::move(message));
+}
+
+void RpcCall::finish(const RpcStatus& status) {
+  if (channel_) channel_->finish(status);
+}
+
+void UnaryCall::received(std::string_view message) {
+  if (!std::exchange(has_request_, true)) serve(message);
+}
+
+void UnaryCall::input_ended() {
+  if (!has_request_) finish({GrpcCode::internal, "the call has no request message"});
+}
+
+KvVersionedOperation operation_of(KvVersionedVerb verb, int64_t lease) {
+  KvVersionedOperation operation{};
+  operation.verb = verb;
+  operation.lease = lease;
+  return operation;
+}
+
+void write_item(const KvVersionedItem& item, MessageWriter<Message::key_value>* out) {
+  out->bytes("key", text_of(item.key));
+  out->integer("create_revision", item.create_revision);
+  out->integer("mod_revision", item.mod_revision);
+  out->integer("version", item.version);
+  out->bytes("value", text_of(item.value));
+  out->integer("lease", item.lease);
+}
+
+}  // namespace grey::etcd

@@ -1,0 +1,294 @@
+#include "calls/watch_call.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "grey/common/client_identity.h"
+#include "grey/kv_watch.h"
+
+namespace grey::etcd {
+
+namespace {
+
+constexpr int64_t kNoWatchId = -1;
+constexpr uint64_t kMaxQueuedRequestBytes = 1 << 20;
+constexpr uint64_t kQueuedRequestOverheadBytes = 64;
+// etcd's default request limit, which its clients are sure to accept.
+constexpr uint64_t kFragmentBytes = 3 << 19;
+constexpr uint64_t kEventOverheadBytes = 128;
+constexpr uint64_t kProgressRetryNs = 2'000'000;
+constexpr uint64_t kProgressPatienceNs = 2'000'000'000;
+// An idle leader responds every second, and etcd waits for three election timeouts.
+constexpr uint64_t kLeaderlessMs = 4000;
+
+uint64_t event_bytes(const KvVersionedEvent& event) {
+  return kEventOverheadBytes + 2 * event.item.key.size + event.item.value.size +
+         event.previous.value.size;
+}
+
+void write_event(const KvVersionedEvent& event, MessageWriter<Message::watch_response>* response) {
+  MessageWriter<Message::event> out(response, "events");
+  out.integer("type", event.item.version == 0);
+  {
+    MessageWriter<Message::key_value> kv(&out, "kv");
+    write_item(event.item, &kv);
+  }
+  if (event.previous.version == 0) return;
+  MessageWriter<Message::key_value> previous(&out, "prev_kv");
+  write_item(event.previous, &previous);
+}
+
+}  // namespace
+
+// The call may finish, and so destroy this, in each callback.
+struct WatchCall::Watcher final : KvVersionedWatcher {
+  void opened(const KvKeyspaceStatus* status) noexcept override {
+    const auto alive = call->shared_from_this();
+    call->opened(this, *status);
+  }
+  bool events(const KvVersionedEvent* events, uint64_t count,
+              const KvKeyspaceStatus* status) noexcept override {
+    const auto alive = call->shared_from_this();
+    return call->deliver(this, {events, count}, *status);
+  }
+  void ended(KvCode code, const char* message, const KvKeyspaceStatus* status) noexcept override {
+    const auto alive = call->shared_from_this();
+    call->ended(this, code, message, *status);
+  }
+
+  WatchCall* call = nullptr;
+  int64_t id = 0;
+  bool is_open = false;
+  bool is_paused = false;
+  bool skips_puts = false;
+  bool skips_deletes = false;
+  bool fragments = false;
+  bool notifies = false;
+  uint64_t sent_ns = 0;
+  Ref<KvVersionedWatch> watch;
+};
+
+WatchCall::WatchCall(CallSetting setting, RpcChannel* channel)
+    : RpcCall(std::move(setting), channel) {}
+
+WatchCall::~WatchCall() = default;
+
+// The watchers are destroyed with the call, because one of them may be running.
+void WatchCall::closed() {
+  progress_timer_ = {};
+  for (auto& [id, watcher] : watchers_) watcher->watch = {};
+}
+
+template <typename Fill>
+void WatchCall::send_response(int64_t id, int64_t revision, Fill fill) {
+  if (!is_open()) return;
+  std::string message = new_message();
+  Response out(&message);
+  write_header(&out, revision);
+  out.integer("watch_id", id);
+  fill(&out);
+  send(std::move(message));
+}
+
+void WatchCall::received(std::string_view request) {
+  request_bytes_ += request.size() + kQueuedRequestOverheadBytes;
+  if (request_bytes_ > kMaxQueuedRequestBytes) return finish(too_many_requests());
+  requests_.emplace_back(request);
+  serve_requests();
+}
+
+void WatchCall::serve_requests() {
+  while (is_open() && !is_busy_ && !requests_.empty() && !channel()->is_blocked()) {
+    const std::string request = std::move(requests_.front());
+    requests_.pop_front();
+    request_bytes_ -= request.size() + kQueuedRequestOverheadBytes;
+    const MessageView<Message::watch_request> view(request);
+    const MessageView<Message::watch_cancel> cancelled(view.bytes("cancel_request"));
+    if (!view.is_valid() || !cancelled.is_valid()) return finish(malformed_request());
+    if (view.has("create_request")) {
+      create(view.bytes("create_request"));
+    } else if (view.has("cancel_request")) {
+      cancel(cancelled.integer("watch_id"));
+    } else if (view.has("progress_request")) {
+      request_progress();
+    }
+  }
+}
+
+void WatchCall::create(std::string_view request) {
+  constexpr std::string_view kZeroByte{"\0", 1};
+  const MessageView<Message::watch_create> view(request);
+  if (!view.is_valid()) return finish(malformed_request());
+  const std::string_view key = view.bytes("key").empty() ? kZeroByte : view.bytes("key");
+  const std::string_view end = view.bytes("range_end");
+  if (!end.empty() && end != kZeroByte && key >= end)
+    return refuse_watch("mvcc: watcher range is empty");
+  int64_t id = view.integer("watch_id");
+  if (id != 0 && watchers_.contains(id))
+    return refuse_watch("mvcc: duplicate watch ID provided on the WatchStream");
+  if (id == 0) {
+    while (watchers_.contains(next_id_)) ++next_id_;
+    id = next_id_++;
+  }
+  Watcher& watcher = *(watchers_[id] = std::make_unique<Watcher>());
+  watcher.call = this;
+  watcher.id = id;
+  watcher.fragments = view.flag("fragment");
+  watcher.notifies = view.flag("progress_notify");
+  constexpr FieldName<Message::watch_create> kFilters = "filters";
+  visit_fields(Message::watch_create, request, [&](size_t index, const FieldValue& value) {
+    if (index == kFilters.index && value.number == 0) watcher.skips_puts = true;
+    if (index == kFilters.index && value.number == 1) watcher.skips_deletes = true;
+    return true;
+  });
+  const int64_t start = view.integer("start_revision");
+  const KvVersionedWatchRequest watch{
+      sizeof(watch),
+      keyspace_flags() | (view.flag("prev_kv") ? uint32_t{kKvWithItems} : 0),
+      view_of(endpoint().keyspace),
+      view_of(key),
+      view_of(end),
+      start < 0 ? 1 : start,
+      setting().loop->now_ns() + setting().timeout_ns};
+  is_busy_ = true;
+  watcher.watch = Ref<KvVersionedWatch>::adopt(
+      setting().caller.keyspaces->watch(setting().loop, &watch, &watcher));
+}
+
+void WatchCall::refuse_watch(const std::string& reason) {
+  send_response(kNoWatchId, revision_, [&reason](Response* out) {
+    out->integer("created", true);
+    out->integer("canceled", true);
+    out->bytes("cancel_reason", reason);
+  });
+}
+
+void WatchCall::cancel(int64_t id) {
+  if (watchers_.erase(id) == 0) return;
+  send_response(id, revision_, [](Response* out) { out->integer("canceled", true); });
+}
+
+void WatchCall::opened(Watcher* watcher, const KvKeyspaceStatus& status) {
+  watcher->is_open = true;
+  watcher->sent_ns = setting().loop->now_ns();
+  revision_ = std::max(revision_, status.revision);
+  endpoint().raise_term(status.term);
+  send_response(watcher->id, status.revision, [](Response* out) { out->integer("created", true); });
+  is_busy_ = false;
+  serve_requests();
+}
+
+bool WatchCall::deliver(Watcher* watcher, std::span<const KvVersionedEvent> events,
+                        const KvKeyspaceStatus& status) {
+  watcher->is_paused = channel()->is_blocked();
+  if (watcher->is_paused) return false;
+  endpoint().raise_term(status.term);
+  // The header does not claim more than the response holds.
+  const int64_t revision = events.back().item.mod_revision;
+  revision_ = std::max(revision_, revision);
+  std::vector<const KvVersionedEvent*> wanted;
+  for (const KvVersionedEvent& event : events) {
+    if (!(event.item.version == 0 ? watcher->skips_deletes : watcher->skips_puts))
+      wanted.push_back(&event);
+  }
+  for (auto next = wanted.begin(); next != wanted.end() && is_open();) {
+    watcher->sent_ns = setting().loop->now_ns();
+    send_response(watcher->id, revision, [&](Response* out) {
+      uint64_t bytes = 0;
+      do {
+        bytes += event_bytes(**next);
+        write_event(**next, out);
+      } while (++next != wanted.end() &&
+               (!watcher->fragments || bytes + event_bytes(**next) <= kFragmentBytes));
+      out->integer("fragment", next != wanted.end());
+    });
+  }
+  return true;
+}
+
+void WatchCall::ended(Watcher* watcher, KvCode code, const char* message,
+                      const KvKeyspaceStatus& status) {
+  const int64_t id = watcher->id;
+  const bool was_open = watcher->is_open;
+  watchers_.erase(id);
+  // A client that resumed in a new keyspace of the same name would miss the deletion.
+  const bool is_compacted = code == static_cast<KvCode>(kKvCompacted) ||
+                            (was_open && code == static_cast<KvCode>(kKvNoKeyspace));
+  const RpcStatus error = status_of(code, message);
+  // The client opens the stream again, possibly on another node, and resumes its watches.
+  if (!is_compacted && error.code == GrpcCode::unavailable) return finish(error);
+  const char* name = error.code == GrpcCode::permission_denied  ? "PermissionDenied"
+                     : error.code == GrpcCode::unauthenticated  ? "Unauthenticated"
+                     : error.code == GrpcCode::invalid_argument ? "InvalidArgument"
+                                                                : nullptr;
+  const std::string reason =
+      name ? std::string("rpc error: code = ") + name + " desc = " + error.message : message;
+  if (!was_open) {
+    refuse_watch(reason);
+    is_busy_ = false;
+    return serve_requests();
+  }
+  send_response(id, std::max(revision_, status.revision), [&](Response* out) {
+    out->integer("canceled", true);
+    is_compacted ? out->integer("compact_revision", std::max<int64_t>(status.compacted, 1))
+                 : out->bytes("cancel_reason", reason);
+  });
+}
+
+// The response covers every write that was acknowledged before the request.
+void WatchCall::request_progress() {
+  if (watchers_.empty()) return;
+  is_busy_ = true;
+  const KvVersionedOperation read = operation_of(KvVersionedVerb::status);
+  submit({&read, 1}, KvConsistency::linearizable, [this](const KvVersionedResponse& response) {
+    is_busy_ = false;
+    if (response.code == KvCode::ok) {
+      wanted_progress_ = response.status.revision;
+      progress_deadline_ns_ = setting().loop->now_ns() + kProgressPatienceNs;
+      run();
+    }
+    serve_requests();
+  });
+}
+
+// A client resumes all its watches after the revision of this response, so none may be behind it,
+// and none may have had a later event.
+void WatchCall::run() noexcept {
+  const auto alive = shared_from_this();
+  int64_t reached = watchers_.empty() ? 0 : INT64_MAX;
+  for (const auto& [id, watcher] : watchers_)
+    reached = std::min(reached, watcher->watch->progress());
+  if (reached >= std::max(wanted_progress_, revision_) && !channel()->is_blocked()) {
+    if (progress_timer_) progress_timer_->cancel();
+    return send_response(kNoWatchId, reached, [](Response*) {});
+  }
+  const uint64_t now_ns = setting().loop->now_ns();
+  if (now_ns >= progress_deadline_ns_) return;
+  if (!progress_timer_) progress_timer_ = Ref<Timer>::adopt(setting().loop->make_timer(this));
+  progress_timer_->arm(now_ns + kProgressRetryNs);
+}
+
+void WatchCall::writable() {
+  for (const auto& [id, watcher] : watchers_) {
+    if (std::exchange(watcher->is_paused, false)) watcher->watch->resume();
+  }
+  serve_requests();
+}
+
+void WatchCall::tick() {
+  const uint64_t now_ns = setting().loop->now_ns();
+  for (const auto& [id, watcher] : watchers_) {
+    if (!is_open()) return;
+    if (setting().needs_leader && watcher->watch->silent_ms() > kLeaderlessMs)
+      return finish(no_leader());
+    const int64_t reached = watcher->watch->progress();
+    if (!watcher->notifies || reached == 0 || channel()->is_blocked() ||
+        now_ns < watcher->sent_ns + endpoint().settings.progress_interval_ns) {
+      continue;
+    }
+    watcher->sent_ns = now_ns;
+    send_response(id, reached, [](Response*) {});
+  }
+}
+
+}  // namespace grey::etcd

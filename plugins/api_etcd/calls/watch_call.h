@@ -1,0 +1,61 @@
+// The Watch method: one stream, on which a client creates and cancels any number of watches.
+#ifndef GREY_PLUGINS_API_ETCD_CALLS_WATCH_CALL_H_
+#define GREY_PLUGINS_API_ETCD_CALLS_WATCH_CALL_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "calls/rpc_call.h"
+
+namespace grey::etcd {
+
+class WatchCall final : public RpcCall, private Task {
+ public:
+  WatchCall(CallSetting setting, RpcChannel* channel);
+  ~WatchCall() override;
+
+  void received(std::string_view request) override;
+  void writable() override;
+  void tick() override;
+  void drain() override { finish(server_stopping()); }
+
+ private:
+  struct Watcher;
+  using Response = MessageWriter<Message::watch_response>;
+
+  void closed() override;
+  void serve_requests();
+  void create(std::string_view request);
+  void refuse_watch(const std::string& reason);
+  void cancel(int64_t id);
+  void request_progress();
+  void run() noexcept override;  // responds to a progress request once all watches have caught up
+
+  void opened(Watcher* watcher, const KvKeyspaceStatus& status);
+  bool deliver(Watcher* watcher, std::span<const KvVersionedEvent> events,
+               const KvKeyspaceStatus& status);
+  void ended(Watcher* watcher, KvCode code, const char* message, const KvKeyspaceStatus& status);
+  // `fill` adds the fields after the id.
+  template <typename Fill>
+  void send_response(int64_t id, int64_t revision, Fill fill);
+
+  std::map<int64_t, std::unique_ptr<Watcher>> watchers_;
+  // Requests take effect in order, so they wait while a watch opens.
+  std::deque<std::string> requests_;
+  uint64_t request_bytes_ = 0;
+  bool is_busy_ = false;
+  int64_t next_id_ = 0;
+  int64_t revision_ = 0;  // the highest that the stream has seen
+
+  // Of the progress requests: what the response must reach, and until when it is tried.
+  int64_t wanted_progress_ = 0;
+  uint64_t progress_deadline_ns_ = 0;
+  Ref<Timer> progress_timer_;
+};
+
+}  // namespace grey::etcd
+
+#endif  // GREY_PLUGINS_API_ETCD_CALLS_WATCH_CALL_H_

@@ -1,0 +1,50 @@
+// The plugin: one listener for each keyspace that the node serves.
+#ifndef GREY_PLUGINS_API_ETCD_ETCD_API_H_
+#define GREY_PLUGINS_API_ETCD_ETCD_API_H_
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "endpoint.h"
+#include "grey/api.h"
+#include "grey/common/client_memory.h"
+#include "grey/glue/plugin.h"
+#include "grey/glue/server.h"
+#include "member_directory.h"
+
+namespace grey::etcd {
+
+class EtcdApi final : public PluginBase {
+ public:
+  explicit EtcdApi(Host* host);
+
+  Status start(ErrorText* error) noexcept override;
+  void drain(Completion* done) noexcept override;
+  void stop(Completion* done) noexcept override;
+
+ private:
+  struct Face final : InterfaceOf<ClientApi> {
+    using InterfaceOf::InterfaceOf;
+    const char* address() noexcept override { return text.c_str(); }
+    std::string text;
+  };
+  struct Listener {
+    std::unique_ptr<Endpoint> endpoint;
+    std::unique_ptr<Server> server;
+  };
+
+  Status listen(const std::string& keyspace, const std::string& address, KvAccess* access,
+                ErrorText* error);
+  void for_all_servers(void (Server::*step)(Completion*), Completion* done);
+
+  Face face_{this};
+  Ref<ClientMemory> memory_;
+  std::optional<MemberDirectory> members_;
+  std::vector<Listener> listeners_;
+};
+
+}  // namespace grey::etcd
+
+#endif  // GREY_PLUGINS_API_ETCD_ETCD_API_H_

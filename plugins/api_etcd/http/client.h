@@ -1,0 +1,58 @@
+// What the requests of one connection share: its identity and its memory.
+#ifndef GREY_PLUGINS_API_ETCD_HTTP_CLIENT_H_
+#define GREY_PLUGINS_API_ETCD_HTTP_CLIENT_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "calls/rpc_call.h"
+
+namespace grey::etcd {
+
+// On the connection's loop.
+class Client {
+ public:
+  // `wake` asks for a later call of the protocol's flush().
+  Client(Endpoint* served, Stream* stream, Ref<MemoryAccount> memory, std::function<void()> wake);
+
+  Loop* loop() const { return stream_->loop(); }
+  Stream* stream() const { return stream_.get(); }
+  const std::shared_ptr<ClientLoad>& load() const { return load_; }
+  MemoryAccount* memory() const { return load_->memory.get(); }
+  // Without a token, the client's certificate decides.
+  const Caller& caller_for(std::string_view token);
+  void wake() const { wake_(); }
+
+  // The socket is read while nothing holds it.
+  void hold_input();
+  void release_input();
+  bool is_input_held() const { return input_holds_ != 0; }
+  // The connection has ended, so the stream must not be called any more.
+  void disconnect() { is_connected_ = false; }
+
+  // Sends the bytes, or drops them once the connection has ended.
+  void write(std::string_view bytes);
+  // So much waits in the socket that nothing more should be written.
+  bool is_congested() const { return is_congested_; }
+  void mark_writable() { is_congested_ = false; }
+  uint64_t written_bytes() const { return written_bytes_; }
+
+  Endpoint* const endpoint;
+
+ private:
+  const Ref<Stream> stream_;
+  const std::shared_ptr<ClientLoad> load_;
+  const std::function<void()> wake_;
+  std::string token_;
+  Caller caller_;  // for token_
+  uint32_t input_holds_ = 0;
+  bool is_connected_ = true;
+  bool is_congested_ = false;
+  uint64_t written_bytes_ = 0;
+};
+
+}  // namespace grey::etcd
+
+#endif  // GREY_PLUGINS_API_ETCD_HTTP_CLIENT_H_

@@ -1,0 +1,281 @@
+#include "http/exchange.h"
+
+#include <algorithm>
+#include <boost/json/stream_parser.hpp>
+#include <charconv>
+#include <utility>
+
+#include "calls/cluster_calls.h"
+#include "wire/json_mapping.h"
+
+namespace grey::etcd {
+
+namespace {
+
+constexpr size_t kFrameHeaderBytes = 5;  // a flag for compression, and the length
+constexpr uint64_t kDefaultCallTimeoutNs = 7'000'000'000;
+constexpr uint64_t kMaxCallTimeoutNs = 30'000'000'000;
+constexpr uint64_t kInputWaitNs = 10'000'000'000;
+constexpr uint64_t kSmallResponseBytes = 64 << 10;
+// A parsed JSON text takes up to so many times its size, beside the copies of the request.
+constexpr uint64_t kJsonExpansion = 12;
+constexpr size_t kMaxJsonDepth = 128;
+
+const Method kHealthMethod{"", "", Message::empty, Message::empty,
+                           [](CallSetting setting, RpcChannel* channel) {
+                             return kMakeHealthCheck(std::move(setting), channel);
+                           }};
+
+// 0 if it is malformed.
+uint64_t parse_grpc_timeout(std::string_view text) {
+  constexpr std::string_view kUnits = "numSMH";
+  constexpr std::array<uint64_t, 6> kUnitNs = {
+      1, 1'000, 1'000'000, 1'000'000'000, 60'000'000'000, 3'600'000'000'000};
+  uint64_t count = 0;
+  const auto [unit, error] = std::from_chars(text.begin(), text.end(), count);
+  if (error != std::errc() || unit + 1 != text.end() || kUnits.find(*unit) == kUnits.npos) return 0;
+  const uint64_t unit_ns = kUnitNs.at(kUnits.find(*unit));
+  return count > kMaxCallTimeoutNs / unit_ns ? kMaxCallTimeoutNs : count * unit_ns;
+}
+
+uint64_t frame_length(std::string_view frame) {
+  uint64_t length = 0;
+  for (const char byte : frame.substr(1, kFrameHeaderBytes - 1)) {
+    length = length << 8U | static_cast<uint8_t>(byte);
+  }
+  return length;
+}
+
+}  // namespace
+
+void RequestHead::add_header(std::string_view name, std::string_view value) {
+  if (name == ":path") {
+    path = value.substr(0, value.find('?'));
+  } else if (name == ":method") {
+    is_get = value == "GET";
+    is_post = value == "POST";
+  } else if (name == "content-type") {
+    is_grpc = value == "application/grpc" || value.starts_with("application/grpc+proto");
+  } else if (name == "grpc-timeout") {
+    timeout_ns = parse_grpc_timeout(value);
+  } else if (name == "token" || name == "authorization") {
+    token = value;
+  } else if (name == "hasleader" || name == "grpc-metadata-hasleader") {
+    needs_leader = value == "true";
+  } else if (name == "origin") {
+    is_from_browser = true;
+  }
+}
+
+Exchange::~Exchange() {
+  if (call_) call_->close();
+  release_input();
+}
+
+// Responds itself if there is none.
+const Method* Exchange::choose_method(const RequestHead& head) {
+  const Method* method = is_grpc_ ? find_grpc_method(head.path) : find_gateway_method(head.path);
+  if (head.is_get && head.path == "/health") return &kHealthMethod;
+  if (head.is_get && head.path == "/version") {
+    respond_with_json(
+        200, std::string(R"({"etcdserver":")") + kEtcdVersion + R"(","etcdcluster":"3.5.0"})");
+  } else if (head.is_from_browser) {
+    // Any web page could otherwise write to a node on its visitor's machine or network.
+    finish({GrpcCode::permission_denied, "requests with an Origin header are refused"});
+  } else if (!is_grpc_ && !head.path.starts_with("/v3")) {
+    finish({GrpcCode::not_found, "this port serves the etcd v3 API, /version and /health"});
+  } else if (!method) {
+    finish(unsupported_method(head.path));
+  } else if (!head.is_post) {
+    finish({GrpcCode::unimplemented, "the method must be POST"});
+  }
+  return has_ended_ ? nullptr : method;
+}
+
+void Exchange::start(const RequestHead& head) {
+  is_grpc_ = head.is_grpc;
+  method_ = choose_method(head);
+  if (!method_) return;
+  // The requests of cancelled streams count too. Streams hold little, and leases depend on them.
+  if (client_->load()->requests >= 2 * client_->endpoint->settings.max_streams ||
+      (!is_stream() && client_->memory()->may_buffer() == 0)) {
+    return finish(too_many_requests());
+  }
+  call_ = method_->make(
+      {client_->endpoint, client_->loop(), client_->caller_for(head.token), client_->load(),
+       head.timeout_ns != 0 ? head.timeout_ns : kDefaultCallTimeoutNs, head.needs_leader},
+      this);
+  if (is_grpc_ && is_stream()) begin_response(200);
+}
+
+void Exchange::add_input(std::string_view bytes) {
+  if (!is_open()) return;
+  const uint64_t limit = client_->endpoint->settings.max_request_bytes;
+  if (!is_grpc_) {
+    // Base64 adds a third.
+    if (input_.size() + bytes.size() > limit + limit / 2) return finish(request_too_large());
+    input_ += bytes;
+    return reserve_input(kJsonExpansion * input_.size());
+  }
+  std::string joined = std::move(input_);
+  if (!joined.empty()) bytes = joined += bytes;
+  const std::string_view rest = deliver_frames(bytes);
+  if (!is_open()) return;
+  if (rest.size() != bytes.size()) release_input();
+  input_ = rest.size() == joined.size() ? std::move(joined) : std::string(rest);
+  if (input_.size() < kFrameHeaderBytes) return;
+  reserve_input(kCopiesOfRequest * frame_length(input_));
+}
+
+std::string_view Exchange::deliver_frames(std::string_view bytes) {
+  while (is_open() && bytes.size() >= kFrameHeaderBytes) {
+    const uint64_t length = frame_length(bytes);
+    if (bytes.front() != 0) {
+      finish({GrpcCode::unimplemented, "compressed messages are not supported"});
+    } else if (length > client_->endpoint->settings.max_request_bytes) {
+      finish(request_too_large());
+    } else if (bytes.size() - kFrameHeaderBytes < length) {
+      break;
+    } else {
+      call_->received(bytes.substr(kFrameHeaderBytes, length));
+      bytes.remove_prefix(kFrameHeaderBytes + length);
+    }
+  }
+  return bytes;
+}
+
+// The body of a stream may have several messages, and an empty body is an empty message.
+void Exchange::deliver_json() {
+  constexpr std::string_view kSpace = " \t\r\n";
+  const std::string body = std::move(input_);
+  std::string_view rest = body;
+  if (rest.find_first_not_of(kSpace) == rest.npos && !is_stream()) call_->received("");
+  boost::json::parse_options options;
+  options.max_depth = kMaxJsonDepth;
+  while (is_open() && rest.find_first_not_of(kSpace) != rest.npos) {
+    boost::json::stream_parser parser({}, options);
+    boost::system::error_code error;
+    rest.remove_prefix(parser.write_some(rest.data(), rest.size(), error));
+    if (!error && !parser.done()) parser.finish(error);
+    std::string message;
+    const std::string problem =
+        error ? "the body is not JSON: " + error.message()
+              : protobuf_from_json(method_->request, parser.release(), &message);
+    if (!problem.empty()) return finish({GrpcCode::invalid_argument, problem});
+    if (message.size() > client_->endpoint->settings.max_request_bytes)
+      return finish(request_too_large());
+    call_->received(message);
+    if (!is_stream()) break;
+  }
+}
+
+void Exchange::end_input() {
+  if (is_open() && !is_grpc_) deliver_json();
+  if (is_open() && is_grpc_ && !input_.empty())
+    finish({GrpcCode::internal, "the last message is truncated"});
+  release_input();
+  if (is_open()) call_->input_ended();
+}
+
+// While the memory is missing, the socket is not read.
+void Exchange::reserve_input(uint64_t bytes) {
+  constexpr uint64_t kUnreservedBytes = 4 << 10;
+  if (bytes <= std::max(kUnreservedBytes, input_memory_.bytes()) || holds_input_) return;
+  if (!input_memory_.account()) input_memory_.open(client_->memory());
+  if (input_memory_.try_resize(bytes)) return;
+  holds_input_ = true;
+  client_->hold_input();
+  input_memory_.wait(bytes, kInputWaitNs, [this](bool granted) {
+    holds_input_ = false;
+    client_->release_input();
+    if (!granted) finish(too_many_requests());
+    client_->wake();
+  });
+}
+
+void Exchange::release_input() {
+  input_ = std::string();
+  if (input_memory_.account()) input_memory_.resize(0);
+  input_memory_.close();
+  if (std::exchange(holds_input_, false)) client_->release_input();
+}
+
+void Exchange::writable() {
+  if (is_open()) call_->writable();
+}
+
+void Exchange::tick() {
+  if (is_open()) call_->tick();
+}
+
+void Exchange::drain() {
+  if (is_open()) call_->drain();
+}
+
+std::string Exchange::new_message(uint64_t expected_bytes) {
+  constexpr uint64_t kHeaderAndFrameBytes = 96;
+  std::string message;
+  message.reserve(kHeaderAndFrameBytes + expected_bytes);
+  message.resize(kFrameHeaderBytes);
+  return message;
+}
+
+void Exchange::send(std::string message) {
+  // A read has reserved this memory, but a write could not. Its client must assume that it applied.
+  if (!is_stream() && message.size() > kSmallResponseBytes &&
+      client_->memory()->may_keep(message.size()) == 0) {
+    return finish(status_of(KvCode::unknown_outcome, "", false));
+  }
+  begin_response(200);
+  if (is_grpc_) {
+    for (size_t i = 1; i < kFrameHeaderBytes; ++i) {
+      message[i] = static_cast<char>((message.size() - kFrameHeaderBytes) >> (8 * (4 - i)));
+    }
+    return responder_->write(std::move(message));
+  }
+  std::string text = is_stream() ? R"({"result":)" : "";
+  append_json(method_->response, std::string_view(message).substr(kFrameHeaderBytes), &text);
+  if (is_stream()) text += "}\n";
+  responder_->write(std::move(text));
+}
+
+void Exchange::begin_response(unsigned http_status) {
+  if (!std::exchange(has_begun_, true))
+    responder_->begin(http_status, is_stream() && http_status == 200);
+}
+
+void Exchange::respond_with_json(unsigned http_status, std::string body) {
+  begin_response(http_status);
+  responder_->write(std::move(body));
+  has_ended_ = true;
+  responder_->end({});
+}
+
+void Exchange::finish(const RpcStatus& status) {
+  if (has_ended_) return;
+  if (call_) call_->close();
+  release_input();
+  if (!is_grpc_) return finish_as_json(status);
+  has_ended_ = true;
+  responder_->end(status);
+}
+
+void Exchange::finish_as_json(const RpcStatus& status) {
+  if (method_ == &kHealthMethod) {
+    const std::string reason = json_quoted(status.message);
+    return respond_with_json(status.ok() ? 200 : 503, std::string(R"({"health":")") +
+                                                          (status.ok() ? "true" : "false") +
+                                                          R"(","reason":)" + reason + "}");
+  }
+  if (status.ok()) return respond_with_json(200, "");
+  const unsigned http_status = http_status_of(status.code);
+  const std::string code = std::to_string(static_cast<unsigned>(status.code));
+  const std::string text = json_quoted(status.message);
+  respond_with_json(
+      http_status,
+      is_stream() ? R"({"error":{"grpc_code":)" + code + R"(,"http_code":)" +
+                        std::to_string(http_status) + R"(,"message":)" + text + "}}\n"
+                  : R"({"error":)" + text + R"(,"code":)" + code + R"(,"message":)" + text + "}");
+}
+
+}  // namespace grey::etcd

@@ -1,0 +1,96 @@
+// One HTTP request and its response, in either version of HTTP. It carries one call, framed for
+// gRPC or as the JSON of the gateway.
+#ifndef GREY_PLUGINS_API_ETCD_HTTP_EXCHANGE_H_
+#define GREY_PLUGINS_API_ETCD_HTTP_EXCHANGE_H_
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "calls/methods.h"
+#include "http/client.h"
+
+namespace grey::etcd {
+
+struct RequestHead {
+  // `name` is in lower case.
+  void add_header(std::string_view name, std::string_view value);
+
+  std::string path;
+  std::string token;
+  bool is_get = false;
+  bool is_post = false;
+  bool is_grpc = false;
+  bool needs_leader = false;
+  bool is_from_browser = false;
+  uint64_t timeout_ns = 0;  // 0: none
+};
+
+class Responder {
+ public:
+  // A gRPC response has status 200.
+  virtual void begin(unsigned http_status, bool is_stream) = 0;
+  virtual void write(std::string bytes) = 0;
+  // Only gRPC sends the status. It must not destroy the exchange before it returns.
+  virtual void end(const RpcStatus& status) = 0;
+  // Exchange::writable() follows.
+  virtual bool is_blocked() const = 0;
+
+ protected:
+  ~Responder() = default;
+};
+
+// On the connection's loop. The arguments outlive it, and destroying it cancels its call.
+class Exchange final : private RpcChannel {
+ public:
+  Exchange(Client* client, Responder* responder) : client_(client), responder_(responder) {}
+  Exchange(const Exchange&) = delete;
+  Exchange& operator=(const Exchange&) = delete;
+  ~Exchange();
+
+  void start(const RequestHead& head);
+  // These do nothing once it has responded.
+  void add_input(std::string_view bytes);
+  void end_input();
+  void writable();
+  void tick();
+  void drain();
+
+  bool is_stream() const { return method_ && method_->is_stream; }
+  bool has_partial_input() const { return !input_.empty(); }
+
+ private:
+  std::string new_message(uint64_t expected_bytes) override;
+  void send(std::string message) override;
+  void finish(const RpcStatus& status) override;
+  bool is_blocked() const override { return responder_->is_blocked(); }
+  Stream* connection() const override { return client_->stream(); }
+
+  const Method* choose_method(const RequestHead& head);
+  void respond_with_json(unsigned http_status, std::string body);
+  void begin_response(unsigned http_status);
+  void finish_as_json(const RpcStatus& status);
+  // Returns the rest.
+  std::string_view deliver_frames(std::string_view bytes);
+  void deliver_json();
+  void reserve_input(uint64_t bytes);
+  void release_input();
+  bool is_open() const { return call_ && call_->is_open(); }
+
+  Client* const client_;
+  Responder* const responder_;
+  const Method* method_ = nullptr;
+  std::shared_ptr<RpcCall> call_;
+  bool is_grpc_ = false;
+  bool has_begun_ = false;
+  bool has_ended_ = false;
+  std::string input_;  // an incomplete message
+  MemoryHold input_memory_;
+  bool holds_input_ = false;  // while it waits for that memory
+};
+
+}  // namespace grey::etcd
+
+#endif  // GREY_PLUGINS_API_ETCD_HTTP_EXCHANGE_H_

@@ -1,0 +1,206 @@
+// HTTP/1.1 for the JSON gateway, parsed by Boost.Beast. It serves one request at a time.
+#include <algorithm>
+#include <boost/beast/http/basic_parser.hpp>
+#include <boost/beast/http/status.hpp>
+#include <cctype>
+#include <charconv>
+#include <optional>
+#include <utility>
+
+#include "http/exchange.h"
+#include "http/protocol.h"
+
+namespace grey::etcd {
+namespace {
+
+namespace beast = boost::beast;
+
+// Passes the parts of one request to its exchange.
+class RequestParser final : public beast::http::basic_parser<true> {
+ public:
+  explicit RequestParser(Exchange* exchange) : exchange_(exchange) {
+    header_limit(kMaxHeaderBytes);
+    body_limit(UINT64_MAX);  // the exchange has the limit, and responds
+    eager(true);
+  }
+
+  bool expects_continue = false;
+  bool is_http10 = false;
+
+ private:
+  using Text = beast::string_view;
+
+  void on_request_impl(beast::http::verb /*verb*/, Text method, Text target, int version,
+                       beast::error_code& /*error*/) override {
+    head_.add_header(":method", {method.data(), method.size()});
+    head_.add_header(":path", {target.data(), target.size()});
+    is_http10 = version < 11;
+  }
+  void on_field_impl(beast::http::field field, Text name, Text value,
+                     beast::error_code& /*error*/) override {
+    std::string lower(name.data(), name.size());
+    for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    head_.add_header(lower, {value.data(), value.size()});
+    if (field == beast::http::field::expect) expects_continue = true;
+  }
+  void on_header_impl(beast::error_code& /*error*/) override {
+    head_.is_grpc = false;
+    exchange_->start(head_);
+  }
+  size_t on_body_impl(Text body, beast::error_code& /*error*/) override {
+    exchange_->add_input({body.data(), body.size()});
+    return body.size();
+  }
+  size_t on_chunk_body_impl(uint64_t /*remain*/, Text body, beast::error_code& error) override {
+    return on_body_impl(body, error);
+  }
+  void on_finish_impl(beast::error_code& /*error*/) override { exchange_->end_input(); }
+  void on_response_impl(int, Text, int, beast::error_code&) override {}
+  void on_body_init_impl(const boost::optional<uint64_t>&, beast::error_code&) override {}
+  void on_chunk_header_impl(uint64_t, Text, beast::error_code&) override {}
+
+  Exchange* const exchange_;
+  RequestHead head_;
+};
+
+class Http1 final : public Protocol, private Responder {
+ public:
+  explicit Http1(Client* client) : client_(client) {}
+  ~Http1() override { hold_input(false); }
+
+  void received(std::string_view bytes) override {
+    if (is_closing_) return;
+    input_ += bytes;
+    parse();
+  }
+
+  bool flush() override {
+    if (request_ && request_->has_ended && request_->parser.is_done() && !client_->is_congested()) {
+      is_closing_ = is_closing_ || is_draining_ || !request_->parser.keep_alive() ||
+                    request_->parser.is_http10;
+      request_.reset();
+      parse();
+    }
+    if (request_ && std::exchange(was_blocked_, is_blocked()) && !is_blocked())
+      request_->exchange.writable();
+    return !is_closing_ && (request_ || !is_draining_);
+  }
+
+  void tick() override {
+    if (request_) request_->exchange.tick();
+  }
+  void drain() override {
+    is_draining_ = true;
+    if (request_) request_->exchange.drain();
+  }
+  bool input_ended() override {
+    is_draining_ = true;
+    return request_ && request_->parser.is_done() && !request_->exchange.is_stream();
+  }
+  bool is_idle() const override { return !request_ || !request_->parser.is_done(); }
+  uint64_t queued_bytes() const override { return request_ ? request_->body.size() : 0; }
+
+ private:
+  struct Request {
+    Request(Client* client, Responder* responder) : exchange(client, responder) {}
+
+    Exchange exchange;
+    RequestParser parser{&exchange};
+    unsigned status = 0;
+    bool is_stream = false;
+    bool has_ended = false;
+    std::string body;  // unless it is a stream
+  };
+
+  void parse() {
+    size_t used = 0;
+    while (!is_closing_ && used < input_.size() && !(request_ && request_->parser.is_done())) {
+      if (!request_) request_.emplace(client_, static_cast<Responder*>(this));
+      beast::error_code error;
+      used += request_->parser.put(boost::asio::const_buffer(&input_[used], input_.size() - used),
+                                   error);
+      if (std::exchange(request_->parser.expects_continue, false) && !request_->has_ended)
+        client_->write("HTTP/1.1 100 Continue\r\n\r\n");
+      // A chunk's header has no limit of its own.
+      if (error == beast::http::error::need_more && input_.size() - used <= kMaxHeaderBytes) break;
+      if (error) refuse();
+    }
+    input_.erase(0, used);
+    if (input_.empty()) input_ = std::string();
+    // A client that sends far ahead waits; otherwise the socket is read, to notice its end.
+    hold_input(input_.size() > kMaxHeaderBytes);
+  }
+
+  void refuse() {
+    if (request_->status == 0) client_->write(head_of(400) + "Content-Length: 0\r\n\r\n");
+    is_closing_ = true;
+    client_->wake();
+  }
+
+  void hold_input(bool holds) {
+    if (std::exchange(holds_input_, holds) == holds) return;
+    holds ? client_->hold_input() : client_->release_input();
+  }
+
+  static std::string head_of(unsigned status) {
+    const auto reason = beast::http::obsolete_reason(beast::http::int_to_status(status));
+    return "HTTP/1.1 " + std::to_string(status) + " " + std::string(reason.data(), reason.size()) +
+           "\r\nContent-Type: application/json\r\n";
+  }
+
+  void begin(unsigned http_status, bool is_stream) override {
+    request_->status = http_status;
+    request_->is_stream = is_stream;
+    if (!is_stream) return;
+    client_->write(head_of(http_status) +
+                   (is_chunked() ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n"));
+  }
+
+  void write(std::string bytes) override {
+    if (!request_->is_stream) {
+      request_->body.empty() ? request_->body = std::move(bytes) : request_->body += bytes;
+      return;
+    }
+    if (bytes.empty()) return;
+    if (is_chunked()) {
+      std::array<char, 16> size{};
+      char* end = std::to_chars(size.begin(), size.end(), bytes.size(), 16).ptr;
+      client_->write(std::string(size.begin(), end) + "\r\n");
+      bytes += "\r\n";
+    }
+    client_->write(bytes);
+    was_blocked_ = was_blocked_ || is_blocked();
+    client_->wake();
+  }
+
+  void end(const RpcStatus& /*status*/) override {
+    if (!request_->is_stream) {
+      client_->write(head_of(request_->status) +
+                     "Content-Length: " + std::to_string(request_->body.size()) + "\r\n\r\n");
+      client_->write(std::exchange(request_->body, {}));
+    } else if (is_chunked()) {
+      client_->write("0\r\n\r\n");
+    }
+    request_->has_ended = true;
+    client_->wake();
+  }
+
+  bool is_blocked() const override { return client_->is_congested(); }
+  bool is_chunked() const { return !request_->parser.is_http10; }
+
+  Client* const client_;
+  std::string input_;  // not parsed yet
+  std::optional<Request> request_;
+  bool holds_input_ = false;
+  bool was_blocked_ = false;
+  bool is_draining_ = false;
+  bool is_closing_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Protocol> make_http1(Client* client) {
+  return std::make_unique<Http1>(client);
+}
+
+}  // namespace grey::etcd

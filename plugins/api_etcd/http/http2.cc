@@ -1,0 +1,336 @@
+// HTTP/2 with nghttp2, which does the framing, the header compression and the flow control.
+#include <nghttp2/nghttp2.h>
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <deque>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "http/exchange.h"
+#include "http/protocol.h"
+
+namespace grey::etcd {
+namespace {
+
+constexpr int32_t kStreamWindowBytes = 1 << 20;
+constexpr int32_t kConnectionWindowBytes = 8 << 20;
+// From these sizes on, a stream produces no more messages until the client has read some.
+constexpr uint64_t kStreamBacklogBytes = 256 << 10;
+constexpr uint64_t kConnectionBacklogBytes = 4 << 20;
+constexpr size_t kWriteBytes = 256 << 10;
+
+nghttp2_nv header_field(std::string_view name, std::string_view value) {
+  // nghttp2 copies them, and changes neither.
+  const auto bytes = [](std::string_view text) {
+    return reinterpret_cast<uint8_t*>(const_cast<char*>(text.data()));
+  };
+  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
+std::string percent_encoded(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  std::string out;
+  for (const char c : text) {
+    const auto byte = static_cast<uint8_t>(c);
+    if (byte >= ' ' && byte <= '~' && c != '%') {
+      out += c;
+    } else {
+      out += {'%', kDigits[byte >> 4U], kDigits[byte & 0xfU]};
+    }
+  }
+  return out;
+}
+
+// What the streams of a connection share.
+struct Http2Shared {
+  Client* client;
+  nghttp2_session* session = nullptr;
+  uint64_t queued_bytes = 0;
+  std::vector<int32_t> blocked = {};  // streams that wait for writable()
+};
+
+class Http2Stream final : private Responder {
+ public:
+  Http2Stream(Http2Shared* shared, int32_t id)
+      : exchange(shared->client, this), shared_(shared), id_(id) {}
+  ~Http2Stream() { shared_->queued_bytes -= queued_bytes_; }
+
+  // False: the headers are too large.
+  bool add_header(std::string_view name, std::string_view value) {
+    head_.add_header(name, value);
+    header_bytes_ += name.size() + value.size();
+    return header_bytes_ <= kMaxHeaderBytes;
+  }
+  void start() { exchange.start(head_); }
+  // Returns whether it is still blocked.
+  bool check_backlog() {
+    if (has_backlog()) return true;
+    is_listed_ = false;
+    exchange.writable();
+    return false;
+  }
+
+  Exchange exchange;
+  bool was_closed_at_tick = false;
+
+ private:
+  bool has_backlog() const {
+    return queued_bytes_ >= kStreamBacklogBytes || shared_->queued_bytes >= kConnectionBacklogBytes;
+  }
+  bool is_blocked() const override {
+    if (!has_backlog()) return false;
+    if (!std::exchange(is_listed_, true)) shared_->blocked.push_back(id_);
+    return true;
+  }
+
+  void begin(unsigned http_status, bool /*is_stream*/) override {
+    const std::string status = std::to_string(http_status);
+    const std::array fields = {
+        header_field(":status", status),
+        header_field("content-type", head_.is_grpc ? "application/grpc" : "application/json")};
+    nghttp2_data_provider provider{};
+    provider.source.ptr = this;
+    provider.read_callback = [](nghttp2_session*, int32_t, uint8_t* out, size_t size,
+                                uint32_t* flags, nghttp2_data_source* source, void*) {
+      return static_cast<Http2Stream*>(source->ptr)->read(out, size, flags);
+    };
+    has_begun_ = true;
+    nghttp2_submit_response(shared_->session, id_, fields.data(), fields.size(), &provider);
+    shared_->client->wake();
+  }
+
+  void write(std::string bytes) override {
+    queued_bytes_ += bytes.size();
+    shared_->queued_bytes += bytes.size();
+    if (!bytes.empty()) output_.push_back(std::move(bytes));
+    resume();
+  }
+
+  void end(const RpcStatus& status) override {
+    status_ = status;
+    has_begun_ ? resume() : submit_status();
+    shared_->client->wake();
+  }
+
+  void resume() {
+    if (std::exchange(is_deferred_, false)) nghttp2_session_resume_data(shared_->session, id_);
+    shared_->client->wake();
+  }
+
+  // As trailers, or as the only headers of a response without messages.
+  void submit_status() {
+    const std::string code = std::to_string(static_cast<unsigned>(status_->code));
+    const std::string message = percent_encoded(status_->message);
+    const std::array fields = {
+        header_field(":status", "200"), header_field("content-type", "application/grpc"),
+        header_field("grpc-status", code), header_field("grpc-message", message)};
+    const size_t count = status_->ok() ? 3 : 4;
+    if (has_begun_) {
+      nghttp2_submit_trailer(shared_->session, id_, &fields[2], count - 2);
+    } else {
+      nghttp2_submit_response(shared_->session, id_, fields.data(), count, nullptr);
+    }
+  }
+
+  ssize_t read(uint8_t* out, size_t size, uint32_t* flags) {
+    size_t copied = 0;
+    while (copied < size && next_ < output_.size()) {
+      const size_t part = std::min(size - copied, output_[next_].size() - offset_);
+      std::memcpy(out + copied, &output_[next_][offset_], part);
+      copied += part;
+      offset_ += part;
+      if (offset_ < output_[next_].size()) break;
+      output_[next_++] = std::string();
+      offset_ = 0;
+    }
+    if (2 * next_ >= output_.size()) {
+      output_.erase(output_.begin(),
+                    output_.begin() + static_cast<ptrdiff_t>(std::exchange(next_, 0)));
+    }
+    queued_bytes_ -= copied;
+    shared_->queued_bytes -= copied;
+    if (queued_bytes_ == 0 && status_) {
+      *flags |= NGHTTP2_DATA_FLAG_EOF | (head_.is_grpc ? NGHTTP2_DATA_FLAG_NO_END_STREAM : 0);
+      if (head_.is_grpc) submit_status();
+    } else if (copied == 0) {
+      is_deferred_ = true;
+      return NGHTTP2_ERR_DEFERRED;
+    }
+    return static_cast<ssize_t>(copied);
+  }
+
+  Http2Shared* const shared_;
+  const int32_t id_;
+  RequestHead head_;
+  size_t header_bytes_ = 0;
+  std::vector<std::string> output_;
+  size_t next_ = 0;    // of output_
+  size_t offset_ = 0;  // in that element
+  uint64_t queued_bytes_ = 0;
+  std::optional<RpcStatus> status_;  // once the response is complete
+  bool has_begun_ = false;
+  bool is_deferred_ = false;
+  mutable bool is_listed_ = false;
+};
+
+class Http2 final : public Protocol {
+ public:
+  explicit Http2(Client* client);
+  Http2(const Http2&) = delete;
+  Http2& operator=(const Http2&) = delete;
+  ~Http2() override {
+    streams_.clear();
+    nghttp2_session_del(shared_.session);
+  }
+
+  void received(std::string_view bytes) override {
+    if (has_failed_) return;
+    has_failed_ = nghttp2_session_mem_recv(shared_.session, view_of(bytes).data, bytes.size()) < 0;
+  }
+  bool flush() override;
+  void tick() override;
+  void drain() override {
+    nghttp2_submit_goaway(shared_.session, NGHTTP2_FLAG_NONE,
+                          nghttp2_session_get_last_proc_stream_id(shared_.session),
+                          NGHTTP2_NO_ERROR, nullptr, 0);
+    for (const auto& [id, stream] : streams_) stream->exchange.drain();
+  }
+  bool input_ended() override { return false; }
+  bool is_idle() const override { return streams_.empty(); }
+  uint64_t queued_bytes() const override { return shared_.queued_bytes; }
+
+ private:
+  static const nghttp2_session_callbacks* callbacks();
+  static Http2* of(void* user_data) { return static_cast<Http2*>(user_data); }
+
+  Http2Stream* find(int32_t id) const {
+    const auto found = streams_.find(id);
+    return found == streams_.end() ? nullptr : found->second.get();
+  }
+  void frame_received(const nghttp2_frame& frame);
+
+  Http2Shared shared_;
+  std::unordered_map<int32_t, std::unique_ptr<Http2Stream>> streams_;
+  bool has_failed_ = false;
+};
+
+bool is_request_head(const nghttp2_frame& frame) {
+  return frame.hd.type == NGHTTP2_HEADERS && frame.headers.cat == NGHTTP2_HCAT_REQUEST;
+}
+
+bool ends_stream(const nghttp2_frame& frame) {
+  return (frame.hd.type == NGHTTP2_HEADERS || frame.hd.type == NGHTTP2_DATA) &&
+         (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+}
+
+const nghttp2_session_callbacks* Http2::callbacks() {
+  using Callbacks =
+      std::unique_ptr<nghttp2_session_callbacks, void (*)(nghttp2_session_callbacks*)>;
+  static const Callbacks kCallbacks = [] {
+    nghttp2_session_callbacks* all = nullptr;
+    nghttp2_session_callbacks_new(&all);
+    nghttp2_session_callbacks_set_on_begin_headers_callback(
+        all, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
+          const int32_t id = frame->hd.stream_id;
+          if (is_request_head(*frame))
+            of(self)->streams_[id] = std::make_unique<Http2Stream>(&of(self)->shared_, id);
+          return 0;
+        });
+    nghttp2_session_callbacks_set_on_header_callback(
+        all,
+        [](nghttp2_session*, const nghttp2_frame* frame, const uint8_t* name, size_t name_size,
+           const uint8_t* value, size_t value_size, uint8_t, void* self) -> int {
+          Http2Stream* stream =
+              is_request_head(*frame) ? of(self)->find(frame->hd.stream_id) : nullptr;
+          const bool fits = !stream || stream->add_header(text_of(ByteView{name, name_size}),
+                                                          text_of(ByteView{value, value_size}));
+          return fits ? 0 : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+        });
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
+        all,
+        [](nghttp2_session*, uint8_t, int32_t id, const uint8_t* data, size_t size, void* self) {
+          if (Http2Stream* stream = of(self)->find(id))
+            stream->exchange.add_input(text_of(ByteView{data, size}));
+          return 0;
+        });
+    nghttp2_session_callbacks_set_on_frame_recv_callback(
+        all, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
+          of(self)->frame_received(*frame);
+          return 0;
+        });
+
+    nghttp2_session_callbacks_set_on_stream_close_callback(
+        all, [](nghttp2_session*, int32_t id, uint32_t, void* self) {
+          of(self)->streams_.erase(id);
+          return 0;
+        });
+    return Callbacks(all, nghttp2_session_callbacks_del);
+  }();
+  return kCallbacks.get();
+}
+
+Http2::Http2(Client* client) : shared_{client} {
+  nghttp2_option* options = nullptr;
+  nghttp2_option_new(&options);
+  nghttp2_option_set_no_closed_streams(options, 1);
+  // etcd's Go clients before 3.5.1 send their whole endpoint list as :authority, which is invalid.
+  nghttp2_option_set_no_http_messaging(options, 1);
+  nghttp2_session_server_new2(&shared_.session, callbacks(), this, options);
+  nghttp2_option_del(options);
+  const std::array<nghttp2_settings_entry, 3> settings{
+      {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, client->endpoint->settings.max_streams},
+       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kStreamWindowBytes},
+       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, kMaxHeaderBytes}}};
+  nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
+  nghttp2_session_set_local_window_size(shared_.session, NGHTTP2_FLAG_NONE, 0,
+                                        kConnectionWindowBytes);
+}
+
+void Http2::frame_received(const nghttp2_frame& frame) {
+  Http2Stream* stream = find(frame.hd.stream_id);
+  if (stream && is_request_head(frame)) stream->start();
+  if (stream && ends_stream(frame)) stream->exchange.end_input();
+}
+
+// A client that is still sending after the response is told to stop, which also frees the stream.
+// Not at once, because curl then drops the response.
+void Http2::tick() {
+  for (const auto& [id, stream] : streams_) {
+    stream->exchange.tick();
+    if (nghttp2_session_get_stream_local_close(shared_.session, id) != 1) continue;
+    if (std::exchange(stream->was_closed_at_tick, true)) {
+      nghttp2_submit_rst_stream(shared_.session, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
+      shared_.client->wake();
+    }
+  }
+}
+
+bool Http2::flush() {
+  std::string output;
+  while (!has_failed_ && !shared_.client->is_congested()) {
+    const uint8_t* data = nullptr;
+    const ssize_t size = nghttp2_session_mem_send(shared_.session, &data);
+    has_failed_ = size < 0;
+    if (size > 0) output += text_of(ByteView{data, static_cast<uint64_t>(size)});
+    if (size > 0 && output.size() < kWriteBytes) continue;
+    shared_.client->write(output);
+    output.clear();
+    if (size <= 0) break;
+  }
+  for (const int32_t id : std::exchange(shared_.blocked, {})) {
+    Http2Stream* stream = find(id);
+    if (stream && stream->check_backlog()) shared_.blocked.push_back(id);
+  }
+  return !has_failed_ && (nghttp2_session_want_read(shared_.session) != 0 ||
+                          nghttp2_session_want_write(shared_.session) != 0);
+}
+
+}  // namespace
+
+std::unique_ptr<Protocol> make_http2(Client* client) {
+  return std::make_unique<Http2>(client);
+}
+
+}  // namespace grey::etcd

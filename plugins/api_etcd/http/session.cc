@@ -1,0 +1,105 @@
+#include "http/session.h"
+
+#include <utility>
+
+namespace grey::etcd {
+
+namespace {
+
+constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0";
+constexpr uint64_t kFirstRequestNs = 30'000'000'000;
+// Beyond it, the client's reads get no memory until it has taken some of its responses.
+constexpr uint64_t kUnreadResponseBytes = 8 << 20;
+// Between two checks, which are a second apart.
+constexpr uint64_t kSlowClientBytes = 250'000;
+constexpr uint32_t kSlowChecks = 2;
+
+}  // namespace
+
+Session::Session(Endpoint* endpoint, Ref<MemoryAccount> memory, Stream* stream)
+    : ServerSession(stream),
+      client_(endpoint, stream, std::move(memory), [this] { wake(); }),
+      opened_ns_(loop()->now_ns()) {}
+
+void Session::received(ByteView bytes) {
+  received_bytes_ += bytes.size;
+  if (protocol_) {
+    protocol_->received(text_of(bytes));
+    return wake();
+  }
+  first_bytes_ += text_of(bytes);
+  const bool is_http2 = first_bytes_.starts_with(kHttp2Preface);
+  if (!is_http2 && kHttp2Preface.starts_with(first_bytes_)) return;
+  protocol_ = is_http2 ? make_http2(&client_) : make_http1(&client_);
+  protocol_->received(std::exchange(first_bytes_, {}));
+  wake();
+}
+
+void Session::writable() {
+  client_.mark_writable();
+  wake();
+}
+
+void Session::drain() {
+  if (!protocol_) return close();
+  protocol_->drain();
+  wake();
+}
+
+bool Session::half_closed() {
+  wake();
+  return protocol_ && protocol_->input_ended();
+}
+
+// After the responses of this loop iteration, so that they share a write.
+void Session::wake() {
+  if (waking_ || !stream()) return;
+  waking_ = shared_from_this();
+  loop()->defer(TurnPhase::log, this);
+}
+
+void Session::run() noexcept {
+  const std::shared_ptr<ServerSession> self = std::move(waking_);
+  if (!stream() || !protocol_) return;
+  const bool stays_open = protocol_->flush();
+  // Every frame that is read may queue a response.
+  if (std::exchange(holds_input_, client_.is_congested()) != client_.is_congested())
+    holds_input_ ? client_.hold_input() : client_.release_input();
+  report_load();
+  if (!stays_open) close();
+}
+
+void Session::report_load() {
+  ConnectionLoad load;
+  if (protocol_ && stream()) {
+    load.bytes = protocol_->queued_bytes() + stream()->unsent_bytes();
+    load.is_blocked = load.bytes >= kUnreadResponseBytes ? 1 : 0;
+  }
+  client_.memory()->report(&load);
+}
+
+void Session::check_time(uint64_t now_ns) {
+  if (!protocol_) return now_ns - opened_ns_ > kFirstRequestNs ? give_up() : void();
+  protocol_->tick();
+  report_load();
+  const uint64_t transferred = received_bytes_ + client_.written_bytes() - stream()->unsent_bytes();
+  const uint64_t progress = transferred - std::exchange(transferred_at_check_, transferred);
+  const bool waits_for_client = client_.load()->requests == 0 || client_.memory()->is_paused() != 0;
+  const bool waits_for_memory = client_.is_input_held() && !holds_input_;
+  const bool is_slow = waits_for_client && !waits_for_memory && progress < kSlowClientBytes;
+  slow_checks_ = is_slow ? slow_checks_ + 1 : 0;
+  if (slow_checks_ >= kSlowChecks && client_.memory()->starves_others() != 0) give_up();
+}
+
+bool Session::can_be_spared(uint64_t now_ns) const {
+  return (!protocol_ || protocol_->is_idle()) && ServerSession::can_be_spared(now_ns);
+}
+
+void Session::gone() {
+  client_.disconnect();
+  protocol_.reset();
+  report_load();
+  client_.memory()->disconnect();
+}
+
+}  // namespace grey::etcd

@@ -1,0 +1,44 @@
+// One connection. Its first bytes select the version of HTTP. It reports its memory, and is
+// disconnected if it holds memory that others need and makes no progress.
+#ifndef GREY_PLUGINS_API_ETCD_HTTP_SESSION_H_
+#define GREY_PLUGINS_API_ETCD_HTTP_SESSION_H_
+
+#include <memory>
+#include <string>
+
+#include "grey/glue/server_session.h"
+#include "http/protocol.h"
+
+namespace grey::etcd {
+
+class Session final : public ServerSession, private Task {
+ public:
+  Session(Endpoint* endpoint, Ref<MemoryAccount> memory, Stream* stream);
+
+  void received(ByteView bytes) override;
+  void writable() override;
+  void drain() override;
+  bool half_closed() override;
+  void check_time(uint64_t now_ns) override;
+  bool can_be_spared(uint64_t now_ns) const override;
+  void gone() override;
+
+ private:
+  void wake();
+  void run() noexcept override;
+  void report_load();
+
+  Client client_;
+  std::string first_bytes_;
+  std::unique_ptr<Protocol> protocol_;     // once the version is known
+  std::shared_ptr<ServerSession> waking_;  // itself, until run()
+  const uint64_t opened_ns_;
+  bool holds_input_ = false;  // because the client does not read
+  uint64_t received_bytes_ = 0;
+  uint64_t transferred_at_check_ = 0;
+  uint32_t slow_checks_ = 0;
+};
+
+}  // namespace grey::etcd
+
+#endif  // GREY_PLUGINS_API_ETCD_HTTP_SESSION_H_

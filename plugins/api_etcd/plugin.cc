@@ -1,0 +1,60 @@
+#include "etcd_api.h"
+#include "grey/version.h"
+
+GREY_PLUGIN_DESCRIPTOR(
+    {.name = "etcd",
+     .version = GREY_RELEASE_VERSION,
+     .license = "Apache-2.0",
+     .summary = "Serves etcd v3 clients over gRPC and the JSON gateway",
+     .kind = "api",
+     .provides = {"grey.api/1"},
+     .needs = {"grey.transport/1", "grey.kv/1"},
+     .options = {
+         {.name = "address",
+          .type = "address",
+          .default_text = "0.0.0.0:2379",
+          .documentation =
+              "Listen address of the keyspace default, which is created on first use."},
+         {.name = "keyspaces",
+          .type = "list",
+          .documentation = "Listen addresses of further keyspaces, each as NAME=HOST:PORT. Create "
+                           "them with greyctl etcd keyspace create."},
+         {.name = "max_connections",
+          .type = "integer",
+          .default_text = "10000",
+          .allowed = "1..1000000",
+          .documentation = "Maximum client connections of each address. At the limit, a new "
+                           "connection evicts an idle one, or is closed."},
+         {.name = "max_streams",
+          .type = "integer",
+          .default_text = "1000",
+          .allowed = "1..100000",
+          .documentation = "Maximum concurrent calls on one connection. gRPC clients queue further "
+                           "ones."},
+         {.name = "max_request_size",
+          .type = "size",
+          .default_text = "4MiB",
+          .allowed = "1KiB..8MiB",
+          .documentation = "Maximum size of a request message."},
+         {.name = "max_txn_ops",
+          .type = "integer",
+          .default_text = "128",
+          .allowed = "1..1024",
+          .documentation = "Maximum compares, and operations in each branch, of a transaction."},
+         {.name = "progress_interval",
+          .type = "duration",
+          .default_text = "5s",
+          .allowed = "1s..1h",
+          .documentation = "How often a watch with progress_notify is notified while it has no "
+                           "events."},
+         {.name = "buffer_limit",
+          .type = "size",
+          .allowed = "64MiB..1TiB",
+          .documentation =
+              "What the etcd API adds to the memory for clients' requests and responses, which "
+              "all protocols share. Default: an eighth of runtime.memory, up to 512MiB."},
+     }});
+
+grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {
+  return new grey::etcd::EtcdApi(host);
+}
