@@ -11,8 +11,9 @@ namespace greyctl::doctor {
 namespace {
 
 constexpr std::string_view kOptionsPrefix = "plugins.options.";
-constexpr std::string_view kBundledPlugins[] = {
-    "http", "kv", "lmdb", "memory", "prometheus", "raft", "resp", "rocksdb", "swim", "tcp", "tls"};
+constexpr std::string_view kBundledPlugins[] = {"etcd",    "http",       "kv",   "lmdb",
+                                                "memory",  "prometheus", "raft", "resp",
+                                                "rocksdb", "swim",       "tcp",  "tls"};
 
 // Whether `rest`, which follows a word such as "key", starts with data: `: x`, ` 'x'` or ` 6b6579`.
 bool starts_with_data(std::string_view rest) {

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "grey/common/keyspace_names.h"
 #include "import/leased_keys.h"
 #include "import/namespaces.h"
 
@@ -20,6 +21,10 @@ constexpr uint64_t kShortenedTtlMs = 365 * kHundredDaysMs;
 
 bool RecordFilter::admit(ImportRecord* record) {
   if (!record->key.starts_with(options_.prefix)) return false;
+  if (grey::is_keyspace_key(record->key)) {
+    ++keyspace_keys_;
+    return false;
+  }
   if (is_lock_key(record->key, record->ttl_ms)) {
     ++lock_keys_;
     return false;
@@ -63,6 +68,7 @@ bool RecordFilter::check_default_limits(const ImportRecord& record) {
 
 void RecordFilter::finish() {
   report_.skip(lock_keys_, "of locks or elections, which belong to a contender's lease");
+  report_.skip(keyspace_keys_, "of etcd keyspaces, which only greyctl snapshot restore restores");
   report_.skip(markers_, "whose only purpose is to reserve a namespace at the source");
   report_.skip(empty_keys_, "that --into would make empty");
   if (shortened_ttls_ > 0) {

@@ -29,6 +29,7 @@ class RecordFilter {
   const ImportOptions& options_;
   ImportReport& report_;
   uint64_t lock_keys_ = 0;
+  uint64_t keyspace_keys_ = 0;
   uint64_t markers_ = 0;
   uint64_t empty_keys_ = 0;
   uint64_t shortened_ttls_ = 0;

@@ -22,9 +22,9 @@ constexpr const char* kTargetsOfCMake[] = {"all", "clean", "help", "install", "p
 constexpr const char* kDataDirEntries[] = {"identity", "quarantine", "reserve", "service_kv"};
 // Each is KIND_NAME, and is installed as KIND_NAME.so.
 constexpr std::string_view kShippedPlugins[] = {
-    "api_http",           "api_resp",      "consensus_raft", "membership_swim",
-    "metrics_prometheus", "service_kv",    "storage_lmdb",   "storage_memory",
-    "storage_rocksdb",    "transport_tcp", "transport_tls"};
+    "api_etcd",        "api_http",           "api_resp",      "consensus_raft",
+    "membership_swim", "metrics_prometheus", "service_kv",    "storage_lmdb",
+    "storage_memory",  "storage_rocksdb",    "transport_tcp", "transport_tls"};
 
 // Installed beside the programs; the package of plugin authors has it.
 fs::path template_folder() {

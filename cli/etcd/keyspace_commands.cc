@@ -1,0 +1,113 @@
+#include <boost/json.hpp>
+
+#include "etcd/keyspace_api.h"
+#include "json_view.h"
+#include "snapshot_view.h"
+#include "table.h"
+#include "verbs/verbs.h"
+
+namespace greyctl {
+namespace {
+
+int keyspace_create(Context& context) {
+  const std::string& name = checked_keyspace_name(context.values()[0]);
+  const std::string text =
+      context.api()
+          .call_with_retries(keyspace_request(context, "POST", "keyspaces", {{"name", name}}))
+          .body;
+  if (context.json()) {
+    context.print_verbatim(text);
+    return kDone;
+  }
+  const boost::json::value keyspace = parse_document(text);
+  context.out() << (is_true(keyspace, "created") ? "Created the keyspace " + name
+                                                 : "The keyspace " + name + " already exists")
+                << " in shard " << field(keyspace, "shard") << ".\n";
+  if (name != "default") {
+    context.out() << "To serve it, add " << name
+                  << "=HOST:PORT to plugins.options.etcd.keyspaces and restart the nodes.\n";
+  }
+  return kDone;
+}
+
+int keyspace_list(Context& context) {
+  const std::string text = list_keyspaces(context);
+  if (context.json()) {
+    context.print_verbatim(text);
+    return kDone;
+  }
+  const boost::json::value document = parse_document(text);
+  Table table({"NAME", "STATE", "SHARD", "KEYS", "SIZE", "HISTORY", "REVISION", "COMPACTED"});
+  for (const boost::json::value& each : array_field(document, "keyspaces")) {
+    table.add_row({field(each, "name"), field(each, "state"), field(each, "shard"),
+                   field(each, "keys"), size_text(count_field(each, "bytes")),
+                   size_text(count_field(each, "history_bytes")), field(each, "revision"),
+                   field(each, "compacted_revision")});
+  }
+  table.print(context.out(), context.colour());
+  return kDone;
+}
+
+void confirm_keyspace_deletion(Context& context, const std::string& name) {
+  if (context.has("yes")) return;
+  if (!context.in_is_terminal() || !context.err_is_terminal()) {
+    throw Failure(kUsage, "this deletes all keys of the keyspace " + name + "; confirm with --yes");
+  }
+  context.err() << "This deletes all keys and leases of the keyspace. Type its name to continue: "
+                << std::flush;
+  std::string reply;
+  std::getline(context.in(), reply);
+  if (reply != name) throw Failure(kFailed, "cancelled; nothing was changed");
+}
+
+int keyspace_delete(Context& context) {
+  const std::string& name = checked_keyspace_name(context.values()[0]);
+  confirm_keyspace_deletion(context, name);
+  delete_keyspace(context, name);
+  context.out() << (context.json() ? R"({"done":true})" : "Deleted the keyspace " + name + ".")
+                << '\n';
+  return kDone;
+}
+
+}  // namespace
+
+Command etcd_keyspace_create_command() {
+  return {.words = {"etcd", "keyspace", "create"},
+          .arguments = "NAME",
+          .min_arguments = 1,
+          .max_arguments = 1,
+          .summary = "Create a keyspace for etcd clients",
+          .details =
+              "To its clients, a keyspace is a separate etcd cluster. The keyspace default is\n"
+              "created on first use. Creating one that exists changes nothing.",
+          .flags = {},
+          .examples = {{"greyctl etcd keyspace create staging", "one for a second application"}},
+          .run = keyspace_create};
+}
+
+Command etcd_keyspace_list_command() {
+  return {.words = {"etcd", "keyspace", "list"},
+          .arguments = "",
+          .summary = "List the keyspaces with their shards, sizes and revisions",
+          .details = "SIZE counts the current keys and values, and HISTORY what compaction frees.",
+          .flags = {},
+          .examples = {{"greyctl etcd keyspace list", "show all keyspaces"}},
+          .run = keyspace_list};
+}
+
+Command etcd_keyspace_delete_command() {
+  return {
+      .words = {"etcd", "keyspace", "delete"},
+      .arguments = "NAME",
+      .min_arguments = 1,
+      .max_arguments = 1,
+      .summary = "Delete a keyspace with its keys, leases and history",
+      .details =
+          "Waits until it is gone; the cluster also finishes an interrupted deletion.\n"
+          "Exits 4 if there is no such keyspace.",
+      .flags = {{.name = "yes", .value = "", .help = "do not ask for confirmation", .letter = 'y'}},
+      .examples = {{"greyctl etcd keyspace delete staging --yes", "delete it from a script"}},
+      .run = keyspace_delete};
+}
+
+}  // namespace greyctl
