@@ -87,6 +87,11 @@ campaign_applications() {
   python3 tests/applications/run.py
 }
 
+campaign_etcd() {
+  python3 tests/etcd/applications_test.py
+  python3 tests/etcd/kubernetes_test.py Migration Faults
+}
+
 campaign_guide() {
   python3 tests/guide/run.py --preload-mib 1024 docs/deployment.md
 }
@@ -99,7 +104,7 @@ campaign_containers() {
 campaign_sanitizers() {
   for preset in asan tsan; do
     cmake --preset "$preset" >/dev/null
-    cmake --build "build/$preset" --target gtests greyd greyctl api_{http,resp} consensus_raft service_kv \
+    cmake --build "build/$preset" --target gtests greyd greyctl api_{etcd,http,resp} consensus_raft service_kv \
       membership_swim metrics_prometheus storage_{lmdb,rocksdb} transport_{tcp,tls}
     TSAN_OPTIONS="suppressions=\"$PWD/tests/sanitizers/tsan.supp\" history_size=7 die_after_fork=0" \
       UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 \

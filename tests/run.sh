@@ -122,7 +122,7 @@ run_remaining() {
 }
 
 run_campaigns() {
-  local campaign campaigns=(lint aged applications corruption disks simulation traffic combined splits overload soak)
+  local campaign campaigns=(lint aged applications etcd corruption disks simulation traffic combined splits overload soak)
   [ "$asan" = 0 ] || campaigns+=(sanitizers fuzzing)
   [ "$machines" = 0 ] || campaigns+=(reproducible guide containers debian13)
   suite "extended tests" release -j "$cores" -L extended -LE "$excluded"

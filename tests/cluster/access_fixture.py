@@ -145,12 +145,13 @@ class AccessCluster(Cluster):
     """`options`: more of plugins.options. `configure(node, sections)` may change a node's other sections."""
 
     def __init__(self, count: int = 3, shards: int = 2, options: dict[str, Any] | None = None,
-                 configure: Callable[[AccessNode, dict[str, Any]], None] | None = None) -> None:
+                 configure: Callable[[AccessNode, dict[str, Any]], None] | None = None,
+                 network: Any = None) -> None:
         replace = {"shards: 32": f"shards: {shards}"}
         if count == 1:
             replace.update({"replication_factor: 3": "replication_factor: 1", "write_quorum: 2": "write_quorum: 1",
                             "read_quorum: 2": "read_quorum: 1"})
-        super().__init__(0, replace)
+        super().__init__(0, replace, network=network)
         self.options = options or {}
         self.configure = configure
         self.admin: str | None = None  # the secret of the token "root"

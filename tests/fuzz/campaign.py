@@ -29,6 +29,8 @@ PARSERS = {
     "config": r"kernel/config/(?!config_reference)",
     "credentials": r"sdk/credentials/(certificate|credentials|trust)",
     "elf": r"cli/(elf|descriptor)|sdk/common/elf",
+    "etcd": r"plugins/api_etcd/(wire/|calls/kv_request)"
+            r"|plugins/service_kv/shard/versioned/keyspace_(command|keys|records|reply)",
     "frame": r"kernel/peers/(frame|relay_message)",
     "http": r"plugins/api_http/",
     "import": r"cli/import/(json_|resp_reader)",

@@ -96,7 +96,22 @@ def fact_inputs() -> list[bytes]:
     return [head + traffic, head + health]
 
 
+def etcd_inputs() -> list[bytes]:
+    """A nested transaction as JSON and as protobuf, and a keyspace command (docs/formats/keyspaces.md)."""
+    key, txn_request = {"key": "YQ==", "range_end": "Yg=="}, bytes([13])
+    branch = [{"request_range": {**key, "limit": "2", "sort_order": "DESCEND"}}, {"request_put": {"key": "Yw=="}}]
+    txn = {"compare": [{**key, "target": "MOD", "mod_revision": 3}], "success": [{"request_txn": {"success": branch}}],
+           "failure": [{"request_delete_range": key}]}
+    root = b"__keyspace__/{a}"
+    command = (struct.pack("<4BQ", 16, 1, 0, 0, 0) + sized(root) + struct.pack("<I4BH", 9, 0, 0, 0, 0, 0)
+               + sized(root + b"/a") + sized(root + b"0") + sized(b""))
+    nested = bytes.fromhex("12092207120512030a0161")
+    return [txn_request + each for each in (json.dumps(txn).encode(), nested, command)]
+
+
 def inputs(target: str) -> list[bytes]:
+    if target == "etcd":
+        return etcd_inputs()
     if target == "http":
         return http_inputs()
     if target == "lua":

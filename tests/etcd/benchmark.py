@@ -1,0 +1,132 @@
+#!/usr/bin/env python3
+"""Compares a keyspace with etcd 3.5, on three nodes each and with the same gRPC client. Needs Go.
+
+  benchmark.py --parts rates list memory disk"""
+import argparse
+import contextlib
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+import programs
+from etcd_fixture import PATIENCE_S, EtcdCluster, Ports, harness, retried
+from gateway import Gateway
+
+sys.path.insert(0, str(programs.TREE / "tests/bench"))
+
+from clusters import cpu_seconds, rss_mib  # noqa: E402
+
+KEYS = 100_000
+IDLE_KEYSPACES = 10
+
+
+class System(NamedTuple):
+    name: str
+    urls: list[str]
+    pids: list[int]
+
+    def load(self, mode: str, *numbers: int) -> float:
+        return float(subprocess.check_output(
+            [str(programs.go_client("load")), ",".join(self.urls), mode, *map(str, numbers)], env={}))
+
+    def cpu_seconds(self) -> float:
+        return sum(map(cpu_seconds, self.pids))
+
+
+@contextlib.contextmanager
+def grey(keyspaces: Sequence[str] = ()) -> Iterator[tuple[System, EtcdCluster]]:
+    cluster = EtcdCluster(shards=32, keyspaces=keyspaces)
+    try:
+        cluster.serve()
+        yield System("Grey", cluster.urls(), [node.process.pid for node in cluster.nodes]), cluster
+    finally:
+        cluster.close()
+
+
+@contextlib.contextmanager
+def etcd(directory: Path) -> Iterator[System]:
+    ports = [Ports.take() for _ in range(3)]
+    urls, peers = ([f"http://127.0.0.1:{port}" for port in each] for each in (ports, [Ports.take() for _ in ports]))
+    members = ",".join(f"{port}={peer}" for port, peer in zip(ports, peers))
+    processes = [harness.start_process(
+        [str(programs.directory_of("etcd") / "etcd"), f"--name={port}", f"--data-dir={directory}/etcd-{port}",
+         f"--listen-client-urls={url}", f"--advertise-client-urls={url}", f"--listen-peer-urls={peer}",
+         f"--initial-advertise-peer-urls={peer}", f"--initial-cluster={members}"], subprocess.DEVNULL)
+        for port, url, peer in zip(ports, urls, peers)]
+    try:
+        for port in ports:
+            retried(Gateway("127.0.0.1", port).revision)
+        yield System("etcd", urls, [process.pid for process in processes])
+    finally:
+        for process in processes:
+            process.kill()
+            process.wait()
+
+
+def measure_speed(options: argparse.Namespace) -> None:
+    modes = (["get", "update"] if "rates" in options.parts else []) + (["list"] if "list" in options.parts else [])
+    with grey() as (ours, cluster), etcd(Path(cluster.directory)) as theirs:
+        for system in (ours, theirs):
+            system.load("fill", KEYS)
+        for mode in modes:
+            results: dict[str, list[tuple[float, float]]] = {ours.name: [], theirs.name: []}
+            for system in (ours, theirs) * options.runs:
+                before = system.cpu_seconds()
+                results[system.name].append((system.load(mode, KEYS, options.seconds), system.cpu_seconds() - before))
+            for name, runs in results.items():
+                value, cpu_s = (statistics.median(column) for column in zip(*runs))
+                figure = f"{value:.2f} s" if mode == "list" else f"{value:,.0f} requests/s"
+                print(f"{mode}, {name}: {figure}, with {cpu_s:.1f} s of the servers' CPU", flush=True)
+
+
+def measure_memory() -> None:
+    with grey([f"idle-{number}" for number in range(1, IDLE_KEYSPACES)]) as (ours, cluster):
+        with contextlib.ExitStack() as stack:
+            theirs = [stack.enter_context(etcd(Path(cluster.directory))) for _ in range(IDLE_KEYSPACES)]
+            for system in [*theirs, *(ours._replace(urls=cluster.urls(name)) for name in cluster.keyspaces)]:
+                system.load("fill", 1000)
+            time.sleep(10)
+            for name, pids in (("Grey", ours.pids), ("etcd", [pid for system in theirs for pid in system.pids])):
+                print(f"{IDLE_KEYSPACES} idle keyspaces, {name}: {sum(map(rss_mib, pids)):,.0f} MiB", flush=True)
+
+
+def measure_disk(options: argparse.Namespace) -> None:
+    """Like Kubernetes, it compacts to the revision of the previous round."""
+    with grey() as (ours, cluster):
+        client, directory = cluster.gateway(), Path(cluster.nodes[0].data_dir)
+        ours.load("fill", KEYS // 10)
+        first = client.revision()
+        for _ in range(options.rounds):
+            previous = client.revision()
+            ours.load("update", KEYS // 10, options.seconds)
+            client.call("kv/compaction", revision=previous)
+            sizes = subprocess.run(["du", "-sm", directory / "raft", directory], capture_output=True, text=True,
+                                   timeout=PATIENCE_S, check=False).stdout.split()
+            print(f"{client.revision() - first:,} updates: history {cluster.keyspace()['history_bytes'] >> 20} MiB, "
+                  f"log {sizes[0]} MiB, engine {sizes[2]} MiB", flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    harness.add_arguments(parser)
+    parts = ["rates", "list", "memory", "disk"]
+    parser.add_argument("--parts", nargs="+", choices=parts, default=parts)
+    parser.add_argument("--runs", type=int, default=3, help="of each system, in turns")
+    parser.add_argument("--seconds", type=int, default=4, help="of a run or round")
+    parser.add_argument("--rounds", type=int, default=30, help="of churn and compaction")
+    options = parser.parse_args()
+    harness.set_up(options, 3600)
+    if {"rates", "list"} & set(options.parts):
+        measure_speed(options)
+    if "memory" in options.parts:
+        measure_memory()
+    if "disk" in options.parts:
+        measure_disk(options)
+
+
+if __name__ == "__main__":
+    main()
