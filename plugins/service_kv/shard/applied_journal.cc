@@ -58,6 +58,7 @@ Status AppliedJournal::entry_begins(const CommittedEntry& entry, uint64_t revisi
 
 void AppliedJournal::add_point(const JournalId& point, const JournalMark& mark) {
   if (mark.reader == kSplitReader) return;
+  record_writes();  // during a split, even a fence has some, if it trims the watch history
   const JournalPoint now{point, revision_, table_.written, mark.rules_checksum};
   const auto reader = std::ranges::find(table_.readers, mark.reader, &JournalReader::id);
   const bool exists = reader != table_.readers.end();
@@ -104,9 +105,11 @@ void AppliedJournal::close(const JournalId& reader) {
       [&](const JournalReader& each) { return reader == kNoJournalId || each.id == reader; });
 }
 
-void AppliedJournal::record_entry(const CommittedEntry& entry) {
+void AppliedJournal::record_writes() {
+  const size_t first = std::exchange(first_operation_, batch_->operations().size());
+  if (table_.readers.empty()) return;
   pieces_.clear();
-  write_journal_pieces(revision_, batch_->operations().subspan(first_operation_), serves_split(),
+  write_journal_pieces(revision_, batch_->operations().subspan(first), serves_split(),
                        [this](ByteView key, ByteView value, bool lasts) {
                          pieces_.push_back({WriteKind::put, 0, batch_->copy(key),
                                             lasts ? value : batch_->copy(value)});
@@ -115,8 +118,16 @@ void AppliedJournal::record_entry(const CommittedEntry& entry) {
     batch_->put(piece.key, piece.value);
     table_.written += piece.key.size + piece.value.size;
   }
+  first_operation_ = batch_->operations().size();
+  if (pieces_.empty()) return;
+  table_.last_change = revision_;
+  changed_ = true;
+}
+
+void AppliedJournal::entry_ends(const CommittedEntry& entry) {
+  record_writes();
   // A commit can decide writes in other shards without writing here.
-  if (pieces_.empty() && !has_type(view_of(entry.payload), CommandType::commit)) return;
+  if (table_.readers.empty() || !has_type(view_of(entry.payload), CommandType::commit)) return;
   table_.last_change = revision_;
   changed_ = true;
 }

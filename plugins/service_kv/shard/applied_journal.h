@@ -39,16 +39,14 @@ class AppliedJournal {
   // of the entry.
   void adopt(JournalTable table, uint64_t revision);
 
-  // Journals what the entry has added to the batch.
-  void entry_ends(const CommittedEntry& entry) {
-    if (!table_.readers.empty()) record_entry(entry);
-    first_operation_ = batch_->operations().size();
-  }
+  // Journals what the entry has added to the batch. The entry must write nothing more that is
+  // journaled, because the pieces would get the same keys.
+  void record_writes();
+  void entry_ends(const CommittedEntry& entry);
   // Adds the table to the batch if it has changed.
   void save();
 
  private:
-  void record_entry(const CommittedEntry& entry);
   // Calls `change`, and erases the records that no reader needs afterwards.
   template <typename Change>
   void change_readers(Change change);

@@ -40,6 +40,7 @@ bool seal_handover(const ApplyContext& context, const SplitCommand& command) {
   }
   handover.phase = HandoverPhase::sealed;
   handover.seal_revision = context.revision();
+  context.journal->record_writes();  // so that the captured table counts them
   const TxnTable& txns = context.txns->table();
   handover.tables =
       encode_inherited_tables({context.sessions->table(), context.history->table(),

@@ -247,6 +247,46 @@ TEST_P(SplitTest, TheChildInheritsTheTrimmedHistory) {
   }
 }
 
+struct SplitJournalTest : SplitTest {
+  void copy_with_history() {
+    open_area("");
+    write("{b}key", "before");
+    begin();
+    copy();
+  }
+  void add_reader() {
+    propose(encode_fence({{1}, false, JournalMark{{1}, {}, {1 << 20, 10 * limits.retention_ms}}}));
+    views.clear();
+  }
+  void expect_exact_count() {
+    JournalTable table;
+    ASSERT_TRUE(
+        decode_journal_table(view_of(content(kChild).at(journal_table_key())), &table).ok());
+    uint64_t bytes = 0;
+    for (const auto& [key, value] : in_child_records(journal_key_after(0).substr(0, 2))) {
+      bytes += key.size() + value.size();
+    }
+    EXPECT_EQ(table.stored_bytes(), bytes);
+  }
+};
+
+TEST_P(SplitJournalTest, APointThatTrimsHistoryIsCountedOnce) {
+  copy_with_history();
+  now_ms += limits.retention_ms + 1;
+  add_reader();
+  finish();
+  expect_exact_count();
+}
+
+TEST_P(SplitJournalTest, ASealThatTrimsHistoryIsCounted) {
+  copy_with_history();
+  add_reader();
+  now_ms += limits.retention_ms + 1;
+  finish();
+  expect_exact_count();
+}
+
+INSTANTIATE_TEST_SUITE_P(Lookups, SplitJournalTest, ::testing::Bool());
 INSTANTIATE_TEST_SUITE_P(Lookups, SplitTest, ::testing::Bool());
 
 }  // namespace
