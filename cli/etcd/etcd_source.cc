@@ -1,6 +1,7 @@
 #include "etcd/etcd_source.h"
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 #include <charconv>
 #include <utility>
@@ -31,6 +32,13 @@ std::optional<NamedFile> source_file(const Context& context, const std::string& 
   return path ? std::optional(NamedFile{*path, "--" + flag}) : std::nullopt;
 }
 
+// The HTTP client's errors name the flags for Grey's own nodes.
+std::string with_source_flags(std::string error) {
+  for (const std::string flag : {"cacert", "cert", "key"})
+    boost::algorithm::replace_all(error, " --" + flag, " --from-" + flag);
+  return error;
+}
+
 Failure etcd_failure(const HttpResponse& response) {
   boost::system::error_code error;
   std::string message = field(boost::json::parse(response.body, error), "message");
@@ -57,6 +65,8 @@ std::vector<Flag> etcd_source_flags() {
 EtcdSource::EtcdSource(const Context& context) : user_(context.flag("from-user").value_or("")) {
   const std::optional<std::string> url = context.flag("from");
   if (!url) throw Failure(kUsage, "etcd migrate needs --from URL, such as http://127.0.0.1:2379");
+  if (url->find(',') != std::string::npos)
+    throw Failure(kUsage, "--from takes the URL of one etcd member");
   const TlsFlags tls{source_file(context, "from-cacert"), source_file(context, "from-cert"),
                      source_file(context, "from-key")};
   const bool has_tls_flags = tls.cacert || tls.cert || tls.key;
@@ -64,6 +74,9 @@ EtcdSource::EtcdSource(const Context& context) : user_(context.flag("from-user")
   if (has_tls_flags && !endpoint.tls) {
     throw Failure(kUsage, "--from-cacert, --from-cert and --from-key require an https URL");
   }
+  if (endpoint.tls && !tls.cacert)
+    throw Failure(kUsage,
+                  "an https URL needs --from-cacert FILE, the CA that signed etcd's certificate");
   const std::optional<std::string> password_file = context.flag("from-password-file");
   if (user_.empty() != !password_file) {
     throw Failure(kUsage, "--from-user and --from-password-file must be given together");
@@ -94,7 +107,7 @@ HttpOutcome EtcdSource::send(const char* path, const boost::json::object& body) 
     if (has_response && (outcome.response.status != 503 || is_last)) return outcome;
     // A wrong address or certificate fails at once.
     if (is_last || (!has_response && response_bytes_ == 0))
-      throw Failure(kUnreachable, "cannot read etcd: " + outcome.error);
+      throw Failure(kUnreachable, "cannot read etcd: " + with_source_flags(outcome.error));
     client_->fail_over(std::chrono::seconds(attempt));
   }
 }
@@ -130,10 +143,10 @@ EtcdSource::Summary EtcdSource::summary() {
           static_cast<uint64_t>(etcd_integer(response, "count"))};
 }
 
-void EtcdSource::scan(int64_t revision, std::string start,
-                      const std::function<bool(boost::json::object&, const std::string&)>& visit) {
+void EtcdSource::scan(int64_t revision, const std::function<void(boost::json::object&)>& visit) {
   constexpr uint64_t kSourcePageBytes = 4 << 20;
   constexpr uint64_t kMaxSourcePageKeys = 2048;
+  std::string start(1, '\0');
   for (uint64_t limit = 16;;) {
     boost::json::value page = call("/v3/kv/range", {{"key", grey::to_base64(start)},
                                                     {"range_end", kZeroByteInBase64},
@@ -146,7 +159,7 @@ void EtcdSource::scan(int64_t revision, std::string start,
           encoded && encoded->is_string() ? grey::from_base64(encoded->get_string()) : std::nullopt;
       if (!key || *key < start) throw Failure(kFailed, "etcd has sent a malformed page of keys");
       start = *key + '\0';
-      if (!visit(item.get_object(), *key)) return;
+      visit(item.get_object());
     }
     if (!is_true(page, "more")) return;
     limit = std::clamp<uint64_t>(limit * kSourcePageBytes / response_bytes_, 1,

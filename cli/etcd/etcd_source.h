@@ -28,10 +28,8 @@ class EtcdSource {
   explicit EtcdSource(const Context& context);
 
   Summary summary();
-  // Visits the keys from `start` on as of the revision, in order, until `visit` returns false. It
-  // gets etcd's KeyValue objects and their decoded keys.
-  void scan(int64_t revision, std::string start,
-            const std::function<bool(boost::json::object&, const std::string&)>& visit);
+  // Visits etcd's KeyValue objects as of the revision, in order.
+  void scan(int64_t revision, const std::function<void(boost::json::object&)>& visit);
   // Visits each live lease with its id and its granted TTL in seconds.
   void for_each_lease(const std::function<void(int64_t, int64_t)>& visit);
 

@@ -1,5 +1,6 @@
 #include <boost/json.hpp>
 #include <utility>
+#include <vector>
 
 #include "api_failure.h"
 #include "etcd/etcd_source.h"
@@ -20,7 +21,16 @@ class ImportSender {
   ImportSender(Context& context, std::string name) : context_(context), name_(std::move(name)) {}
 
   void add_lease(int64_t id, int64_t ttl_s) {
+    granted_.emplace_back(id, ttl_s);
     add(&leases_, {{"id", std::to_string(id)}, {"ttl_s", ttl_s}}, 0);
+  }
+  // Until then, they do not expire.
+  void start_leases() {
+    flush();
+    for (const auto& [id, ttl_s] : granted_) {
+      add(&leases_, {{"id", std::to_string(id)}, {"ttl_s", ttl_s}, {"start", true}}, 0);
+    }
+    flush();
   }
   void add_item(boost::json::object item) {
     uint64_t bytes = 0;
@@ -57,6 +67,7 @@ class ImportSender {
   const std::string name_;
   boost::json::array leases_;
   boost::json::array items_;
+  std::vector<std::pair<int64_t, int64_t>> granted_;  // ids and TTLs
   uint64_t bytes_ = 0;
   uint64_t skipped_ = 0;
 };
@@ -85,38 +96,23 @@ struct CopiedKeyspace {
   uint64_t skipped = 0;
 };
 
-// Keys with a lease come last, so that their TTLs do not run during the rest of the copy.
+// The leases come first, because a lease that ends in etcd meanwhile has no TTL to ask for.
 CopiedKeyspace copy_keyspace(Context& context, const std::string& name, EtcdSource& source,
                              const EtcdSource::Summary& summary) {
   ImportSender sender(context, name);
   KeyProgress progress(context, "Copied");
   CopiedKeyspace copied;
-  const auto copy = [&](boost::json::object& item) {
-    sender.add_item(std::move(item));
-    ++copied.keys;
-    progress.show(copied.keys,
-                  static_cast<double>(copied.keys) / static_cast<double>(summary.keys));
-  };
-  std::string first_leased;
-  std::string last_leased;
-  source.scan(summary.revision, {'\0'}, [&](boost::json::object& item, const std::string& key) {
-    if (item.contains("lease")) last_leased = key;
-    if (first_leased.empty()) first_leased = last_leased;
-    if (last_leased != key) copy(item);
-    return true;
-  });
   source.for_each_lease([&](int64_t id, int64_t ttl_s) {
     sender.add_lease(id, ttl_s);
     ++copied.leases;
   });
-  if (!first_leased.empty()) {
-    source.scan(summary.revision, first_leased,
-                [&](boost::json::object& item, const std::string& key) {
-                  if (item.contains("lease")) copy(item);
-                  return key < last_leased;
-                });
-  }
-  sender.flush();
+  source.scan(summary.revision, [&](boost::json::object& item) {
+    sender.add_item(std::move(item));
+    ++copied.keys;
+    progress.show(copied.keys,
+                  static_cast<double>(copied.keys) / static_cast<double>(summary.keys));
+  });
+  sender.start_leases();
   if (copied.keys != summary.keys) {
     throw Failure(kFailed, "etcd has counted " + keys_text(summary.keys) + ", but listed " +
                                std::to_string(copied.keys));

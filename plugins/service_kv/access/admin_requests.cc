@@ -28,6 +28,10 @@ Document denial_document(const Denial& denial) {
                         denial.message, true);
 }
 
+bool works_without_quorum(AdminKind kind) {
+  return kind == AdminKind::report || kind == AdminKind::recovery;
+}
+
 Document not_started() {
   return error_document(503, "starting", "this node is shutting down", true);
 }
@@ -48,7 +52,9 @@ void run_operation(ClientContext* client, const AdminOperation& operation,
                    const VerbRequest& request, KvDocumentDone* done) {
   const AdminOperation::Respond plain = responder(client->loop, done);
   const AdminOperation::Respond respond =
-      operation.kind == AdminKind::report ? plain : audited(client, request, plain);
+      operation.kind == AdminKind::report || operation.kind == AdminKind::data
+          ? plain
+          : audited(client, request, plain);
   post(client->access->host->loop(0),
        [stopping = client->service->stopping, &operation, request, plain, respond] {
          if (*stopping) return plain(not_started());
@@ -62,7 +68,9 @@ void authorize_operation(ClientContext* client, const AdminOperation& operation,
                          const VerbRequest& request, KvDocumentDone* done) {
   Authorizer& authorizer = client->authorizer;
   authorizer.update();
-  if (authorizer.allow(operation.permission, request.name.c_str(), request.body)) {
+  const std::string_view object =
+      operation.kind == AdminKind::data ? std::string_view() : request.body;
+  if (authorizer.allow(operation.permission, request.name.c_str(), object)) {
     return run_operation(client, operation, request, done);
   }
   responder(client->loop, done)(denial_document(authorizer.denial()));
@@ -72,7 +80,7 @@ void serve_action(ClientContext* client, const AdminOperation& operation,
                   const VerbRequest& request, KvDocumentDone* done) {
   Authorizer& authorizer = client->authorizer;
   const KvCode unavailable = client->access->active.loaded ? KvCode::no_quorum : KvCode::starting;
-  if (authorizer.rules_suffice(operation.kind != AdminKind::change, unavailable)) {
+  if (authorizer.rules_suffice(works_without_quorum(operation.kind), unavailable)) {
     return authorize_operation(client, operation, request, done);
   }
   responder(client->loop, done)(denial_document(authorizer.denial()));
@@ -193,7 +201,7 @@ void request_action(ClientContext* client, VerbRequest request, KvDocumentDone* 
   }
   const AdminOperation* operation = &found->second;
   request.client = client->authorizer.presented();
-  if (!client->rules_are_in_doubt(operation->kind != AdminKind::change)) {
+  if (!client->rules_are_in_doubt(works_without_quorum(operation->kind))) {
     return serve_action(client, *operation, request, done);
   }
   client->hold(request.deadline_ns, [=] { serve_action(client, *operation, request, done); });

@@ -56,10 +56,10 @@ class ClientGateway final : private ClientSource {
   ServiceParts parts_;
   std::vector<std::unique_ptr<RuleWait>> waits_;  // by loop
   std::unique_ptr<WatchShared> watch_shared_;
-  std::vector<std::unique_ptr<WatchHub>> hubs_;  // by loop
+  std::vector<std::unique_ptr<WatchHub>> hubs_;                 // by loop
   std::vector<std::unique_ptr<KeyspaceFeeds>> keyspace_feeds_;  // by loop
-  std::vector<RequestSampler> samplers_;         // by loop
-  std::vector<ClientContext> anonymous_;         // by loop
+  std::vector<RequestSampler> samplers_;                        // by loop
+  std::vector<ClientContext> anonymous_;                        // by loop
   ServiceInterfaces unbound_{plugin_, this};
   AccessFace access_face_{plugin_, this};
   Namespaces namespaces_{plugin_, &parts_};

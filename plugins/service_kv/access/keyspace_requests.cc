@@ -75,9 +75,11 @@ std::optional<Denial> check_keyspace_command(ClientContext* client, const Keyspa
   if (!(has_priority ? authorizer.within_lease_rate() : authorizer.within_rate(1)))
     return client->denial();
   for (const KvVersionedOperation& operation : command.operations) {
-    if (!checks_quotas || operation.verb != KvVersionedVerb::put) continue;
-    if (auto refusal = quotas->refusal_of_key(text_of(operation.key)))
-      return Denial{client->quota_code, std::move(*refusal)};
+    const bool grants = operation.verb == KvVersionedVerb::grant;
+    if (!checks_quotas || (!grants && operation.verb != KvVersionedVerb::put)) continue;
+    if (auto refusal = quotas->refusal_of_key(grants ? std::string(head.root) + kKeyMark
+                                                     : string_of(operation.key)))
+      return Denial{kQuotaExceeded, std::move(*refusal)};
   }
   return std::nullopt;
 }
@@ -105,7 +107,9 @@ void serve_keyspace_request(ClientContext* client, KeyspaceCall call, KvVersione
   const KeyspaceCommandHead head = keyspace_command_head(call.command.view());
   const OperationKind kind = kind_of(head);
   if (std::optional<Denial> denial = check_keyspace_command(client, call)) {
-    router->count(kind, denial->code);
+    denial->code == KvCode::busy ? router->count_rate_limited(kind)
+                                 : router->count(kind, denial->code);
+    if (denial->code == kQuotaExceeded) denial->code = client->quota_code;
     return refuse_for_keyspace(client->loop, std::move(*denial), done);
   }
   const uint64_t now_ns = client->loop->now_ns();

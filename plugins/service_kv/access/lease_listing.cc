@@ -12,6 +12,7 @@
 #include "access/record_walk.h"
 #include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
+#include "grey/common/keyspace_names.h"
 #include "grey/common/text.h"
 #include "layout/slots.h"
 #include "request/record_scan.h"
@@ -221,7 +222,8 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     LeaseRecord lease;
     const Status status = decode_lease(value, &lease);
     if (!status.ok()) failure_ = {KvCode::internal, describe(status)};
-    if (!status.ok() || !lease.home || !lease.is_alive(now)) return std::nullopt;
+    if (!status.ok() || !lease.home || !lease.is_alive(now) || is_keyspace_key(lease.owner))
+      return std::nullopt;
     return lease;
   }
 

@@ -129,6 +129,7 @@ class ServiceInterfaces {
 
   struct Versioned final : Face<KvVersioned> {
     using Face::Face;
+    bool is_serving(Loop* loop) noexcept override { return client(loop)->router()->serving(); }
     void submit(Loop* loop, const KvVersionedRequest* request,
                 KvVersionedDone* done) noexcept override {
       submit_keyspace_request(client(loop), *request, done);

@@ -100,7 +100,8 @@ void OverlayView::position(uint64_t* applied_index, uint64_t* applied_term) noex
 }
 
 void OverlayView::submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept {
-  if (request->reverse != 0 || request->keys_only != 0 || request->value_head != 0) {
+  // It returns whole values, even if the request wants less.
+  if (request->reverse != 0) {
     return post(
         loop, [done] { done->page(make_status(StatusCode::invalid_argument), nullptr, 0, false); });
   }

@@ -17,6 +17,7 @@ enum class AdminKind : uint8_t {
   report,    // changes nothing
   change,    // is audited, and needs access rules that the control group has confirmed
   recovery,  // is audited, and works without a quorum
+  data,  // like `change`, but its body has clients' values, so only a denial is audited, without it
 };
 
 struct AdminOperation {

@@ -45,7 +45,7 @@ void refuse_lease_request(KvCode code, const char* message, KvLeaseDone* done) {
 void LeaseJob::start(RouterShared* shared, Router* router, const LeaseRequest& request,
                      LeaseClient client, KvLeaseDone* done) {
   Refusal refusal{router->refusal()};
-  const bool uses_reserve = request.has_priority() && router->live() < 2 * shared->max_operations;
+  const bool uses_reserve = request.has_priority() && router->has_reserve();
   if (refusal.code == KvCode::busy && uses_reserve) refusal = {};
   if (request.verb > KvLeaseVerb::revoke) refusal = {KvCode::bad_request, "unknown operation"};
   if (request.verb == KvLeaseVerb::grant &&

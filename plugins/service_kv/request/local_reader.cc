@@ -245,6 +245,9 @@ void LocalReader::read_for_watch(Operation* operation) {
 }
 
 void LocalReader::read_keyspace(Operation* operation) {
+  if (operation->consistency == KvConsistency::stale && !replica_->caught_up()) {
+    return routing_->complete(operation, KvCode::no_quorum);
+  }
   serve_keyspace_read(host_, replica_, operation, [this, operation](Status status) {
     const bool keeps_waiting =
         status.ok() && operation->value.empty() && operation->read().withheld_bytes == 0;

@@ -63,7 +63,7 @@ struct ReleaseProgress {
 // Of a poll while it waits for an event.
 struct PollProgress {
   uint64_t since_ns = 0;
-  HistoryPosition through = 0;  // there is no event up to here
+  HistoryPosition through = 0;       // there is no event up to here
   uint64_t keyspace_generation = 0;  // likewise, for a keyspace; see AppliedKeyspaces
 };
 

@@ -87,6 +87,10 @@ Refusal Router::refusal_of_time() const {
           "upgrade all nodes, then run greyctl cluster finalize. Nothing was written"};
 }
 
+bool Router::has_reserve() const {
+  return live() < 2 * shared_->max_operations;
+}
+
 bool Router::is_reserved(ByteView key) const {
   return is_keyspace_key(text_of(key)) && topology_->control->cluster.level >= kKeyspaceLevel;
 }

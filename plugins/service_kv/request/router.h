@@ -108,6 +108,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   bool linked_to(uint32_t node) { return linked(node); }
   // How many operations and ranges of clients on this loop are under way.
   uint32_t live() const { return live_ + listings_.size(); }
+  // Whether a request that leases depend on is admitted, although refusal() is `busy`.
+  bool has_reserve() const;
   // For ages that are told: a loop's time may be from before a pause in which the request came.
   uint64_t exact_now_ns() const { return shared_->host->clock()->monotonic_ns(); }
   ListingQueue* listings() { return &listings_; }

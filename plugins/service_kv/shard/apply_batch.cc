@@ -144,7 +144,9 @@ void ApplyBatch::remember_head(const Lookup& lookup) {
 
 Status ApplyBatch::scan(const ScanSpan& span, ScannedRecords* out) {
   if (!fetched_page_) {
+    constexpr uint32_t kMinPageBesideWrites = 256;  // they may have erased what a small page has
     wanted_page_ = span;
+    if (!ops_.empty()) wanted_page_->limit = std::max(span.limit, kMinPageBesideWrites);
     return make_status(StatusCode::would_block);
   }
   *out = *std::exchange(fetched_page_, std::nullopt);

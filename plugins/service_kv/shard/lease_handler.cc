@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "grey/common/keyspace_names.h"
 #include "shard/lease_command.h"
 #include "shard/lease_edits.h"
 
@@ -55,6 +56,7 @@ class LeaseRun {
   LeaseResult at_home(const LeaseStep& step, LeaseRecord* lease) const {
     const bool closes_again = step.verb == LeaseVerb::close && lease->state != LeaseState::live;
     if (!lease->home || !(lease->is_alive(now_) || closes_again)) return {};
+    if (is_keyspace_key(lease->owner)) return {};  // only the keyspace's clients may use it
     if (!step.identity.empty() && step.identity != lease->owner) {
       return {LeaseOutcome::not_owner, 0, lease->owner};
     }

@@ -13,6 +13,8 @@ namespace grey::kv {
 
 namespace {
 
+constexpr size_t kNamedKeyCharacters = 128;
+
 const char* read_imported_lease(const boost::json::object& lease, KvVersionedOperation* out) {
   constexpr int64_t kMsPerSecond = 1000;
   const int64_t ttl_s = integer_at(lease, "ttl_s").value_or(0);
@@ -23,6 +25,8 @@ const char* read_imported_lease(const boost::json::object& lease, KvVersionedOpe
     return R"(a lease needs an "id", and a "ttl_s" from 1 to 4294967)";
   }
   out->number = ttl_s * kMsPerSecond;
+  const boost::json::value* starts = lease.if_contains("start");
+  if (starts && *starts == true) out->flags = kKvKeepLease;
   return nullptr;
 }
 
@@ -78,7 +82,10 @@ std::string encode_import_batch(const RouterShared& shared, const Router& router
                                 ? read_imported_lease(each.get_object(), &operation)
                                 : read_imported_item(each.get_object(), &bytes, &operation);
       if (!problem) problem = keyspace_size_problem(router, root, operation);
-      if (problem) return problem;
+      const std::string key = text_at(each.get_object(), "key").substr(0, kNamedKeyCharacters);
+      if (problem && part == "leases")
+        return "lease " + std::to_string(operation.lease) + ": " + problem;
+      if (problem) return "the key that begins with " + key + " in base64: " + problem;
     }
   }
   operations.front().verb = kImportItems;

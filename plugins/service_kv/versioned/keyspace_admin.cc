@@ -120,17 +120,18 @@ void create_named_keyspace(const KeyspaceAction& action, const boost::json::obje
 
 // Only the first step starts a deletion, so none can hit a keyspace that was created again.
 void delete_in_steps(const KeyspaceAction& action, KvVersionedVerb verb, uint64_t until_ns) {
-  call_keyspace(action.router, {keyspace_verb(action.root(), verb), action.deadline_ns},
-                [action, verb, until_ns](const KeyspaceReply& reply) {
-                  const bool is_gone = verb == kTrimKeyspace && reply.code == kNoKeyspace;
-                  if (reply.code != KvCode::ok && !is_gone)
-                    return action.respond(keyspace_error(reply));
-                  const bool is_deleting = reply.state.phase == KeyspacePhase::deleting;
-                  if (is_deleting && action.router->own_loop()->now_ns() < until_ns) {
-                    return delete_in_steps(action, kTrimKeyspace, until_ns);
-                  }
-                  action.respond({200, is_deleting ? R"({"done":false})" : R"({"done":true})"});
-                });
+  call_keyspace(
+      action.router, {keyspace_verb(action.root(), verb), action.deadline_ns},
+      [action, verb, until_ns](const KeyspaceReply& reply) {
+        const bool is_gone = verb == kTrimKeyspace && reply.code == kNoKeyspace;
+        const bool has_failed = reply.code != KvCode::ok && !is_gone;
+        if (has_failed && verb == kDeleteKeyspace) return action.respond(keyspace_error(reply));
+        const bool is_deleting = has_failed || reply.state.phase == KeyspacePhase::deleting;
+        if (is_deleting && !has_failed && action.router->own_loop()->now_ns() < until_ns) {
+          return delete_in_steps(action, kTrimKeyspace, until_ns);
+        }
+        action.respond({200, is_deleting ? R"({"done":false})" : R"({"done":true})"});
+      });
 }
 
 void delete_named_keyspace(const KeyspaceAction& action, const boost::json::object& /*fields*/) {
@@ -191,8 +192,7 @@ void add_keyspace_actions(RouterShared* shared, AdminTable* actions) {
       {"keyspaces/create", {KvPermission::admin, AdminKind::change, named(create_named_keyspace)}},
       {"keyspaces/delete", {KvPermission::admin, AdminKind::change, named(delete_named_keyspace)}},
       {"keyspaces/import", {KvPermission::admin, AdminKind::change, named(begin_or_end_import)}},
-      // Not audited, because the log would contain the values. It needs an import that has begun.
-      {"keyspaces/items", {KvPermission::admin, AdminKind::report, named(import_items)}},
+      {"keyspaces/items", {KvPermission::admin, AdminKind::data, named(import_items)}},
   });
 }
 

@@ -21,12 +21,13 @@ const char* keyspace_message(KvCode code) {
   if (code == kNoKeyspace) return "no such keyspace; see greyctl etcd keyspace list";
   if (code == kNoKeyspaceLease) return "no such lease";
   if (code == kLeaseExists) return "the lease already exists";
-  if (code == kKeyspaceInactive) return "the keyspace is being imported or deleted";
+  if (code == kKeyspaceInactive)
+    return "the keyspace is being imported or deleted; after an interrupted migration, delete it";
   if (code == KvCode::busy) {
     return "too many leases: the shard has its share of plugins.options.kv.max_leases";
   }
   if (code == KvCode::too_large) {
-    return "the request covers too many keys or bytes; nothing was written. Use a limit or smaller "
+    return "the request covers too many keys or bytes; nothing was written. Use smaller "
            "ranges: a request that writes may cover 10000 keys and 32 MiB";
   }
   return usual_message(code);
@@ -91,11 +92,23 @@ class KeyspaceJob {
         std::exchange(call_.consistency, KvConsistency::linearizable) == KvConsistency::stale) {
       return start();
     }
+    if (reply.code == kRevisionCompacted && was_overtaken(reply.state.status)) return start();
     reply.message = keyspace_message(reply.code);
     if (kind_ == OperationKind::keyspace_read)
       reply.leader = static_cast<uint32_t>(operation.revision);
     if (reply.code == kKeyspaceInactive) reply.code = KvCode::starting;
     finish(reply);
+  }
+
+  // Whether a compaction has passed the revision that a read has chosen itself.
+  bool was_overtaken(const KvKeyspaceStatus& status) const {
+    KeyspaceCommand command;
+    return kind_ == OperationKind::keyspace_read &&
+           decode_keyspace_command(call_.command.view(), &command) &&
+           std::ranges::none_of(command.operations, [&status](const KvVersionedOperation& each) {
+             return each.verb == KvVersionedVerb::range && each.number > 0 &&
+                    each.number < status.compacted;
+           });
   }
 
   void send_with_memory(uint64_t bytes) {
@@ -136,8 +149,11 @@ class KeyspaceJob {
 
 void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done) {
   const KvCode code = router->refusal();
-  const bool has_priority =
-      keyspace_command_head(call.command.view()).verb == KvVersionedVerb::keep_alive;
+  const KvVersionedVerb verb = keyspace_command_head(call.command.view()).verb;
+  // The feeds and the janitor bound their own calls.
+  const bool has_priority = verb == kReadChanges || verb == kTrimKeyspace ||
+                            verb == kListKeyspaces ||
+                            (verb == KvVersionedVerb::keep_alive && router->has_reserve());
   if (code == KvCode::ok || (code == KvCode::busy && has_priority)) {
     return (new KeyspaceJob(router, std::move(call), std::move(done)))->start();
   }

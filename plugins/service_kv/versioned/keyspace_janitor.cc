@@ -28,7 +28,7 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
   Loop* loop() const { return router_->own_loop(); }
 
   void visit_shards() {
-    if (router_->refusal() != KvCode::ok ||
+    if (router_->refusal() == KvCode::starting ||
         router_->current_topology()->control->cluster.level < kKeyspaceLevel) {
       return;
     }

@@ -64,7 +64,7 @@ void KeyspaceWatch::start(KeyspaceFeeds* feeds, WatchGuard guard) {
   }
   number_ = feeds->add(this);
   if (number_ == 0) {
-    return end(KvCode::busy,
+    return end(KvCode::no_space,
                "this node has too many watches; use another node, or raise "
                "plugins.options.kv.max_watches");
   }
@@ -101,6 +101,7 @@ void KeyspaceWatch::read() {
   GREY_MARK("keyspace: a watch reads the history");
   const KvVersionedOperation read = history_read();
   Router* router = feeds_->router();
+  if (!std::exchange(awaits_page_, true)) heard_ns_ = router->own_loop()->now_ns();
   call_keyspace(router,
                 {encode_keyspace_command(root_, {&read, 1}),
                  router->own_loop()->now_ns() + kDefaultTimeoutNs},
@@ -115,6 +116,7 @@ void KeyspaceWatch::page_read(const KeyspaceReply& reply) {
   if (ends_keyspace_watch(reply.code)) return end(reply.code, reply.message, reply.state.status);
   if (reply.code != KvCode::ok) return feeds_->queue_read(number_, kKeyspaceRetryNs);
   heard_ns_ = feeds_->router()->own_loop()->now_ns();
+  awaits_page_ = false;
   const EventPage page(reply, wants_previous());
   reached_ = std::max(reached_, page.status.revision);
   if (offer(page.select(keys_, after_), page)) follow_or_read(page.status.revision);
@@ -160,22 +162,22 @@ void KeyspaceWatch::fall_behind() {
 void KeyspaceWatch::leave_feed() {
   if (!feed_) return;
   after_ = std::max(after_, feed_->position);
-  heard_ns_ = std::max(heard_ns_, feed_->heard_ns);
+
   std::exchange(feed_, nullptr)->followers.erase(number_);
 }
 
 void KeyspaceWatch::resume() {
   if (!feeds_ || !std::exchange(is_paused_, false) || is_offering_) return;
-  heard_ns_ = feeds_->router()->own_loop()->now_ns();
   feeds_->queue_read(number_);
 }
 
 int64_t KeyspaceWatch::progress() const {
-  return feed_ ? std::max(feed_->position, std::min(after_, reached_)) : 0;
+  const int64_t reached = feed_ ? std::max(feed_->position, std::min(after_, reached_)) : 0;
+  return reached + 1 < start_ ? 0 : reached;  // a client would resume before its start
 }
 
 uint64_t KeyspaceWatch::silent_ms() const {
-  if (!feeds_ || heard_ns_ == 0 || is_paused_) return 0;
+  if (!feeds_ || (!feed_ && !awaits_page_)) return 0;
   const uint64_t heard_ns = std::max(heard_ns_, feed_ ? feed_->heard_ns : 0);
   return (feeds_->router()->own_loop()->now_ns() - heard_ns) / kNsPerMs;
 }

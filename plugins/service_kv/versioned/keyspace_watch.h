@@ -65,6 +65,7 @@ class KeyspaceWatch : public std::enable_shared_from_this<KeyspaceWatch> {
   int64_t reached_ = 0;  // a revision that the keyspace is known to have reached
   uint64_t heard_ns_ = 0;
   std::shared_ptr<KeyspaceFeed> feed_;  // while it follows
+  bool awaits_page_ = false;            // from a read of the history until one succeeds
   bool is_offering_ = false;
   bool is_paused_ = false;
 };

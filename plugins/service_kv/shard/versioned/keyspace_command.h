@@ -30,7 +30,8 @@ inline constexpr KvVersionedVerb kDeleteKeyspace{65};
 // is more to do.
 inline constexpr KvVersionedVerb kTrimKeyspace{66};
 inline constexpr KvVersionedVerb kBeginImport{67};
-// Its branch has grants, and puts whose `number` and minimum revisions are those of the item.
+// Its branch has grants, and puts whose `number` and minimum revisions are those of the item. A
+// grant with kKvKeepLease starts the TTL of an imported lease.
 inline constexpr KvVersionedVerb kImportItems{68};
 inline constexpr KvVersionedVerb kEndImport{69};  // the keyspace continues above `number`
 // The events of the keyspace with the id `lease` after the revision `number`, as pairs of items.

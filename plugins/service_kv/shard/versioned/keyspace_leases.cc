@@ -99,7 +99,7 @@ Async find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t ali
 }
 
 Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersionedOperation& grant,
-                  KvCode* code) {
+                  uint64_t grace_ms, KvCode* code) {
   const std::string_view root = run->command.root;
   LeaseId existing{};
   co_await look_up_alias(run, grant.lease, &existing);
@@ -112,11 +112,24 @@ Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersion
   if (existing != kNoLease || leases.at(id)) *code = kLeaseExists;
   if (run->is_stopped() || *code != KvCode::ok) co_return;
   // Stamps are rounded up, which must not shorten a lease.
-  const ShardTime expires = context.clock->now() + ttl_ms + 1;
+  const ShardTime expires = context.clock->now() + grace_ms + ttl_ms + 1;
   leases.at(id) = LeaseRecord{true, LeaseState::live, expires, expires, std::string(root), {}};
   leases.save();
   context.keys->write(view_of(alias_key(root, grant.lease)), 0,
                       ValueRecord{context.revision(), 0, {nullptr, 0}, id});
+}
+
+Async restart_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias) {
+  LeaseId id{};
+  co_await find_live_lease(run, context, alias, &id);
+  if (id == kNoLease) co_return;
+  LeaseEdits leases(context.batch, context.keys);
+  leases.add(id);
+  co_await load_leases(run, &leases);
+  std::optional<LeaseRecord>& lease = leases.at(id);
+  if (run->is_stopped() || !lease) co_return;
+  lease->timer = lease->expires = context.clock->now() + lease_ttl_ms(id) + 1;
+  leases.save();
 }
 
 Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
@@ -125,7 +138,7 @@ Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult
   result->lease = operation.lease;
   if (operation.verb == KvVersionedVerb::grant) {
     KvCode code = KvCode::ok;
-    co_await grant_lease(run, context, operation, &code);
+    co_await grant_lease(run, context, operation, 0, &code);
     run->refuse(code);
     result->ttl_ms = result->remaining_ms = static_cast<uint64_t>(operation.number);
     co_return;

@@ -17,7 +17,9 @@ Async find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t ali
 // The operation's `limit` is the number of leases that the shard may have. `code` says why it was
 // not granted.
 Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersionedOperation& grant,
-                  KvCode* code);
+                  uint64_t grace_ms, KvCode* code);
+// Gives a live lease exactly its TTL.
+Async restart_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias);
 // The command's grant, keep-alive, inspection or revoke.
 Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
 // Live.

@@ -86,7 +86,8 @@ Async list_keyspaces(KeyspaceRun* run) {
     span.start = root.empty() ? page.end : behind_prefix(data_record_key(root));
     KeyspaceState state;
     if (record.key.size() != 1 + root.size() ||
-        !decode_keyspace_state(record.value, run->intact_since(), &state)) {
+        !decode_keyspace_state(record.value, run->intact_since(), &state) ||
+        state.phase == KeyspacePhase::missing) {
       continue;
     }
     std::string encoded;

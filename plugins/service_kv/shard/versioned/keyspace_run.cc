@@ -25,6 +25,7 @@ Async KeyspaceRun::get(const std::string& engine_key, uint32_t value_bytes, std:
   co_await repeat(look_up);
   read_bytes_ += found.size;
   *out = std::move(found.value);
+  if (out->size() > value_bytes) out->resize(value_bytes);
   if (is_stopped()) out->clear();
 }
 
@@ -81,6 +82,11 @@ Version KeyspaceRun::version_of(std::string_view bytes) {
 void KeyspaceRun::visit_keys(uint64_t count) {
   visited_keys_ += count;
   if (!is_live() && visited_keys_ > kMaxEntryKeys) refuse(KvCode::too_large);
+}
+
+void KeyspaceRun::visit_bytes(uint64_t bytes) {
+  visited_bytes_ += bytes;
+  if (!is_live() && visited_bytes_ > kMaxEntryBytes) refuse(KvCode::too_large);
 }
 
 void KeyspaceRun::hold(uint64_t bytes) {

@@ -66,8 +66,9 @@ class KeyspaceRun {
     return view_of(key.substr(command.root.size() + 1));
   }
 
-  // These two refuse a run that exceeds its budget.
+  // These three refuse a run that exceeds its budget.
   void visit_keys(uint64_t count);
+  void visit_bytes(uint64_t bytes);
   void hold(uint64_t bytes);
   void release(uint64_t bytes) { held_bytes_ -= bytes; }
   bool can_hold(uint64_t bytes) const { return held_bytes_ + bytes <= byte_limit(); }
@@ -100,6 +101,7 @@ class KeyspaceRun {
   KvCode code_ = KvCode::ok;
   Status fault_ = ok_status();
   uint64_t visited_keys_ = 0;
+  uint64_t visited_bytes_ = 0;
   uint64_t held_bytes_ = 0;
   uint64_t wanted_bytes_ = 0;
   uint64_t read_bytes_ = 0;

@@ -110,6 +110,7 @@ Async KeyspaceTxn::evaluate(const KvVersionedOperation& compare, bool* holds) {
     co_await walk.next(kWalkPageKeys, bytes, &page);
     for (const EngineRecord& record : page.records) {
       is_empty = false;
+      run_->visit_bytes(record.value.size());
       *holds = *holds && satisfies(compare, run_->version_of(record.value).item);
     }
   }
@@ -236,6 +237,7 @@ Async KeyspaceTxn::put(const Step& step) {
   item.mod_revision = base_ + 1;
   if (!keeps_lease) item.lease = each.lease;
   if ((each.flags & kKvKeepValue) == 0) item.value = each.value;
+  run_->hold(item.value.size);
   write(slot, each.flags,
         encode_version(writer_->context().revision(),
                        keeps_lease ? previous.record.lease : step.lease, item));

@@ -13,12 +13,15 @@
 namespace grey::kv {
 namespace {
 
-// Part of the log's meaning: never change it.
+// Part of the log's meaning: never change them.
 constexpr uint32_t kTrimmedRecords = 1000;
+// No client can renew a lease during an import.
+constexpr uint64_t kImportedLeaseGraceMs = 3'600'000;
 
 void create_keyspace(KeyspaceWriter* writer, KeyspaceState* state) {
-  state->phase = KeyspacePhase::active;
-  state->id = writer->context().revision();
+  *state = {.phase = KeyspacePhase::active,
+            .id = writer->context().revision() + state->offset,
+            .offset = state->offset};
   // Above the revisions of an earlier keyspace of this name, even one that a restore has lost.
   state->trimmed = state->status.revision = static_cast<int64_t>(state->id);
   writer->touch();
@@ -111,9 +114,13 @@ Async import_items(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* 
   std::string previous;
   for (size_t i = 1; i < run->command.operations.size(); ++i) {
     const KvVersionedOperation& each = run->command.operations[i];
+    if (each.verb == KvVersionedVerb::grant && (each.flags & kKvKeepLease) != 0) {
+      co_await restart_lease(run, context, each.lease);
+      continue;
+    }
     if (each.verb == KvVersionedVerb::grant) {
       KvCode code = KvCode::ok;
-      co_await grant_lease(run, context, each, &code);
+      co_await grant_lease(run, context, each, kImportedLeaseGraceMs, &code);
       if (code == KvCode::busy) result->more = 1;
       continue;
     }

@@ -78,7 +78,8 @@ void KeyspaceWriter::erase(std::string_view engine_key) {
 void KeyspaceWriter::save() {
   if (!is_touched_) return;
   context_.keyspaces->note_change();
-  if (state_->phase == KeyspacePhase::missing)
+  // A deleted keyspace keeps its offset, so that the next one of its name continues above it.
+  if (state_->phase == KeyspacePhase::missing && state_->offset == 0)
     return context_.keys->write(view_of(root_), 0, std::nullopt);
   state_->written = context_.revision();
   if (std::exchange(state_->leader_term, context_.entry->term) != context_.entry->term)

@@ -70,6 +70,8 @@ bool RangeCollector::passes_filters(const KvVersionedItem& item) const {
 
 void RangeCollector::add(EngineRecord record) {
   ++count_;
+  // Once it is full, how much of a value was read depends on where the page began.
+  if (!is_full()) run_->visit_bytes(record.value.size());
   if (filters_ && !passes_filters(run_->version_of(record.value).item)) return;
   ++matches_;
   if (is_full() || run_->is_stopped()) return;

@@ -23,7 +23,7 @@ RangeWalk::RangeWalk(KeyspaceRun* run, const KvVersionedOperation& operation, in
     : run_(run),
       revision_(revision),
       is_single_(operation.end.size == 0),
-      uses_change_log_(run->is_live()),
+      uses_change_log_(!is_single_),
       recent_through_(revision) {
   span_.start = data_record_key(text_of(operation.key));
   span_.end = is_single_ ? span_.start + '\0' : data_record_key(text_of(operation.end));
@@ -50,6 +50,8 @@ Async RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page
   if (latest > revision_) {
     FirstChanges replacements;
     if (uses_change_log_) co_await read_recent_changes(latest);
+    // The old versions of a range can be any number.
+    if (!uses_change_log_ && !is_single_ && !run_->is_live()) run_->refuse(KvCode::too_large);
     if (!uses_change_log_) co_await find_replacements(page, &replacements);
     const FirstChanges& changes = uses_change_log_ ? recent_ : replacements;
     co_await restore_versions(changes, page);
@@ -70,6 +72,7 @@ Async RangeWalk::read_recent_changes(int64_t latest) {
   co_await run_->scan(span, &changes);
   uses_change_log_ = changes.end == span.end;
   recent_through_ = latest;
+  run_->visit_keys(changes.records.size());
   for (const EngineRecord& record : changes.records) {
     const ChangeKey change = decode_change_key(root, record.key);
     std::string key = data_record_key(change.key);
@@ -77,29 +80,30 @@ Async RangeWalk::read_recent_changes(int64_t latest) {
   }
 }
 
-// Shortens the page if its keys have too many old versions. A key's entry is 0 if it has no
-// later replacement; it still counts as visited.
+// Shortens the page if too many of its keys have been replaced. A key with many old versions costs
+// one seek, after the first page of them.
 Async RangeWalk::find_replacements(ScannedRecords* page, FirstChanges* out) {
-  ScanSpan span{old_version_bound(without_data_prefix(span_.start)),
-                old_version_bound(without_data_prefix(page->end)), kOldVersionPageKeys, 0};
+  const std::string_view start = without_data_prefix(span_.start);
+  ScanSpan span{old_version_key(start, revision_ + 1),
+                old_version_bound(without_data_prefix(page->end)),
+                is_single_ ? 1 : kOldVersionPageKeys, 0};
   ScannedRecords versions;
-  co_await run_->scan(span, &versions);
   std::string key;
   int64_t replaced_at = 0;
-  for (const EngineRecord& record : versions.records) {
-    if (!decode_old_version_key(record.key, &key, &replaced_at)) run_->refuse(KvCode::internal);
-    int64_t& first = (*out)[data_record_key(key)];
-    if (first == 0 && replaced_at > revision_) first = replaced_at;
+  while (span.start < span.end) {
+    co_await run_->scan(span, &versions);
+    for (const EngineRecord& record : versions.records) {
+      if (!decode_old_version_key(record.key, &key, &replaced_at)) run_->refuse(KvCode::internal);
+      if (replaced_at > revision_) out->emplace(data_record_key(key), replaced_at);
+    }
+    if (versions.end == span.end) co_return;
+    const bool is_found = replaced_at > revision_;
+    if (is_found && out->size() >= kOldVersionPageKeys) {
+      page->end_at(data_record_key(key) + '\0');
+      co_return;
+    }
+    span.start = is_found ? old_version_bound(key + '\0') : old_version_key(key, revision_ + 1);
   }
-  if (versions.end == span.end) co_return;
-  page->end_at(data_record_key(key) + '\0');
-  int64_t& first = (*out)[data_record_key(key)];
-  if (first != 0) co_return;
-  span.start = old_version_key(key, revision_ + 1);
-  span.end = old_version_bound(without_data_prefix(page->end));
-  span.limit = 1;
-  co_await run_->scan(span, &versions);
-  if (!versions.records.empty()) decode_old_version_key(versions.records[0].key, &key, &first);
 }
 
 Async RangeWalk::restore_versions(const FirstChanges& changes, ScannedRecords* page) {
@@ -116,7 +120,7 @@ Async RangeWalk::restore_versions(const FirstChanges& changes, ScannedRecords* p
       break;
     }
     run_->visit_keys(1);
-    if (change->second == 0) continue;
+
     const std::string key = old_version_key(without_data_prefix(change->first), change->second);
     std::string& version = versions.emplace_back();
     co_await run_->get(key, span_.value_bytes, &version);

@@ -192,7 +192,7 @@ class KvVersionedWatcher : public Handler {
   virtual bool events(const KvVersionedEvent* events, uint64_t count,
                       const KvKeyspaceStatus* status) noexcept = 0;
   // The last call, possibly instead of opened(). The codes are those of KvWatcher::ended(), and
-  // kKvNoKeyspace. `status` is set with kKvCompacted.
+  // kKvNoKeyspace, but no_space at max_watches. `status` is set with kKvCompacted.
   virtual void ended(KvCode code, const char* message, const KvKeyspaceStatus* status) noexcept = 0;
 
  protected:
@@ -206,7 +206,7 @@ class KvVersionedWatch : public Object {
 
   virtual void resume() noexcept = 0;
   // A revision that the keyspace has reached, and up to which all events have been accepted. 0
-  // while the watch is opening, paused or catching up.
+  // while the watch is opening, paused, catching up or waiting for its start.
   virtual int64_t progress() noexcept = 0;
   // For how long the shard's leader has not responded. An idle one responds every second.
   virtual uint64_t silent_ms() noexcept = 0;
@@ -222,6 +222,8 @@ class KvVersioned : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.kv_versioned/1";
 
+  // False until the node is a member of its cluster, and once it has been removed.
+  virtual bool is_serving(Loop* loop) noexcept = 0;
   // A write whose outcome is unknown is not retried.
   virtual void submit(Loop* loop, const KvVersionedRequest* request,
                       KvVersionedDone* done) noexcept = 0;
