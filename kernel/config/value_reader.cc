@@ -8,6 +8,7 @@
 
 #include "config/suggestion.h"
 #include "config/text_check.h"
+#include "grey/common/keyspace_names.h"
 #include "grey/glue/duration.h"
 
 namespace greyd {
@@ -141,7 +142,17 @@ ValueReading read_address(ValueType type, std::string_view text) {
   return {Value(std::move(reading.endpoint)), "", ""};
 }
 
+ValueReading read_named_address(std::string_view text) {
+  const size_t equals = text.find('=');
+  if (equals == std::string_view::npos) return problem("");
+  if (!grey::is_keyspace_name(text.substr(0, equals)))
+    return problem("the name must be 1 to 63 lower-case letters, digits, '-', '_' and '.'");
+  EndpointReading reading = read_endpoint(text.substr(equals + 1));
+  return reading.problem.empty() ? accept_if(true, text) : problem(std::move(reading.problem));
+}
+
 ValueReading read_choice(std::string_view allowed, std::string_view text) {
+  if (allowed == "NAME=HOST:PORT") return read_named_address(text);
   const auto choices = split_choices(allowed);
   if (std::find(choices.begin(), choices.end(), text) != choices.end()) {
     return accept_if(true, text);

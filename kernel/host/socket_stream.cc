@@ -58,6 +58,10 @@ SocketStream::SocketStream(LoopThread* loop, int fd, const StreamOptions& option
   // The end of the turn gathers what belongs together; waiting for more would only delay it.
   const int on = 1;
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  // A client that vanishes with a quiet stream would otherwise keep its watches forever.
+  const int idle_s = 60;
+  ::setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+  ::setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
 }
 
 SocketStream::~SocketStream() = default;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "grey/common/kv_versioned.h"
 #include "grey/host.h"
 #include "grey/kv_access.h"
 
@@ -56,8 +57,9 @@ class Endpoint {
   const Settings settings;
   const std::string keyspace;
   const std::string address;
-  // Both outlive the connections, and are set before the first one.
+  // These outlive the connections, and are set before the first one.
   KvAccess* access = nullptr;
+  KvVersioned* service = nullptr;
   MemberDirectory* members = nullptr;
 
  private:

@@ -74,6 +74,8 @@ Status EtcdApi::listen(const std::string& keyspace, const std::string& address, 
       std::make_unique<Endpoint>(host(), read_settings(host()->config()), keyspace, address);
   Endpoint* endpoint = listener.endpoint.get();
   endpoint->access = access;
+  endpoint->service =
+      query_interface<KvVersioned>(host()->interface_of(KvService::kInterfaceId)).get();
   endpoint->members = &*members_;
   listener.server = std::make_unique<Server>(host(), [this, endpoint](Stream* stream) {
     auto account = Ref<MemoryAccount>::adopt(memory_->open_account(stream->loop()));

@@ -17,6 +17,7 @@ GREY_PLUGIN_DESCRIPTOR(
               "Listen address of the keyspace default, which is created on first use."},
          {.name = "keyspaces",
           .type = "list",
+          .allowed = "NAME=HOST:PORT",
           .documentation = "Listen addresses of further keyspaces, each as NAME=HOST:PORT. Create "
                            "them with greyctl etcd keyspace create."},
          {.name = "max_connections",

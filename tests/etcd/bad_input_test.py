@@ -4,11 +4,12 @@ import ctypes
 import itertools
 import socket
 import struct
+import subprocess
 
-from etcd_fixture import PATIENCE_S, EtcdTest, main
+from etcd_fixture import PATIENCE_S, EtcdTest, Settings, main
 from gateway import Gateway
 
-DATA, HEADERS, RST_STREAM, SETTINGS = 0, 1, 3, 4
+DATA, HEADERS, RST_STREAM, SETTINGS, PING, WINDOW_UPDATE = 0, 1, 3, 4, 6, 8
 END_STREAM, END_HEADERS = 1, 4
 
 
@@ -116,14 +117,43 @@ class BadInput(EtcdTest):
                 ("/v3/kv/put", '{"key": "!"}', 400, "base64"), ("/v3/kv/range", '{"limit": "x"}', 400, '"limit"'),
                 ("/v3/kv/txn", '{"success": 1}', 400, "array"), ("/v3/kv/txn", "[" * 100_000, 400, "not JSON"),
                 ("/v3/kv/put", " " * (7 << 20), 400, "too large"), ("/v2/keys", "{}", 404, "v3 API"),
-                ("/v3/lock/lock", "{}", 501, "greyctl lock")):
+                ("/v3/lock/lock", "{}", 501, "greyctl lock"), ("/v3/watch", "{}" * 1001, 400, "1000 messages")):
             with self.subTest(path=path, text=text):
                 actual, error = self.client.request("POST", path, body)
                 self.assertEqual(actual, status)
-                self.assertIn(text, error["message"])
+                self.assertIn(text, (error["error"] if path == "/v3/watch" else error)["message"])
         browser = Gateway(self.client.host, self.client.port)
         browser.headers["Origin"] = "http://page.example"
         self.assert_error(7, "Origin", browser.put, "a")
+
+    def test_config(self):
+        node = self.cluster.nodes[0]
+        for entry in ("staging", "Staging=127.0.0.1:1", "staging=127.0.0.1:99999"):
+            config = self.directory / "wrong.yaml"
+            config.write_text(self.cluster.config_of(node).replace('"keyspaces": []', f'"keyspaces": ["{entry}"]'))
+            done = subprocess.run([Settings.greyd(), "--config", config, "--check"], capture_output=True, text=True,
+                                  check=False)
+            self.assertEqual(done.returncode, 78)
+            self.assertIn("NAME=HOST:PORT", done.stderr)
+
+    def test_a_large_request_beside_unread_responses(self):
+        """The window update behind the request must still be read."""
+        for number in range(5):
+            self.client.put(f"large/{number}", "x" * 3_000_000)
+        put, window = framed(field(1, b"large/put") + field(2, b"v" * 30_000)), struct.pack(">I", 1 << 30)
+        with socket.create_connection((self.client.host, self.client.port), PATIENCE_S) as connection:
+            received = frames(connection)
+            connection.sendall(PREFACE + request_head(1, "KV/Range")
+                               + http2_frame(DATA, END_STREAM, 1, framed(field(1, b"large/") + field(2, b"large0"))))
+            next(kind for kind, _, _ in received if kind == DATA)
+            connection.sendall(request_head(3, "KV/Put") + http2_frame(DATA, 0, 3, put[:16_000])
+                               + http2_frame(PING, 0, 0, bytes(8)))
+            next(kind for kind, _, _ in received if kind == PING)
+            connection.sendall(http2_frame(DATA, END_STREAM, 3, put[16_000:])
+                               + b"".join(http2_frame(WINDOW_UPDATE, 0, stream, window) for stream in (0, 1)))
+            ends = (flags for kind, flags, _ in received if kind == HEADERS and flags & END_STREAM)
+            self.assertEqual(len(list(itertools.islice(ends, 2))), 2)
+        self.assertEqual(self.client.call("kv/deleterange", key="large/", range_end="large0")["deleted"], 6)
 
     def test_http1(self):
         for request in (b"\x16\x03\x01 not HTTP\r\n\r\n",

@@ -31,7 +31,7 @@ class System(NamedTuple):
 
     def load(self, mode: str, *numbers: int) -> float:
         return float(subprocess.check_output(
-            [str(programs.go_client("load")), ",".join(self.urls), mode, *map(str, numbers)], env={}))
+            [str(programs.go_client("load")), ",".join(self.urls), mode, *map(str, numbers)], env={"LANG": "C"}))
 
     def cpu_seconds(self) -> float:
         return sum(map(cpu_seconds, self.pids))

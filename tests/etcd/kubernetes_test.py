@@ -83,7 +83,8 @@ class Migration(KubernetesTest):
         self.plane.start_apiserver(self.cluster.urls())
         after = objects()
         self.assertEqual([item for item in before if item not in after], [])
-        version = json.loads(self.plane.kubectl("label", "configmap", "settings", "a=b", "-o", "json"))
+        self.plane.kubectl("label", "configmap", "settings", "a=b")
+        version = json.loads(self.plane.kubectl("get", "configmap", "settings", "-o", "json"))
         self.assertGreater(int(version["metadata"]["resourceVersion"]), max(map(int, versions_of(before).values())))
 
 

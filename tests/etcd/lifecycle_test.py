@@ -2,6 +2,7 @@
 """Keyspaces beside each other and the other APIs, and through splits, backups, recovery, repair and migration."""
 import json
 import shutil
+import time
 
 from etcd_fixture import PATIENCE_S, EtcdTest, Program, Settings, main, retried, wait_until
 from gateway import ALL_KEYS, RpcError
@@ -29,7 +30,8 @@ class Isolation(EtcdTest):
     def test_other_apis_neither_see_nor_change_its_keys(self):
         client = self.start_cluster(1)
         node = self.cluster.nodes[0]
-        client.put_all({f"k{number}": "v" for number in range(1500)})
+        client.put_all({f"k{number}": "v" for number in range(1500)}, lease=client.grant(3600))
+        self.assertEqual(self.cluster.administer("GET", "/v1/leases")["leases"], [])
         for key in ("A", "z"):
             self.cluster.put(key, "1")
         with node.client() as http:
@@ -59,6 +61,7 @@ class Isolation(EtcdTest):
                 return True
 
         wait_until(is_refused, PATIENCE_S, "the quota", 0.1)
+        self.assert_error(8, "database space exceeded", client.grant, 60)
         client.call("kv/compaction", revision=client.call("kv/deleterange", key="a")["header"]["revision"])
         wait_until(lambda: not is_refused(), PATIENCE_S, "space", 0.1)
 
@@ -76,10 +79,9 @@ class Isolation(EtcdTest):
                 self.assertIn("being imported or deleted", error.message)
         self.assert_error(9, "no such keyspace", client.items)
         self.cluster.greyctl("etcd", "keyspace", "delete", "old", "--yes", status=4)
-        self.assertEqual(self.cluster.administer("GET", "/v1/leases")["leases"], [])
         self.assertNotIn("old", self.cluster.greyctl("etcd", "keyspace", "list"))
         self.assertIn("Created", self.cluster.greyctl("etcd", "keyspace", "create", "old"))
-        self.assertEqual(client.items(), [])
+        self.assertEqual((client.items(), client.call("lease/leases").get("leases")), ([], None))
         self.assertGreater(client.revision(), last)
         with client.watch(key="k0", start_revision=last) as stream:
             self.assertTrue(stream.next()["compact_revision"])
@@ -201,11 +203,11 @@ class History(EtcdTest):
         self.fill(source)
         source.put(b"\0\xff", b"\xff" * 1_400_000)
         source.put_all({f"many/{number}": "v" for number in range(3000)})
-        unused = source.grant(90)
+        unused = source.grant(900)
         migrate = ("etcd", "migrate", "--from", f"127.0.0.1:{source.port}")
         result = json.loads(self.cluster.greyctl(*migrate, "-o", "json"))
         self.assertEqual((result["keys"], result["leases"], result["source_changed"]), (3004, 2, False))
-        self.assertEqual((client.items(), client.keep_alive(unused)), (source.items(), 90))
+        self.assertEqual((client.items(), client.keep_alive(unused)), (source.items(), 900))
         self.assertIn("has 3004 keys", self.cluster.greyctl(*migrate, status=1))
         not_etcd = f"127.0.0.1:{self.cluster.nodes[0].api_port}"
         self.assertIn("cannot read etcd",
@@ -217,6 +219,41 @@ class History(EtcdTest):
         self.assertGreater(seen, source.revision())
         self.restore("backup.snap")
         self.assert_continues_after_a_loss(client, seen)
+
+    def test_imported_leases_wait_for_their_start_and_revisions_survive_a_deletion(self):
+        client = self.start_cluster(1)
+
+        def send(path, **fields):
+            return self.cluster.administer("POST", f"/v1/cluster/keyspace-imports{path}", {"name": "default", **fields})
+
+        lease, item = {"id": 7, "ttl_s": 1}, {"key": "YQ==", "create_revision": 1, "mod_revision": 1, "version": 1}
+        send("", step="begin")
+        send("/items", leases=[lease])
+        time.sleep(1.5)
+        self.assertEqual(send("/items", items=[{**item, "lease": 7}])["skipped"], 0)
+        send("/items", leases=[{**lease, "start": True}])
+        send("", step="end", revision=10**9)
+        wait_until(lambda: not client.items(), PATIENCE_S, "the expiry", 0.1)
+        last = client.revision()
+        self.cluster.greyctl("etcd", "keyspace", "delete", "default", "--yes")
+        self.assertNotIn("default", self.cluster.greyctl("etcd", "keyspace", "list"))
+        self.assertGreater(client.revision(), last)
+
+    def test_a_stale_backup_replays_a_revoke_in_the_logs_tail(self):
+        client = self.start_cluster()
+        self.fill(client)
+        leader = self.cluster.leader()
+        index = self.cluster.nodes.index(leader)
+        for node in self.cluster.nodes:
+            if node is not leader:
+                node.pause()
+        with self.assertRaises(RpcError) as raised:
+            self.cluster.gateway(index).call("lease/revoke", ID=self.lease)
+        self.assertEqual(self.cluster.gateway(index).call("maintenance/status")["version"], "3.5.16")
+        self.cluster.greyctl("snapshot", "create", "--consistency", "stale", "--output", "stale.snap", index=index)
+        # The state and one key remain, unless the leader had stepped down before the request.
+        self.assertEqual(json.loads(self.cluster.greyctl("snapshot", "inspect", "stale.snap", "-o", "json"))["keys"],
+                         2 if "timed out" in raised.exception.message else 5)
 
 
 if __name__ == "__main__":

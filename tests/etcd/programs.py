@@ -16,6 +16,7 @@ sys.path.insert(0, str(TREE / "tests/applications"))
 
 from install import InstallError, execute, install_once, unpack_debian  # noqa: E402
 
+__all__ = ["InstallError"]
 ROOT = TREE / "build/etcd-programs"
 CLIENTS = TREE / "tests/etcd/clients"
 CONDA = {"kubernetes": ["kubernetes-server=1.34", "kubernetes-client=1.34"], "vault": ["vault=2.0"],
@@ -71,7 +72,7 @@ def patroni_runtime() -> tuple[dict[str, str], Path]:
     own, directory = directory_of("patroni").parent, ROOT / "patroni-runtime"
     modules = "click dateutil dnspython etcd prettytable psutil psycopg2 urllib3  yaml"
     environment = unpack_debian(directory, "postgresql-15", "postgresql-client-15",
-                                *(f"python3-{name}" for name in modules.split() ))
+                                *(f"python3-{name}" for name in modules.split()))
     environment["PYTHONPATH"] = f"{own}/lib/python3/dist-packages:{directory}/usr/lib/python3/dist-packages"
     return environment, directory / "usr/lib/postgresql/15/bin"
 

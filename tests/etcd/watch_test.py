@@ -156,6 +156,20 @@ class Leases(EtcdTest):
 
 
 class Listings(EtcdTest):
+    def test_a_revision_far_behind_many_versions(self):
+        client = self.start_cluster(1)
+        keys = [f"k{number}" for number in range(3)]
+        for _ in range(1100):
+            client.put_all(dict.fromkeys(keys[:2], "before"))
+        client.put_all(dict.fromkeys(keys, "then"))
+        revision = client.revision()
+        for round_number in range(12):
+            client.put_all({f"new/{number}": str(round_number) for number in range(1000)})
+            client.put_all(dict.fromkeys(keys[1:], "after"))
+        self.assertEqual(client.values(revision=revision), dict.fromkeys(keys, "then"))
+        read = {"request_range": {**prefix("k"), "revision": revision}}
+        self.assert_error(3, "too many keys", client.call, "kv/txn", success=[{"request_put": {"key": "a"}}, read])
+
     def test_serializable_reads_see_the_nodes_own_writes_and_revisions_from_other_nodes(self):
         self.start_cluster()
         clients = [self.cluster.gateway(index) for index in range(3)]

@@ -63,7 +63,7 @@ class StatusCall final : public UnaryCall {
  private:
   void serve(std::string_view /*request*/) override {
     const KvVersionedOperation read = operation_of(KvVersionedVerb::status);
-    submit({&read, 1}, KvConsistency::linearizable, [this](const KvVersionedResponse& response) {
+    submit({&read, 1}, local_consistency(), [this](const KvVersionedResponse& response) {
       if (response.code != KvCode::ok) return finish(status_of(response.code, response.message));
       const KvKeyspaceStatus& status = response.status;
       std::string message = new_message();

@@ -120,9 +120,8 @@ class KvCall final : public UnaryCall {
     writes_ = std::ranges::any_of(program.operations, [](const KvVersionedOperation& each) {
       return each.verb == Verb::put || each.verb == Verb::erase;
     });
-    const bool is_stale =
-        program.is_serializable && !endpoint().has_recent_write(setting().loop->now_ns());
-    submit(program.operations, is_stale ? KvConsistency::stale : KvConsistency::linearizable,
+    submit(program.operations,
+           program.is_serializable ? local_consistency() : KvConsistency::linearizable,
            [this](const KvVersionedResponse& response) { responded(response); });
   }
 

@@ -66,7 +66,7 @@ class KeepAliveCall final : public RpcCall {
   void received(std::string_view request) override {
     const MessageView<Message::lease_id> view(request);
     if (!view.is_valid()) return finish(malformed_request());
-    if (renewals_.size() >= kMaxQueuedRenewals) return finish(too_many_requests());
+    if (!enqueue(sizeof(Renewal))) return;
     renewals_.push_back({view.integer("ID")});
     proceed();
   }
@@ -78,7 +78,6 @@ class KeepAliveCall final : public RpcCall {
   void drain() override { finish(server_stopping()); }
 
  private:
-  static constexpr size_t kMaxQueuedRenewals = 100'000;
   static constexpr size_t kConcurrentRenewals = 256;
 
   struct Renewal {
@@ -95,6 +94,7 @@ class KeepAliveCall final : public RpcCall {
       out.integer("ID", renewals_.front().lease);
       out.integer("TTL", renewals_.front().ttl_ms / kMsPerSecond);
       renewals_.pop_front();
+      dequeue(sizeof(Renewal));
       send(std::move(message));
     }
     if (renewals_.empty() && has_input_ended_) return finish();

@@ -18,11 +18,35 @@ struct RpcCall::Request final : KvVersionedDone {
 };
 
 void RpcCall::close() {
+  dequeue(queued_bytes_);
   if (std::exchange(channel_, nullptr)) closed();
+}
+
+bool RpcCall::enqueue(uint64_t bytes) {
+  constexpr uint64_t kMaxQueuedBytes = 4 << 20;
+  ClientLoad& load = *setting_.load;
+  const bool fits = load.queued_bytes + bytes <= kMaxQueuedBytes &&
+                    (queued_bytes_ == 0 || load.memory->may_buffer() != 0);
+  queued_bytes_ += bytes;
+  load.queued_bytes += bytes;
+  if (!fits) finish(too_many_requests());
+  return fits;
+}
+
+void RpcCall::dequeue(uint64_t bytes) {
+  queued_bytes_ -= bytes;
+  setting_.load->queued_bytes -= bytes;
 }
 
 uint32_t RpcCall::keyspace_flags() const {
   return endpoint().keyspace == kDefaultKeyspace ? uint32_t{kKvCreateKeyspace} : 0;
+}
+
+RpcStatus RpcCall::status_of(KvCode code, const char* message) const {
+  RpcStatus status = etcd::status_of(code, message, setting_.caller.has_token);
+  if (code == static_cast<KvCode>(kKvNoKeyspace))
+    status.message = endpoint().keyspace + ": " + message;
+  return status;
 }
 
 void RpcCall::submit(std::span<const KvVersionedOperation> operations, KvConsistency consistency,

@@ -44,7 +44,8 @@ struct Caller {
 // What a connection and its calls share. A call can outlive its connection.
 struct ClientLoad {
   Ref<MemoryAccount> memory;
-  uint32_t requests = 0;  // in the service
+  uint32_t requests = 0;      // in the service
+  uint64_t queued_bytes = 0;  // of the messages that its streams have yet to serve
 };
 
 struct CallSetting {
@@ -85,9 +86,15 @@ class RpcCall : public std::enable_shared_from_this<RpcCall> {
   void submit(std::span<const KvVersionedOperation> operations, KvConsistency consistency,
               Responded done);
   uint32_t keyspace_flags() const;
-  RpcStatus status_of(KvCode code, const char* message) const {
-    return etcd::status_of(code, message, setting_.caller.has_token);
+  // For a read that an etcd member would serve from its own state.
+  KvConsistency local_consistency() const {
+    return endpoint().has_recent_write(setting_.loop->now_ns()) ? KvConsistency::linearizable
+                                                                : KvConsistency::stale;
   }
+  // Counts a message that waits. False: too many do, and it has finished the call.
+  bool enqueue(uint64_t bytes);
+  void dequeue(uint64_t bytes);
+  RpcStatus status_of(KvCode code, const char* message) const;
 
   std::string new_message(uint64_t expected_bytes = 0) {
     return channel_->new_message(expected_bytes);
@@ -119,6 +126,7 @@ class RpcCall : public std::enable_shared_from_this<RpcCall> {
 
   const CallSetting setting_;
   RpcChannel* channel_;
+  uint64_t queued_bytes_ = 0;
 };
 
 // A call with one request and one response.

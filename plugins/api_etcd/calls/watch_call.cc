@@ -11,7 +11,7 @@ namespace grey::etcd {
 namespace {
 
 constexpr int64_t kNoWatchId = -1;
-constexpr uint64_t kMaxQueuedRequestBytes = 1 << 20;
+
 constexpr uint64_t kQueuedRequestOverheadBytes = 64;
 // etcd's default request limit, which its clients are sure to accept.
 constexpr uint64_t kFragmentBytes = 3 << 19;
@@ -91,17 +91,16 @@ void WatchCall::send_response(int64_t id, int64_t revision, Fill fill) {
 }
 
 void WatchCall::received(std::string_view request) {
-  request_bytes_ += request.size() + kQueuedRequestOverheadBytes;
-  if (request_bytes_ > kMaxQueuedRequestBytes) return finish(too_many_requests());
+  if (!enqueue(request.size() + kQueuedRequestOverheadBytes)) return;
   requests_.emplace_back(request);
   serve_requests();
 }
 
 void WatchCall::serve_requests() {
   while (is_open() && !is_busy_ && !requests_.empty() && !channel()->is_blocked()) {
-    const std::string request = std::move(requests_.front());
+    const std::string& request = opening_ = std::move(requests_.front());
     requests_.pop_front();
-    request_bytes_ -= request.size() + kQueuedRequestOverheadBytes;
+    dequeue(request.size() + kQueuedRequestOverheadBytes);
     const MessageView<Message::watch_request> view(request);
     const MessageView<Message::watch_cancel> cancelled(view.bytes("cancel_request"));
     if (!view.is_valid() || !cancelled.is_valid()) return finish(malformed_request());
@@ -215,8 +214,16 @@ void WatchCall::ended(Watcher* watcher, KvCode code, const char* message,
   const bool is_compacted = code == static_cast<KvCode>(kKvCompacted) ||
                             (was_open && code == static_cast<KvCode>(kKvNoKeyspace));
   const RpcStatus error = status_of(code, message);
-  // The client opens the stream again, possibly on another node, and resumes its watches.
-  if (!is_compacted && error.code == GrpcCode::unavailable) return finish(error);
+  if (!was_open && code == KvCode::busy) {
+    retries_ = enqueue(opening_.size() + kQueuedRequestOverheadBytes);
+    requests_.push_front(std::move(opening_));
+    return;
+  }
+  // The client opens the stream again, possibly on another node, and resumes its watches. After
+  // etcd's "no leader", it would end them instead.
+  if (!is_compacted && error.code == GrpcCode::unavailable) {
+    return finish(setting().needs_leader ? error : RpcStatus{error.code, message});
+  }
   const char* name = error.code == GrpcCode::permission_denied  ? "PermissionDenied"
                      : error.code == GrpcCode::unauthenticated  ? "Unauthenticated"
                      : error.code == GrpcCode::invalid_argument ? "InvalidArgument"
@@ -276,6 +283,10 @@ void WatchCall::writable() {
 }
 
 void WatchCall::tick() {
+  if (std::exchange(retries_, false)) {
+    is_busy_ = false;
+    serve_requests();
+  }
   const uint64_t now_ns = setting().loop->now_ns();
   for (const auto& [id, watcher] : watchers_) {
     if (!is_open()) return;

@@ -45,7 +45,8 @@ class WatchCall final : public RpcCall, private Task {
   std::map<int64_t, std::unique_ptr<Watcher>> watchers_;
   // Requests take effect in order, so they wait while a watch opens.
   std::deque<std::string> requests_;
-  uint64_t request_bytes_ = 0;
+  std::string opening_;   // the request that was served last
+  bool retries_ = false;  // the first request was refused for the moment, and waits for tick()
   bool is_busy_ = false;
   int64_t next_id_ = 0;
   int64_t revision_ = 0;  // the highest that the stream has seen

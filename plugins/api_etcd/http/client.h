@@ -28,7 +28,7 @@ class Client {
   // The socket is read while nothing holds it.
   void hold_input();
   void release_input();
-  bool is_input_held() const { return input_holds_ != 0; }
+
   // The connection has ended, so the stream must not be called any more.
   void disconnect() { is_connected_ = false; }
 
@@ -40,6 +40,7 @@ class Client {
   uint64_t written_bytes() const { return written_bytes_; }
 
   Endpoint* const endpoint;
+  uint64_t input_bytes = 0;  // reserved for incomplete messages
 
  private:
   const Ref<Stream> stream_;

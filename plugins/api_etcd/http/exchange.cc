@@ -15,11 +15,12 @@ namespace {
 constexpr size_t kFrameHeaderBytes = 5;  // a flag for compression, and the length
 constexpr uint64_t kDefaultCallTimeoutNs = 7'000'000'000;
 constexpr uint64_t kMaxCallTimeoutNs = 30'000'000'000;
-constexpr uint64_t kInputWaitNs = 10'000'000'000;
+
 constexpr uint64_t kSmallResponseBytes = 64 << 10;
 // A parsed JSON text takes up to so many times its size, beside the copies of the request.
 constexpr uint64_t kJsonExpansion = 12;
 constexpr size_t kMaxJsonDepth = 128;
+constexpr uint32_t kMaxJsonMessages = 1000;  // in one body
 
 const Method kHealthMethod{"", "", Message::empty, Message::empty,
                            [](CallSetting setting, RpcChannel* channel) {
@@ -123,8 +124,7 @@ void Exchange::add_input(std::string_view bytes) {
   if (!is_open()) return;
   if (rest.size() != bytes.size()) release_input();
   input_ = rest.size() == joined.size() ? std::move(joined) : std::string(rest);
-  if (input_.size() < kFrameHeaderBytes) return;
-  reserve_input(kCopiesOfRequest * frame_length(input_));
+  reserve_input(input_.capacity());
 }
 
 std::string_view Exchange::deliver_frames(std::string_view bytes) {
@@ -152,7 +152,9 @@ void Exchange::deliver_json() {
   if (rest.find_first_not_of(kSpace) == rest.npos && !is_stream()) call_->received("");
   boost::json::parse_options options;
   options.max_depth = kMaxJsonDepth;
-  while (is_open() && rest.find_first_not_of(kSpace) != rest.npos) {
+  for (uint32_t count = 0; is_open() && rest.find_first_not_of(kSpace) != rest.npos; ++count) {
+    if (count == kMaxJsonMessages)
+      return finish({GrpcCode::invalid_argument, "the body has more than 1000 messages"});
     boost::json::stream_parser parser({}, options);
     boost::system::error_code error;
     rest.remove_prefix(parser.write_some(rest.data(), rest.size(), error));
@@ -177,27 +179,25 @@ void Exchange::end_input() {
   if (is_open()) call_->input_ended();
 }
 
-// While the memory is missing, the socket is not read.
+// It refuses instead of waiting. A socket that is not read gets no window updates, so the responses
+// that hold the memory could never be sent.
 void Exchange::reserve_input(uint64_t bytes) {
   constexpr uint64_t kUnreservedBytes = 4 << 10;
-  if (bytes <= std::max(kUnreservedBytes, input_memory_.bytes()) || holds_input_) return;
+  if (bytes <= std::max(kUnreservedBytes, input_memory_.bytes())) return;
   if (!input_memory_.account()) input_memory_.open(client_->memory());
-  if (input_memory_.try_resize(bytes)) return;
-  holds_input_ = true;
-  client_->hold_input();
-  input_memory_.wait(bytes, kInputWaitNs, [this](bool granted) {
-    holds_input_ = false;
-    client_->release_input();
-    if (!granted) finish(too_many_requests());
-    client_->wake();
-  });
+  const uint64_t of_others = client_->input_bytes - input_memory_.bytes();
+  if ((of_others != 0 && of_others + bytes > client_->memory()->limit_bytes()) ||
+      !input_memory_.try_resize_first(bytes)) {
+    return finish(too_many_requests());
+  }
+  client_->input_bytes = of_others + bytes;
 }
 
 void Exchange::release_input() {
   input_ = std::string();
+  client_->input_bytes -= input_memory_.bytes();
   if (input_memory_.account()) input_memory_.resize(0);
   input_memory_.close();
-  if (std::exchange(holds_input_, false)) client_->release_input();
 }
 
 void Exchange::writable() {

@@ -59,7 +59,7 @@ class Exchange final : private RpcChannel {
   void drain();
 
   bool is_stream() const { return method_ && method_->is_stream; }
-  bool has_partial_input() const { return !input_.empty(); }
+  bool renews_leases() const { return is_stream() && method_->response == Message::lease_response; }
 
  private:
   std::string new_message(uint64_t expected_bytes) override;
@@ -88,7 +88,6 @@ class Exchange final : private RpcChannel {
   bool has_ended_ = false;
   std::string input_;  // an incomplete message
   MemoryHold input_memory_;
-  bool holds_input_ = false;  // while it waits for that memory
 };
 
 }  // namespace grey::etcd

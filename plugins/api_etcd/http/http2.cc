@@ -20,6 +20,7 @@ constexpr int32_t kConnectionWindowBytes = 8 << 20;
 constexpr uint64_t kStreamBacklogBytes = 256 << 10;
 constexpr uint64_t kConnectionBacklogBytes = 4 << 20;
 constexpr size_t kWriteBytes = 256 << 10;
+constexpr uint64_t kResetsPerSecond = 100'000;
 
 nghttp2_nv header_field(std::string_view name, std::string_view value) {
   // nghttp2 copies them, and changes neither.
@@ -77,7 +78,9 @@ class Http2Stream final : private Responder {
 
  private:
   bool has_backlog() const {
-    return queued_bytes_ >= kStreamBacklogBytes || shared_->queued_bytes >= kConnectionBacklogBytes;
+    if (queued_bytes_ >= kStreamBacklogBytes) return true;
+    if (shared_->queued_bytes < kConnectionBacklogBytes || exchange.renews_leases()) return false;
+    return queued_bytes_ != 0 || shared_->client->memory()->has_space() == 0;
   }
   bool is_blocked() const override {
     if (!has_backlog()) return false;
@@ -277,6 +280,8 @@ Http2::Http2(Client* client) : shared_{client} {
   nghttp2_option_set_no_closed_streams(options, 1);
   // etcd's Go clients before 3.5.1 send their whole endpoint list as :authority, which is invalid.
   nghttp2_option_set_no_http_messaging(options, 1);
+  // Go resets the stream of each cancelled call. ClientLoad::requests bounds their work.
+  nghttp2_option_set_stream_reset_rate_limit(options, kResetsPerSecond, kResetsPerSecond);
   nghttp2_session_server_new2(&shared_.session, callbacks(), this, options);
   nghttp2_option_del(options);
   const std::array<nghttp2_settings_entry, 3> settings{
@@ -299,6 +304,8 @@ void Http2::frame_received(const nghttp2_frame& frame) {
 void Http2::tick() {
   for (const auto& [id, stream] : streams_) {
     stream->exchange.tick();
+    if (!shared_.blocked.empty())
+      shared_.client->wake();  // other connections may have freed memory
     if (nghttp2_session_get_stream_local_close(shared_.session, id) != 1) continue;
     if (std::exchange(stream->was_closed_at_tick, true)) {
       nghttp2_submit_rst_stream(shared_.session, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);

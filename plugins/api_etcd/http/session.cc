@@ -28,11 +28,17 @@ void Session::received(ByteView bytes) {
     return wake();
   }
   first_bytes_ += text_of(bytes);
-  const bool is_http2 = first_bytes_.starts_with(kHttp2Preface);
-  if (!is_http2 && kHttp2Preface.starts_with(first_bytes_)) return;
-  protocol_ = is_http2 ? make_http2(&client_) : make_http1(&client_);
+  is_http2_ = first_bytes_.starts_with(kHttp2Preface);
+  if (!is_http2_ && kHttp2Preface.starts_with(first_bytes_)) return;
+  if (should_use_another_node()) return close();
+  protocol_ = is_http2_ ? make_http2(&client_) : make_http1(&client_);
   protocol_->received(std::exchange(first_bytes_, {}));
   wake();
+}
+
+// gRPC clients spread their calls over all nodes that accept a connection, and do not retry writes.
+bool Session::should_use_another_node() {
+  return is_http2_ && !client_.endpoint->service->is_serving(loop());
 }
 
 void Session::writable() {
@@ -72,21 +78,23 @@ void Session::run() noexcept {
 void Session::report_load() {
   ConnectionLoad load;
   if (protocol_ && stream()) {
-    load.bytes = protocol_->queued_bytes() + stream()->unsent_bytes();
-    load.is_blocked = load.bytes >= kUnreadResponseBytes ? 1 : 0;
+    load.response_bytes = protocol_->queued_bytes() + stream()->unsent_bytes();
+    load.bytes = load.response_bytes + client_.load()->queued_bytes;
+    load.is_blocked = load.response_bytes >= kUnreadResponseBytes ? 1 : 0;
   }
   client_.memory()->report(&load);
 }
 
 void Session::check_time(uint64_t now_ns) {
   if (!protocol_) return now_ns - opened_ns_ > kFirstRequestNs ? give_up() : void();
+  if (should_use_another_node()) drain();
   protocol_->tick();
   report_load();
   const uint64_t transferred = received_bytes_ + client_.written_bytes() - stream()->unsent_bytes();
   const uint64_t progress = transferred - std::exchange(transferred_at_check_, transferred);
   const bool waits_for_client = client_.load()->requests == 0 || client_.memory()->is_paused() != 0;
-  const bool waits_for_memory = client_.is_input_held() && !holds_input_;
-  const bool is_slow = waits_for_client && !waits_for_memory && progress < kSlowClientBytes;
+
+  const bool is_slow = waits_for_client && progress < kSlowClientBytes;
   slow_checks_ = is_slow ? slow_checks_ + 1 : 0;
   if (slow_checks_ >= kSlowChecks && client_.memory()->starves_others() != 0) give_up();
 }

@@ -27,12 +27,14 @@ class Session final : public ServerSession, private Task {
   void wake();
   void run() noexcept override;
   void report_load();
+  bool should_use_another_node();
 
   Client client_;
   std::string first_bytes_;
   std::unique_ptr<Protocol> protocol_;     // once the version is known
   std::shared_ptr<ServerSession> waking_;  // itself, until run()
   const uint64_t opened_ns_;
+  bool is_http2_ = false;
   bool holds_input_ = false;  // because the client does not read
   uint64_t received_bytes_ = 0;
   uint64_t transferred_at_check_ = 0;

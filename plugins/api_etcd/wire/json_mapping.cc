@@ -65,8 +65,10 @@ std::string add_field_from_json(const Field& field, const json::value& value,
     std::string problem = protobuf_from_json(field.message, value, &bytes.emplace());
     if (!problem.empty()) return problem;
   } else if (value.is_string()) {
-    const std::string_view text = value.get_string();
-    bytes = field.type == FieldType::bytes ? from_base64(text) : std::string(text);
+    bytes = std::string(value.get_string());
+    // The padding is optional.
+    if (field.type == FieldType::bytes)
+      bytes = from_base64(bytes->append((4 - bytes->size() % 4) % 4, '='));
   }
   if (!bytes) return invalid() + (field.type == FieldType::bytes ? ": expected base64" : "");
   writer->add_bytes(field.number, *bytes);

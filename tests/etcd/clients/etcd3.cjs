@@ -28,7 +28,9 @@ async function main() {
   await Promise.all(Array.from({ length: 10 }, increment));
   assert.equal(await space.get("a").number(), 11);
 
-  await space.lock("lock").do(() => assert.rejects(space.lock("lock").acquire(), EtcdLockFailedError));
+  await space
+    .lock("lock")
+    .do(() => assert.rejects(space.lock("lock").acquire(), EtcdLockFailedError));
 
   const election = client.election("leader");
   const first = election.campaign("first");
