@@ -27,10 +27,13 @@ class ImportSender {
   // Until then, they do not expire.
   void start_leases() {
     flush();
+    const uint64_t skipped_keys = skipped_;
     for (const auto& [id, ttl_s] : granted_) {
       add(&leases_, {{"id", std::to_string(id)}, {"ttl_s", ttl_s}, {"start", true}}, 0);
     }
     flush();
+    if (skipped_ != skipped_keys)
+      throw Failure(kFailed, "leases have expired, because the copy has taken more than an hour");
   }
   void add_item(boost::json::object item) {
     uint64_t bytes = 0;

@@ -2,6 +2,7 @@
 """Patroni, Vault, CoreDNS, Go's concurrency package and npm's etcd3, unchanged, on three nodes."""
 import json
 import os
+import re
 import socket
 import struct
 import subprocess
@@ -23,6 +24,17 @@ class Libraries(EtcdTest):
         client = self.start_cluster()
         count = run(program, *self.cluster.urls(), environment={})
         self.assertEqual(client.values(), dict.fromkeys(("elected", "locked", "stm-a", "stm-b"), count))
+
+    def test_the_field_numbers_are_those_of_etcds_definitions(self):
+        programs.go_client("concurrency")
+        protos = "".join(path.read_text() for path in (programs.ROOT / "go-libraries").rglob("*pb/*.proto"))
+        defined = [set(re.findall(r"(\w+) = (\d+)", body)) for body in re.split(r"(?m)^message ", protos)]
+        tables = re.findall(r"Field (k\w+)\[] = (.*?);", (programs.TREE / "plugins/api_etcd/wire/schema.h").read_text(),
+                            re.S)
+        self.assertGreater(len(tables), 25)
+        for name, table in tables:
+            fields = {(field, number) for number, field in re.findall(r'(\d+), "(\w+)"', table)}
+            self.assertTrue(any(fields <= message for message in defined), name)
 
     def test_npm_etcd3(self):
         environment = programs.npm_client()

@@ -83,6 +83,7 @@ class Isolation(EtcdTest):
         self.assertIn("Created", self.cluster.greyctl("etcd", "keyspace", "create", "old"))
         self.assertEqual((client.items(), client.call("lease/leases").get("leases")), ([], None))
         self.assertGreater(client.revision(), last)
+        self.assert_error(11, "compacted", client.items, revision=last)
         with client.watch(key="k0", start_revision=last) as stream:
             self.assertTrue(stream.next()["compact_revision"])
 

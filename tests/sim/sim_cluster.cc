@@ -171,7 +171,7 @@ void SimCluster::replace_directory(uint32_t number, const NodeImage& image) {
   disk.set_capacity_bytes(testkit::SimDisk::kUsualCapacity);
   node(number).identity() = image.identity;
   most_groups_[number - 1] = 0;
-  engine_disks_[number] = {image.engine, {}};
+  engine_disks_[number] = {image.engine, {}, {}};
 }
 
 bool SimCluster::disk_has_failed(uint32_t number) {

@@ -261,7 +261,8 @@ struct SplitJournalTest : SplitTest {
   void expect_exact_count() {
     JournalTable table;
     ASSERT_TRUE(
-        decode_journal_table(view_of(content(kChild).at(journal_table_key())), &table).ok());
+        decode_journal_table(view_of(in_child_records(journal_table_key()).at(0).second), &table)
+            .ok());
     uint64_t bytes = 0;
     for (const auto& [key, value] : in_child_records(journal_key_after(0).substr(0, 2))) {
       bytes += key.size() + value.size();

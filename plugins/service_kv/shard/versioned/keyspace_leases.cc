@@ -119,10 +119,7 @@ Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersion
                       ValueRecord{context.revision(), 0, {nullptr, 0}, id});
 }
 
-Async restart_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias) {
-  LeaseId id{};
-  co_await find_live_lease(run, context, alias, &id);
-  if (id == kNoLease) co_return;
+Async restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId& id) {
   LeaseEdits leases(context.batch, context.keys);
   leases.add(id);
   co_await load_leases(run, &leases);
@@ -159,6 +156,7 @@ Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult
     run->refuse(kNoKeyspaceLease);
   } else {
     if (operation.verb == KvVersionedVerb::keep_alive) lease->expires = now + result->ttl_ms + 1;
+    lease->timer = std::min(lease->timer, lease->expires);  // an imported one has lasted longer
     result->remaining_ms = std::min(lease->expires - now, result->ttl_ms);
     if ((operation.flags & kKvWithItems) != 0) co_await report_attached(run, id);
   }

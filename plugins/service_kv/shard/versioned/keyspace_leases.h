@@ -19,7 +19,7 @@ Async find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t ali
 Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersionedOperation& grant,
                   uint64_t grace_ms, KvCode* code);
 // Gives a live lease exactly its TTL.
-Async restart_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias);
+Async restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId& id);
 // The command's grant, keep-alive, inspection or revoke.
 Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
 // Live.

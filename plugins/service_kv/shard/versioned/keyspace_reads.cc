@@ -41,12 +41,7 @@ Async read_changes(KeyspaceRun* run, KvVersionedResult* result) {
   const KvKeyspaceStatus status = run->state.status;
   const int64_t first = operation.number + 1;
   if (static_cast<uint64_t>(operation.lease) != run->state.id) run->refuse(kNoKeyspace);
-  if (first < status.compacted) run->refuse(kRevisionCompacted);
-  // Revision 1 means the beginning. Any other from before the creation is of an earlier keyspace.
-  if (first > 1 && first < static_cast<int64_t>(run->state.id)) {
-    run->state.status.compacted = std::max(status.compacted, static_cast<int64_t>(run->state.id));
-    run->refuse(kRevisionCompacted);
-  }
+  run->require_history(first);
   result->revision = std::max(operation.number, status.revision);
   if (first > status.revision) co_return;
   ScanSpan span{change_bound(root, first), change_bound(root, status.revision + 1),

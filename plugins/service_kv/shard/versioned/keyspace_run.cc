@@ -73,6 +73,15 @@ Async KeyspaceRun::check_latest(int64_t revision, int64_t* latest) {
   refuse(kRevisionCompacted);
 }
 
+// Revision 1 means the beginning. Any other from before the creation is of an earlier keyspace.
+void KeyspaceRun::require_history(int64_t revision) {
+  const int64_t oldest =
+      std::max(state.status.compacted, revision > 1 ? static_cast<int64_t>(state.id) : 0);
+  if (is_stopped() || revision >= oldest) return;
+  state.status.compacted = oldest;
+  refuse(kRevisionCompacted);
+}
+
 Version KeyspaceRun::version_of(std::string_view bytes) {
   Version version;
   if (!decode_version(bytes, &version)) refuse(KvCode::internal);

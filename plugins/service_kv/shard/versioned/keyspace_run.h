@@ -59,6 +59,8 @@ class KeyspaceRun {
   // For a live run after a read at `revision`: sets `latest`, or refuses if that is compacted.
   Async check_latest(int64_t revision, int64_t* latest);
 
+  // Refuses if the revision is compacted.
+  void require_history(int64_t revision);
   // Refuses if the bytes are malformed.
   Version version_of(std::string_view bytes);
   // A user's key as the client knows it.

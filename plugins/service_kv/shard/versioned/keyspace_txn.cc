@@ -146,7 +146,7 @@ Async KeyspaceTxn::check_path() {
     const KvVersionedOperation& each = operation(step);
     if (each.verb != KvVersionedVerb::range || each.number <= 0) continue;
     if (each.number > base_) run_->refuse(kFutureRevision);
-    if (each.number < run_->state.status.compacted) run_->refuse(kRevisionCompacted);
+    run_->require_history(each.number);
   }
 }
 

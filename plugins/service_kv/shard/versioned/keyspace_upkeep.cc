@@ -108,14 +108,18 @@ Async continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
   writer->touch();
 }
 
-// Repeating it changes nothing. A key whose lease has ended is left out, and counted.
+// Repeating it changes nothing. It counts the keys and starts whose lease has ended, and skips
+// them.
 Async import_items(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
   const ApplyContext& context = writer->context();
   std::string previous;
   for (size_t i = 1; i < run->command.operations.size(); ++i) {
     const KvVersionedOperation& each = run->command.operations[i];
     if (each.verb == KvVersionedVerb::grant && (each.flags & kKvKeepLease) != 0) {
-      co_await restart_lease(run, context, each.lease);
+      LeaseId lease{};
+      co_await find_live_lease(run, context, each.lease, &lease);
+      if (lease == kNoLease) ++result->count;
+      if (lease != kNoLease) co_await restart_lease(run, context, lease);
       continue;
     }
     if (each.verb == KvVersionedVerb::grant) {
