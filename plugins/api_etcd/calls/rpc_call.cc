@@ -24,9 +24,10 @@ void RpcCall::close() {
 
 bool RpcCall::enqueue(uint64_t bytes) {
   constexpr uint64_t kMaxQueuedBytes = 4 << 20;
+  constexpr uint64_t kAlwaysQueuedBytes = 64 << 10;
   ClientLoad& load = *setting_.load;
   const bool fits = load.queued_bytes + bytes <= kMaxQueuedBytes &&
-                    (queued_bytes_ == 0 || load.memory->may_buffer() != 0);
+                    (load.queued_bytes < kAlwaysQueuedBytes || load.memory->may_buffer() != 0);
   queued_bytes_ += bytes;
   load.queued_bytes += bytes;
   if (!fits) finish(too_many_requests());

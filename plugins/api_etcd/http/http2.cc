@@ -49,6 +49,7 @@ struct Http2Shared {
   Client* client;
   nghttp2_session* session = nullptr;
   uint64_t queued_bytes = 0;
+  uint64_t streamed_bytes = 0;        // of those, in streaming calls
   std::vector<int32_t> blocked = {};  // streams that wait for writable()
 };
 
@@ -56,7 +57,7 @@ class Http2Stream final : private Responder {
  public:
   Http2Stream(Http2Shared* shared, int32_t id)
       : exchange(shared->client, this), shared_(shared), id_(id) {}
-  ~Http2Stream() { shared_->queued_bytes -= queued_bytes_; }
+  ~Http2Stream() { set_queued(0); }
 
   // False: the headers are too large.
   bool add_header(std::string_view name, std::string_view value) {
@@ -77,10 +78,18 @@ class Http2Stream final : private Responder {
   bool was_closed_at_tick = false;
 
  private:
+  void set_queued(uint64_t bytes) {
+    const uint64_t before = std::exchange(queued_bytes_, bytes);
+    shared_->queued_bytes += bytes - before;
+    if (exchange.is_stream()) shared_->streamed_bytes += bytes - before;
+  }
   bool has_backlog() const {
     if (queued_bytes_ >= kStreamBacklogBytes) return true;
     if (shared_->queued_bytes < kConnectionBacklogBytes || exchange.renews_leases()) return false;
-    return queued_bytes_ != 0 || shared_->client->memory()->has_space() == 0;
+    // The account learns of new responses only at the end of the loop iteration.
+    MemoryAccount* memory = shared_->client->memory();
+    return queued_bytes_ != 0 || shared_->queued_bytes >= memory->limit_bytes() / 4 ||
+           memory->has_space() == 0;
   }
   bool is_blocked() const override {
     if (!has_backlog()) return false;
@@ -105,8 +114,7 @@ class Http2Stream final : private Responder {
   }
 
   void write(std::string bytes) override {
-    queued_bytes_ += bytes.size();
-    shared_->queued_bytes += bytes.size();
+    set_queued(queued_bytes_ + bytes.size());
     if (!bytes.empty()) output_.push_back(std::move(bytes));
     resume();
   }
@@ -152,8 +160,7 @@ class Http2Stream final : private Responder {
       output_.erase(output_.begin(),
                     output_.begin() + static_cast<ptrdiff_t>(std::exchange(next_, 0)));
     }
-    queued_bytes_ -= copied;
-    shared_->queued_bytes -= copied;
+    set_queued(queued_bytes_ - copied);
     if (queued_bytes_ == 0 && status_) {
       *flags |= NGHTTP2_DATA_FLAG_EOF | (head_.is_grpc ? NGHTTP2_DATA_FLAG_NO_END_STREAM : 0);
       if (head_.is_grpc) submit_status();
@@ -203,6 +210,7 @@ class Http2 final : public Protocol {
   bool input_ended() override { return false; }
   bool is_idle() const override { return streams_.empty(); }
   uint64_t queued_bytes() const override { return shared_.queued_bytes; }
+  uint64_t streamed_bytes() const override { return shared_.streamed_bytes; }
 
  private:
   static const nghttp2_session_callbacks* callbacks();

@@ -27,6 +27,8 @@ class Protocol {
   virtual bool is_idle() const = 0;
   // Of responses that have not been written to the socket.
   virtual uint64_t queued_bytes() const = 0;
+  // The part of them that the client may leave unread while it makes other calls.
+  virtual uint64_t streamed_bytes() const { return 0; }
 };
 
 // The client outlives them.

@@ -80,7 +80,8 @@ void Session::report_load() {
   if (protocol_ && stream()) {
     load.response_bytes = protocol_->queued_bytes() + stream()->unsent_bytes();
     load.bytes = load.response_bytes + client_.load()->queued_bytes;
-    load.is_blocked = load.response_bytes >= kUnreadResponseBytes ? 1 : 0;
+    load.is_blocked =
+        load.response_bytes - protocol_->streamed_bytes() >= kUnreadResponseBytes ? 1 : 0;
   }
   client_.memory()->report(&load);
 }
