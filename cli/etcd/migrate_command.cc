@@ -84,10 +84,10 @@ void begin_import(Context& context, const std::string& name) {
         field(each, "state") == "active"
             ? " has " + keys_text(count_field(each, "keys"))
             : " is " + field(each, "state") + ", perhaps by another command";
-    throw Failure(kFailed, "the keyspace " + name + problem +
-                               "; choose another --keyspace, or delete it with greyctl etcd "
-                               "keyspace delete " +
-                               name);
+    std::string message = "the keyspace " + name;
+    message += problem;
+    message += "; choose another --keyspace, or delete it with greyctl etcd keyspace delete ";
+    throw Failure(kFailed, message.append(name));
   }
   context.api().call(
       keyspace_request(context, "POST", "keyspace-imports", {{"name", name}, {"step", "begin"}}));

@@ -12,6 +12,7 @@
 #include "endpoint.h"
 #include "grey/common/kv_versioned.h"
 #include "grey/common/memory_hold.h"
+#include "grey/glue/bytes.h"
 #include "grey/net.h"
 #include "wire/protobuf.h"
 

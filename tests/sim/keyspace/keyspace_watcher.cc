@@ -123,10 +123,12 @@ void KeyspaceWatcher::finish() {
 void KeyspaceWatcher::advance(int64_t last, ModelEvents events) {
   if (last < next_) return;
   const std::optional<ModelEvents> expected = events_of(truth_->history(), range_, next_, last);
-  for (auto& [id, event] : events) {
-    const bool may_lack_previous = id.first <= truth_->compacted() && event.previous == ModelItem{};
-    if (may_lack_previous && expected && expected->contains(id))
-      event.previous = expected->at(id).previous;
+  for (const auto& [id, event] : expected.value_or(ModelEvents{})) {
+    // The previous version may have been compacted.
+    if (id.first <= truth_->compacted() && events.contains(id) &&
+        events.at(id).previous == ModelItem{}) {
+      events.at(id).previous = event.previous;
+    }
   }
   if (!events.empty()) GREY_MARK("sim: keyspace: a watch receives events");
   if (expected != events) {

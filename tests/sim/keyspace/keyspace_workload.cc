@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "grey/glue/mark.h"
+#include "grey/kv_leases.h"
 #include "grey/kv_watch.h"
 
 namespace grey::sim {
