@@ -100,7 +100,9 @@ SplitJobView view_split_job(const Job& job, const SplitPlanner& planner) {
   double weights = 0;
   for (const SplitTask& task : split_tasks(job, planner)) {
     const uint64_t planned = task.children ? planner.state().splits.at(task.children).bytes : 0;
-    const uint64_t bytes = planned ? planned : planner.observed(task.parent).bytes;
+    uint64_t bytes = planned ? planned : planner.observed(task.parent).bytes;
+    // The engine's estimate can be 0 for data that is still in memory.
+    if (bytes == 0) bytes = planner.observed(task.parent).split.total_bytes;
     const double part = copied_part(task, planner);
     const auto copied = static_cast<uint64_t>(part * static_cast<double>(bytes));
     if (task.stage != SplitStage::failed) {
