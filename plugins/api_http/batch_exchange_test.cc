@@ -108,7 +108,7 @@ TEST_F(Batch, ABatchesAnswerIsBoundedInBytes) {
 // Each waits for the one before it, so the time may be over long before the last.
 TEST_F(Batch, WhatHasNotBegunInTimeIsNotDone) {
   kv_.hold = true;
-  const auto batch = begin(kThreePuts, 1);
+  const auto batch = begin(kThreePuts, 500);
   ASSERT_EQ(kv_.requests.size(), 1u);
   const uint64_t over_ns = kv_.requests[0].deadline_ns;
   ASSERT_TRUE(host_.fake_loop().run_until([&] { return host_.loop(0)->now_ns() >= over_ns; }));

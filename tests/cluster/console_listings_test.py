@@ -35,7 +35,9 @@ class ListingPagesTest(ConsoleTest):
         self.assert_fits()
         self.capture(name)
         self.browser.resize(390, 800)
-        self.assertTrue(self.browser.run("return document.documentElement.scrollWidth <= innerWidth"))
+        # The charts keep their width until a later frame.
+        self.browser.wait(lambda: self.browser.run("return document.documentElement.scrollWidth <= innerWidth"),
+                          "a page that fits the narrow window")
         self.capture(f"{name}-narrow")
         self.browser.resize(browser.WIDTH, browser.HEIGHT)
 

@@ -72,7 +72,7 @@ class DevMode(FirstMinuteTest):
         self.addCleanup(node.kill)
         wait_until(lambda: "Ctrl-C" in log.read_text() or node.poll(), 60, log.read_text)
         self.assertIsNone(node.poll(), log.read_text())
-        return node, [line.split() for line in re.findall(r"^  ([a-z].*)", log.read_text(), re.M)]
+        return node, [line.split() for line in re.findall(r"^  (?!etcd )([a-z].*)", log.read_text(), re.M)]
 
     def stop(self, node):
         node.send_signal(signal.SIGINT)
@@ -86,6 +86,8 @@ class DevMode(FirstMinuteTest):
         self.assertIn("healthy", self.run_command(*status))
         console = re.findall(r"^  Console +(\S+)$", (self.root / "output").read_text(), re.M)
         self.assertIn("<html", self.run_command("curl", "-sf", *console))
+        for address in re.findall(r"^  etcd +(\S+)$", (self.root / "output").read_text(), re.M):
+            self.assertIn('"health":"true"', self.run_command("curl", "-sf", f"http://{address}/health"))
         self.assertEqual(len(list(self.tmp.glob("*/FORMAT"))), 1)
         self.stop(node)
         self.assertEqual(list(self.tmp.iterdir()), [])

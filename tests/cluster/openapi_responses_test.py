@@ -310,6 +310,7 @@ class Responses(AccessTest):
         client.ok("changeKeyspaceImport", {**name, "step": "begin"})
         client.ok("importKeyspaceItems", {**name, "leases": [{"id": "7", "ttl_s": 600}], "items": [
             {"key": BINARY, "value": BINARY, "create_revision": "2", "mod_revision": 3, "version": 2, "lease": 7}]})
+        client.ok("importKeyspaceItems", {**name, "leases": [{"id": "7", "ttl_s": 600, "start": True}]})
         client.ok("changeKeyspaceImport", {**name, "step": "end", "revision": 3})
         client.expect(409, "changeKeyspaceImport", {**name, "step": "begin"})
         self.assertEqual([each["keys"] for each in client.ok("listKeyspaces")["keyspaces"]], [1])

@@ -10,7 +10,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint32_t kMaxRecentChanges = 4096;
-constexpr uint32_t kOldVersionPageKeys = 1024;
+constexpr uint32_t kReplacedPageKeys = 1024;
 constexpr uint64_t kRestoredPageBytes = 1 << 20;
 
 std::string_view without_data_prefix(const std::string& engine_key) {
@@ -86,7 +86,7 @@ Async RangeWalk::find_replacements(ScannedRecords* page, FirstChanges* out) {
   const std::string_view start = without_data_prefix(span_.start);
   ScanSpan span{old_version_key(start, revision_ + 1),
                 old_version_bound(without_data_prefix(page->end)),
-                is_single_ ? 1 : kOldVersionPageKeys, 0};
+                is_single_ ? 1 : kReplacedPageKeys, 0};
   ScannedRecords versions;
   std::string key;
   int64_t replaced_at = 0;
@@ -98,7 +98,7 @@ Async RangeWalk::find_replacements(ScannedRecords* page, FirstChanges* out) {
     }
     if (versions.end == span.end) co_return;
     const bool is_found = replaced_at > revision_;
-    if (is_found && out->size() >= kOldVersionPageKeys) {
+    if (is_found && out->size() >= kReplacedPageKeys) {
       page->end_at(data_record_key(key) + '\0');
       co_return;
     }
