@@ -43,6 +43,14 @@ void RecoveryOperator::keep_one_survivor() {
     spared = std::max(spared, cluster_->machine_of(number));
   }
   lost_.erase(spared);
+  const kv::Member* survivor = spared != 0 ? cluster_->member_at(spared) : nullptr;
+  if (!survivor) return;
+  // It refuses to recover while a node connects whose admission it has missed, and says to stop it.
+  const std::set<uint32_t> known = cluster_->members_judge().known_to(survivor->number);
+  for (const auto& [number, member] : cluster_->members_judge().state().members) {
+    if (number == survivor->number || is_lost(number) || known.contains(number)) continue;
+    lost_.insert(cluster_->machine_of(number));
+  }
 }
 
 void RecoveryOperator::lose(uint32_t machine) {
