@@ -19,7 +19,7 @@ constexpr CommandOption kOptions[] = {
      "run the node and log plugins that block an event loop (for plugin authors)"},
     {"dev", nullptr,
      "run one development node without a configuration file: HTTP on 127.0.0.1:8080, Redis on "
-     "127.0.0.1:6379"},
+     "127.0.0.1:6379, and etcd on 127.0.0.1:2379 if that port is free"},
     {"port-offset", "N", "with --dev, add N to every port"},
     {"offline", "VERB",
      "operate on a stopped node's data directory; used by greyctl fsck, repair and snapshot "

@@ -99,7 +99,7 @@ struct CopiedKeyspace {
   uint64_t skipped = 0;
 };
 
-// The leases come first, because a lease that ends in etcd meanwhile has no TTL to ask for.
+// The leases come first, because the import skips a key whose lease it does not have.
 CopiedKeyspace copy_keyspace(Context& context, const std::string& name, EtcdSource& source,
                              const EtcdSource::Summary& summary) {
   ImportSender sender(context, name);
