@@ -20,6 +20,7 @@ SimStream* SimConnection::make_stream(int side) {
   auto* stream = new SimStream(shared_from_this(), side);
   ends_[side].stream = stream;
   ends_[side].made = true;
+  plan_delivery(1 - side);
   return stream;
 }
 
@@ -42,6 +43,8 @@ void SimConnection::send(int side, Kind kind, Buffer bytes) {
 void SimConnection::plan_delivery(int side) {
   End& end = ends_[side];
   if (end.delivering || end.stalled || end.sent.empty()) return;
+  // What arrives before the connection is accepted waits for it.
+  if (const End& other = ends_[1 - side]; !other.made && !other.dead) return;
   end.delivering = true;
   network_->world()->at(end.sent.front().ready_ns, nullptr,
                         [self = shared_from_this(), side] { self->deliver(side); });
@@ -64,7 +67,6 @@ void SimConnection::deliver(int side) {
       if (segment.kind == Kind::data) send(1 - side, Kind::reset, {});
       return;
     }
-    if (!other.stream) continue;
     if (segment.kind == Kind::data) {
       other.stream->arrived(std::move(segment.bytes));
     } else if (segment.kind == Kind::end) {
@@ -117,6 +119,7 @@ void SimConnection::end_process(SimProcess* process, bool told) {
     const bool was_open = end.stream ? end.stream->is_open() : !end.made;
     end.dead = true;
     end.stream = nullptr;
+    plan_delivery(1 - side);
     if (!told) {
       end.sent.clear();
     } else if (was_open) {
