@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "request/batch_read.h"
 #include "shard/txn_evaluation.h"
 
 namespace grey::kv {
@@ -30,20 +31,14 @@ uint64_t wanted_bytes_of(const TxnReadRequest& request, const SizeOf& size_of) {
   return total;
 }
 
-// Looks keys up as a log entry does, through a batch that is never written. Deletes itself.
-class FirstRead final : private BatchOwner {
+class FirstRead final : private BatchRead {
  public:
   FirstRead(RouteHost* host, ShardReplica* replica, Operation* operation, TxnReadRequest request,
             std::function<void(Status)> done)
-      : host_(host),
-        replica_(replica),
-        operation_(operation),
+      : BatchRead(host, replica, operation, std::move(done)),
         request_(std::move(request)),
-        done_(std::move(done)),
-        position_(replica->machine()->position()),
-        engine_(host->loop(), host->storage(), replica->group_number()) {
-    batch_.limit_retries(operation->deadline_ns);
-    batch_.limit_fetches(operation->allowance_bytes);
+        position_(replica->machine()->position()) {
+    batch()->limit_fetches(operation->allowance_bytes);
     for (const KeyClaim& key : keys_) {
       replica->machine()->txns().table().keys.for_each_conflict(
           key, [this](const Lock&) { met_lock_ = true; });
@@ -51,17 +46,15 @@ class FirstRead final : private BatchOwner {
   }
 
   void read() {
-    KvMachine* machine = replica_->machine();
-    if (!replica_->has_data_of(operation_->read().reader) || !machine->knows_time() ||
+    KvMachine* machine = replica()->machine();
+    if (!replica()->has_data_of(operation()->read().reader) || !machine->knows_time() ||
         !machine->txns().known()) {
       return end(make_status(StatusCode::cancelled));
     }
-    Keyspace keyspace(&batch_, &machine->clock(), &machine->txns(), &machine->changes());
+    Keyspace keyspace(batch(), &machine->clock(), &machine->txns(), &machine->changes());
     const Status status = evaluation_.read(&keyspace);
     if (status.code != StatusCode::would_block) return end(status.ok() ? reply(machine) : status);
-    if (!fetches_ && !host_->fetches()->try_acquire()) return end(status);
-    fetches_ = true;
-    batch_.fetch();
+    fetch(status);
   }
 
  private:
@@ -74,56 +67,32 @@ class FirstRead final : private BatchOwner {
     // The values of a branch that is not taken have used the allowance too.
     const uint64_t wanted_bytes = wanted_bytes_of(request_, [this](ByteView key) {
       const uint64_t bytes = evaluation_.value_size(key);
-      host_->large_values()->record(text_of(key), {bytes, position_}, host_->loop()->now_ns());
+      host()->large_values()->record(text_of(key), {bytes, position_}, host()->loop()->now_ns());
       return bytes;
     });
     for (const Branch branch : {Branch::then, Branch::otherwise}) {
       if (!usable || (branch == Branch::then && !reply.holds)) continue;
       reply.outcomes.at(index_of(branch)) = evaluation_.run(branch, 0, machine->clock()).outcomes;
     }
-    const bool only_measures = operation_->allowance_bytes == 0;
-    if ((usable || only_measures) && wanted_bytes > operation_->allowance_bytes) {
-      operation_->read().withheld_bytes = wanted_bytes;
+    const bool only_measures = operation()->allowance_bytes == 0;
+    if ((usable || only_measures) && wanted_bytes > operation()->allowance_bytes) {
+      operation()->read().withheld_bytes = wanted_bytes;
     } else {
-      operation_->value = encode_txn_reply(reply);
+      operation()->value = encode_txn_reply(reply);
     }
-    host_->fetches()->spend(evaluation_.stored_bytes() + operation_->value.size() +
-                            keys_.size() * kLookupCostBytes);
+    host()->fetches()->spend(evaluation_.stored_bytes() + operation()->value.size() +
+                             keys_.size() * kLookupCostBytes);
     return ok_status();
   }
 
-  void end(Status status) {
-    batch_.close();
-    if (!fetches_) return finish(status);
-    host_->fetches()->release();
-    // Posted, because the batch is the caller.
-    engine_.close(completion(
-        [this, status](Status) { post(host_->loop(), [this, status] { finish(status); }); }));
-  }
-
-  void finish(Status status) {
-    const std::function<void(Status)> done = std::move(done_);
-    delete this;
-    done(status);
-  }
-
   void batch_fetched() override { read(); }
-  void batch_ended(Status status) override { end(status); }
   void batch_cancelled() override { end(make_status(StatusCode::busy)); }
-
-  RouteHost* const host_;
-  ShardReplica* const replica_;
-  Operation* const operation_;
   const TxnReadRequest request_;
-  std::function<void(Status)> done_;
   const uint64_t position_;
   const std::vector<KeyClaim> keys_ = claims_of(request_.program);
-  TxnEvaluation evaluation_{&request_.program,
-                            std::min<uint64_t>(request_.result_bytes, operation_->allowance_bytes)};
-  EngineCalls engine_;
-  ApplyBatch batch_{&engine_, this};
+  TxnEvaluation evaluation_{
+      &request_.program, std::min<uint64_t>(request_.result_bytes, operation()->allowance_bytes)};
   bool met_lock_ = false;
-  bool fetches_ = false;
 };
 
 }  // namespace
