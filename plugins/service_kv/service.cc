@@ -168,9 +168,9 @@ void KvPlugin::make_components() {
                           config->duration_ns("wiped_after", kWipedAfterNs));
   parts.add<MemberSearch>(host(), yaml_.peers);
   expulsion_ = parts.add<Expulsion>(host(), [this](const std::string& why) { expelled(why); });
-  departure_ = parts.add<Departure>(&shared_, gatherer_, [this](auto each, auto after) {
-    on_every_loop(std::move(each), std::move(after));
-  });
+  const OnEveryLoop every_loop = std::bind_front(&KvPlugin::on_every_loop, this);
+  auto* notices = parts.add<DepartureNotices>(&shared_, every_loop);
+  departure_ = parts.add<Departure>(&shared_, gatherer_, notices, every_loop);
   add_cluster_documents(gatherer_, checks, &operations_.documents);
   add_diagnostics(
       {&shared_, gatherer_, needed<Membership>(host()), last_backup, gateway_.samplers(),

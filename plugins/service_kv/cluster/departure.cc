@@ -63,10 +63,12 @@ std::string voter_to_wait_for(const ClusterView& view) {
 
 }  // namespace
 
-Departure::Departure(RouterShared* shared, Gatherer* gatherer, OnEveryLoop on_every_loop)
+Departure::Departure(RouterShared* shared, Gatherer* gatherer, DepartureNotices* notices,
+                     OnEveryLoop on_every_loop)
     : shared_(shared),
       loop_(shared->host->loop(0)),
       gatherer_(gatherer),
+      notices_(notices),
       on_every_loop_(std::move(on_every_loop)),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
 
@@ -105,9 +107,10 @@ void Departure::again() {
 }
 
 void Departure::run() noexcept {
-  if (stage_ == Stage::leaderships) return finish();
+  if (stage_ == Stage::leaderships) return end_hand_over();
   if (stage_ == Stage::catching_up) wait_for_voters();
   if (stage_ == Stage::clients) wait_for_clients();
+  if (stage_ == Stage::notices) return notify_others();
   if (stage_ == Stage::others) wait_for_others();
 }
 
@@ -129,15 +132,30 @@ void Departure::hand_over() {
     post(router->own_loop(), [this, one = router.get(), missing] {
       one->hand_over_leaders(completion([this, missing](Status) {
         post(loop_, [this, missing] {
-          if (--*missing != 0 || stage_ != Stage::leaderships) return;
-          timer_->cancel();
-          stage_ = Stage::others;
-          limit_ns_ = loop_->now_ns() + kOthersLimitNs;
-          wait_for_others();
+          if (--*missing == 0 && stage_ == Stage::leaderships) end_hand_over();
         });
       }));
     });
   }
+}
+
+void Departure::end_hand_over() {
+  timer_->cancel();
+  stage_ = Stage::notices;
+  limit_ns_ = loop_->now_ns() + kOthersLimitNs;
+  notify_others();
+}
+
+// The handover alone does not stop their requests: a node without a replica of a shard does not
+// hear of its new leader, and a leadership can return here at any time.
+void Departure::notify_others() {
+  notices_->announce(limit_ns_, [this](uint64_t awaited_writes) {
+    if (stage_ != Stage::notices) return;
+    if (loop_->now_ns() >= limit_ns_) return finish();
+    if (awaited_writes != 0) return again();
+    stage_ = Stage::others;
+    wait_for_others();
+  });
 }
 
 void Departure::wait_for_others() {

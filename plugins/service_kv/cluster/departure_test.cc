@@ -5,6 +5,11 @@ namespace grey::kv {
 namespace {
 
 struct DepartureTest : ServiceTest {
+  void enable_notices() {
+    prepare = [](Server& server) {
+      server.node.identity.level = server.node.identity.highest_level = kDepartureNoticeLevel;
+    };
+  }
   void drain(uint32_t server) { servers[server - 1]->plugin->drain(&drained); }
   bool drains_within(uint64_t ms) {
     return world.run_until([this] { return drained.done; }, ms);
@@ -40,6 +45,38 @@ TEST_F(DepartureTest, ANodeThatHasNotHeardOfTheNextLeaderIsWaitedFor) {
   EXPECT_FALSE(drains_within(500)) << "what it sends would find nobody";
   servers[2]->consensus->believed.clear();
   EXPECT_TRUE(drains_within(100));
+}
+
+// The test consensus has no drain of its own, so the node leads until it stops.
+TEST_F(DepartureTest, NoWriteIsForwardedToADrainedNodeThatStillLeads) {
+  enable_notices();
+  make(3, 2);
+  decree.refuse_transfer = make_status(StatusCode::busy);
+  drain(1);
+  ASSERT_TRUE(drains_within(100));
+  decree.hold_commits = true;
+  Answer write;
+  submit(2, request_for(KvOperation::put, "k", "v"), &write);
+  world.run_for(20);
+  servers[0]->kill();
+  world.run_for(20);
+  decree.release_commits();
+  decree.lead_all(9, 3);
+  ASSERT_TRUE(world.run_until([&] { return write.calls != 0; }));
+  EXPECT_EQ(write.code, KvCode::ok) << write.message;
+}
+
+TEST_F(DepartureTest, TheNextProcessOfADepartedNodeGetsRequests) {
+  enable_notices();
+  make(3, 2);
+  drain(1);
+  ASSERT_TRUE(drains_within(100));
+  servers[0]->kill();
+  servers[0]->boot(2);
+  ASSERT_TRUE(world.run_until([this] { return servers[0]->service->ready(); }));
+  decree.lead_all(9, 1);
+  world.run_for(100);
+  EXPECT_EQ(put(2, "k", "v").code, KvCode::ok);
 }
 
 // As in a rolling restart in which nobody looks whether the last node is whole again.

@@ -31,6 +31,8 @@ enum class MessageType : uint8_t {
   view_digest_request = 43,
   view_digest_reply = 44,
   refill = 45,
+  departure_request = 46,
+  departure_reply = 47,
   survey_request = 56,
   survey_reply = 57,
   stale_request = 70,
@@ -49,7 +51,7 @@ constexpr bool is_reply(MessageType type) {
          type == MessageType::verb_reply || type == MessageType::view_page_reply ||
          type == MessageType::view_digest_reply || type == MessageType::survey_reply ||
          type == MessageType::rules_reply || type == MessageType::audit_reply ||
-         type == MessageType::facts_reply;
+         type == MessageType::facts_reply || type == MessageType::departure_reply;
 }
 
 }  // namespace grey::kv

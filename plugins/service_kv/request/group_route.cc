@@ -101,7 +101,7 @@ bool GroupRoute::dispatch_away(Operation* operation) {
   bool hope = now_ns < opened_ns_ + 2 * host_->topology().election_timeout_ns;
   for (size_t i = 0; i < candidates_.size(); ++i) {
     const Candidate& next = candidates_[(rotation_ + i) % candidates_.size()];
-    if (!host_->linked(next.node)) continue;
+    if (!host_->accepts_requests(next.node)) continue;
     if (!next.no_quorum || next.not_before_ns <= now_ns) hope = true;
     if (forward_to(operation, next.node)) {
       rotation_ = static_cast<uint32_t>((rotation_ + i) % candidates_.size());
@@ -138,7 +138,7 @@ bool GroupRoute::serve_remote(Operation* operation) {
 
 bool GroupRoute::forward_to(Operation* operation, uint32_t node) {
   const Candidate* known = know(node);
-  if (!known || !host_->linked(node) || !order_.may_send(*operation, node)) return false;
+  if (!known || !host_->accepts_requests(node) || !order_.may_send(*operation, node)) return false;
   if (known->not_before_ns > host_->loop()->now_ns()) return false;
   operation->state = OperationState::forwarded;
   operation->target = node;

@@ -30,6 +30,8 @@ class RouteHost {
   virtual void save_replica(uint32_t group) = 0;
   virtual const Topology& topology() = 0;
   virtual bool linked(uint32_t node) = 0;
+  // Linked, and not about to shut down.
+  virtual bool accepts_requests(uint32_t node) = 0;
   // Sends the operation; forward_failed() of its route tells, later, that it was not sent.
   virtual void forward(Operation* operation, uint32_t node) = 0;
   // No answer to a forwarded operation is wanted any more.

@@ -365,9 +365,7 @@ void Router::flush_local() {
 }
 
 void Router::on_peer_up(const PeerInfo* info) noexcept {
-  if (info->number == 0 || info->number > 1u << 20) return;
-  if (linked_.size() <= info->number) linked_.resize(info->number + 1);
-  linked_[info->number] = true;
+  peers_.link_up(*info);
   for (GroupRoute* next : here_) {
     if (next->waiting() != 0) attend(next);
   }
@@ -375,7 +373,7 @@ void Router::on_peer_up(const PeerInfo* info) noexcept {
 
 void Router::on_peer_down(uint32_t number, PeerDown) noexcept {
   if (!linked(number)) return;
-  linked_[number] = false;
+  peers_.link_down(number);
   for (GroupRoute* next : here_) next->peer_down(number);
 }
 

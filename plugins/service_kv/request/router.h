@@ -19,6 +19,7 @@
 #include "request/key_gate.h"
 #include "request/lease_calls.h"
 #include "request/listing_queue.h"
+#include "request/peer_states.h"
 #include "request/report.h"
 #include "request/request_counters.h"
 #include "request/router_shared.h"
@@ -124,6 +125,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
 
   // Gives away what is led here, where someone else could lead.
   void hand_over_leaders(Completion* done);
+  // Forwards nothing more to that process. Returns how many writes it has yet to answer.
+  uint64_t stop_forwarding_to(uint32_t node, uint64_t boot_nonce);
 
   // This node belongs to the cluster no more: ends all replicas here, and opens none again.
   void leave();
@@ -149,7 +152,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   CorruptionMarks* corruption_marks() override { return shared_->corrupt.get(); }
   void save_replica(uint32_t group) override { shared_->save_replica(group); }
   const Topology& topology() override { return *topology_; }
-  bool linked(uint32_t node) override { return node < linked_.size() && linked_[node]; }
+  bool linked(uint32_t node) override { return peers_.is_linked(node); }
+  bool accepts_requests(uint32_t node) override { return peers_.accepts_requests(node); }
   void forward(Operation* operation, uint32_t node) override;
   void forget(Operation* operation) override { forwarded_.erase(operation->id); }
   void finish(Operation* operation) override;
@@ -214,7 +218,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   std::vector<std::unique_ptr<GroupRoute>> routes_;  // by group; null: lives elsewhere
   std::vector<GroupRoute*> here_;                    // those that live here
   std::vector<ShardReplica*> replicas_;              // of here_
-  std::vector<bool> linked_;                         // by node
+  PeerStates peers_;
   bool listening_ = false;
   bool left_ = false;
   ServedClock served_clock_;
@@ -236,7 +240,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   FunctionTask local_flush_;
   bool local_flush_due_ = false;
 
-  std::unordered_map<uint64_t, Operation*> forwarded_;        // looked up, never walked
+  std::unordered_map<uint64_t, Operation*> forwarded_;        // by id
   std::map<uint32_t, std::vector<Outgoing>> requests_;        // by node
   std::map<std::pair<uint32_t, uint32_t>, Replies> replies_;  // node and route
   std::vector<ForwardedRequest> decoded_requests_;

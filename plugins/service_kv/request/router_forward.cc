@@ -54,6 +54,13 @@ void Router::forward(Operation* operation, uint32_t node) {
   want_forward_flush();
 }
 
+uint64_t Router::stop_forwarding_to(uint32_t node, uint64_t boot_nonce) {
+  peers_.mark_departing(node, boot_nonce);
+  return static_cast<uint64_t>(std::ranges::count_if(forwarded_, [node](const auto& entry) {
+    return entry.second->target == node && entry.second->is_write();
+  }));
+}
+
 void Router::reply(Operation* operation) {
   const uint64_t now_ns = end_timeline(operation);
   auto& [messages, deadline_ns] = replies_[{operation->from_node, operation->reply_route}];
