@@ -1,5 +1,6 @@
 #include "child_process.h"
 
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,7 +13,9 @@
 namespace grey::sim {
 namespace {
 
-constexpr unsigned kRealSecondsPerChild = 120;
+constexpr time_t kCpuSecondsPerChild = 120;
+// For a plugin that blocks. It is long, so that a busy machine does not fail a seed.
+constexpr unsigned kRealSecondsPerChild = 1200;
 
 void on_fatal_signal(int number) {
   std::printf("the simulated code died of signal %d (%s); the last of the trace:\n", number,
@@ -22,10 +25,12 @@ void on_fatal_signal(int number) {
 }
 
 [[noreturn]] void be_child(const std::function<std::string()>& body, int out) {
-  for (const int number : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGALRM}) {
+  for (const int number : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGALRM, SIGPROF}) {
     std::signal(number, on_fatal_signal);
   }
   ::alarm(kRealSecondsPerChild);
+  const itimerval cpu_limit{.it_interval = {}, .it_value = {kCpuSecondsPerChild, 0}};
+  ::setitimer(ITIMER_PROF, &cpu_limit, nullptr);
   const std::string text = body();
   const ssize_t written = ::write(out, text.data(), text.size());
   std::fflush(stdout);
