@@ -24,7 +24,7 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc
   sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc
   combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc
-  split/repeated_writes.cc split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc
+  split/repeated_writes.cc split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc rolling_restart.cc
   keyspace/keyspace_call.cc keyspace/keyspace_model.cc keyspace/keyspace_truth.cc keyspace/keyspace_watcher.cc
   keyspace/keyspace_workload.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
@@ -82,6 +82,7 @@ foreach(scenario careless recovery)
   grey_add_sim_test(sim_smoke_${scenario}
     greysim --seeds 1..4 --nodes both --target kv --scenario ${scenario})
 endforeach()
+grey_add_sim_test(sim_rolling_restart greysim --seeds 1..20 --nodes both --target kv --scenario rolling)
 # Nine founders: two start without a replica of the control group, and the run fails unless they get one.
 grey_add_sim_test(sim_traffic greysim traffic --nodes 9 --shards 8 --loops 2 --requests 500)
 # Of a seed whose clients hardly came to anything nothing is known.

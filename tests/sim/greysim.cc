@@ -25,7 +25,8 @@ constexpr char kUsage[] =
     "Simulates clusters with injected faults, one run per seed, and checks the results.\n"
     "\n"
     "  --scenario       operator behavior for the kv target: fixed (no commands), careful,\n"
-    "                   careless, recovery (from a lost majority) or any (default: by seed)\n"
+    "                   careless, recovery (from a lost majority), rolling (only graceful\n"
+    "                   restarts, during which no write may fail) or any (default: by seed)\n"
     "  --clients        workload of the kv target: mixed (default), keys (no cross-shard\n"
     "                   transactions), txn (only transactions, in short runs), watch (only\n"
     "                   watches, leases and locks, in short runs) or combined (those with\n"
@@ -157,6 +158,8 @@ bool parse(int count, char** arguments, CommandLine* line) {
     if (i + 1 == count || !parse_value(arguments[i], arguments[i + 1], line)) return false;
     ++i;
   }
+  // The small limits that seeds choose would refuse writes.
+  if (line->options.scenario == grey::sim::Scenario::rolling) line->options.varies_plugins = false;
   return true;
 }
 

@@ -1,6 +1,9 @@
 #include "sim_client.h"
 
+#include "linearizability.h"
 #include "sim_variety.h"
+
+#include <cstdio>
 
 namespace grey::sim {
 
@@ -16,6 +19,19 @@ constexpr uint64_t kMaxPaddingBytes = 1200;
 constexpr uint32_t kClientNumbers = 1000;  // more than there are clients
 
 }  // namespace
+
+std::string Workload::check_histories() const {
+  for (const auto& [key, history] : histories) {
+    const Verdict verdict = check_register(history);
+    if (verdict == Verdict::linearizable) continue;
+    std::printf("history of %s:\n", key.c_str());
+    for (const HistoryOp& op : history) std::printf("  %s\n", describe(op).c_str());
+    return (verdict == Verdict::undecided ? "cannot tell whether it is linearizable: "
+                                          : "not linearizable: ") +
+           key;
+  }
+  return "";
+}
 
 SimClient::SimClient(SimCluster* cluster, Workload* workload, uint32_t number, bool with_session)
     : cluster_(cluster),

@@ -24,6 +24,9 @@ struct Workload {
   uint32_t keys = 24;
   uint64_t mean_pause_ns = 220 * testkit::kMillisecondNs;
   bool stopped = false;
+
+  // "", or the first key whose history is not linearizable, which it prints.
+  std::string check_histories() const;
 };
 
 // Some values of the kv target have a time to live.

@@ -66,6 +66,7 @@ struct ClientAnswer {
   enum class Kind { done, mismatch, not_done, unknown, forgotten } kind = Kind::unknown;
   uint64_t value = 0;     // of a get
   uint64_t revision = 0;  // of the kv target
+  std::string message{};  // the service's explanation of a failure
 };
 
 // Must not be destroyed once started: a process that crashed leaves it as it is (see

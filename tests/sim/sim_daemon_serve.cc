@@ -81,6 +81,7 @@ class Submitting final : public KvDone {
   void done(const KvResponse* response) noexcept override {
     ClientAnswer answer;
     answer.revision = response->revision;
+    answer.message = response->message;
     switch (response->code) {
       case KvCode::ok:
         answer.kind = ClientAnswer::Kind::done;
@@ -138,9 +139,10 @@ class Transacting final : public KvTxnDone {
     txns->submit(loop, &request, this);
   }
 
-  void done(KvCode code, const char*, uint32_t, const KvTxnResult* results,
+  void done(KvCode code, const char* message, uint32_t, const KvTxnResult* results,
             uint32_t) noexcept override {
     ClientAnswer answer;
+    if (message) answer.message = message;
     if (code == KvCode::ok) {
       answer.revision = results[decides_].revision;
       answer.kind = results[decides_].code == KvCode::ok ? ClientAnswer::Kind::done

@@ -21,8 +21,10 @@ enum class Scenario {
   careful,   // changes the membership when that is safe
   careless,  // issues any command at any time
   recovery,  // like careful; then a majority is lost and the operator runs recovery
+  rolling,   // restarts nodes gracefully, without other faults or clients; see rolling_restart.h
 };
-inline constexpr const char* kScenarioNames[] = {"any", "fixed", "careful", "careless", "recovery"};
+inline constexpr const char* kScenarioNames[] = {"any",      "fixed",    "careful",
+                                                 "careless", "recovery", "rolling"};
 
 // The clients of the kv target.
 enum class Clients {

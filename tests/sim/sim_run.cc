@@ -4,16 +4,17 @@
 #include <cstdio>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "ledger_client.h"
-#include "linearizability.h"
 #include "membership_checker.h"
 #include "nemesis.h"
 #include "operations_checker.h"
 #include "partial_faults.h"
 #include "pipeline_client.h"
 #include "recovery_operator.h"
+#include "rolling_restart.h"
 #include "run_report.h"
 #include "sim_client.h"
 #include "sim_variety.h"
@@ -128,12 +129,13 @@ class Run {
  private:
   std::string course() {
     std::string failure = form();
+    if (failure.empty() && kv_ && options_.scenario == Scenario::rolling) return roll();
     if (failure.empty() && txns_ && options_.clients == Clients::txn) return run_transactions();
     if (failure.empty() && watches_ && has_dense_watches(options_)) return run_watches();
     if (failure.empty()) failure = make_trouble();
     if (failure.empty() && scenario_of(options_) == Scenario::recovery) failure = lose_majority();
     if (failure.empty()) failure = recover();
-    if (failure.empty()) failure = judge_histories();
+    if (failure.empty()) failure = workload_.check_histories();
     return failure;
   }
 
@@ -164,6 +166,12 @@ class Run {
     if (!verdict.empty()) return verdict;
     const std::string unrest = cluster_.unrest();
     return unrest.empty() ? "" : "no cluster was formed: " + unrest;
+  }
+
+  std::string roll() {
+    const std::string verdict = rolling_.emplace(&cluster_).run();
+    workload_.started = rolling_->writes();
+    return verdict;
   }
 
   std::string make_trouble() {
@@ -453,22 +461,10 @@ class Run {
     return cluster_.unrest().empty();
   }
 
-  std::string judge_histories() const {
-    for (const auto& [key, history] : workload_.histories) {
-      const Verdict verdict = check_register(history);
-      if (verdict == Verdict::linearizable) continue;
-      std::printf("history of %s:\n", key.c_str());
-      for (const HistoryOp& op : history) std::printf("  %s\n", describe(op).c_str());
-      return (verdict == Verdict::undecided ? "cannot tell whether it is linearizable: "
-                                            : "not linearizable: ") +
-             key;
-    }
-    return "";
-  }
-
   const SimOptions& options_;
   SimCluster cluster_;
   Nemesis nemesis_;
+  std::optional<RollingRestart> rolling_;
   std::unique_ptr<KvActors> kv_;  // null for other targets
   std::unique_ptr<ChangeObserver> truth_;  // null without watch clients and splits
   std::unique_ptr<SplitOperator> splits_;  // see splits_shards()

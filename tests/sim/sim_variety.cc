@@ -164,6 +164,7 @@ uint32_t replication_factor(const SimOptions& options) {
 
 Scenario scenario_of(const SimOptions& options) {
   if (options.target != Target::kv || options.clients == Clients::txn) return Scenario::fixed;
+  if (options.scenario == Scenario::rolling) return Scenario::fixed;
   if (options.scenario != Scenario::by_seed) return options.scenario;
   if (!can_reconfigure(options)) return Scenario::fixed;
   const Scenario recovery =

@@ -76,6 +76,11 @@ void SimLoop::plan_again() {
   plan();
 }
 
+void SimLoop::stall_until(uint64_t time_ns) {
+  free_at_ns_ = std::max(free_at_ns_, time_ns);
+  plan_again();
+}
+
 void SimLoop::end_life() {
   for (SimTimer* timer : timers_) {
     timer->loop_ = nullptr;

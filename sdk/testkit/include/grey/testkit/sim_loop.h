@@ -40,6 +40,8 @@ class SimLoop final : public Service<Loop> {
   // then it works on with the time of now. Whether it comes to the network's `events` too, or
   // leaves them to the turn behind it, is a matter of what was ready when it began.
   void stop_amid_a_turn(bool events);
+  // Runs no turn before this true time, like a thread that waits for a CPU. Call between turns.
+  void stall_until(uint64_t time_ns);
   // The machine's clock changed its rate, or the process goes on after a pause.
   void plan_again();
   // The process has ended: nothing runs any more, and timers forget the loop.
