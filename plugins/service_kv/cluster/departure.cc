@@ -89,6 +89,7 @@ void Departure::wait_for_voters() {
       }
       return timer_->arm(loop_->now_ns() + kCatchUpLookNs);
     }
+    notices_->choose_recipients(view);
     stage_ = Stage::clients;
     shared_->draining = true;
     limit_ns_ = loop_->now_ns() + kClientsLimitNs;
@@ -149,11 +150,12 @@ void Departure::end_hand_over() {
 // The handover alone does not stop their requests: a node without a replica of a shard does not
 // hear of its new leader, and a leadership can return here at any time.
 void Departure::notify_others() {
-  notices_->announce(limit_ns_, [this](uint64_t awaited_writes) {
+  notices_->announce(limit_ns_, [this](bool all_confirmed) {
     if (stage_ != Stage::notices) return;
     if (loop_->now_ns() >= limit_ns_) return finish();
-    if (awaited_writes != 0) return again();
-    stage_ = Stage::others;
+    if (!all_confirmed) return again();
+    if (notices_->reaches_all_members()) return finish();
+    stage_ = Stage::others;  // for members of an older release
     wait_for_others();
   });
 }

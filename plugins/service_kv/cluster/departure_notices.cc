@@ -10,33 +10,53 @@ namespace grey::kv {
 DepartureNotices::DepartureNotices(RouterShared* shared, OnEveryLoop on_every_loop)
     : shared_(shared), on_every_loop_(std::move(on_every_loop)) {}
 
-void DepartureNotices::announce(uint64_t deadline_ns, std::function<void(uint64_t)> done) {
-  if (!topology_ || topology_->control->cluster.level < kDepartureNoticeLevel) return done(0);
-  for (const Member* member : topology_->members) {
-    const uint32_t node = member->number;
-    if (node == topology_->own_number) continue;
-    const auto replied = [this, node](ByteView reply) {
-      WireReader reader(reply);
-      reader.raw(kRpcHeadBytes);
-      const auto writes = reader.number<uint64_t>();
-      if (!reader.done()) return false;
-      awaited_writes_ += writes;
-      end_call(node);
-      return true;
-    };
-    PeerRpc::Call call = shared_->rpc->call(
-        {node, MessageType::departure_reply, deadline_ns,
-         [](uint64_t id) { return rpc_head(MessageType::departure_request, id); }, replied,
-         [this, node](RpcFailure) { end_call(node); }});
-    if (call) calls_[node] = std::move(call);
+void DepartureNotices::choose_recipients(const ClusterView& view) {
+  if (!view.topology) return;
+  const bool has_level = view.topology->control->cluster.level >= kDepartureNoticeLevel;
+  for (const Member* member : view.topology->members) {
+    if (member->number == view.topology->own_number) continue;
+    const auto report = view.reports.find(member->number);
+    if (has_level ||
+        (report != view.reports.end() && report->second.highest_level >= kDepartureNoticeLevel)) {
+      recipients_.push_back(member->number);
+    }
   }
-  if (calls_.empty()) return done(0);
+  reaches_all_members_ = recipients_.size() + 1 == view.topology->members.size();
+}
+
+void DepartureNotices::announce(uint64_t deadline_ns, std::function<void(bool)> done) {
+  all_confirmed_ = true;
+  for (const uint32_t node : recipients_) {
+    if (shared_->routers[0]->linked_to(node)) notify(node, deadline_ns);
+  }
+  if (calls_.empty()) return done(all_confirmed_);
   done_ = std::move(done);
 }
 
-void DepartureNotices::end_call(uint32_t node) {
+void DepartureNotices::notify(uint32_t node, uint64_t deadline_ns) {
+  const auto replied = [this, node](ByteView reply) {
+    WireReader reader(reply);
+    reader.raw(kRpcHeadBytes);
+    const auto awaited_writes = reader.number<uint64_t>();
+    if (!reader.done()) return false;
+    end_call(node, awaited_writes == 0);
+    return true;
+  };
+  PeerRpc::Call call =
+      shared_->rpc->call({node, MessageType::departure_reply, deadline_ns,
+                          [](uint64_t id) { return rpc_head(MessageType::departure_request, id); },
+                          replied, [this, node](RpcFailure) { end_call(node, false); }});
+  if (call) {
+    calls_[node] = std::move(call);
+  } else {
+    all_confirmed_ = false;
+  }
+}
+
+void DepartureNotices::end_call(uint32_t node, bool is_confirmed) {
+  all_confirmed_ = all_confirmed_ && is_confirmed;
   calls_.erase(node);
-  if (calls_.empty()) std::exchange(done_, nullptr)(std::exchange(awaited_writes_, 0));
+  if (calls_.empty()) std::exchange(done_, nullptr)(all_confirmed_);
 }
 
 void DepartureNotices::listen(PeerRpc* rpc) {
@@ -59,10 +79,6 @@ bool DepartureNotices::on_notice(const PeerMessage& message) {
                    shared_->rpc->send(node, std::move(reply));
                  });
   return true;
-}
-
-void DepartureNotices::set_topology(const std::shared_ptr<const Topology>& topology) {
-  topology_ = topology;
 }
 
 void DepartureNotices::stop(Stopped stopped) {

@@ -5,7 +5,9 @@
 
 #include <functional>
 #include <map>
+#include <vector>
 
+#include "cluster/cluster_view.h"
 #include "request/router.h"
 #include "runtime/component.h"
 #include "runtime/peer_rpc.h"
@@ -22,24 +24,30 @@ class DepartureNotices final : public Component {
  public:
   DepartureNotices(RouterShared* shared, OnEveryLoop on_every_loop);
 
-  // Sends the notice to every linked member, and calls `done`, possibly at once, with the number of
-  // writes that they still await from this node. A member that fails to reply counts as none.
-  void announce(uint64_t deadline_ns, std::function<void(uint64_t)> done);
+  // Chooses the members whose release understands the notice, even before the cluster has its
+  // level.
+  void choose_recipients(const ClusterView& view);
+  bool reaches_all_members() const { return reaches_all_members_; }
+  // Sends the notice, and calls `done`, possibly at once. Its argument is true if every linked
+  // recipient has replied that it awaits no write from this node.
+  void announce(uint64_t deadline_ns, std::function<void(bool)> done);
 
   void listen(PeerRpc* rpc) override;
-  void set_topology(const std::shared_ptr<const Topology>& topology) override;
+
   void stop(Stopped stopped) override;
 
  private:
   bool on_notice(const PeerMessage& message);
-  void end_call(uint32_t node);
+  void notify(uint32_t node, uint64_t deadline_ns);
+  void end_call(uint32_t node, bool is_confirmed);
 
   RouterShared* const shared_;
   const OnEveryLoop on_every_loop_;
-  std::shared_ptr<const Topology> topology_;
+  std::vector<uint32_t> recipients_;
+  bool reaches_all_members_ = false;
   std::map<uint32_t, PeerRpc::Call> calls_;  // by node
-  uint64_t awaited_writes_ = 0;
-  std::function<void(uint64_t)> done_;
+  bool all_confirmed_ = false;
+  std::function<void(bool)> done_;
 };
 
 }  // namespace grey::kv

@@ -5,10 +5,9 @@ namespace grey::kv {
 namespace {
 
 struct DepartureTest : ServiceTest {
+  // As in an upgrade that is not finalized.
   void enable_notices() {
-    prepare = [](Server& server) {
-      server.node.identity.level = server.node.identity.highest_level = kDepartureNoticeLevel;
-    };
+    prepare = [](Server& server) { server.node.identity.highest_level = kDepartureNoticeLevel; };
   }
   void drain(uint32_t server) { servers[server - 1]->plugin->drain(&drained); }
   bool drains_within(uint64_t ms) {
@@ -45,6 +44,20 @@ TEST_F(DepartureTest, ANodeThatHasNotHeardOfTheNextLeaderIsWaitedFor) {
   EXPECT_FALSE(drains_within(500)) << "what it sends would find nobody";
   servers[2]->consensus->believed.clear();
   EXPECT_TRUE(drains_within(100));
+}
+
+TEST_F(DepartureTest, NoticesAreRepeatedUntilForwardedWritesAreAnswered) {
+  enable_notices();
+  make(3, 2);
+  decree.hold_commits = true;
+  Answer write;
+  submit(2, request_for(KvOperation::put, "k", "v"), &write);
+  world.run_for(20);
+  drain(1);
+  EXPECT_FALSE(drains_within(500));
+  decree.release_commits();
+  EXPECT_TRUE(drains_within(100));
+  EXPECT_EQ(write.code, KvCode::ok);
 }
 
 // The test consensus has no drain of its own, so the node leads until it stops.
