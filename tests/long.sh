@@ -51,6 +51,7 @@ campaign_disks() {
 campaign_simulation() {
   seq 0 9 | xargs -P "$(nproc)" -I {} \
     build/release/bin/greysim --seeds "1{}000..1{}999" --nodes both --target both
+  build/release/bin/greysim --seeds 1..1000 --nodes both --target kv --scenario rolling
 }
 
 campaign_traffic() {
@@ -60,7 +61,7 @@ campaign_traffic() {
 }
 
 campaign_combined() {
-  seq 1 5 | xargs -P "$(nproc)" -I {} \
+  seq 0 9 | xargs -P "$(nproc)" -I {} \
     build/release/bin/greysim --seeds "{}000..{}999" --nodes both --target kv --clients combined
   python3 tests/combined/combined_test.py
 }
