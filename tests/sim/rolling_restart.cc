@@ -65,7 +65,8 @@ bool RollingRestart::is_healthy() {
     SimDaemon* daemon = cluster_->daemon(number);
     if (!daemon || !daemon->serving()) return false;
     const auto status = std::make_shared<std::string>();
-    daemon->document("cluster/status", [status](uint32_t, std::string body) { *status = body; });
+    daemon->document("cluster/status",
+                     [status](uint32_t, const std::string& body) { *status = body; });
     await("the status is answered", [&status] { return !status->empty(); });
     if (status->empty() || boost::json::parse(*status).at("state") != "healthy") return false;
   }
@@ -83,7 +84,7 @@ void RollingRestart::write() {
   request.key = "rolling/" + std::to_string(random_.below(kWrittenKeys));
   request.value = ++writes_;
   ++in_flight_;
-  cluster_->daemon(number)->serve(request, [this, number, key = request.key](ClientAnswer answer) {
+  const auto answered = [this, number, key = request.key](const ClientAnswer& answer) {
     --in_flight_;
     const bool is_refused = answer.kind == ClientAnswer::Kind::not_done;
     if (answer.kind == ClientAnswer::Kind::done || (is_refused && number == restarting_)) return;
@@ -91,7 +92,8 @@ void RollingRestart::write() {
                                   cluster_->node(number).name() + ": " + answer.message;
     cluster_->trace(violation);
     cluster_->fail(violation);
-  });
+  };
+  cluster_->daemon(number)->serve(request, answered);
 }
 
 void RollingRestart::stall_a_loop() {

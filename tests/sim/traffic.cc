@@ -168,7 +168,8 @@ class TrafficRun {
       // Also keeps the daemon from turning some puts into transactions.
       request.pipeline_loop = static_cast<uint32_t>(world_.random().below(shape_.loops));
       ++unsuccessful_;
-      daemons_[world_.random().below(shape_.nodes)].serve(request, [this](ClientAnswer answer) {
+      SimDaemon& daemon = daemons_[world_.random().below(shape_.nodes)];
+      daemon.serve(request, [this](const ClientAnswer& answer) {
         if (answer.kind == ClientAnswer::Kind::done && answer.revision != 0) --unsuccessful_;
       });
       advance(kSecondNs / shape_.rate);
