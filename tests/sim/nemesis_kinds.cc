@@ -115,8 +115,10 @@ bool Nemesis::is_possible(Fault fault) const {
     return !recovers;
   }
   if (fault == &Nemesis::long_outage) return careless_.has_value();
-  // The memory engine loses a rebuilt replica at the next restart.
-  if (fault == &Nemesis::fail_engine_reads || fault == &Nemesis::corrupt_engine) {
+  // The memory engine loses a rebuilt replica at the next restart. A follower with a full disk is
+  // rebuilt too, so with that engine a full disk can destroy the only copy.
+  if (fault == &Nemesis::fail_engine_reads || fault == &Nemesis::corrupt_engine ||
+      (fault == &Nemesis::fill_disk && (careless_ || recovers))) {
     return truncates_logs(cluster_->options());
   }
   if (fault == &Nemesis::change_membership || fault == &Nemesis::part_halves) {
