@@ -98,7 +98,7 @@ class StepFinder {
   Objection check_unchanged(const PlannedGroup& planned) const {
     const Survivors& survivors = survivors_[planned.group];
     const std::string name = group_name(planned.group);
-    if (Objection unknown = check_members_known(topology_, survivors)) return unknown;
+    if (Objection unknown = check_members_known(topology_, survivors, plan_.lost)) return unknown;
     if (survivors.have_quorum()) {
       return planned.is_loaded_by_parent() ? Objection{}
                                            : outdated_plan(name + " has a quorum again");

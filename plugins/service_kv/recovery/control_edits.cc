@@ -50,6 +50,9 @@ bool record_recovery(ControlState* state, const RecoveryPlan& plan, const Survey
     job.member = number;
     end_job(&job, JobState::done, "removed by recovery plan " + digest, now_ms);
   }
+  // The number of a lost member whose admission was lost too must not be allocated again.
+  for (const auto& [number, name] : plan.lost)
+    state->cluster.next_number = std::max(state->cluster.next_number, number + 1);
   if (state->active_members() < state->cluster.replication_factor) cancel_removals(state, now_ms);
   const auto survivors = survivors_by_group(survey, static_cast<uint32_t>(state->groups.size()));
   for (size_t group = 0; group < state->groups.size(); ++group) {

@@ -40,6 +40,7 @@ json::object planned_group_to_json(const PlannedGroup& group) {
   if (group.complete_until_ms != 0) out["complete_until_ms"] = group.complete_until_ms;
   if (group.last_entry_ms != 0) out["last_entry_ms"] = group.last_entry_ms;
   if (group.missing_entries != 0) out["missing_entries"] = group.missing_entries;
+  if (group.unconfirmed_entries != 0) out["unconfirmed_entries"] = group.unconfirmed_entries;
   if (group.data != SplitData::own)
     out["split"] = kSplitDataNames.at(static_cast<size_t>(group.data));
   return out;
@@ -90,7 +91,8 @@ PlannedGroup read_planned_group(const json::object& fields) {
           .complete_until_ms = optional_number("complete_until_ms"),
           .last_entry_ms = optional_number("last_entry_ms"),
           .missing_entries = optional_number("missing_entries"),
-          .data = split ? read_planned_name<SplitData>(*split, kSplitDataNames) : SplitData::own};
+          .data = split ? read_planned_name<SplitData>(*split, kSplitDataNames) : SplitData::own,
+          .unconfirmed_entries = optional_number("unconfirmed_entries")};
 }
 
 std::optional<RecoveryPlan> read_recovery_plan(const json::object& fields) {

@@ -36,6 +36,7 @@ struct PlannedGroup {
   uint64_t last_entry_ms = 0;      // a hint, given when there is no such proof
   uint64_t missing_entries = 0;    // known to have been committed after `last`
   SplitData data = SplitData::own;
+  uint64_t unconfirmed_entries = 0;  // those up to `last` that are not known to be committed
 
   bool is_loaded_by_parent() const {
     return data == SplitData::unused || data == SplitData::reloaded || data == SplitData::damaged;

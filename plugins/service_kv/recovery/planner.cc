@@ -26,6 +26,23 @@ constexpr char kRestoreInstead[] =
     "take a stale backup with greyctl snapshot create --consistency stale, and load it into a new "
     "cluster with greyctl snapshot restore";
 
+// The name of a member whose admission this node has missed.
+std::string name_by_number(uint32_t number) {
+  return "#" + std::to_string(number);
+}
+
+// 0 unless the configuration of a surviving replica has this member.
+uint32_t member_with_replica(const Survey& survey, const std::string& name) {
+  for (const auto& [number, node] : survey.nodes) {
+    for (const SurveyedReplica& replica : node.replicas) {
+      for (const ReplicaPlacement& member : replica.configuration) {
+        if (name_by_number(member.node_number) == name) return member.node_number;
+      }
+    }
+  }
+  return 0;
+}
+
 // A name can also mean a member that is already expelled, even if a running node has reused it.
 Objection resolve_lost(const ControlState& state, const Survey& survey,
                        const std::vector<std::string>& ids, LostMembers* out) {
@@ -34,10 +51,11 @@ Objection resolve_lost(const ControlState& state, const Survey& survey,
     for (const auto& [number, member] : state.members) {
       if (member.node_id == id && (found == 0 || !survey.nodes.contains(number))) found = number;
     }
+    if (found == 0) found = member_with_replica(survey, id);
     if (found == 0) {
       return {"the cluster has no member named " + id + "; see greyctl cluster members"};
     }
-    out->emplace(found, id);
+    out->emplace(found, state.member(found) ? state.member(found)->node_id : id);
   }
   return {};
 }
@@ -48,7 +66,12 @@ PlannedGroup plan_takeover(const Topology& topology, const Survivors& survivors,
   PlannedGroup plan{
       .group = source.group, .source = topology.node_id(source.node), .last = source.last};
   uint64_t age_ms = source.age_ms;
-  for (const auto* each : survivors.followers_of(source)) age_ms = std::min(age_ms, each->age_ms);
+  uint64_t confirmed = source.commit_index;
+  for (const auto* each : survivors.followers_of(source)) {
+    age_ms = std::min(age_ms, each->age_ms);
+    confirmed = std::max(confirmed, each->commit_index);
+  }
+  plan.unconfirmed_entries = source.last.index - std::min(confirmed, source.last.index);
   if (age_ms < surveyed_ms && !source.corrupt) {
     plan.complete_until_ms = surveyed_ms - age_ms;
   } else {
@@ -124,6 +147,21 @@ void warn_of_future_entries(const Survey& survey, const std::vector<Survivors>& 
       "a backup from before this recovery, use --min-revision");
 }
 
+// They may be acknowledged writes, which keep their revisions. They may also have been replaced by
+// a later leader, whose writes had the same revisions. No survivor can tell which.
+void warn_of_unconfirmed_entries(RecoveryPlan* plan) {
+  std::vector<uint32_t> groups;
+  for (const PlannedGroup& planned : plan->groups) {
+    if (planned.group != kControlGroup && planned.unconfirmed_entries != 0)
+      groups.push_back(planned.group);
+  }
+  if (groups.empty()) return;
+  plan->warnings.push_back(
+      "the last log entries of " + name_shards(groups) +
+      " are not known to be committed; they are kept, and their revisions may equal those of lost "
+      "writes, so clients should read a key again before a conditional write");
+}
+
 // Above every term and revision that the lost nodes can have used.
 uint64_t next_epoch(const Topology& topology, const Survey& survey, const RecoveryPlan& plan) {
   uint64_t epoch = topology.control->cluster.epoch;
@@ -189,14 +227,16 @@ Objection check_attendance(const Topology& topology, const Survey& survey,
   return {};
 }
 
-Objection check_members_known(const Topology& topology, const Survivors& survivors) {
+Objection check_members_known(const Topology& topology, const Survivors& survivors,
+                              const LostMembers& lost) {
   for (const SurveyedReplica* replica : survivors.replicas) {
     for (const ReplicaPlacement& member : replica->configuration) {
-      if (topology.control->member(member.node_number)) continue;
-      return {group_name(replica->group) + " has a replica on member #" +
-                  std::to_string(member.node_number) +
-                  ", which this node does not know; run the command on another survivor, or " +
-                  kRestoreInstead,
+      const uint32_t number = member.node_number;
+      if (topology.control->member(number) || lost.contains(number)) continue;
+      return {group_name(replica->group) + " has a replica on member " + name_by_number(number) +
+                  ", which this node does not know; run the command on another survivor or, if "
+                  "that member is permanently lost, append ," +
+                  name_by_number(number) + " to --lost",
               true};
     }
   }
@@ -218,7 +258,7 @@ Objection make_recovery_plan(const Topology& own, const Survey& survey,
     const Survivors& survivors = all[group];
     if (topology.map.is_gone(group) || survivors.have_quorum() || remains.is_redundant(group))
       continue;
-    if (Objection unknown = check_members_known(topology, survivors)) return unknown;
+    if (Objection unknown = check_members_known(topology, survivors, out->lost)) return unknown;
     if (!survivors.settled()) {
       return {group_name(group) + " still has a leader or is starting; repeat the command", true};
     }
@@ -242,6 +282,7 @@ Objection make_recovery_plan(const Topology& own, const Survey& survey,
   out->epoch = next_epoch(topology, survey, *out);
   out->warnings = replica_warnings(topology, *out, all);
   if (uses_revision_floor(topology, survey)) warn_of_future_entries(survey, all, out);
+  warn_of_unconfirmed_entries(out);
   if (out->epoch <= kMaxEpoch) return {};
   return {std::string("this cluster has reached the limit of recoveries; ") + kRestoreInstead};
 }

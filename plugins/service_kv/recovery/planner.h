@@ -22,8 +22,10 @@ bool uses_revision_floor(const Topology& topology, const Survey& survey);
 // Every member must either be lost and unreachable, or have responded.
 Objection check_attendance(const Topology& topology, const Survey& survey, const LostMembers& lost);
 
-// A node that joined after this node's last control state could be running and hold a quorum.
-Objection check_members_known(const Topology& topology, const Survivors& survivors);
+// A node that joined after this node's last control state could be running and hold a quorum,
+// unless the operator has declared it lost.
+Objection check_members_known(const Topology& topology, const Survivors& survivors,
+                              const LostMembers& lost);
 
 Objection make_recovery_plan(const Topology& own, const Survey& survey,
                              const std::vector<std::string>& lost_ids, RecoveryPlan* out);

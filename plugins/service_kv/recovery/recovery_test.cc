@@ -33,6 +33,7 @@ struct RecoveryTest : ::testing::Test {
         replica.intact = replica.eligible = replica.configuration_committed = true;
         replica.term = 2;
         replica.last = {2, 10};
+        replica.commit_index = 10;
         replica.configuration = voters;
       }
     }
@@ -44,7 +45,7 @@ struct RecoveryTest : ::testing::Test {
   }
   std::string make_plan() {
     plan = {};
-    return make_recovery_plan(*topology(), survey, {"node-3", "node-4", "node-5"}, &plan).message;
+    return make_recovery_plan(*topology(), survey, lost, &plan).message;
   }
   ApplyStep step() { return next_apply_step(*topology(), survey, plan, false); }
   void carry_out(const RecoveryOrders& orders) {
@@ -66,6 +67,7 @@ struct RecoveryTest : ::testing::Test {
   GenesisRecord record;
   ControlState state;
   Survey survey;
+  std::vector<std::string> lost{"node-3", "node-4", "node-5"};
   RecoveryPlan plan;
 };
 
@@ -139,6 +141,35 @@ TEST_F(RecoveryTest, ANodeWithAnOutdatedMemberListAppliesNothing) {
   EXPECT_THAT(step().objection.message, HasSubstr("run the command on node-2"));
 }
 
+TEST_F(RecoveryTest, AMemberThatNoSurvivorKnowsIsDeclaredLostByItsNumber) {
+  state.cluster.next_number = 6;
+  shard_on(2).configuration.push_back({6, 6, ReplicaRole::voter});
+  EXPECT_THAT(make_plan(), HasSubstr("append ,#6 to --lost"));
+  lost.emplace_back("#7");
+  EXPECT_THAT(make_plan(), HasSubstr("no member named #7"));
+  lost.back() = "#6";
+  survey.nodes[2].linked = {6};
+  EXPECT_THAT(make_plan(), HasSubstr("#6 is named as lost but is reachable"));
+  survey.nodes[2].linked = {};
+  recover_control_group();
+  EXPECT_EQ(state.cluster.next_number, 7u);
+  const RecoveryOrders orders = step().orders;
+  ASSERT_EQ(orders.size(), 1u);
+  EXPECT_EQ(orders.begin()->second.forces.at(0).retired, 6u);
+}
+
+TEST_F(RecoveryTest, ReportsTheKeptEntriesThatNoSurvivorKnowsToBeCommitted) {
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_THAT(plan.warnings, ::testing::IsEmpty());
+  shard_on(1).last.index = 15;
+  shard_on(2).last.index = shard_on(2).commit_index = 12;
+  // A later leader may have committed other entries at these indexes.
+  shard_on(2).heard_commit_index = 15;
+  ASSERT_EQ(make_plan(), "");
+  EXPECT_EQ(plan_from_json(plan_to_json(plan))->groups[1].unconfirmed_entries, 3u);
+  EXPECT_THAT(plan.warnings, ::testing::ElementsAre(HasSubstr("entries of shard 0 are not known")));
+}
+
 TEST_F(RecoveryTest, ShardsAreForcedOnceAndOnlyAfterAllSurvivorsRejectTheLostNodes) {
   shard_on(2).retired = 9;
   recover_control_group();
@@ -205,8 +236,8 @@ TEST_F(RecoveryTest, WarnsIfNewRevisionsWouldDeriveFromAFutureTime) {
 
 TEST_F(RecoveryTest, AReplicaThatMayHaveAppliedOtherEntriesIsRebuilt) {
   shard_on(1).last = {3, 10};
+  shard_on(1).commit_index = 9;
   shard_on(2).term = 4;
-  shard_on(2).commit_index = 10;
   recover_control_group();
   EXPECT_EQ(step().orders.at(1).forces.at(0).replicas.size(), 1u);
 }
