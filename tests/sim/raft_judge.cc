@@ -100,10 +100,27 @@ void RaftJudge::accept_loss(uint32_t group, uint64_t index) {
   committed_.erase(first, end);
 }
 
+void RaftJudge::accept_unconfirmed(uint32_t group, uint64_t first, AppliedState last) {
+  for (uint64_t index = first; index <= last.index; ++index)
+    unconfirmed_[{group, index}] = last.term;
+}
+
+// A log that differs at one index differs at all later ones.
+bool RaftJudge::replaces_lost_entry(uint32_t group, AppliedState entry) const {
+  const auto reported = unconfirmed_.find({group, entry.index});
+  if (reported == unconfirmed_.end() || entry.term > reported->second) return false;
+  return std::ranges::any_of(discarded_, [&](const auto& lost) {
+    const auto kept = committed_.find({group, lost[1]});
+    return lost[0] == group && lost[1] <= entry.index && kept != committed_.end() &&
+           kept->second.term != lost[2];
+  });
+}
+
 void RaftJudge::forget(uint32_t group) {
   const auto is_of_group = [group](const auto& each) { return each.first.first == group; };
   std::erase_if(committed_, is_of_group);
   std::erase_if(leaders_, is_of_group);
+  std::erase_if(unconfirmed_, is_of_group);
   std::erase_if(replicas_, [group](const auto& each) { return each.first.second == group; });
   std::erase_if(discarded_, [group](const auto& each) { return each[0] == group; });
 }

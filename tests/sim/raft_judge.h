@@ -39,6 +39,10 @@ class RaftJudge {
   uint64_t committed_until_term(uint32_t group, uint64_t term) const;
   // The operator confirmed a recovery, which may replace the group's entries after `index`.
   void accept_loss(uint32_t group, uint64_t index);
+  // A confirmed plan has reported that the entries from `first` to `last` may not be committed.
+  void accept_unconfirmed(uint32_t group, uint64_t first, AppliedState last);
+  // Whether the entry is one of those, and the recovery has put it in place of a committed one.
+  bool replaces_lost_entry(uint32_t group, AppliedState entry) const;
   // The number now belongs to a new group.
   void forget(uint32_t group);
 
@@ -67,6 +71,7 @@ class RaftJudge {
   std::map<std::pair<uint32_t, uint32_t>, Replica> replicas_;  // node, group
   std::map<Place, Committed> committed_;
   std::set<std::array<uint64_t, 4>> discarded_;  // group, index, term and payload hash
+  std::map<Place, uint64_t> unconfirmed_;        // (group, index) to its highest possible term
   std::map<Place, uint32_t> leaders_;  // (group, term) to node
   std::string verdict_;
 };

@@ -97,6 +97,24 @@ TEST(RaftJudge, NoticesEachBrokenRule) {
             "the commit index fell");
 }
 
+TEST(RaftJudge, OnlyAReportedEntryOfADivergedLogReplacesALostOne) {
+  RaftJudge judge;
+  for (const uint32_t group : {1, 2, 3}) {
+    judge.committed(1, group, 1, 1, 100);
+    judge.committed(1, group, 2, 2, 200);
+    judge.accept_loss(group, 1);
+  }
+  judge.accept_unconfirmed(1, 2, {2, 1});
+  judge.accept_unconfirmed(2, 2, {2, 2});
+  judge.committed(2, 1, 2, 1, 300);
+  judge.committed(2, 2, 2, 2, 200);
+  judge.committed(2, 3, 2, 1, 300);
+  EXPECT_TRUE(judge.replaces_lost_entry(1, {2, 1}));
+  EXPECT_FALSE(judge.replaces_lost_entry(1, {2, 9})) << "written after the recovery";
+  EXPECT_FALSE(judge.replaces_lost_entry(2, {2, 2})) << "the same entry";
+  EXPECT_FALSE(judge.replaces_lost_entry(3, {2, 1})) << "not reported";
+}
+
 TEST(RaftJudge, ForgetsOnlyTheGroupWhoseNumberIsReused) {
   RaftJudge judge;
   judge.applied(1, 4, 1, 1, 100);

@@ -146,13 +146,28 @@ void RecoveryOperator::request_plan(SimDaemon* daemon, const std::string& member
   }
   if (listing.at("members").as_array().empty()) return;
   if (names.empty()) names.emplace_back(cluster_->node(*lost_.begin()).name());
+  for (const uint32_t number : unknown_members_) {
+    if (is_lost(number)) names.emplace_back("#" + std::to_string(number));
+  }
   const auto planned = [this, daemon, plans = plans_](uint32_t status, const std::string& body) {
     if (phase_ != Phase::planning || plans != plans_) return;
     last_response_ = body;
     if (status == 200) return confirm(daemon->process()->node()->number(), kv::fields_of(body));
+    note_unknown_member(body);
     if (body.find("remove-member --force") != std::string::npos) phase_ = Phase::expelling;
   };
   cluster_->command(daemon, "recover/plan", serialize(json::object{{"lost", names}}), planned);
+}
+
+// A coordinator that has missed a member's admission asks for that member by its number.
+void RecoveryOperator::note_unknown_member(const std::string& refusal) {
+  constexpr std::string_view kRequest = "append ,#";
+  if (refusal.find("no member named #") != std::string::npos) unknown_members_.clear();
+  const size_t found = refusal.find(kRequest);
+  if (found == std::string::npos) return;
+  GREY_MARK("sim: a recovery asks about an unknown member");
+  unknown_members_.insert(
+      static_cast<uint32_t>(std::stoul(refusal.substr(found + kRequest.size()))));
 }
 
 // The checkers excuse exactly the loss that the plan reports.
@@ -175,6 +190,12 @@ void RecoveryOperator::confirm(uint32_t coordinator, const json::object& plan) {
                                         group, step.at("last_term").to_number<uint64_t>())});
     cluster_->judge().accept_loss(group, kept);
     cluster_->members_judge().accept_loss(group, kept);
+    if (const json::value* unconfirmed = step.as_object().if_contains("unconfirmed_entries")) {
+      const AppliedState last{step.at("last_index").to_number<uint64_t>(),
+                              step.at("last_term").to_number<uint64_t>()};
+      const uint64_t first = last.index + 1 - unconfirmed->to_number<uint64_t>();
+      cluster_->judge().accept_unconfirmed(group, first, last);
+    }
   }
   plan_ = plan;
   ++plans_;

@@ -35,6 +35,7 @@ class RecoveryOperator {
   bool knows_its_removal(uint32_t machine);
   void step();
   void request_plan(SimDaemon* daemon, const std::string& members);
+  void note_unknown_member(const std::string& refusal);
   void confirm(uint32_t coordinator, const boost::json::object& plan);
   void accept_ledger_loss(uint32_t coordinator, const boost::json::object& step);
   void apply();
@@ -55,6 +56,7 @@ class RecoveryOperator {
   boost::json::object plan_;
   uint64_t plans_ = 0;  // confirmed so far; identifies late responses
   std::string last_response_;
+  std::set<uint32_t> unknown_members_;  // to a coordinator
 };
 
 }  // namespace grey::sim

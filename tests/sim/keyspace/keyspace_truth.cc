@@ -10,11 +10,13 @@ namespace grey::sim {
 
 KeyspaceTruth::KeyspaceTruth(SimCluster* cluster, ChangeObserver* observer, const std::string& name)
     : cluster_(cluster), name_(name), root_(kv::data_record_key(keyspace_root(name))) {
-  observer->on_entry.emplace_back([this](uint32_t, const CommittedEntry&, const EntryEffect&,
-                                         const ShardReplay& replay) { applied(replay); });
+  observer->on_entry.emplace_back([this](uint32_t shard, const CommittedEntry& entry,
+                                         const EntryEffect&, const ShardReplay& replay) {
+    applied(shard + 1, {entry.index, entry.term}, replay);
+  });
 }
 
-void KeyspaceTruth::applied(const ShardReplay& replay) {
+void KeyspaceTruth::applied(uint32_t group, AppliedState entry, const ShardReplay& replay) {
   const auto& records = replay.records();
   const auto root = records.find(root_);
   if (root == records.end() || !replay.is_complete() || replay.is_sealed()) return;
@@ -38,10 +40,14 @@ void KeyspaceTruth::applied(const ShardReplay& replay) {
   if (latest() != 0 && revision > latest() + 1) GREY_MARK("sim: keyspace: the revision jumps");
   if (keys.size() != state.status.keys)
     cluster_->fail("the keyspace " + name_ + " miscounts its keys");
-  if (history_.try_emplace(revision, keys).first->second != keys) {
-    cluster_->fail("the keyspace " + name_ + " uses the revision " + std::to_string(revision) +
-                   " twice");
+  ModelKeys& known = history_.try_emplace(revision, keys).first->second;
+  if (known == keys) return;
+  if (!cluster_->judge().replaces_lost_entry(group, entry)) {
+    return cluster_->fail("the keyspace " + name_ + " uses the revision " +
+                          std::to_string(revision) + " twice");
   }
+  GREY_MARK("sim: keyspace: an unconfirmed entry has the revision of a lost one");
+  known = std::move(keys);
 }
 
 }  // namespace grey::sim

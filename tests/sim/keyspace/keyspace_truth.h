@@ -12,7 +12,8 @@
 
 namespace grey::sim {
 
-// The run fails if a revision is used twice, also across a recovery, or a value is written twice.
+// The run fails if a value is written twice, or a revision is used twice, also across a recovery.
+// The one exception is an unconfirmed entry that a recovery has reported (docs/guarantees.md).
 class KeyspaceTruth {
  public:
   KeyspaceTruth(SimCluster* cluster, ChangeObserver* observer, const std::string& name);
@@ -24,7 +25,7 @@ class KeyspaceTruth {
   bool was_written(const std::string& value) const { return written_.contains(value); }
 
  private:
-  void applied(const ShardReplay& replay);
+  void applied(uint32_t group, AppliedState entry, const ShardReplay& replay);
 
   SimCluster* cluster_;
   const std::string name_;
