@@ -161,7 +161,7 @@ void RecoveryOperator::request_plan(SimDaemon* daemon, const std::string& member
 
 // A coordinator that has missed a member's admission asks for that member by its number.
 void RecoveryOperator::note_unknown_member(const std::string& refusal) {
-  constexpr std::string_view kRequest = "append ,#";
+  constexpr std::string_view kRequest = "permanently lost, add #";
   if (refusal.find("no member named #") != std::string::npos) unknown_members_.clear();
   const size_t found = refusal.find(kRequest);
   if (found == std::string::npos) return;

@@ -38,6 +38,11 @@ bool founder_has_company(const Topology& topology) {
   return false;
 }
 
+// A recovery retires the number of a member whose admission it has lost, and leaves no record.
+bool is_retired_number(const ControlState& state, uint32_t number) {
+  return state.revision != 0 && number < state.cluster.next_number && !state.member(number);
+}
+
 // Each move beyond the default gets a transfer slot, so that moves leave as many for catching up.
 void apply_move_settings(const ControlState& state, ConfigView* config, Consensus* consensus) {
   // A transfer buffers up to 16 MiB in both directions together; they may take an eighth.
@@ -280,6 +285,11 @@ void Control::meet_members() {
     known = member.raft_address;
     host_->peers()->assign(number, known.c_str(), member.node_id.c_str(), member.instance.data());
   }
+  for (uint32_t number = 1; number < topology_->control->cluster.next_number; ++number) {
+    if (!is_retired_number(*topology_->control, number)) continue;
+    addresses_.erase(number);
+    host_->peers()->assign(number, nullptr, "", nullptr);
+  }
 }
 
 void Control::set_expelled(const std::string& /*why*/) {
@@ -293,6 +303,7 @@ void Control::set_expelled(const std::string& /*why*/) {
 void Control::meet(const std::vector<ClusterMember>& members) {
   for (const ClusterMember& member : members) {
     if (topology_->control->member(member.number) || addresses_.contains(member.number)) continue;
+    if (is_retired_number(*topology_->control, member.number)) continue;
     log_line(host_, LogLevel::info, member.node_id, " at ", member.raft_address,
              " joined the cluster while this node was offline");
     addresses_[member.number] = member.raft_address;

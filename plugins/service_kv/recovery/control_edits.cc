@@ -26,6 +26,14 @@ void cancel_removals(ControlState* state, uint64_t now_ms) {
   }
 }
 
+// Their admissions are lost, but replicas still refer to their numbers.
+void retire_unknown_members(ControlState* state, const Survey& survey) {
+  for (const auto& [number, node] : survey.nodes) {
+    for (const uint32_t member : configured_members(node))
+      state->cluster.next_number = std::max(state->cluster.next_number, member + 1);
+  }
+}
+
 // No survivor had founded their children, so the plan does not recover them.
 void abandon_unplanned_splits(ControlState* state, const RecoveryPlan& plan, uint64_t now_ms) {
   for (const auto& [children, split] : state->splits) {
@@ -50,9 +58,7 @@ bool record_recovery(ControlState* state, const RecoveryPlan& plan, const Survey
     job.member = number;
     end_job(&job, JobState::done, "removed by recovery plan " + digest, now_ms);
   }
-  // The number of a lost member whose admission was lost too must not be allocated again.
-  for (const auto& [number, name] : plan.lost)
-    state->cluster.next_number = std::max(state->cluster.next_number, number + 1);
+  retire_unknown_members(state, survey);
   if (state->active_members() < state->cluster.replication_factor) cancel_removals(state, now_ms);
   const auto survivors = survivors_by_group(survey, static_cast<uint32_t>(state->groups.size()));
   for (size_t group = 0; group < state->groups.size(); ++group) {

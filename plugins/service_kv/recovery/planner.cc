@@ -34,10 +34,8 @@ std::string name_by_number(uint32_t number) {
 // 0 unless the configuration of a surviving replica has this member.
 uint32_t member_with_replica(const Survey& survey, const std::string& name) {
   for (const auto& [number, node] : survey.nodes) {
-    for (const SurveyedReplica& replica : node.replicas) {
-      for (const ReplicaPlacement& member : replica.configuration) {
-        if (name_by_number(member.node_number) == name) return member.node_number;
-      }
+    for (const uint32_t member : configured_members(node)) {
+      if (name_by_number(member) == name) return member;
     }
   }
   return 0;
@@ -209,8 +207,11 @@ Objection check_attendance(const Topology& topology, const Survey& survey,
     }
     for (const uint32_t peer : node.linked) {
       if (topology.control->member(peer)) continue;
-      return {std::string("this node's member list is outdated; run the command on ") +
-                  topology.node_id(number),
+      const auto own = survey.nodes.find(topology.own_number);
+      const bool is_linked_here =
+          own != survey.nodes.end() && std::ranges::count(own->second.linked, peer) != 0;
+      return {"this node's member list is outdated; run the command on " +
+                  (is_linked_here ? "member " + name_by_number(peer) : topology.node_id(number)),
               true};
     }
     // A node that is still joining has no data yet, and raises its level before it stores any.
@@ -235,7 +236,7 @@ Objection check_members_known(const Topology& topology, const Survivors& survivo
       if (topology.control->member(number) || lost.contains(number)) continue;
       return {group_name(replica->group) + " has a replica on member " + name_by_number(number) +
                   ", which this node does not know; run the command on another survivor or, if "
-                  "that member is permanently lost, append ," +
+                  "that member is permanently lost, add " +
                   name_by_number(number) + " to --lost",
               true};
     }

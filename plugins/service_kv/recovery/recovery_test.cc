@@ -139,12 +139,14 @@ TEST_F(RecoveryTest, ANodeWithAnOutdatedMemberListAppliesNothing) {
   EXPECT_THAT(step().objection.message, HasSubstr("which this node does not know"));
   survey.nodes[2].linked = {6};
   EXPECT_THAT(step().objection.message, HasSubstr("run the command on node-2"));
+  survey.nodes[1].linked = {6};
+  EXPECT_THAT(step().objection.message, HasSubstr("run the command on member #6"));
 }
 
 TEST_F(RecoveryTest, AMemberThatNoSurvivorKnowsIsDeclaredLostByItsNumber) {
   state.cluster.next_number = 6;
   shard_on(2).configuration.push_back({6, 6, ReplicaRole::voter});
-  EXPECT_THAT(make_plan(), HasSubstr("append ,#6 to --lost"));
+  EXPECT_THAT(make_plan(), HasSubstr("add #6 to --lost"));
   lost.emplace_back("#7");
   EXPECT_THAT(make_plan(), HasSubstr("no member named #7"));
   lost.back() = "#6";

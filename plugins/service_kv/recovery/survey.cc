@@ -113,6 +113,14 @@ void survey_reply_fields(auto& codec, auto& reply) {
 
 }  // namespace
 
+std::set<uint32_t> configured_members(const NodeSurvey& node) {
+  std::set<uint32_t> numbers;
+  for (const SurveyedReplica& replica : node.replicas) {
+    for (const ReplicaPlacement& member : replica.configuration) numbers.insert(member.node_number);
+  }
+  return numbers;
+}
+
 std::string encode_survey_request(const SurveyRequest& request) {
   std::string bytes;
   SurveyEncoder encoder(&bytes);

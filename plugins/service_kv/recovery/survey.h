@@ -7,6 +7,7 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -68,6 +69,9 @@ struct NodeSurvey {
   std::vector<SurveyedReplica> replicas;
   std::vector<SurveyedSplit> splits = {};  // of its control state, ascending; from kSplitLevel
 };
+
+// The member numbers in the configurations of its replicas. Its control state may lack some.
+std::set<uint32_t> configured_members(const NodeSurvey& node);
 
 struct Survey {
   uint64_t started_ms = 0;               // wall time, before any node was asked

@@ -68,9 +68,6 @@ void Surveyor::survey_here(NodeOrders orders, std::function<void(NodeSurvey)> do
       Collection{std::move(orders), std::move(done), shared_->routers.size(), {}});
   all->node.level = level();
   all->node.epoch = topology_->control->cluster.epoch;
-  for (const Member* member : topology_->members) {
-    if (shared_->routers[0]->linked_to(member->number)) all->node.linked.push_back(member->number);
-  }
   for (const auto& each : shared_->routers) {
     post(each->own_loop(), [this, all, router = each.get()] {
       post(loop_, [this, all, part = survey_loop(router, shared_->consensus, all->orders.forces)] {
@@ -78,10 +75,20 @@ void Surveyor::survey_here(NodeOrders orders, std::function<void(NodeSurvey)> do
         if (--all->loops_left != 0 || !timer_) return;
         // Last, so that they explain every replica that a split has added or deleted.
         all->node.splits = surveyed_splits(*topology_->control);
+        all->node.linked = linked_members(all->node);
         all->done(std::move(all->node));
       });
     });
   }
+}
+
+// A peer may have introduced a member that the control state does not have yet.
+std::vector<uint32_t> Surveyor::linked_members(const NodeSurvey& node) const {
+  std::set<uint32_t> numbers = configured_members(node);
+  std::erase_if(numbers, [this](uint32_t each) { return topology_->control->member(each); });
+  for (const Member* member : topology_->members) numbers.insert(member->number);
+  std::erase_if(numbers, [this](uint32_t each) { return !shared_->routers[0]->linked_to(each); });
+  return {numbers.begin(), numbers.end()};
 }
 
 bool Surveyor::on_request(const PeerMessage& message) {

@@ -32,6 +32,7 @@ class Surveyor final : private Task {
 
  private:
   void run() noexcept override;  // ends the round
+  std::vector<uint32_t> linked_members(const NodeSurvey& node) const;
   void survey_here(NodeOrders orders, std::function<void(NodeSurvey)> done);
   void ask(uint32_t node, NodeOrders orders, uint64_t deadline_ns);
   bool on_request(const PeerMessage& message);
