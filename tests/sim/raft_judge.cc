@@ -105,15 +105,14 @@ void RaftJudge::accept_unconfirmed(uint32_t group, uint64_t first, AppliedState 
     unconfirmed_[{group, index}] = last.term;
 }
 
-// A log that differs at one index differs at all later ones.
-bool RaftJudge::replaces_lost_entry(uint32_t group, AppliedState entry) const {
+bool RaftJudge::is_unconfirmed(uint32_t group, AppliedState entry) const {
   const auto reported = unconfirmed_.find({group, entry.index});
-  if (reported == unconfirmed_.end() || entry.term > reported->second) return false;
-  return std::ranges::any_of(discarded_, [&](const auto& lost) {
-    const auto kept = committed_.find({group, lost[1]});
-    return lost[0] == group && lost[1] <= entry.index && kept != committed_.end() &&
-           kept->second.term != lost[2];
-  });
+  return reported != unconfirmed_.end() && entry.term <= reported->second;
+}
+
+bool RaftJudge::is_lost(uint32_t group, AppliedState entry) const {
+  const auto current = committed_.find({group, entry.index});
+  return current == committed_.end() || current->second.term != entry.term;
 }
 
 void RaftJudge::forget(uint32_t group) {

@@ -41,8 +41,9 @@ class RaftJudge {
   void accept_loss(uint32_t group, uint64_t index);
   // A confirmed plan has reported that the entries from `first` to `last` may not be committed.
   void accept_unconfirmed(uint32_t group, uint64_t first, AppliedState last);
-  // Whether the entry is one of those, and the recovery has put it in place of a committed one.
-  bool replaces_lost_entry(uint32_t group, AppliedState entry) const;
+  bool is_unconfirmed(uint32_t group, AppliedState entry) const;
+  // Whether a recovery has discarded this entry, which was committed.
+  bool is_lost(uint32_t group, AppliedState entry) const;
   // The number now belongs to a new group.
   void forget(uint32_t group);
 

@@ -97,22 +97,22 @@ TEST(RaftJudge, NoticesEachBrokenRule) {
             "the commit index fell");
 }
 
-TEST(RaftJudge, OnlyAReportedEntryOfADivergedLogReplacesALostOne) {
+TEST(RaftJudge, TellsUnconfirmedAndLostEntriesApartAcrossRecoveries) {
   RaftJudge judge;
-  for (const uint32_t group : {1, 2, 3}) {
-    judge.committed(1, group, 1, 1, 100);
-    judge.committed(1, group, 2, 2, 200);
-    judge.accept_loss(group, 1);
-  }
+  judge.committed(1, 1, 1, 1, 100);
+  judge.committed(1, 1, 2, 2, 200);
+  judge.accept_loss(1, 1);
   judge.accept_unconfirmed(1, 2, {2, 1});
-  judge.accept_unconfirmed(2, 2, {2, 2});
   judge.committed(2, 1, 2, 1, 300);
-  judge.committed(2, 2, 2, 2, 200);
-  judge.committed(2, 3, 2, 1, 300);
-  EXPECT_TRUE(judge.replaces_lost_entry(1, {2, 1}));
-  EXPECT_FALSE(judge.replaces_lost_entry(1, {2, 9})) << "written after the recovery";
-  EXPECT_FALSE(judge.replaces_lost_entry(2, {2, 2})) << "the same entry";
-  EXPECT_FALSE(judge.replaces_lost_entry(3, {2, 1})) << "not reported";
+  EXPECT_TRUE(judge.is_unconfirmed(1, {2, 1}));
+  EXPECT_TRUE(judge.is_lost(1, {2, 2}));
+  EXPECT_FALSE(judge.is_unconfirmed(1, {1, 1})) << "not reported";
+  EXPECT_FALSE(judge.is_unconfirmed(1, {2, 9})) << "written after the recovery";
+  judge.committed(2, 1, 3, 9, 400);
+  judge.accept_loss(1, 2);
+  judge.committed(3, 1, 3, 9, 400);
+  EXPECT_FALSE(judge.is_lost(1, {2, 1}));
+  EXPECT_FALSE(judge.is_lost(1, {3, 9})) << "the second recovery has kept it";
 }
 
 TEST(RaftJudge, ForgetsOnlyTheGroupWhoseNumberIsReused) {

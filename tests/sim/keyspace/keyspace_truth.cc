@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "grey/glue/mark.h"
+#include "shard/revision.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "shard/versioned/keyspace_records.h"
 
@@ -12,11 +13,20 @@ KeyspaceTruth::KeyspaceTruth(SimCluster* cluster, ChangeObserver* observer, cons
     : cluster_(cluster), name_(name), root_(kv::data_record_key(keyspace_root(name))) {
   observer->on_entry.emplace_back([this](uint32_t shard, const CommittedEntry& entry,
                                          const EntryEffect&, const ShardReplay& replay) {
-    applied(shard + 1, {entry.index, entry.term}, replay);
+    applied({shard + 1, {entry.index, entry.term}}, replay);
   });
 }
 
-void KeyspaceTruth::applied(uint32_t group, AppliedState entry, const ShardReplay& replay) {
+bool KeyspaceTruth::may_repeat(const Origin& earlier, const Origin& later) const {
+  const RaftJudge& judge = cluster_->judge();
+  if (!judge.is_unconfirmed(later.group, later.entry)) return false;
+  // The lost history may have continued in a child, whose number is higher.
+  if (earlier.group != later.group) return earlier.group > later.group;
+  return judge.is_lost(earlier.group, earlier.entry) &&
+         kv::epoch_of(earlier.entry.term) == kv::epoch_of(later.entry.term);
+}
+
+void KeyspaceTruth::applied(const Origin& origin, const ShardReplay& replay) {
   const auto& records = replay.records();
   const auto root = records.find(root_);
   if (root == records.end() || !replay.is_complete() || replay.is_sealed()) return;
@@ -41,13 +51,15 @@ void KeyspaceTruth::applied(uint32_t group, AppliedState entry, const ShardRepla
   if (keys.size() != state.status.keys)
     cluster_->fail("the keyspace " + name_ + " miscounts its keys");
   ModelKeys& known = history_.try_emplace(revision, keys).first->second;
+  Origin& earlier = origins_.try_emplace(revision, origin).first->second;
   if (known == keys) return;
-  if (!cluster_->judge().replaces_lost_entry(group, entry)) {
+  if (!may_repeat(earlier, origin)) {
     return cluster_->fail("the keyspace " + name_ + " uses the revision " +
                           std::to_string(revision) + " twice");
   }
   GREY_MARK("sim: keyspace: an unconfirmed entry has the revision of a lost one");
   known = std::move(keys);
+  earlier = origin;
 }
 
 }  // namespace grey::sim

@@ -25,12 +25,19 @@ class KeyspaceTruth {
   bool was_written(const std::string& value) const { return written_.contains(value); }
 
  private:
-  void applied(uint32_t group, AppliedState entry, const ShardReplay& replay);
+  struct Origin {
+    uint32_t group = 0;
+    AppliedState entry{};
+  };
+
+  void applied(const Origin& origin, const ShardReplay& replay);
+  bool may_repeat(const Origin& earlier, const Origin& later) const;
 
   SimCluster* cluster_;
   const std::string name_;
   const std::string root_;  // as an engine key
   ModelHistory history_;
+  std::map<int64_t, Origin> origins_;  // the entry that made each revision
   int64_t compacted_ = 0;
   std::map<std::string, int64_t> written_;  // the revision of each value
 };
