@@ -211,11 +211,18 @@ Objection check_attendance(const Topology& topology, const Survey& survey,
       const bool is_linked_here =
           own != survey.nodes.end() && std::ranges::count(own->second.linked, peer) != 0;
       return {"this node's member list is outdated; run the command on " +
-                  (is_linked_here ? "member " + name_by_number(peer) : topology.node_id(number)),
+                  (is_linked_here ? "member " + name_by_number(peer) + ", or stop that member"
+                                  : topology.node_id(number)),
+              true};
+    }
+    const Member* member = topology.control->member(number);
+    if (!member) {
+      return {std::string("this node has not finished joining; use another survivor, or ") +
+                  kRestoreInstead,
               true};
     }
     // A node that is still joining has no data yet, and raises its level before it stores any.
-    if (topology.control->member(number)->state == MemberPhase::joining) continue;
+    if (member->state == MemberPhase::joining) continue;
     if (Objection level = check_recovery_level(topology.node_id(number), node.level)) return level;
   }
   for (const Member* member : topology.members) {

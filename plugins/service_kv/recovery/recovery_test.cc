@@ -172,6 +172,13 @@ TEST_F(RecoveryTest, ReportsTheKeptEntriesThatNoSurvivorKnowsToBeCommitted) {
   EXPECT_THAT(plan.warnings, ::testing::ElementsAre(HasSubstr("entries of shard 0 are not known")));
 }
 
+TEST_F(RecoveryTest, ASurvivorWhoseControlStateLacksItsOwnAdmissionRefuses) {
+  survey.nodes.erase(2);
+  lost.emplace_back("node-2");
+  state.members.erase(1);
+  EXPECT_THAT(make_plan(), HasSubstr("has not finished joining"));
+}
+
 TEST_F(RecoveryTest, ShardsAreForcedOnceAndOnlyAfterAllSurvivorsRejectTheLostNodes) {
   shard_on(2).retired = 9;
   recover_control_group();

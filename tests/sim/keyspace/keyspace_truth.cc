@@ -20,9 +20,7 @@ KeyspaceTruth::KeyspaceTruth(SimCluster* cluster, ChangeObserver* observer, cons
 bool KeyspaceTruth::may_repeat(const Origin& earlier, const Origin& later) const {
   const RaftJudge& judge = cluster_->judge();
   if (!judge.is_unconfirmed(later.group, later.entry)) return false;
-  // The lost history may have continued in a child, whose number is higher.
-  if (earlier.group != later.group) return earlier.group > later.group;
-  return judge.is_lost(earlier.group, earlier.entry) &&
+  return earlier.group == later.group && judge.is_lost(earlier.group, earlier.entry) &&
          kv::epoch_of(earlier.entry.term) == kv::epoch_of(later.entry.term);
 }
 
