@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "grey/common/kv_versioned.h"
 #include "grey/host.h"
@@ -13,6 +14,7 @@
 namespace grey::etcd {
 
 class MemberDirectory;
+class SharedEvents;
 
 inline constexpr char kDefaultKeyspace[] = "default";
 // Kubernetes relies on progress requests only from etcd 3.5.13 on.
@@ -61,6 +63,8 @@ class Endpoint {
   KvAccess* access = nullptr;
   KvVersioned* service = nullptr;
   MemberDirectory* members = nullptr;
+  // By loop, and common to all endpoints. Each is used only on its loop.
+  std::vector<SharedEvents*> shared_events;
 
  private:
   std::atomic<uint64_t> cluster_id_{0};

@@ -60,6 +60,9 @@ Status EtcdApi::start(ErrorText* error) noexcept {
   }
   face_.text = addresses.at(kDefaultKeyspace);
   memory_ = join_client_memory(host(), kv);
+  for (uint32_t i = 0; i < host()->loop_count(); ++i) {
+    shared_events_.emplace_back(memory_.get(), host()->loop(i));
+  }
   members_.emplace(host(), addresses);
   for (const auto& [keyspace, address] : addresses) {
     if (const Status status = listen(keyspace, address, access, error); !status.ok()) return status;
@@ -77,6 +80,7 @@ Status EtcdApi::listen(const std::string& keyspace, const std::string& address, 
   endpoint->service =
       query_interface<KvVersioned>(host()->interface_of(KvService::kInterfaceId)).get();
   endpoint->members = &*members_;
+  for (SharedEvents& events : shared_events_) endpoint->shared_events.push_back(&events);
   listener.server = std::make_unique<Server>(host(), [this, endpoint](Stream* stream) {
     auto account = Ref<MemoryAccount>::adopt(memory_->open_account(stream->loop()));
     return std::make_shared<Session>(endpoint, std::move(account), stream);

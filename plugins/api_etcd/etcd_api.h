@@ -2,11 +2,13 @@
 #ifndef GREY_PLUGINS_API_ETCD_ETCD_API_H_
 #define GREY_PLUGINS_API_ETCD_ETCD_API_H_
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "calls/shared_events.h"
 #include "endpoint.h"
 #include "grey/api.h"
 #include "grey/common/client_memory.h"
@@ -41,6 +43,7 @@ class EtcdApi final : public PluginBase {
 
   Face face_{this};
   Ref<ClientMemory> memory_;
+  std::deque<SharedEvents> shared_events_;  // by loop
   std::optional<MemberDirectory> members_;
   std::vector<Listener> listeners_;
 };

@@ -14,7 +14,6 @@ struct RpcCall::Request final : KvVersionedDone {
 
   std::shared_ptr<RpcCall> call;
   Responded responded;
-  MemoryHold memory;  // for the service's copies
 };
 
 void RpcCall::close() {
@@ -52,18 +51,9 @@ RpcStatus RpcCall::status_of(KvCode code, const char* message) const {
 
 void RpcCall::submit(std::span<const KvVersionedOperation> operations, KvConsistency consistency,
                      Responded done) {
-  constexpr uint64_t kUnchargedBytes = 1 << 10;
   auto* pending = new Request;
   pending->call = shared_from_this();
   pending->responded = std::move(done);
-  uint64_t bytes = 0;
-  for (const KvVersionedOperation& each : operations) {
-    bytes += sizeof(each) + each.key.size + each.end.size + each.value.size;
-  }
-  if (bytes > kUnchargedBytes) {
-    pending->memory.open(setting_.load->memory.get());
-    pending->memory.resize(kCopiesOfRequest * bytes);
-  }
   ++setting_.load->requests;
   const KvVersionedRequest request{sizeof(request),
                                    keyspace_flags(),

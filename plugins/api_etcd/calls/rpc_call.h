@@ -10,13 +10,17 @@
 
 #include "calls/rpc_status.h"
 #include "endpoint.h"
+#include "grey/common/client_memory.h"
 #include "grey/common/kv_versioned.h"
-#include "grey/common/memory_hold.h"
 #include "grey/glue/bytes.h"
+#include "grey/glue/ref.h"
 #include "grey/net.h"
 #include "wire/protobuf.h"
 
 namespace grey::etcd {
+
+// Bytes that several responses contain.
+using SharedBytes = std::shared_ptr<const std::string>;
 
 // The way back to the client.
 class RpcChannel {
@@ -24,6 +28,11 @@ class RpcChannel {
   // A new message begins with space for its frame.
   virtual std::string new_message(uint64_t expected_bytes) = 0;
   virtual void send(std::string message) = 0;
+  // Channels with the same result can share what encode_fields() returns.
+  virtual bool is_json() const = 0;
+  virtual std::string encode_fields(std::string protobuf) const = 0;
+  // Sends a message of a stream that continues with these encoded fields. Neither part is empty.
+  virtual void send(std::string message, SharedBytes fields) = 0;
   // The last call.
   virtual void finish(const RpcStatus& status) = 0;
   // The client has much to read; RpcCall::writable() follows.

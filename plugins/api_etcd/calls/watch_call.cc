@@ -13,30 +13,12 @@ namespace {
 constexpr int64_t kNoWatchId = -1;
 
 constexpr uint64_t kQueuedRequestOverheadBytes = 64;
-// etcd's default request limit, which its clients are sure to accept.
-constexpr uint64_t kFragmentBytes = 3 << 19;
-constexpr uint64_t kEventOverheadBytes = 128;
+// A smaller batch of events is copied for each watch.
+constexpr uint64_t kSharedBatchBytes = 2 << 10;
 constexpr uint64_t kProgressRetryNs = 2'000'000;
 constexpr uint64_t kProgressPatienceNs = 2'000'000'000;
 // An idle leader responds every second, and etcd waits for three election timeouts.
 constexpr uint64_t kLeaderlessMs = 4000;
-
-uint64_t event_bytes(const KvVersionedEvent& event) {
-  return kEventOverheadBytes + 2 * event.item.key.size + event.item.value.size +
-         event.previous.value.size;
-}
-
-void write_event(const KvVersionedEvent& event, MessageWriter<Message::watch_response>* response) {
-  MessageWriter<Message::event> out(response, "events");
-  out.integer("type", event.item.version == 0);
-  {
-    MessageWriter<Message::key_value> kv(&out, "kv");
-    write_item(event.item, &kv);
-  }
-  if (event.previous.version == 0) return;
-  MessageWriter<Message::key_value> previous(&out, "prev_kv");
-  write_item(event.previous, &previous);
-}
 
 }  // namespace
 
@@ -60,9 +42,7 @@ struct WatchCall::Watcher final : KvVersionedWatcher {
   int64_t id = 0;
   bool is_open = false;
   bool is_paused = false;
-  bool skips_puts = false;
-  bool skips_deletes = false;
-  bool fragments = false;
+  WatchOptions options;
   bool notifies = false;
   uint64_t sent_ns = 0;
   Ref<KvVersionedWatch> watch;
@@ -80,14 +60,14 @@ void WatchCall::closed() {
 }
 
 template <typename Fill>
-void WatchCall::send_response(int64_t id, int64_t revision, Fill fill) {
+void WatchCall::send_response(int64_t id, int64_t revision, Fill fill, SharedBytes events) {
   if (!is_open()) return;
   std::string message = new_message();
   Response out(&message);
   write_header(&out, revision);
   out.integer("watch_id", id);
   fill(&out);
-  send(std::move(message));
+  events ? channel()->send(std::move(message), std::move(events)) : send(std::move(message));
 }
 
 void WatchCall::received(std::string_view request) {
@@ -98,9 +78,8 @@ void WatchCall::received(std::string_view request) {
 
 void WatchCall::serve_requests() {
   while (is_open() && !is_busy_ && !requests_.empty() && !channel()->is_blocked()) {
-    const std::string& request = opening_ = std::move(requests_.front());
-    requests_.pop_front();
-    dequeue(request.size() + kQueuedRequestOverheadBytes);
+    // The current request keeps its place and its memory until it has taken effect.
+    const std::string& request = requests_.front();
     const MessageView<Message::watch_request> view(request);
     const MessageView<Message::watch_cancel> cancelled(view.bytes("cancel_request"));
     if (!view.is_valid() || !cancelled.is_valid()) return finish(malformed_request());
@@ -111,7 +90,15 @@ void WatchCall::serve_requests() {
     } else if (view.has("progress_request")) {
       request_progress();
     }
+    if (!is_busy_) end_request();
   }
+}
+
+void WatchCall::end_request() {
+  is_busy_ = false;
+  if (!is_open()) return;
+  dequeue(requests_.front().size() + kQueuedRequestOverheadBytes);
+  requests_.pop_front();
 }
 
 void WatchCall::create(std::string_view request) {
@@ -132,12 +119,12 @@ void WatchCall::create(std::string_view request) {
   Watcher& watcher = *(watchers_[id] = std::make_unique<Watcher>());
   watcher.call = this;
   watcher.id = id;
-  watcher.fragments = view.flag("fragment");
+  watcher.options.fragments = view.flag("fragment");
   watcher.notifies = view.flag("progress_notify");
   constexpr FieldName<Message::watch_create> kFilters = "filters";
   visit_fields(Message::watch_create, request, [&](size_t index, const FieldValue& value) {
-    if (index == kFilters.index && value.number == 0) watcher.skips_puts = true;
-    if (index == kFilters.index && value.number == 1) watcher.skips_deletes = true;
+    if (index == kFilters.index && value.number == 0) watcher.options.skips_puts = true;
+    if (index == kFilters.index && value.number == 1) watcher.options.skips_deletes = true;
     return true;
   });
   const int64_t start = view.integer("start_revision");
@@ -173,7 +160,7 @@ void WatchCall::opened(Watcher* watcher, const KvKeyspaceStatus& status) {
   revision_ = std::max(revision_, status.revision);
   endpoint().raise_term(status.term);
   send_response(watcher->id, status.revision, [](Response* out) { out->integer("created", true); });
-  is_busy_ = false;
+  end_request();
   serve_requests();
 }
 
@@ -181,28 +168,49 @@ bool WatchCall::deliver(Watcher* watcher, std::span<const KvVersionedEvent> even
                         const KvKeyspaceStatus& status) {
   watcher->is_paused = channel()->is_blocked();
   if (watcher->is_paused) return false;
+  const EventBatch batch(events, watcher->options);
+  std::shared_ptr<const SharedEvents::Fragments> shared;
+  if (batch.bytes() >= kSharedBatchBytes) {
+    shared = share(batch, status);
+    watcher->is_paused = !shared;
+    if (watcher->is_paused) return false;
+  }
   endpoint().raise_term(status.term);
   // The header does not claim more than the response holds.
   const int64_t revision = events.back().item.mod_revision;
   revision_ = std::max(revision_, revision);
-  std::vector<const KvVersionedEvent*> wanted;
-  for (const KvVersionedEvent& event : events) {
-    if (!(event.item.version == 0 ? watcher->skips_deletes : watcher->skips_puts))
-      wanted.push_back(&event);
+  if (batch.empty()) return true;
+  watcher->sent_ns = setting().loop->now_ns();
+  if (!shared) {
+    send_response(watcher->id, revision, [&batch](Response* out) { batch.write(out); });
+    return true;
   }
-  for (auto next = wanted.begin(); next != wanted.end() && is_open();) {
-    watcher->sent_ns = setting().loop->now_ns();
-    send_response(watcher->id, revision, [&](Response* out) {
-      uint64_t bytes = 0;
-      do {
-        bytes += event_bytes(**next);
-        write_event(**next, out);
-      } while (++next != wanted.end() &&
-               (!watcher->fragments || bytes + event_bytes(**next) <= kFragmentBytes));
-      out->integer("fragment", next != wanted.end());
-    });
+  for (const std::string& fragment : *shared) {
+    send_response(
+        watcher->id, revision, [](Response*) {}, SharedBytes(shared, &fragment));
   }
   return true;
+}
+
+// The term keeps the batches from before and after a recovery apart.
+std::shared_ptr<const SharedEvents::Fragments> WatchCall::share(const EventBatch& batch,
+                                                                const KvKeyspaceStatus& status) {
+  SharedEvents& events = shared_events();
+  std::string id = endpoint().keyspace + (channel()->is_json() ? " json " : " protobuf ") +
+                   std::to_string(status.term) + ' ' + batch.id();
+  if (auto found = events.find(id)) return found;
+  if (!events.is_full()) {
+    SharedEvents::Fragments fragments = batch.fragments();
+    for (std::string& fields : fragments) fields = channel()->encode_fields(std::move(fields));
+    return events.add(std::move(id), std::move(fragments));
+  }
+  if (std::exchange(waits_for_memory_, true)) return nullptr;
+  events.wait(batch.bytes(), [this, alive = weak_from_this()] {
+    if (alive.expired() || !is_open()) return;
+    waits_for_memory_ = false;
+    resume_watches();
+  });
+  return nullptr;
 }
 
 void WatchCall::ended(Watcher* watcher, KvCode code, const char* message,
@@ -215,8 +223,7 @@ void WatchCall::ended(Watcher* watcher, KvCode code, const char* message,
                             (was_open && code == static_cast<KvCode>(kKvNoKeyspace));
   const RpcStatus error = status_of(code, message);
   if (!was_open && code == KvCode::busy) {
-    retries_ = enqueue(opening_.size() + kQueuedRequestOverheadBytes);
-    requests_.push_front(std::move(opening_));
+    retries_ = true;
     return;
   }
   // The client opens the stream again, possibly on another node, and resumes its watches. After
@@ -232,7 +239,7 @@ void WatchCall::ended(Watcher* watcher, KvCode code, const char* message,
       name ? std::string("rpc error: code = ") + name + " desc = " + error.message : message;
   if (!was_open) {
     refuse_watch(reason);
-    is_busy_ = false;
+    end_request();
     return serve_requests();
   }
   send_response(id, std::max(revision_, status.revision), [&](Response* out) {
@@ -248,7 +255,7 @@ void WatchCall::request_progress() {
   is_busy_ = true;
   const KvVersionedOperation read = operation_of(KvVersionedVerb::status);
   submit({&read, 1}, KvConsistency::linearizable, [this](const KvVersionedResponse& response) {
-    is_busy_ = false;
+    end_request();
     if (response.code == KvCode::ok) {
       wanted_progress_ = response.status.revision;
       progress_deadline_ns_ = setting().loop->now_ns() + kProgressPatienceNs;
@@ -275,14 +282,19 @@ void WatchCall::run() noexcept {
   progress_timer_->arm(now_ns + kProgressRetryNs);
 }
 
-void WatchCall::writable() {
+void WatchCall::resume_watches() {
   for (const auto& [id, watcher] : watchers_) {
     if (std::exchange(watcher->is_paused, false)) watcher->watch->resume();
   }
+}
+
+void WatchCall::writable() {
+  resume_watches();
   serve_requests();
 }
 
 void WatchCall::tick() {
+  if (waits_for_memory_) shared_events().resume_waiters();
   if (std::exchange(retries_, false)) {
     is_busy_ = false;
     serve_requests();

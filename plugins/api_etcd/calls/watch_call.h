@@ -3,12 +3,14 @@
 #define GREY_PLUGINS_API_ETCD_CALLS_WATCH_CALL_H_
 
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
 
+#include "calls/event_batch.h"
 #include "calls/rpc_call.h"
+#include "calls/shared_events.h"
 
 namespace grey::etcd {
 
@@ -28,6 +30,7 @@ class WatchCall final : public RpcCall, private Task {
 
   void closed() override;
   void serve_requests();
+  void end_request();
   void create(std::string_view request);
   void refuse_watch(const std::string& reason);
   void cancel(int64_t id);
@@ -38,16 +41,21 @@ class WatchCall final : public RpcCall, private Task {
   bool deliver(Watcher* watcher, std::span<const KvVersionedEvent> events,
                const KvKeyspaceStatus& status);
   void ended(Watcher* watcher, KvCode code, const char* message, const KvKeyspaceStatus& status);
+  // Null if there is no memory. The paused watches are then resumed later.
+  std::shared_ptr<const SharedEvents::Fragments> share(const EventBatch& batch,
+                                                       const KvKeyspaceStatus& status);
+  SharedEvents& shared_events() const { return *endpoint().shared_events[setting().loop->index()]; }
+  void resume_watches();
   // `fill` adds the fields after the id.
   template <typename Fill>
-  void send_response(int64_t id, int64_t revision, Fill fill);
+  void send_response(int64_t id, int64_t revision, Fill fill, SharedBytes events = nullptr);
 
   std::map<int64_t, std::unique_ptr<Watcher>> watchers_;
   // Requests take effect in order, so they wait while a watch opens.
-  std::deque<std::string> requests_;
-  std::string opening_;   // the request that was served last
+  std::list<std::string> requests_;
   bool retries_ = false;  // the first request was refused for the moment, and waits for tick()
-  bool is_busy_ = false;
+  bool is_busy_ = false;  // with the first request
+  bool waits_for_memory_ = false;
   int64_t next_id_ = 0;
   int64_t revision_ = 0;  // the highest that the stream has seen
 

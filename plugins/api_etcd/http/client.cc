@@ -1,5 +1,6 @@
 #include "http/client.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -42,6 +43,30 @@ void Client::write(std::string_view bytes) {
   if (!is_connected_ || bytes.empty()) return;
   written_bytes_ += bytes.size();
   is_congested_ = !stream_->write(view_of(bytes)).ok();
+}
+
+uint64_t Client::write_window() const {
+  // A socket is congested above 1 MiB.
+  constexpr uint64_t kWholeWindowBytes = 5 << 18;
+  constexpr uint64_t kSmallWindowBytes = 32 << 10;
+  constexpr uint64_t kSmallestWindowBytes = 4 << 10;
+  if (output.shared_bytes == 0 || memory()->may_keep(kWholeWindowBytes) != 0) return UINT64_MAX;
+  const uint64_t window =
+      memory()->may_keep(kSmallWindowBytes) != 0 ? kSmallWindowBytes : kSmallestWindowBytes;
+  return window - std::min(window, stream_->unsent_bytes());
+}
+
+void Client::report_load() const {
+  // Beyond it, the client's reads get no memory until it has taken some of its responses.
+  constexpr uint64_t kUnreadResponseBytes = 8 << 20;
+  ConnectionLoad load;
+  if (is_connected_) {
+    load.response_bytes = output.own_bytes + stream_->unsent_bytes();
+    load.bytes = load.response_bytes + load_->queued_bytes + call_bytes;
+    load.retained_bytes = stream_bytes;
+    load.is_blocked = load.response_bytes - output.streamed_bytes >= kUnreadResponseBytes ? 1 : 0;
+  }
+  memory()->report(&load);
 }
 
 }  // namespace grey::etcd

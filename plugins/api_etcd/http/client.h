@@ -11,9 +11,21 @@
 
 namespace grey::etcd {
 
+// A client is slow if it takes less than this in each of so many seconds.
+inline constexpr uint64_t kSlowClientBytes = 250'000;
+inline constexpr uint32_t kSlowChecks = 2;
+
 // On the connection's loop.
 class Client {
  public:
+  // The totals of its OutputQueues.
+  struct Output {
+    uint64_t own_bytes = 0;
+    uint64_t streamed_bytes = 0;  // of those: what it may leave unread while it makes other calls
+    uint64_t shared_bytes = 0;    // charged to SharedEvents
+    bool is_stalled = false;      // a stream holds shared bytes, and is read too slowly
+  };
+
   // `wake` asks for a later call of the protocol's flush().
   Client(Endpoint* served, Stream* stream, Ref<MemoryAccount> memory, std::function<void()> wake);
 
@@ -37,10 +49,24 @@ class Client {
   // So much waits in the socket that nothing more should be written.
   bool is_congested() const { return is_congested_; }
   void mark_writable() { is_congested_ = false; }
+  // How much of the queues may be written now. The socket copies shared bytes, so while memory is
+  // short, it gets them in small parts.
+  uint64_t write_window() const;
+  // Whether the last flush has used its whole window, and must be repeated without a wake().
+  void set_throttled(bool is_throttled) { is_throttled_ = is_throttled; }
+  bool is_throttled() const { return is_throttled_; }
+  // Whether the node, and not the client, delays the output.
+  bool waits_for_memory() const { return is_throttled_ && stream_->unsent_bytes() == 0; }
   uint64_t written_bytes() const { return written_bytes_; }
 
+  // Tells the account what the connection holds.
+  void report_load() const;
+
   Endpoint* const endpoint;
-  uint64_t input_bytes = 0;  // reserved for incomplete messages
+  Output output;
+  uint64_t input_bytes = 0;   // reserved for incomplete messages
+  uint64_t call_bytes = 0;    // of the state of its short calls
+  uint64_t stream_bytes = 0;  // of the state of its streaming calls
 
  private:
   const Ref<Stream> stream_;
@@ -51,6 +77,7 @@ class Client {
   uint32_t input_holds_ = 0;
   bool is_connected_ = true;
   bool is_congested_ = false;
+  bool is_throttled_ = false;
   uint64_t written_bytes_ = 0;
 };
 

@@ -16,7 +16,8 @@ constexpr size_t kFrameHeaderBytes = 5;  // a flag for compression, and the leng
 constexpr uint64_t kDefaultCallTimeoutNs = 7'000'000'000;
 constexpr uint64_t kMaxCallTimeoutNs = 30'000'000'000;
 
-constexpr uint64_t kSmallResponseBytes = 64 << 10;
+// The state of a call in this plugin and in nghttp2.
+constexpr uint64_t kCallStateBytes = 1536;
 // A parsed JSON text takes up to so many times its size, beside the copies of the request.
 constexpr uint64_t kJsonExpansion = 12;
 constexpr size_t kMaxJsonDepth = 128;
@@ -47,6 +48,12 @@ uint64_t frame_length(std::string_view frame) {
   return length;
 }
 
+void set_frame_length(uint64_t length, std::string* frame) {
+  for (size_t i = 1; i < kFrameHeaderBytes; ++i) {
+    (*frame)[i] = static_cast<char>(length >> (8 * (kFrameHeaderBytes - 1 - i)));
+  }
+}
+
 }  // namespace
 
 void RequestHead::add_header(std::string_view name, std::string_view value) {
@@ -68,7 +75,13 @@ void RequestHead::add_header(std::string_view name, std::string_view value) {
   }
 }
 
+Exchange::Exchange(Client* client, Responder* responder)
+    : client_(client), responder_(responder), charged_to_(&client->call_bytes) {
+  *charged_to_ += kCallStateBytes;
+}
+
 Exchange::~Exchange() {
+  *charged_to_ -= kCallStateBytes;
   if (call_) call_->close();
   release_input();
 }
@@ -93,15 +106,24 @@ const Method* Exchange::choose_method(const RequestHead& head) {
   return has_ended_ ? nullptr : method;
 }
 
+// A stream may stay idle for long, so it has its memory from the pool that cannot block requests.
+bool Exchange::admit() {
+  MemoryAccount* memory = client_->memory();
+  // The requests of cancelled calls count too.
+  if (client_->load()->requests >= 2 * client_->endpoint->settings.max_streams) return false;
+  if (!is_stream()) return memory->may_buffer() != 0;
+  if (memory->may_retain(client_->stream_bytes + kCallStateBytes) == 0) return false;
+  *std::exchange(charged_to_, &client_->stream_bytes) -= kCallStateBytes;
+  *charged_to_ += kCallStateBytes;
+  client_->report_load();
+  return true;
+}
+
 void Exchange::start(const RequestHead& head) {
   is_grpc_ = head.is_grpc;
   method_ = choose_method(head);
   if (!method_) return;
-  // The requests of cancelled streams count too. Streams hold little, and leases depend on them.
-  if (client_->load()->requests >= 2 * client_->endpoint->settings.max_streams ||
-      (!is_stream() && client_->memory()->may_buffer() == 0)) {
-    return finish(too_many_requests());
-  }
+  if (!admit()) return finish(too_many_requests());
   call_ = method_->make(
       {client_->endpoint, client_->loop(), client_->caller_for(head.token), client_->load(),
        head.timeout_ns != 0 ? head.timeout_ns : kDefaultCallTimeoutNs, head.needs_leader},
@@ -221,22 +243,37 @@ std::string Exchange::new_message(uint64_t expected_bytes) {
 }
 
 void Exchange::send(std::string message) {
-  // A read has reserved this memory, but a write could not. Its client must assume that it applied.
-  if (!is_stream() && message.size() > kSmallResponseBytes &&
-      client_->memory()->may_keep(message.size()) == 0) {
-    return finish(status_of(KvCode::unknown_outcome, "", false));
-  }
   begin_response(200);
   if (is_grpc_) {
-    for (size_t i = 1; i < kFrameHeaderBytes; ++i) {
-      message[i] = static_cast<char>((message.size() - kFrameHeaderBytes) >> (8 * (4 - i)));
-    }
+    set_frame_length(message.size() - kFrameHeaderBytes, &message);
     return responder_->write(std::move(message));
   }
   std::string text = is_stream() ? R"({"result":)" : "";
   append_json(method_->response, std::string_view(message).substr(kFrameHeaderBytes), &text);
   if (is_stream()) text += "}\n";
   responder_->write(std::move(text));
+}
+
+// In JSON, they follow other members, and end the message.
+std::string Exchange::encode_fields(std::string protobuf) const {
+  if (is_grpc_) return protobuf;
+  std::string text;
+  append_json(method_->response, protobuf, &text);
+  text.front() = ',';
+  text.shrink_to_fit();
+  return text;
+}
+
+void Exchange::send(std::string message, SharedBytes fields) {
+  begin_response(200);
+  if (is_grpc_) {
+    set_frame_length(message.size() - kFrameHeaderBytes + fields->size(), &message);
+    return responder_->write(std::move(message), std::move(fields), "");
+  }
+  std::string text = R"({"result":)";
+  append_json(method_->response, std::string_view(message).substr(kFrameHeaderBytes), &text);
+  text.pop_back();
+  responder_->write(std::move(text), std::move(fields), "}\n");
 }
 
 void Exchange::begin_response(unsigned http_status) {

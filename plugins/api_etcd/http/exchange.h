@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "calls/methods.h"
+#include "grey/common/memory_hold.h"
 #include "http/client.h"
 
 namespace grey::etcd {
@@ -33,6 +34,8 @@ class Responder {
   // A gRPC response has status 200.
   virtual void begin(unsigned http_status, bool is_stream) = 0;
   virtual void write(std::string bytes) = 0;
+  // Only in a stream.
+  virtual void write(std::string before, SharedBytes shared, std::string after) = 0;
   // Only gRPC sends the status. It must not destroy the exchange before it returns.
   virtual void end(const RpcStatus& status) = 0;
   // Exchange::writable() follows.
@@ -45,7 +48,7 @@ class Responder {
 // On the connection's loop. The arguments outlive it, and destroying it cancels its call.
 class Exchange final : private RpcChannel {
  public:
-  Exchange(Client* client, Responder* responder) : client_(client), responder_(responder) {}
+  Exchange(Client* client, Responder* responder);
   Exchange(const Exchange&) = delete;
   Exchange& operator=(const Exchange&) = delete;
   ~Exchange();
@@ -64,11 +67,15 @@ class Exchange final : private RpcChannel {
  private:
   std::string new_message(uint64_t expected_bytes) override;
   void send(std::string message) override;
+  bool is_json() const override { return !is_grpc_; }
+  std::string encode_fields(std::string protobuf) const override;
+  void send(std::string message, SharedBytes fields) override;
   void finish(const RpcStatus& status) override;
   bool is_blocked() const override { return responder_->is_blocked(); }
   Stream* connection() const override { return client_->stream(); }
 
   const Method* choose_method(const RequestHead& head);
+  bool admit();
   void respond_with_json(unsigned http_status, std::string body);
   void begin_response(unsigned http_status);
   void finish_as_json(const RpcStatus& status);
@@ -81,6 +88,7 @@ class Exchange final : private RpcChannel {
 
   Client* const client_;
   Responder* const responder_;
+  uint64_t* charged_to_;  // the client's total that includes this call's state
   const Method* method_ = nullptr;
   std::shared_ptr<RpcCall> call_;
   bool is_grpc_ = false;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "http/exchange.h"
+#include "http/output_queue.h"
 #include "http/protocol.h"
 
 namespace grey::etcd {
@@ -65,7 +66,7 @@ class RequestParser final : public beast::http::basic_parser<true> {
 
 class Http1 final : public Protocol, private Responder {
  public:
-  explicit Http1(Client* client) : client_(client) {}
+  explicit Http1(Client* client) : client_(client), output_(client) {}
   ~Http1() override { hold_input(false); }
 
   void received(std::string_view bytes) override {
@@ -75,18 +76,24 @@ class Http1 final : public Protocol, private Responder {
   }
 
   bool flush() override {
-    if (request_ && request_->has_ended && request_->parser.is_done() && !client_->is_congested()) {
+    write_output();
+    if (request_ && request_->has_ended && request_->parser.is_done() && output_.size() == 0 &&
+        !client_->is_congested()) {
       is_closing_ = is_closing_ || is_draining_ || !request_->parser.keep_alive() ||
                     request_->parser.is_http10;
       request_.reset();
       parse();
     }
-    if (request_ && std::exchange(was_blocked_, is_blocked()) && !is_blocked())
-      request_->exchange.writable();
-    return !is_closing_ && (request_ || !is_draining_);
+    if (was_blocked_ && !has_backlog()) {
+      was_blocked_ = false;
+      if (request_) request_->exchange.writable();
+    }
+    return output_.size() != 0 || (!is_closing_ && (request_ || !is_draining_));
   }
 
   void tick() override {
+    output_.check_progress();
+    if (was_blocked_) client_->wake();
     if (request_) request_->exchange.tick();
   }
   void drain() override {
@@ -98,7 +105,6 @@ class Http1 final : public Protocol, private Responder {
     return request_ && request_->parser.is_done() && !request_->exchange.is_stream();
   }
   bool is_idle() const override { return !request_ || !request_->parser.is_done(); }
-  uint64_t queued_bytes() const override { return request_ ? request_->body.size() : 0; }
 
  private:
   struct Request {
@@ -120,7 +126,7 @@ class Http1 final : public Protocol, private Responder {
       used += request_->parser.put(boost::asio::const_buffer(&input_[used], input_.size() - used),
                                    error);
       if (std::exchange(request_->parser.expects_continue, false) && !request_->has_ended)
-        client_->write("HTTP/1.1 100 Continue\r\n\r\n");
+        queue("HTTP/1.1 100 Continue\r\n\r\n");
       // A chunk's header has no limit of its own.
       if (error == beast::http::error::need_more && input_.size() - used <= kMaxHeaderBytes) break;
       if (error) refuse();
@@ -132,7 +138,7 @@ class Http1 final : public Protocol, private Responder {
   }
 
   void refuse() {
-    if (request_->status == 0) client_->write(head_of(400) + "Content-Length: 0\r\n\r\n");
+    if (request_->status == 0) queue(head_of(400) + "Content-Length: 0\r\n\r\n");
     is_closing_ = true;
     client_->wake();
   }
@@ -152,8 +158,7 @@ class Http1 final : public Protocol, private Responder {
     request_->status = http_status;
     request_->is_stream = is_stream;
     if (!is_stream) return;
-    client_->write(head_of(http_status) +
-                   (is_chunked() ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n"));
+    queue(head_of(http_status) + (is_chunked() ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n"));
   }
 
   void write(std::string bytes) override {
@@ -161,38 +166,69 @@ class Http1 final : public Protocol, private Responder {
       request_->body.empty() ? request_->body = std::move(bytes) : request_->body += bytes;
       return;
     }
-    if (bytes.empty()) return;
-    if (is_chunked()) {
-      std::array<char, 16> size{};
-      char* end = std::to_chars(size.begin(), size.end(), bytes.size(), 16).ptr;
-      client_->write(std::string(size.begin(), end) + "\r\n");
-      bytes += "\r\n";
-    }
-    client_->write(bytes);
-    was_blocked_ = was_blocked_ || is_blocked();
-    client_->wake();
+    if (!bytes.empty()) queue(chunk_head(bytes.size()) + bytes + chunk_tail());
+  }
+
+  void write(std::string before, SharedBytes shared, std::string after) override {
+    queue(chunk_head(before.size() + shared->size() + after.size()) + before);
+    output_.push(std::move(shared));
+    queue(after + chunk_tail());
   }
 
   void end(const RpcStatus& /*status*/) override {
     if (!request_->is_stream) {
-      client_->write(head_of(request_->status) +
-                     "Content-Length: " + std::to_string(request_->body.size()) + "\r\n\r\n");
-      client_->write(std::exchange(request_->body, {}));
-    } else if (is_chunked()) {
-      client_->write("0\r\n\r\n");
+      queue(head_of(request_->status) + "Content-Length: " + std::to_string(request_->body.size()) +
+            "\r\n\r\n");
+      queue(std::exchange(request_->body, {}));
+    } else {
+      queue(is_chunked() ? "0\r\n\r\n" : "");
     }
     request_->has_ended = true;
+  }
+
+  std::string chunk_head(size_t size) const {
+    if (!is_chunked()) return "";
+    std::array<char, 16> digits{};
+    char* end = std::to_chars(digits.begin(), digits.end(), size, 16).ptr;
+    return std::string(digits.begin(), end) + "\r\n";
+  }
+  const char* chunk_tail() const { return is_chunked() ? "\r\n" : ""; }
+
+  void queue(std::string bytes) {
+    output_.push(std::move(bytes));
     client_->wake();
   }
 
-  bool is_blocked() const override { return client_->is_congested(); }
+  void write_output() {
+    uint64_t window = client_->write_window();
+    while (output_.size() != 0 && window != 0 && !client_->is_congested()) {
+      const std::string_view part = output_.front().substr(0, std::min(window, kWriteBytes));
+      client_->write(part);
+      window -= part.size();
+      output_.pop(part.size());
+    }
+    client_->set_throttled(output_.size() != 0 && window == 0);
+  }
+
+  // The socket's bytes count too, so memory that is freed elsewhere can end it; see tick().
+  bool has_backlog() const {
+    const uint64_t bytes = output_.size() + client_->stream()->unsent_bytes();
+    return client_->is_congested() || output_.size() >= OutputQueue::kBacklogBytes ||
+           (bytes >= OutputQueue::kSmallBacklogBytes && client_->memory()->has_space() == 0);
+  }
+  bool is_blocked() const override {
+    const bool is_blocked = has_backlog();
+    was_blocked_ = was_blocked_ || is_blocked;
+    return is_blocked;
+  }
   bool is_chunked() const { return !request_->parser.is_http10; }
 
   Client* const client_;
+  OutputQueue output_;
   std::string input_;  // not parsed yet
   std::optional<Request> request_;
   bool holds_input_ = false;
-  bool was_blocked_ = false;
+  mutable bool was_blocked_ = false;  // the exchange waits for writable()
   bool is_draining_ = false;
   bool is_closing_ = false;
 };

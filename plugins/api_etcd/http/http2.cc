@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
-#include <deque>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "http/exchange.h"
+#include "http/output_queue.h"
 #include "http/protocol.h"
 
 namespace grey::etcd {
@@ -16,10 +16,10 @@ namespace {
 
 constexpr int32_t kStreamWindowBytes = 1 << 20;
 constexpr int32_t kConnectionWindowBytes = 8 << 20;
-// From these sizes on, a stream produces no more messages until the client has read some.
-constexpr uint64_t kStreamBacklogBytes = 256 << 10;
+// From this size on, only streams without any output produce messages.
 constexpr uint64_t kConnectionBacklogBytes = 4 << 20;
-constexpr size_t kWriteBytes = 256 << 10;
+// Even a refusal holds a stream for a while, so without memory, further streams are reset.
+constexpr size_t kStreamsWithoutMemory = 8;
 constexpr uint64_t kResetsPerSecond = 100'000;
 
 nghttp2_nv header_field(std::string_view name, std::string_view value) {
@@ -48,16 +48,14 @@ std::string percent_encoded(std::string_view text) {
 struct Http2Shared {
   Client* client;
   nghttp2_session* session = nullptr;
-  uint64_t queued_bytes = 0;
-  uint64_t streamed_bytes = 0;        // of those, in streaming calls
+  uint64_t window_bytes = 0;          // what the current flush may still write
   std::vector<int32_t> blocked = {};  // streams that wait for writable()
 };
 
 class Http2Stream final : private Responder {
  public:
   Http2Stream(Http2Shared* shared, int32_t id)
-      : exchange(shared->client, this), shared_(shared), id_(id) {}
-  ~Http2Stream() { set_queued(0); }
+      : exchange(shared->client, this), shared_(shared), id_(id), output_(shared->client) {}
 
   // False: the headers are too large.
   bool add_header(std::string_view name, std::string_view value) {
@@ -65,7 +63,15 @@ class Http2Stream final : private Responder {
     header_bytes_ += name.size() + value.size();
     return header_bytes_ <= kMaxHeaderBytes;
   }
-  void start() { exchange.start(head_); }
+  void start() {
+    is_grpc_ = head_.is_grpc;
+    const RequestHead head = std::move(head_);
+    exchange.start(head);
+  }
+  void tick() {
+    output_.check_progress();
+    exchange.tick();
+  }
   // Returns whether it is still blocked.
   bool check_backlog() {
     if (has_backlog()) return true;
@@ -78,18 +84,18 @@ class Http2Stream final : private Responder {
   bool was_closed_at_tick = false;
 
  private:
-  void set_queued(uint64_t bytes) {
-    const uint64_t before = std::exchange(queued_bytes_, bytes);
-    shared_->queued_bytes += bytes - before;
-    if (exchange.is_stream()) shared_->streamed_bytes += bytes - before;
-  }
   bool has_backlog() const {
-    if (queued_bytes_ >= kStreamBacklogBytes) return true;
-    if (shared_->queued_bytes < kConnectionBacklogBytes || exchange.renews_leases()) return false;
-    // The account learns of new responses only at the end of the loop iteration.
+    if (output_.size() >= OutputQueue::kBacklogBytes) return true;
+    const Client::Output& all = shared_->client->output;
+    const uint64_t total = all.own_bytes + all.shared_bytes;
+    // Leases must not wait for the other streams.
+    if ((exchange.renews_leases() ? output_.size() : total) < OutputQueue::kSmallBacklogBytes) {
+      return false;
+    }
     MemoryAccount* memory = shared_->client->memory();
-    return queued_bytes_ != 0 || shared_->queued_bytes >= memory->limit_bytes() / 4 ||
-           memory->has_space() == 0;
+    return memory->has_space() == 0 ||
+           (total >= kConnectionBacklogBytes &&
+            (output_.size() != 0 || total >= memory->limit_bytes() / 4));
   }
   bool is_blocked() const override {
     if (!has_backlog()) return false;
@@ -97,11 +103,12 @@ class Http2Stream final : private Responder {
     return true;
   }
 
-  void begin(unsigned http_status, bool /*is_stream*/) override {
+  void begin(unsigned http_status, bool is_stream) override {
+    if (is_stream) output_.mark_as_stream();
     const std::string status = std::to_string(http_status);
     const std::array fields = {
         header_field(":status", status),
-        header_field("content-type", head_.is_grpc ? "application/grpc" : "application/json")};
+        header_field("content-type", is_grpc_ ? "application/grpc" : "application/json")};
     nghttp2_data_provider provider{};
     provider.source.ptr = this;
     provider.read_callback = [](nghttp2_session*, int32_t, uint8_t* out, size_t size,
@@ -114,9 +121,14 @@ class Http2Stream final : private Responder {
   }
 
   void write(std::string bytes) override {
-    set_queued(queued_bytes_ + bytes.size());
-    if (!bytes.empty()) output_.push_back(std::move(bytes));
+    output_.push(std::move(bytes));
     resume();
+  }
+
+  void write(std::string before, SharedBytes shared, std::string after) override {
+    output_.push(std::move(before));
+    output_.push(std::move(shared));
+    write(std::move(after));
   }
 
   void end(const RpcStatus& status) override {
@@ -146,24 +158,17 @@ class Http2Stream final : private Responder {
   }
 
   ssize_t read(uint8_t* out, size_t size, uint32_t* flags) {
+    size = std::min(size, shared_->window_bytes);
     size_t copied = 0;
-    while (copied < size && next_ < output_.size()) {
-      const size_t part = std::min(size - copied, output_[next_].size() - offset_);
-      std::memcpy(out + copied, &output_[next_][offset_], part);
-      copied += part;
-      offset_ += part;
-      if (offset_ < output_[next_].size()) break;
-      output_[next_++] = std::string();
-      offset_ = 0;
+    while (copied < size && output_.size() != 0) {
+      const std::string_view part = output_.front().substr(0, size - copied);
+      std::memcpy(out + copied, part.data(), part.size());
+      copied += part.size();
+      output_.pop(part.size());
     }
-    if (2 * next_ >= output_.size()) {
-      output_.erase(output_.begin(),
-                    output_.begin() + static_cast<ptrdiff_t>(std::exchange(next_, 0)));
-    }
-    set_queued(queued_bytes_ - copied);
-    if (queued_bytes_ == 0 && status_) {
-      *flags |= NGHTTP2_DATA_FLAG_EOF | (head_.is_grpc ? NGHTTP2_DATA_FLAG_NO_END_STREAM : 0);
-      if (head_.is_grpc) submit_status();
+    if (output_.size() == 0 && status_) {
+      *flags |= NGHTTP2_DATA_FLAG_EOF | (is_grpc_ ? NGHTTP2_DATA_FLAG_NO_END_STREAM : 0);
+      if (is_grpc_) submit_status();
     } else if (copied == 0) {
       is_deferred_ = true;
       return NGHTTP2_ERR_DEFERRED;
@@ -173,13 +178,11 @@ class Http2Stream final : private Responder {
 
   Http2Shared* const shared_;
   const int32_t id_;
-  RequestHead head_;
+  RequestHead head_;  // until the call starts
   size_t header_bytes_ = 0;
-  std::vector<std::string> output_;
-  size_t next_ = 0;    // of output_
-  size_t offset_ = 0;  // in that element
-  uint64_t queued_bytes_ = 0;
+  OutputQueue output_;
   std::optional<RpcStatus> status_;  // once the response is complete
+  bool is_grpc_ = false;
   bool has_begun_ = false;
   bool is_deferred_ = false;
   mutable bool is_listed_ = false;
@@ -209,8 +212,6 @@ class Http2 final : public Protocol {
   }
   bool input_ended() override { return false; }
   bool is_idle() const override { return streams_.empty(); }
-  uint64_t queued_bytes() const override { return shared_.queued_bytes; }
-  uint64_t streamed_bytes() const override { return shared_.streamed_bytes; }
 
  private:
   static const nghttp2_session_callbacks* callbacks();
@@ -303,15 +304,23 @@ Http2::Http2(Client* client) : shared_{client} {
 
 void Http2::frame_received(const nghttp2_frame& frame) {
   Http2Stream* stream = find(frame.hd.stream_id);
-  if (stream && is_request_head(frame)) stream->start();
-  if (stream && ends_stream(frame)) stream->exchange.end_input();
+  if (!stream) return;
+  if (is_request_head(frame)) {
+    if (streams_.size() > kStreamsWithoutMemory && shared_.client->memory()->may_buffer() == 0) {
+      nghttp2_submit_rst_stream(shared_.session, NGHTTP2_FLAG_NONE, frame.hd.stream_id,
+                                NGHTTP2_REFUSED_STREAM);
+      return;
+    }
+    stream->start();
+  }
+  if (ends_stream(frame)) stream->exchange.end_input();
 }
 
 // A client that is still sending after the response is told to stop, which also frees the stream.
 // Not at once, because curl then drops the response.
 void Http2::tick() {
   for (const auto& [id, stream] : streams_) {
-    stream->exchange.tick();
+    stream->tick();
     if (!shared_.blocked.empty())
       shared_.client->wake();  // other connections may have freed memory
     if (nghttp2_session_get_stream_local_close(shared_.session, id) != 1) continue;
@@ -324,16 +333,21 @@ void Http2::tick() {
 
 bool Http2::flush() {
   std::string output;
-  while (!has_failed_ && !shared_.client->is_congested()) {
+  uint64_t& window = shared_.window_bytes = shared_.client->write_window();
+  while (!has_failed_ && window != 0 && !shared_.client->is_congested()) {
     const uint8_t* data = nullptr;
     const ssize_t size = nghttp2_session_mem_send(shared_.session, &data);
     has_failed_ = size < 0;
-    if (size > 0) output += text_of(ByteView{data, static_cast<uint64_t>(size)});
-    if (size > 0 && output.size() < kWriteBytes) continue;
+    if (size > 0) {
+      output += text_of(ByteView{data, static_cast<uint64_t>(size)});
+      window -= std::min(window, static_cast<uint64_t>(size));
+      if (window != 0 && output.size() < kWriteBytes) continue;
+    }
     shared_.client->write(output);
     output.clear();
     if (size <= 0) break;
   }
+  shared_.client->set_throttled(window == 0);
   for (const int32_t id : std::exchange(shared_.blocked, {})) {
     Http2Stream* stream = find(id);
     if (stream && stream->check_backlog()) shared_.blocked.push_back(id);

@@ -16,7 +16,7 @@ class Protocol {
   virtual ~Protocol() = default;
 
   virtual void received(std::string_view bytes) = 0;
-  // Writes what it can. Returns false once the connection should be closed.
+  // Writes what the client's window allows. Returns false once the connection should be closed.
   virtual bool flush() = 0;
   virtual void tick() = 0;
   // Ends the streams, and the connection after the last response.
@@ -25,10 +25,6 @@ class Protocol {
   virtual bool input_ended() = 0;
 
   virtual bool is_idle() const = 0;
-  // Of responses that have not been written to the socket.
-  virtual uint64_t queued_bytes() const = 0;
-  // The part of them that the client may leave unread while it makes other calls.
-  virtual uint64_t streamed_bytes() const { return 0; }
 };
 
 // The client outlives them.
@@ -36,6 +32,8 @@ std::unique_ptr<Protocol> make_http1(Client* client);
 std::unique_ptr<Protocol> make_http2(Client* client);
 
 inline constexpr uint32_t kMaxHeaderBytes = 16 << 10;
+// Of one write to the socket.
+inline constexpr uint64_t kWriteBytes = 256 << 10;
 
 }  // namespace grey::etcd
 

@@ -1,6 +1,9 @@
 #include "http/session.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "calls/shared_events.h"
 
 namespace grey::etcd {
 
@@ -8,11 +11,8 @@ namespace {
 
 constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0";
 constexpr uint64_t kFirstRequestNs = 30'000'000'000;
-// Beyond it, the client's reads get no memory until it has taken some of its responses.
-constexpr uint64_t kUnreadResponseBytes = 8 << 20;
-// Between two checks, which are a second apart.
-constexpr uint64_t kSlowClientBytes = 250'000;
-constexpr uint32_t kSlowChecks = 2;
+constexpr uint64_t kShortestRetryNs = 1'000'000;
+constexpr uint64_t kLongestRetryNs = 250'000'000;
 
 }  // namespace
 
@@ -67,37 +67,39 @@ void Session::wake() {
 void Session::run() noexcept {
   const std::shared_ptr<ServerSession> self = std::move(waking_);
   if (!stream() || !protocol_) return;
+  const uint64_t written_bytes = client_.written_bytes();
   const bool stays_open = protocol_->flush();
+  if (client_.is_throttled()) flush_again(client_.written_bytes() != written_bytes);
   // Every frame that is read may queue a response.
   if (std::exchange(holds_input_, client_.is_congested()) != client_.is_congested())
     holds_input_ ? client_.hold_input() : client_.release_input();
-  report_load();
+  client_.report_load();
   if (!stays_open) close();
 }
 
-void Session::report_load() {
-  ConnectionLoad load;
-  if (protocol_ && stream()) {
-    load.response_bytes = protocol_->queued_bytes() + stream()->unsent_bytes();
-    load.bytes = load.response_bytes + client_.load()->queued_bytes;
-    load.is_blocked =
-        load.response_bytes - protocol_->streamed_bytes() >= kUnreadResponseBytes ? 1 : 0;
-  }
-  client_.memory()->report(&load);
+// A socket reports that it has drained only after it was congested.
+void Session::flush_again(bool has_progressed) {
+  retry_ns_ = has_progressed ? 0 : std::clamp(2 * retry_ns_, kShortestRetryNs, kLongestRetryNs);
+  if (!retry_timer_) retry_timer_ = Ref<Timer>::adopt(loop()->make_timer(&retry_task_));
+  retry_timer_->arm(loop()->now_ns() + retry_ns_ + 1);
 }
 
 void Session::check_time(uint64_t now_ns) {
   if (!protocol_) return now_ns - opened_ns_ > kFirstRequestNs ? give_up() : void();
   if (should_use_another_node()) drain();
   protocol_->tick();
-  report_load();
+  client_.report_load();
   const uint64_t transferred = received_bytes_ + client_.written_bytes() - stream()->unsent_bytes();
   const uint64_t progress = transferred - std::exchange(transferred_at_check_, transferred);
   const bool waits_for_client = client_.load()->requests == 0 || client_.memory()->is_paused() != 0;
 
   const bool is_slow = waits_for_client && progress < kSlowClientBytes;
   slow_checks_ = is_slow ? slow_checks_ + 1 : 0;
-  if (slow_checks_ >= kSlowChecks && client_.memory()->starves_others() != 0) give_up();
+  const bool pins_events = std::exchange(client_.output.is_stalled, false) &&
+                           client_.endpoint->shared_events[loop()->index()]->is_scarce();
+  if (pins_events || (slow_checks_ >= kSlowChecks && client_.memory()->starves_others() != 0)) {
+    give_up();
+  }
 }
 
 bool Session::can_be_spared(uint64_t now_ns) const {
@@ -106,8 +108,9 @@ bool Session::can_be_spared(uint64_t now_ns) const {
 
 void Session::gone() {
   client_.disconnect();
+  retry_timer_ = {};
   protocol_.reset();
-  report_load();
+  client_.report_load();
   client_.memory()->disconnect();
 }
 

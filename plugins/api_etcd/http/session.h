@@ -26,7 +26,7 @@ class Session final : public ServerSession, private Task {
  private:
   void wake();
   void run() noexcept override;
-  void report_load();
+  void flush_again(bool has_progressed);
   bool should_use_another_node();
 
   Client client_;
@@ -39,6 +39,9 @@ class Session final : public ServerSession, private Task {
   uint64_t received_bytes_ = 0;
   uint64_t transferred_at_check_ = 0;
   uint32_t slow_checks_ = 0;
+  FunctionTask retry_task_{[this] { wake(); }};
+  Ref<Timer> retry_timer_;
+  uint64_t retry_ns_ = 0;
 };
 
 }  // namespace grey::etcd
