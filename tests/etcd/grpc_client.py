@@ -187,12 +187,13 @@ def _frame(kind: int, flags: int, stream: int, payload: bytes | memoryview = b""
     return struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload
 
 
-def _header_block(headers: dict[str, str]) -> bytes:
+@functools.lru_cache
+def _header_block(*headers: tuple[str, str]) -> bytes:
     """Uses neither HPACK's tables nor its Huffman code."""
     def literal(text: bytes) -> bytes:
         return (bytes([len(text)]) if len(text) < 127 else b"\x7f" + _varint(len(text) - 127)) + text
 
-    return b"".join(b"\0" + literal(name.encode()) + literal(value.encode()) for name, value in headers.items())
+    return b"".join(b"\0" + literal(name.encode()) + literal(value.encode()) for name, value in headers)
 
 
 class _HeaderDecoder:
@@ -302,7 +303,7 @@ class Connection:
     def open(self, method: str, *requests: Object | bytes, end: bool = True, headers: dict[str, str] | None = None,
              make: Callable[[Connection, int, str, bytes], Stream] = Stream) -> Stream:
         """Queues a call of a method such as "KV/Put". Without `end`, the stream can send more requests."""
-        head = _header_block({**self._headers, ":path": f"/etcdserverpb.{method}", **(headers or {})})
+        head = _header_block(*{**self._headers, ":path": f"/etcdserverpb.{method}", **(headers or {})}.items())
         stream = self.streams[self._next_id] = make(self, self._next_id, method, head)
         self._next_id += 2
         stream.send(*requests, end=end)
