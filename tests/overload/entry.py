@@ -2,16 +2,15 @@
 import dataclasses
 import functools
 import json
-import pathlib
 import random
-import sys
 import urllib.parse
 from collections.abc import Callable, Iterable, Iterator
 
-from flood import Parts, Protocol
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "cluster"))
-from harness import shard_tags  # noqa: E402
+import import_paths  # noqa: F401
+from flood import READ_DELAY_S, Parts, Protocol
+from grpc_flood import Grpc
+from harness import shard_tags
+from writer import Writer
 
 # The defaults of docs/limits.md.
 KEY_BYTES = 32 << 10
@@ -31,16 +30,20 @@ SCRATCH_KEYS = 8
 class Dataset:
     """Keys that are stored before an entry runs."""
 
-    requests: Callable[[], Iterable[Parts]]  # Redis commands, which may be repeated
+    store: Callable[[Writer], object]
+
+
+def redis_dataset(requests: Callable[[], Iterable[Parts]]) -> Dataset:
+    return Dataset(lambda writer: writer.redis(requests()))
 
 
 @dataclasses.dataclass(frozen=True)
 class Entry:
-    """One expensive form of a route or command."""
+    """One expensive form of a route, command or method."""
 
-    subject: str  # "METHOD /path" as in the OpenAPI document, or a command in upper case
+    subject: str  # "METHOD /path" as in the OpenAPI document, a command in upper case, or "Service/Method"
     form: str
-    protocol: Protocol
+    protocol: Protocol | Grpc
     request: Callable[[int], Parts]  # receives the connection's number modulo `variants`
     depth: int = 1  # each connection pipelines the request this many times
     variants: int = 1
@@ -49,6 +52,11 @@ class Entry:
     error: str | None = None  # a pattern for the non-retryable error that the request must get
     tolerated: str | None = None  # a pattern for non-retryable errors that it may get
     then: Callable[[], Parts] | None = None  # Redis commands for another client, while these no longer read
+    change: Callable[[Writer], object] | None = None  # what another client writes once these watch
+    events: int = 0  # how often each connection must then receive EVENT_MARKER
+    connections: int = 200  # in the run with many
+    read_delay_s: float = READ_DELAY_S  # in the run with many
+    linger_s: float = 0  # for work that the node does after its response
 
     @property
     def name(self) -> str:
@@ -114,22 +122,26 @@ def long_key(number: int, prefix: str = "long/") -> str:
     return f"{prefix}{number:04}".ljust(KEY_BYTES - 1, "a") + "/"
 
 
+def _set_scratch() -> Iterator[Parts]:
+    return (command("SET", scratch_key(number), text()) for number in range(SCRATCH_KEYS))
+
+
 def _set_all(keys: list[str], per_command: int) -> Iterator[Parts]:
     for first in range(0, len(keys), per_command):
         yield command("MSET", *(word for key in keys[first:first + per_command] for word in (key, 1)))
 
 
 # One value of the largest size in each shard. Entries keep these values.
-LARGE = Dataset(lambda: (command("SET", large_key(number), text()) for number in range(SHARDS)))
+LARGE = redis_dataset(lambda: (command("SET", large_key(number), text()) for number in range(SHARDS)))
 # Values of the largest size that entries change.
-SCRATCH = Dataset(lambda: (command("SET", scratch_key(number), text()) for number in range(SCRATCH_KEYS)))
+SCRATCH = redis_dataset(_set_scratch)
 # JSON needs six bytes for each byte of this value.
-ESCAPED = Dataset(lambda: [command("SET", "escaped", _random_bytes(VALUE_BYTES, bytes(range(14, 32))))])
+ESCAPED = redis_dataset(lambda: [command("SET", "escaped", _random_bytes(VALUE_BYTES, bytes(range(14, 32))))])
 # As many keys as KEYS returns.
-SMALL = Dataset(lambda: _set_all([small_key(number) for number in range(100_000)], 1000))
-LONG = Dataset(lambda: _set_all([long_key(number) for number in range(1024)], 64))
+SMALL = redis_dataset(lambda: _set_all([small_key(number) for number in range(100_000)], 1000))
+LONG = redis_dataset(lambda: _set_all([long_key(number) for number in range(1024)], 64))
 DATASETS = (LARGE, SCRATCH, ESCAPED, SMALL, LONG)
 
 
 def rewrite_scratch() -> Parts:
-    return commands(SCRATCH.requests())
+    return commands(_set_scratch())

@@ -1,13 +1,15 @@
 """Sends large requests from many connections in one thread, and counts the outcomes without keeping responses."""
 from __future__ import annotations
 
+import abc
+import base64
 import collections
 import dataclasses
 import re
 import selectors
 import socket
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 Parts = list[bytes]  # a request in pieces, so that connections can share the large ones
@@ -15,6 +17,7 @@ Parts = list[bytes]  # a request in pieces, so that connections can share the la
 READ_DELAY_S = 0.5  # a client that does not read makes the node hold its responses
 PATIENCE_S = 180
 ERROR_BYTES = 600  # enough for any error message
+EVENT_MARKER = b"~~event~~"  # each event for a watcher has it once; base64 needs no padding for it
 
 
 class Error(NamedTuple):
@@ -29,12 +32,16 @@ CLOSED = Error("connection closed", True)
 class Protocol:
     """Responses are searched, which is much faster than parsing them. No test value contains these markers."""
 
-    name: str
+    api: str  # whose port it uses
     last_request: bytes
     last_response: bytes
     error_marker: bytes
     error_pattern: re.Pattern[bytes]
     retryable_pattern: re.Pattern[bytes]
+    event_marker: bytes = EVENT_MARKER
+
+    def connect(self, port: int, parts: Parts, depth: int) -> Connection:
+        return PipelineConnection(port, self, parts, depth)
 
     def error_at(self, data: bytes, position: int) -> Error | None:
         match = self.error_pattern.match(data, position)
@@ -49,6 +56,9 @@ HTTP = Protocol("http", b"GET /healthz HTTP/1.1\r\n\r\n", b'{"alive":true}', b'"
 REDIS = Protocol("redis", b"*2\r\n$4\r\nPING\r\n$8\r\n~~last~~\r\n", b"~~last~~", b"\n-",
                  re.compile(rb"\n-([^\r]{1,500})(?:\r|(?<=[^\r]{500}))"),
                  re.compile(rb"^\n-(TRYAGAIN|UNCERTAIN(?! transaction applied)|CLUSTERDOWN)"))
+GATEWAY = Protocol("etcd", b"GET /version HTTP/1.1\r\n\r\n", b'"etcdcluster"', b'{"error":',
+                   re.compile(rb'\{"error":.{0,400}?code":(\d+),(?:"http_code":\d+,)?"message":"((?:[^"\\]|\\.)*)"'),
+                   re.compile(rb'code":(4|14),|too many requests'), base64.b64encode(EVENT_MARKER))
 
 
 @dataclasses.dataclass
@@ -56,101 +66,167 @@ class Outcomes:
     served: int = 0  # counted when a connection has received all of its responses
     unfinished: int = 0  # connections
     received_bytes: int = 0
+    events: int = 0
     errors: collections.Counter[Error] = dataclasses.field(default_factory=collections.Counter)
 
 
-class Connection:
-    def __init__(self, port: int, protocol: Protocol, parts: Parts) -> None:
-        self.socket = socket.create_connection(("127.0.0.1", port), PATIENCE_S)
-        self.socket.setblocking(False)
-        self.protocol = protocol
-        self.unsent = collections.deque(memoryview(part) for part in (*parts, protocol.last_request) if part)
+class MarkerCount:
+    """Counts a marker in data that arrives in pieces."""
+
+    def __init__(self, marker: bytes) -> None:
+        self._marker = marker
+        self._tail = b""
+
+    def add(self, piece: bytes) -> int:
+        data = self._tail + piece
+        self._tail = data[1 - len(self._marker):]
+        return data.count(self._marker)
+
+
+class Connection(abc.ABC):
+    """One client of a flood."""
+
+    socket: socket.socket
+
+    def __init__(self) -> None:
         self.errors: collections.Counter[Error] = collections.Counter()
         self.received_bytes = 0
-        self.complete = False
+        self.events = 0
+        self.reading = False
+        self.complete = False  # it has all responses
+
+    @property
+    @abc.abstractmethod
+    def served(self) -> int:
+        """The number of requests that have succeeded."""
+
+    @abc.abstractmethod
+    def interest(self) -> int:
+        """The selector events that it waits for."""
+
+    @abc.abstractmethod
+    def transfer(self, ready: int) -> None:
+        """Handles selector events."""
+
+    def set_reading(self, reading: bool) -> None:
+        self.reading = reading
+
+
+class PipelineConnection(Connection):
+    def __init__(self, port: int, protocol: Protocol, parts: Parts, depth: int) -> None:
+        super().__init__()
+        self.socket = socket.create_connection(("127.0.0.1", port), PATIENCE_S)
+        self.socket.setblocking(False)
+        self._protocol = protocol
+        self._depth = depth
+        self._unsent = collections.deque(memoryview(part) for part in (*parts * depth, protocol.last_request) if part)
+        self._event_count = MarkerCount(protocol.event_marker)
         self._tail = b"\n"  # a marker can span two reads
 
-    def send(self) -> None:
+    @property
+    def served(self) -> int:
+        return max(0, self._depth - self.errors.total()) if self.complete else 0
+
+    def interest(self) -> int:
+        return (selectors.EVENT_READ if self.reading else 0) | (selectors.EVENT_WRITE if self._unsent else 0)
+
+    def transfer(self, ready: int) -> None:
+        if ready & selectors.EVENT_READ:
+            self._receive()
+        if ready & selectors.EVENT_WRITE:
+            self._send()
+
+    def _send(self) -> None:
         try:
-            sent = self.socket.send(self.unsent[0])
+            sent = self.socket.send(self._unsent[0])
         except BlockingIOError:
             return
         except OSError:
-            self.unsent.clear()  # receive() reports it, after any error response
+            self._unsent.clear()  # _receive() reports it, after any error response
             return
-        self.unsent[0] = self.unsent[0][sent:]
-        if not self.unsent[0]:
-            self.unsent.popleft()
+        self._unsent[0] = self._unsent[0][sent:]
+        if not self._unsent[0]:
+            self._unsent.popleft()
 
-    def receive(self) -> bool:
-        """Returns whether more is expected."""
+    def _receive(self) -> None:
         try:
             chunk = self.socket.recv(1 << 18)
         except BlockingIOError:
-            return True
+            return
         except OSError:
             chunk = b""
         if not chunk:
             self.errors[CLOSED] += 1
-            return False
+            return
         self.received_bytes += len(chunk)
+        self.events += self._event_count.add(chunk)
         data, end = self._tail + chunk, 0
-        position = data.find(self.protocol.error_marker)
+        position = data.find(self._protocol.error_marker)
         while position >= 0:
-            if error := self.protocol.error_at(data, position):
+            if error := self._protocol.error_at(data, position):
                 self.errors[error] += 1
                 end = position + 1
-            position = data.find(self.protocol.error_marker, position + 1)
+            position = data.find(self._protocol.error_marker, position + 1)
         self._tail = data[max(end, len(data) - ERROR_BYTES):]
-        self.complete = self.protocol.last_response in data
-        return not self.complete
+        self.complete = self.complete or self._protocol.last_response in data
 
 
 class Flood:
-    """One connection for each of `pipelines`, which have `depth` requests each. A connection that has its
-    responses stops reading and stays open, so the node keeps its subscriptions and other state."""
+    """A connection that has its responses stops reading and stays open, so the node keeps its subscriptions and
+    other state."""
 
-    def __init__(self, port: int, protocol: Protocol, pipelines: Sequence[Parts], depth: int = 1) -> None:
-        self._depth = depth
-        self._connections = [Connection(port, protocol, parts) for parts in pipelines]
+    def __init__(self, connections: Sequence[Connection]) -> None:
+        self._connections = connections
 
     def run(self, limit_s: float = PATIENCE_S, read_delay_s: float = READ_DELAY_S) -> Outcomes:
         """Waits beyond `limit_s` for a first response, so that a slow machine still does the work."""
+        outcomes = self._read(lambda each: each.complete, lambda each: each.received_bytes > 0, limit_s, read_delay_s)
+        outcomes.served = sum(connection.served for connection in self._connections)
+        return outcomes
+
+    def follow(self, events: int, limit_s: float, read_delay_s: float = READ_DELAY_S) -> Outcomes:
+        """Lets watchers read again after run(). Each is served once it has `events`."""
+        outcomes = self._read(lambda each: each.events >= events or bool(each.errors), lambda each: each.events > 0,
+                              limit_s, read_delay_s)
+        outcomes.served = sum(connection.events >= events for connection in self._connections)
+        return outcomes
+
+    def _read(self, is_done: Callable[[Connection], bool], has_begun: Callable[[Connection], bool], limit_s: float,
+              read_delay_s: float) -> Outcomes:
+        def is_waiting(connection: Connection) -> bool:
+            return CLOSED not in connection.errors and not is_done(connection)
+
         start = time.monotonic()
-        with selectors.DefaultSelector() as selector:
-            for connection in self._connections:
-                selector.register(connection.socket, selectors.EVENT_WRITE, connection)
-            self._poll(selector, start + read_delay_s, 0)
-            time.sleep(max(0, start + read_delay_s - time.monotonic()))
-        with selectors.DefaultSelector() as selector:
-            for connection in self._connections:
-                selector.register(connection.socket, selectors.EVENT_READ | selectors.EVENT_WRITE, connection)
-            self._poll(selector, start + limit_s, selectors.EVENT_READ)
-            while selector.get_map() and not self._has_response() and time.monotonic() < start + PATIENCE_S:
-                self._poll(selector, time.monotonic() + 0.1, selectors.EVENT_READ)
-            outcomes = Outcomes(unfinished=len(selector.get_map()))
+        self._poll(is_waiting, start + read_delay_s)
+        time.sleep(max(0, start + read_delay_s - time.monotonic()))
+        self._set_reading(True)
+        self._poll(is_waiting, start + limit_s)
+        while (any(map(is_waiting, self._connections)) and not any(map(has_begun, self._connections)) and
+               time.monotonic() < start + PATIENCE_S):
+            self._poll(is_waiting, time.monotonic() + 0.1)
+        self._set_reading(False)
+        outcomes = Outcomes(unfinished=sum(map(is_waiting, self._connections)))
         for connection in self._connections:
             outcomes.errors += connection.errors
             outcomes.received_bytes += connection.received_bytes
-            if connection.complete:
-                outcomes.served += max(0, self._depth - connection.errors.total())
+            outcomes.events += connection.events
         return outcomes
 
-    def _has_response(self) -> bool:
-        return any(connection.received_bytes for connection in self._connections)
+    def _set_reading(self, reading: bool) -> None:
+        for connection in self._connections:
+            connection.set_reading(reading)
 
-    @staticmethod
-    def _poll(selector: selectors.BaseSelector, deadline: float, events_after_sending: int) -> None:
-        while selector.get_map() and (remaining_s := deadline - time.monotonic()) > 0:
-            for key, events in selector.select(remaining_s):
-                connection = key.data
-                if events & selectors.EVENT_READ and not connection.receive():
-                    selector.unregister(key.fileobj)
-                elif events & selectors.EVENT_WRITE:
-                    if connection.unsent:
-                        connection.send()
-                    elif events_after_sending:
-                        selector.modify(key.fileobj, events_after_sending, connection)
+    def _poll(self, is_waiting: Callable[[Connection], bool], deadline: float) -> None:
+        with selectors.DefaultSelector() as selector:
+            for connection in self._connections:
+                if is_waiting(connection) and connection.interest():
+                    selector.register(connection.socket, connection.interest(), connection)
+            while selector.get_map() and (remaining_s := deadline - time.monotonic()) > 0:
+                for key, ready in selector.select(remaining_s):
+                    connection = key.data
+                    connection.transfer(ready)
+                    if is_waiting(connection) and connection.interest():
+                        selector.modify(key.fileobj, connection.interest(), connection)
                     else:
                         selector.unregister(key.fileobj)
 

@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
-"""Sends each data route and Redis command in its most expensive permitted form; see docs/testing.md.
+"""Sends each data route, Redis command and etcd method in its most expensive permitted form; see docs/testing.md.
 
-Without arguments, it checks that every route and command has an entry, and runs a sample."""
+Without arguments, it checks that every route, command and method has an entry, and runs a sample."""
 import argparse
 import collections
 import re
 import sys
 
 from entry import Entry
+from etcd_entries import etcd_entries, etcd_methods
+from fanout_entries import fanout_entries
 from http_entries import EXEMPT_TAGS, http_entries
 from redis_entries import redis_entries
 from trial import Result, Testbed
@@ -27,6 +29,7 @@ def completeness_problems(node: AccessNode, entries: list[Entry]) -> list[str]:
                 if "tags" in operation and not set(operation["tags"]) <= EXEMPT_TAGS}
     with RespClient(node.redis_port) as client:
         subjects |= {command[0].upper() for command in client("COMMAND")}
+    subjects |= etcd_methods()
     covered = {entry.subject for entry in entries}
     names = collections.Counter(entry.name for entry in entries)
     return ([f"{subject} has no entry in tests/overload" for subject in sorted(subjects - covered)] +
@@ -35,7 +38,7 @@ def completeness_problems(node: AccessNode, entries: list[Entry]) -> list[str]:
 
 
 def print_row(*cells: object) -> None:
-    print("{:<46} {:>5} {:>6} {:>14} {:>5} {:>7} {:>7} {:>8}  {}".format(*cells), flush=True)
+    print("{:<58} {:>5} {:>6} {:>14} {:>5} {:>7} {:>7} {:>8}  {}".format(*cells), flush=True)
 
 
 def print_result(result: Result, verbose: bool) -> None:
@@ -57,7 +60,7 @@ def parse_arguments() -> argparse.Namespace:
     selection.add_argument("--long", action="store_true", help="run every entry")
     selection.add_argument("--only", type=re.compile, metavar="PATTERN", help="run the entries whose names match")
     selection.add_argument("--list", action="store_true", help="print the names of all entries")
-    parser.add_argument("--connections", type=int, nargs="+", default=[1, 200], metavar="N", help="(1 200)")
+    parser.add_argument("--connections", type=int, nargs="+", metavar="N", help="(1, and 200 for most entries)")
     parser.add_argument("--seconds", type=float, help=f"duration of a run with several connections ({LONG_SECONDS})")
     parser.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="1 is faster, but forwards nothing (3)")
     parser.add_argument("--loops", type=int, default=0, help="runtime.loops (0: the node chooses)")
@@ -68,7 +71,8 @@ def parse_arguments() -> argparse.Namespace:
 def main() -> int:
     options = parse_arguments()
     testbed = Testbed(options.nodes, options.loops)
-    entries = http_entries(testbed.leased) + redis_entries()
+    entries = (http_entries(testbed.leased) + redis_entries() + fanout_entries(testbed.writer) +
+               etcd_entries(testbed.writer))
     if options.list:
         print("\n".join(entry.name for entry in entries))
         return 0
@@ -83,7 +87,7 @@ def main() -> int:
         problems = completeness_problems(testbed.nodes[0], entries)
         print_row("entry", "conns", "before", "peak MiB", "terms", "seconds", "small s", "read MiB", "outcomes")
         for entry in selected:
-            for connections in options.connections:
+            for connections in options.connections or (1, entry.connections):
                 result = testbed.run(entry, connections, seconds)
                 print_result(result, options.verbose)
                 problems += [f"{entry.name}, {connections} connections: {problem}" for problem in result.problems]

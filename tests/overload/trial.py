@@ -9,8 +9,12 @@ import time
 from typing import Any, cast
 
 from entry import SHARDS, Dataset, Entry
-from flood import CLOSED, PATIENCE_S, REDIS, Flood, Outcomes
-from access_fixture import AccessCluster, AccessNode, RedisError
+from flood import CLOSED, PATIENCE_S, READ_DELAY_S, REDIS, Flood, Outcomes, Parts
+from writer import Writer
+from access_fixture import AccessNode, RedisError
+from etcd_fixture import EtcdCluster
+from gateway import RpcError
+from grpc_client import Connection
 from harness import NotInTime, Settings, Unanswered, wait_until
 from resp_client import RespClient, wait_until_finalized
 
@@ -18,28 +22,38 @@ MEMORY = "256MiB"
 MAX_PEAK_MIB = 512
 IDLE_CLIENT_BYTES = 1 << 20
 IDLE_WITHIN_S = 90
+WATCHES_START_WITHIN_S = 20
+PROBES = ("probe", "probe{default}")  # the second is in the shard of the etcd keyspace
 
 
 class SmallClient(threading.Thread):
-    """Reads and writes one small key through both protocols, ten times a second."""
+    """Reads and writes small keys through all APIs, ten times a second."""
 
-    def __init__(self, node: AccessNode) -> None:
+    def __init__(self, node: AccessNode, etcd_port: int) -> None:
         super().__init__(daemon=True)
         self.failures: list[str] = []
         self.longest_s = 0.0
         self._node = node
+        self._etcd_port = etcd_port
         self._ending = threading.Event()
 
     def run(self) -> None:
         try:
-            with self._node.client(PATIENCE_S) as http, RespClient(self._node.redis_port, PATIENCE_S) as redis:
+            with (self._node.client(PATIENCE_S) as http, RespClient(self._node.redis_port, PATIENCE_S) as redis,
+                  Connection(self._etcd_port) as etcd):
                 while True:
                     start = time.monotonic()
-                    for name, response in ("PUT", http.put("probe", "1")), ("GET", http.get("probe")):
-                        if response.status not in (200, 404):  # some entries delete all keys
-                            self.failures.append(f"{name} {response}")
-                    if isinstance(reply := redis("GET", "probe"), RedisError):
-                        self.failures.append(f"Redis GET {reply}")
+                    for key in PROBES:
+                        for name, response in ("PUT", http.put(key, "1")), ("GET", http.get(key)):
+                            if response.status not in (200, 404):  # some entries delete all keys
+                                self.failures.append(f"{name} {key} {response}")
+                        if isinstance(reply := redis("GET", key), RedisError):
+                            self.failures.append(f"Redis GET {key} {reply}")
+                    for method in "KV/Put", "KV/Range":
+                        try:
+                            etcd.call(method, key="probe")
+                        except RpcError as error:
+                            self.failures.append(f"{method} {error}")
                     self.longest_s = max(self.longest_s, time.monotonic() - start)
                     if self._ending.wait(0.1):
                         return
@@ -80,6 +94,8 @@ def outcome_problems(entry: Entry, connections: int, outcomes: Outcomes) -> list
         problems.append(f"{outcomes.served} requests succeeded instead of failing with {entry.error!r}")
     if not outcomes.received_bytes:
         problems.append("no connection got a response")
+    elif entry.events and not outcomes.events:
+        problems.append("no watcher got an event")
     elif connections == 1:
         if outcomes.unfinished or (CLOSED in outcomes.errors and not expected):
             problems.append("the connection did not get all responses")
@@ -95,28 +111,43 @@ def memory_mib(node: AccessNode, field: str) -> int:
     return int(status.split(f"{field}:")[1].split()[0]) >> 10
 
 
+class OverloadCluster(EtcdCluster):
+    def _add_plugin(self, node: AccessNode, sections: dict[str, Any]) -> None:
+        super()._add_plugin(node, sections)
+        sections["plugins"]["options"]["resp"].update(allow_flush=True, notify_keyspace_events="KEA")
+
+
 class Testbed:
     """Nodes with default limits, started when needed. All clients use the first, which forwards to the others."""
 
     def __init__(self, node_count: int, loops: int) -> None:
         self._node_count = node_count
         self._loops = loops
-        self._cluster: AccessCluster | None = None
+        self._cluster: EtcdCluster | None = None
         self._stored: set[Dataset] = set()
 
     @property
-    def nodes(self) -> list[AccessNode]:
+    def cluster(self) -> EtcdCluster:
         if not self._cluster:
-            self._cluster = AccessCluster(self._node_count, SHARDS, configure=self._configure)
+            self._cluster = OverloadCluster(self._node_count, SHARDS)
             self._cluster.more = f"\nruntime: {{memory: {MEMORY}, loops: {self._loops}}}\n"
             for node in self._cluster.nodes:
                 node.write_config()
             wait_until_finalized(self._cluster.start())
-        return cast(list[AccessNode], self._cluster.nodes)
+            self.writer().etcd("KV/Put", key="probe")  # creates the keyspace
+        return self._cluster
 
-    @staticmethod
-    def _configure(_: AccessNode, sections: dict[str, Any]) -> None:
-        sections["plugins"]["options"]["resp"].update(allow_flush=True, notify_keyspace_events="KEA")
+    @property
+    def nodes(self) -> list[AccessNode]:
+        return cast(list[AccessNode], self.cluster.nodes)
+
+    @property
+    def ports(self) -> dict[str, int]:
+        node = self.nodes[0]
+        return {"http": node.api_port, "redis": node.redis_port, "etcd": self.cluster.port(node)}
+
+    def writer(self) -> Writer:
+        return Writer(self.nodes[0], self.ports["etcd"])
 
     def close(self) -> None:
         if self._cluster:
@@ -139,7 +170,7 @@ class Testbed:
         try:
             self._store(entry.needs)
             self._measure(result, seconds if connections > 1 else PATIENCE_S)
-        except (AssertionError, Unanswered, OSError) as error:
+        except (AssertionError, Unanswered, OSError, RpcError) as error:
             result.problems.append(f"{type(error).__name__}: {error}")
         result.problems += [f"{node.id} has exited" for node in self.nodes if not node.running()]
         if entry.destroys:
@@ -150,9 +181,8 @@ class Testbed:
 
     def _measure(self, result: Result, limit_s: float) -> None:
         entry, node = result.entry, self.nodes[0]
-        variants = [entry.request(number) * entry.depth for number in range(min(entry.variants, result.connections))]
+        variants = [entry.request(number) for number in range(min(entry.variants, result.connections))]
         pipelines = [variants[number % len(variants)] for number in range(result.connections)]
-        port = node.redis_port if entry.protocol.name == REDIS.name else node.api_port
         wait_until(self._leaders_are_preferred, PATIENCE_S, "every group has its preferred leader", 0.2)
         terms = self._terms()
         log_sizes = [len(each.log()) for each in self.nodes]
@@ -160,12 +190,8 @@ class Testbed:
         for each in self.nodes:
             pathlib.Path(f"/proc/{each.process.pid}/clear_refs").write_text("5")  # resets VmHWM
         start = time.monotonic()
-        with SmallClient(node) as small_client, Flood(port, entry.protocol, pipelines, entry.depth) as flood:
-            result.outcomes = flood.run(limit_s)
-            if entry.then:
-                with Flood(node.redis_port, REDIS, [entry.then()]) as other:
-                    if not (outcomes := other.run(read_delay_s=0)).served:
-                        result.problems.append(f"the other client failed: {outcomes}")
+        with SmallClient(node, self.ports["etcd"]) as small_client:
+            self._flood(result, pipelines, limit_s)
         try:
             # Requests that were still in the sockets can start after a first low reading.
             wait_until(lambda: all(self._is_idle() for _ in range(3)), IDLE_WITHIN_S,
@@ -184,17 +210,28 @@ class Testbed:
             result.problems.append(f"{len(failures)} requests of the small client failed: {failures[0]}")
         result.problems += outcome_problems(entry, result.connections, result.outcomes)
 
-    def _store(self, datasets: tuple[Dataset, ...]) -> None:
-        with RespClient(self.nodes[0].redis_port) as client:
-            def stored(request: list[bytes]) -> bool:
-                for part in request:
-                    client.socket.sendall(part)
-                return client.read() == "OK"
+    def _flood(self, result: Result, pipelines: list[Parts], limit_s: float) -> None:
+        entry = result.entry
+        port = self.ports[entry.protocol.api]
+        read_delay_s = entry.read_delay_s if result.connections > 1 else READ_DELAY_S
+        with Flood([entry.protocol.connect(port, parts, entry.depth) for parts in pipelines]) as flood:
+            if entry.events:
+                flood.run(max(limit_s, WATCHES_START_WITHIN_S), read_delay_s=0)
+                if entry.change:
+                    entry.change(self.writer())
+                result.outcomes = flood.follow(entry.events, read_delay_s + limit_s, read_delay_s)
+            else:
+                result.outcomes = flood.run(read_delay_s + limit_s, read_delay_s)
+            if entry.then:
+                with Flood([REDIS.connect(self.ports["redis"], entry.then(), 1)]) as other:
+                    if not (outcomes := other.run(read_delay_s=0)).served:
+                        result.problems.append(f"the other client failed: {outcomes}")
+            time.sleep(entry.linger_s)
 
-            for dataset in set(datasets) - self._stored:
-                for request in dataset.requests():
-                    wait_until(lambda: stored(request), PATIENCE_S, "the test data is stored", 0.2)
-                self._stored.add(dataset)
+    def _store(self, datasets: tuple[Dataset, ...]) -> None:
+        for dataset in set(datasets) - self._stored:
+            dataset.store(self.writer())
+            self._stored.add(dataset)
 
     def _disk_stalls(self, log_sizes: list[int]) -> str:
         stalled = [node.id for node, size in zip(self.nodes, log_sizes) if "log writes stalled" in node.log()[size:]]
