@@ -16,6 +16,7 @@ import re
 import shutil
 import subprocess
 import threading
+from collections.abc import Callable
 from typing import Any
 
 import fixtures
@@ -197,8 +198,17 @@ def write_fixture(node: AccessNode, engine: str, directory: pathlib.Path) -> Fac
     raise SystemExit(f"none of {ATTEMPTS} crashes left both kinds of lock; run the generator again")
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+def write_in_future(engine: str, directory: pathlib.Path) -> Facts:
+    node = stopped_node(engine)
+    node.cluster.network = FutureClock(node.cluster.directory)
+    facts = write_fixture(node, engine, directory)
+    node.cluster.close()
+    return facts
+
+
+def generate(description: str, write: Callable[[str, pathlib.Path], Facts]) -> None:
+    """A generator's main(): calls write(engine, directory) for each engine, and stores the result as ENGINE.json."""
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     add_arguments(parser)
     parser.add_argument("directory", type=pathlib.Path, help="a new directory, named after the release's commit")
     options = parser.parse_args()
@@ -206,12 +216,8 @@ def main() -> None:
     directory = options.directory.resolve()
     directory.mkdir()
     for engine in fixtures.ENGINES:
-        node = stopped_node(engine)
-        node.cluster.network = FutureClock(node.cluster.directory)
-        facts = write_fixture(node, engine, directory)
-        (directory / f"{engine}.json").write_text(json.dumps(facts, indent=1) + "\n", "utf-8")
-        node.cluster.close()
+        (directory / f"{engine}.json").write_text(json.dumps(write(engine, directory), indent=1) + "\n", "utf-8")
 
 
 if __name__ == "__main__":
-    main()
+    generate(__doc__, write_in_future)
