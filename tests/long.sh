@@ -3,13 +3,20 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-releases=(c485336 bde5898d)
+releases=(c485336 bde5898d b81b5d11)
 
 build_release() {
   local release=$1
   mkdir -p "build/$release"
   git archive "$release" | tar -x -C "build/$release"
   (cd "build/$release" && cmake --preset package >/dev/null && cmake --build --preset package)
+}
+
+# Since 0.3.0, the preset "package" builds in build/release.
+released_greyd() {
+  local release=$1 tree=release
+  case $release in c485336 | bde5898d) tree=package ;; esac
+  echo "$PWD/build/$release/build/$tree/bin/greyd"
 }
 
 campaign_lint() {
@@ -29,7 +36,7 @@ campaign_aged() {
   for release in "${releases[@]}"; do
     build_release "$release"
     for engine in rocksdb lmdb; do
-      GREY_RELEASED_GREYD=$PWD/build/$release/build/package/bin/greyd \
+      GREY_RELEASED_GREYD=$(released_greyd "$release") \
         python3 tests/aged/aged_test.py "ReleaseUpgrade.test_$engine"
     done
   done
@@ -70,7 +77,7 @@ campaign_splits() {
   build_release bde5898d
   for engine in rocksdb lmdb; do
     for variant in without_faults with_kills; do
-      GREY_RELEASED_GREYD=$PWD/build/bde5898d/build/package/bin/greyd \
+      GREY_RELEASED_GREYD=$(released_greyd bde5898d) \
         python3 tests/splits/growth_test.py --long --engine "$engine" "Growth.test_$variant"
     done
   done

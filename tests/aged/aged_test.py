@@ -8,7 +8,7 @@ import sys
 import unittest
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path += [os.path.join(TESTS, "cluster"), os.path.join(TESTS, "damage")]
+sys.path += [os.path.join(TESTS, "cluster"), os.path.join(TESTS, "damage"), os.path.join(TESTS, "etcd")]
 import backup_test  # noqa: E402
 import engines_test  # noqa: E402
 import levels_test  # noqa: E402
@@ -19,6 +19,7 @@ import returns_test  # noqa: E402
 from aged_cluster import AgedCluster  # noqa: E402
 from feature_load import FeatureLoad  # noqa: E402
 from harness import Client, ClusterTest, Settings, main, run_greyd, wait_until  # noqa: E402
+from keyspace_load import AgedEtcdCluster, KeyspaceLoad  # noqa: E402
 from members_test import greyctl  # noqa: E402
 from workload import InsertLoad, check_kept  # noqa: E402
 
@@ -28,8 +29,8 @@ SERVING = ("healthy", "degraded")  # some tests end with a node stopped
 class Aged(ClusterTest):
     """Gives a test aged clusters, and checks afterwards that they still have their old keys."""
 
-    def make_cluster(self, *arguments, **named):
-        cluster = AgedCluster(*arguments, **named)
+    def make_cluster(self, *arguments, kind=AgedCluster, **named):
+        cluster = kind(*arguments, **named)
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
         self.addCleanup(self.check_old_keys, cluster)
         return cluster
@@ -130,11 +131,14 @@ class Repair(Aged):
 class ReleaseUpgrade(Aged, lost_history_test.HistoryTest):
     def upgrade(self, engine):
         released = os.environ["GREY_RELEASED_GREYD"]
-        cluster = self.make_cluster(greyd=released, replace={"engine: rocksdb": f"engine: {engine}"})
-        if run_greyd("--version", greyd=released)[1].startswith("greyd 0.1."):
-            self.upgrade_from_level_2(cluster)
+        options = {"greyd": released, "replace": {"engine: rocksdb": f"engine: {engine}"}}
+        version = run_greyd("--version", greyd=released)[1]
+        if version.startswith("greyd 0.1."):
+            self.upgrade_from_level_2(self.make_cluster(**options))
+        elif version.startswith("greyd 0.2."):
+            self.upgrade_from_level_3(self.make_cluster(**options).start())
         else:
-            self.upgrade_from_level_3(cluster)
+            self.upgrade_from_level_4(self.make_cluster(kind=AgedEtcdCluster, **options).start())
 
     def upgrade_from_level_2(self, cluster):
         def check(node):
@@ -148,16 +152,26 @@ class ReleaseUpgrade(Aged, lost_history_test.HistoryTest):
         cluster.fill()
         self.roll(cluster, check)
 
-    def upgrade_from_level_3(self, cluster):
+    def upgrade_from_level_3(self, cluster, check_more=lambda: None):
         def check(node):
             features.check_progress(node)
+            check_more()
             self.check_diagnostics(node, [True] * len(cluster.nodes))
 
-        with FeatureLoad(cluster.start().nodes) as features:
+        with FeatureLoad(cluster.nodes) as features:
             check(cluster.nodes[0])
             self.roll(cluster, check)
             check(cluster.nodes[0])
             features.finish()
+
+    def upgrade_from_level_4(self, cluster):
+        with KeyspaceLoad(cluster) as keyspace:
+            self.upgrade_from_level_3(cluster, keyspace.check_progress)
+            keyspace.finish()
+        for node in cluster.nodes:
+            version = node.document("/v1/version")
+            self.assertEqual(version["feature_level"], version["highest_feature_level"])
+        self.succeeds(cluster.nodes[0], "cluster", "verify")
 
     def roll(self, cluster, check):
         """Upgrades under load, with one downgrade, and finalizes. Calls check(node) after each restart."""
