@@ -86,6 +86,9 @@ class KeepAliveCall final : public RpcCall {
     int64_t revision = 0;  // 0 until the service has responded
   };
 
+  // The queue is no longer charged, but a renewal in flight keeps the call.
+  void closed() override { renewals_.clear(); }
+
   void proceed() {
     for (; is_open() && started_ != 0 && renewals_.front().revision != 0; --started_) {
       std::string message = new_message();

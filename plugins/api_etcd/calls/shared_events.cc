@@ -36,7 +36,7 @@ std::shared_ptr<const SharedEvents::Fragments> SharedEvents::add(std::string id,
   return shared;
 }
 
-void SharedEvents::wait(uint64_t bytes, std::function<void()> resume) {
+void SharedEvents::wait(uint64_t bytes, std::function<bool()> resume) {
   waiters_.push_back({bytes, std::move(resume)});
 }
 
@@ -44,8 +44,7 @@ void SharedEvents::resume_waiters() {
   for (uint64_t expected = bytes_; !waiters_.empty() && expected < limit_bytes();) {
     const Waiter next = std::move(waiters_.front());
     waiters_.pop_front();
-    expected += next.bytes;
-    next.resume();
+    if (next.resume()) expected += next.bytes;
   }
 }
 

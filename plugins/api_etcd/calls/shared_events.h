@@ -36,8 +36,9 @@ class SharedEvents {
   std::shared_ptr<const Fragments> add(std::string id, Fragments fragments);
 
   // Only while it is full. Calls `resume` once, when a batch of this size is likely to fit. That
-  // can be inside any stream's callback, so it must not send or end anything.
-  void wait(uint64_t bytes, std::function<void()> resume);
+  // can be inside any stream's callback, so it must not send or end anything. It returns false
+  // if it no longer needs the memory.
+  void wait(uint64_t bytes, std::function<bool()> resume);
   // Resumes those that fit. A resumed watch may not use its turn, so the waiting ones repeat this.
   void resume_waiters();
   // Whether clients that hold batches without reading them should be disconnected.
@@ -47,7 +48,7 @@ class SharedEvents {
   struct Batch;
   struct Waiter {
     uint64_t bytes;
-    std::function<void()> resume;
+    std::function<bool()> resume;
   };
   using Batches = std::map<std::string, std::weak_ptr<const Fragments>>;  // by id
 

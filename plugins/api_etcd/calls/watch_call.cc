@@ -53,10 +53,11 @@ WatchCall::WatchCall(CallSetting setting, RpcChannel* channel)
 
 WatchCall::~WatchCall() = default;
 
-// The watchers are destroyed with the call, because one of them may be running.
+// Nothing is charged from now on, but a stream that is not read can keep the call for long.
 void WatchCall::closed() {
   progress_timer_ = {};
-  for (auto& [id, watcher] : watchers_) watcher->watch = {};
+  watchers_.clear();
+  requests_.clear();
 }
 
 template <typename Fill>
@@ -206,9 +207,9 @@ std::shared_ptr<const SharedEvents::Fragments> WatchCall::share(const EventBatch
   }
   if (std::exchange(waits_for_memory_, true)) return nullptr;
   events.wait(batch.bytes(), [this, alive = weak_from_this()] {
-    if (alive.expired() || !is_open()) return;
+    if (alive.expired() || !is_open()) return false;
     waits_for_memory_ = false;
-    resume_watches();
+    return resume_watches();
   });
   return nullptr;
 }
@@ -282,10 +283,14 @@ void WatchCall::run() noexcept {
   progress_timer_->arm(now_ns + kProgressRetryNs);
 }
 
-void WatchCall::resume_watches() {
+bool WatchCall::resume_watches() {
+  bool has_resumed = false;
   for (const auto& [id, watcher] : watchers_) {
-    if (std::exchange(watcher->is_paused, false)) watcher->watch->resume();
+    if (!std::exchange(watcher->is_paused, false)) continue;
+    watcher->watch->resume();
+    has_resumed = true;
   }
+  return has_resumed;
 }
 
 void WatchCall::writable() {
@@ -301,7 +306,6 @@ void WatchCall::tick() {
   }
   const uint64_t now_ns = setting().loop->now_ns();
   for (const auto& [id, watcher] : watchers_) {
-    if (!is_open()) return;
     if (setting().needs_leader && watcher->watch->silent_ms() > kLeaderlessMs)
       return finish(no_leader());
     const int64_t reached = watcher->watch->progress();
@@ -311,6 +315,7 @@ void WatchCall::tick() {
     }
     watcher->sent_ns = now_ns;
     send_response(id, reached, [](Response*) {});
+    if (!is_open()) return;
   }
 }
 

@@ -45,7 +45,8 @@ class WatchCall final : public RpcCall, private Task {
   std::shared_ptr<const SharedEvents::Fragments> share(const EventBatch& batch,
                                                        const KvKeyspaceStatus& status);
   SharedEvents& shared_events() const { return *endpoint().shared_events[setting().loop->index()]; }
-  void resume_watches();
+  // Returns whether any was paused.
+  bool resume_watches();
   // `fill` adds the fields after the id.
   template <typename Fill>
   void send_response(int64_t id, int64_t revision, Fill fill, SharedBytes events = nullptr);

@@ -216,7 +216,7 @@ void Exchange::reserve_input(uint64_t bytes) {
 }
 
 void Exchange::release_input() {
-  input_ = std::string();
+  std::string().swap(input_);  // an assignment would keep the buffer
   client_->input_bytes -= input_memory_.bytes();
   if (input_memory_.account()) input_memory_.resize(0);
   input_memory_.close();
