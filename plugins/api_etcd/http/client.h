@@ -58,6 +58,8 @@ class Client {
   // Whether the node, and not the client, delays the output.
   bool waits_for_memory() const { return is_throttled_ && stream_->unsent_bytes() == 0; }
   uint64_t written_bytes() const { return written_bytes_; }
+  // Of those: what has left the socket's queue.
+  uint64_t sent_bytes() const { return written_bytes_ - stream_->unsent_bytes(); }
 
   // Tells the account what the connection holds.
   void report_load() const;

@@ -92,7 +92,7 @@ class Http1 final : public Protocol, private Responder {
   }
 
   void tick() override {
-    output_.check_progress();
+    output_.check_progress(kSlowClientBytes);
     if (was_blocked_) client_->wake();
     if (request_) request_->exchange.tick();
   }
@@ -132,7 +132,9 @@ class Http1 final : public Protocol, private Responder {
       if (error) refuse();
     }
     input_.erase(0, used);
-    if (input_.empty()) input_ = std::string();
+    if (used != 0) input_.shrink_to_fit();
+    // Its head may have been incomplete when the drain began.
+    if (is_draining_ && request_) request_->exchange.drain();
     // A client that sends far ahead waits; otherwise the socket is read, to notice its end.
     hold_input(input_.size() > kMaxHeaderBytes);
   }

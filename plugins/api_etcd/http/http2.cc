@@ -68,8 +68,8 @@ class Http2Stream final : private Responder {
     const RequestHead head = std::move(head_);
     exchange.start(head);
   }
-  void tick() {
-    output_.check_progress();
+  void tick(uint64_t expected_bytes) {
+    output_.check_progress(expected_bytes);
     exchange.tick();
   }
   // Returns whether it is still blocked.
@@ -205,6 +205,7 @@ class Http2 final : public Protocol {
   bool flush() override;
   void tick() override;
   void drain() override {
+    if (std::exchange(is_draining_, true)) return;
     nghttp2_submit_goaway(shared_.session, NGHTTP2_FLAG_NONE,
                           nghttp2_session_get_last_proc_stream_id(shared_.session),
                           NGHTTP2_NO_ERROR, nullptr, 0);
@@ -222,9 +223,12 @@ class Http2 final : public Protocol {
     return found == streams_.end() ? nullptr : found->second.get();
   }
   void frame_received(const nghttp2_frame& frame);
+  uint64_t expected_progress(int32_t id, bool is_reading) const;
 
   Http2Shared shared_;
   std::unordered_map<int32_t, std::unique_ptr<Http2Stream>> streams_;
+  uint64_t sent_at_tick_ = 0;
+  bool is_draining_ = false;
   bool has_failed_ = false;
 };
 
@@ -306,7 +310,9 @@ void Http2::frame_received(const nghttp2_frame& frame) {
   Http2Stream* stream = find(frame.hd.stream_id);
   if (!stream) return;
   if (is_request_head(frame)) {
-    if (streams_.size() > kStreamsWithoutMemory && shared_.client->memory()->may_buffer() == 0) {
+    // nghttp2 accepts streams until the GOAWAY is sent, which tells the client to repeat them.
+    if (is_draining_ ||
+        (streams_.size() > kStreamsWithoutMemory && shared_.client->memory()->may_buffer() == 0)) {
       nghttp2_submit_rst_stream(shared_.session, NGHTTP2_FLAG_NONE, frame.hd.stream_id,
                                 NGHTTP2_REFUSED_STREAM);
       return;
@@ -316,11 +322,21 @@ void Http2::frame_received(const nghttp2_frame& frame) {
   if (ends_stream(frame)) stream->exchange.end_input();
 }
 
+// The streams share the bandwidth. While the client reads fast enough, a stream can be slow only
+// through its own flow-control window.
+uint64_t Http2::expected_progress(int32_t id, bool is_reading) const {
+  if (!is_reading) return kSlowClientBytes;
+  if (nghttp2_session_get_stream_remote_window_size(shared_.session, id) > 0) return 0;
+  return std::max<uint64_t>(kSlowClientBytes / streams_.size(), 1);
+}
+
 // A client that is still sending after the response is told to stop, which also frees the stream.
 // Not at once, because curl then drops the response.
 void Http2::tick() {
+  const uint64_t sent = shared_.client->sent_bytes();
+  const bool is_reading = sent - std::exchange(sent_at_tick_, sent) >= kSlowClientBytes;
   for (const auto& [id, stream] : streams_) {
-    stream->tick();
+    stream->tick(expected_progress(id, is_reading));
     if (!shared_.blocked.empty())
       shared_.client->wake();  // other connections may have freed memory
     if (nghttp2_session_get_stream_local_close(shared_.session, id) != 1) continue;

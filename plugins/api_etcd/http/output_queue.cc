@@ -63,8 +63,8 @@ void OutputQueue::count(const Piece& piece, bool is_added) {
   if (is_stream_) change(&output.streamed_bytes, bytes);
 }
 
-void OutputQueue::check_progress() {
-  const bool is_slow = std::exchange(popped_bytes_, 0) < kSlowClientBytes && shared_pieces_ != 0 &&
+void OutputQueue::check_progress(uint64_t expected_bytes) {
+  const bool is_slow = std::exchange(popped_bytes_, 0) < expected_bytes && shared_pieces_ != 0 &&
                        !client_->waits_for_memory();
   slow_checks_ = is_slow ? slow_checks_ + 1 : 0;
   // The first check can come right after the bytes were queued.

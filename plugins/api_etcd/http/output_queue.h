@@ -36,8 +36,9 @@ class OutputQueue {
   // At most the size of front().
   void pop(uint64_t bytes);
 
-  // About once a second. Tells the client if it holds shared bytes that are not being read.
-  void check_progress();
+  // About once a second. Tells the client if it holds shared bytes that are not being read:
+  // fewer than `expected_bytes` since the last call.
+  void check_progress(uint64_t expected_bytes);
 
  private:
   struct Piece {

@@ -69,9 +69,11 @@ void Session::run() noexcept {
   if (!stream() || !protocol_) return;
   const uint64_t written_bytes = client_.written_bytes();
   const bool stays_open = protocol_->flush();
-  if (client_.is_throttled()) flush_again(client_.written_bytes() != written_bytes);
+  const bool has_progressed = client_.written_bytes() != written_bytes;
+  if (client_.is_throttled()) flush_again(has_progressed);
   // Every frame that is read may queue a response.
-  if (std::exchange(holds_input_, client_.is_congested()) != client_.is_congested())
+  const bool is_backed_up = client_.is_congested() || (client_.is_throttled() && !has_progressed);
+  if (std::exchange(holds_input_, is_backed_up) != is_backed_up)
     holds_input_ ? client_.hold_input() : client_.release_input();
   client_.report_load();
   if (!stays_open) close();
@@ -89,7 +91,7 @@ void Session::check_time(uint64_t now_ns) {
   if (should_use_another_node()) drain();
   protocol_->tick();
   client_.report_load();
-  const uint64_t transferred = received_bytes_ + client_.written_bytes() - stream()->unsent_bytes();
+  const uint64_t transferred = received_bytes_ + client_.sent_bytes();
   const uint64_t progress = transferred - std::exchange(transferred_at_check_, transferred);
   const bool waits_for_client = client_.load()->requests == 0 || client_.memory()->is_paused() != 0;
 
