@@ -79,7 +79,10 @@ class ResultWriter {
   void write_nested(MessageWriter<Message::response_op>* parent,
                     FieldName<Message::response_op> name) {
     MessageWriter<kResponse> out(parent, name);
-    MessageWriter<Message::header>(&out, "header").integer("revision", results_.front().revision);
+    {
+      MessageWriter<Message::header> header(&out, "header");
+      header.integer("revision", results_.front().revision);
+    }
     write(&out);
   }
 

@@ -178,7 +178,8 @@ class LeasesCall final : public UnaryCall {
       write_header(&out, response.status.revision, response.status.term);
       for (const KvVersionedItem& item :
            std::span(response.results->items, response.results->item_count)) {
-        MessageWriter<Message::lease_id>(&out, "leases").integer("ID", item.lease);
+        MessageWriter<Message::lease_id> lease(&out, "leases");
+        lease.integer("ID", item.lease);
       }
       respond(std::move(message));
     });

@@ -49,7 +49,8 @@ class MessageView {
 };
 
 // Appends to a string. A nested writer must be destroyed before its parent is used again, and is
-// left out if it stays empty.
+// left out if it stays empty. Give it a name: Clang 14 destroys a temporary only at the end of the
+// block if a consteval call, such as that of a field's name, follows it in its expression.
 template <Message kMessage>
 class MessageWriter {
  public:
