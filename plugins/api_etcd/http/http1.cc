@@ -25,6 +25,9 @@ class RequestParser final : public beast::http::basic_parser<true> {
     eager(true);
   }
 
+  // A chunked body ends with at least "0\r\n\r\n". Beast 1.81 aborts if it gets a part of it twice.
+  bool needs_more_than(size_t bytes) const { return is_header_done() && chunked() && bytes < 5; }
+
   bool expects_continue = false;
   bool is_http10 = false;
 
@@ -122,6 +125,7 @@ class Http1 final : public Protocol, private Responder {
     size_t used = 0;
     while (!is_closing_ && used < input_.size() && !(request_ && request_->parser.is_done())) {
       if (!request_) request_.emplace(client_, static_cast<Responder*>(this));
+      if (request_->parser.needs_more_than(input_.size() - used)) break;
       beast::error_code error;
       used += request_->parser.put(boost::asio::const_buffer(&input_[used], input_.size() - used),
                                    error);
