@@ -186,9 +186,10 @@ bool WatchCall::deliver(Watcher* watcher, std::span<const KvVersionedEvent> even
     send_response(watcher->id, revision, [&batch](Response* out) { batch.write(out); });
     return true;
   }
+  const int64_t id = watcher->id;
   for (const std::string& fragment : *shared) {
     send_response(
-        watcher->id, revision, [](Response*) {}, SharedBytes(shared, &fragment));
+        id, revision, [](Response*) {}, SharedBytes(shared, &fragment));
   }
   return true;
 }
