@@ -29,6 +29,7 @@ int snapshot_restore(Context& context) {
   if (const uint64_t minimum = context.number("min-revision", 0, 0, kHighestMinRevision)) {
     arguments.push_back("min-revision=" + std::to_string(minimum));
   }
+  if (context.has("rename-reserved")) arguments.emplace_back("rename-reserved");
   const int descriptor =
       *input == "-" ? ::dup(STDIN_FILENO) : ::open(input->c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) {
@@ -69,6 +70,10 @@ Command snapshot_restore_command() {
                     {.name = "min-revision",
                      .value = "N",
                      .help = "make all revisions higher than N (at most 2^50)"},
+                    {.name = "rename-reserved",
+                     .value = "",
+                     .help = "restore ordinary keys under __keyspace__/{, which the\n"
+                             "etcd API reserves, under __renamed__/{"},
                     {.name = "data-dir", .value = "DIR", .help = ""}},
           .examples = {{"greyctl snapshot restore --input /backup/grey-20240101.snap",
                         "restore a backup"},

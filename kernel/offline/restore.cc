@@ -116,10 +116,14 @@ std::string clear(const OfflineJob& job, const DataDir& data_dir) {
   return error ? data_dir.path() + " cannot be read: " + error.message() : "";
 }
 
-// The only argument is "min-revision=N".
+// The arguments are "min-revision=N" and "rename-reserved".
 bool read_restore_arguments(const std::vector<std::string>& arguments, ConfigValues* out) {
   constexpr std::string_view kPrefix = "min-revision=";
   for (const std::string& argument : arguments) {
+    if (argument == "rename-reserved") {
+      (*out)["restore.rename_reserved"].integer = 1;
+      continue;
+    }
     if (!argument.starts_with(kPrefix)) return false;
     const char* end = argument.data() + argument.size();
     int64_t revision = 0;
@@ -175,7 +179,8 @@ int restore_backup(const OfflineJob& job) {
   (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ConfigValues arguments;
   if (!read_restore_arguments(job.request.arguments, &arguments)) {
-    return job.report.end(kOfflineUsage, "restore takes only the argument min-revision=N");
+    return job.report.end(kOfflineUsage,
+                          "restore takes only the arguments min-revision=N and rename-reserved");
   }
   const std::string& path = job.config.node.data_dir;
   std::error_code fault;

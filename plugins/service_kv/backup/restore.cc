@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "backup/partition_filler.h"
@@ -9,6 +10,8 @@
 #include "grey/backup/part.h"
 #include "grey/backup/reader.h"
 #include "grey/backup/staleness.h"
+#include "grey/common/reserved_keys.h"
+#include "grey/common/text.h"
 #include "grey/glue/status.h"
 #include "grey/offline.h"
 #include "layout/access_file.h"
@@ -23,6 +26,11 @@ constexpr size_t kNamedTransactions = 3;
 constexpr uint64_t kPieceBytes = 1 << 20;
 constexpr uint64_t kProvisionalRevision = kRevisionJump;
 
+std::string named_key(std::string_view key) {
+  constexpr size_t kNamedKeyBytes = 100;
+  return json_string(to_utf8(std::string(key.substr(0, kNamedKeyBytes))));
+}
+
 class Restoration final : private backup::ReaderHandler {
  public:
   Restoration(Host* host, uint32_t number) : host_(host) {
@@ -36,6 +44,7 @@ class Restoration final : private backup::ReaderHandler {
     if (revisions_.minimum > kHighestMinRevision) {
       return "--min-revision must be at most " + std::to_string(kHighestMinRevision);
     }
+    renames_ = host_->config()->integer("restore.rename_reserved", 0) != 0;
     mark_engine_as_own(host_);
     const Ref<OfflineHost> offline = query_interface<OfflineHost>(host_);
     std::string piece(kPieceBytes, '\0');
@@ -50,6 +59,10 @@ class Restoration final : private backup::ReaderHandler {
     }
     if (!reader_.finish()) {
       return reader_.error().empty() ? problem_ : "the snapshot " + reader_.error();
+    }
+    if (renamed_ != 0) {
+      warnings_ = ". Renamed " + std::to_string(renamed_) + " keys from __keyspace__/{ to " +
+                  std::string(kRenamedKeysBegin) + warnings_;
     }
     if (revisions_.highest >= kFloorLimit) {
       return "the snapshot's revisions are too high to continue from";
@@ -78,7 +91,39 @@ class Restoration final : private backup::ReaderHandler {
     return "the data cannot be written: " + describe(status);
   }
 
+  // The new cluster reserves the prefix of keyspaces, and so would hide an ordinary key under it.
+  bool is_stray(const backup::Item& item) const {
+    const std::string_view key = text_of(item.key);
+    return is_keyspace_key(key) &&
+           !(has_keyspaces_ && may_be_keyspace_record(key, text_of(item.value)));
+  }
+
+  bool rename(backup::Item* item, std::string* new_key) {
+    if (!renames_) {
+      problem_ = "the snapshot has keys such as " + named_key(text_of(item->key)) +
+                 ", whose prefix a new cluster reserves for the etcd API; pass --rename-reserved "
+                 "on every node to restore them under " +
+                 std::string(kRenamedKeysBegin);
+      return false;
+    }
+    ++renamed_;
+    *new_key = renamed_key(text_of(item->key));
+    item->key = view_of(*new_key);
+    return true;
+  }
+
+  // Only the names are kept, and only with the flag.
+  bool has_unique_name(std::string_view key) {
+    if (!renames_ || !key.starts_with(kRenamedKeysBegin) || new_names_.emplace(key).second) {
+      return true;
+    }
+    problem_ = "renaming would overwrite the snapshot's key " + named_key(key) +
+               "; restore it with the release that wrote it, and rename or delete one of the two";
+    return false;
+  }
+
   bool heading(const backup::Heading& heading) override {
+    has_keyspaces_ = release_has_keyspaces(heading.version);
     if (heading.stale) {
       warnings_ = ". Warning:";
       for (const std::string& text : backup::stale_warnings(*heading.stale))
@@ -133,7 +178,10 @@ class Restoration final : private backup::ReaderHandler {
       problem_ = "cannot decompress a part of the snapshot";
       return false;
     }
-    for (const backup::Item& item : part.items) {
+    std::string new_key;
+    for (backup::Item item : part.items) {
+      if (is_stray(item) && !rename(&item, &new_key)) return false;
+      if (!has_unique_name(text_of(item.key))) return false;
       // The bound in a stale backup's heading depends on a clock.
       revisions_.highest = std::max(revisions_.highest, item.revision);
       const uint32_t shard = shard_of(item.key, file_.settings.shards);
@@ -164,6 +212,10 @@ class Restoration final : private backup::ReaderHandler {
   uint64_t items_ = 0;
   uint64_t all_items_ = 0;
   uint32_t shards_ = 0;
+  bool has_keyspaces_ = false;
+  bool renames_ = false;
+  uint64_t renamed_ = 0;
+  std::set<std::string> new_names_;
   std::string rules_;
   std::string problem_;
   std::string warnings_;
