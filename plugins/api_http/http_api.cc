@@ -44,13 +44,14 @@ Status HttpApi::start(ErrorText* error) noexcept {
   limits_.idle_timeout_ns = config->duration_ns("idle_timeout", limits_.idle_timeout_ns);
   server_.limit(static_cast<uint64_t>(config->integer("max_connections", 30000)));
   reserves_.resize(host()->loop_count());
-  metrics_ = std::make_unique<RequestMetrics>(host(), host()->metrics_hub());
+  metrics_ = std::make_unique<RequestMetrics>(host());
 
   memory_ = join_client_memory(host(), context_.kv);
   const uint64_t buffer_bytes =
       std::max(buffer_limit_bytes(host()) / host()->loop_count(), 4 * limits_.parser.body_bytes);
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
-    watch_memory_.push_back(std::make_shared<WatchMemory>(buffer_bytes / 2));
+    watch_memory_.push_back(
+        std::make_shared<WatchMemory>(buffer_bytes / 2, memory_.get(), host()->loop(i)));
   }
   context_.watch_memory = watch_memory_;
   face_.text = config->text("network.api_addr") ? config->text("network.api_addr") : "";
@@ -76,10 +77,7 @@ void HttpApi::drain(Completion* done) noexcept {
 // Whoever is told `done` calls nobody, and is called by nobody.
 void HttpApi::stop(Completion* done) noexcept {
   if (host()->peers()) host()->peers()->remove_observer(host()->loop(0), &member_hosts_);
-  server_.stop(completion([this, done](Status status) {
-    if (metrics_) metrics_->stop();
-    done->complete(status);
-  }));
+  server_.stop(done);
 }
 
 }  // namespace grey::http

@@ -131,9 +131,8 @@ void Session::enqueue(std::shared_ptr<Exchange> exchange) {
 }
 
 void Session::answered(Exchange& exchange) {
-  const uint64_t now_ns = loop()->now_ns();
-  metrics_->answered(loop()->index(), exchange.operation, exchange.response().status, now_ns,
-                     now_ns - exchange.arrived_ns);
+  metrics_->answered(loop()->index(), exchange.operation, exchange.response().status,
+                     loop()->now_ns() - exchange.arrived_ns);
   pipeline_.answered(exchange);
   leave_reserve();
   account();

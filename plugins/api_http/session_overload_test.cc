@@ -40,7 +40,7 @@ std::string late_responses(int other_pipelines, std::vector<std::string>* read_k
   std::vector<Ref<MemoryAccount>> others(other_pipelines);
   for (auto& other : others) (other = budget.open_account())->may_pipeline(1, nullptr);
   for (; loop.time_ns < 5'000'000'000; loop.time_ns += 100'000'000) others[0]->is_overloaded();
-  RequestMetrics metrics(&host, nullptr);
+  RequestMetrics metrics(&host);
   testkit::FakeStream stream(host.loop(0));
   TestingSessions sessions(&host, &context, &metrics, &limits, &budget);
   const auto session = sessions.open(&stream);

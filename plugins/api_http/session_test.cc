@@ -39,7 +39,7 @@ class SessionTest : public testing::Test {
   ApiContext context_;
   SessionLimits limits_;
   MemoryBudget budget_{host_.loop(0), 256 * kMiB};
-  RequestMetrics metrics_{&host_, nullptr};
+  RequestMetrics metrics_{&host_};
   FakeStream stream_{host_.loop(0)};
   TestingSessions sessions_{&host_, &context_, &metrics_, &limits_, &budget_};
   std::shared_ptr<Session> session_;

@@ -79,7 +79,7 @@ class ClientsTest : public testing::Test {
   ApiContext context_;
   SessionLimits limits_;
   MemoryBudget budget_{host_.loop(0), 256 << 20};
-  RequestMetrics metrics_{&host_, nullptr};
+  RequestMetrics metrics_{&host_};
   std::deque<Client> clients_;
   TestingSessions sessions_{&host_, &context_, &metrics_, &limits_, &budget_};
 };

@@ -68,6 +68,15 @@ class WatchMemory::SharedValue final : public Object {
   uint64_t references_ = 0;
 };
 
+void WatchMemory::charge(uint64_t from, uint64_t to) {
+  if (from == to) return;
+  used_bytes_ = used_bytes_ - from + to;
+  if (client_memory_ == nullptr) return;
+  if (!account_) account_ = Ref<MemoryAccount>::adopt(client_memory_->open_account(loop_));
+  const ConnectionLoad load{.bytes = used_bytes_};
+  account_->report(&load);
+}
+
 uint64_t WatchMemory::cost_of(const KvEvent& event) {
   const bool is_shared = is_large(event) && find_value(event);
   return kEventOverheadBytes + event.key.size + (is_shared ? 0 : event.value.size);

@@ -9,7 +9,9 @@
 #include <unordered_map>
 #include <utility>
 
+#include "grey/common/client_memory.h"
 #include "grey/glue/bytes.h"
+#include "grey/glue/ref.h"
 #include "grey/kv_watch.h"
 
 namespace grey::http {
@@ -17,12 +19,15 @@ namespace grey::http {
 // Owned by a shared_ptr, and used only on its loop.
 class WatchMemory : public std::enable_shared_from_this<WatchMemory> {
  public:
-  explicit WatchMemory(uint64_t limit_bytes) : limit_bytes_(limit_bytes) {}
+  // What it holds also counts against the loop's client memory, if there is one.
+  explicit WatchMemory(uint64_t limit_bytes, ClientMemory* client_memory = nullptr,
+                       Loop* loop = nullptr)
+      : limit_bytes_(limit_bytes), client_memory_(client_memory), loop_(loop) {}
 
   uint64_t limit_bytes() const { return limit_bytes_; }
   uint64_t used_bytes() const { return used_bytes_; }
   // A stream that held `from` bytes now holds `to`.
-  void charge(uint64_t from, uint64_t to) { used_bytes_ = used_bytes_ - from + to; }
+  void charge(uint64_t from, uint64_t to);
 
   // Whether streams share the event's value instead of copying it.
   static bool is_large(const KvEvent& event) { return event.value.size >= kLargeValueBytes; }
@@ -44,6 +49,9 @@ class WatchMemory : public std::enable_shared_from_this<WatchMemory> {
   SharedValue* find_value(const KvEvent& event);
 
   const uint64_t limit_bytes_;
+  ClientMemory* const client_memory_;
+  Loop* const loop_;
+  Ref<MemoryAccount> account_;  // from the first charge
   uint64_t used_bytes_ = 0;
   std::unordered_map<uint64_t, std::string> small_events_;  // by serial
   uint64_t small_event_bytes_ = 0;

@@ -10,7 +10,7 @@ find_package(OpenSSL 3.0 REQUIRED)
 # Each element lists the modules that form one translation unit in a unity build.
 set(batches "layout,runtime,shard" "request" "txn,lease,watch,access"
             "control,split,sampling,diagnostics,quota,events"
-            "backup,upkeep,recovery" "cluster,." "versioned,shard/versioned")
+            "backup,upkeep,recovery" "cluster,." "reserved,versioned,shard/versioned")
 set(sources "")
 set(tests "")
 foreach(batch IN LISTS batches)

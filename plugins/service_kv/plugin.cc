@@ -45,6 +45,13 @@ GREY_PLUGIN_DESCRIPTOR(
           .documentation = "How long versioned keyspaces (the etcd API) keep replaced versions, "
                            "unless a client compacts sooner; 0s: until a client compacts. Use the "
                            "same value on all nodes."},
+         {.name = "keyspace_history",
+          .type = "size",
+          .allowed = "1KiB..1TiB",
+          .documentation =
+              "Maximum size of each versioned keyspace's history; above it, the oldest part is "
+              "compacted early. Default: the least of four times the keyspace's quota, a tenth of "
+              "the disk and a quarter of its free space, but at least 4MiB."},
          {.name = "max_watches",
           .type = "integer",
           .default_text = "20000",

@@ -112,7 +112,10 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
     shared_.routers.push_back(std::make_unique<Router>(&shared_, i));
   }
-  gateway_.open({&shared_, &backups_, &operations_, &stopping_, &quota_gate_}, [this] {
+  history_limit_.configure(config->size_bytes("keyspace_history", 0));
+  const ServiceParts parts{&shared_,     &backups_,       &operations_,     &stopping_,
+                           &quota_gate_, &history_limit_, &backup_registry_};
+  gateway_.open(parts, [this] {
     if (!stopping_ && rule_sync_) rule_sync_->hurry();
   });
   for (auto& router : shared_.routers) {
@@ -180,9 +183,10 @@ void KvPlugin::make_components() {
   recovery->add_actions(&operations_.actions);
   auto* quotas = parts.add<QuotaMonitor>(&shared_, &quota_gate_);
   parts.add<QuotaAdmin>(host()->loop(0), control_, quotas)->add_actions(&operations_.actions);
-  parts.add<BackupRegistry>(host(), control_)->add_actions(&operations_.actions);
-  parts.add<KeyspaceJanitor>(&shared_);
-  add_keyspace_actions(&shared_, &operations_.actions);
+  backup_registry_ = parts.add<BackupRegistry>(host(), control_);
+  backup_registry_->add_actions(&operations_.actions);
+  parts.add<KeyspaceJanitor>(&shared_, &history_limit_);
+  add_keyspace_actions(&shared_, &history_limit_, &operations_.actions);
   parts.add<EventRecorder>(&shared_)->add_documents(&operations_.documents);
 }
 
@@ -336,6 +340,7 @@ bool KvPlugin::handle(uint32_t from, uint32_t loop, const BufferRef* payload,
 }
 
 void KvPlugin::refresh() noexcept {
+  gateway_.metrics()->refresh();
   StorageStatistics statistics{};
   statistics.struct_size = sizeof(statistics);
   shared_.storage->statistics(&statistics);

@@ -78,6 +78,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   AcceptedLoss loss_;
   RouterShared shared_;
   QuotaGate quota_gate_;
+  HistoryLimit history_limit_;
   ClusterSettings yaml_;
   std::unique_ptr<PeerRpc> rpc_;
   std::unique_ptr<Components> components_;
@@ -89,6 +90,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   Expulsion* expulsion_ = nullptr;
   Departure* departure_ = nullptr;
   Backups* backups_ = nullptr;
+  BackupRegistry* backup_registry_ = nullptr;
   RuleSync* rule_sync_ = nullptr;
   AdminOperations operations_;
   std::atomic<bool> ready_{false};

@@ -130,6 +130,8 @@ ROUTES = [
     Route("GET", "/v1/cluster/keyspaces", CLUSTER_READ),
     Route("POST", "/v1/cluster/keyspaces", ADMIN, body={"name": "new"}, harmless={}, statuses=(400,)),
     Route("DELETE", "/v1/cluster/keyspaces/{name}", ADMIN, "/v1/cluster/keyspaces/none", statuses=(404,)),
+    Route("GET", "/v1/cluster/reserved-keys", CLUSTER_READ),
+    Route("POST", "/v1/cluster/reserved-keys", ADMIN, body={"plan": True}),
     Route("POST", "/v1/cluster/keyspace-imports", ADMIN, body={"name": "new", "step": "begin"}, harmless={},
           statuses=(400,)),
     Route("POST", "/v1/cluster/keyspace-imports/items", ADMIN, body={"name": "none"}, statuses=(404,)),

@@ -314,6 +314,8 @@ class Responses(AccessTest):
         client.ok("changeKeyspaceImport", {**name, "step": "end", "revision": 3})
         client.expect(409, "changeKeyspaceImport", {**name, "step": "begin"})
         self.assertEqual([each["keys"] for each in client.ok("listKeyspaces")["keyspaces"]], [1])
+        self.assertEqual(client.ok("countHiddenKeys"), {"hidden_keys": 0, "complete": True})
+        self.assertEqual(client.ok("renameReservedKeys", {})["found"], 0)
         for status in (200, 404):
             client.expect(status, "deleteKeyspace", **name)
 

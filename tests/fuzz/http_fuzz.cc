@@ -61,7 +61,7 @@ void expect(bool holds) {
 void serve(const std::string& bytes, size_t piece) {
   static grey::testkit::FakeHost host;
   static FakeKv kv;
-  static RequestMetrics metrics(&host, nullptr);
+  static RequestMetrics metrics(&host);
   ApiContext context;
   context.host = &host;
   context.kv = &kv;

@@ -3,6 +3,9 @@
 #include <memory>
 #include <string>
 
+#include "access/admission.h"
+#include "access/lease_requests.h"
+#include "access/repository_access.h"
 #include "cluster/body_syntax.h"
 
 namespace grey::kv {
@@ -24,6 +27,7 @@ Document denial_document(const Denial& denial) {
   if (denial.code == kUnauthenticated)
     return error_document(401, "unauthenticated", denial.message, false);
   if (denial.code == kForbidden) return error_document(403, "forbidden", denial.message, false);
+  if (denial.code == KvCode::busy) return error_document(429, "busy", denial.message, true);
   return error_document(503, denial.code == KvCode::starting ? "starting" : "no_quorum",
                         denial.message, true);
 }
@@ -52,9 +56,9 @@ void run_operation(ClientContext* client, const AdminOperation& operation,
                    const VerbRequest& request, KvDocumentDone* done) {
   const AdminOperation::Respond plain = responder(client->loop, done);
   const AdminOperation::Respond respond =
-      operation.kind == AdminKind::report || operation.kind == AdminKind::data
-          ? plain
-          : audited(client, request, plain);
+      operation.kind == AdminKind::change || operation.kind == AdminKind::recovery
+          ? audited(client, request, plain)
+          : plain;
   post(client->access->host->loop(0),
        [stopping = client->service->stopping, &operation, request, plain, respond] {
          if (*stopping) return plain(not_started());
@@ -70,14 +74,57 @@ void authorize_operation(ClientContext* client, const AdminOperation& operation,
   authorizer.update();
   const std::string_view object =
       operation.kind == AdminKind::data ? std::string_view() : request.body;
-  if (authorizer.allow(operation.permission, request.name.c_str(), object)) {
-    return run_operation(client, operation, request, done);
+  if (!authorizer.allow(operation.permission, request.name.c_str(), object)) {
+    return responder(client->loop, done)(denial_document(authorizer.denial()));
   }
-  responder(client->loop, done)(denial_document(authorizer.denial()));
+  if (!operation.repository) return run_operation(client, operation, request, done);
+  authorize_repository_use(
+      client, operation.repository(request), client->deadline_of(request.deadline_ns),
+      [client, &operation, request, done](const std::optional<Denial>& denial) {
+        if (!denial) return run_operation(client, operation, request, done);
+        responder(client->loop, done)(denial_document(*denial));
+      });
+}
+
+// Deletes itself after its response.
+class AdmittedLeaseListing final : public RequestAdmission, public KvDocumentDone {
+ public:
+  AdmittedLeaseListing(ClientContext* client, KvDocumentDone* caller)
+      : RequestAdmission(client, RequestKind::lease_listing), caller_(caller) {}
+
+  void done(uint32_t http_status, ByteView json) noexcept override {
+    const std::unique_ptr<AdmittedLeaseListing> self(this);
+    KvCode code = http_status == 200 ? KvCode::ok : KvCode::bad_request;
+    if (http_status == 429) code = KvCode::busy;
+    if (http_status >= 500) code = http_status == 503 ? KvCode::no_quorum : KvCode::internal;
+    const char* message = "";
+    finish(&code, &message);
+    caller_->done(http_status, json);
+  }
+
+ private:
+  KvDocumentDone* const caller_;
+};
+
+void serve_lease_listing(ClientContext* client, const AdminOperation& operation,
+                         const VerbRequest& request, KvDocumentDone* done) {
+  // Admission leaves that to the router, but the listing runs on another loop's.
+  if (!client->router()->serving()) {
+    return responder(client->loop,
+                     done)(denial_document({KvCode::starting, usual_message(KvCode::starting)}));
+  }
+  auto* admitted = new AdmittedLeaseListing(client, done);
+  if (const std::optional<Denial> denial = admitted->admit(client, {{&kLeaseUse, 1}})) {
+    return responder(client->loop, admitted)(denial_document(*denial));
+  }
+  run_operation(client, operation, request, admitted);
 }
 
 void serve_action(ClientContext* client, const AdminOperation& operation,
                   const VerbRequest& request, KvDocumentDone* done) {
+  if (operation.kind == AdminKind::lease_listing) {
+    return serve_lease_listing(client, operation, request, done);
+  }
   Authorizer& authorizer = client->authorizer;
   const KvCode unavailable = client->access->active.loaded ? KvCode::no_quorum : KvCode::starting;
   if (authorizer.rules_suffice(works_without_quorum(operation.kind), unavailable)) {
@@ -91,14 +138,21 @@ bool closes_all_chains(const BackupRequest& request) {
          uuid_of(request.chain->chain) == kNoUuid;
 }
 
+// Empty unless it concerns one chain.
+std::string chain_name(const BackupRequest& request) {
+  if (request.is_full() || uuid_of(request.chain->chain) == kNoUuid) return "";
+  std::string id = uuid_text(uuid_of(request.chain->chain));
+  std::erase(id, '-');
+  return id;
+}
+
 std::string audit_detail(const BackupRequest& request) {
   if (!request.chain || request.is(KvChainVerb::base)) {
     return request.consistency == KvConsistency::stale ? "stale" : "linearizable";
   }
   if (closes_all_chains(request)) return "end of all chains";
-  std::string id = uuid_text(uuid_of(request.chain->chain));
-  std::erase(id, '-');
-  return (request.is(KvChainVerb::close) ? "end of chain " : "start of chain ") + id;
+  return (request.is(KvChainVerb::close) ? "end of chain " : "start of chain ") +
+         chain_name(request);
 }
 
 // Checks the permission before each piece, so that revocation ends a download.
@@ -111,10 +165,20 @@ class GuardedBackup final : public Implements<KvBackup> {
       const bool stale = request.consistency == KvConsistency::stale;
       const KvCode unavailable =
           client->access->active.loaded ? KvCode::no_quorum : KvCode::starting;
-      if (!authorizer.rules_suffice(stale, unavailable) || !allowed()) return refuse();
+      if (!authorizer.rules_suffice(stale, unavailable) || !allowed()) {
+        return refuse(client->denial());
+      }
+      authorize_repository_use(client, {chain_name(request), !request.is(KvChainVerb::close)},
+                               client->deadline_of(0),
+                               [self = shared_from_this()](std::optional<Denial> denial) {
+                                 denial ? self->refuse(std::move(*denial)) : self->open();
+                               });
+    }
+    void open() {
+      if (!sink) return;
       // A record for each restore point would displace all others.
       if (!request.is(KvChainVerb::advance)) {
-        authorizer.record_action("backup", audit_detail(request), "started");
+        client->authorizer.record_action("backup", audit_detail(request), "started");
       }
       backup = Ref<KvBackup>::adopt((*client->service->backups)->open(client->loop, request, sink));
       if (wanted) backup->next();
@@ -130,11 +194,11 @@ class GuardedBackup final : public Implements<KvBackup> {
       if (!backup) return;
       client->authorizer.update();
       const bool enforced = client->authorizer.mode() == KvAccessMode::enforced;
-      !enforced || allowed() ? backup->next() : refuse();
+      !enforced || allowed() ? backup->next() : refuse(client->denial());
     }
-    void refuse() {
+    void refuse(Denial denial) {
       backup = {};
-      post(client->loop, [self = shared_from_this(), denial = client->denial()] {
+      post(client->loop, [self = shared_from_this(), denial = std::move(denial)] {
         KvBackupSink* last = std::exchange(self->sink, nullptr);
         if (last) last->ended(denial.code, denial.message.c_str());
       });

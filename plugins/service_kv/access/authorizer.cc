@@ -29,9 +29,22 @@ std::string describe_permission(KvPermission permission, std::string_view key) {
   }
 }
 
-// The result of an add is the value, and that of an append its length.
-bool reveals_value(KvTxnVerb verb) {
-  return verb != KvTxnVerb::put && verb != KvTxnVerb::erase && verb != KvTxnVerb::touch;
+// The bounds of a range are not repeated to the client, because they may come from a cursor.
+std::string describe_permission(KvPermission permission, const KeyUse& use) {
+  const bool reads = permission == KvPermission::read_key;
+  const std::string needed = reads ? "read permission for " : "write permission for ";
+  const std::string quoted = json_string(redact_secrets(use.key, kShownKeyBytes));
+  switch (use.extent) {
+    case KeyExtent::range:
+      return needed + (reads ? "the whole range; list one of its prefixes" : "the whole range");
+    case KeyExtent::prefix:
+      return needed + (use.key.empty() ? "all keys" : "the prefix " + quoted);
+    case KeyExtent::any:
+      return needed + (use.key.empty() ? "any key" : "any key with the prefix " + quoted);
+    case KeyExtent::key:
+      break;
+  }
+  return describe_permission(permission, use.key);
 }
 
 }  // namespace
@@ -81,54 +94,61 @@ bool Authorizer::deny(KvPermission permission, const char* operation, std::strin
   return !enforced;
 }
 
-// The bounds are not repeated to the client, because they may come from a cursor.
-bool Authorizer::allow_range(std::string_view start, std::string_view end) {
-  return mode_ == KvAccessMode::off || principal_.may_read_range(start, end) ||
-         deny(KvPermission::read_key, "range", start,
-              "read permission for the whole range; list one of its prefixes");
+bool Authorizer::deny(KvPermission permission, const char* operation, const KeyUse& use) {
+  return deny(permission, use.operation ? use.operation : operation, use.key,
+              describe_permission(permission, use));
 }
 
-// Both branches count, because which one runs would reveal the result of the compares.
-bool Authorizer::allow_txn(const KvTxnRequest& request) {
+// A role's prefix covers a prefix exactly if it covers the key of the same text.
+bool Authorizer::covers(KvPermission permission, const KeyUse& use) const {
+  if (use.extent == KeyExtent::range) return principal_.may_use_range(permission, use.key, use.end);
+  if (use.extent == KeyExtent::any) return principal_.may_use_any(permission, use.key);
+  return principal_.may(permission, use.key);
+}
+
+bool Authorizer::allow(const char* operation, const KeyUse& use) {
   if (mode_ == KvAccessMode::off) return true;
-  for (const KvCompare& compare : std::span(request.compares, request.compare_count)) {
-    const std::string_view key = text_of(compare.key);
-    // A writer learns existence and revision from any conditional write.
-    if (compare.kind < KvCompareKind::value_is && principal_.may(KvPermission::write_key, key))
-      continue;
-    if (!allow(KvPermission::read_key, "txn", key)) return false;
-  }
-  for (const auto branch : {std::span(request.then_operations, request.then_count),
-                            std::span(request.else_operations, request.else_count)}) {
-    for (const KvTxnOperation& operation : branch) {
-      const std::string_view key = text_of(operation.key);
-      if (reveals_value(operation.verb) && !allow(KvPermission::read_key, "txn", key)) return false;
-      if (operation.verb != KvTxnVerb::get && !allow(KvPermission::write_key, "txn", key))
-        return false;
-    }
-  }
-  return allow(KvPermission::connect, "txn", "");
+  const bool reads =
+      use.has(kReadsKey) || (use.has(kProbesKey) && !covers(KvPermission::write_key, use));
+  if (reads && !covers(KvPermission::read_key, use) &&
+      !deny(KvPermission::read_key, operation, use))
+    return false;
+  return !use.has(kWritesKey) || covers(KvPermission::write_key, use) ||
+         deny(KvPermission::write_key, operation, use);
 }
 
-// A role's prefix covers a watched prefix exactly if it covers the key of the same text.
-bool Authorizer::allow_watch(std::string_view key, bool is_prefix) {
-  if (!is_prefix) return allow(KvPermission::read_key, "watch", key);
-  return mode_ == KvAccessMode::off || principal_.may(KvPermission::read_key, key) ||
-         deny(key.empty() ? KvPermission::read_all : KvPermission::read_key, "watch", key,
-              key.empty() ? ""
-                          : "read permission for the prefix " +
-                                json_string(redact_secrets(key, kShownKeyBytes)));
-}
-
-bool Authorizer::allow_leases() {
-  return mode_ == KvAccessMode::off || !principal_.rights.write.empty() ||
-         deny(KvPermission::write_key, "lease", "", "write permission for any key");
+bool Authorizer::allow_all(const char* operation, std::span<const KeyUse> uses) {
+  if (mode_ == KvAccessMode::off) return true;
+  bool uses_keys = false;
+  for (const KeyUse& use : uses) {
+    if (!allow(operation, use)) return false;
+    uses_keys = uses_keys || (use.effects & (kReadsKey | kWritesKey | kProbesKey)) != 0;
+  }
+  return uses_keys || allow(KvPermission::connect, operation, uses.empty() ? "" : uses.front().key);
 }
 
 bool Authorizer::allow_lease_of(std::string_view owner) {
   return mode_ == KvAccessMode::off || principal_.admin || principal_.identity == owner ||
          deny(KvPermission::admin, "lease", owner,
               "the admin role, which is needed to use another identity's lease");
+}
+
+bool Authorizer::deny_lease_keys(KvPermission permission, std::string_view root) {
+  const char* right = permission == KvPermission::read_key ? "read" : "write";
+  return mode_ == KvAccessMode::off ||
+         deny(permission, "keyspace lease", root,
+              std::string(right) + " permission for all keys of the lease");
+}
+
+bool Authorizer::allow_repository_of(std::string_view name, std::string_view owner) {
+  return mode_ == KvAccessMode::off || principal_.identity == owner ||
+         principal_.may(KvPermission::cluster_write) ||
+         deny(KvPermission::cluster_write, "backup", name,
+              "cluster write permission, which is needed for the backup repository of " +
+                  std::string(owner) +
+                  "; to hand it over, run greyctl cluster set "
+                  "--forget-repository " +
+                  std::string(name));
 }
 
 bool Authorizer::within_rate(uint64_t requests) {

@@ -4,14 +4,15 @@
 
 #include <array>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
 #include "access/active_policy.h"
 #include "access/audit_log.h"
+#include "access/declaration.h"
 #include "access/rate_limiter.h"
 #include "grey/common/client_identity.h"
-#include "grey/kv_txn.h"
 
 namespace grey::kv {
 
@@ -51,11 +52,15 @@ class Authorizer {
     return mode_ == KvAccessMode::off || principal_.may(permission, object) ||
            deny(permission, operation, object);
   }
-  bool allow_range(std::string_view start, std::string_view end);
-  bool allow_txn(const KvTxnRequest& request);
-  bool allow_watch(std::string_view key, bool is_prefix);
-  bool allow_leases();
+  // `operation` names the request in the audit log, unless the use has a name of its own.
+  bool allow(const char* operation, const KeyUse& use);
+  // A request needs an identity or a role even if it uses no key.
+  bool allow_all(const char* operation, std::span<const KeyUse> uses);
   bool allow_lease_of(std::string_view owner);
+  // For a lease of the keyspace with a key that the client lacks the permission for. Like the
+  // others, it returns true unless the rules are enforced.
+  bool deny_lease_keys(KvPermission permission, std::string_view root);
+  bool allow_repository_of(std::string_view name, std::string_view owner);
   // Counts key requests against the identity's rate: all of them or none.
   bool within_rate(uint64_t requests);
   // Keep-alives and revokes have a large allowance of their own, and beyond it count as usual.
@@ -76,6 +81,8 @@ class Authorizer {
     return principal_.expires_ms != 0 && shared_->host->clock()->wall_ms() >= principal_.expires_ms;
   }
   void authenticate();
+  bool covers(KvPermission permission, const KeyUse& use) const;
+  bool deny(KvPermission permission, const char* operation, const KeyUse& use);
   // True in audit-only mode.
   bool deny(KvPermission permission, const char* operation, std::string_view object,
             std::string missing = "");

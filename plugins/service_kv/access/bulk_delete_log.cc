@@ -36,10 +36,11 @@ std::string audited_count(uint64_t count, const char* noun, bool is_lower_bound 
          (count == 1 ? "" : "s");
 }
 
-std::string bulk_outcome_text(const KvBulkDelete& report) {
+std::string bulk_outcome_text(const KvBulkDelete& report, bool counts_keys) {
   if (report.outcome == KvBulkOutcome::started) return "started";
   const bool uncertain = report.outcome == KvBulkOutcome::unknown;
   const char* certain = report.outcome == KvBulkOutcome::complete ? "ok" : "incomplete";
+  if (!counts_keys) return uncertain ? "unknown" : certain;
   return std::string(uncertain ? "unknown" : certain) + ": deleted " +
          audited_count(report.deleted, "key", uncertain);
 }
@@ -51,14 +52,14 @@ BulkDeleteLog::BulkDeleteLog(AccessShared* access)
   schedule_summaries();
 }
 
-void BulkDeleteLog::record(const KvBulkDelete& report, std::string_view address) {
+void BulkDeleteLog::record(const KvBulkDelete& report, std::string_view address, bool counts_keys) {
   const std::string object =
       with_binary_escaped(redact_secrets(text_of(report.object), kMaxBulkObjectBytes));
   if (!admits(report)) {
     if (report.outcome == KvBulkOutcome::started || merge(report, address, object)) return;
   }
   access_->audit->record({AuditKind::action, report.identity, address, report.operation, object,
-                          bulk_outcome_text(report)});
+                          bulk_outcome_text(report, counts_keys)});
 }
 
 // The bucket refills at one unit per second, so an event costs a period's worth of them.

@@ -21,8 +21,8 @@ class BulkDeleteLog final : private Task {
   // On loop 0. `access` outlives it.
   explicit BulkDeleteLog(AccessShared* access);
 
-  // Any loop.
-  void record(const KvBulkDelete& report, std::string_view address);
+  // Any loop. Without `counts_keys`, it has destroyed something else, such as history.
+  void record(const KvBulkDelete& report, std::string_view address, bool counts_keys = true);
   // Writes the pending summaries; later reports are not merged. On loop 0, any number of times.
   void stop();
 

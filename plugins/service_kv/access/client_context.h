@@ -5,13 +5,19 @@
 #include <utility>
 
 #include "access/authorizer.h"
+#include "access/bulk_delete_log.h"
+#include "access/request_metrics.h"
 #include "access/rule_wait.h"
+#include "access/watch_key_memory.h"
 #include "backup/backups.h"
 #include "cluster/admin_operations.h"
+#include "cluster/backup_registry.h"
 #include "quota/quota_gate.h"
 #include "request/router.h"
 #include "sampling/request_sampler.h"
+#include "versioned/history_limit.h"
 #include "versioned/keyspace_feeds.h"
+#include "watch/watch.h"
 #include "watch/watch_hub.h"
 
 namespace grey::kv {
@@ -23,6 +29,8 @@ struct ServiceParts {
   const AdminOperations* operations = nullptr;
   const bool* stopping = nullptr;  // on loop 0
   const QuotaGate* quotas = nullptr;
+  const HistoryLimit* history = nullptr;
+  BackupRegistry* const* backup_registry = nullptr;
 };
 
 // On `loop`.
@@ -34,7 +42,10 @@ struct ClientContext {
   RuleWait* wait;
   WatchHub* watches;
   KeyspaceFeeds* keyspace_feeds;
+  WatchKeyMemory* watch_keys;
   RequestSampler* sampler;
+  RequestMetrics* metrics;
+  BulkDeleteLog* bulk_deletes;
   Authorizer authorizer;
   bool knows_access_codes;          // false for the unbound interfaces of SDK 1.0
   uint64_t connection = 0;          // a hash of the remote address; 0 for the unbound interfaces
@@ -58,6 +69,13 @@ struct ClientContext {
   void hold(uint64_t deadline_ns, Resume resume) {
     wait->hold(deadline_ns,
                [alive = Ref<Object>::share(owner), resume = std::move(resume)] { resume(); });
+  }
+  // Never inside the call, and after the rules if they are in doubt.
+  template <typename Start>
+  void start_later(uint64_t deadline_ns, Start start) {
+    if (must_wait(false)) return hold(deadline_ns, std::move(start));
+    router()->calls()->soon(
+        [alive = Ref<Object>::share(owner), start = std::move(start)] { start(); });
   }
   // The authorizer's last one, as this client can understand it.
   Denial denial() const {

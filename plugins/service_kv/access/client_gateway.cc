@@ -113,24 +113,19 @@ class CallerRanges final : public InterfaceOf<KvRanges> {
 
 class CallerAudit final : public InterfaceOf<KvAudit> {
  public:
-  CallerAudit(Object* owner, ClientContext* client, BulkDeleteLog* log)
-      : InterfaceOf(owner), client_(client), log_(log) {}
+  CallerAudit(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
 
   void record(const KvBulkDelete* report) noexcept override {
-    log_->record(*report, client_->authorizer.presented()->address);
+    client_->bulk_deletes->record(*report, client_->authorizer.presented()->address);
   }
 
  private:
   ClientContext* const client_;
-  BulkDeleteLog* const log_;
 };
 
 class BoundCaller final : public Implements<KvCaller>, private ClientSource {
  public:
-  BoundCaller(ClientContext client, BulkDeleteLog* bulk_deletes)
-      : client_(std::move(client)), audit_(this, &client_, bulk_deletes) {
-    client_.owner = this;
-  }
+  explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
 
   Object* query(const char* interface_id) noexcept override {
     Object* found = interfaces_.find(interface_id);
@@ -198,7 +193,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
   CallerAccounting accounting_{this, &client_};
   CallerQuotaCode quota_code_{this, &client_};
   CallerRanges ranges_{this, &client_};
-  CallerAudit audit_;
+  CallerAudit audit_{this, &client_};
 };
 
 }  // namespace
@@ -215,7 +210,9 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   access_ = std::make_unique<AccessShared>(host);
   bulk_deletes_ = std::make_unique<BulkDeleteLog>(access_.get());
   watch_shared_ = std::make_unique<WatchShared>(host, parts.shared->consensus);
+  metrics_ = std::make_unique<RequestMetrics>(host);
   samplers_.resize(host->loop_count());
+  watch_keys_.reserve(host->loop_count());
   for (uint32_t i = 0; i < host->loop_count(); ++i) {
     hubs_.push_back(std::make_unique<WatchHub>(parts.shared->routers[i].get(), watch_shared_.get(),
                                                [this] { return access_->active.version(); }));
@@ -223,6 +220,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
         std::make_unique<KeyspaceFeeds>(parts.shared->routers[i].get(), watch_shared_.get()));
     waits_.push_back(std::make_unique<RuleWait>(host->loop(i), &access_->active,
                                                 [host, hurry] { post(host->loop(0), hurry); }));
+    watch_keys_.emplace_back(parts.shared->memory->of_loop(i));
     Presented nothing;
     nothing.address = "plugin";
     anonymous_.push_back(make_client(plugin_, host->loop(i), std::move(nothing), false));
@@ -256,7 +254,10 @@ ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented pr
           waits_[loop->index()].get(),
           hubs_[loop->index()].get(),
           keyspace_feeds_[loop->index()].get(),
+          &watch_keys_[loop->index()],
           &samplers_[loop->index()],
+          metrics_.get(),
+          bulk_deletes_.get(),
           Authorizer(access_.get(), loop, std::move(presented)),
           bound,
           connection};
@@ -265,8 +266,7 @@ ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented pr
 KvCaller* ClientGateway::AccessFace::sign_in(Loop* loop,
                                              const KvCredentials* credentials) noexcept {
   // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
-  return new BoundCaller(gateway->make_client(nullptr, loop, read_credentials(*credentials), true),
-                         gateway->bulk_deletes_.get());
+  return new BoundCaller(gateway->make_client(nullptr, loop, read_credentials(*credentials), true));
 }
 
 }  // namespace grey::kv

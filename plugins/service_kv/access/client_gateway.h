@@ -25,6 +25,7 @@ class ClientGateway final : private ClientSource {
   // is called on loop 0.
   void open(const ServiceParts& parts, const std::function<void()>& hurry);
   AccessShared* access() { return access_.get(); }
+  RequestMetrics* metrics() { return metrics_.get(); }
   // By loop; each may be read only on its loop.
   const std::vector<RequestSampler>* samplers() const { return &samplers_; }
   // The keys that the current rules let `caller` read. Any loop.
@@ -53,11 +54,13 @@ class ClientGateway final : private ClientSource {
   Object* const plugin_;
   std::unique_ptr<AccessShared> access_;
   std::unique_ptr<BulkDeleteLog> bulk_deletes_;
+  std::unique_ptr<RequestMetrics> metrics_;
   ServiceParts parts_;
   std::vector<std::unique_ptr<RuleWait>> waits_;  // by loop
   std::unique_ptr<WatchShared> watch_shared_;
   std::vector<std::unique_ptr<WatchHub>> hubs_;                 // by loop
   std::vector<std::unique_ptr<KeyspaceFeeds>> keyspace_feeds_;  // by loop
+  std::vector<WatchKeyMemory> watch_keys_;                      // by loop
   std::vector<RequestSampler> samplers_;                        // by loop
   std::vector<ClientContext> anonymous_;                        // by loop
   ServiceInterfaces unbound_{plugin_, this};

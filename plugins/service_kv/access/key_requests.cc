@@ -5,10 +5,9 @@
 #include <span>
 #include <vector>
 
+#include "access/admission.h"
 #include "access/lease_requests.h"
 #include "grey/common/kv_batching.h"
-#include "layout/placement.h"
-#include "layout/slots.h"
 #include "request/range.h"
 #include "request/range_count.h"
 #include "txn/txn_job.h"
@@ -61,77 +60,16 @@ bool is_stale_read(const KvRequest& request) {
   return request.operation == KvOperation::get && request.consistency == KvConsistency::stale;
 }
 
-// A router that is not serving refuses every request itself, with the reason. Rules that are not
-// loaded or have lapsed may lack a new token, so they are examined before the permission.
-template <typename HasPermission>
-bool admit(ClientContext* client, OperationKind kind, bool stale, HasPermission has_permission,
-           uint64_t requests = 1) {
-  if (!client->router()->serving()) return true;
-  Authorizer& authorizer = client->authorizer;
-  const KvCode unavailable = is_write_kind(kind) ? KvCode::read_only : KvCode::no_quorum;
-  // A request that reaches its deadline while earlier ones are held must not overtake them.
-  const bool ready = client->wait->empty() ? authorizer.rules_suffice(stale, unavailable)
-                                           : authorizer.refuse_for_rules(unavailable);
-  if (!ready || !has_permission(authorizer)) {
-    client->router()->count(kind, authorizer.denial().code);
-    return false;
-  }
-  if (requests == 0 || authorizer.within_rate(requests)) return true;
-  client->router()->count_rate_limited(kind);
-  return false;
+using AdmittedKeyRequest = AdmittedRequest<KvDone, KvResponse>;
+using AdmittedTxn = AdmittedRequest<KvTransactionDone, KvTxnResponse>;
+
+RequestKind request_kind_of(KvOperation operation) {
+  if (operation == KvOperation::put) return RequestKind::put;
+  return operation == KvOperation::erase ? RequestKind::erase : RequestKind::get;
 }
 
-// Returns whether a quota refuses the request, and then wraps `done` to tell the client which one.
-template <typename Request, typename Done>
-bool check_quotas(const ClientContext& client, const Request& request, Done** done) {
-  std::optional<std::string> refusal = client.service->quotas->refusal_of(request);
-  if (refusal) *done = explain_quota_refusal(client.quota_code, std::move(*refusal), *done);
-  return refusal.has_value();
-}
-
-// Which branch will run is not known yet, so the first one with operations counts.
-void sample_txn(ClientContext* client, const KvTxnRequest& request) {
-  const uint64_t parts = uint64_t{request.compare_count} + request.then_count + request.else_count;
-  if (!client->router()->serving() || parts > kMaxTxnParts) return;
-  const uint64_t now_ns = client->loop->now_ns();
-  const auto operations = request.then_count != 0
-                              ? std::span(request.then_operations, request.then_count)
-                              : std::span(request.else_operations, request.else_count);
-  for (const KvTxnOperation& operation : operations) {
-    if ((operation.flags & kKvGetVersion) != 0) continue;  // accompanies a get of the same key
-    sample_operation(client, view_of(operation.key), operation.verb != KvTxnVerb::get, now_ns);
-  }
-  if (!operations.empty()) return;
-  for (const KvCompare& compare : std::span(request.compares, request.compare_count)) {
-    sample_operation(client, view_of(compare.key), false, now_ns);
-  }
-}
-
-void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
-  // Other values would be taken for the service's internal operations.
-  const bool valid = request.operation <= KvOperation::erase;
-  const auto has_permission = [&request](Authorizer& authorizer) {
-    const bool reads = request.operation == KvOperation::get;
-    const char* write = request.operation == KvOperation::put ? "put" : "delete";
-    return authorizer.allow(reads ? KvPermission::read_key : KvPermission::write_key,
-                            reads ? "get" : write, text_of(request.key));
-  };
-  const auto kind = static_cast<OperationKind>(request.operation);
-  if (valid && admit(client, kind, is_stale_read(request), has_permission)) {
-    Router* router = client->router();
-    const bool over_quota = check_quotas(*client, request, &done);
-    const uint64_t now_ns = client->loop->now_ns();
-    if (router->serving()) {
-      sample_operation(client, view_of(request.key), kind != OperationKind::get, now_ns);
-    }
-    if (const auto group =
-            router->submit(&request, client->connection, client->account.get(), done, over_quota)) {
-      router->shard_load()->count(*group, kind != OperationKind::get, now_ns);
-    }
-    return;
-  }
-  const Denial denial = valid ? client->denial() : Denial{KvCode::bad_request, "unknown operation"};
-  post(client->loop, [denial, done] {
+void refuse_key_request(Loop* loop, Denial denial, KvDone* done) {
+  post(loop, [denial = std::move(denial), done] {
     KvResponse response{};
     response.struct_size = sizeof(response);
     response.code = denial.code;
@@ -139,6 +77,22 @@ void serve_key(ClientContext* client, const KvRequest& request, KvDone* done) {
     response.message = denial.message.c_str();
     done->done(&response);
   });
+}
+
+void serve_key(ClientContext* client, const KvRequest& request, AdmittedKeyRequest* admitted) {
+  const bool writes = request.operation != KvOperation::get;
+  const uint32_t adds_data = request.operation == KvOperation::put ? uint32_t{kAddsData} : 0;
+  const KeyUse use{text_of(request.key),
+                   (writes ? kWritesKey : kReadsKey) | kIsSampled | adds_data};
+  if (std::optional<Denial> denial =
+          admitted->admit(client, {.uses = {&use, 1}, .is_stale_read = is_stale_read(request)})) {
+    return refuse_key_request(client->loop, std::move(*denial), admitted);
+  }
+  Router* router = client->router();
+  if (const auto group = router->submit(&request, client->connection, client->account.get(),
+                                        admitted, admitted->is_over_quota())) {
+    router->shard_load()->count(*group, writes, client->loop->now_ns());
+  }
 }
 
 // Counted here because plugins' listings of their namespaces use RangeJob too.
@@ -151,64 +105,118 @@ void count_listing(Router* router, const KvRangeRequest& request) {
   }
 }
 
-bool admit_listing(ClientContext* client, const KvRangeRequest& request) {
-  const auto has_permission = [&request](Authorizer& authorizer) {
-    return authorizer.allow_range(text_of(request.start), text_of(request.end));
+// A listing or a count. Deletes itself after its response.
+class AdmittedRange final : private KvRangeDone, private KvCountDone {
+ public:
+  // One of the two handlers is null.
+  AdmittedRange(ClientContext* client, KvDemand* demand, KvRangeDone* listed, KvCountDone* counted)
+      : admission_(client, RequestKind::range),
+        demand_(demand),
+        listed_(listed),
+        counted_(counted) {}
+
+  void serve_or_hold(ClientContext* client, const KvRangeRequest& request) {
+    if (!client->must_wait(request.consistency == KvConsistency::stale)) {
+      return serve(client, request);
+    }
+    KvRangeRequest copy = request;  // the bounds stay valid until the response
+    copy.deadline_ns = client->deadline_of(request.deadline_ns);
+    client->hold(copy.deadline_ns, [this, client, copy] { serve(client, copy); });
+  }
+
+ private:
+  void serve(ClientContext* client, const KvRangeRequest& request) {
+    const KeyUse use{text_of(request.start), kReadsKey | kIsSampled, KeyExtent::range,
+                     text_of(request.end)};
+    const bool is_stale = request.consistency == KvConsistency::stale;
+    if (auto denial = admission_.admit(client, {.uses = {&use, 1}, .is_stale_read = is_stale})) {
+      return post(client->loop, [this, denial = std::move(*denial)] {
+        const KvCount none{denial.code, denial.message.c_str()};
+        counted_ ? counted(&none) : done(none.code, none.message, nullptr, 0, false, kAgeUnknown);
+      });
+    }
+    count_listing(client->router(), request);
+    if (counted_) return count_range(client->router(), request, demand_, this);
+    RangeJob::start(client->router(), request, client->account.get(), demand_, this);
+  }
+
+  void done(KvCode code, const char* message, const KvItem* items, uint32_t count, bool more,
+            uint64_t age_ms) noexcept override {
+    const std::unique_ptr<AdmittedRange> self(this);
+    finish(code, message);
+    listed_->done(code, message, items, count, more, age_ms);
+  }
+  void counted(const KvCount* count) noexcept override {
+    const std::unique_ptr<AdmittedRange> self(this);
+    finish(count->code, count->message);
+    counted_->counted(count);
+  }
+  // A client that leaves is not a failure of the cluster.
+  void finish(KvCode code, const char* message) {
+    if (!demand_ || demand_->is_wanted() != 0) admission_.finish(&code, &message);
+  }
+
+  RequestAdmission admission_;
+  KvDemand* const demand_;
+  KvRangeDone* const listed_;
+  KvCountDone* const counted_;
+};
+
+// The result of an add is the value, and that of an append its length.
+uint32_t effects_of(const KvTxnOperation& operation) {
+  switch (operation.verb) {
+    case KvTxnVerb::get:
+      return kReadsKey;
+    case KvTxnVerb::put:
+      return kWritesKey | kAddsData;
+    case KvTxnVerb::erase:
+    case KvTxnVerb::touch:
+      return kWritesKey;
+    default:
+      return kReadsKey | kWritesKey | kAddsData;
+  }
+}
+
+// Which branch will run is not known yet, so the first one with operations is the sample.
+std::vector<KeyUse> uses_of(const KvTxnRequest& request) {
+  const uint64_t parts = uint64_t{request.compare_count} + request.then_count + request.else_count;
+  // A larger transaction is refused, and must not displace the sample.
+  const auto sampled_if = [parts](bool is_sample) {
+    return is_sample && parts <= kMaxTxnParts ? uint32_t{kIsSampled} : 0;
   };
-  const bool stale = request.consistency == KvConsistency::stale;
-  if (!admit(client, OperationKind::scan, stale, has_permission)) return false;
-  count_listing(client->router(), request);
-  sample_operation(client, {}, false, client->loop->now_ns());
-  return true;
-}
-
-void serve_range(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done,
-                 KvDemand* demand) {
-  if (admit_listing(client, request)) {
-    return RangeJob::start(client->router(), request, client->account.get(), demand, done);
+  std::vector<KeyUse> uses;
+  uses.reserve(parts);
+  for (const KvCompare& compare : std::span(request.compares, request.compare_count)) {
+    const uint32_t effects = compare.kind < KvCompareKind::value_is ? kProbesKey : kReadsKey;
+    uses.push_back({text_of(compare.key), effects | sampled_if(parts == request.compare_count)});
   }
-  post(client->loop, [denial = client->denial(), done] {
-    done->done(denial.code, denial.message.c_str(), nullptr, 0, false, kAgeUnknown);
-  });
-}
-
-void serve_range(ClientContext* client, const KvRangeRequest& request, KvCountDone* done,
-                 KvDemand* demand) {
-  if (admit_listing(client, request)) return count_range(client->router(), request, demand, done);
-  post(client->loop, [denial = client->denial(), done] {
-    const KvCount count{denial.code, denial.message.c_str()};
-    done->counted(&count);
-  });
-}
-
-template <typename Done>
-void serve_or_hold_range(ClientContext* client, const KvRangeRequest& request, Done* done,
-                         KvDemand* demand) {
-  if (!client->must_wait(request.consistency == KvConsistency::stale)) {
-    return serve_range(client, request, done, demand);
+  bool is_first = true;
+  for (const auto branch : {std::span(request.then_operations, request.then_count),
+                            std::span(request.else_operations, request.else_count)}) {
+    for (const KvTxnOperation& operation : branch) {
+      const bool accompanies_get = (operation.flags & kKvGetVersion) != 0 && !uses.empty() &&
+                                   uses.back().key == text_of(operation.key);
+      uses.push_back({text_of(operation.key),
+                      effects_of(operation) | sampled_if(is_first && !accompanies_get)});
+    }
+    is_first = branch.empty();
   }
-  KvRangeRequest copy = request;  // the bounds stay valid until `done`
-  copy.deadline_ns = client->deadline_of(request.deadline_ns);
-  client->hold(copy.deadline_ns,
-               [client, copy, done, demand] { serve_range(client, copy, done, demand); });
+  return uses;
 }
 
 void serve_txn(ClientContext* client, const KvTxnRequest& request, const KvTxnOptions& options,
-               KvTransactionDone* done) {
-  const auto has_permission = [&request](Authorizer& authorizer) {
-    return authorizer.allow_txn(request);
-  };
+               AdmittedTxn* admitted) {
+  const std::vector<KeyUse> uses = uses_of(request);
   const uint64_t requests =
       options.request_count == kKvAlreadyCounted ? 0 : std::max<uint64_t>(options.request_count, 1);
-  if (admit(client, OperationKind::txn, false, has_permission, requests)) {
-    sample_txn(client, request);
-    const bool over_quota = check_quotas(*client, request, &done);
-    return TxnJob::start(client->service->shared, client->router(), request, options,
-                         owner_check_for(client, request), client->account.get(), over_quota, done);
+  if (std::optional<Denial> denial = admitted->admit(client, {uses, requests})) {
+    return post(client->loop, [denial = std::move(*denial), admitted] {
+      deliver_txn_answer({denial.code, denial.message.c_str()}, admitted);
+    });
   }
-  post(client->loop, [denial = client->denial(), done] {
-    deliver_txn_answer({denial.code, denial.message.c_str()}, done);
-  });
+  TxnJob::start(client->service->shared, client->router(), request, options,
+                owner_check_for(client, request), client->account.get(), admitted->is_over_quota(),
+                admitted);
 }
 
 // Passes a response to a caller of grey.kv_txn/1. Deletes itself.
@@ -224,34 +232,27 @@ struct FirstVersionDone final : KvTransactionDone {
 
 }  // namespace
 
-void sample_operation(ClientContext* client, ByteView key, bool is_write, uint64_t now_ns) {
-  RequestSampler* sampler = client->sampler;
-  if (!sampler->selects(now_ns)) return;
-  const Authorizer& authorizer = client->authorizer;
-  sampler->record_client(authorizer.principal().identity, authorizer.presented()->address,
-                         is_write);
-  if (key.size == 0 || key.size > client->service->shared->max_key_bytes) return;
-  const Router* router = client->router();
-  if (router->shards() == 0) return;
-  sampler->record_key(text_of(key), shard_of_group(router->map().group_of(key)), is_write);
-}
-
 void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done) {
-  if (!client->must_wait(is_stale_read(request))) return serve_key(client, request, done);
+  // Other values would be taken for the service's internal operations.
+  if (request.operation > KvOperation::erase) {
+    return refuse_key_request(client->loop, {KvCode::bad_request, "unknown operation"}, done);
+  }
+  auto* admitted = new AdmittedKeyRequest(client, request_kind_of(request.operation), done);
+  if (!client->must_wait(is_stale_read(request))) return serve_key(client, request, admitted);
   auto copy = std::make_shared<KeyRequestCopy>(request);
   copy->request.deadline_ns = client->deadline_of(request.deadline_ns);
   client->hold(copy->request.deadline_ns,
-               [client, copy, done] { serve_key(client, copy->request, done); });
+               [client, copy, admitted] { serve_key(client, copy->request, admitted); });
 }
 
 void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done,
                           KvDemand* demand) {
-  serve_or_hold_range(client, request, done, demand);
+  (new AdmittedRange(client, demand, done, nullptr))->serve_or_hold(client, request);
 }
 
 void submit_count_request(ClientContext* client, const KvRangeRequest& request, KvCountDone* done,
                           KvDemand* demand) {
-  serve_or_hold_range(client, request, done, demand);
+  (new AdmittedRange(client, demand, nullptr, done))->serve_or_hold(client, request);
 }
 
 void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done) {
@@ -260,11 +261,13 @@ void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTx
 
 void submit_txn_request(ClientContext* client, const KvTxnRequest& request,
                         const KvTxnOptions& options, KvTransactionDone* done) {
-  if (!client->must_wait(false)) return serve_txn(client, request, options, done);
+  auto* admitted = new AdmittedTxn(client, RequestKind::txn, done);
+  if (!client->must_wait(false)) return serve_txn(client, request, options, admitted);
   auto copy = std::make_shared<TxnRequestCopy>(request);
   copy->request.deadline_ns = client->deadline_of(request.deadline_ns);
-  client->hold(copy->request.deadline_ns,
-               [client, copy, options, done] { serve_txn(client, copy->request, options, done); });
+  client->hold(copy->request.deadline_ns, [client, copy, options, admitted] {
+    serve_txn(client, copy->request, options, admitted);
+  });
 }
 
 }  // namespace grey::kv

@@ -1,4 +1,5 @@
-// The only way from a client to the keys. Each function authorizes a request and passes it on.
+// The only way from a client to the keys. Each function declares a request for admission.h,
+// and passes it on.
 #ifndef GREY_SERVICE_KV_KEY_REQUESTS_H_
 #define GREY_SERVICE_KV_KEY_REQUESTS_H_
 
@@ -7,9 +8,6 @@
 #include "grey/kv_transactions.h"
 
 namespace grey::kv {
-
-// For the busiest keys and clients. A listing has an empty `key`, and counts only for its client.
-void sample_operation(ClientContext* client, ByteView key, bool is_write, uint64_t now_ns);
 
 // As the methods of KvService, KvRanges, KvTxns and KvTransactions.
 void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done);

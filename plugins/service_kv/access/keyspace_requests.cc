@@ -5,8 +5,8 @@
 #include <span>
 #include <utility>
 
-#include "access/key_requests.h"
-#include "grey/glue/prefix.h"
+#include "access/admission.h"
+#include "access/keyspace_declaration.h"
 #include "lease/lease_job.h"
 #include "request/keyspace_read.h"
 #include "shard/versioned/keyspace_keys.h"
@@ -16,110 +16,132 @@ namespace grey::kv {
 
 namespace {
 
-// The longest prefix of all keys in a range. A role covers the range exactly if it covers that.
-std::string_view prefix_of_range(std::string_view start, std::string_view end) {
-  if (start >= end) return start;
-  const auto common = static_cast<size_t>(std::ranges::mismatch(start, end).in1 - start.begin());
-  if (common == start.size() || end > behind_prefix(std::string(start.substr(0, common + 1)))) {
-    return start.substr(0, common);
-  }
-  return start.substr(0, start.find_first_not_of('\xff', common + 1));
+RequestKind request_kind_of(const KeyspaceCommandHead& head) {
+  if (head.verb == KvVersionedVerb::keep_alive) return RequestKind::keyspace_lease;
+  return head.writes ? RequestKind::keyspace_write : RequestKind::keyspace_read;
 }
 
-bool allow_keyspace_lease(Authorizer* authorizer, const std::string& all_keys) {
-  for (const std::string& prefix : authorizer->principal().rights.write) {
-    if (prefix.starts_with(all_keys)) return true;
-  }
-  return authorizer->allow(KvPermission::write_key, "keyspace lease", all_keys);
-}
-
-bool allow_keyspace_operation(Authorizer* authorizer, const std::string& all_keys,
-                              const KvVersionedOperation& operation) {
-  using Verb = KvVersionedVerb;
-  const Verb verb = operation.verb;
-  if (verb == Verb::txn || verb == Verb::status)
-    return authorizer->allow(KvPermission::connect, "keyspace", all_keys);
-  const std::string_view keys =
-      verb > Verb::compare ? all_keys
-                           : prefix_of_range(text_of(operation.key), text_of(operation.end));
-  const bool reads =
-      verb == Verb::range || verb == Verb::compare || (operation.flags & kKvWithItems) != 0;
-  if (reads && !authorizer->allow(KvPermission::read_key, "keyspace read", keys)) return false;
-  if (verb >= Verb::grant && verb <= Verb::list_leases)
-    return allow_keyspace_lease(authorizer, all_keys);
-  return verb == Verb::range || verb == Verb::compare ||
-         authorizer->allow(KvPermission::write_key, "keyspace write", keys);
-}
-
-// Roles and quotas need the keys, so only they pay for decoding the command.
-std::optional<Denial> check_keyspace_command(ClientContext* client, const KeyspaceCall& call) {
-  const KeyspaceCommandHead head = keyspace_command_head(call.command.view());
-  Authorizer& authorizer = client->authorizer;
-  const bool is_stale = !head.writes && call.consistency == KvConsistency::stale;
-  if (!authorizer.rules_suffice(is_stale, head.writes ? KvCode::read_only : KvCode::no_quorum)) {
-    return client->denial();
-  }
-  const QuotaGate* quotas = client->service->quotas;
-  const bool checks_quotas = head.adds_data && quotas->any_exceeded();
-  KeyspaceCommand command;
-  if ((authorizer.mode() != KvAccessMode::off || checks_quotas) &&
-      !decode_keyspace_command(call.command.view(), &command)) {
-    return Denial{KvCode::bad_request, usual_message(KvCode::bad_request)};
-  }
-  for (const KvVersionedOperation& operation : command.operations) {
-    if (!allow_keyspace_operation(&authorizer, std::string(head.root) + kKeyMark, operation))
-      return client->denial();
-  }
-  const bool has_priority =
-      head.verb == KvVersionedVerb::keep_alive || head.verb == KvVersionedVerb::revoke;
-  if (!(has_priority ? authorizer.within_lease_rate() : authorizer.within_rate(1)))
-    return client->denial();
-  for (const KvVersionedOperation& operation : command.operations) {
-    const bool grants = operation.verb == KvVersionedVerb::grant;
-    if (!checks_quotas || (!grants && operation.verb != KvVersionedVerb::put)) continue;
-    if (auto refusal = quotas->refusal_of_key(grants ? std::string(head.root) + kKeyMark
-                                                     : string_of(operation.key)))
-      return Denial{kQuotaExceeded, std::move(*refusal)};
-  }
-  return std::nullopt;
-}
-
-void respond_for_keyspace(const KeyspaceReply& reply, KvVersionedDone* done) {
+void respond_for_keyspace(const KeyspaceReply& reply, KvCode code, const char* message,
+                          KvVersionedDone* done) {
   const KvVersionedResponse response{
-      sizeof(response),     reply.code,           reply.message, reply.state.status,
-      reply.results.data(), reply.results.size(), reply.leader,  0};
+      sizeof(response),     code,         message, reply.state.status, reply.results.data(),
+      reply.results.size(), reply.leader, 0};
   done->done(&response);
 }
 
-void refuse_for_keyspace(Loop* loop, Denial denial, KvVersionedDone* done) {
-  post(loop, [denial = std::move(denial), done] {
-    respond_for_keyspace({denial.code, denial.message.c_str()}, done);
-  });
-}
-
-// What the shard has decided is not a failure of the request.
-KvCode counted_code(KvCode code) {
-  return code > KvCode::internal ? KvCode::condition_failed : code;
-}
-
-void serve_keyspace_request(ClientContext* client, KeyspaceCall call, KvVersionedDone* done) {
-  Router* router = client->router();
-  const KeyspaceCommandHead head = keyspace_command_head(call.command.view());
-  const OperationKind kind = kind_of(head);
-  if (std::optional<Denial> denial = check_keyspace_command(client, call)) {
-    denial->code == KvCode::busy ? router->count_rate_limited(kind)
-                                 : router->count(kind, denial->code);
-    if (denial->code == kQuotaExceeded) denial->code = client->quota_code;
-    return refuse_for_keyspace(client->loop, std::move(*denial), done);
+// The prefixes under `all_keys` that the client may write. Empty if it may write all of them.
+std::vector<std::string> lease_scope_of(const Authorizer& authorizer, const std::string& all_keys) {
+  std::vector<std::string> scope;
+  const Principal& principal = authorizer.principal();
+  if (authorizer.mode() == KvAccessMode::off || principal.may(KvPermission::write_key, all_keys)) {
+    return scope;
   }
-  const uint64_t now_ns = client->loop->now_ns();
-  sample_operation(client, view_of(head.root), head.writes, now_ns);
-  router->shard_load()->count(router->map().group_of(view_of(head.root)), head.writes, now_ns);
-  call_keyspace(router, std::move(call), [router, kind, done](const KeyspaceReply& reply) {
-    router->count(kind, counted_code(reply.code));
-    respond_for_keyspace(reply, done);
-  });
+  for (const std::string& prefix : principal.rights.write) {
+    if (prefix.starts_with(all_keys)) scope.push_back(prefix);
+  }
+  return scope;
 }
+
+// A valid request. Deletes itself after its response.
+class KeyspaceRequest {
+ public:
+  KeyspaceRequest(ClientContext* client, KeyspaceCall call, KvVersionedDone* done)
+      : client_(client),
+        alive_(Ref<Object>::share(client->owner)),
+        call_(std::move(call)),
+        done_(done),
+        head_(keyspace_command_head(call_.command.view())),
+        admission_(client, request_kind_of(head_), call_.command.size()) {}
+
+  void serve() {
+    KeyspaceCommand command;
+    if (!decode_keyspace_command(call_.command.view(), &command)) {
+      return refuse({KvCode::bad_request, usual_message(KvCode::bad_request)});
+    }
+    const KeyspaceDeclaration declared(command);
+    const Declaration declaration{
+        .uses = declared.uses(),
+        .is_stale_read = !head_.writes && call_.consistency == KvConsistency::stale,
+        .keeps_lease =
+            head_.verb == KvVersionedVerb::keep_alive || head_.verb == KvVersionedVerb::revoke};
+    if (std::optional<Denial> denial = admission_.admit(client_, declaration)) {
+      return refuse(std::move(*denial));
+    }
+    if (admission_.is_over_quota()) return refuse({kQuotaExceeded, ""});
+    Router* router = client_->router();
+    router->shard_load()->count(router->map().group_of(view_of(head_.root)), head_.writes,
+                                client_->loop->now_ns());
+    if (head_.writes) set_limits(declared);
+    send();
+  }
+
+ private:
+  void set_limits(const KeyspaceDeclaration& declared) {
+    call_.returns_values = declared.returns_values();
+    call_.limits.allowance_bytes = static_cast<uint32_t>(
+        kFirstAllowanceBytes + kAllowancePerPayloadByte * call_.command.size());
+    call_.limits.history_bytes =
+        client_->service->history->of(*client_->router()->current_topology()->control, head_.root);
+    if (declared.changes_lease()) {
+      call_.limits.lease_scope = lease_scope_of(client_->authorizer, declared.all_keys());
+    }
+  }
+
+  void send() {
+    call_keyspace(client_->router(), call_, [this](const KeyspaceReply& reply) { replied(reply); });
+  }
+
+  // The client may not learn which key it lacks the permission for.
+  void replied(const KeyspaceReply& reply) {
+    Authorizer& authorizer = client_->authorizer;
+    if (reply.code == kForbidden) {
+      if (!authorizer.deny_lease_keys(KvPermission::write_key, head_.root)) {
+        return refuse(client_->denial());
+      }
+      call_.limits.lease_scope.clear();
+      return send();
+    }
+    if (head_.verb == KvVersionedVerb::inspect_lease && !may_read_all(reply.items) &&
+        !authorizer.deny_lease_keys(KvPermission::read_key, head_.root)) {
+      return refuse(client_->denial());
+    }
+    respond(reply);
+  }
+
+  bool may_read_all(const std::vector<KvVersionedItem>& items) const {
+    const Authorizer& authorizer = client_->authorizer;
+    const auto is_readable = [&](const KvVersionedItem& item) {
+      const std::string key = (std::string(head_.root) + kKeyMark).append(text_of(item.key));
+      return authorizer.principal().may(KvPermission::read_key, key);
+    };
+    return authorizer.mode() == KvAccessMode::off || std::ranges::all_of(items, is_readable);
+  }
+
+  void refuse(Denial denial) {
+    post(client_->loop, [this, denial = std::move(denial)] {
+      respond({denial.code, denial.message.c_str()});
+    });
+  }
+
+  void respond(const KeyspaceReply& reply) {
+    const std::unique_ptr<KeyspaceRequest> self(this);
+    KvCode code = reply.code;
+    const char* message = reply.message;
+    admission_.finish(&code, &message, [&reply](size_t operation) {
+      const auto result =
+          std::ranges::find(reply.results, operation, &KvVersionedResult::operation);
+      return result == reply.results.end() ? std::nullopt : std::optional(result->count);
+    });
+    respond_for_keyspace(reply, code, message, done_);
+  }
+
+  ClientContext* const client_;
+  const Ref<Object> alive_;
+  KeyspaceCall call_;
+  KvVersionedDone* const done_;
+  const KeyspaceCommandHead head_;
+  RequestAdmission admission_;
+};
 
 Refusal validate_keyspace_request(const Router& router, std::string_view root,
                                   const KvVersionedRequest& request) {
@@ -165,21 +187,11 @@ void start_keyspace_watch(ClientContext* client, KeyspaceWatch* watch) {
   const std::string start = watch->root() + kKeyMark + keys.start;
   const std::string end =
       keys.end.empty() ? watch->root() + kKeyspaceEndMark : watch->root() + kKeyMark + keys.end;
-  // The permission is checked again only after a change, so that a denial is audited once.
-  auto guard = [client, alive = Ref<Object>::share(client->owner), checked = UINT64_MAX,
-                prefix = std::string(prefix_of_range(start, end))]() mutable {
-    Authorizer& authorizer = client->authorizer;
-    const bool permitted =
-        authorizer.rules_suffice(false, KvCode::no_quorum) &&
-        (std::exchange(checked, authorizer.generation()) == authorizer.generation() ||
-         authorizer.allow(KvPermission::read_key, "keyspace watch", prefix));
-    return permitted ? std::nullopt : std::optional(client->denial());
-  };
-  if (client->router()->serving() && (guard() || !client->authorizer.within_rate(1))) {
-    const Denial denial = client->denial();
-    return watch->end(denial.code, denial.message.c_str());
-  }
-  watch->start(client->keyspace_feeds, std::move(guard));
+  const KeyUse use{prefix_of_range(start, end), kReadsKey | kIsSampled, KeyExtent::prefix};
+  WatchAdmission admitted = admit_watch(client, RequestKind::keyspace_watch, use,
+                                        std::max(start.size(), end.size()), KvCode::no_space);
+  if (admitted.denial) return watch->end(admitted.denial->code, admitted.denial->message.c_str());
+  watch->start(client->keyspace_feeds, std::move(admitted.guard));
 }
 
 }  // namespace
@@ -188,16 +200,18 @@ void submit_keyspace_request(ClientContext* client, const KvVersionedRequest& re
                              KvVersionedDone* done) {
   const std::string root = keyspace_root(text_of(request.keyspace));
   const Refusal refusal = validate_keyspace_request(*client->router(), root, request);
-  if (refusal.code != KvCode::ok)
-    return refuse_for_keyspace(client->loop, {refusal.code, refusal.message}, done);
-  KeyspaceCall call{encode_client_command(client, root, request),
-                    client->deadline_of(request.deadline_ns), request.consistency,
-                    (request.flags & kKvCreateKeyspace) != 0, client->account};
-  if (!client->must_wait(request.consistency == KvConsistency::stale)) {
-    return serve_keyspace_request(client, std::move(call), done);
+  if (refusal.code != KvCode::ok) {
+    return post(client->loop,
+                [refusal, done] { respond_for_keyspace({}, refusal.code, refusal.message, done); });
   }
-  client->hold(call.deadline_ns,
-               [client, call, done] { serve_keyspace_request(client, call, done); });
+  const uint64_t deadline_ns = client->deadline_of(request.deadline_ns);
+  auto* admitted = new KeyspaceRequest(
+      client,
+      {encode_client_command(client, root, request), deadline_ns, request.consistency,
+       (request.flags & kKvCreateKeyspace) != 0, client->account},
+      done);
+  if (!client->must_wait(request.consistency == KvConsistency::stale)) return admitted->serve();
+  client->hold(deadline_ns, [admitted] { admitted->serve(); });
 }
 
 KvVersionedWatch* open_keyspace_watch(ClientContext* client, const KvVersionedWatchRequest& request,
@@ -205,11 +219,8 @@ KvVersionedWatch* open_keyspace_watch(ClientContext* client, const KvVersionedWa
   KvVersionedWatchRequest copy = request;
   copy.deadline_ns = client->deadline_of(request.deadline_ns);
   const auto watch = std::make_shared<KeyspaceWatch>(copy, watcher);
-  const auto start = [client, watch, alive = Ref<Object>::share(client->owner)] {
-    start_keyspace_watch(client, watch.get());
-  };
-  client->must_wait(false) ? client->hold(copy.deadline_ns, start)
-                           : client->router()->calls()->soon(start);
+  client->start_later(copy.deadline_ns,
+                      [client, watch] { start_keyspace_watch(client, watch.get()); });
   return make_watch_handle(watch);
 }
 

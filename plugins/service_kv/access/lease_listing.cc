@@ -172,10 +172,7 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
         code != KvCode::ok) {
       return Denial{code, usual_message(code)};
     }
-    if (!authorizer_.rules_suffice(false, KvCode::no_quorum) || !authorizer_.allow_leases() ||
-        !authorizer_.within_rate(1)) {
-      return authorizer_.denial();
-    }
+    authorizer_.update();
     if (const json::value* limit = fields_.if_contains("limit")) {
       limit_ = limit->is_int64() ? limit->get_int64() : 0;
     }
@@ -372,7 +369,7 @@ class LeaseListings final : public Component {
           std::make_shared<LeasePageJob>(shared_->routers.front().get(), access_, request, ended);
       (*job.*list)();
     };
-    return {KvPermission::connect, AdminKind::report, run};
+    return {KvPermission::connect, AdminKind::lease_listing, run};
   }
 
   // The router waits for the jobs, and stops before the components are destroyed.

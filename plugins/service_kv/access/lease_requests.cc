@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "access/admission.h"
 #include "lease/lease_job.h"
 
 namespace grey::kv {
@@ -16,15 +17,16 @@ OwnerCheck make_owner_check(ClientContext* client) {
   };
 }
 
-void serve_lease(ClientContext* client, const LeaseRequest& request, KvLeaseDone* done) {
-  Authorizer& authorizer = client->authorizer;
-  if (client->router()->serving() &&
-      !(authorizer.rules_suffice(false, KvCode::read_only) && authorizer.allow_leases() &&
-        (request.has_priority() ? authorizer.within_lease_rate() : authorizer.within_rate(1)))) {
-    return post(client->loop, [denial = client->denial(), done] {
+using AdmittedLease = AdmittedRequest<KvLeaseDone, KvLeaseResponse>;
+
+void serve_lease(ClientContext* client, const LeaseRequest& request, AdmittedLease* done) {
+  if (std::optional<Denial> denial =
+          done->admit(client, {.uses = {&kLeaseUse, 1}, .keeps_lease = request.has_priority()})) {
+    return post(client->loop, [denial = std::move(*denial), done] {
       refuse_lease_request(denial.code, denial.message.c_str(), done);
     });
   }
+  const Authorizer& authorizer = client->authorizer;
   const Principal& principal = authorizer.principal();
   const bool only_own = authorizer.mode() == KvAccessMode::enforced && !principal.admin;
   LeaseJob::start(client->service->shared, client->router(), request,
@@ -37,8 +39,9 @@ void submit_lease_request(ClientContext* client, const KvLeaseRequest& request,
                           const KvSession& session, KvLeaseDone* done) {
   LeaseRequest copy(request, session);
   copy.deadline_ns = client->deadline_of(request.deadline_ns);
-  if (!client->must_wait(false)) return serve_lease(client, copy, done);
-  client->hold(copy.deadline_ns, [client, copy, done] { serve_lease(client, copy, done); });
+  auto* admitted = new AdmittedLease(client, RequestKind::lease, done);
+  if (!client->must_wait(false)) return serve_lease(client, copy, admitted);
+  client->hold(copy.deadline_ns, [client, copy, admitted] { serve_lease(client, copy, admitted); });
 }
 
 OwnerCheck owner_check_for(ClientContext* client, const KvTxnRequest& request) {

@@ -9,6 +9,9 @@
 
 namespace grey::kv {
 
+// Any client that may write a key may have leases.
+inline constexpr KeyUse kLeaseUse{"", kWritesKey | kIsSampled, KeyExtent::any, {}, "lease"};
+
 // As KvLeases::submit().
 void submit_lease_request(ClientContext* client, const KvLeaseRequest& request,
                           const KvSession& session, KvLeaseDone* done);

@@ -52,11 +52,20 @@ bool Principal::may(KvPermission permission, std::string_view key) const {
   return false;
 }
 
-bool Principal::may_read_range(std::string_view start, std::string_view end) const {
-  return std::any_of(rights.read.begin(), rights.read.end(), [&](const std::string& prefix) {
+bool Principal::may_use_range(KvPermission permission, std::string_view start,
+                              std::string_view end) const {
+  const NameSet& prefixes = permission == KvPermission::read_key ? rights.read : rights.write;
+  return std::any_of(prefixes.begin(), prefixes.end(), [&](const std::string& prefix) {
     if (!start.starts_with(prefix)) return false;
     const std::string limit = behind_prefix(prefix);
     return limit.empty() || (!end.empty() && end <= limit);
+  });
+}
+
+bool Principal::may_use_any(KvPermission permission, std::string_view prefix) const {
+  const NameSet& prefixes = permission == KvPermission::read_key ? rights.read : rights.write;
+  return std::any_of(prefixes.begin(), prefixes.end(), [prefix](const std::string& permitted) {
+    return permitted.starts_with(prefix) || prefix.starts_with(permitted);
   });
 }
 
@@ -66,6 +75,13 @@ Policy::Policy(AccessRules rules, Operators operators)
     token_names_.emplace(token.hash, name);
     for (const auto& secret : token.replaced) token_names_.emplace(secret.first, name);
   }
+}
+
+bool Policy::has_identity(std::string_view identity, uint64_t now_ms) const {
+  constexpr std::string_view kTokenPrefix = "token:";
+  if (!identity.starts_with(kTokenPrefix)) return true;
+  const auto token = rules_.tokens.find(identity.substr(kTokenPrefix.size()));
+  return token != rules_.tokens.end() && !token->second.expired(now_ms);
 }
 
 Principal Policy::authenticate(const Presented& presented, uint64_t now_ms) const {

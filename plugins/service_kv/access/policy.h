@@ -35,8 +35,11 @@ struct Principal {
   bool authenticated() const { return !rejection && identity != kAnonymous; }
   // `key` matters only for read_key and write_key.
   bool may(KvPermission permission, std::string_view key = {}) const;
+  // These two take read_key or write_key.
   // Whether one prefix covers the range. An empty `end` is unbounded.
-  bool may_read_range(std::string_view start, std::string_view end) const;
+  bool may_use_range(KvPermission permission, std::string_view start, std::string_view end) const;
+  // Whether it has the permission for some key with this prefix.
+  bool may_use_any(KvPermission permission, std::string_view prefix) const;
 };
 
 // What confers the admin role without a rule.
@@ -54,6 +57,8 @@ class Policy {
   const AccessRules& rules() const { return rules_; }
   const Operators& operators() const { return operators_; }
   Principal authenticate(const Presented& presented, uint64_t now_ms) const;
+  // False for a token that was revoked or has expired.
+  bool has_identity(std::string_view identity, uint64_t now_ms) const;
 
  private:
   void identify_token(const Presented& presented, uint64_t now_ms, Principal* out) const;

@@ -126,7 +126,8 @@ TEST(PrincipalTest, AnAllowedRangeHoldsOnlyReadableKeys) {
     const std::string start = text();
     const std::string end = text();
     const std::string key = text();
-    if (!principal.may_read_range(start, end) || key < start || (!end.empty() && key >= end))
+    if (!principal.may_use_range(KvPermission::read_key, start, end) || key < start ||
+        (!end.empty() && key >= end))
       continue;
     ++checked;
     ASSERT_TRUE(principal.may(KvPermission::read_key, key));

@@ -83,7 +83,7 @@ Status PartitionFiller::add(uint32_t partition, const backup::Item& item, uint64
 // determine the lease. kNoLease for other keys.
 LeaseId PartitionFiller::restore_lease(uint32_t partition, const backup::Item& item) {
   const std::string_view key = text_of(item.key);
-  const std::string_view root = root_of(key);
+  const std::string_view root = keyspace_root_of(key);
   if (root.empty() || item.ttl_ms > kMaxVersionedLeaseTtlMs) return kNoLease;
   const int64_t alias =
       has_mark(key, root, kAliasMark) ? alias_of(key) : lease_alias_in(item.value);

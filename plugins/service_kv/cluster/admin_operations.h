@@ -10,6 +10,7 @@
 #include "cluster/documents.h"
 #include "cluster/relay.h"
 #include "grey/kv_access.h"
+#include "layout/backup_owners.h"
 
 namespace grey::kv {
 
@@ -18,6 +19,7 @@ enum class AdminKind : uint8_t {
   change,    // is audited, and needs access rules that the control group has confirmed
   recovery,  // is audited, and works without a quorum
   data,  // like `change`, but its body has clients' values, so only a denial is audited, without it
+  lease_listing,  // a client's read, which is admitted like its other requests for leases
 };
 
 struct AdminOperation {
@@ -27,6 +29,8 @@ struct AdminOperation {
   AdminKind kind;
   // Runs on loop 0, and responds once.
   std::function<void(const VerbRequest&, const Respond&)> run;
+  // Set if the request concerns a backup repository, which may belong to another identity.
+  RepositoryUse (*repository)(const VerbRequest&) = nullptr;
 };
 
 using AdminTable = std::map<std::string, AdminOperation, std::less<>>;

@@ -24,7 +24,22 @@ Ref<Instrument> backup_gauge(Host* host, const char* name, const char* help) {
       host->meter()->instrument(MetricKind::gauge, name, help, "", nullptr, 0));
 }
 
+// A one-off backup claims nothing, so an operator's trial does not lock an agent out.
+RepositoryUse reported_repository(const VerbRequest& request) {
+  const boost::json::object fields = fields_of(request.body);
+  RepositoryUse use;
+  BackupReport report;
+  if (!parse_repository_name(fields, &use.name).empty()) return {};
+  use.claims = parse_backup_report(fields, INT64_MAX, &report).empty() && report.is_scheduled();
+  return use;
+}
+
 }  // namespace
+
+std::string BackupRegistry::OwnerQuery::owner_in(const ControlState& state) const {
+  const std::string owner = backup_owner_of(state, name);
+  return !owner.empty() && exists(owner) ? owner : "";
+}
 
 bool BackupRegistry::Change::edit(uint64_t now_ms, ControlState* state) {
   const bool has_level = state->cluster.level >= kBackupReportLevel;
@@ -38,6 +53,10 @@ bool BackupRegistry::Change::edit(uint64_t now_ms, ControlState* state) {
                               "backup reports require feature level 4; upgrade all nodes, then run "
                               "greyctl cluster finalize",
                               false);
+  } else if (query) {
+    response.json = query->owner_in(*state);
+    changed = response.json.empty() && !query->claimant.empty();
+    if (changed) set_backup_owner(query->name, query->claimant, now_ms, state);
   } else if (report) {
     const BackupReportOutcome outcome = store_backup_report(name, *report, now_ms, state);
     changed = outcome == BackupReportOutcome::stored;
@@ -50,7 +69,8 @@ bool BackupRegistry::Change::edit(uint64_t now_ms, ControlState* state) {
                          false);
     }
   } else {
-    changed = erase_backup_report(name, state);
+    changed = erase_backup_owner(name, state);
+    changed = erase_backup_report(name, state) || changed;
     if (!changed && !proposed) {  // an earlier attempt may have erased it
       response = error_document(404, "not_found", "no backup repository is named " + name, false);
     }
@@ -94,7 +114,8 @@ void BackupRegistry::add_actions(AdminTable* actions) {
   actions->insert({
       {"backups/list", {KvPermission::cluster_read, AdminKind::report, listing}},
       // Not a `change`: a report every minute would crowd out the audit log.
-      {"backups/report", {KvPermission::read_all, AdminKind::report, change(false)}},
+      {"backups/report",
+       {KvPermission::read_all, AdminKind::report, change(false), reported_repository}},
       {"backups/forget", {KvPermission::cluster_write, AdminKind::change, change(true)}},
   });
 }
@@ -135,9 +156,24 @@ void BackupRegistry::enqueue(const VerbRequest& request, const AdminOperation::R
     problem = parse_backup_report(fields, host_->clock()->wall_ms(), &change.report.emplace());
   }
   if (!problem.empty()) return respond(error_document(400, "bad_request", problem, false));
-  if (!is_serving()) return respond(registry_unavailable());
+  add(std::move(change));
+}
+
+void BackupRegistry::find_owner(const OwnerQuery& query, uint64_t deadline_ns,
+                                const std::function<void(std::optional<std::string>)>& done) {
+  Change change;
+  change.respond = [done](Document response) {
+    done(response.http_status == 200 ? std::optional(std::move(response.json)) : std::nullopt);
+  };
+  change.deadline_ns = deadline_ns;
+  change.query = query;
+  add(std::move(change));
+}
+
+void BackupRegistry::add(Change change) {
+  if (!is_serving()) return change.respond(registry_unavailable());
   if (waiting_.size() + batch_.size() >= kMaxWaitingReports) {
-    return respond(error_document(429, "busy", "too many backup reports are waiting", true));
+    return change.respond(error_document(429, "busy", "too many backup reports are waiting", true));
   }
   waiting_.push_back(std::move(change));
   if (batch_.empty()) write_timer_->arm(std::max(next_write_ns_, loop_->now_ns()));

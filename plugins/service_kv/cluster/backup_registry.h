@@ -1,9 +1,11 @@
-// Serves the actions that report, list and forget backup repositories, and exports their gauges.
+// Serves the actions that report, list and forget backup repositories, records their owners, and
+// exports their gauges.
 // The node that receives a change writes it to the control state.
 #ifndef GREY_SERVICE_KV_CLUSTER_BACKUP_REGISTRY_H_
 #define GREY_SERVICE_KV_CLUSTER_BACKUP_REGISTRY_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,7 +21,20 @@ namespace grey::kv {
 // placement plan that is in progress.
 class BackupRegistry final : public Component {
  public:
+  struct OwnerQuery {
+    // Empty if there is none that still exists.
+    std::string owner_in(const ControlState& state) const;
+
+    std::string name;
+    std::string claimant;  // unless empty, it becomes the owner if there is none
+    std::function<bool(const std::string& identity)> exists;
+  };
+
   BackupRegistry(Host* host, Control* control);
+
+  // Calls `done` once with the current owner, or with nothing if that cannot be confirmed.
+  void find_owner(const OwnerQuery& query, uint64_t deadline_ns,
+                  const std::function<void(std::optional<std::string>)>& done);
 
   void add_actions(AdminTable* actions);
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
@@ -36,6 +51,7 @@ class BackupRegistry final : public Component {
     uint64_t deadline_ns = 0;
     std::string name;
     std::optional<BackupReport> report;  // none: the repository is forgotten
+    std::optional<OwnerQuery> query;     // instead of both; its response is the owner
     bool proposed = false;               // in any attempt
     // Of the latest attempt.
     Document response;
@@ -45,6 +61,7 @@ class BackupRegistry final : public Component {
   bool is_serving() const { return serving_ && !closed_; }
   Document list() const;
   void enqueue(const VerbRequest& request, const AdminOperation::Respond& respond, bool forgets);
+  void add(Change change);
   void write();
   void written(KvCode code);
   void finish_batch(KvCode code);

@@ -65,6 +65,7 @@ void add_cluster_actions(ClusterVerbs* verbs, Transfers* transfers, ReplicaCheck
       {"finalize", {KvPermission::cluster_write, AdminKind::change, on_leader}},
       {"rotate-gossip-key", {KvPermission::cluster_write, AdminKind::change, on_leader}},
       {"split", {KvPermission::cluster_write, AdminKind::change, on_leader}},
+      {"reserved-keys/rename", {KvPermission::admin, AdminKind::change, on_leader}},
       {"transfer", {KvPermission::cluster_write, AdminKind::change, transfer}},
       {"verify", {KvPermission::cluster_write, AdminKind::change, verify}},
   });

@@ -96,6 +96,7 @@ void ClusterVerbs::carry_out(const VerbRequest& request, Done done) {
   if (request.name == "members/remove") return remove(request, std::move(done));
   if (request.name == "settings") return set(request, std::move(done));
   if (request.name == "finalize") return finalize(request, std::move(done));
+  if (request.name == "reserved-keys/rename") return rename_keys(request, std::move(done));
   if (request.name == "rotate-gossip-key") return rotate_key(request, std::move(done));
   if (request.name == "split") return split(request, std::move(done));
   if (request.name == "jobs/cancel") return cancel(request, std::move(done));

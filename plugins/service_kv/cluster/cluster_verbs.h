@@ -70,6 +70,11 @@ class ClusterVerbs final : public Component, private Task {
   void cancel(const VerbRequest& request, Done done);
   void set(const VerbRequest& request, Done done);
   void finalize(const VerbRequest& request, Done done);
+  void raise_level(uint32_t level, uint64_t deadline_ns, Done done);
+  void rename_keys(const VerbRequest& request, Done done);
+  // Calls `proceed` with the level that all members support if none is older or down, or else
+  // `failed`.
+  void with_all_upgraded(Done failed, std::function<void(uint32_t level)> proceed);
   void rotate_key(const VerbRequest& request, Done done);
   void split(const VerbRequest& request, Done done);
   void split_as_seen(const VerbRequest& request, Done done);

@@ -3,10 +3,12 @@
 
 #include "cluster/cluster_verbs.h"
 #include "cluster/document_values.h"
+#include "cluster/reserved_key_actions.h"
 #include "cluster/verb_fields.h"
 #include "control/gossip_keys.h"
 #include "control/levels.h"
 #include "control/membership.h"
+#include "layout/keyspace_levels.h"
 #include "split/split_job.h"
 
 namespace grey::kv {
@@ -223,23 +225,50 @@ void ClusterVerbs::cancel(const VerbRequest& request, Done done) {
   change(edit, request.deadline_ns, changed, done);
 }
 
-void ClusterVerbs::finalize(const VerbRequest& request, Done done) {
-  scheduler_->look_anew([this, deadline_ns = request.deadline_ns, done] {
+void ClusterVerbs::with_all_upgraded(Done failed, std::function<void(uint32_t)> proceed) {
+  scheduler_->look_anew([this, failed = std::move(failed), proceed = std::move(proceed)] {
     const ScheduleView* latest = scheduler_->latest();
-    if (!timer_ || !latest) return done(nobody_leads("the control group leader may have changed"));
+    if (!timer_ || !latest) {
+      return failed(nobody_leads("the control group leader may have changed"));
+    }
     const std::string why = why_not_finalize(*state(), latest->seen);
-    if (!why.empty()) return done(unsafe(why));
-    const uint32_t level = common_level(*state(), latest->seen);
-    const std::string subject = "level " + std::to_string(level);
-    const auto raise = [=, now_ms = shared_->host->clock()->wall_ms()](ControlState* state,
-                                                                       std::string*) {
-      if (state->cluster.level >= level) return uint64_t{0};
-      if (const Job* job = running_job(state, JobKind::finalize, subject)) return job->id;
-      state->cluster.next_level = level;
-      return begin_job(state, JobKind::finalize, subject, now_ms).id;
-    };
-    begin(subject, raise, deadline_ns, done);
+    why.empty() ? proceed(common_level(*state(), latest->seen)) : failed(unsafe(why));
   });
+}
+
+void ClusterVerbs::finalize(const VerbRequest& request, Done done) {
+  with_all_upgraded(done, [this, deadline_ns = request.deadline_ns, done](uint32_t level) {
+    if (level < kKeyspaceLevel || topology_->hides_keyspace_keys()) {
+      return raise_level(level, deadline_ns, done);
+    }
+    check_reserved_prefix(shared_->routers[0].get(), deadline_ns,
+                          [this, level, deadline_ns, done](std::optional<Document> refusal) {
+                            if (!timer_) return done(nobody_leads("this node is shutting down"));
+                            refusal ? done(std::move(*refusal))
+                                    : raise_level(level, deadline_ns, done);
+                          });
+  });
+}
+
+void ClusterVerbs::raise_level(uint32_t level, uint64_t deadline_ns, Done done) {
+  const std::string subject = "level " + std::to_string(level);
+  const auto raise = [=, now_ms = shared_->host->clock()->wall_ms()](ControlState* state,
+                                                                     std::string*) {
+    if (state->cluster.level >= level) return uint64_t{0};
+    if (const Job* job = running_job(state, JobKind::finalize, subject)) return job->id;
+    state->cluster.next_level = level;
+    return begin_job(state, JobKind::finalize, subject, now_ms).id;
+  };
+  begin(subject, raise, deadline_ns, std::move(done));
+}
+
+// Version 0.3.0 leaves these keys out of the watch history, so its replicas would differ.
+void ClusterVerbs::rename_keys(const VerbRequest& request, Done done) {
+  const auto rename = [this, request, done](uint32_t /*level*/) {
+    rename_reserved_keys(shared_->routers[0].get(), request, done);
+  };
+  const uint32_t level = state()->cluster.level;
+  level >= kKeyspaceLimitsLevel ? rename(level) : with_all_upgraded(done, rename);
 }
 
 void ClusterVerbs::rotate_key(const VerbRequest& request, Done done) {

@@ -5,7 +5,9 @@
 
 #include "control/levels.h"
 #include "control/membership.h"
+#include "layout/keyspace_levels.h"
 #include "layout/placement.h"
+#include "reserved/stray_scan.h"
 #include "split/auto_split.h"
 
 namespace grey::kv {
@@ -136,8 +138,18 @@ void Scheduler::found(const ClusterView& view) {
   const bool all = view.reports.size() == topology_->members.size();
   if (!all && !std::exchange(asked_again_, true)) return rest(true);
   const uint32_t common = level_of_reports(view);
+  if (genesis_->is_new() || common < kKeyspaceLevel) return found_at(common);
+  // A cluster of a release without a control state is also founded here, after its upgrade. If it
+  // has keys that keyspaces would hide, the operator must finalize it.
+  find_stray_keys(shared_->routers[0].get(), {loop_->now_ns() + kChangeNs, true, true},
+                  [this, common](const StrayKeys& found) {
+                    if (stopped_) return rest(false);
+                    found_at(found.revisions.empty() ? common : kKeyspaceLevel - 1);
+                  });
+}
+
+void Scheduler::found_at(uint32_t common) {
   log_line(shared_->host, LogLevel::info, "initializing the cluster's control state");
-  // A cluster of a release without a control state is also founded here, after its upgrade.
   const bool splits = genesis_->is_new() && common >= kSplitLevel;
   const auto as_founded = [common, splits](ControlState* state) {
     if (common > state->cluster.level) state->cluster.next_level = common;

@@ -53,6 +53,7 @@ class Scheduler final : public Component, private Task {
   void look();
   void judge(const ControlLeader& leader);
   void found(const ClusterView& view);
+  void found_at(uint32_t common);
   void plan(const ClusterView& view);
   void planned(const std::shared_ptr<Look>& look);
   void change(ControlState wanted, uint64_t from_revision);

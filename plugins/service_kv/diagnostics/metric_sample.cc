@@ -30,6 +30,21 @@ bool is_data_operation(std::string_view name) {
   return name != "admin" && name != "other" && name != "watch" && name != "backup";
 }
 
+// The HTTP and Redis APIs also count what they answer themselves, so their own series are used.
+// Neither reaches a keyspace.
+bool is_keyspace_request(std::string_view labels) {
+  return first_label(labels).starts_with("keyspace ") && first_label(labels) != "keyspace watch";
+}
+
+// The codes that the HTTP API turns into 429 or 5xx.
+bool has_error_code(std::string_view labels) {
+  constexpr std::array<std::string_view, 10> kErrorCodes = {
+      "busy",     "rate_limited",    "not_implemented", "read_only",      "no_quorum",
+      "starting", "unknown_outcome", "no_space",        "quota_exceeded", "internal"};
+  const std::string_view code = first_label(labels.substr(labels.find(',') + 1));
+  return std::ranges::find(kErrorCodes, code) != kErrorCodes.end();
+}
+
 uint64_t metric_count(double value) {
   return value > 0 && value < 1e19 ? static_cast<uint64_t>(value) : 0;
 }
@@ -58,6 +73,8 @@ class SampleVisitor final : public MetricVisitor {
       if (is_data_operation(first_label(labels))) out_->errors += count;
     } else if (family_ == "grey_resp_commands_total") {
       if (first_label(labels) == "error") out_->errors += count;
+    } else if (family_ == "grey_kv_requests_total") {
+      if (is_keyspace_request(labels) && has_error_code(labels)) out_->errors += count;
     } else if (family_ == "grey_connections_refused_total") {
       out_->health.connections_refused = count;
     } else if (family_ == "grey_tls_expiry_timestamp_seconds") {
@@ -72,6 +89,7 @@ class SampleVisitor final : public MetricVisitor {
                  uint32_t bound_count, double sum) noexcept override {
     const bool requests =
         family_ == "grey_resp_command_duration_seconds" ||
+        (family_ == "grey_kv_request_duration_seconds" && is_keyspace_request(labels)) ||
         (family_ == "grey_http_request_duration_seconds" && is_data_operation(first_label(labels)));
     if (!requests && family_ != "grey_raft_log_sync_seconds") return;
     LatencyTotals& totals = requests ? out_->requests : out_->syncs;

@@ -13,7 +13,7 @@ struct LatencyTotals {
 };
 
 struct MetricSample {
-  LatencyTotals requests;  // for data, through HTTP and Redis
+  LatencyTotals requests;  // for data, through HTTP, Redis and keyspaces
   uint64_t errors = 0;     // among those
   LatencyTotals syncs;     // of all log lanes
   HealthFacts health;      // its flags, certificates and refused connections

@@ -142,6 +142,11 @@ class ExampleHub final : public testkit::Service<MetricsHub> {
     histogram("grey_http_request_duration_seconds", R"(op="get")");
     histogram("grey_http_request_duration_seconds", R"(op="admin")");
     histogram("grey_resp_command_duration_seconds", "");
+    histogram("grey_kv_request_duration_seconds", R"(operation="keyspace read")");
+    histogram("grey_kv_request_duration_seconds", R"(operation="get")");
+    value("grey_kv_requests_total", R"(operation="keyspace write",code="no_quorum")", 4);
+    value("grey_kv_requests_total", R"(operation="keyspace write",code="condition_failed")", 40);
+    value("grey_kv_requests_total", R"(operation="put",code="no_quorum")", 400);
     histogram("grey_raft_log_sync_seconds", R"(lane="0")");
     value("grey_http_errors_total", R"(op="put")", 1);
     value("grey_http_errors_total", R"(op="admin")", 10);
@@ -159,10 +164,10 @@ class ExampleHub final : public testkit::Service<MetricsHub> {
 TEST(MetricSampleTest, SumsDataRequestsOnly) {
   ExampleHub hub;
   const MetricSample sample = sample_metrics(&hub);
-  LatencyCounts expected{0, 2, 0, 0, 0, 4};
-  expected.back() = 8;
+  LatencyCounts expected{0, 3, 0, 0, 0, 6};
+  expected.back() = 12;
   EXPECT_EQ(sample.requests.counts, expected);
-  EXPECT_EQ(sample.errors, 3U);
+  EXPECT_EQ(sample.errors, 7U);
   EXPECT_EQ(sample.syncs.sum_seconds, 0.5);
   EXPECT_TRUE(sample.health.disk_hung);
   EXPECT_FALSE(sample.health.disk_failed);

@@ -3,6 +3,7 @@
 #ifndef GREY_SERVICE_KV_TOPOLOGY_H_
 #define GREY_SERVICE_KV_TOPOLOGY_H_
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "grey/consensus.h"
 #include "layout/control_state.h"
 #include "layout/genesis_record.h"
+#include "layout/keyspace_levels.h"
 
 namespace grey::kv {
 
@@ -30,6 +32,12 @@ struct Topology {
   // False on an added node until it has received the control state: placement() is empty for
   // every shard until then.
   bool knows_placement() const { return control->revision != 0 || record.admission.number == 0; }
+  // Whether the keys under kKeyspacesBegin may be a keyspace's records. Another node can know of
+  // the feature level first, and a restored cluster has them from its start.
+  bool hides_keyspace_keys() const {
+    return std::max(control->cluster.level, control->cluster.next_level) >= kKeyspaceLevel ||
+           (control->revision == 0 && record.settings.restored.begin_index != 0);
+  }
   // Where the group should be, the preferred leader first. Who votes there may differ for a while.
   const std::vector<ReplicaPlacement>& placement(uint32_t group) const {
     return control->groups[group].replicas;

@@ -3,6 +3,7 @@
 #ifndef GREY_SERVICE_KV_QUOTA_LIMITS_H_
 #define GREY_SERVICE_KV_QUOTA_LIMITS_H_
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <map>
@@ -24,16 +25,32 @@ inline std::string quota_record_key(const std::string& prefix) {
   return std::string(kQuotaRecordPrefix) + prefix;
 }
 
-inline QuotaLimits quota_limits_of(const ControlState& state) {
-  QuotaLimits limits;
+// Calls `visit(prefix, bytes)`.
+template <typename Visit>
+void visit_quota_limits(const ControlState& state, Visit visit) {
   for (auto record = state.others.lower_bound(quota_record_key(""));
        record != state.others.end() && record->first.starts_with(kQuotaRecordPrefix); ++record) {
     const std::string& digits = record->second;
     uint64_t bytes = 0;
     std::from_chars(digits.data(), digits.data() + digits.size(), bytes);
-    if (bytes != 0) limits[record->first.substr(kQuotaRecordPrefix.size())] = bytes;
+    if (bytes != 0) visit(std::string_view(record->first).substr(kQuotaRecordPrefix.size()), bytes);
   }
+}
+
+inline QuotaLimits quota_limits_of(const ControlState& state) {
+  QuotaLimits limits;
+  visit_quota_limits(
+      state, [&limits](std::string_view prefix, uint64_t bytes) { limits.emplace(prefix, bytes); });
   return limits;
+}
+
+// Of the quotas that cover all keys with this prefix; UINT64_MAX if none does.
+inline uint64_t smallest_quota_of(const ControlState& state, std::string_view prefix) {
+  uint64_t smallest = UINT64_MAX;
+  visit_quota_limits(state, [&](std::string_view limited, uint64_t bytes) {
+    if (prefix.starts_with(limited)) smallest = std::min(smallest, bytes);
+  });
+  return smallest;
 }
 
 }  // namespace grey::kv

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "request/rewrite_probe.h"
+#include "shard/versioned/keyspace_command.h"
 
 namespace grey::kv {
 namespace {
@@ -10,10 +11,20 @@ namespace {
 constexpr uint64_t kLargeWriteBytes = 1 << 20;
 constexpr uint64_t kLargeRewriteBytes = 64 << 10;
 constexpr uint64_t kRewritesIdleNs = 10'000'000'000;
+constexpr uint32_t kMaxDeclaredWrites = 512;
+
+// A write that replaces values with ones of the same size has paid for that with its payload.
+uint64_t declared_rewrite_bytes(const Operation& write) {
+  const uint64_t allowance = std::min<uint64_t>(
+      keyspace_command_head(write.payload.view()).allowance_bytes, kMaxEntryBytes);
+  return allowance - std::min(allowance, kAllowancePerPayloadByte * write.payload.size());
+}
 
 }  // namespace
 
 bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
+  if (operation->kind == OperationKind::keyspace_write)
+    return try_enter_declared(operation, now_ns);
   std::shared_ptr<RewriteSize>& size = operation->write().rewrite;
   if (!size && !rewrites_values(*operation)) {
     return engine_admits(operation->payload.size(), now_ns);
@@ -29,15 +40,32 @@ bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
     measure(*operation);
     return false;
   }
-  const auto admits = [&] {
-    return engine_admits(operation->payload.size() + size->bytes, now_ns);
-  };
-  if (is_large ? !budget_->try_acquire(this, size->bytes, now_ns, admits) : !admits()) {
-    has_waiting_large_ = true;
-    return false;
-  }
+  if (!acquire(*operation, size->bytes, now_ns)) return false;
   peak_ = std::max(peak_, ++in_flight_);
   return true;
+}
+
+bool LargeWriteGate::try_enter_declared(Operation* operation, uint64_t now_ns) {
+  has_waiting_declared_ = has_waiting_declared_ || declared_in_flight_ >= kMaxDeclaredWrites;
+  if (has_waiting_declared_) return false;
+  const uint64_t bytes = declared_rewrite_bytes(*operation);
+  const bool may_enter = bytes < kLargeRewriteBytes
+                             ? engine_admits(operation->payload.size(), now_ns)
+                             : !has_waiting_large_ && acquire(*operation, bytes, now_ns);
+  if (may_enter) ++declared_in_flight_;
+  return may_enter;
+}
+
+bool LargeWriteGate::acquire(const Operation& operation, uint64_t rewritten_bytes,
+                             uint64_t now_ns) {
+  const auto admits = [&] {
+    return engine_admits(operation.payload.size() + rewritten_bytes, now_ns);
+  };
+  const bool is_acquired = rewritten_bytes >= kLargeRewriteBytes
+                               ? budget_->try_acquire(this, rewritten_bytes, now_ns, admits)
+                               : admits();
+  has_waiting_large_ = has_waiting_large_ || !is_acquired;
+  return is_acquired;
 }
 
 bool LargeWriteGate::engine_admits(uint64_t bytes, uint64_t now_ns) {
@@ -68,6 +96,12 @@ void LargeWriteGate::measure(const Operation& operation) {
 }
 
 void LargeWriteGate::resolved(const Operation& operation, uint64_t now_ns) {
+  if (operation.kind == OperationKind::keyspace_write) {
+    const uint64_t bytes = declared_rewrite_bytes(operation);
+    if (bytes >= kLargeRewriteBytes) budget_->release(bytes);
+    --declared_in_flight_;
+    return;
+  }
   const RewriteSize* size = operation.write().rewrite.get();
   if (!size) return;
   if (size->bytes >= kLargeRewriteBytes) budget_->release(size->bytes);

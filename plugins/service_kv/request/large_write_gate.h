@@ -6,6 +6,9 @@
 // rewrites share the node's budget. A measurement misses the entries that are not yet applied, so
 // the number of rewrites in flight starts at one, doubles with each round, and returns to one
 // after a large write.
+//
+// A write to a versioned keyspace is not measured, but declares an allowance that the replicas
+// enforce. Finding out that it is too small also costs a read, so the writes in flight are limited.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 
@@ -34,11 +37,14 @@ class LargeWriteGate {
   void resolved(const Operation& operation, uint64_t now_ns);
   // The waiting writes are about to try again, in order. Until then, new rewrites do not pass
   // them, except that small ones pass those that wait for the budget or the engine.
-  void begin_retries() { has_waiting_ = has_waiting_large_ = false; }
+  void begin_retries() { has_waiting_ = has_waiting_large_ = has_waiting_declared_ = false; }
   // The replica has applied a batch that wrote this many bytes again.
   void applied(uint64_t rewritten_bytes);
 
  private:
+  bool try_enter_declared(Operation* operation, uint64_t now_ns);
+  // `rewritten_bytes` beside the payload. False also makes later large rewrites wait.
+  bool acquire(const Operation& operation, uint64_t rewritten_bytes, uint64_t now_ns);
   bool engine_admits(uint64_t bytes, uint64_t now_ns);
   uint32_t window(uint64_t now_ns);
   void measure(const Operation& operation);
@@ -58,6 +64,8 @@ class LargeWriteGate {
   uint64_t resolved_ns_ = 0;
   bool has_waiting_ = false;        // for the window
   bool has_waiting_large_ = false;  // for the budget or the engine
+  uint32_t declared_in_flight_ = 0;
+  bool has_waiting_declared_ = false;
 };
 
 }  // namespace grey::kv

@@ -161,7 +161,7 @@ void LocalReader::read_behind(Operation* operation, ScanArguments arguments, Byt
     return routing_->complete(operation, KvCode::no_quorum);
   }
   std::string next = arguments.reverse ? string_of(last) : string_of(last) + '\0';
-  if (is_keyspace_key(text_of(last).substr(1))) {
+  if (host_->topology().hides_keyspace_keys() && is_keyspace_key(text_of(last).substr(1))) {
     next.replace(1, next.npos, arguments.reverse ? kKeyspacesBegin : kKeyspacesEnd);
     next = std::clamp(next, string_of(arguments.start), string_of(arguments.end));
   }
@@ -389,9 +389,11 @@ void LocalReader::page_read(Operation* operation, Status status, const ScanItem*
     const auto left = [&](ByteView key, ShardTime expires) {
       return time_left_ms(*operation, key, expires);
     };
-    status = arguments.count_only ? encode_scan_count(items, count, more, left, &operation->value)
-                                  : encode_scan_page(items, count, more, arguments, left, &hidden,
-                                                     &operation->value);
+    const KeyVisibility visible{left, host_->topology().hides_keyspace_keys()};
+    status =
+        arguments.count_only
+            ? encode_scan_count(items, count, more, visible, &operation->value)
+            : encode_scan_page(items, count, more, arguments, visible, &hidden, &operation->value);
     host_->fetches()->spend(operation->value.size());
   }
   if (status.ok() && hidden && more) return read_behind(operation, arguments, items[count - 1].key);

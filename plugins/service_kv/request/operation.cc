@@ -32,6 +32,28 @@ uint64_t moment_of(uint64_t age_ms, uint64_t now_ns) {
   return age_ms >= now_ns / kNsPerMs ? 0 : now_ns - age_ms * kNsPerMs;
 }
 
+const char* code_label(KvCode code) {
+  constexpr std::array kLabels = {"ok",
+                                  "bad_request",
+                                  "not_found",
+                                  "condition_failed",
+                                  "too_large",
+                                  "busy",
+                                  "not_implemented",
+                                  "read_only",
+                                  "no_quorum",
+                                  "starting",
+                                  "unknown_outcome",
+                                  "no_space",
+                                  "session_expired",
+                                  "internal",
+                                  "unauthenticated",
+                                  "forbidden"};
+  if (code == kQuotaExceeded) return "quota_exceeded";
+  const auto index = static_cast<size_t>(code);
+  return kLabels.at(index < kLabels.size() ? index : static_cast<size_t>(KvCode::internal));
+}
+
 const char* usual_message(KvCode code) {
   switch (code) {
     case KvCode::ok:

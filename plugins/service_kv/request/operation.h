@@ -157,6 +157,8 @@ inline constexpr char kLockedMessage[] =
 
 // What a client reads with a code when nothing better is known.
 const char* usual_message(KvCode code);
+// In metrics and the log. `internal` for a code without a label.
+const char* code_label(KvCode code);
 
 }  // namespace grey::kv
 

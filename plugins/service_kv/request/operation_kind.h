@@ -52,7 +52,7 @@ enum class OperationClass : uint8_t {
 struct OperationTraits {
   OperationKind kind;
   OperationClass category;
-  // In metrics and the slow-request log. Null for watch polls, which wait on purpose, and for the
+  // In the slow-request log. Null for watch polls, which wait on purpose, and for the
   // service's own protocols.
   const char* name;
   // Whether a forwarded operation is well-formed and belongs to its group. Sets Operation::key.

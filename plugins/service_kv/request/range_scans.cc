@@ -22,12 +22,8 @@ bool accepts_ranges(const Router& router) {
 
 void admit_range(Router* router, const KvRangeRequest& request, KvDemand* demand,
                  std::function<void(const KvRangeRequest&)> run,
-                 std::function<void(KvCode)> respond_empty) {
+                 std::function<void(KvCode)> respond) {
   ListingQueue* queue = router->listings();
-  auto respond = [router, demand, respond_empty = std::move(respond_empty)](KvCode code) {
-    if (!is_unwanted(demand)) router->count(OperationKind::scan, code);
-    respond_empty(code);
-  };
   KvCode refusal = accepts_ranges(*router) ? KvCode::ok : KvCode::starting;
   if (request.limit == 0) refusal = KvCode::bad_request;
   if (queue->is_overloaded()) refusal = KvCode::busy;
@@ -116,8 +112,6 @@ std::optional<KvRangeRequest> RangeScans::request_after_split() const {
 
 RangeScans::Outcome RangeScans::conclude() {
   const uint64_t now_ns = router_->exact_now_ns();
-  // A client that leaves is not a failure of the cluster.
-  if (!is_unwanted(demand_)) router_->count(OperationKind::scan, code_);
   router_->slow_log()->request_ended("range", code_, steps_, now_ns);
   const char* message = *message_ != '\0' ? message_ : usual_message(code_);
   if (code_ == KvCode::no_quorum && request_.consistency == KvConsistency::stale) {

@@ -16,11 +16,11 @@
 
 namespace grey::kv {
 
-// Calls either `run`, with a request that has a deadline, or later `respond_empty`: with a refusal,
+// Calls either `run`, with a request that has a deadline, or later `respond`: with a refusal,
 // or with `ok` for an empty range. `demand` may be null.
 void admit_range(Router* router, const KvRangeRequest& request, KvDemand* demand,
                  std::function<void(const KvRangeRequest&)> run,
-                 std::function<void(KvCode)> respond_empty);
+                 std::function<void(KvCode)> respond);
 
 // The engine key of a client's key.
 std::string scan_bound(ByteView key);

@@ -39,6 +39,12 @@ bool ResultMemory::reserve_spare(uint64_t bytes) {
   return loop_->budget->traffic_bytes() + bytes <= max_bytes() && keep(bytes);
 }
 
+bool ResultMemory::keep_or_buffer(uint64_t bytes) {
+  constexpr uint64_t kBufferedResultBytes = 64 << 10;
+  if (keep_written(bytes)) return true;
+  return bytes <= kBufferedResultBytes && hold_.account()->may_buffer() != 0;
+}
+
 void ResultMemory::trim(uint64_t bytes) {
   if (bytes < hold_.bytes()) hold_.resize(bytes);
 }

@@ -54,6 +54,8 @@ class ResultMemory {
   bool keep(uint64_t bytes) { return bytes <= hold_.bytes() || hold_.try_resize(bytes); }
   // Likewise for the results of a write, which cannot be read again.
   bool keep_written(uint64_t bytes) { return hold_.try_resize_first(bytes); }
+  // The same, but a small result may also exceed the budget, within a bound.
+  bool keep_or_buffer(uint64_t bytes);
   // Releases what is reserved beyond the results that are held.
   void trim(uint64_t bytes);
   // Calls `done` later. It may destroy this, and may find that `deadline_ns` has been extended.

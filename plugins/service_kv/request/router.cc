@@ -91,8 +91,18 @@ bool Router::has_reserve() const {
   return live() < 2 * shared_->max_operations;
 }
 
-bool Router::is_reserved(ByteView key) const {
-  return is_keyspace_key(text_of(key)) && topology_->control->cluster.level >= kKeyspaceLevel;
+// A key that is written while the level rises would be hidden a moment later.
+Refusal Router::refusal_of_key(ByteView key) const {
+  if (!is_keyspace_key(text_of(key))) return {};
+  if (topology_->control->cluster.level >= kKeyspaceLevel) {
+    return {KvCode::bad_request,
+            "keys that begin with __keyspace__/{ belong to versioned keyspaces; use the etcd API "
+            "for them"};
+  }
+  if (topology_->control->revision != 0 && !topology_->hides_keyspace_keys()) return {};
+  return {KvCode::starting,
+          "the cluster is changing its feature level, which reserves the keys that begin with "
+          "__keyspace__/{; nothing was written"};
 }
 
 void Router::begun(uint64_t bytes) {
@@ -133,9 +143,9 @@ KvCode Router::fill(const KvRequest& request, bool over_quota, Operation* operat
     return KvCode::starting;
   }
   if (const KvCode code = refusal(); code != KvCode::ok) return code;
-  if (is_reserved(key)) {
-    operation->message = kReservedKeyMessage;
-    return KvCode::bad_request;
+  if (const Refusal refused = refusal_of_key(key); refused.code != KvCode::ok) {
+    operation->message = refused.message;
+    return refused.code;
   }
   if (request.ttl_ms != 0) {
     const Refusal refused = refusal_of_time();
@@ -293,7 +303,6 @@ void Router::deliver(Operation* operation) {
     admitted.swap(admitted_);
     for (Operation* next : admitted) send_home(next);
   }
-  count(operation->kind, operation->code);
   KvResponse response{};
   response.struct_size = sizeof(response);
   response.code = operation->code;

@@ -21,7 +21,6 @@
 #include "request/listing_queue.h"
 #include "request/peer_states.h"
 #include "request/report.h"
-#include "request/request_counters.h"
 #include "request/router_shared.h"
 #include "request/shard_load.h"
 #include "request/slow_log.h"
@@ -35,9 +34,6 @@ struct Refusal {
   KvCode code = KvCode::ok;
   const char* message = "";
 };
-
-inline constexpr char kReservedKeyMessage[] =
-    "keys that begin with __keyspace__/{ belong to versioned keyspaces; use the etcd API for them";
 
 // Of a request without a deadline.
 inline constexpr uint64_t kDefaultTimeoutNs = 5'000'000'000;
@@ -103,8 +99,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   const ShardMap& map() const { return topology_->map; }
   // Of what has a time to live, or came with it: not all nodes may know what that is.
   Refusal refusal_of_time() const;
-  // Whether only the interface of versioned keyspaces may use the key. Needs a topology.
-  bool is_reserved(ByteView key) const;
+  // Of a key that only the interface of versioned keyspaces may use. Needs a topology.
+  Refusal refusal_of_key(ByteView key) const;
   // Whether the other node answers.
   bool linked_to(uint32_t node) { return linked(node); }
   // How many operations and ranges of clients on this loop are under way.
@@ -117,9 +113,6 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   // How many groups here have operations that are not answered, of whomever, and how many nodes'
   // answers wait for their link.
   uint64_t in_hand() const;
-  // In the metrics: a client's request was answered.
-  void count(OperationKind kind, KvCode code) { counters_.count(kind, code); }
-  void count_rate_limited(OperationKind kind) { counters_.count_rate_limited(kind); }
   ShardLoad* shard_load() { return &shard_load_; }
   SlowLog* slow_log() { return &slow_log_; }
 
@@ -257,7 +250,6 @@ class Router final : public RouteHost, private PeerObserver, private Task {
 
   uint32_t routes_stopping_ = 0;
   Completion* stop_done_ = nullptr;
-  RequestCounters counters_{shared_->host->meter()};
   ShardLoad shard_load_;
   SlowLog slow_log_{shared_->host, &topology_};
 };

@@ -86,7 +86,7 @@ bool decode_scan_arguments(ByteView bytes, ScanArguments* out) {
 }
 
 Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
-                        const ScanArguments& arguments, const TimeLeft& left, bool* hidden,
+                        const ScanArguments& arguments, const KeyVisibility& visible, bool* hidden,
                         Buffer* out) {
   struct Visible {
     const ScanItem* item;
@@ -97,9 +97,9 @@ Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
   for (uint32_t i = 0; i < count; ++i) {
     ValueRecord record;
     if (const Status status = decode_scanned(items[i], &record); !status.ok()) return status;
-    if (is_keyspace_key(text_of(client_key(items[i])))) continue;
+    if (visible.hides_keyspaces && is_keyspace_key(text_of(client_key(items[i])))) continue;
     if (record.expires_ms != 0) {
-      record.expires_ms = left(client_key(items[i]), record.expires_ms);
+      record.expires_ms = visible.left(client_key(items[i]), record.expires_ms);
       if (record.expires_ms == 0) continue;
     } else {
       record.expires_ms = lease_ttl_ms(record.lease);
@@ -153,14 +153,15 @@ bool decode_scan_page(ByteView bytes, ScanPage* out) {
   return reader.done() && flags <= (kMore | kWithheld) && (!out->withheld || count == 1);
 }
 
-Status encode_scan_count(const ScanItem* items, uint32_t count, bool more, const TimeLeft& left,
-                         Buffer* out) {
+Status encode_scan_count(const ScanItem* items, uint32_t count, bool more,
+                         const KeyVisibility& visible, Buffer* out) {
   uint32_t keys = 0;
   for (uint32_t i = 0; i < count; ++i) {
     ValueRecord record;
     if (const Status status = decode_scanned(items[i], &record); !status.ok()) return status;
-    if (is_keyspace_key(text_of(client_key(items[i])))) continue;
-    if (record.expires_ms == 0 || left(client_key(items[i]), record.expires_ms) != 0) ++keys;
+    if (visible.hides_keyspaces && is_keyspace_key(text_of(client_key(items[i])))) continue;
+    if (record.expires_ms == 0 || visible.left(client_key(items[i]), record.expires_ms) != 0)
+      ++keys;
   }
   std::vector<uint8_t> bytes;
   WireWriter writer(&bytes);

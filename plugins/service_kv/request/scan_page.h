@@ -39,11 +39,17 @@ bool decode_scan_arguments(ByteView bytes, ScanArguments* out);
 // Milliseconds that are left of a value which expires then; 0: it has.
 using TimeLeft = std::function<uint64_t(ByteView key, uint64_t expires)>;
 
+// Which of a shard's keys clients see.
+struct KeyVisibility {
+  TimeLeft left;
+  bool hides_keyspaces = false;
+};
+
 // Takes the engine's answer to scan_request(); strips prefixes, record headers and values that were
 // not asked for, and leaves out what has expired: `hidden` when nothing else is there. `corruption`
 // or `incompatible` when a record is not one.
 Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
-                        const ScanArguments& arguments, const TimeLeft& left, bool* hidden,
+                        const ScanArguments& arguments, const KeyVisibility& visible, bool* hidden,
                         Buffer* out);
 
 // Items borrow from the page's bytes.
@@ -59,8 +65,8 @@ struct ScanCount {
   ByteView last{nullptr, 0};  // the last key examined, if the range has more; borrowed
 };
 // As encode_scan_page(), for `count_only`.
-Status encode_scan_count(const ScanItem* items, uint32_t count, bool more, const TimeLeft& left,
-                         Buffer* out);
+Status encode_scan_count(const ScanItem* items, uint32_t count, bool more,
+                         const KeyVisibility& visible, Buffer* out);
 bool decode_scan_count(ByteView bytes, ScanCount* out);
 
 }  // namespace grey::kv

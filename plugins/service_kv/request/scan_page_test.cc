@@ -27,7 +27,7 @@ TEST(ScanPage, ItemsComeBackWithoutPrefixAndHeader) {
     arguments.max_bytes = 1000;
     arguments.keys_only = keys_only;
     Buffer page;
-    ASSERT_TRUE(encode_scan_page(&item, 1, true, arguments, kAll, &hidden, &page).ok());
+    ASSERT_TRUE(encode_scan_page(&item, 1, true, arguments, {kAll}, &hidden, &page).ok());
     ScanPage out;
     ASSERT_TRUE(decode_scan_page(page.view(), &out));
     EXPECT_TRUE(out.more);
@@ -51,7 +51,7 @@ TEST(ScanPage, ACountSkipsAnExpiredKeyButMayEndAtIt) {
   const TimeLeft left = [](ByteView key, uint64_t) { return text_of(key) == "old" ? 0U : 1U; };
   for (const bool more : {false, true}) {
     Buffer bytes;
-    ASSERT_TRUE(encode_scan_count(items, 2, more, left, &bytes).ok());
+    ASSERT_TRUE(encode_scan_count(items, 2, more, {left}, &bytes).ok());
     ScanCount count;
     ASSERT_TRUE(decode_scan_count(bytes.view(), &count));
     EXPECT_EQ(count.keys, 1U);
@@ -79,7 +79,7 @@ TEST(ScanPage, AValueThatIsTooLargeIsWithheldUnlessItIsAskedForWhole) {
                                          "b"),
                                  {record.data(), kValueHeaderBytes}}};
       Buffer page;
-      ASSERT_TRUE(encode_scan_page(items, 2, false, arguments, kAll, &hidden, &page).ok());
+      ASSERT_TRUE(encode_scan_page(items, 2, false, arguments, {kAll}, &hidden, &page).ok());
       ScanPage out;
       ASSERT_TRUE(decode_scan_page(page.view(), &out));
       EXPECT_EQ(out.withheld, !whole);
@@ -104,7 +104,7 @@ TEST(ScanPage, WhatHasExpiredIsLeftOut) {
   arguments.max_bytes = 1000;
   for (const uint32_t count : {1u, 2u}) {
     Buffer page;
-    ASSERT_TRUE(encode_scan_page(items, count, true, arguments, left, &hidden, &page).ok());
+    ASSERT_TRUE(encode_scan_page(items, count, true, arguments, {left}, &hidden, &page).ok());
     EXPECT_EQ(hidden, count == 1);
     ScanPage out;
     ASSERT_TRUE(decode_scan_page(page.view(), &out));

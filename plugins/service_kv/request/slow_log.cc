@@ -4,7 +4,6 @@
 
 #include "grey/glue/plugin.h"
 #include "layout/placement.h"
-#include "request/request_counters.h"
 
 namespace grey::kv {
 namespace {
@@ -35,10 +34,9 @@ void SlowLog::log_operation(const Operation& operation, uint64_t now_ns) {
   if (!may_write(now_ns)) return;
   std::string line = std::string(name) + " in " + group_name(operation.group);
   if (operation.from_node != 0) line += ", forwarded by " + node_id(operation.from_node) + ",";
-  const char* result = operation.code == kKeyLocked ? "locked"
-                       : operation.code == kResultWithheld
-                           ? "needs memory"
-                           : RequestCounters::label_of(operation.code);
+  const char* result = operation.code == kKeyLocked        ? "locked"
+                       : operation.code == kResultWithheld ? "needs memory"
+                                                           : code_label(operation.code);
   if (operation.forward_outcome != ForwardOutcome::done) result = "not_leader";
   write(line + took(operation.timeline.total_ns(), result) + phases_of(operation.timeline));
 }
@@ -48,7 +46,7 @@ void SlowLog::request_ended(const char* name, KvCode code, const RequestSteps& s
   if (threshold_ns_ == 0 || now_ns < steps.started_ns + threshold_ns_) return;
   slow_requests_->add(1);
   if (!may_write(now_ns)) return;
-  std::string line = name + took(now_ns - steps.started_ns, RequestCounters::label_of(code));
+  std::string line = name + took(now_ns - steps.started_ns, code_label(code));
   if (steps.setup_ns >= 1'000'000)
     line += "setup " + std::to_string(steps.setup_ns / 1'000'000) + " ms, ";
   line += "steps " + std::to_string(steps.count);

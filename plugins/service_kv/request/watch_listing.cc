@@ -60,7 +60,7 @@ class ListingRead final : private ScanDone {
       if (Status status = decode_value_record(items[i].value, &record); !status.ok()) return status;
       const ByteView key{items[i].key.data + 1, items[i].key.size - 1};
       if (i + 1 == count) page.listed = text_of(key);
-      if (is_keyspace_key(text_of(key))) continue;
+      if (is_keyspace_key(text_of(key)) && host_->topology().hides_keyspace_keys()) continue;
       const bool timed = record.expires_ms != 0;
       const uint64_t ttl_ms = timed ? left_(key, record.expires_ms) : lease_ttl_ms(record.lease);
       if (timed && ttl_ms == 0) continue;

@@ -66,15 +66,28 @@ Status Keyspace::read_last_erase(ByteView key, uint64_t* revision) {
 }
 
 void Keyspace::write(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record) {
+  store(key, old_timer, record, is_watched(text_of(key)));
+}
+
+void Keyspace::write_unwatched(ByteView key, ShardTime old_timer,
+                               const std::optional<ValueRecord>& record) {
+  store(key, old_timer, record, false);
+}
+
+void Keyspace::store(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record,
+                     bool is_event) {
   changes_->record(text_of(key), position_);
   erase_timer(key, old_timer);
-  if (!record) return record_write(erase(key), record);
+  if (!record) {
+    const ByteView kept = erase(key);
+    return is_event ? record_write(kept, record) : void();
+  }
   const uint64_t size = record->encoded_bytes();
   uint8_t* bytes = batch_->allocate(size);
   encode_value_record(*record, bytes);
   const ByteView stored_key = engine_key(key);
   batch_->put(stored_key, {bytes, size});
-  if (is_watched(text_of(key))) {
+  if (is_event) {
     ValueRecord kept = *record;
     kept.value = {bytes + record->header_bytes(), record->value.size};
     record_write(user_key_of(stored_key), kept);

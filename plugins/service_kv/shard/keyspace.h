@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 
-#include "grey/common/keyspace_names.h"
 #include "shard/applied_clock.h"
 #include "shard/applied_history.h"
 #include "shard/applied_txns.h"
@@ -43,9 +42,7 @@ class Keyspace {
   Status read(ByteView key, uint64_t least, uint64_t most, StoredKey* out);
 
   // Whether changes to the key are events. Then any write but a put must read it first.
-  bool is_watched(std::string_view key) const {
-    return history_ && history_->covers(key) && !is_keyspace_key(key);
-  }
+  bool is_watched(std::string_view key) const { return history_ && history_->covers(key); }
   // Whether a put must read the key too, so that watchers learn of the expiry of the old value.
   bool put_must_read(std::string_view key) const { return clock_->now() != 0 && is_watched(key); }
 
@@ -62,6 +59,9 @@ class Keyspace {
   // `old_timer` is StoredKey::timer. A write that has not read the key passes 0; any timer then
   // stays until a sweep finds it outdated.
   void write(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record);
+  // The same without an event, for the records of versioned keyspaces. The command decides that and
+  // not the key, because replicas do not know the feature level at which an entry was written.
+  void write_unwatched(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record);
   // Erases a key whose TTL or lease has ended.
   void expire(ByteView key, ShardTime timer);
   void erase_timer(ByteView key, ShardTime expires);
@@ -88,6 +88,8 @@ class Keyspace {
 
   ByteView engine_key(ByteView key);
   ByteView erase(ByteView key);
+  void store(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record,
+             bool is_event);
   void record_write(ByteView key, const std::optional<ValueRecord>& record);
   void record_removal(KvEventType type, ByteView key, uint64_t revision);
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "grey/common/keyspace_names.h"
 #include "grey/glue/mark.h"
 #include "shard/lease_edits.h"
 #include "shard/versioned/keyspace_expiry.h"
@@ -86,8 +87,12 @@ class Sweep {
         blocked_.insert(item.lease);
         return;
       }
-      if (outcome == KeyspaceExpiry::Outcome::ordinary_key)
-        context_.keys->expire(view_of(item.key), 0);
+      if (outcome == KeyspaceExpiry::Outcome::ordinary_key) {
+        // Such as a keyspace's alias of the lease.
+        is_keyspace_key(lease.owner)
+            ? context_.keys->write_unwatched(view_of(item.key), 0, std::nullopt)
+            : context_.keys->expire(view_of(item.key), 0);
+      }
       ++erased_;
     }
     context_.keys->detach(view_of(item.key), item.lease);

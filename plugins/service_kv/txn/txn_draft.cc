@@ -107,7 +107,8 @@ void TxnDraft::check_lease(const TxnOperation& operation, bool writes) {
 
 ByteView TxnDraft::take(ByteView key, ByteView value) {
   if (key.size == 0) refuse(KvCode::bad_request, "a key is empty");
-  if (router_->is_reserved(key)) refuse(KvCode::bad_request, kReservedKeyMessage);
+  const Refusal reserved = router_->refusal_of_key(key);
+  if (reserved.code != KvCode::ok) refuse(reserved.code, reserved.message);
   bytes_ += key.size + value.size;
   if (key.size > shared_->max_key_bytes) refuse(KvCode::too_large, "a key exceeds limits.key");
   if (value.size > shared_->max_value_bytes) {

@@ -92,7 +92,6 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
     refusal = {kQuotaExceeded};
   }
   if (refusal.code != KvCode::ok || !draft) {
-    router->count(OperationKind::txn, refusal.code);
     return post(router->own_loop(), [refusal, done] {
       deliver_txn_answer({refusal.code, refusal.message}, done);
     });
@@ -226,7 +225,6 @@ void TxnJob::respond(TxnAnswer answer) {
     memory_.note(bytes);
     if (!memory_.keep_written(bytes)) withhold_values(&answer.outcomes, KvCode::busy);
   }
-  router_->count(OperationKind::txn, answer.code);
   count_load(*plan_, answer, router_);
   router_->slow_log()->request_ended("txn", answer.code, steps_, router_->exact_now_ns());
   deliver_txn_answer(answer, done_);

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <map>
 #include <memory>
 #include <utility>
 
+#include "cluster/reserved_key_actions.h"
 #include "cluster/verb_fields.h"
 #include "grey/common/keyspace_names.h"
 #include "layout/placement.h"
@@ -40,10 +42,11 @@ Document bad_keyspace_request(std::string_view message) {
   return error_document(400, "bad_request", message, false);
 }
 
-boost::json::object keyspace_json(const Router& router, std::string_view name,
-                                  const KeyspaceState& state) {
+boost::json::object keyspace_json(const Router& router, const HistoryLimit& history,
+                                  std::string_view name, const KeyspaceState& state) {
   constexpr std::array kPhaseNames = {"deleted", "active", "importing", "deleting"};
   const KvKeyspaceStatus& status = state.status;
+  const uint64_t limit = history.of(*router.current_topology()->control, keyspace_root(name));
   return {{"name", name},
           {"state", kPhaseNames.at(static_cast<size_t>(state.phase))},
           {"shard", shard_of_group(router.map().group_of(view_of(keyspace_root(name))))},
@@ -51,22 +54,24 @@ boost::json::object keyspace_json(const Router& router, std::string_view name,
           {"compacted_revision", status.compacted},
           {"keys", status.keys},
           {"bytes", status.bytes},
-          {"history_bytes", status.history_bytes}};
+          {"history_bytes", status.history_bytes},
+          {"history_limit_bytes", limit == 0 ? boost::json::value() : boost::json::value(limit)}};
 }
 
-void list_keyspaces_of_cluster(Router* router, const VerbRequest& request, const Respond& respond) {
+void list_keyspaces_of_cluster(const HistoryLimit* history, Router* router,
+                               const VerbRequest& request, const Respond& respond) {
   struct Listing {
     size_t waiting = 0;
     std::map<std::string, boost::json::object> keyspaces;
     std::optional<Document> error;
   };
   const auto listing = std::make_shared<Listing>();
-  const auto listed = [router, listing, respond](const KeyspaceReply& reply) {
+  const auto listed = [history, router, listing, respond](const KeyspaceReply& reply) {
     if (reply.code != KvCode::ok) listing->error = keyspace_error(reply);
     for (const KvVersionedItem& item : reply.items) {
       WireReader reader(item.value);
       listing->keyspaces[string_of(item.key)] =
-          keyspace_json(*router, text_of(item.key), read_keyspace_state(&reader));
+          keyspace_json(*router, *history, text_of(item.key), read_keyspace_state(&reader));
     }
     if (--listing->waiting != 0) return;
     if (listing->error) return respond(*listing->error);
@@ -86,6 +91,7 @@ void list_keyspaces_of_cluster(Router* router, const VerbRequest& request, const
 // One action on one keyspace.
 struct KeyspaceAction {
   Router* router;
+  const HistoryLimit* history;
   std::string name;
   uint64_t deadline_ns;
   Respond respond;
@@ -99,7 +105,7 @@ struct KeyspaceAction {
                   [action = *this, describe](const KeyspaceReply& reply) {
                     if (reply.code != KvCode::ok) return action.respond(keyspace_error(reply));
                     boost::json::object out =
-                        keyspace_json(*action.router, action.name, reply.state);
+                        keyspace_json(*action.router, *action.history, action.name, reply.state);
                     const std::optional<Document> error = describe(reply.results.front(), &out);
                     action.respond(error.value_or(Document{200, boost::json::serialize(out)}));
                   });
@@ -167,7 +173,7 @@ void import_into_keyspace(RouterShared* shared, const KeyspaceAction& action,
 
 }  // namespace
 
-void add_keyspace_actions(RouterShared* shared, AdminTable* actions) {
+void add_keyspace_actions(RouterShared* shared, const HistoryLimit* history, AdminTable* actions) {
   const auto when_serving = [shared](auto serve) {
     return [shared, serve](const VerbRequest& request, const Respond& respond) {
       Router* router = shared->routers.front().get();
@@ -175,20 +181,26 @@ void add_keyspace_actions(RouterShared* shared, AdminTable* actions) {
       respond(error_document(503, "starting", "this node is not serving as a member", true));
     };
   };
-  const auto named = [&when_serving](auto act) {
-    return when_serving([act](Router* router, const VerbRequest& request, const Respond& respond) {
-      const boost::json::object fields = fields_of(request.body);
-      const KeyspaceAction action{router, text_at(fields, "name"), request.deadline_ns, respond};
-      if (!is_keyspace_name(action.name)) return respond(bad_keyspace_request(kKeyspaceNameRule));
-      act(action, fields);
-    });
+  const auto named = [&when_serving, history](auto act) {
+    return when_serving(
+        [act, history](Router* router, const VerbRequest& request, const Respond& respond) {
+          const boost::json::object fields = fields_of(request.body);
+          const KeyspaceAction action{router, history, text_at(fields, "name"), request.deadline_ns,
+                                      respond};
+          if (!is_keyspace_name(action.name))
+            return respond(bad_keyspace_request(kKeyspaceNameRule));
+          act(action, fields);
+        });
   };
   const auto import_items = [shared](const KeyspaceAction& action, const auto& fields) {
     import_into_keyspace(shared, action, fields);
   };
   actions->insert({
       {"keyspaces/list",
-       {KvPermission::cluster_read, AdminKind::report, when_serving(list_keyspaces_of_cluster)}},
+       {KvPermission::cluster_read, AdminKind::report,
+        when_serving(std::bind_front(list_keyspaces_of_cluster, history))}},
+      {"reserved-keys/count",
+       {KvPermission::cluster_read, AdminKind::report, when_serving(count_hidden_keys)}},
       {"keyspaces/create", {KvPermission::admin, AdminKind::change, named(create_named_keyspace)}},
       {"keyspaces/delete", {KvPermission::admin, AdminKind::change, named(delete_named_keyspace)}},
       {"keyspaces/import", {KvPermission::admin, AdminKind::change, named(begin_or_end_import)}},

@@ -4,10 +4,11 @@
 
 #include "cluster/admin_operations.h"
 #include "request/router.h"
+#include "versioned/history_limit.h"
 
 namespace grey::kv {
 
-void add_keyspace_actions(RouterShared* shared, AdminTable* actions);
+void add_keyspace_actions(RouterShared* shared, const HistoryLimit* history, AdminTable* actions);
 
 }  // namespace grey::kv
 

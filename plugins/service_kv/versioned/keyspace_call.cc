@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "grey/glue/mark.h"
 #include "request/keyspace_read.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "txn/level_wait.h"
@@ -14,6 +15,11 @@ namespace {
 constexpr char kKeyspacesNeedLevel[] =
     "versioned keyspaces require feature level 4; upgrade all nodes, then run greyctl cluster "
     "finalize";
+
+constexpr char kResultDropped[] =
+    "the write was applied, but other clients hold the memory that its result needs";
+
+static_assert(kOverAllowance == kResultWithheld);
 
 const char* keyspace_message(KvCode code) {
   if (code == kRevisionCompacted) return "the revision has been compacted";
@@ -41,15 +47,19 @@ class KeyspaceJob {
         call_(std::move(call)),
         done_(std::move(done)),
         head_(keyspace_command_head(call_.command.view())),
-        kind_(kind_of(head_)) {
-    if (!is_poll_kind(kind_)) router_->begun(call_.command.size());
-    if (kind_ == OperationKind::keyspace_read) memory_.open(router->results(), call_.account.get());
+        kind_(kind_of(head_)),
+        bytes_(call_.command.size()) {
+    if (!is_poll_kind(kind_)) router_->begun(bytes_);
+    if (kind_ == OperationKind::keyspace_read || call_.returns_values) {
+      memory_.open(router->results(), call_.account.get());
+    }
   }
   KeyspaceJob(const KeyspaceJob&) = delete;
   KeyspaceJob& operator=(const KeyspaceJob&) = delete;
 
   void start() {
-    if (router_->current_topology()->control->cluster.level >= kKeyspaceLevel) {
+    if (level() >= kKeyspaceLevel) {
+      if (head_.writes) return write(expected_result_bytes());
       return send(kind_ == OperationKind::keyspace_read ? memory_.first_allowance(1) : UINT64_MAX);
     }
     const Refusal refusal = wait_for_level(router_, kKeyspaceLevel, call_.deadline_ns,
@@ -60,7 +70,35 @@ class KeyspaceJob {
 
  private:
   ~KeyspaceJob() {
-    if (!is_poll_kind(kind_)) router_->ended(call_.command.size());
+    if (!is_poll_kind(kind_)) router_->ended(bytes_);
+  }
+
+  uint32_t level() const { return router_->current_topology()->control->cluster.level; }
+
+  uint64_t expected_result_bytes() const {
+    if (!call_.returns_values) return 0;
+    return std::min<uint64_t>(memory_.expected_bytes(), call_.limits.allowance_bytes);
+  }
+
+  // A write cannot be repeated with more memory, so it first reserves what it will probably need.
+  void write(uint64_t result_bytes) {
+    if (level() >= kKeyspaceLimitsLevel) {
+      call_.command = with_limits(call_.command.view(), call_.limits);
+      head_ = keyspace_command_head(call_.command.view());
+    }
+    if (!call_.returns_values) return send(UINT64_MAX);
+    result_bytes = std::min(result_bytes, memory_.max_bytes());
+    if (memory_.keep(result_bytes)) return send(UINT64_MAX);
+    memory_.trim(0);
+    memory_.reserve(result_bytes, &call_.deadline_ns, [this](bool granted) {
+      granted ? send(UINT64_MAX) : fail(KvCode::busy, kNoResultMemory);
+    });
+  }
+
+  void write_with_allowance(uint64_t bytes) {
+    GREY_MARK("keyspace: a write is repeated with a larger allowance");
+    call_.limits.allowance_bytes = static_cast<uint32_t>(bytes);
+    write(bytes);
   }
 
   void send(uint64_t allowance_bytes) {
@@ -77,11 +115,19 @@ class KeyspaceJob {
   }
 
   void replied(const Operation& operation) {
-    if (operation.code == kResultWithheld) return send_with_memory(operation.revision);
+    if (operation.code == kResultWithheld) {
+      return head_.writes ? write_with_allowance(operation.revision)
+                          : send_with_memory(operation.revision);
+    }
     if (operation.code == kMoved) return fail(KvCode::no_quorum, "the shard has been split; retry");
     if (operation.code != KvCode::ok) return fail(operation.code, operation.message);
     if (kind_ == OperationKind::keyspace_read) {
       if (!memory_.keep(operation.value.size())) return send_with_memory(operation.value.size());
+      memory_.note(operation.value.size());
+    } else if (call_.returns_values) {
+      if (!memory_.keep_or_buffer(operation.value.size())) {
+        return fail(KvCode::unknown_outcome, kResultDropped);
+      }
       memory_.note(operation.value.size());
     }
     KeyspaceReply reply;
@@ -140,8 +186,9 @@ class KeyspaceJob {
   Router* const router_;
   KeyspaceCall call_;
   const KeyspaceDone done_;
-  const KeyspaceCommandHead head_;
+  KeyspaceCommandHead head_;
   const OperationKind kind_;
+  const uint64_t bytes_;
   ResultMemory memory_;
 };
 

@@ -1,5 +1,5 @@
 // Carries one command to a keyspace's shard and returns its reply. It waits for the feature level
-// and for the memory of a read's result.
+// and for the memory of the result.
 #ifndef GREY_SERVICE_KV_VERSIONED_KEYSPACE_CALL_H_
 #define GREY_SERVICE_KV_VERSIONED_KEYSPACE_CALL_H_
 
@@ -19,6 +19,9 @@ struct KeyspaceCall {
   bool creates_keyspace = false;                            // if it is missing
   Ref<MemoryAccount> account = {};                          // null: the loop's
   uint32_t group = 0;                                       // only of a command without a root
+  // Of a write; ignored below kKeyspaceLimitsLevel. An allowance grows until it suffices.
+  KeyspaceLimits limits = {};
+  bool returns_values = false;  // a write whose result needs the account's memory
 };
 
 // The reply has a message unless its code is `ok`.

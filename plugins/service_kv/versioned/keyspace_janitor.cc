@@ -22,8 +22,8 @@ constexpr uint64_t kCompactionSteps = 16;
 // On its router's loop.
 class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJanitor> {
  public:
-  LoopJanitor(Router* router, uint64_t retention_ms)
-      : router_(router), retention_ms_(retention_ms) {}
+  LoopJanitor(Router* router, uint64_t retention_ms, const HistoryLimit* history)
+      : router_(router), retention_ms_(retention_ms), history_(history) {}
 
   Loop* loop() const { return router_->own_loop(); }
 
@@ -34,13 +34,13 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
     }
     for (ShardReplica* replica : router_->replicas()) {
       const uint32_t group = replica->group_number();
-      if (group == kControlGroup || !replica->machine() || !replica->leads() ||
-          !replica->owns_slots()) {
-        continue;
-      }
+      if (group == kControlGroup || !replica->machine()) continue;
+      count_early_compactions(replica);
+      if (!replica->owns_slots() || (!replica->leads() && !replica->caught_up())) continue;
       Visit& last = visits_[group];
-      const Stamp stamp{replica->status().term, replica->machine()->keyspaces().generation()};
-      if (last.calls != 0 || (last.stamp == stamp && wall_ms() < last.due_ms)) continue;
+      const Stamp stamp{replica->leads() ? replica->status().term : 0,
+                        replica->machine()->keyspaces().generation()};
+      if (last.calls != 0 || (last.stamp == stamp && !is_due(last))) continue;
       last = {stamp, UINT64_MAX};
       call(group, keyspace_verb("", kListKeyspaces),
            [this, group](const KeyspaceReply& reply) { listed(group, reply); });
@@ -48,18 +48,49 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
   }
 
  private:
-  // The shard's term, and AppliedKeyspaces::generation().
+  // The shard's term if this node leads it, and AppliedKeyspaces::generation().
   using Stamp = std::pair<uint64_t, uint64_t>;
   struct Visit {
     Stamp stamp;
     uint64_t due_ms = 0;  // of the next one, unless a keyspace changes
     uint32_t calls = 0;
+    // The histories that were within their limits, by root. A limit can fall.
+    std::map<std::string, uint64_t> history_bytes = {};
+
+    bool is_by_leader() const { return stamp.first != 0; }
   };
+
+  uint64_t history_limit(const std::string& root) const {
+    return history_->of(*router_->current_topology()->control, root);
+  }
+  bool exceeds_limit(const std::string& root, uint64_t history_bytes) const {
+    const uint64_t limit = history_limit(root);
+    return limit != 0 && history_bytes > limit;
+  }
+  bool is_due(const Visit& last) const {
+    return wall_ms() >= last.due_ms ||
+           std::ranges::any_of(last.history_bytes, [this](const auto& each) {
+             return exceeds_limit(each.first, each.second);
+           });
+  }
+
+  void count_early_compactions(ShardReplica* replica) {
+    for (const auto& [root, count] : replica->machine()->keyspaces().take_early_compactions()) {
+      const std::string labels = "keyspace=\"" + std::string(keyspace_name(root)) + '"';
+      Ref<Instrument>::adopt(
+          router_->host()->meter()->instrument(
+              MetricKind::counter, "grey_kv_keyspace_early_compactions_total",
+              "Compactions of a keyspace's history because it had reached its size limit, "
+              "counted by the shard's leader.",
+              labels.c_str(), nullptr, 0))
+          ->add(static_cast<double>(count));
+    }
+  }
 
   uint64_t wall_ms() const { return router_->host()->clock()->wall_ms(); }
 
   // A stale read leaves a quiescent shard asleep.
-  void call(uint32_t group, Buffer command, KeyspaceDone next) {
+  void call(uint32_t group, Buffer command, KeyspaceDone next, uint64_t history_bytes = 0) {
     ++visits_[group].calls;
     call_keyspace(
         router_,
@@ -68,7 +99,8 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
          KvConsistency::stale,
          false,
          {},
-         group},
+         group,
+         {.history_bytes = history_bytes}},
         [self = shared_from_this(), group, next = std::move(next)](const KeyspaceReply& reply) {
           Visit& visit = self->visits_[group];
           --visit.calls;
@@ -78,47 +110,80 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
   }
 
   void listed(uint32_t group, const KeyspaceReply& reply) {
+    Visit& visit = visits_[group];
     for (const KvVersionedItem& item : reply.items) {
       WireReader reader(item.value);
       const KeyspaceState state = read_keyspace_state(&reader);
-      const bool ages = retention_ms_ != 0 && state.oldest_ms != 0;
+      const std::string root = keyspace_root(text_of(item.key));
+      const bool is_too_large = exceeds_limit(root, state.status.history_bytes);
+      if (!is_too_large) visit.history_bytes[root] = state.status.history_bytes;
+      const bool ages = visit.is_by_leader() && retention_ms_ != 0 && state.oldest_ms != 0;
       const uint64_t due_ms =
           ages ? state.oldest_ms + retention_ms_ + retention_ms_ / kCompactionSteps : UINT64_MAX;
-      visits_[group].due_ms = std::min(visits_[group].due_ms, due_ms);
-      if (state.has_garbage() || due_ms <= wall_ms()) trim(group, keyspace_root(text_of(item.key)));
+      visit.due_ms = std::min(visit.due_ms, due_ms);
+      if (is_too_large || due_ms <= wall_ms() || (visit.is_by_leader() && state.has_garbage())) {
+        trim(group, root);
+      }
     }
   }
 
   void trim(uint32_t group, const std::string& root) {
-    call(group, keyspace_verb(root, kTrimKeyspace, static_cast<int64_t>(retention_ms_)),
-         [this, group, root](const KeyspaceReply& reply) {
-           if (reply.results.front().more != 0) trim(group, root);
-         });
+    const uint64_t retention_ms = visits_[group].is_by_leader() ? retention_ms_ : 0;
+    call(
+        group, keyspace_verb(root, kTrimKeyspace, static_cast<int64_t>(retention_ms)),
+        [this, group, root](const KeyspaceReply& reply) {
+          if (reply.results.front().more != 0) trim(group, root);
+        },
+        history_limit(root));
   }
 
   Router* const router_;
   const uint64_t retention_ms_;
+  const HistoryLimit* const history_;
   std::map<uint32_t, Visit> visits_;  // by group
 };
 
-KeyspaceJanitor::KeyspaceJanitor(RouterShared* shared)
-    : loop_(shared->host->loop(0)), timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
+KeyspaceJanitor::KeyspaceJanitor(RouterShared* shared, HistoryLimit* history)
+    : shared_(shared),
+      history_(history),
+      loop_(shared->host->loop(0)),
+      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
   const uint64_t retention_ns =
       shared->host->config()->duration_ns("keyspace_retention", kDefaultKeyspaceRetentionNs);
   for (const auto& router : shared->routers) {
-    loops_.push_back(std::make_shared<LoopJanitor>(router.get(), retention_ns / kNsPerMs));
+    loops_.push_back(std::make_shared<LoopJanitor>(router.get(), retention_ns / kNsPerMs, history));
   }
   timer_->arm(loop_->now_ns() + kJanitorPeriodNs);
 }
 
+// On a worker, because a disk may hang.
+void KeyspaceJanitor::measure_disk() {
+  if (is_measuring_) return;
+  is_measuring_ = submit(shared_->host->workers(), [this] {
+    uint64_t free_bytes = 0;
+    StorageStatistics statistics{};
+    statistics.struct_size = sizeof(statistics);
+    shared_->storage->statistics(&statistics);
+    if (shared_->host->files()->free_bytes(&free_bytes).ok()) {
+      history_->set_disk(free_bytes, statistics.used_bytes);
+    }
+    post(loop_, [this] {
+      is_measuring_ = false;
+      if (stopped_) std::exchange(stopped_, nullptr)();
+    });
+  });
+}
+
 void KeyspaceJanitor::run() noexcept {
+  measure_disk();
   for (const auto& each : loops_) post(each->loop(), [each] { each->visit_shards(); });
   timer_->arm(loop_->now_ns() + kJanitorPeriodNs);
 }
 
 void KeyspaceJanitor::stop(Stopped stopped) {
   timer_ = {};
-  stopped();
+  if (!is_measuring_) return stopped();
+  stopped_ = std::move(stopped);
 }
 
 }  // namespace grey::kv

@@ -1,5 +1,6 @@
 // Compacts keyspaces by age, erases compacted history and finishes interrupted deletions, in the
-// shards that this node leads. It keeps no state that a new leader would need.
+// shards that this node leads. In all its shards, it compacts a history that exceeds this node's
+// limit. It keeps no state that a new leader would need.
 #ifndef GREY_SERVICE_KV_VERSIONED_KEYSPACE_JANITOR_H_
 #define GREY_SERVICE_KV_VERSIONED_KEYSPACE_JANITOR_H_
 
@@ -8,13 +9,14 @@
 
 #include "request/router.h"
 #include "runtime/component.h"
+#include "versioned/history_limit.h"
 
 namespace grey::kv {
 
 // On loop 0.
 class KeyspaceJanitor final : public Component, private Task {
  public:
-  explicit KeyspaceJanitor(RouterShared* shared);
+  KeyspaceJanitor(RouterShared* shared, HistoryLimit* history);
 
   void stop(Stopped stopped) override;
 
@@ -22,10 +24,15 @@ class KeyspaceJanitor final : public Component, private Task {
   class LoopJanitor;
 
   void run() noexcept override;
+  void measure_disk();
 
+  RouterShared* const shared_;
+  HistoryLimit* const history_;
   Loop* const loop_;
   std::vector<std::shared_ptr<LoopJanitor>> loops_;
   Ref<Timer> timer_;
+  bool is_measuring_ = false;
+  Stopped stopped_;
 };
 
 }  // namespace grey::kv

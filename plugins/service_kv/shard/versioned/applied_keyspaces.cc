@@ -1,5 +1,6 @@
 #include "shard/versioned/applied_keyspaces.h"
 
+#include "shard/versioned/keyspace_history.h"
 #include "shard/versioned/keyspace_leases.h"
 #include "shard/versioned/keyspace_reads.h"
 #include "shard/versioned/keyspace_txn.h"
@@ -14,6 +15,7 @@ Async run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
   co_await run->load_state(&run->state);
   if (verb < KvVersionedVerb::compact) require_active(run);
   if (run->is_stopped()) co_return;
+  const uint64_t history_bytes = run->state.status.history_bytes;
   if (verb <= KvVersionedVerb::txn) {
     co_await run_keyspace_txn(run, writer, nullptr);
   } else {
@@ -23,7 +25,12 @@ Async run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
     result.revision = run->state.status.revision;
     run->reply.add(result);
   }
-  if (!run->is_stopped()) writer->save();
+  if (run->is_stopped()) co_return;
+  if (run->state.status.history_bytes > history_bytes) {
+    bool more = false;
+    co_await limit_history(run, writer, run->state.status.history_bytes - history_bytes, &more);
+  }
+  writer->save();
 }
 
 }  // namespace
@@ -65,6 +72,11 @@ Status AppliedKeyspaces::finish(Status status) {
   const KeyspaceRun& run = entry->run;
   TransitMemory* memory = entry->context.result_memory;
   EntryOutcome& outcome = *entry->context.outcome;
+  if (run.wanted_bytes() != 0) {
+    outcome.code = kOverAllowance;
+    outcome.revision = run.wanted_bytes() < kMaxEntryBytes ? run.wanted_bytes() : kWholeAllowance;
+    return status;
+  }
   if (memory && run.code() == KvCode::ok && run.reply.bytes() > TransitMemory::kSmallResultBytes &&
       memory->free_bytes() == 0) {
     // The entry has taken effect on all replicas, so it cannot be refused here.

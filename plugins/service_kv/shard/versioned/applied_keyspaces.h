@@ -3,7 +3,10 @@
 #define GREY_SERVICE_KV_SHARD_VERSIONED_APPLIED_KEYSPACES_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "shard/command_handlers.h"
@@ -32,6 +35,10 @@ class AppliedKeyspaces {
   }
   // Not 0. It rises when the engine has a change of a keyspace.
   uint64_t generation() const { return generation_; }
+  // Only of the entries that this replica has proposed, so each counts on one node.
+  using EarlyCompactions = std::map<std::string, uint64_t>;  // by root
+  void note_early_compaction(std::string_view root) { ++early_compactions_[std::string(root)]; }
+  EarlyCompactions take_early_compactions() { return std::exchange(early_compactions_, {}); }
   // Reads in flight share it, because they can outlive the machine.
   const std::shared_ptr<CountCache>& counts();
 
@@ -44,6 +51,7 @@ class AppliedKeyspaces {
   bool is_changed_ = false;
   uint64_t generation_ = 1;
   std::shared_ptr<CountCache> counts_;
+  EarlyCompactions early_compactions_;
 };
 
 }  // namespace grey::kv

@@ -12,7 +12,8 @@ namespace {
 
 using Verb = KvVersionedVerb;
 
-constexpr uint8_t kKeyspaceCommandVersion = 1;
+constexpr uint8_t kKeyspaceCommandVersion = 2;
+constexpr uint8_t kVersionWithoutLimits = 1;
 constexpr uint8_t kWritesFlag = 1, kStampFlag = 2, kAddsDataFlag = 4;
 constexpr uint64_t kOperationOverheadBytes = 48;
 
@@ -106,6 +107,14 @@ KvVersionedOperation read_keyspace_operation(std::string_view root, WireReader* 
   return operation;
 }
 
+KeyspaceLimits read_keyspace_limits(WireReader* reader) {
+  KeyspaceLimits limits{reader->number<uint32_t>(), reader->number<uint64_t>()};
+  for (auto count = reader->number<uint32_t>(); count != 0 && reader->ok(); --count) {
+    limits.lease_scope.emplace_back(reader->text());
+  }
+  return limits;
+}
+
 bool has_valid_fields(const KvVersionedOperation& operation) {
   const bool has_parts = operation.verb == Verb::txn || operation.verb == kImportItems;
   const bool has_valid_ttl =
@@ -169,7 +178,7 @@ Buffer encode_keyspace_command(std::string_view root,
   bytes.reserve(size);
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(CommandType::keyspace));
-  writer.number(kKeyspaceCommandVersion);
+  writer.number(kVersionWithoutLimits);
   writer.number(command_flags_of(operations));
   writer.number(static_cast<uint8_t>(operations.front().verb));
   writer.number(ShardTime{0});
@@ -177,6 +186,29 @@ Buffer encode_keyspace_command(std::string_view root,
   writer.number(static_cast<uint32_t>(std::min(result_bytes, kMaxKeyspaceResultBytes)));
   for (const KvVersionedOperation& each : operations) write_keyspace_operation(root, each, &writer);
   return Buffer::copy_of(bytes);
+}
+
+Buffer with_limits(ByteView command, const KeyspaceLimits& limits) {
+  WireReader reader(command);
+  reader.raw(kKeyspaceStampOffset + sizeof(ShardTime));
+  reader.text();
+  reader.number<uint32_t>();
+  const ByteView head{command.data, command.size - reader.remaining()};
+  if (command.data[1] != kVersionWithoutLimits) read_keyspace_limits(&reader);
+  const ByteView operations = reader.rest();
+  uint64_t size = head.size + 2 * sizeof(uint32_t) + sizeof(uint64_t) + operations.size;
+  for (const std::string& prefix : limits.lease_scope) size += sizeof(uint32_t) + prefix.size();
+  Buffer out = Buffer::allocate(size);
+  WireMemory memory(out.mutable_data());
+  WireWriter writer(&memory);
+  writer.raw(head);
+  writer.number(limits.allowance_bytes);
+  writer.number(limits.history_bytes);
+  writer.number(static_cast<uint32_t>(limits.lease_scope.size()));
+  for (const std::string& prefix : limits.lease_scope) writer.text(prefix);
+  writer.raw(operations);
+  out.mutable_data()[1] = kKeyspaceCommandVersion;
+  return out;
 }
 
 bool decode_keyspace_command(ByteView bytes, KeyspaceCommand* out) {
@@ -188,14 +220,17 @@ bool decode_keyspace_command(ByteView bytes, KeyspaceCommand* out) {
   out->stamp = reader.number<ShardTime>();
   out->root = reader.text();
   out->result_bytes = reader.number<uint32_t>();
+  out->limits.reset();
+  if (version == kKeyspaceCommandVersion) out->limits = read_keyspace_limits(&reader);
   out->operations.clear();
   out->operations.reserve(4);
   while (reader.remaining() != 0 && out->operations.size() < kMaxVersionedOperations) {
     out->operations.push_back(read_keyspace_operation(out->root, &reader));
   }
-  return has_type(bytes, CommandType::keyspace) && version == kKeyspaceCommandVersion &&
+  return has_type(bytes, CommandType::keyspace) &&
+         (out->limits ? (flags & kWritesFlag) != 0 : version == kVersionWithoutLimits) &&
          reader.done() && is_well_formed(out->operations) && verb == out->first().verb &&
-         flags == command_flags_of(out->operations) && root_of(out->root) == out->root &&
+         flags == command_flags_of(out->operations) && keyspace_root_of(out->root) == out->root &&
          out->root.empty() == (verb == kListKeyspaces) &&
          out->result_bytes <= kMaxKeyspaceResultBytes;
 }
@@ -203,11 +238,15 @@ bool decode_keyspace_command(ByteView bytes, KeyspaceCommand* out) {
 KeyspaceCommandHead keyspace_command_head(ByteView bytes) {
   if (!has_type(bytes, CommandType::keyspace)) return {};
   WireReader reader(bytes);
-  reader.number<uint16_t>();
+  reader.number<uint8_t>();
+  const auto version = reader.number<uint8_t>();
   const auto flags = reader.number<uint8_t>();
   const auto verb = static_cast<Verb>(reader.number<uint8_t>());
   reader.number<ShardTime>();
-  return {verb, (flags & kWritesFlag) != 0, (flags & kAddsDataFlag) != 0, reader.text()};
+  const std::string_view root = reader.text();
+  reader.number<uint32_t>();
+  return {verb, (flags & kWritesFlag) != 0, (flags & kAddsDataFlag) != 0, root,
+          version == kKeyspaceCommandVersion ? reader.number<uint32_t>() : 0};
 }
 
 bool is_stamped_keyspace_command(ByteView bytes) {

@@ -4,7 +4,9 @@
 #define GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_COMMAND_H_
 
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -48,6 +50,26 @@ inline constexpr auto kLeaseExists = static_cast<KvCode>(kKvLeaseExists);
 // It is being imported or deleted. Clients get `starting`.
 inline constexpr KvCode kKeyspaceInactive{82};
 
+// The outcome of an entry that exceeds its allowance. It has changed nothing, and its revision is
+// an allowance that is worth another attempt.
+inline constexpr KvCode kOverAllowance{80};
+
+// A client's first attempt gets these two.
+inline constexpr uint64_t kFirstAllowanceBytes = 30 << 10;
+inline constexpr uint64_t kAllowancePerPayloadByte = 2;
+// With this allowance, only the limits of any entry apply.
+inline constexpr uint32_t kWholeAllowance = UINT32_MAX;
+
+// What a write declares from feature level 5 on. All replicas enforce it alike.
+struct KeyspaceLimits {
+  // Bytes of stored data that it may read, and also bytes that it may hold. 0: it is the service's
+  // own, and bounds its work itself.
+  uint32_t allowance_bytes = 0;
+  uint64_t history_bytes = 0;  // 0: no limit
+  // Unless it is empty, the command may only use leases whose keys all have one of these prefixes.
+  std::vector<std::string> lease_scope = {};
+};
+
 // Keys and ends begin with the root, and an end is never a single zero byte. All bytes are
 // borrowed.
 struct KeyspaceCommand {
@@ -55,6 +77,7 @@ struct KeyspaceCommand {
   std::vector<KvVersionedOperation> operations;
   uint64_t result_bytes = kMaxKeyspaceResultBytes;  // the limit of a read
   ShardTime stamp = 0;
+  std::optional<KeyspaceLimits> limits;
 
   const KvVersionedOperation& first() const { return operations.front(); }
 };
@@ -65,6 +88,7 @@ struct KeyspaceCommandHead {
   bool writes = false;
   bool adds_data = false;
   std::string_view root;
+  uint32_t allowance_bytes = 0;
 };
 
 inline constexpr uint64_t kKeyspaceStampOffset = 4;
@@ -75,6 +99,8 @@ bool is_well_formed(std::span<const KvVersionedOperation> operations);
 Buffer encode_keyspace_command(std::string_view root,
                                std::span<const KvVersionedOperation> operations,
                                uint64_t result_bytes = kMaxKeyspaceResultBytes);
+// A copy of a well-formed command that writes, with these limits instead of any that it has.
+Buffer with_limits(ByteView command, const KeyspaceLimits& limits);
 [[nodiscard]] bool decode_keyspace_command(ByteView bytes, KeyspaceCommand* out);
 // Zeros for other commands.
 KeyspaceCommandHead keyspace_command_head(ByteView bytes);

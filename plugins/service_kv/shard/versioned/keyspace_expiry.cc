@@ -9,7 +9,7 @@
 namespace grey::kv {
 
 Status KeyspaceExpiry::read(std::string_view key, uint64_t value_bytes) {
-  const std::string_view root = root_of(key);
+  const std::string_view root = keyspace_root_of(key);
   if (root.empty() || !has_mark(key, root, kKeyMark)) return ok_status();
   Reads reads;
   Lookup found;
@@ -28,7 +28,7 @@ Status KeyspaceExpiry::read(std::string_view key, uint64_t value_bytes) {
 }
 
 KeyspaceExpiry::Outcome KeyspaceExpiry::expire(std::string_view key) {
-  const auto keyspace = keyspaces_.find(root_of(key));
+  const auto keyspace = keyspaces_.find(keyspace_root_of(key));
   if (keyspace == keyspaces_.end() || !has_mark(key, keyspace->first, kKeyMark))
     return Outcome::ordinary_key;
   Changed& changed = keyspace->second;

@@ -31,12 +31,6 @@ std::string history_key_start(uint8_t kind, size_t further_bytes) {
 
 }  // namespace
 
-std::string_view root_of(std::string_view key) {
-  if (!is_keyspace_key(key)) return {};
-  const std::string_view root = key.substr(0, key.find('}') + 1);
-  return !root.empty() && is_keyspace_name(keyspace_name(root)) ? root : std::string_view();
-}
-
 std::string data_record_key(std::string_view key) {
   std::string out;
   out.reserve(1 + key.size());

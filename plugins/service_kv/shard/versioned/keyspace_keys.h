@@ -10,12 +10,11 @@
 #include <string>
 #include <string_view>
 
-#include "grey/common/keyspace_names.h"
+#include "grey/common/reserved_keys.h"
+#include "layout/keyspace_levels.h"
 #include "shard/lease_id.h"
 
 namespace grey::kv {
-
-inline constexpr uint32_t kKeyspaceLevel = 4;  // the feature level
 
 // The second byte of the engine keys of a keyspace's history.
 inline constexpr uint8_t kOldVersionKind = 0x70;
@@ -26,8 +25,6 @@ inline constexpr char kAliasMark = '#';
 inline constexpr char kKeyMark = '/';
 inline constexpr char kKeyspaceEndMark = '0';
 
-// The root that `key` begins with, or empty.
-std::string_view root_of(std::string_view key);
 inline bool has_mark(std::string_view key, std::string_view root, char mark) {
   return key.size() > root.size() && key.starts_with(root) && key[root.size()] == mark;
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "grey/common/client_identity.h"
 #include "grey/glue/prefix.h"
 #include "shard/lease_edits.h"
 #include "shard/versioned/keyspace_writer.h"
@@ -31,12 +32,16 @@ Async load_leases(KeyspaceRun* run, LeaseEdits* leases) {
 Async list_attached(KeyspaceRun* run, const LeaseId& id, std::vector<std::string>* keys,
                     bool* is_complete) {
   const std::string start = attachment_key(id, {nullptr, 0});
-  const ScanSpan span{start, behind_prefix(start), kMaxEntryKeys + 2, 0};
+  // A list that the allowance cuts short exceeds it.
+  const uint64_t limit =
+      std::min<uint64_t>(kMaxEntryKeys + 2, run->unspent_bytes() / kVisitedKeyBytes + 1);
+  const ScanSpan span{start, behind_prefix(start), static_cast<uint32_t>(limit), 0};
   ScannedRecords attachments;
   co_await run->scan(span, &attachments);
   *is_complete = attachments.end == span.end;
   for (const EngineRecord& each : attachments.records) {
     keys->push_back(each.key.substr(kAttachmentPrefixBytes));
+    run->spend(kVisitedKeyBytes + keys->back().size());
   }
 }
 
@@ -62,7 +67,7 @@ Async revoke_lease(KeyspaceRun* run, KeyspaceWriter* writer, const LeaseId& id,
   std::vector<std::string> keys;
   bool is_complete = false;
   co_await list_attached(run, id, &keys, &is_complete);
-  std::string bytes;
+  std::vector<EngineRecord> deleted;
   for (const std::string& key : keys) {
     if (key == alias) continue;
     if (!has_mark(key, run->command.root, kKeyMark) || !run->can_hold(kMaxEntryBytes / 2)) {
@@ -70,15 +75,20 @@ Async revoke_lease(KeyspaceRun* run, KeyspaceWriter* writer, const LeaseId& id,
       continue;
     }
     const std::string engine_key = data_record_key(key);
-    co_await run->get(engine_key, kWholeValue, &bytes);
+    EngineRecord& record = deleted.emplace_back();
+    record.key = key;
+    co_await run->get(engine_key, kWholeValue, &record.value);
+    run->hold(key.size() + record.value.size());
+  }
+  if (run->wanted_bytes() != 0) co_return;
+  for (const EngineRecord& record : deleted) {
     Version version;
-    if (decode_version(bytes, &version) && version.record.lease == id)
-      writer->change(key, bytes, "");
-    context.keys->detach(view_of(key), id);
-    run->hold(key.size() + bytes.size());
+    if (decode_version(record.value, &version) && version.record.lease == id)
+      writer->change(record.key, record.value, "");
+    context.keys->detach(view_of(record.key), id);
   }
   context.keys->detach(view_of(alias), id);
-  context.keys->write(view_of(alias), 0, std::nullopt);
+  context.keys->write_unwatched(view_of(alias), 0, std::nullopt);
   if (is_complete || !*lease) {
     lease->reset();
   } else {
@@ -98,6 +108,30 @@ Async find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t ali
   if (!is_alive) *out = kNoLease;
 }
 
+// One key under a permitted prefix vouches for all later ones under it.
+Async require_lease_scope(KeyspaceRun* run, const LeaseId& id) {
+  constexpr uint32_t kCheckedKeysPerScan = 16;
+  if (!run->command.limits || run->command.limits->lease_scope.empty()) co_return;
+  const std::vector<std::string>& scope = run->command.limits->lease_scope;
+  const std::string start = attachment_key(id, view_of(run->command.root)) + kKeyMark;
+  ScanSpan span{start, behind_prefix(start), kCheckedKeysPerScan, 0};
+  ScannedRecords page;
+  while (span.start < span.end && !run->is_stopped()) {
+    co_await run->scan(span, &page);
+    span.start = page.end;
+    for (const EngineRecord& each : page.records) {
+      const std::string_view key = std::string_view(each.key).substr(kAttachmentPrefixBytes);
+      const auto prefix = std::ranges::find_if(
+          scope, [key](const std::string& permitted) { return key.starts_with(permitted); });
+      if (prefix == scope.end()) {
+        run->refuse(kForbidden);
+        co_return;
+      }
+      span.start = std::max(span.start, behind_prefix(attachment_key(id, view_of(*prefix))));
+    }
+  }
+}
+
 Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersionedOperation& grant,
                   uint64_t grace_ms, KvCode* code) {
   const std::string_view root = run->command.root;
@@ -115,8 +149,8 @@ Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersion
   const ShardTime expires = context.clock->now() + grace_ms + ttl_ms + 1;
   leases.at(id) = LeaseRecord{true, LeaseState::live, expires, expires, std::string(root), {}};
   leases.save();
-  context.keys->write(view_of(alias_key(root, grant.lease)), 0,
-                      ValueRecord{context.revision(), 0, {nullptr, 0}, id});
+  context.keys->write_unwatched(view_of(alias_key(root, grant.lease)), 0,
+                                ValueRecord{context.revision(), 0, {nullptr, 0}, id});
 }
 
 Async restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId& id) {
@@ -143,6 +177,7 @@ Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult
   LeaseId id{};
   co_await look_up_alias(run, operation.lease, &id);
   if (id == kNoLease) run->refuse(kNoKeyspaceLease);
+  co_await require_lease_scope(run, id);
   LeaseEdits leases(context.batch, context.keys);
   leases.add(id);
   co_await load_leases(run, &leases);

@@ -24,6 +24,8 @@ Async restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId
 Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
 // Live.
 Async list_leases(KeyspaceRun* run);
+// Refuses with kForbidden if a key of the lease is outside the command's KeyspaceLimits.
+Async require_lease_scope(KeyspaceRun* run, const LeaseId& id);
 
 }  // namespace grey::kv
 

@@ -77,7 +77,7 @@ Async list_keyspaces(KeyspaceRun* run) {
     co_await run->scan(span, &page);
     if (page.records.empty()) break;
     const EngineRecord& record = page.records.front();
-    const std::string_view root = root_of(std::string_view(record.key).substr(1));
+    const std::string_view root = keyspace_root_of(std::string_view(record.key).substr(1));
     span.start = root.empty() ? page.end : behind_prefix(data_record_key(root));
     KeyspaceState state;
     if (record.key.size() != 1 + root.size() ||

@@ -5,6 +5,15 @@
 
 namespace grey::kv {
 
+KeyspaceRun::KeyspaceRun(const Setting& setting, KeyspaceCommand decoded)
+    : command(std::move(decoded)),
+      reply(setting.wants_reply),
+      setting_(setting),
+      allowance_bytes_(setting.allowance_bytes) {
+  const uint32_t declared = command.limits ? command.limits->allowance_bytes : 0;
+  if (declared != 0 && declared != kWholeAllowance) allowance_bytes_ = declared;
+}
+
 Status KeyspaceRun::start(Async steps) {
   steps_ = std::move(steps);
   return progress();
@@ -20,10 +29,13 @@ Status KeyspaceRun::progress() const {
 }
 
 Async KeyspaceRun::get(const std::string& engine_key, uint32_t value_bytes, std::string* out) {
+  // More would exceed the allowance, so it need not be copied.
+  value_bytes = static_cast<uint32_t>(std::min<uint64_t>(value_bytes, unspent_bytes()));
   Lookup found;
   const auto look_up = [&] { return setting_.batch->lookup(engine_key, value_bytes, &found); };
   co_await repeat(look_up);
   read_bytes_ += found.size;
+  spend(found.size);
   *out = std::move(found.value);
   if (out->size() > value_bytes) out->resize(value_bytes);
   if (is_stopped()) out->clear();
@@ -88,7 +100,20 @@ Version KeyspaceRun::version_of(std::string_view bytes) {
   return version;
 }
 
+void KeyspaceRun::spend(uint64_t bytes) {
+  spent_bytes_ += bytes;
+  if (has_allowance() && spent_bytes_ > allowance_bytes_) exceed_allowance(spent_bytes_);
+}
+
+void KeyspaceRun::exceed_allowance(uint64_t bytes) {
+  constexpr uint64_t kAllowanceGrowth = 4;
+  if (is_stopped()) return;
+  wanted_bytes_ = std::min(byte_limit(), kAllowanceGrowth * bytes);
+  refuse(KvCode::too_large);
+}
+
 void KeyspaceRun::visit_keys(uint64_t count) {
+  spend(count * kVisitedKeyBytes);
   visited_keys_ += count;
   if (!is_live() && visited_keys_ > kMaxEntryKeys) refuse(KvCode::too_large);
 }
@@ -99,12 +124,9 @@ void KeyspaceRun::visit_bytes(uint64_t bytes) {
 }
 
 void KeyspaceRun::hold(uint64_t bytes) {
-  constexpr uint64_t kAllowanceGrowth = 4;
   held_bytes_ += bytes;
-  if (is_stopped() || held_bytes_ <= std::min(byte_limit(), setting_.allowance_bytes)) return;
-  if (held_bytes_ <= byte_limit())
-    wanted_bytes_ = std::min(byte_limit(), kAllowanceGrowth * held_bytes_);
-  refuse(KvCode::too_large);
+  if (held_bytes_ > byte_limit()) refuse(KvCode::too_large);
+  if (held_bytes_ > allowance_bytes_) exceed_allowance(held_bytes_);
 }
 
 }  // namespace grey::kv

@@ -2,6 +2,7 @@
 #ifndef GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_RUN_H_
 #define GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_RUN_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -15,6 +16,9 @@
 #include "shard/versioned/keyspace_reply.h"
 
 namespace grey::kv {
+
+// What visiting a key costs of an allowance. Part of the log's meaning: never change it.
+inline constexpr uint64_t kVisitedKeyBytes = 64;
 
 // A run is either part of a log entry, where all replicas must reach the same outcome however
 // their engines divide a scan into pages, or *live*: a read beside which entries are applied.
@@ -30,8 +34,7 @@ class KeyspaceRun {
     uint64_t allowance_bytes = UINT64_MAX;  // of a live run; see request/result_memory.h
   };
 
-  KeyspaceRun(const Setting& setting, KeyspaceCommand decoded)
-      : command(std::move(decoded)), reply(setting.wants_reply), setting_(setting) {}
+  KeyspaceRun(const Setting& setting, KeyspaceCommand decoded);
 
   // Takes the coroutine that evaluates the command. These two return would_block if the batch must
   // fetch, ok when the outcome is known, or the engine's fault.
@@ -68,7 +71,15 @@ class KeyspaceRun {
     return view_of(key.substr(command.root.size() + 1));
   }
 
-  // These three refuse a run that exceeds its budget.
+  // What an entry may still read within its allowance; UINT64_MAX if it has none.
+  uint64_t unspent_bytes() const {
+    return has_allowance() ? allowance_bytes_ - std::min(allowance_bytes_, spent_bytes_)
+                           : UINT64_MAX;
+  }
+  bool has_allowance() const { return !is_live() && allowance_bytes_ != UINT64_MAX; }
+
+  // These four refuse a run that exceeds its budget. Their totals must not depend on the pages.
+  void spend(uint64_t bytes);
   void visit_keys(uint64_t count);
   void visit_bytes(uint64_t bytes);
   void hold(uint64_t bytes);
@@ -82,7 +93,7 @@ class KeyspaceRun {
   bool is_live() const { return setting_.is_live; }
   uint64_t intact_since() const { return setting_.txns->intact_since; }
   KvCode code() const { return code_; }
-  // Not 0: the result exceeds the allowance, and so much should be reserved for another attempt.
+  // Not 0: the run exceeds its allowance, and another attempt should have this one.
   uint64_t wanted_bytes() const { return wanted_bytes_; }
   uint64_t read_bytes() const { return read_bytes_; }
 
@@ -98,13 +109,16 @@ class KeyspaceRun {
 
   uint64_t byte_limit() const { return is_live() ? command.result_bytes : kMaxEntryBytes; }
   Status progress() const;
+  void exceed_allowance(uint64_t bytes);
 
   const Setting setting_;
+  uint64_t allowance_bytes_;
   KvCode code_ = KvCode::ok;
   Status fault_ = ok_status();
   uint64_t visited_keys_ = 0;
   uint64_t visited_bytes_ = 0;
   uint64_t held_bytes_ = 0;
+  uint64_t spent_bytes_ = 0;
   uint64_t wanted_bytes_ = 0;
   uint64_t read_bytes_ = 0;
   std::coroutine_handle<> waiting_;

@@ -128,6 +128,7 @@ Async KeyspaceTxn::load(ByteView key, Slots::iterator* out) {
 
 // The order of the checks decides the error of a request that has several faults. It is etcd's.
 Async KeyspaceTxn::check_path() {
+  LeaseId permitted = kNoLease;
   for (Step& step : path_) {
     const KvVersionedOperation& each = operation(step);
     if (each.verb != KvVersionedVerb::put) continue;
@@ -139,6 +140,9 @@ Async KeyspaceTxn::check_path() {
     if (each.lease != 0) {
       co_await find_live_lease(run_, writer_->context(), each.lease, &step.lease);
       if (step.lease == kNoLease) run_->refuse(kNoKeyspaceLease);
+      if (std::exchange(permitted, step.lease) != step.lease) {
+        co_await require_lease_scope(run_, step.lease);
+      }
     }
     if (lacks_key) run_->refuse(KvCode::not_found);
   }

@@ -4,18 +4,16 @@
 #include <span>
 #include <string>
 
-#include "grey/glue/mark.h"
 #include "grey/glue/prefix.h"
 #include "shard/lease_edits.h"
+#include "shard/versioned/keyspace_history.h"
 #include "shard/versioned/keyspace_leases.h"
 #include "shard/versioned/keyspace_writer.h"
 
 namespace grey::kv {
 namespace {
 
-// Part of the log's meaning: never change them.
-constexpr uint32_t kTrimmedRecords = 1000;
-// No client can renew a lease during an import.
+// No client can renew a lease during an import. Part of the log's meaning: never change it.
 constexpr uint64_t kImportedLeaseGraceMs = 3'600'000;
 
 void create_keyspace(KeyspaceWriter* writer, KeyspaceState* state) {
@@ -24,42 +22,6 @@ void create_keyspace(KeyspaceWriter* writer, KeyspaceState* state) {
             .offset = state->offset};
   // Above the revisions of an earlier keyspace of this name, even one that a restore has lost.
   state->trimmed = state->status.revision = static_cast<int64_t>(state->id);
-  writer->touch();
-}
-
-Async compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retention_ms, bool* more) {
-  KeyspaceState& state = run->state;
-  const std::string_view root = run->command.root;
-  const ScanSpan span{change_bound(root, state.status.compacted + 1),
-                      change_bound(root, state.status.revision + 1), kTrimmedRecords,
-                      kChangeHeaderBytes};
-  ScannedRecords changes;
-  co_await run->scan(span, &changes);
-  writer->touch();
-  for (const EngineRecord& change : changes.records) {
-    WireReader reader(view_of(change.value));
-    state.oldest_ms = std::max<uint64_t>(read_change_header(&reader).timestamp_ms, 1);
-    if (state.oldest_ms + retention_ms > writer->context().entry->timestamp_ms) co_return;
-    GREY_MARK("keyspace: history is compacted by age");
-    state.status.compacted = decode_change_key(root, change.key).revision;
-  }
-  *more = changes.end != span.end;
-  if (!*more) state.oldest_ms = 0;
-}
-
-// The changes of the compaction revision stay, because a watch may start there.
-Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer) {
-  KeyspaceState& state = run->state;
-  if (!state.has_garbage()) co_return;
-  const std::string_view root = run->command.root;
-  const ScanSpan span{change_bound(root, state.trimmed), change_bound(root, state.status.compacted),
-                      kTrimmedRecords, kChangeHeaderBytes};
-  ScannedRecords changes;
-  co_await run->scan(span, &changes);
-  for (const EngineRecord& change : changes.records) writer->forget(change);
-  state.trimmed = changes.end == span.end
-                      ? state.status.compacted
-                      : decode_change_key(root, changes.records.back().key).revision;
   writer->touch();
 }
 
@@ -75,7 +37,7 @@ Async erase_keys(KeyspaceRun* run, KeyspaceWriter* writer, bool* found) {
     ValueRecord record;
     if (!decode_value_record(view_of(each.value), &record).ok()) record = {};
     context.keys->detach(view_of(key), record.lease);
-    context.keys->write(view_of(key), record.expires_ms, std::nullopt);
+    context.keys->write_unwatched(view_of(key), record.expires_ms, std::nullopt);
     if (record.lease == kNoLease || !has_mark(key, run->command.root, kAliasMark)) continue;
     LeaseEdits leases(context.batch, context.keys);
     leases.add(record.lease);
@@ -201,7 +163,9 @@ Async run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResul
       co_await compact_by_age(run, writer, static_cast<uint64_t>(operation.number), &more);
     }
     co_await erase_compacted(run, writer);
-    result->more = more || state.has_garbage() ? 1 : 0;
+    bool is_too_large = false;
+    co_await limit_history(run, writer, 0, &is_too_large);
+    result->more = more || is_too_large || state.has_garbage() ? 1 : 0;
   }
 }
 

@@ -54,9 +54,9 @@ void KeyspaceWriter::store(std::string_view key, std::string_view previous, std:
     subtract(&status.bytes, key_bytes + version.item.value.size);
   }
   if (next.empty() || !decode_version(next, &version)) {
-    return context_.keys->write(view_of(key), 0, std::nullopt);
+    return context_.keys->write_unwatched(view_of(key), 0, std::nullopt);
   }
-  context_.keys->write(view_of(key), 0, version.record);
+  context_.keys->write_unwatched(view_of(key), 0, version.record);
   ++status.keys;
   status.bytes += key_bytes + version.item.value.size;
 }
@@ -80,7 +80,7 @@ void KeyspaceWriter::save() {
   context_.keyspaces->note_change();
   // A deleted keyspace keeps its offset, so that the next one of its name continues above it.
   if (state_->phase == KeyspacePhase::missing && state_->offset == 0)
-    return context_.keys->write(view_of(root_), 0, std::nullopt);
+    return context_.keys->write_unwatched(view_of(root_), 0, std::nullopt);
   state_->written = context_.revision();
   if (std::exchange(state_->leader_term, context_.entry->term) != context_.entry->term)
     ++state_->status.term;
@@ -88,7 +88,8 @@ void KeyspaceWriter::save() {
   bytes.reserve(sizeof(KeyspaceState));
   WireWriter writer(&bytes);
   write_keyspace_state(*state_, &writer);
-  context_.keys->write(view_of(root_), 0, ValueRecord{state_->written, 0, view_of(bytes)});
+  context_.keys->write_unwatched(view_of(root_), 0,
+                                 ValueRecord{state_->written, 0, view_of(bytes)});
 }
 
 }  // namespace grey::kv

@@ -43,11 +43,16 @@ Async RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page
       page->records.push_back(std::move(record));
     }
   } else {
+    // An allowance counts whole values, because the engine reads them even for their heads.
+    if (run_->has_allowance()) span_.value_bytes = kWholeValue;
     co_await run_->scan_page(span_, page);
+    span_.value_bytes = value_bytes;
   }
   int64_t latest = is_unchanged ? revision_ : run_->state.status.revision;
   if (run_->is_live() && !is_unchanged) co_await run_->check_latest(revision_, &latest);
   if (latest > revision_) {
+    // The sizes of the changes and old versions that it passes are not known.
+    if (!std::exchange(has_read_history_, true)) run_->spend(run_->state.status.history_bytes);
     FirstChanges replacements;
     if (uses_change_log_) co_await read_recent_changes(latest);
     // The old versions of a range can be any number.
@@ -57,9 +62,18 @@ Async RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page
     co_await restore_versions(changes, page);
     if (run_->is_live()) co_await run_->check_latest(revision_, &latest);
   } else {
-    run_->visit_keys(page->records.size());
+    visit(page);
   }
   span_.start = page->end;
+}
+
+void RangeWalk::visit(ScannedRecords* page) {
+  run_->visit_keys(page->records.size());
+  if (is_single_ || !run_->has_allowance()) return;
+  for (EngineRecord& record : page->records) {
+    run_->spend(record.key.size() + record.value.size());
+    if (record.value.size() > span_.value_bytes) record.value.resize(span_.value_bytes);
+  }
 }
 
 Async RangeWalk::read_recent_changes(int64_t latest) {
@@ -129,7 +143,7 @@ Async RangeWalk::restore_versions(const FirstChanges& changes, ScannedRecords* p
     GREY_MARK("keyspace: a read finds an old version");
     edits[change->first] = version;
   }
-  run_->visit_keys(page->records.size());
+  visit(page);
   std::erase_if(page->records, is_newer);
   page->merge(edits, span_.value_bytes);
 }

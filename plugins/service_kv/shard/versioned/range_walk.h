@@ -32,6 +32,8 @@ class RangeWalk {
   // From a key to the first revision after revision_ that has changed it.
   using FirstChanges = std::map<std::string, int64_t>;
 
+  // Counts the current records of a page against the run's budget.
+  void visit(ScannedRecords* page);
   Async read_recent_changes(int64_t latest);
   Async find_replacements(ScannedRecords* page, FirstChanges* out);
   Async restore_versions(const FirstChanges& changes, ScannedRecords* page);
@@ -43,6 +45,7 @@ class RangeWalk {
   // A range can have far more old versions than the keyspace has had changes since a recent
   // revision, so a live walk uses the change log while that is short.
   bool uses_change_log_;
+  bool has_read_history_ = false;
   int64_t recent_through_;
   FirstChanges recent_;
 };

@@ -217,7 +217,8 @@ class KvVersionedWatch : public Object {
 
 // `loop` is the current one. A range, a compare and kKvWithItems need read permission for their
 // keys, and writes need write permission, in both branches. Compaction needs write permission for
-// the whole keyspace. Any client that may write a key of the keyspace may use all its leases.
+// the whole keyspace. Listing a lease's keys needs read permission for all of them. From feature
+// level 5 on, renewing or revoking it, or attaching a key, needs write permission for all of them.
 class KvVersioned : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.kv_versioned/1";

@@ -1,8 +1,8 @@
-#include "latency_window.h"
+#include "access/latency_window.h"
 
 #include <gtest/gtest.h>
 
-namespace grey::http {
+namespace grey::kv {
 namespace {
 
 double p99(LatencyWindow& window, uint64_t now_ns) {
@@ -35,4 +35,4 @@ TEST(LatencyWindow, ForgetsWhatIsOlderThanAMinute) {
 }
 
 }  // namespace
-}  // namespace grey::http
+}  // namespace grey::kv

@@ -1,8 +1,8 @@
-#include "latency_window.h"
+#include "access/latency_window.h"
 
 #include <bit>
 
-namespace grey::http {
+namespace grey::kv {
 namespace {
 
 uint32_t bucket_of(uint64_t value) {
@@ -52,4 +52,4 @@ double LatencyWindow::quantile(const std::vector<uint64_t>& counts, double q) {
   return 0;
 }
 
-}  // namespace grey::http
+}  // namespace grey::kv

@@ -1,14 +1,14 @@
 // Latencies of the last minute, for a quantile over it. One a loop; the lock is there for the
 // reader and practically never waited for.
-#ifndef GREY_PLUGINS_API_HTTP_LATENCY_WINDOW_H_
-#define GREY_PLUGINS_API_HTTP_LATENCY_WINDOW_H_
+#ifndef GREY_SERVICE_KV_ACCESS_LATENCY_WINDOW_H_
+#define GREY_SERVICE_KV_ACCESS_LATENCY_WINDOW_H_
 
 #include <array>
 #include <cstdint>
 #include <mutex>
 #include <vector>
 
-namespace grey::http {
+namespace grey::kv {
 
 class LatencyWindow {
  public:
@@ -35,6 +35,6 @@ class LatencyWindow {
   std::array<Slot, kSlots> slots_;
 };
 
-}  // namespace grey::http
+}  // namespace grey::kv
 
-#endif  // GREY_PLUGINS_API_HTTP_LATENCY_WINDOW_H_
+#endif  // GREY_SERVICE_KV_ACCESS_LATENCY_WINDOW_H_

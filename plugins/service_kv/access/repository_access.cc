@@ -1,0 +1,66 @@
+#include "access/repository_access.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace grey::kv {
+namespace {
+
+// A request that may proceed anyway does not wait long for the control group.
+constexpr uint64_t kOptionalClaimNs = 2'000'000'000;
+
+std::optional<Denial> decide_repository_use(ClientContext* client, const std::string& name,
+                                            const std::string& owner) {
+  Authorizer& authorizer = client->authorizer;
+  if (owner.empty() || authorizer.allow_repository_of(name, owner)) return std::nullopt;
+  return client->denial();
+}
+
+}  // namespace
+
+void authorize_repository_use(ClientContext* client, RepositoryUse use, uint64_t deadline_ns,
+                              std::function<void(std::optional<Denial>)> done) {
+  const Router* router = client->router();
+  if (use.name.empty() || !router->serving() ||
+      router->current_topology()->control->cluster.level < kBackupOwnerLevel) {
+    return done(std::nullopt);
+  }
+  Host* host = client->access->host;
+  const Principal& principal = client->authorizer.principal();
+  const bool is_enforced = client->authorizer.mode() == KvAccessMode::enforced;
+  const bool may_use_any = !is_enforced || principal.may(KvPermission::cluster_write);
+  // An agent without credentials must be able to continue with a token once they are required.
+  const bool claims = use.claims && (is_enforced || principal.authenticated());
+  BackupRegistry::OwnerQuery query{
+      use.name, claims ? principal.identity : "",
+      [policy = client->access->active.get(), now_ms = host->clock()->wall_ms()](
+          const std::string& identity) { return policy->has_identity(identity, now_ms); }};
+  const std::string known = query.owner_in(*router->current_topology()->control);
+  if (!known.empty() || (may_use_any && !claims)) {
+    return done(decide_repository_use(client, use.name, known));
+  }
+  // This node may not have loaded a new owner yet.
+  if (may_use_any) deadline_ns = std::min(deadline_ns, client->loop->now_ns() + kOptionalClaimNs);
+  auto decide = [client, alive = Ref<Object>::share(client->owner), name = std::move(use.name),
+                 may_use_any, done = std::move(done)](const std::optional<std::string>& owner) {
+    if (owner || may_use_any) return done(decide_repository_use(client, name, owner.value_or("")));
+    done(Denial{KvCode::no_quorum,
+                "the control group has not confirmed who owns the backup repository; nothing was "
+                "changed. Retry later"});
+  };
+  // The client may be released only on its loop, so the other loop gets a plain pointer.
+  auto* pending = new decltype(decide)(std::move(decide));
+  const auto found = [pending, loop = client->loop](std::optional<std::string> owner) {
+    post(loop, [pending, owner = std::move(owner)] {
+      const std::unique_ptr<decltype(decide)> owned(pending);
+      (*owned)(owner);
+    });
+  };
+  post(host->loop(0), [service = client->service, query = std::move(query), deadline_ns, found] {
+    if (*service->stopping) return found(std::nullopt);
+    (*service->backup_registry)->find_owner(query, deadline_ns, found);
+  });
+}
+
+}  // namespace grey::kv

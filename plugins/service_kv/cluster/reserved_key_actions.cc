@@ -1,0 +1,123 @@
+#include "cluster/reserved_key_actions.h"
+
+#include <string>
+#include <utility>
+
+#include "cluster/verb_fields.h"
+#include "grey/common/base64.h"
+#include "grey/common/reserved_keys.h"
+#include "grey/common/text.h"
+#include "layout/keyspace_levels.h"
+#include "reserved/stray_rename.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr size_t kNamedStrayKeys = 3;
+constexpr size_t kShownStrayKeyBytes = 100;
+
+bool has_keyspace_level(const Router& router) {
+  return router.current_topology()->control->cluster.level >= kKeyspaceLevel;
+}
+
+uint64_t stray_deadline_ns(Router* router, uint64_t requested_ns) {
+  return requested_ns != 0 ? requested_ns : router->own_loop()->now_ns() + kDefaultTimeoutNs;
+}
+
+std::string shown_stray_key(const std::string& key) {
+  return to_utf8(key.substr(0, kShownStrayKeyBytes));
+}
+
+Document stray_failure(KvCode code, const std::string& message) {
+  if (code == KvCode::no_space) return error_document(507, "no_space", message, true);
+  if (code == KvCode::internal) return error_document(500, "internal", message, false);
+  return error_document(503, "no_quorum", "cannot use the keys under __keyspace__/{: " + message,
+                        true);
+}
+
+boost::json::array stray_examples(const StrayKeys& found) {
+  boost::json::array keys;
+  for (const auto& [key, revision] : found.revisions) {
+    if (keys.size() < kNamedStrayKeys) keys.emplace_back(shown_stray_key(key));
+  }
+  return keys;
+}
+
+Document renamed_document(uint64_t found, const boost::json::array& examples,
+                          const RenamedKeys& renamed) {
+  boost::json::array conflicts;
+  for (const std::string& key : renamed.conflicts) conflicts.emplace_back(shown_stray_key(key));
+  boost::json::object out{{"found", found},
+                          {"renamed", renamed.count},
+                          {"examples", examples},
+                          {"conflicts", std::move(conflicts)}};
+  if (renamed.next) out["next"] = to_base64(*renamed.next);
+  return {200, boost::json::serialize(out)};
+}
+
+}  // namespace
+
+void count_hidden_keys(Router* router, const VerbRequest& request,
+                       const AdminOperation::Respond& done) {
+  const auto respond = [done](const StrayKeys& found) {
+    if (found.code != KvCode::ok) return done(stray_failure(found.code, found.message));
+    done({200, boost::json::serialize(
+                   boost::json::object{{"hidden_keys", found.revisions.size()},
+                                       {"complete", !found.next && !found.has_skipped}})});
+  };
+  if (!has_keyspace_level(*router)) return respond({});
+  find_stray_keys(router, {stray_deadline_ns(router, request.deadline_ns), true, true}, respond);
+}
+
+void check_reserved_prefix(Router* router, uint64_t deadline_ns,
+                           const std::function<void(std::optional<Document>)>& done) {
+  const auto decide = [done](const StrayKeys& found) {
+    if (found.code != KvCode::ok) return done(stray_failure(found.code, found.message));
+    if (found.revisions.empty() && found.next) {
+      return done(stray_failure(KvCode::no_quorum, "too many have expired recently; retry"));
+    }
+    if (found.revisions.empty()) return done(std::nullopt);
+    std::string keys;
+    for (const boost::json::value& key : stray_examples(found)) {
+      keys += (keys.empty() ? "" : ", ") + json_string(key.get_string());
+    }
+    done(
+        unsafe("finalizing reserves the prefix __keyspace__/{ for the etcd API, which would hide "
+               "keys such as " +
+               keys + ". Delete them, or move them to " + std::string(kRenamedKeysBegin) +
+               " with greyctl cluster rename-reserved-keys"));
+  };
+  find_stray_keys(router, {stray_deadline_ns(router, deadline_ns)}, decide);
+}
+
+void rename_reserved_keys(Router* router, const VerbRequest& request,
+                          const AdminOperation::Respond& done) {
+  const boost::json::object fields = fields_of(request.body);
+  const boost::json::value* plan = fields.if_contains("plan");
+  const std::optional<std::string> from = from_base64(text_at(fields, "cursor"));
+  const size_t known = (plan ? 1 : 0) + (fields.contains("cursor") ? 1 : 0);
+  if (!from || (fields.contains("cursor") && !is_keyspace_key(*from)) ||
+      (plan && !plan->is_bool()) || fields.size() != known) {
+    return done(error_document(
+        400, "bad_request",
+        R"(the body may have "plan", true or false, and "cursor", the "next" of a response)",
+        false));
+  }
+  const uint64_t deadline_ns = stray_deadline_ns(router, request.deadline_ns);
+  const auto rename = [router, deadline_ns, done,
+                       is_plan = flag_at(fields, "plan")](StrayKeys found) {
+    if (found.code != KvCode::ok) return done(stray_failure(found.code, found.message));
+    const boost::json::array examples = stray_examples(found);
+    if (is_plan) {
+      return done(renamed_document(found.revisions.size(), examples, {.next = found.next}));
+    }
+    rename_stray_keys(
+        router, std::move(found), deadline_ns, [done, examples](const RenamedKeys& renamed) {
+          if (renamed.code != KvCode::ok) return done(stray_failure(renamed.code, renamed.message));
+          done(renamed_document(renamed.count + renamed.conflicts.size(), examples, renamed));
+        });
+  };
+  find_stray_keys(router, {deadline_ns, has_keyspace_level(*router), false, *from}, rename);
+}
+
+}  // namespace grey::kv
