@@ -7,7 +7,7 @@ std::vector<CheckResult> run_checks(const Documents& documents, BackupAgeLimit m
   for (const auto check :
        {check_nodes, check_quorum, check_links, check_dns, check_clocks, check_disk_latency,
         check_disk_space, check_file_limits, check_certificates, check_versions, check_config,
-        check_hot_shards, check_shards, check_quotas}) {
+        check_hot_shards, check_shards, check_quotas, check_keyspaces}) {
     results.push_back(check(documents));
   }
   results.push_back(check_backup(documents, max_backup_age));

@@ -33,6 +33,9 @@ CheckResult check_shards(const Documents& documents);
 // quota_check.cc
 CheckResult check_quotas(const Documents& documents);
 
+// keyspace_check.cc
+CheckResult check_keyspaces(const Documents& documents);
+
 // network_checks.cc
 CheckResult check_links(const Documents& documents);
 CheckResult check_dns(const Documents& documents);

@@ -9,7 +9,7 @@ using testing::IsEmpty;
 using testing::Not;
 
 TEST_F(Doctor, PassesAHealthyCluster) {
-  EXPECT_EQ(checks_with("passed").size(), 17U) << text();
+  EXPECT_EQ(checks_with("passed").size(), 18U) << text();
   EXPECT_TRUE(report().is_healthy());
 }
 
@@ -19,7 +19,7 @@ TEST_F(Doctor, ReportsADeadNodeOnceAndPassesNothingThatNeedsIt) {
   add_finding("replicas.lagging", "c");
   EXPECT_THAT(findings(), ElementsAre("critical nodes.no_response c"));
   EXPECT_THAT(checks_with("passed"),
-              ElementsAre("quorum", "shards", "quotas", "backup", "jobs", "status"));
+              ElementsAre("quorum", "shards", "quotas", "keyspaces", "backup", "jobs", "status"));
   EXPECT_FALSE(report().is_healthy());
 }
 
@@ -49,7 +49,8 @@ TEST_F(Doctor, SuggestsARecoveryOnlyIfAShardHasLostAMajorityOfItsVoters) {
 
 TEST_F(Doctor, AnEndpointOfAnOlderReleaseLeavesTheDiagnosisIncomplete) {
   documents_.diagnostics = documents_.stats = {.error = "404"};
-  EXPECT_THAT(checks_with("passed"), ElementsAre("quorum", "quotas", "jobs", "status"));
+  EXPECT_THAT(checks_with("passed"),
+              ElementsAre("quorum", "quotas", "keyspaces", "jobs", "status"));
   EXPECT_EQ(report().json().at("result"), "incomplete");
   EXPECT_FALSE(report().is_healthy());
 }

@@ -16,7 +16,15 @@ constexpr double kFactsFeatureLevel = 3;
 constexpr int kFactsAttempts = 4;
 constexpr std::chrono::milliseconds kFactsRetryPause{250};
 
+bool lacks_shard_leaders(const Document& status) {
+  const boost::json::value& shards = value_at(status.body, "shards");
+  return number_at(shards, "with_leader") != number_at(shards, "total");
+}
+
 Document fetch_document(Api& api, const DocumentSource& source, const Documents& earlier) {
+  if (source.reads_shards && lacks_shard_leaders(earlier.status)) {
+    return {.error = "some shards have no leader"};
+  }
   const std::string path = std::string("/v1/cluster/") + source.name;
   try {
     boost::json::value body = parse_document(api.get(path));
@@ -25,11 +33,13 @@ Document fetch_document(Api& api, const DocumentSource& source, const Documents&
   } catch (const Failure& failure) {
     if (failure.exit_code() == kUnreachable && source.document == &Documents::status) throw;
     const auto* response = dynamic_cast<const ResponseFailure*>(&failure);
-    if (response != nullptr && response->status() == 404) {
-      // A cluster cannot have quotas while a member runs a release without them.
-      if (source.document == &Documents::quotas && earlier.status.error.empty()) {
-        return {.body = boost::json::object{{"quotas", boost::json::array()}}};
-      }
+    const int status = response == nullptr ? 0 : response->status();
+    // A cluster cannot use a feature while a member runs a release without it.
+    if ((status == 404 || status == 501) && source.when_unsupported != nullptr &&
+        earlier.status.error.empty()) {
+      return {.body = boost::json::parse(source.when_unsupported)};
+    }
+    if (status == 404) {
       return {.error = "the endpoint has no " + path +
                        " (404); it may run an older release, or not be the API port"};
     }

@@ -26,21 +26,28 @@ struct Documents {
   Document diagnostics;
   Document stats;
   Document quotas;
+  Document keyspaces;
+  Document reserved_keys;
 };
 
 struct DocumentSource {
   const char* name;            // The path below /v1/cluster/.
   const char* required_field;  // Tells the document from another server's response.
   Document Documents::*document;
+  // The body for a cluster whose release or feature level lacks the route. Null: that is an error.
+  const char* when_unsupported = nullptr;
+  bool reads_shards = false;  // Its request would only time out while a shard has no leader.
 };
 
-inline constexpr std::array<DocumentSource, 6> kDocumentSources = {{
+inline constexpr std::array<DocumentSource, 8> kDocumentSources = {{
     {"status", "state", &Documents::status},
     {"members", "members", &Documents::members},
     {"jobs", "jobs", &Documents::jobs},
     {"diagnostics", "nodes", &Documents::diagnostics},
     {"stats", "shards", &Documents::stats},
-    {"quotas", "quotas", &Documents::quotas},
+    {"quotas", "quotas", &Documents::quotas, R"({"quotas":[]})"},
+    {"keyspaces", "keyspaces", &Documents::keyspaces, R"({"keyspaces":[]})", true},
+    {"reserved-keys", "hidden_keys", &Documents::reserved_keys, "{}", true},
 }};
 
 // Records a failed request in its Document. Throws Failure(kUnreachable) only if no endpoint

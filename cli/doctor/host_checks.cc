@@ -4,10 +4,10 @@
 
 #include "clock.h"
 #include "doctor/checks.h"
+#include "doctor/disk_contents.h"
 #include "doctor/node_reports.h"
 #include "doctor/phrases.h"
 #include "json_view.h"
-#include "snapshot_view.h"
 
 namespace greyctl::doctor {
 namespace {
@@ -49,10 +49,6 @@ Finding clock_finding(const ClockReading& clock, const ClockReading& reference, 
 
 std::string data_directory_word(const NodeReport& node) {
   return shell_word(config_value(node, "node.data_dir", "/var/lib/grey"));
-}
-
-std::string bytes_text(double bytes) {
-  return size_text(static_cast<uint64_t>(std::max(0.0, bytes)));
 }
 
 std::optional<Finding> disk_latency_finding(const NodeReport& node) {
@@ -236,6 +232,7 @@ CheckResult check_disk_space(const Documents& documents) {
     } else {
       continue;
     }
+    describe_disk_contents(documents, disk, &finding);
     result.findings.push_back(std::move(finding));
   }
   explain_missing_facts(without_facts, &result);

@@ -1,8 +1,10 @@
 #include "doctor/phrases.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include "duration.h"
+#include "snapshot_view.h"
 
 namespace greyctl::doctor {
 
@@ -30,6 +32,10 @@ std::string counted(size_t count, const std::string& noun) {
 
 std::string whole_text(double number) {
   return std::to_string(std::llround(number));
+}
+
+std::string bytes_text(double bytes) {
+  return size_text(static_cast<uint64_t>(std::max(0.0, bytes)));
 }
 
 std::string span_text(double milliseconds) {

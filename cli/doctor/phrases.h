@@ -17,8 +17,9 @@ std::string joined(const std::vector<std::string>& parts, const std::string& sep
 // "1 node", "3 nodes".
 std::string counted(size_t count, const std::string& noun);
 
-// Both take a number from number_at().
+// These take a number from number_at().
 std::string whole_text(double number);
+std::string bytes_text(double bytes);
 // The two largest units of its magnitude: "3d4h", "250ms".
 std::string span_text(double milliseconds);
 

@@ -37,12 +37,16 @@ int keyspace_list(Context& context) {
     return kDone;
   }
   const boost::json::value document = parse_document(text);
-  Table table({"NAME", "STATE", "SHARD", "KEYS", "SIZE", "HISTORY", "REVISION", "COMPACTED"});
+  Table table({"NAME", "STATE", "SHARD", "KEYS", "SIZE", "HISTORY", "REVISION", "COMPACTED",
+               "HISTORY LIMIT"});
   for (const boost::json::value& each : array_field(document, "keyspaces")) {
+    const boost::json::value* limit = member(each, "history_limit_bytes");
+    const bool has_limit = limit != nullptr && !limit->is_null();
     table.add_row({field(each, "name"), field(each, "state"), field(each, "shard"),
                    field(each, "keys"), size_text(count_field(each, "bytes")),
                    size_text(count_field(each, "history_bytes")), field(each, "revision"),
-                   field(each, "compacted_revision")});
+                   field(each, "compacted_revision"),
+                   has_limit ? size_text(count_field(each, "history_limit_bytes")) : "-"});
   }
   table.print(context.out(), context.colour());
   return kDone;
@@ -89,7 +93,9 @@ Command etcd_keyspace_list_command() {
   return {.words = {"etcd", "keyspace", "list"},
           .arguments = "",
           .summary = "List the keyspaces with their shards, sizes and revisions",
-          .details = "SIZE counts the current keys and values, and HISTORY what compaction frees.",
+          .details =
+              "SIZE counts the current keys and values, and HISTORY what compaction frees.\n"
+              "Above HISTORY LIMIT, the oldest history is compacted early.",
           .flags = {},
           .examples = {{"greyctl etcd keyspace list", "show all keyspaces"}},
           .run = keyspace_list};

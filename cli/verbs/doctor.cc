@@ -68,8 +68,9 @@ Command doctor_command() {
       .summary = "Diagnose the cluster and suggest the next command for each fault",
       .details =
           "Checks nodes, quorum, links, DNS, clocks, disks, file limits, certificates,\n"
-          "versions, configuration, shards, quotas, backups and jobs. It changes nothing,\n"
-          "needs no quorum, and reports a check that it could not run as unknown.\n"
+          "versions, configuration, shards, quotas, keyspaces, backups and jobs.\n"
+          "It changes nothing, needs no quorum, and reports a check that it could not run\n"
+          "as unknown.\n"
           "Exits 0 if there is at most advice, and 1 if there is a warning or a critical\n"
           "finding, if a node's data is missing, or if a request or the bundle failed.",
       .flags = {{.name = "bundle",

@@ -1,0 +1,62 @@
+// Checks the etcd keyspaces, and the prefix that is reserved for them.
+#include "doctor/checks.h"
+#include "doctor/phrases.h"
+#include "json_view.h"
+
+namespace greyctl::doctor {
+namespace {
+
+// Compaction keeps a history somewhat below its limit.
+constexpr double kHistoryNearLimit = 0.75;
+
+std::optional<Finding> history_finding(const boost::json::value& keyspace) {
+  const double history = number_at(keyspace, "history_bytes").value_or(0);
+  const std::optional<double> limit = number_at(keyspace, "history_limit_bytes");
+  if (!limit || history < kHistoryNearLimit * *limit) return std::nullopt;
+  return Finding{
+      .id = "keyspaces.history_limit",
+      .severity = Severity::advice,
+      .cause = "The history of the keyspace " + field(keyspace, "name") + " takes " +
+               bytes_text(history) + " of its limit of " + bytes_text(*limit) +
+               ". Beyond the limit it is compacted early, and a watcher that falls behind must "
+               "list its keys again.",
+      .remedy =
+          "Look for a client that rewrites keys too often. For a longer history, raise the "
+          "keyspace's quota or set plugins.options.kv.keyspace_history.",
+      .command = "greyctl etcd keyspace list"};
+}
+
+Finding hidden_keys_finding(double count, bool is_complete) {
+  return {
+      .id = "keyspaces.hidden_keys",
+      .cause = std::string("The prefix __keyspace__/{ is reserved for the etcd API, and hides ") +
+               (is_complete ? "" : "at least ") + counted(static_cast<size_t>(count), "key") +
+               " that a version before 0.3.0 stored.",
+      .remedy = "Move them to __renamed__/{, where clients can read them again.",
+      .command = "greyctl cluster rename-reserved-keys --dry-run"};
+}
+
+}  // namespace
+
+CheckResult check_keyspaces(const Documents& documents) {
+  CheckResult result{.id = "keyspaces"};
+  if (!documents.keyspaces.error.empty()) {
+    result.unknown = {documents.keyspaces.error};
+  } else if (!documents.reserved_keys.error.empty()) {
+    result.unknown = {documents.reserved_keys.error};
+  }
+  const boost::json::value& reserved = documents.reserved_keys.body;
+  if (const double hidden = number_at(reserved, "hidden_keys").value_or(0); hidden >= 1) {
+    result.findings.push_back(hidden_keys_finding(hidden, is_true(reserved, "complete")));
+  }
+  const boost::json::array& keyspaces = list_at(documents.keyspaces.body, "keyspaces");
+  for (const boost::json::value& keyspace : keyspaces) {
+    if (auto finding = history_finding(keyspace)) result.findings.push_back(std::move(*finding));
+  }
+  result.summary = keyspaces.empty()
+                       ? "none"
+                       : counted(keyspaces.size(), "keyspace") + " below the history limit";
+  return result;
+}
+
+}  // namespace greyctl::doctor
