@@ -11,6 +11,7 @@ ImportOptions::ImportOptions(const Context& context)
       if_absent(context.has("if-absent")),
       replace(context.has("replace")),
       skip_invalid(context.has("skip-invalid")),
+      rename_reserved(context.has("rename-reserved")),
       dry_run(context.has("dry-run")),
       needs_staging(context.has("prefix") || context.has("into") || if_absent || replace) {
   if (!replace) return;

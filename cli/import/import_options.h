@@ -17,6 +17,7 @@ struct ImportOptions {
   bool if_absent;
   bool replace;
   bool skip_invalid;
+  bool rename_reserved;
   bool dry_run;
   bool needs_staging;  // A flag requires a staged import, whatever the input's format.
 };

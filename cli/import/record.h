@@ -16,9 +16,10 @@ namespace greyctl {
 struct ImportRecord {
   std::string key;
   std::string value;
-  uint64_t ttl_ms = 0;        // 0: none.
-  std::string position;       // For messages: "line 7". Empty if the source is not a file.
-  bool is_from_grey = false;  // Its TTL may then be that of a lease.
+  uint64_t ttl_ms = 0;          // 0: none.
+  std::string position;         // For messages: "line 7". Empty if the source is not a file.
+  bool is_from_grey = false;    // Its TTL may then be that of a lease.
+  bool is_of_keyspace = false;  // A backup's record of an etcd keyspace, not an ordinary key.
 };
 
 // For messages: "key 'a'", shortened if it is long.

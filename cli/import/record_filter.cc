@@ -2,7 +2,8 @@
 
 #include <string>
 
-#include "grey/common/keyspace_names.h"
+#include "grey/common/reserved_keys.h"
+#include "import/key_reader.h"
 #include "import/leased_keys.h"
 #include "import/namespaces.h"
 
@@ -21,7 +22,7 @@ constexpr uint64_t kShortenedTtlMs = 365 * kHundredDaysMs;
 
 bool RecordFilter::admit(ImportRecord* record) {
   if (!record->key.starts_with(options_.prefix)) return false;
-  if (grey::is_keyspace_key(record->key)) {
+  if (record->is_of_keyspace) {
     ++keyspace_keys_;
     return false;
   }
@@ -39,11 +40,40 @@ bool RecordFilter::admit(ImportRecord* record) {
     ++(record->key.empty() ? empty_keys_ : lock_keys_);
     return false;
   }
+  if (grey::is_keyspace_key(record->key) && !admit_reserved(record)) return false;
   if (record->ttl_ms > kLongestTtlMs) {
     record->ttl_ms = kShortenedTtlMs;
     ++shortened_ttls_;
   }
   return !options_.dry_run || check_default_limits(*record);
+}
+
+bool RecordFilter::admit_reserved(ImportRecord* record) {
+  if (options_.rename_reserved) {
+    record->key = grey::renamed_key(record->key);
+    ++renamed_keys_;
+    return true;
+  }
+  if (!cluster_reserves(record->key)) return true;
+  const std::string problem = record_text(*record) +
+                              ": the etcd API reserves this prefix; pass --rename-reserved to "
+                              "import such keys under " +
+                              std::string(grey::kRenamedKeysBegin);
+  if (!options_.skip_invalid) throw SourceError(problem);
+  report_.skip_invalid(problem);
+  return false;
+}
+
+// That depends on the feature level. Unlike asking for it, a read needs no further permission.
+bool RecordFilter::cluster_reserves(const std::string& key) {
+  if (api_ != nullptr && !cluster_reserves_) {
+    read_keys(*api_, {key}, [this](size_t, const KeyState& state) {
+      cluster_reserves_ =
+          state.refusal &&
+          std::string_view(state.refusal->what()).find("versioned keyspaces") != std::string::npos;
+    });
+  }
+  return cluster_reserves_.value_or(true);
 }
 
 bool RecordFilter::check_default_limits(const ImportRecord& record) {
@@ -71,6 +101,11 @@ void RecordFilter::finish() {
   report_.skip(keyspace_keys_, "of etcd keyspaces, which only greyctl snapshot restore restores");
   report_.skip(markers_, "whose only purpose is to reserve a namespace at the source");
   report_.skip(empty_keys_, "that --into would make empty");
+  if (renamed_keys_ > 0) {
+    report_.warn("renamed " + keys_text(renamed_keys_) + " from " +
+                 std::string(grey::kKeyspacesBegin) + " to " +
+                 std::string(grey::kRenamedKeysBegin));
+  }
   if (shortened_ttls_ > 0) {
     report_.warn("shortened the TTL of " + keys_text(shortened_ttls_) +
                  " to the limit of 100 years");

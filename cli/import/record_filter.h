@@ -3,7 +3,10 @@
 #define GREY_CLI_IMPORT_RECORD_FILTER_H_
 
 #include <cstdint>
+#include <optional>
+#include <string>
 
+#include "api.h"
 #include "import/import_options.h"
 #include "import/import_report.h"
 #include "import/record.h"
@@ -12,10 +15,12 @@ namespace greyctl {
 
 class RecordFilter {
  public:
-  RecordFilter(const ImportOptions& options, ImportReport& report)
-      : options_(options), report_(report) {}
+  // `api` is null if the import must not contact a cluster.
+  RecordFilter(const ImportOptions& options, ImportReport& report, Api* api)
+      : options_(options), report_(report), api_(api) {}
 
-  // Whether to import the record, which then has its destination key.
+  // Whether to import the record, which then has its destination key. Throws SourceError for a key
+  // that the cluster reserves.
   bool admit(ImportRecord* record);
   // Reports what admit() has left out or altered.
   void finish();
@@ -25,9 +30,14 @@ class RecordFilter {
 
  private:
   bool check_default_limits(const ImportRecord& record);
+  bool admit_reserved(ImportRecord* record);
+  bool cluster_reserves(const std::string& key);
 
   const ImportOptions& options_;
   ImportReport& report_;
+  Api* api_;
+  std::optional<bool> cluster_reserves_;
+  uint64_t renamed_keys_ = 0;
   uint64_t lock_keys_ = 0;
   uint64_t keyspace_keys_ = 0;
   uint64_t markers_ = 0;

@@ -194,7 +194,6 @@ class StagedImport {
 
 ImportCounts run_staged_import(Context& context, const ImportOptions& options, ImportSource& source,
                                RecordFilter& filter, ImportReport& report) {
-  context.api();  // Rejects a bad endpoint or token before a long read.
   StagedImport staged(context, options, report);
   try {
     staged.prepare(source, filter);

@@ -104,11 +104,10 @@ int kv_import(Context& context) {
   const ImportOptions options(context);
   ImportSource source(context);
   ImportReport report(context, source.name(), options.skip_invalid);
-  RecordFilter filter(options, report);
+  const bool is_staged = source.is_backup() || options.needs_staging;
+  RecordFilter filter(options, report, is_staged || !options.dry_run ? &context.api() : nullptr);
   std::optional<ImportCounts> counts;
-  if (source.is_backup() || options.needs_staging) {
-    counts = run_staged_import(context, options, source, filter, report);
-  }
+  if (is_staged) counts = run_staged_import(context, options, source, filter, report);
   const uint64_t keys = counts ? counts->added + counts->changed
                                : run_streaming_import(context, options, source, filter, report);
   report.end_phase();
@@ -154,6 +153,10 @@ Command kv_import_command() {
            {.name = "skip-invalid",
             .value = "",
             .help = "report malformed and oversized records, and continue"},
+           {.name = "rename-reserved",
+            .value = "",
+            .help = "import keys under __keyspace__/{, which the etcd API\nreserves, under "
+                    "__renamed__/{"},
            {.name = "input-format",
             .value = "NAME",
             .help =
