@@ -23,7 +23,8 @@ Command cluster_finalize_command() {
           .details =
               "An upgraded cluster keeps writing the previous formats so that any node can be\n"
               "downgraded. After this command, older versions can neither open the data\n"
-              "directories nor join the cluster.",
+              "directories nor join the cluster. It is refused while it would hide keys; see\n"
+              "greyctl cluster rename-reserved-keys.",
           .flags = {},
           .examples = {{"greyctl cluster finalize", "once you no longer need to downgrade"}},
           .run = cluster_finalize};

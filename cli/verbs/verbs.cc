@@ -16,6 +16,7 @@ const std::vector<Command>& all_commands() {
       cluster_events_command(),
       cluster_set_command(),
       cluster_finalize_command(),
+      cluster_rename_reserved_keys_command(),
       cluster_rotate_gossip_key_command(),
       cluster_wait_command(),
       cluster_transfer_leader_command(),

@@ -22,6 +22,7 @@ Command cluster_jobs_command();
 Command cluster_events_command();
 Command cluster_set_command();
 Command cluster_finalize_command();
+Command cluster_rename_reserved_keys_command();
 Command cluster_rotate_gossip_key_command();
 Command cluster_wait_command();
 Command cluster_transfer_leader_command();
