@@ -17,3 +17,13 @@ list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
 grey_add_plugin(api_etcd ENTRY plugin.cc SOURCES endpoint.cc etcd_api.cc member_directory.cc ${sources}
   LIBRARIES Boost::headers Boost::json PkgConfig::NGHTTP2 grey::common)
 target_include_directories(api_etcd_objects SYSTEM PUBLIC ${PROTOZERO_INCLUDE_DIR})
+
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
+# The fuzz targets use it too.
+add_library(api_etcd_testing STATIC EXCLUDE_FROM_ALL testing/clients.cc testing/manual_host.cc
+  testing/messages.cc testing/scripted_service.cc testing/test_server.cc)
+target_link_libraries(api_etcd_testing PUBLIC api_etcd_objects grey::testkit ${CMAKE_DL_LIBS})
+target_compile_options(api_etcd_testing PRIVATE $<$<NOT:$<CONFIG:Debug>>:-Og>)
+grey_add_test(api_etcd_test SOURCES ${tests} LIBRARIES api_etcd_testing LABELS unit asan quick)
