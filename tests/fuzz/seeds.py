@@ -109,7 +109,35 @@ def etcd_inputs() -> list[bytes]:
     return [txn_request + each for each in (json.dumps(txn).encode(), nested, command)]
 
 
+def etcd_scripts(requests: list[bytes]) -> list[bytes]:
+    """Each request with a few courses of events; etcd_script.h defines the steps."""
+    serve, second, large_put = bytes([0, 29]), bytes([27]), bytes([25, 255, 29])
+    stall, read, occupy, drain = bytes([19, 0]), bytes([19, 31]), bytes([26, 3]), bytes([31, 0])
+    courses = [serve, serve + large_put + second * 6 + drain, bytes([0, 22, 0, 5, 23, 0, 5]),
+               serve + stall + occupy + large_put * 3 + second * 2 + read + serve]
+    return [request + course for request in requests for course in courses]
+
+
+def etcd_http1_inputs() -> list[bytes]:
+    body = b'{"create_request":{"key":"YQ==","filters":["NOPUT"],"fragment":true}}'
+    chunk = b"%x\r\n%s\r\n" % (len(body), body)
+    return etcd_scripts([*(bytes([1, call]) for call in range(16)), bytes([2, 0, len(body)]) + body,
+                         bytes([5, 12, 15, 4, 16, len(chunk)]) + chunk + bytes([7]), bytes([8, 4, 9, 4]),
+                         bytes([18, 0, 5, 4, 7]), bytes([5, 4, 6, 16, 6]) + b"0\r\nA:b" + bytes([4, 4])])
+
+
+def etcd_http2_inputs() -> list[bytes]:
+    watch_requests = bytes([1, 0, 4, 0, 1, 4, 0, 3, 4, 0, 2])
+    timeout = bytes([14, 5, 0, 2]) + b"5S" + bytes([4, 0, 5])
+    return etcd_scripts([*(bytes([kind, call]) for kind in (1, 3) for call in range(16)), watch_requests, timeout,
+                         bytes([11, 0, 0, 1, 0, 0, 7, 0, 1, 1]), bytes([1, 4] * 14 + [6, 0, 13, 0])])
+
+
 def inputs(target: str) -> list[bytes]:
+    if target == "etcd_http1":
+        return etcd_http1_inputs()
+    if target == "etcd_http2":
+        return etcd_http2_inputs()
     if target == "etcd":
         return etcd_inputs()
     if target == "http":
