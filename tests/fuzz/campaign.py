@@ -31,6 +31,8 @@ PARSERS = {
     "elf": r"cli/(elf|descriptor)|sdk/common/elf",
     "etcd": r"plugins/api_etcd/(wire/|calls/kv_request)"
             r"|plugins/service_kv/shard/versioned/keyspace_(command|keys|records|reply)",
+    "etcd_http1": r"plugins/api_etcd/(http/(?!http2)|calls/)",
+    "etcd_http2": r"plugins/api_etcd/(http/(?!http1)|calls/)",
     "frame": r"kernel/peers/(frame|relay_message)",
     "http": r"plugins/api_http/",
     "import": r"cli/import/(json_|resp_reader)",
