@@ -134,7 +134,7 @@ def redis_subscription_entries() -> list[Entry]:
 
     notifications = "__keyspace@0__:notified/*"
     return [
-        subscribe("a large message", ["chan*"], 1, publish(1, FILL_BYTES)),
+        subscribe("a large message", ["chan*"], 1, publish(1, FILL_BYTES), 200),
         subscribe("unread messages", ["chan*"], 16, publish(16, MEDIUM_BYTES)),
         subscribe("a large value", [notifications], 1, spread_puts(NOTIFIED, 1)),
         subscribe("small events", [notifications], BATCH_OPERATIONS, small_batch(NOTIFIED)),

@@ -17,7 +17,8 @@ LAST_METHOD = "Cluster/MemberList"
 
 
 def error_of(status: int, text: str) -> Error:
-    return Error(f"{status} {text}", status in (DEADLINE_EXCEEDED, UNAVAILABLE) or "too many requests" in text)
+    is_refusal = "too many requests" in text or "has no memory for" in text
+    return Error(f"{status} {text}", status in (DEADLINE_EXCEEDED, UNAVAILABLE) or is_refusal)
 
 
 @dataclasses.dataclass(frozen=True)

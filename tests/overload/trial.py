@@ -79,6 +79,7 @@ class Result:
     new_terms: int = 0
     seconds: float = 0
     small_client_s: float = 0
+    released: bool = False  # the closed connections' memory
     problems: list[str] = dataclasses.field(default_factory=list)
 
 
@@ -175,7 +176,7 @@ class Testbed:
         result.problems += [f"{node.id} has exited" for node in self.nodes if not node.running()]
         if entry.destroys:
             self._stored -= set(entry.needs)
-        if not result.peaks_mib or max(result.peaks_mib) >= MAX_PEAK_MIB:
+        if not result.released or max(result.peaks_mib, default=MAX_PEAK_MIB) >= MAX_PEAK_MIB:
             self.close()  # the next entry must not inherit the failure
         return result
 
@@ -196,6 +197,7 @@ class Testbed:
             # Requests that were still in the sockets can start after a first low reading.
             wait_until(lambda: all(self._is_idle() for _ in range(3)), IDLE_WITHIN_S,
                        "the requests of closed connections have ended")
+            result.released = True
         except NotInTime as error:
             result.problems.append(str(error))
         result.seconds = time.monotonic() - start

@@ -14,6 +14,8 @@ from grpc_flood import error_of
 from harness import wait_until
 from resp_client import RespClient
 
+REFUSED_FOR_S = 60  # the node must have disconnected stalled clients by then
+
 
 class Writer:
     """It repeats requests that the node refuses temporarily."""
@@ -42,7 +44,7 @@ class Writer:
     def etcd_all(self, method: str, requests: Iterable[Object]) -> list[Object]:
         """Sends the requests concurrently, and returns the responses in any order."""
         responses, remaining = [], list(requests)
-        deadline = time.monotonic() + PATIENCE_S
+        deadline = time.monotonic() + REFUSED_FOR_S
         with Connection(self._etcd_port) as client:
             while remaining:
                 calls = [(client.open(method, request), request) for request in remaining]
