@@ -17,7 +17,9 @@ from access_fixture import AccessNode
 from harness import WATCHDOG_S, add_arguments, set_up
 from resp_client import RespClient
 
-SAMPLE = ("GET /v1/kv/{key}: stale", "POST /v1/txn: too many large gets", "EVAL: large reply", "MULTI: left open")
+SAMPLE = ("GET /v1/kv/{key}: stale", "POST /v1/txn: too many large gets", "EVAL: large reply", "MULTI: left open",
+          "Watch/Watch: fan-out of a large value", "Watch/Watch: long keys on one stream",
+          "KV/Txn: unread 60 kB results")
 SAMPLE_SECONDS = 3
 LONG_SECONDS = 8
 LONG_WATCHDOG_S = 6 * 3600
