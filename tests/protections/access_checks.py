@@ -73,7 +73,7 @@ class Permission(AccessChecks):
     def test_operations_without_data_need_no_permission(self) -> None:
         self.bed.set_role("nothing")
         _, secret = self.bed.identity("nothing")
-        for operation in operations_without_data():
+        for operation in operations_without_data() + operations(Trait.STATUS):
             with self.checking(operation):
                 reply = self.bed.send(operation, secret, Target("none/"))
                 assert reply.outcome != Outcome.DENIED, f"it is declared to use no data, but was denied: {reply}"

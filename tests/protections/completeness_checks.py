@@ -37,6 +37,6 @@ class Completeness(ProtectionTest):
         for operation in OPERATIONS:
             with self.checking(operation):
                 assert names[str(operation)] == 1, "several entries have this name"
-                if operation.traits not in (Trait.NO_DATA, Trait.IDLE):
+                if operation.traits not in (Trait.NO_DATA, Trait.STATUS, Trait.IDLE):
                     assert (operation.traits & SCOPES).value.bit_count() == 1, "it must address exactly one thing"
                     assert operation.has(Trait.READS | Trait.WRITES), "it must need a permission"

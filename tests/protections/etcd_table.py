@@ -77,9 +77,9 @@ def watch_and_lease_entries() -> list[Entry]:
 
 
 def other_entries() -> list[Entry]:
-    names = ("Cluster/MemberList", "Maintenance/Status", "Maintenance/Alarm", "Maintenance/Defragment",
-             "Auth/Authenticate")
-    return [(name, "", Trait.NO_DATA, lambda _: {}) for name in names]
+    names = ("Cluster/MemberList", "Maintenance/Alarm", "Maintenance/Defragment", "Auth/Authenticate")
+    traits = {"Maintenance/Status": Trait.STATUS, **dict.fromkeys(names, Trait.NO_DATA)}
+    return [(name, "", each, lambda _: {}) for name, each in traits.items()]
 
 
 def _operation(api: Api, method: str, form: str, traits: Trait, message: Message) -> Operation:

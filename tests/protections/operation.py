@@ -17,6 +17,7 @@ class Trait(enum.Flag):
     """The checks derive what they expect from these alone."""
 
     NO_DATA = 0
+    STATUS = enum.auto()  # it uses no data either, but is a request to a shard
 
     # The permissions that it needs.
     READS = enum.auto()

@@ -1,11 +1,10 @@
 """The busiest keys and clients, and the request metrics."""
-from typing import Any
-
 from operation import Operation, Outcome, Target, Trait
 from testbed import ProtectionTest, operations, operations_without_data
 
 NOT_REQUESTS = Trait.CHANNEL | Trait.BACKUP  # they do not address the key-value service's keys or leases
 BATCH = 10  # operations with up to two keys each fill the list of keys
+REQUESTS = "grey_kv_requests_total"
 DURATIONS = "grey_kv_request_duration_seconds_count"
 
 
@@ -28,31 +27,32 @@ class Sampling(ProtectionTest):
             bed.restart()  # empties the lists
             for operation, (_, secret), target in zip(batch, identities, targets):
                 bed.send(operation, secret, target)
+            self.refresh()
             for operation, (identity, secret), target in zip(batch, identities, targets):
                 with self.checking(operation):
                     self.check(operation, identity, secret, target)
 
+    def refresh(self) -> None:
+        stats = self.bed.stats()
+        self.keys = [each["key"] for each in stats["busiest_keys"]]
+        self.clients = [each["identity"] for each in stats["busiest_clients"]]
+
     def check(self, operation: Operation, identity: str, secret: str, target: Target) -> None:
         names_key = operation.has(Trait.KEY) and not operation.has(Trait.WATCH)
         key = operation.api.key_prefix + target.key
-        keys: list[Any] = []
-        clients: list[Any] = []
 
         def is_listed() -> bool:
-            stats = self.bed.stats()
-            keys[:] = [each["key"] for each in stats["busiest_keys"]]
-            clients[:] = [each["identity"] for each in stats["busiest_clients"]]
-            return identity in clients and (key in keys or not names_key)
-
-        def repeat() -> bool:
-            """Samples expire, and under load only some requests are sampled."""
+            if identity in self.clients and (key in self.keys or not names_key):
+                return True
+            # Samples expire, and under load only some requests are sampled.
             self.bed.send(operation, secret, target)
+            self.refresh()
             return False
 
-        self.eventually(lambda: is_listed() or repeat(),
-                        lambda: f"the key {key} in {keys}" if identity in clients else f"{identity} in {clients}")
+        self.eventually(is_listed, lambda: f"{key} in the keys {self.keys}" if identity in self.clients else
+                        f"{identity} in the clients {self.clients}")
         if not names_key and not operation.has(Trait.WRITES):
-            assert key not in keys, "it must count only for its client"
+            assert key not in self.keys, "it must count only for its client"
 
 
 class Metrics(ProtectionTest):
@@ -68,13 +68,29 @@ class Metrics(ProtectionTest):
     def test_requests_are_counted(self) -> None:
         bed = self.start()
         for operation in operations(without=NOT_REQUESTS):
-            metrics = ["grey_kv_requests_total", *([] if operation.has(Trait.WATCH) else [DURATIONS])]
+            is_timed = not operation.has(Trait.WATCH)
             with self.checking(operation):
                 target = bed.prepare(operation, "")
-                before = [bed.metric(name) for name in metrics]
+                before = {name: bed.metric(name) for name in (REQUESTS, *([DURATIONS] if is_timed else []))}
                 self.expect(bed.send(operation, None, target), Outcome.SERVED, "without access control")
-                for name, value in zip(metrics, before):
+                for name, value in before.items():
                     self.expect_increase(name, value)
+
+    def test_requests_are_in_the_statistics(self) -> None:
+        bed = self.start()
+        targets = [(each, bed.prepare(each, "")) for each in operations(without=NOT_REQUESTS | Trait.WATCH)]
+        bed.restart()  # so that no cached figure lags behind the preparations
+        totals = self.totals()
+
+        def have_risen() -> bool:
+            nonlocal totals
+            before, totals = totals, self.totals()
+            return all(now > then for now, then in zip(totals, before))
+
+        for operation, target in targets:
+            with self.checking(operation):
+                bed.send(operation, None, target)
+                self.eventually(have_risen, "an increase of requests_total and the latency counts in /v1/cluster/stats")
 
     def test_watches_and_commands_without_keys_have_no_latency(self) -> None:
         """Their durations would distort the percentiles of real requests."""
@@ -85,19 +101,11 @@ class Metrics(ProtectionTest):
                 bed.send(operation, None, Target("none/"))
                 assert bed.metric(DURATIONS) == before, f"it is counted in {DURATIONS}"
 
-    def test_the_statistics_and_the_percentile_cover_each_api(self) -> None:
-        """The statistics are cached briefly, so one figure covers all operations of an API."""
+    def test_the_percentile_covers_each_api(self) -> None:
         bed = self.start()
-        timed = operations(without=NOT_REQUESTS | Trait.WATCH)
-        for api in dict.fromkeys(operation.api for operation in timed):
-            targets = [(operation, bed.prepare(operation, "")) for operation in timed if operation.api is api]
+        for operation in {each.api: each for each in operations(Trait.OVERWRITES)}.values():
             bed.restart()
-            with self.checking(f"{api.name}, all operations"):
+            with self.checking(operation):
                 assert bed.metric("grey_request_latency_p99") == 0, "an idle node has a latency"
-                for operation, target in targets:
-                    bed.send(operation, None, target)
+                bed.send(operation, None, Target("first/"))
                 self.expect_increase("grey_request_latency_p99", 0)
-            with self.checking(f"{api.name}, all operations"):
-                expected = max(len(targets), bed.metric(DURATIONS))
-                self.eventually(lambda: min(self.totals()) >= expected,
-                                lambda: f"{expected} requests and latencies in /v1/cluster/stats: {self.totals()}")
