@@ -155,6 +155,14 @@ class BadInput(EtcdTest):
             self.assertEqual(len(list(itertools.islice(ends, 2))), 2)
         self.assertEqual(self.client.call("kv/deleterange", key="large/", range_end="large0")["deleted"], 6)
 
+    def test_a_write_that_counts_too_many_bytes(self):
+        self.client.put_all({f"k/{number}": "x" * 1_000_000 for number in range(3)})
+        count = {"request_range": {"key": "k/", "range_end": "k0", "count_only": True}}
+        delete = {"request_delete_range": {"key": "k/", "range_end": "k0"}}
+        self.assert_error(3, "too many keys or bytes", self.client.call, "kv/txn", success=[count] * 100 + [delete])
+        response = self.client.call("kv/txn", success=[count] * 80 + [delete])
+        self.assertEqual(response["responses"][-1]["response_delete_range"]["deleted"], 3)
+
     def test_http1(self):
         for request in (b"\x16\x03\x01 not HTTP\r\n\r\n",
                         b"GET /version HTTP/1.1\r\nX: " + b"y" * 16_500 + b"\r\n\r\n"):

@@ -128,6 +128,14 @@ class Watches(EtcdTest):
         self.assert_error(*COMPACTED, client.items, revision=first)
         self.assertEqual(client.values(revision=last), {"a": "2"})
 
+    def test_a_write_above_the_history_limit_keeps_its_previous_values(self):
+        client = self.start_cluster(1, options={"kv": {"keyspace_history": "64KiB"}})
+        client.put_all({f"k/{number}": "x" * 30_000 for number in range(5)})
+        with client.watch(**prefix("k/"), prev_kv=True) as stream:
+            deleted = client.call("kv/deleterange", **prefix("k/"))["header"]["revision"]
+            self.assertEqual([len(event["prev_kv"]["value"]) for event in stream.events(5)], [30_000] * 5)
+        self.assertEqual(self.cluster.keyspace()["compacted_revision"], deleted)
+
 
 class Leases(EtcdTest):
     def test_expiry_deletes_keys_with_events_and_versions(self):

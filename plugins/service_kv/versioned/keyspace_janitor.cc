@@ -115,8 +115,10 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
       WireReader reader(item.value);
       const KeyspaceState state = read_keyspace_state(&reader);
       const std::string root = keyspace_root(text_of(item.key));
-      const bool is_too_large = exceeds_limit(root, state.status.history_bytes);
-      if (!is_too_large) visit.history_bytes[root] = state.status.history_bytes;
+      const bool is_too_large =
+          state.has_older_changes() && exceeds_limit(root, state.status.history_bytes);
+      if (!is_too_large && state.has_older_changes())
+        visit.history_bytes[root] = state.status.history_bytes;
       const bool ages = visit.is_by_leader() && retention_ms_ != 0 && state.oldest_ms != 0;
       const uint64_t due_ms =
           ages ? state.oldest_ms + retention_ms_ + retention_ms_ / kCompactionSteps : UINT64_MAX;

@@ -30,7 +30,7 @@ SimNode::SimNode(SimWorld* world, SimNetwork* network, uint32_t number)
       clock_(world, &random_) {
   identity_.struct_size = sizeof(identity_);
   identity_.level = 1;
-  identity_.highest_level = 4;
+  identity_.highest_level = 5;
   for (int i = 0; i < 2; ++i) {
     const uint64_t half = random_.next();
     std::memcpy(identity_.instance_uuid + 8 * i, &half, 8);

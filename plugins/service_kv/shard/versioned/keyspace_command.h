@@ -57,7 +57,7 @@ inline constexpr KvCode kOverAllowance{80};
 // A client's first attempt gets these two.
 inline constexpr uint64_t kFirstAllowanceBytes = 30 << 10;
 inline constexpr uint64_t kAllowancePerPayloadByte = 2;
-// With this allowance, only the limits of any entry apply.
+// With this allowance, only the limits of any entry and kMaxEntryReadBytes apply.
 inline constexpr uint32_t kWholeAllowance = UINT32_MAX;
 
 // What a write declares from feature level 5 on. All replicas enforce it alike.

@@ -88,7 +88,7 @@ Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer) {
 Async limit_history(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t added_bytes, bool* more) {
   KeyspaceState& state = run->state;
   const uint64_t limit = run->command.limits ? run->command.limits->history_bytes : 0;
-  if (limit == 0 || state.status.history_bytes <= limit) co_return;
+  if (limit == 0 || state.status.history_bytes <= limit || !state.has_older_changes()) co_return;
   const uint64_t excess = state.status.history_bytes - limit +
                           std::min(limit / kHistorySlackDivisor, kHistorySlackBytes);
   const std::string_view root = run->command.root;
@@ -96,13 +96,16 @@ Async limit_history(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t added_byt
                       kMaxEntryKeys + kTrimmedRecords, kChangeHeaderBytes};
   ScannedRecords changes;
   co_await scan_changes(run, span, std::min(excess, added_bytes + kTrimmedBytes), &changes);
-  if (changes.records.empty()) co_return;
   for (const EngineRecord& change : changes.records) writer->forget(change);
-  *more = changes.end != span.end && state.status.history_bytes > limit;
-  state.trimmed = decode_change_key(root, changes.records.back().key).revision;
-  if (state.trimmed < state.status.compacted) co_return;
+  writer->touch();
+  const bool is_all = changes.end == span.end;
+  *more = !is_all && state.status.history_bytes > limit;
+  state.trimmed =
+      is_all ? state.status.revision : decode_change_key(root, changes.records.back().key).revision;
+  const int64_t oldest = is_all ? state.trimmed : state.trimmed + 1;
+  if (oldest <= state.status.compacted) co_return;
   GREY_MARK("keyspace: history is compacted by size");
-  state.status.compacted = state.trimmed + 1;
+  state.status.compacted = oldest;
   const ApplyContext& context = writer->context();
   if (context.entry->proposal) context.keyspaces->note_early_compaction(root);
 }

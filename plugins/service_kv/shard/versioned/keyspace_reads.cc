@@ -28,7 +28,7 @@ Async report_change(KeyspaceRun* run, const ChangeKey& change, const std::string
   run->reply.add(item);
   std::string bytes;
   if (header.replaces && (run->command.first().flags & kKvWithItems) != 0 &&
-      change.revision > run->state.status.compacted) {
+      change.revision >= run->state.status.compacted) {
     const std::string key = old_version_key(change.key, change.revision);
     co_await run->get(key, kWholeValue, &bytes);
   }

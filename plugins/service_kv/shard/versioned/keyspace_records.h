@@ -25,6 +25,8 @@ struct KeyspaceState {
   uint64_t leader_term = 0;  // of the shard, at its last change
 
   // Whether a trim would erase anything, or finish a deletion.
+  // Otherwise the history has only the newest revision, which no compaction erases.
+  bool has_older_changes() const { return trimmed < status.revision; }
   bool has_garbage() const {
     return phase == KeyspacePhase::deleting || trimmed < status.compacted;
   }

@@ -11,7 +11,11 @@ KeyspaceRun::KeyspaceRun(const Setting& setting, KeyspaceCommand decoded)
       setting_(setting),
       allowance_bytes_(setting.allowance_bytes) {
   const uint32_t declared = command.limits ? command.limits->allowance_bytes : 0;
-  if (declared != 0 && declared != kWholeAllowance) allowance_bytes_ = declared;
+  if (declared == kWholeAllowance) {
+    readable_bytes_ = kMaxEntryReadBytes;
+  } else if (declared != 0) {
+    readable_bytes_ = allowance_bytes_ = declared;
+  }
 }
 
 Status KeyspaceRun::start(Async steps) {
@@ -102,7 +106,8 @@ Version KeyspaceRun::version_of(std::string_view bytes) {
 
 void KeyspaceRun::spend(uint64_t bytes) {
   spent_bytes_ += bytes;
-  if (has_allowance() && spent_bytes_ > allowance_bytes_) exceed_allowance(spent_bytes_);
+  if (spent_bytes_ <= readable_bytes_) return;
+  has_whole_allowance() ? refuse(KvCode::too_large) : exceed_allowance(spent_bytes_);
 }
 
 void KeyspaceRun::exceed_allowance(uint64_t bytes) {

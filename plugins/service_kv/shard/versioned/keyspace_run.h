@@ -19,6 +19,8 @@ namespace grey::kv {
 
 // What visiting a key costs of an allowance. Part of the log's meaning: never change it.
 inline constexpr uint64_t kVisitedKeyBytes = 64;
+// What an entry with the whole allowance may read. The same applies.
+inline constexpr uint64_t kMaxEntryReadBytes = 256 << 20;
 
 // A run is either part of a log entry, where all replicas must reach the same outcome however
 // their engines divide a scan into pages, or *live*: a read beside which entries are applied.
@@ -73,10 +75,10 @@ class KeyspaceRun {
 
   // What an entry may still read within its allowance; UINT64_MAX if it has none.
   uint64_t unspent_bytes() const {
-    return has_allowance() ? allowance_bytes_ - std::min(allowance_bytes_, spent_bytes_)
-                           : UINT64_MAX;
+    return has_allowance() ? readable_bytes_ - std::min(readable_bytes_, spent_bytes_) : UINT64_MAX;
   }
-  bool has_allowance() const { return !is_live() && allowance_bytes_ != UINT64_MAX; }
+  bool has_allowance() const { return readable_bytes_ != UINT64_MAX; }
+  bool has_whole_allowance() const { return has_allowance() && allowance_bytes_ == UINT64_MAX; }
 
   // These four refuse a run that exceeds its budget. Their totals must not depend on the pages.
   void spend(uint64_t bytes);
@@ -113,6 +115,7 @@ class KeyspaceRun {
 
   const Setting setting_;
   uint64_t allowance_bytes_;
+  uint64_t readable_bytes_ = UINT64_MAX;
   KvCode code_ = KvCode::ok;
   Status fault_ = ok_status();
   uint64_t visited_keys_ = 0;

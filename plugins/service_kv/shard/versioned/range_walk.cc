@@ -52,7 +52,9 @@ Async RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page
   if (run_->is_live() && !is_unchanged) co_await run_->check_latest(revision_, &latest);
   if (latest > revision_) {
     // The sizes of the changes and old versions that it passes are not known.
-    if (!std::exchange(has_read_history_, true)) run_->spend(run_->state.status.history_bytes);
+    if (!std::exchange(has_read_history_, true) && !run_->has_whole_allowance()) {
+      run_->spend(run_->state.status.history_bytes);
+    }
     FirstChanges replacements;
     if (uses_change_log_) co_await read_recent_changes(latest);
     // The old versions of a range can be any number.
