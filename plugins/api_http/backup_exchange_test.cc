@@ -78,7 +78,7 @@ struct BackupExchangeTest : testing::Test {
   ApiContext context;
   SessionLimits limits;
   MemoryBudget budget{host.loop(0), 256 << 20};
-  RequestMetrics metrics{&host, nullptr};
+  RequestMetrics metrics{&host};
   FakeStream stream{host.loop(0)};
   TestingSessions sessions{&host, &context, &metrics, &limits, &budget};
   std::shared_ptr<Session> session;

@@ -12,6 +12,7 @@
 
 #include "event_source.h"
 #include "grey/common/client_memory.h"
+#include "grey/common/kv_latency.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
 #include "grey/kv.h"
@@ -38,6 +39,7 @@ struct ApiContext {
   KvWatches* watches = nullptr;  // null: the service has none
   KvLeases* leases = nullptr;    // null: the service has none
   KvAccess* access = nullptr;    // null: the service has no access control
+  KvLatency* latency = nullptr;  // null: the service takes no reports
   KvCaller* caller = nullptr;    // in a copy: the client, to which the interfaces above are bound
   Ref<MemoryAccount> memory;     // in a copy: the connection's
   KvNamespaces* namespaces = nullptr;  // null: the service reports no feature level

@@ -26,6 +26,7 @@ Status HttpApi::start(ErrorText* error) noexcept {
   context_.namespaces = query_interface<KvNamespaces>(context_.kv).get();
   context_.backups = static_cast<KvBackups*>(host()->interface_of(KvBackups::kInterfaceId));
   context_.access = query_interface<KvAccess>(context_.kv).get();  // lives as long as the service
+  context_.latency = query_interface<KvLatency>(context_.kv).get();
   context_.max_key_bytes = config->size_bytes("limits.key", 32 << 10);
   context_.max_value_bytes = config->size_bytes("limits.value", 8 << 20);
   context_.max_batch_bytes = config->size_bytes("limits.batch", 16 << 20);

@@ -131,8 +131,9 @@ void Session::enqueue(std::shared_ptr<Exchange> exchange) {
 }
 
 void Session::answered(Exchange& exchange) {
-  metrics_->answered(loop()->index(), exchange.operation, exchange.response().status,
-                     loop()->now_ns() - exchange.arrived_ns);
+  const uint64_t latency_ns = loop()->now_ns() - exchange.arrived_ns;
+  metrics_->answered(loop()->index(), exchange.operation, exchange.response().status, latency_ns);
+  if (context_->latency) context_->latency->record(loop(), latency_ns);
   pipeline_.answered(exchange);
   leave_reserve();
   account();

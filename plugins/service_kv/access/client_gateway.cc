@@ -200,6 +200,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
 
 Object* ClientGateway::find(const char* interface_id) {
   if (std::strcmp(interface_id, KvAccess::kInterfaceId) == 0) return &access_face_;
+  if (std::strcmp(interface_id, KvLatency::kInterfaceId) == 0) return &latency_face_;
   if (std::strcmp(interface_id, KvNamespaces::kInterfaceId) == 0) return &namespaces_;
   return unbound_.find(interface_id);
 }

@@ -9,6 +9,7 @@
 #include "access/bulk_delete_log.h"
 #include "access/namespaces.h"
 #include "access/service_interfaces.h"
+#include "grey/common/kv_latency.h"
 #include "grey/kv_access.h"
 
 namespace grey::kv {
@@ -18,7 +19,7 @@ class ClientGateway final : private ClientSource {
  public:
   explicit ClientGateway(Object* plugin) : plugin_(plugin) {}
 
-  // The unbound interfaces, KvAccess and KvNamespaces. Not retained; null for other ids.
+  // The unbound interfaces, KvAccess, KvLatency and KvNamespaces. Not retained; null for other ids.
   Object* find(const char* interface_id);
 
   // Comes after the routers exist, and before any request and any of the following calls. `hurry`
@@ -48,6 +49,14 @@ class ClientGateway final : private ClientSource {
     ClientGateway* gateway;
   };
 
+  struct LatencyFace final : InterfaceOf<KvLatency> {
+    LatencyFace(Object* plugin, ClientGateway* owner) : InterfaceOf(plugin), gateway(owner) {}
+    void record(Loop* loop, uint64_t latency_ns) noexcept override {
+      if (gateway->metrics_) gateway->metrics_->record_reported(loop, latency_ns);
+    }
+    ClientGateway* gateway;
+  };
+
   ClientContext* client_on(Loop* loop) override { return &anonymous_[loop->index()]; }
   ClientContext make_client(Object* owner, Loop* loop, Presented presented, bool bound);
 
@@ -65,6 +74,7 @@ class ClientGateway final : private ClientSource {
   std::vector<ClientContext> anonymous_;                        // by loop
   ServiceInterfaces unbound_{plugin_, this};
   AccessFace access_face_{plugin_, this};
+  LatencyFace latency_face_{plugin_, this};
   Namespaces namespaces_{plugin_, &parts_};
 };
 

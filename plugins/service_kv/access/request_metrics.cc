@@ -48,11 +48,19 @@ void RequestMetrics::record(Loop* loop, RequestKind kind, KvCode code, uint64_t 
   own.window.record(now_ns, now_ns - started_ns);
 }
 
+void RequestMetrics::record_reported(Loop* loop, uint64_t latency_ns) {
+  loops_[loop->index()]->reported.record(loop->now_ns(), latency_ns);
+}
+
 void RequestMetrics::refresh() {
-  std::vector<uint64_t> counts(LatencyWindow::kBuckets);
   const uint64_t now_ns = clock_->monotonic_ns();
-  for (const auto& loop : loops_) loop->window.add_to(now_ns, &counts);
-  p99_->set(LatencyWindow::quantile(counts, 0.99));
+  double highest = 0;
+  for (const auto window : {&LoopSeries::window, &LoopSeries::reported}) {
+    std::vector<uint64_t> counts(LatencyWindow::kBuckets);
+    for (const auto& loop : loops_) ((*loop).*window).add_to(now_ns, &counts);
+    highest = std::max(highest, LatencyWindow::quantile(counts, 0.99));
+  }
+  p99_->set(highest);
 }
 
 }  // namespace grey::kv

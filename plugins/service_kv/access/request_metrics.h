@@ -24,7 +24,9 @@ class RequestMetrics {
 
   // On `loop`. A code without a label, such as one from a newer node, counts as `internal`.
   void record(Loop* loop, RequestKind kind, KvCode code, uint64_t started_ns);
-  // Updates grey_request_latency_p99. Any thread.
+  // On `loop`: a latency that a client API has measured, which includes its own waits.
+  void record_reported(Loop* loop, uint64_t latency_ns);
+  // Sets grey_request_latency_p99 to the higher of the service's and the APIs'. Any thread.
   void refresh();
 
  private:
@@ -37,6 +39,7 @@ class RequestMetrics {
   };
   struct LoopSeries {
     LatencyWindow window;
+    LatencyWindow reported;
     std::array<Series, kRequestKinds.size()> kinds;
   };
 

@@ -31,9 +31,10 @@ bool is_data_operation(std::string_view name) {
 }
 
 // The HTTP and Redis APIs also count what they answer themselves, so their own series are used.
-// Neither reaches a keyspace.
-bool is_keyspace_request(std::string_view labels) {
-  return first_label(labels).starts_with("keyspace ") && first_label(labels) != "keyspace watch";
+// Neither reaches a keyspace, and HTTP labels its lease listings as administration.
+bool is_only_in_service_series(std::string_view labels) {
+  const std::string_view name = first_label(labels);
+  return (name.starts_with("keyspace ") && name != "keyspace watch") || name == "lease listing";
 }
 
 // The codes that the HTTP API turns into 429 or 5xx.
@@ -74,7 +75,7 @@ class SampleVisitor final : public MetricVisitor {
     } else if (family_ == "grey_resp_commands_total") {
       if (first_label(labels) == "error") out_->errors += count;
     } else if (family_ == "grey_kv_requests_total") {
-      if (is_keyspace_request(labels) && has_error_code(labels)) out_->errors += count;
+      if (is_only_in_service_series(labels) && has_error_code(labels)) out_->errors += count;
     } else if (family_ == "grey_connections_refused_total") {
       out_->health.connections_refused = count;
     } else if (family_ == "grey_tls_expiry_timestamp_seconds") {
@@ -89,7 +90,7 @@ class SampleVisitor final : public MetricVisitor {
                  uint32_t bound_count, double sum) noexcept override {
     const bool requests =
         family_ == "grey_resp_command_duration_seconds" ||
-        (family_ == "grey_kv_request_duration_seconds" && is_keyspace_request(labels)) ||
+        (family_ == "grey_kv_request_duration_seconds" && is_only_in_service_series(labels)) ||
         (family_ == "grey_http_request_duration_seconds" && is_data_operation(first_label(labels)));
     if (!requests && family_ != "grey_raft_log_sync_seconds") return;
     LatencyTotals& totals = requests ? out_->requests : out_->syncs;
