@@ -138,13 +138,15 @@ void Scheduler::found(const ClusterView& view) {
   const bool all = view.reports.size() == topology_->members.size();
   if (!all && !std::exchange(asked_again_, true)) return rest(true);
   const uint32_t common = level_of_reports(view);
-  if (genesis_->is_new() || common < kKeyspaceLevel) return found_at(common);
+  if (genesis_->is_new() || common < kKeyspaceLevel || topology_->hides_keyspace_keys()) {
+    return found_at(common);
+  }
   // A cluster of a release without a control state is also founded here, after its upgrade. If it
   // has keys that keyspaces would hide, the operator must finalize it.
   find_stray_keys(shared_->routers[0].get(), {loop_->now_ns() + kChangeNs, true, true},
                   [this, common](const StrayKeys& found) {
-                    if (stopped_) return rest(false);
-                    found_at(found.revisions.empty() ? common : kKeyspaceLevel - 1);
+                    if (stopped_ || found.code != KvCode::ok) return rest(!stopped_);
+                    found_at(found.revisions.empty() && !found.next ? common : kKeyspaceLevel - 1);
                   });
 }
 
