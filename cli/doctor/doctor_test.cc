@@ -183,6 +183,35 @@ TEST_F(Doctor, GradesDiskSpace) {
   EXPECT_THAT(text(), HasSubstr("The node refuses writes other than deletes."));
 }
 
+TEST_F(Doctor, NamesWhatFillsADisk) {
+  set("/nodes/1/disk/free_bytes", 5e8);
+  set("/nodes/1/disk/used_bytes", 8 << 20);
+  EXPECT_THAT(text(), HasSubstr("Delete keys"));
+  documents_.keyspaces.body =
+      json::parse(R"({"keyspaces":[{"name":"app", "bytes":1024, "history_bytes":6291456}]})");
+  documents_.quotas.body = json::parse(
+      R"({"quotas":[{"prefix":"logs/", "used_bytes":1048576, "limit_bytes":1000000000}]})");
+  const Finding finding = check_disk_space(documents_).findings.at(0);
+  EXPECT_THAT(
+      finding.cause,
+      testing::EndsWith("takes 8.0 MiB. Large parts of the cluster's data: the history of the "
+                        "keyspace app (6.0 MiB), the keys under 'logs/' (1.0 MiB)."));
+  EXPECT_THAT(finding.remedy, HasSubstr("Compact the keyspace"));
+}
+
+TEST_F(Doctor, ReportsAHistoryAtItsLimitAndHiddenKeys) {
+  documents_.keyspaces.body = json::parse(R"({"keyspaces":[
+      {"name":"old", "history_bytes":900, "history_limit_bytes":null},
+      {"name":"app", "history_bytes":500, "history_limit_bytes":1000}]})");
+  EXPECT_THAT(findings(), IsEmpty());
+  documents_.keyspaces.body.at_pointer("/keyspaces/1/history_bytes") = 900;
+  EXPECT_THAT(text(), HasSubstr("The history of the keyspace app takes"));
+  EXPECT_TRUE(report().is_healthy());
+  documents_.reserved_keys.body = json::parse(R"({"hidden_keys":2, "complete":false})");
+  EXPECT_THAT(check_keyspaces(documents_).findings.at(0).cause, HasSubstr("at least 2 keys"));
+  EXPECT_FALSE(report().is_healthy());
+}
+
 TEST_F(Doctor, GradesFileLimits) {
   set("/nodes/1/files/limit", 1024);
   EXPECT_THAT(findings(), ElementsAre("advice file_limits.low b"));
