@@ -26,9 +26,9 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc
   split/repeated_writes.cc split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc rolling_restart.cc
   keyspace/keyspace_call.cc keyspace/keyspace_model.cc keyspace/keyspace_truth.cc keyspace/keyspace_watcher.cc
-  keyspace/keyspace_workload.cc)
+  keyspace/keyspace_workload.cc keyspace/history_checker.cc combined/upgrade_operator.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
-  PRIVATE greyd_plugin greyctl_chain)
+  PRIVATE greyd_levels greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
@@ -195,8 +195,12 @@ grey_add_combined_mutant_test(keyspace_hides_own_writes "the model has another r
 grey_add_combined_mutant_test(keyspace_expires_silently "miscounts its keys")
 grey_add_combined_mutant_test(keyspace_ignores_recovery "uses the revision" --scenario recovery)
 grey_add_combined_mutant_test(keyspace_split_drops_history "keyspace" --splits always)
+grey_add_combined_mutant_test(keyspace_outgrows_limit "exceeds its limit after a write")
+grey_add_combined_mutant_test(keyspace_erases_visible_revision "has wrong events")
+grey_add_combined_mutant_test(keyspace_never_repeats_write "valid keyspace request was rejected")
 grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target kv --clients combined
-  --require-mark "sim: combined:" --require-mark "sim: loops:" --require-mark "keyspace: a")
+  --require-mark "sim: combined:" --require-mark "sim: loops:" --require-mark "keyspace: a"
+  --require-mark "keyspace: history is compacted by size")
 grey_test_needs(sim_smoke_combined api_resp)
 
 # The arguments after `clients` are the violations that count as finding the bug.
@@ -239,5 +243,9 @@ endforeach()
 foreach(clients txn watch)
   grey_add_sim_test(sim_quick_${clients} greysim --seeds 101..104 --nodes both --target kv --clients ${clients})
 endforeach()
+# These seeds have a small history limit, large values or an upgrade.
+grey_add_sim_test(sim_quick_keyspace greysim --seeds 12..14 --nodes both --target kv --clients combined
+  --require-mark "keyspace: history is compacted by size" --require-mark "keyspace: a write is repeated")
+grey_test_needs(sim_quick_keyspace api_resp)
 grey_label_tests(quick sim_smoke sim_smoke_kv sim_smoke_careless sim_smoke_recovery sim_smoke_tls
-                 sim_quick_txn sim_quick_watch sim_traffic)
+                 sim_quick_txn sim_quick_watch sim_quick_keyspace sim_traffic)

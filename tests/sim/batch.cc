@@ -111,7 +111,8 @@ struct Totals {
   bool is_complete() const {
     std::vector<std::string> missing = coverage.missing();
     std::erase_if(missing, [](const std::string& name) {  // the default clients cannot reach these
-      return name.starts_with("sim: combined:") || name.starts_with("sim: watch: all shards");
+      return name.starts_with("sim: combined:") || name.starts_with("sim: watch: all shards") ||
+             name.starts_with("keyspace:") || name.starts_with("sim: keyspace:");
     });
     for (const auto& [name, count] : faults) {
       if (count == 0) missing.push_back("the fault \"" + name + "\"");

@@ -164,6 +164,14 @@ SERVICE_MUTANTS = {
     "keyspace_ignores_recovery": ("shard/applied_txns.cc", "revision <= table_.intact_since", "BUG || OLD"),
     "keyspace_split_drops_history": (
         "shard/inheritance.cc", "kind == kOldVersionKind || kind == kChangeLogKind", "!BUG && (OLD)"),
+    # Only the janitor enforces the limit of the history.
+    "keyspace_outgrows_limit": (
+        "shard/versioned/applied_keyspaces.cc", "run->state.status.history_bytes > history_bytes", "!BUG && OLD"),
+    # A watch may start at a revision whose changes are erased.
+    "keyspace_erases_visible_revision": (
+        "shard/versioned/keyspace_history.cc", "state.status.compacted = oldest;",
+        "OLD if (BUG) state.status.compacted = state.trimmed;"),
+    "keyspace_never_repeats_write": ("shard/versioned/applied_keyspaces.cc", "run.wanted_bytes() != 0", "!BUG && OLD"),
 }
 MUTANTS = {name: (f"{directory}/{file}", old, replacement)
            for directory, mutants in (("plugins/consensus_raft", RAFT_MUTANTS), ("kernel/peers", PEER_MUTANTS),

@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "grey/glue/mark.h"
+#include "levels.h"
 #include "sim_variety.h"
 
 namespace grey::sim {
@@ -39,6 +40,7 @@ SimCluster::SimCluster(const SimOptions& options, const PluginSet& plugins)
       register_disks_(daemons_.size()),
       held_(daemons_.size()),
       starts_(daemons_.size()),
+      installed_levels_(daemons_.size(), greyd::kLevels.highest),
       most_groups_(daemons_.size()),
       errors_before_(daemons_.size()) {
   if (options.tls) tls_ = std::make_unique<SimTls>(options.seed);
@@ -87,6 +89,7 @@ void SimCluster::start(uint32_t number) {
 void SimCluster::boot(uint32_t number, const Judges& judges) {
   testkit::SimNode& machine = node(number);
   ++starts_[number - 1];
+  machine.identity().highest_level = installed_levels_[number - 1];
   errors_before_[number - 1] = machine.disk().errors_answered();
   const uint32_t loops = choose_loops(options_.seed, number, starts(number));
   testkit::SimProcess* process = machine.boot(loops);

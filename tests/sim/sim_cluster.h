@@ -88,6 +88,8 @@ class SimCluster {
   void replace_directory(uint32_t number, const NodeImage& image);
   // Stops the daemon in good order, then starts a new one.
   void restart_orderly(uint32_t number);
+  // From its next start on, the machine runs a release with this highest feature level.
+  void install(uint32_t number, uint32_t level) { installed_levels_[number - 1] = level; }
 
   // Restarts the machine with an empty data directory.
   void reinstall(uint32_t number);
@@ -169,6 +171,7 @@ class SimCluster {
   std::vector<RegisterDisk> register_disks_;
   std::vector<bool> held_;
   std::vector<uint64_t> starts_;
+  std::vector<uint32_t> installed_levels_;
   std::vector<size_t> most_groups_;      // that have been open there at one time
   std::vector<uint64_t> errors_before_;  // of each disk, when its daemon was started
   bool disk_has_failed(uint32_t number);

@@ -122,7 +122,8 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
   if (!start_consensus() || !start_membership()) return false;
 
   if (options_.target != Target::kv) return true;
-  if (!start_plugin(plugins.service, service_options(options_))) return false;
+  const uint32_t machine = process_->node()->number();
+  if (!start_plugin(plugins.service, service_options(options_, machine))) return false;
   kv_ = query_interface<KvService>(loaded_.back().plugin.get());
   if (!plugins.redis.descriptor) return true;
   process_->interfaces[KvService::kInterfaceId] = kv_.get();

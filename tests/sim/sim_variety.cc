@@ -109,6 +109,22 @@ bool combines(const SimOptions& options, Feature feature) {
          has(options.seed, 43 + static_cast<uint64_t>(feature), 70);
 }
 
+bool upgrades(const SimOptions& options) {
+  return options.clients == Clients::combined && has(options.seed, 63, 30);
+}
+
+bool has_large_keyspace_values(uint64_t seed) {
+  return has(seed, 28, 40);
+}
+
+// A single revision can exceed the smaller limit of each pair.
+uint64_t largest_keyspace_history(const SimOptions& options) {
+  if (!options.varies_plugins || !has(options.seed, 29, 50)) return 0;
+  const bool is_smaller = has(options.seed, 27, 40);
+  if (has_large_keyspace_values(options.seed)) return is_smaller ? 16 << 10 : 128 << 10;
+  return is_smaller ? 2 << 10 : 8 << 10;
+}
+
 // The checks need private replicas, which assume the log of the built-in Raft.
 bool splits_shards(const SimOptions& options) {
   if (options.target != Target::kv || options.consensus) return false;
@@ -189,13 +205,19 @@ TxnFocus focus_of(const SimOptions& options) {
 
 // Short, so that sessions are forgotten while clients are at work, but not within the time for
 // which a client tries one write.
-std::map<std::string, std::string> service_options(const SimOptions& options) {
+std::map<std::string, std::string> service_options(const SimOptions& options, uint32_t machine) {
   if (!options.varies_plugins) return {};
   const uint64_t seed = options.seed;
-  return {{"session_retention", has(seed, 10, 50) ? "25s" : "180s"},
-          {"keyspace_retention", has(seed, 62, 30) ? "3s" : "1h"},
-          {"watch_history", has_small_history(seed) ? "96KiB" : "256MiB"},
-          {"watch_retention", std::to_string(watch_retention_ms(seed)) + "ms"}};
+  std::map<std::string, std::string> service = {
+      {"session_retention", has(seed, 10, 50) ? "25s" : "180s"},
+      {"keyspace_retention", has(seed, 62, 30) ? "3s" : "1h"},
+      {"watch_history", has_small_history(seed) ? "96KiB" : "256MiB"},
+      {"watch_retention", std::to_string(watch_retention_ms(seed)) + "ms"}};
+  // Replicas must stay equal although their nodes have different limits.
+  if (const uint64_t bytes = largest_keyspace_history(options); bytes != 0) {
+    service["keyspace_history"] = std::to_string(machine % 3 == 0 ? bytes / 2 : bytes) + "B";
+  }
+  return service;
 }
 
 }  // namespace grey::sim

@@ -25,7 +25,7 @@ uint32_t loop_count(uint64_t seed, uint32_t machine, uint64_t start);
 uint32_t lane_count(uint64_t seed, uint32_t machine);
 // The options of the plugins.
 std::map<std::string, std::string> raft_options(const SimOptions& options, uint32_t machine);
-std::map<std::string, std::string> service_options(const SimOptions& options);
+std::map<std::string, std::string> service_options(const SimOptions& options, uint32_t machine);
 // How much faster or slower than true time a machine's clock may run.
 uint64_t most_drift_ppm(uint64_t seed);
 // With TLS: whether one node has not learned it yet, so that the others speak both.
@@ -45,6 +45,12 @@ bool has_dense_watches(const SimOptions& options);
 // What a seed of `--clients combined` may add to them.
 enum class Feature { redis, transactions, tokens, quotas, backups, retries, keyspaces };
 bool combines(const SimOptions& options, Feature feature);
+// Whether a `combined` cluster is bootstrapped at the previous feature level, and then upgraded.
+bool upgrades(const SimOptions& options);
+// Whether a few of a keyspace's values exceed the first allowance of a write that reads them.
+bool has_large_keyspace_values(uint64_t seed);
+// The largest keyspace_history among the machines. 0: they have the default.
+uint64_t largest_keyspace_history(const SimOptions& options);
 bool splits_shards(const SimOptions& options);
 // For how long a run with dense watches has only the faults that are aimed at splits. The others
 // can keep it from completing more than one.

@@ -41,6 +41,7 @@ WatchClients::WatchClients(SimCluster* cluster, ChangeObserver* truth)
   if (combines(cluster->options(), Feature::quotas)) quotas_.emplace(cluster);
   if (combines(cluster->options(), Feature::backups)) backups_.emplace(cluster, truth_);
   if (combines(cluster->options(), Feature::retries)) retries_.emplace(cluster, &sender_);
+  if (upgrades(cluster->options())) upgrade_.emplace(cluster);
   if (combines(cluster->options(), Feature::keyspaces)) {
     // The name decides the shard, and the side of each split.
     for (const char* name : {"a", "b"})
@@ -56,6 +57,7 @@ void WatchClients::start() {
   if (tokens_) tokens_->start();
   if (quotas_) quotas_->start();
   if (backups_) backups_->start();
+  if (upgrade_) upgrade_->start();
   if (retries_) repeat(random_.between(60'000, 200'000), [this] { retries_->step(); });
   for (KeyspaceWorkload& keyspace : keyspaces_) {
     keyspace.start();
@@ -79,6 +81,7 @@ void WatchClients::stop() {
   if (tokens_) tokens_->stop();
   if (quotas_) quotas_->stop();
   if (backups_) backups_->stop();
+  if (upgrade_) upgrade_->stop();
   for (KeyspaceWorkload& keyspace : keyspaces_) keyspace.stop();
   for (WatchClient& watcher : watchers_) watcher.settle_down();
   for (LockContender& contender : contenders_) contender.stop();
@@ -142,6 +145,7 @@ std::string WatchClients::wind_up() {
       !std::ranges::all_of(contenders_, &LockContender::idle)) {
     return "writes do not end";
   }
+  if (upgrade_ && !upgrade_->is_done()) return "the upgrade is not finalized";
   if (truth_->has_leases()) return "the records or keys of an abandoned lease remain";
   // Its keys cannot expire until it is resolved, which takes longer than their TTLs.
   if (truth_->has_locks()) return "the lock of an abandoned transaction remains";

@@ -14,6 +14,7 @@
 #include "combined/redis_workload.h"
 #include "combined/retry_workload.h"
 #include "combined/token_operator.h"
+#include "combined/upgrade_operator.h"
 #include "keyspace/keyspace_workload.h"
 #include "lock_contender.h"
 #include "watch_client.h"
@@ -56,6 +57,7 @@ class WatchClients {
   std::optional<QuotaOperator> quotas_;
   std::optional<BackupAgent> backups_;
   std::optional<RetryWorkload> retries_;
+  std::optional<UpgradeOperator> upgrade_;
   std::deque<KeyspaceWorkload> keyspaces_;
   std::deque<WatchClient> watchers_;
   std::deque<LockContender> contenders_;

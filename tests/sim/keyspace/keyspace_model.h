@@ -26,6 +26,12 @@ using ModelHistory = std::map<int64_t, ModelKeys>;  // by revision
 
 ModelItem model_item_of(const KvVersionedItem& item);
 
+// A value is a unique label, followed by any amount of this padding.
+inline constexpr char kLabelPadding = '.';
+inline std::string label_of(const std::string& value) {
+  return value.substr(0, value.find(kLabelPadding));
+}
+
 // As KvVersionedOperation. Writes return the versions that they replace, and a compare holds if
 // the mod_revision of every key in its range is below `number`.
 struct ModelOperation {

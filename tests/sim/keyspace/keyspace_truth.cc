@@ -10,11 +10,13 @@
 namespace grey::sim {
 
 KeyspaceTruth::KeyspaceTruth(SimCluster* cluster, ChangeObserver* observer, const std::string& name)
-    : cluster_(cluster), name_(name), root_(kv::data_record_key(keyspace_root(name))) {
-  observer->on_entry.emplace_back([this](uint32_t shard, const CommittedEntry& entry,
-                                         const EntryEffect&, const ShardReplay& replay) {
-    applied({shard + 1, {entry.index, entry.term}}, replay);
-  });
+    : cluster_(cluster),
+      name_(name),
+      root_(kv::data_record_key(keyspace_root(name))),
+      history_checker_(cluster, name) {
+  observer->on_entry.emplace_back(
+      [this](uint32_t shard, const CommittedEntry& entry, const EntryEffect&,
+             const ShardReplay& replay) { applied(shard + 1, entry, replay); });
 }
 
 bool KeyspaceTruth::may_repeat(const Origin& earlier, const Origin& later) const {
@@ -24,7 +26,9 @@ bool KeyspaceTruth::may_repeat(const Origin& earlier, const Origin& later) const
          kv::epoch_of(earlier.entry.term) == kv::epoch_of(later.entry.term);
 }
 
-void KeyspaceTruth::applied(const Origin& origin, const ShardReplay& replay) {
+void KeyspaceTruth::applied(uint32_t group, const CommittedEntry& entry,
+                            const ShardReplay& replay) {
+  const Origin origin{group, {entry.index, entry.term}};
   const auto& records = replay.records();
   const auto root = records.find(root_);
   if (root == records.end() || !replay.is_complete() || replay.is_sealed()) return;
@@ -32,6 +36,7 @@ void KeyspaceTruth::applied(const Origin& origin, const ShardReplay& replay) {
   if (!kv::decode_keyspace_state(root->second, replay.txns().intact_since, &state)) {
     return cluster_->fail("the state of the keyspace " + name_ + " is malformed");
   }
+  history_checker_.applied(group, entry, state, replay);
   const int64_t revision = state.status.revision;
   compacted_ = std::max({compacted_, state.status.compacted, static_cast<int64_t>(state.id)});
   ModelKeys keys;
@@ -41,8 +46,9 @@ void KeyspaceTruth::applied(const Origin& origin, const ShardReplay& replay) {
     kv::Version version;
     if (!kv::decode_version(each->second, &version)) return cluster_->fail("a malformed version");
     const ModelItem& item = keys[each->first.substr(prefix.size())] = model_item_of(version.item);
-    if (written_.emplace(item.value, item.mod_revision).first->second != item.mod_revision) {
-      cluster_->fail("the keyspace " + name_ + " has written " + item.value + " twice");
+    const std::string label = label_of(item.value);
+    if (written_.emplace(label, item.mod_revision).first->second != item.mod_revision) {
+      cluster_->fail("the keyspace " + name_ + " has written " + label + " twice");
     }
   }
   if (latest() != 0 && revision > latest() + 1) GREY_MARK("sim: keyspace: the revision jumps");

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "change_observer.h"
+#include "keyspace/history_checker.h"
 #include "keyspace/keyspace_model.h"
 
 namespace grey::sim {
@@ -22,7 +23,8 @@ class KeyspaceTruth {
   const ModelHistory& history() const { return history_; }
   int64_t latest() const { return history_.empty() ? 0 : history_.rbegin()->first; }
   int64_t compacted() const { return compacted_; }
-  bool was_written(const std::string& value) const { return written_.contains(value); }
+  bool was_written(const std::string& label) const { return written_.contains(label); }
+  bool has_bounded_history() const { return history_checker_.is_bounded(); }
 
  private:
   struct Origin {
@@ -30,16 +32,17 @@ class KeyspaceTruth {
     AppliedState entry{};
   };
 
-  void applied(const Origin& origin, const ShardReplay& replay);
+  void applied(uint32_t group, const CommittedEntry& entry, const ShardReplay& replay);
   bool may_repeat(const Origin& earlier, const Origin& later) const;
 
   SimCluster* cluster_;
   const std::string name_;
   const std::string root_;  // as an engine key
+  HistoryChecker history_checker_;
   ModelHistory history_;
   std::map<int64_t, Origin> origins_;  // the entry that made each revision
   int64_t compacted_ = 0;
-  std::map<std::string, int64_t> written_;  // the revision of each value
+  std::map<std::string, int64_t> written_;  // the revision of each value, by its label
 };
 
 }  // namespace grey::sim

@@ -6,6 +6,8 @@
 #include "grey/glue/mark.h"
 #include "grey/kv_leases.h"
 #include "grey/kv_watch.h"
+#include "shard/versioned/keyspace_command.h"
+#include "sim_variety.h"
 
 namespace grey::sim {
 
@@ -58,11 +60,21 @@ int64_t KeyspaceWorkload::choose_revision() {
   return std::next(history.rbegin(), static_cast<ptrdiff_t>(age))->first;
 }
 
+// Some exceed a write's first allowance alone, and the others together.
+std::string KeyspaceWorkload::choose_value() {
+  std::string value = "v" + std::to_string(++values_);
+  if (has_large_keyspace_values(cluster_->options().seed) && random_.chance(15)) {
+    value.append(random_.between(kv::kFirstAllowanceBytes / 4, kv::kFirstAllowanceBytes * 5 / 4),
+                 kLabelPadding);
+  }
+  return value;
+}
+
 ModelOperation KeyspaceWorkload::choose_operation(bool may_write) {
   if (may_write && random_.chance(75)) {
     return {.verb = KvVersionedVerb::put,
             .key = keyspace_key(random_.below(kKeyspaceKeys)),
-            .value = "v" + std::to_string(++values_),
+            .value = choose_value(),
             .lease = random_.chance(25) ? leases_ : 0};
   }
   if (may_write) return choose_range(KvVersionedVerb::erase);
@@ -77,12 +89,15 @@ void KeyspaceWorkload::send(const ModelRequest& request, const KeyspaceResponder
     std::string line = "client: keyspace " + truth_.name() + ":";
     for (const ModelOperation& each : request.operations) {
       line += " verb " + std::to_string(static_cast<uint32_t>(each.verb)) + " " + each.key + ".." +
-              each.end + " " + each.value + " @" + std::to_string(each.number) + ";";
+              each.end + " " + label_of(each.value) + " @" + std::to_string(each.number) + ";";
     }
     cluster_->trace(line + " code " + std::to_string(static_cast<uint32_t>(response.code)) +
                     ", revision " + std::to_string(response.status.revision));
-    if (response.code == KvCode::bad_request)
+    // The service must repeat a write that exceeds its allowance.
+    if (response.code == KvCode::bad_request || response.code == KvCode::too_large ||
+        response.code == kv::kOverAllowance) {
       cluster_->fail("a valid keyspace request was rejected");
+    }
     done(response);
   };
   send_keyspace_call(cluster_, &random_, truth_.name(), request, traced);
@@ -135,7 +150,7 @@ void KeyspaceWorkload::check_refusal(const ModelRequest& request,
   if (response.code == KvCode::unknown_outcome) return;
   bool reads_compacted = false;
   for (const ModelOperation& each : request.operations) {
-    if (each.verb == KvVersionedVerb::put) refused_values_.push_back(each.value);
+    if (each.verb == KvVersionedVerb::put) refused_values_.push_back(label_of(each.value));
     reads_compacted = reads_compacted || (each.number != 0 && each.number < truth_.compacted());
   }
   const auto code = static_cast<uint32_t>(response.code);
@@ -169,6 +184,9 @@ std::string KeyspaceWorkload::wind_up() const {
   for (const std::string& value : refused_values_) {
     if (truth_.was_written(value))
       return "the keyspace " + truth_.name() + " has the refused " + value;
+  }
+  if (!truth_.has_bounded_history()) {
+    return "the history of the keyspace " + truth_.name() + " stays above its limit";
   }
   if (truth_.latest() == 0 || std::ranges::all_of(watchers_, &KeyspaceWatcher::is_current))
     return "";

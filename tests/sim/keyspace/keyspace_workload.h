@@ -29,6 +29,7 @@ class KeyspaceWorkload {
   ModelOperation choose_range(KvVersionedVerb verb);
   ModelOperation choose_operation(bool may_write);
   int64_t choose_revision();
+  std::string choose_value();
   void send_transaction();
   void check_transaction(const ModelRequest& request, int64_t floor,
                          const KeyspaceResponse& response);
