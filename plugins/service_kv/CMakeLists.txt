@@ -38,10 +38,15 @@ target_link_libraries(service_kv_testing PUBLIC service_kv_objects storage_memor
 target_compile_options(service_kv_testing PRIVATE $<$<NOT:$<CONFIG:Debug>>:-Og>)
 
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
+set(keyspace_tests ${tests})
+list(FILTER keyspace_tests INCLUDE REGEX "(reserved|versioned)/|^access/(admission|repository_access)_")
+list(REMOVE_ITEM tests ${keyspace_tests})
 set(shard_tests ${tests})
 list(FILTER shard_tests INCLUDE REGEX "^(layout|shard)/")
 list(REMOVE_ITEM tests ${shard_tests})
 grey_add_test(service_kv_shard_test SOURCES ${shard_tests} LIBRARIES service_kv_testing LABELS unit quick)
+grey_add_test(service_kv_keyspace_test SOURCES ${keyspace_tests} LIBRARIES service_kv_testing LABELS unit quick)
 grey_add_test(service_kv_test SOURCES ${tests} LIBRARIES service_kv_testing)
 # The fixture abandons the memory of the nodes that it kills.
-set_tests_properties(service_kv_shard_test service_kv_test PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)
+set_tests_properties(service_kv_shard_test service_kv_keyspace_test service_kv_test
+  PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)

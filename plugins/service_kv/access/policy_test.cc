@@ -244,5 +244,30 @@ TEST(RateBucketTest, AllowsOneSecondsBurstAndThenTheRate) {
   EXPECT_EQ(taken(60'000), 10);
 }
 
+TEST(PrincipalTest, OnePrefixMustCoverAWholeRange) {
+  Principal principal;
+  principal.rights = {{"a", "b", "\xff"}, {""}};
+  const auto may_read = [&](const char* start, const char* end) {
+    return principal.may_use_range(KvPermission::read_key, start, end);
+  };
+  EXPECT_TRUE(may_read("a", "b"));
+  EXPECT_TRUE(may_read("a1", "a2"));
+  EXPECT_TRUE(may_read("\xff", ""));
+  EXPECT_FALSE(may_read("a", "b1"));
+  EXPECT_FALSE(may_read("a", ""));
+  EXPECT_FALSE(may_read("", "b"));
+  EXPECT_TRUE(principal.may_use_range(KvPermission::write_key, "", ""));
+}
+
+TEST(PrincipalTest, AnyKeyNeedsAnOverlappingPrefix) {
+  Principal principal;
+  principal.rights.write = {"a/b/"};
+  for (const char* prefix : {"", "a/", "a/b/", "a/b/c"}) {
+    EXPECT_TRUE(principal.may_use_any(KvPermission::write_key, prefix)) << prefix;
+    EXPECT_FALSE(principal.may_use_any(KvPermission::read_key, prefix)) << prefix;
+  }
+  EXPECT_FALSE(principal.may_use_any(KvPermission::write_key, "a/c"));
+}
+
 }  // namespace
 }  // namespace grey::kv

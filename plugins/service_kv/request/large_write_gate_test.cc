@@ -8,6 +8,7 @@
 
 #include "grey/testkit/fake_host.h"
 #include "request/txn_read.h"
+#include "shard/versioned/keyspace_command.h"
 
 namespace grey::kv {
 namespace {
@@ -34,6 +35,14 @@ struct LargeWriteGateTest : ::testing::Test {
   Operation* touch(const char* key) { return write({{TxnVerb::touch, view_of(key), {}}}); }
   Operation* put(uint64_t bytes) {
     return write({{TxnVerb::put, view_of("key"), view_of(std::string(bytes, 'v'))}});
+  }
+  Operation* keyspace_write(uint32_t allowance_bytes) {
+    KvVersionedOperation erase{};
+    erase.verb = KvVersionedVerb::erase;
+    Operation& operation = writes.emplace_back(OperationKind::keyspace_write);
+    operation.payload = with_limits(encode_keyspace_command("__keyspace__/{k}", {&erase, 1}).view(),
+                                    {allowance_bytes});
+    return &operation;
   }
 
   void serve_probes() {
@@ -164,6 +173,27 @@ TEST_F(LargeWriteGateTest, OnlyRewritesWithAPlaceAreMeasuredAndEachKeyCountsOnce
   throttle->admits = 0;
   EXPECT_EQ(enter(&gate, {write({medium, medium}), touch("small"), touch("small")}).size(), 1U);
   EXPECT_EQ(served_probes, 1U);
+}
+
+TEST_F(LargeWriteGateTest, AtMost512KeyspaceWritesAreInFlightAndNonePassesAWaitingOne) {
+  std::vector<Operation*> waiting(513);
+  std::ranges::generate(waiting, [&] { return keyspace_write(kFirstAllowanceBytes); });
+  ASSERT_EQ(enter(&gate, waiting).size(), 512U);
+  EXPECT_EQ(served_probes, 0U);
+  EXPECT_TRUE(gate.try_enter(put(100), now_ns));
+  gate.resolved(*waiting.front(), now_ns);
+  Operation* later = keyspace_write(kFirstAllowanceBytes);
+  EXPECT_FALSE(gate.try_enter(later, now_ns));
+  EXPECT_EQ(enter(&gate, {waiting.back(), later}), std::vector{waiting.back()});
+}
+
+TEST_F(LargeWriteGateTest, LargeAllowancesShareTheBudgetAndSmallOnesPassThem) {
+  Operation* first = keyspace_write(kWholeAllowance);
+  Operation* second = keyspace_write(kWholeAllowance);
+  Operation* small = keyspace_write(kFirstAllowanceBytes);
+  ASSERT_EQ(enter(&gate, {first, second, small}), (std::vector{first, small}));
+  gate.resolved(*first, now_ns);
+  EXPECT_TRUE(enters(&gate, second));
 }
 
 }  // namespace

@@ -378,9 +378,15 @@ struct TestHost::Parts {
   };
   class H final : public testkit::Service<MetricsHub> {
    public:
-    void visit(MetricVisitor*) noexcept override {}
-    void add_refresher(MetricRefresher*) noexcept override {}
-    void remove_refresher(MetricRefresher*) noexcept override {}
+    // Only refreshes the gauges; tests read TestHost::metrics.
+    void visit(MetricVisitor*) noexcept override {
+      for (MetricRefresher* each : refreshers_) each->refresh();
+    }
+    void add_refresher(MetricRefresher* added) noexcept override { refreshers_.push_back(added); }
+    void remove_refresher(MetricRefresher* old) noexcept override { std::erase(refreshers_, old); }
+
+   private:
+    std::vector<MetricRefresher*> refreshers_;
   };
   Parts(TestNode* node, std::map<std::string, double>* metrics)
       : workers(node),

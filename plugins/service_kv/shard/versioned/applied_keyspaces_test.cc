@@ -1,0 +1,146 @@
+// The limits that a keyspace command declares, as one replica applies them.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "shard/versioned/keyspace_keys.h"
+#include "shard/versioned/keyspace_reply.h"
+#include "testing/keyspace_operations.h"
+#include "testing/state_machine_fixture.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr char kRoot[] = "__keyspace__/{k}";
+
+struct AppliedKeyspacesTest : StateMachineTest {
+  void SetUp() override { ASSERT_EQ(run({ops::verb(kCreateKeyspace)}), KvCode::ok); }
+
+  KvCode run(const ops::List& operations, const std::optional<KeyspaceLimits>& limits = {}) {
+    const Buffer plain = encode_keyspace_command(kRoot, operations);
+    log.push_back(limits ? with_limits(plain.view(), *limits) : plain);
+    TestProposal proposal;
+    const CommittedEntry entry{++index, 1, now_ms, log.back().ref(), &proposal};
+    Result later;
+    if (machine->apply(&entry, 1, &later).code == StatusCode::would_block) {
+      EXPECT_TRUE(world.run_until([&] { return later.calls != 0; }));
+    }
+    offered_bytes = static_cast<uint32_t>(proposal.revision);
+    if (proposal.code != KvCode::ok) return proposal.code;
+    KeyspaceReply reply;
+    EXPECT_TRUE(reply.decode(proposal.value));
+    status = reply.state.status;
+    has_more = !reply.results.empty() && reply.results.front().more != 0;
+    return reply.code;
+  }
+  void fill(int keys, size_t value_bytes, int64_t lease = 0) {
+    const std::string value(value_bytes, 'v');
+    for (int i = 0; i < keys; ++i) {
+      ASSERT_EQ(run({ops::put("key" + std::to_string(i), value, lease)}), KvCode::ok);
+    }
+  }
+  // The records of the keyspace, including its history.
+  AllItems::Content records() {
+    AllItems::Content all = content(1);
+    std::erase_if(all, [](const auto& each) { return each.first.find(kRoot) == each.first.npos; });
+    return all;
+  }
+  uint64_t stored_history_bytes() {
+    uint64_t bytes = 0;
+    for (const auto& [key, value] : records()) {
+      const auto kind = static_cast<uint8_t>(key[1]);
+      if (kind == kOldVersionKind || kind == kChangeLogKind) bytes += key.size() + value.size();
+    }
+    return bytes;
+  }
+  // It applies the whole log in one call, and has to wait for each read.
+  void expect_another_replica_to_agree() {
+    reopen(2, AppliedState{});
+    storage.gets_block = true;
+    commands = log;
+    apply();
+    EXPECT_TRUE(content(1) == content(2));
+  }
+
+  std::vector<Buffer> log;
+  KvKeyspaceStatus status{};
+  uint32_t offered_bytes = 0;
+  bool has_more = false;
+};
+
+TEST_F(AppliedKeyspacesTest, AWriteOverItsAllowanceChangesNothingAndSucceedsWhenRepeated) {
+  KvVersionedOperation grant = ops::verb(ops::Verb::grant, 60'000, 7);
+  grant.limit = 1;
+  ASSERT_EQ(run({grant}), KvCode::ok);
+  for (const ops::List& write : {ops::txn({}, {ops::put("new", "1"), ops::put("key0", "1")}),
+                                 ops::txn({}, {ops::put("new", "2"), ops::erase("key", "kez")}),
+                                 ops::List{ops::verb(ops::Verb::revoke, 0, 7)}}) {
+    fill(10, 5000, 7);
+    const int64_t revision = status.revision;
+    const AllItems::Content before = records();
+    KeyspaceLimits limits{2000};
+    ASSERT_EQ(run(write, limits), kOverAllowance);
+    do {
+      ASSERT_TRUE(records() == before);
+      ASSERT_GT(offered_bytes, limits.allowance_bytes);
+      limits.allowance_bytes = offered_bytes;
+    } while (run(write, limits) == kOverAllowance);
+    EXPECT_EQ(status.revision, revision + 1);
+  }
+  EXPECT_EQ(status.keys, 1U);
+  expect_another_replica_to_agree();
+}
+
+TEST_F(AppliedKeyspacesTest, EmptyValuesCountAgainstTheAllowance) {
+  fill(100, 0);
+  EXPECT_EQ(run({ops::erase("", ops::kNoEnd)}, KeyspaceLimits{2000}), kOverAllowance);
+  EXPECT_EQ(run({ops::erase("", ops::kNoEnd)}, KeyspaceLimits{kWholeAllowance}), KvCode::ok);
+  EXPECT_EQ(status.keys, 0U);
+}
+
+TEST_F(AppliedKeyspacesTest, TheHistoryStaysWithinItsLimitUnderOverwritesAndDeletes) {
+  constexpr uint64_t kLimitBytes = 8000;
+  const KeyspaceLimits limits{kWholeAllowance, kLimitBytes};
+  for (size_t i = 0; i < 200; ++i) {
+    const std::string key = "key" + std::to_string(i % 5);
+    const std::string value(i * 37 % 500, 'v');
+    const ops::List write =
+        i % 11 == 10 ? ops::List{ops::erase("key", "kez")}
+                     : ops::txn({}, {ops::put(key, value), ops::put("key-shared", value)});
+    ASSERT_EQ(run(write, limits), KvCode::ok);
+    ASSERT_LE(status.history_bytes, kLimitBytes) << i;
+    ASSERT_EQ(status.history_bytes, stored_history_bytes()) << i;
+    if (i > 20) {
+      ASSERT_GT(status.history_bytes, kLimitBytes / 2) << "it has erased too much at " << i;
+    }
+  }
+  expect_another_replica_to_agree();
+}
+
+TEST_F(AppliedKeyspacesTest, TheNewestRevisionStaysEvenIfItExceedsTheLimit) {
+  fill(3, 2000);
+  ASSERT_EQ(run({ops::erase("key", "kez")}, KeyspaceLimits{kWholeAllowance, 1024U}), KvCode::ok);
+  EXPECT_EQ(status.compacted, status.revision);
+  EXPECT_GT(stored_history_bytes(), 6000U);
+  EXPECT_LT(stored_history_bytes(), 7000U);
+  const AllItems::Content before = records();
+  ASSERT_EQ(run({ops::verb(kTrimKeyspace)}, KeyspaceLimits{0, 1024}), KvCode::ok);
+  EXPECT_FALSE(has_more);
+  EXPECT_EQ(records().size(), before.size());
+}
+
+TEST_F(AppliedKeyspacesTest, ATrimAppliesALimitThatEarlierWritesDidNotHave) {
+  fill(50, 1000);
+  EXPECT_EQ(status.compacted, 0);
+  const KeyspaceLimits limits{0, 10'000U};
+  ASSERT_EQ(run({ops::verb(kTrimKeyspace)}, limits), KvCode::ok);
+  EXPECT_LE(stored_history_bytes(), 10'000U);
+  // The first one may have ended within a revision.
+  ASSERT_EQ(run({ops::verb(kTrimKeyspace)}, limits), KvCode::ok);
+  EXPECT_FALSE(has_more);
+  EXPECT_EQ(status.keys, 50U);
+  expect_another_replica_to_agree();
+}
+
+}  // namespace
+}  // namespace grey::kv
