@@ -6,6 +6,7 @@
 
 #include "access/authorizer.h"
 #include "access/bulk_delete_log.h"
+#include "access/call_window.h"
 #include "access/request_metrics.h"
 #include "access/rule_wait.h"
 #include "access/watch_key_memory.h"
@@ -51,6 +52,10 @@ struct ClientContext {
   uint64_t connection = 0;          // a hash of the remote address; 0 for the unbound interfaces
   Ref<MemoryAccount> account = {};  // null: it shares its loop's
   KvCode quota_code = KvCode::no_space;  // see grey/common/kv_quotas.h
+  // Separate, because each kind can be unavailable while the next one is served.
+  struct KeyspaceWindows {
+    CallWindow writes, reads, stale_reads;
+  } keyspace_windows = {};
 
   Router* router() const { return service->shared->routers[loop->index()].get(); }
 

@@ -42,8 +42,17 @@ std::vector<std::string> lease_scope_of(const Authorizer& authorizer, const std:
   return scope;
 }
 
+CallWindow::Ending ending_of(KvCode code, uint64_t duration_ns) {
+  constexpr uint64_t kSlowCallNs = 1'000'000'000;
+  if (code == KvCode::busy) return CallWindow::Ending::overloaded;
+  if (code == KvCode::no_quorum || code == KvCode::read_only || code == KvCode::unknown_outcome) {
+    return CallWindow::Ending::unavailable;
+  }
+  return duration_ns < kSlowCallNs ? CallWindow::Ending::prompt : CallWindow::Ending::slow;
+}
+
 // A valid request. Deletes itself after its response.
-class KeyspaceRequest {
+class KeyspaceRequest final : private CallWindow::Call {
  public:
   KeyspaceRequest(ClientContext* client, KeyspaceCall call, KvVersionedDone* done)
       : client_(client),
@@ -72,10 +81,40 @@ class KeyspaceRequest {
     router->shard_load()->count(router->map().group_of(view_of(head_.root)), head_.writes,
                                 client_->loop->now_ns());
     if (head_.writes) set_limits(declared);
-    send();
+    enter_window();
   }
 
  private:
+  // Keep-alives and health checks have a small, constant cost.
+  void enter_window() {
+    if (head_.verb == KvVersionedVerb::keep_alive || head_.verb == KvVersionedVerb::status) {
+      return send();
+    }
+    ClientContext::KeyspaceWindows& all = client_->keyspace_windows;
+    const bool is_stale = call_.consistency == KvConsistency::stale;
+    window_ = head_.writes ? &all.writes : is_stale ? &all.stale_reads : &all.reads;
+    call_.found_large = [this] { window_->mark_large(this); };
+    started_ns_ = client_->loop->now_ns();
+    if (window_->try_enter(this)) send();
+  }
+
+  // The client takes large results at its own pace, so waiting for those does not count. A write
+  // that starts just before its deadline would have an unknown outcome.
+  void entered(CallWindow::Ending previous) override {
+    const uint64_t now_ns = client_->loop->now_ns();
+    const uint64_t timeout_ns = call_.deadline_ns - std::min(call_.deadline_ns, started_ns_);
+    if (previous == CallWindow::Ending::large && !head_.writes) {
+      call_.deadline_ns = now_ns + timeout_ns;
+    }
+    started_ns_ = now_ns;
+    if (now_ns + timeout_ns / 4 < call_.deadline_ns) return send();
+    const KvCode code =
+        previous == CallWindow::Ending::unavailable ? KvCode::no_quorum : KvCode::busy;
+    client_->router()->calls()->soon([this, code] {
+      respond({code, "the connection's earlier requests took too long; nothing was written"});
+    });
+  }
+
   void set_limits(const KeyspaceDeclaration& declared) {
     call_.returns_values = declared.returns_values();
     call_.limits.allowance_bytes = static_cast<uint32_t>(
@@ -125,6 +164,7 @@ class KeyspaceRequest {
 
   void respond(const KeyspaceReply& reply) {
     const std::unique_ptr<KeyspaceRequest> self(this);
+    if (window_) window_->leave(this, ending_of(reply.code, client_->loop->now_ns() - started_ns_));
     KvCode code = reply.code;
     const char* message = reply.message;
     admission_.finish(&code, &message, [&reply](size_t operation) {
@@ -141,6 +181,8 @@ class KeyspaceRequest {
   KvVersionedDone* const done_;
   const KeyspaceCommandHead head_;
   RequestAdmission admission_;
+  CallWindow* window_ = nullptr;
+  uint64_t started_ns_ = 0;  // of its wait for the window, and then of its place in it
 };
 
 Refusal validate_keyspace_request(const Router& router, std::string_view root,

@@ -46,7 +46,7 @@ bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
 }
 
 bool LargeWriteGate::try_enter_declared(Operation* operation, uint64_t now_ns) {
-  has_waiting_declared_ = has_waiting_declared_ || declared_in_flight_ >= kMaxDeclaredWrites;
+  has_waiting_declared_ = has_waiting_declared_ || declared_in_flight_ >= declared_window_;
   if (has_waiting_declared_) return false;
   const uint64_t bytes = declared_rewrite_bytes(*operation);
   const bool may_enter = bytes < kLargeRewriteBytes
@@ -99,6 +99,11 @@ void LargeWriteGate::resolved(const Operation& operation, uint64_t now_ns) {
   if (operation.kind == OperationKind::keyspace_write) {
     const uint64_t bytes = declared_rewrite_bytes(operation);
     if (bytes >= kLargeRewriteBytes) budget_->release(bytes);
+    if (operation.code == kOverAllowance && operation.revision >= kLargeWriteBytes) {
+      declared_window_ = std::max(declared_window_ / 2, kMinDeclaredWrites);
+    } else if (declared_window_ < 2 * declared_in_flight_ || has_waiting_declared_) {
+      declared_window_ = std::min(declared_window_ + 1, kMaxDeclaredWrites);
+    }
     --declared_in_flight_;
     return;
   }

@@ -8,7 +8,8 @@
 // after a large write.
 //
 // A write to a versioned keyspace is not measured, but declares an allowance that the replicas
-// enforce. Finding out that it is too small also costs a read, so the writes in flight are limited.
+// enforce. Finding out that it is too small also costs a read, so these writes have a window
+// too. It doubles with each round, and is halved by each that meets large values.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 
@@ -42,6 +43,8 @@ class LargeWriteGate {
   void applied(uint64_t rewritten_bytes);
 
  private:
+  static constexpr uint32_t kMinDeclaredWrites = 16;
+
   bool try_enter_declared(Operation* operation, uint64_t now_ns);
   // `rewritten_bytes` beside the payload. False also makes later large rewrites wait.
   bool acquire(const Operation& operation, uint64_t rewritten_bytes, uint64_t now_ns);
@@ -64,6 +67,7 @@ class LargeWriteGate {
   uint64_t resolved_ns_ = 0;
   bool has_waiting_ = false;        // for the window
   bool has_waiting_large_ = false;  // for the budget or the engine
+  uint32_t declared_window_ = kMinDeclaredWrites;
   uint32_t declared_in_flight_ = 0;
   bool has_waiting_declared_ = false;
 };

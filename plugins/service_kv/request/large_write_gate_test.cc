@@ -175,16 +175,24 @@ TEST_F(LargeWriteGateTest, OnlyRewritesWithAPlaceAreMeasuredAndEachKeyCountsOnce
   EXPECT_EQ(served_probes, 1U);
 }
 
-TEST_F(LargeWriteGateTest, AtMost512KeyspaceWritesAreInFlightAndNonePassesAWaitingOne) {
-  std::vector<Operation*> waiting(513);
-  std::ranges::generate(waiting, [&] { return keyspace_write(kFirstAllowanceBytes); });
-  ASSERT_EQ(enter(&gate, waiting).size(), 512U);
+TEST_F(LargeWriteGateTest, TheWindowOfKeyspaceWritesGrowsUntilOneMeetsLargeValues) {
+  const auto round = [&](KvCode code) {
+    std::vector<Operation*> waiting(600);
+    std::ranges::generate(waiting, [&] { return keyspace_write(kFirstAllowanceBytes); });
+    const std::vector<Operation*> entered = enter(&gate, waiting);
+    EXPECT_TRUE(gate.try_enter(put(100), now_ns));
+    for (Operation* operation : entered) {
+      operation->code = code;
+      operation->revision = 4 << 20;
+      gate.resolved(*operation, now_ns);
+    }
+    EXPECT_FALSE(gate.try_enter(keyspace_write(kFirstAllowanceBytes), now_ns)) << "it overtakes";
+    return entered.size();
+  };
+  for (const size_t window : {16, 32, 64, 128, 256, 512}) EXPECT_EQ(round(KvCode::ok), window);
+  EXPECT_EQ(round(kOverAllowance), 512U);
+  EXPECT_EQ(round(KvCode::ok), 16U);
   EXPECT_EQ(served_probes, 0U);
-  EXPECT_TRUE(gate.try_enter(put(100), now_ns));
-  gate.resolved(*waiting.front(), now_ns);
-  Operation* later = keyspace_write(kFirstAllowanceBytes);
-  EXPECT_FALSE(gate.try_enter(later, now_ns));
-  EXPECT_EQ(enter(&gate, {waiting.back(), later}), std::vector{waiting.back()});
 }
 
 TEST_F(LargeWriteGateTest, LargeAllowancesShareTheBudgetAndSmallOnesPassThem) {

@@ -98,6 +98,7 @@ class KeyspaceJob {
   void write_with_allowance(uint64_t bytes) {
     GREY_MARK("keyspace: a write is repeated with a larger allowance");
     call_.limits.allowance_bytes = static_cast<uint32_t>(bytes);
+    if (call_.found_large) call_.found_large();
     write(bytes);
   }
 
@@ -158,6 +159,7 @@ class KeyspaceJob {
   }
 
   void send_with_memory(uint64_t bytes) {
+    if (call_.found_large) call_.found_large();
     memory_.trim(0);
     memory_.reserve(bytes, &call_.deadline_ns, [this, bytes](bool granted) {
       granted ? send(bytes) : fail(KvCode::busy, kNoResultMemory);

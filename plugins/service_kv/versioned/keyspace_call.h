@@ -21,7 +21,8 @@ struct KeyspaceCall {
   uint32_t group = 0;                                       // only of a command without a root
   // Of a write; ignored below kKeyspaceLimitsLevel. An allowance grows until it suffices.
   KeyspaceLimits limits = {};
-  bool returns_values = false;  // a write whose result needs the account's memory
+  bool returns_values = false;                  // a write whose result needs the account's memory
+  std::function<void()> found_large = nullptr;  // an attempt has exceeded its allowance
 };
 
 // The reply has a message unless its code is `ok`.

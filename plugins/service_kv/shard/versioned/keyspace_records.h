@@ -24,9 +24,9 @@ struct KeyspaceState {
   uint64_t oldest_ms = 0;    // no change after `compacted` is older; 0: there is none
   uint64_t leader_term = 0;  // of the shard, at its last change
 
-  // Whether a trim would erase anything, or finish a deletion.
-  // Otherwise the history has only the newest revision, which no compaction erases.
+  // False: the history has only the newest revision, which no compaction erases.
   bool has_older_changes() const { return trimmed < status.revision; }
+  // Whether a trim would erase anything, or finish a deletion.
   bool has_garbage() const {
     return phase == KeyspacePhase::deleting || trimmed < status.compacted;
   }
