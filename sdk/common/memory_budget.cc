@@ -141,6 +141,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
   uint32_t try_resize_first(MemoryClaim* claim, uint64_t bytes) noexcept override {
     if (bytes <= claim->bytes) return 1;
     if (bytes > kNegligibleClaimBytes && !budget_->admits(this, bytes - claim->bytes, true)) {
+      budget_->starved_until_ns_ = budget_->loop_->now_ns() + kStarvedNs;
       return 0;
     }
     resize(claim, bytes);

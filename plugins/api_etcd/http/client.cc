@@ -42,7 +42,8 @@ void Client::release_input() {
 void Client::write(std::string_view bytes) {
   if (!is_connected_ || bytes.empty()) return;
   written_bytes_ += bytes.size();
-  is_congested_ = !stream_->write(view_of(bytes)).ok();
+  // A broken connection must still be read, because that is how its end is noticed.
+  is_congested_ = stream_->write(view_of(bytes)).code == StatusCode::busy;
 }
 
 uint64_t Client::write_window() const {

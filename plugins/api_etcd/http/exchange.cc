@@ -204,12 +204,15 @@ void Exchange::end_input() {
 // It refuses instead of waiting. A socket that is not read gets no window updates, so the responses
 // that hold the memory could never be sent.
 void Exchange::reserve_input(uint64_t bytes) {
-  constexpr uint64_t kUnreservedBytes = 4 << 10;
-  if (bytes <= std::max(kUnreservedBytes, input_memory_.bytes())) return;
+  constexpr uint64_t kNegligibleInputBytes = 256;
+  constexpr uint64_t kSmallInputBytes = 4 << 10;
+  if (bytes <= std::max(kNegligibleInputBytes, input_memory_.bytes())) return;
   if (!input_memory_.account()) input_memory_.open(client_->memory());
   const uint64_t of_others = client_->input_bytes - input_memory_.bytes();
-  if ((of_others != 0 && of_others + bytes > client_->memory()->limit_bytes()) ||
-      !input_memory_.try_resize_first(bytes)) {
+  if (bytes <= kSmallInputBytes && client_->memory()->may_buffer() != 0) {
+    input_memory_.resize(bytes);
+  } else if ((of_others != 0 && of_others + bytes > client_->memory()->limit_bytes()) ||
+             !input_memory_.try_resize_first(bytes)) {
     return finish(too_many_requests());
   }
   client_->input_bytes = of_others + bytes;
