@@ -53,6 +53,7 @@ def scrape_all(node: Node) -> dict[str, str]:
             api.put("key", "value")
             api.request("POST", "/v1/cluster/quotas", '{"prefix":"quota/","bytes":1}',
                         {"Content-Type": "application/json"})
+            api.request("POST", "/v1/cluster/keyspaces", '{"name":"default"}', {"Content-Type": "application/json"})
             rows.update(table_rows(metrics.request("GET", "/metrics").body.decode()))
         return expected <= rows.keys()
 

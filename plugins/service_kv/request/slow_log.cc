@@ -37,6 +37,9 @@ void SlowLog::log_operation(const Operation& operation, uint64_t now_ns) {
   const char* result = operation.code == kKeyLocked        ? "locked"
                        : operation.code == kResultWithheld ? "needs memory"
                                                            : code_label(operation.code);
+  if (operation.code == kResultWithheld && operation.kind == OperationKind::keyspace_write) {
+    result = "needs a larger allowance";
+  }
   if (operation.forward_outcome != ForwardOutcome::done) result = "not_leader";
   write(line + took(operation.timeline.total_ns(), result) + phases_of(operation.timeline));
 }

@@ -35,7 +35,9 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
     for (ShardReplica* replica : router_->replicas()) {
       const uint32_t group = replica->group_number();
       if (group == kControlGroup || !replica->machine()) continue;
-      count_early_compactions(replica);
+      for (const auto& [root, count] : replica->machine()->keyspaces().take_early_compactions()) {
+        count_early_compactions(root, count);
+      }
       if (!replica->owns_slots() || (!replica->leads() && !replica->caught_up())) continue;
       Visit& last = visits_[group];
       const Stamp stamp{replica->leads() ? replica->status().term : 0,
@@ -74,17 +76,15 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
            });
   }
 
-  void count_early_compactions(ShardReplica* replica) {
-    for (const auto& [root, count] : replica->machine()->keyspaces().take_early_compactions()) {
-      const std::string labels = "keyspace=\"" + std::string(keyspace_name(root)) + '"';
-      Ref<Instrument>::adopt(
-          router_->host()->meter()->instrument(
-              MetricKind::counter, "grey_kv_keyspace_early_compactions_total",
-              "Compactions of a keyspace's history because it had reached its size limit, "
-              "counted by the shard's leader.",
-              labels.c_str(), nullptr, 0))
-          ->add(static_cast<double>(count));
-    }
+  void count_early_compactions(std::string_view root, uint64_t count) {
+    const std::string labels = "keyspace=\"" + std::string(keyspace_name(root)) + '"';
+    Ref<Instrument>::adopt(
+        router_->host()->meter()->instrument(
+            MetricKind::counter, "grey_kv_keyspace_early_compactions_total",
+            "Compactions of a keyspace's history because it had reached its size limit, "
+            "counted by the shard's leader.",
+            labels.c_str(), nullptr, 0))
+        ->add(static_cast<double>(count));
   }
 
   uint64_t wall_ms() const { return router_->host()->clock()->wall_ms(); }
@@ -115,6 +115,7 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
       WireReader reader(item.value);
       const KeyspaceState state = read_keyspace_state(&reader);
       const std::string root = keyspace_root(text_of(item.key));
+      count_early_compactions(root, 0);  // so that the first one shows as an increase
       const bool is_too_large =
           state.has_older_changes() && exceeds_limit(root, state.status.history_bytes);
       if (!is_too_large && state.has_older_changes())
