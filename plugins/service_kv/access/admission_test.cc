@@ -13,6 +13,7 @@ struct AdmissionTest : KeyspaceFixture {
     const NameSet own{"app/", "__keyspace__/{k}/app/"};
     add_identity("app", {own, own});
     add_identity("writer", {{}, own});
+    add_identity("nobody", {});
     add_identity("slow", {own, own, ClusterRight::none, 4});
     start();
     must(ops::put("app/1", "v"));
@@ -64,6 +65,14 @@ TEST_F(AdmissionTest, EveryKeyOfEveryBranchNeedsItsPermission) {
   EXPECT_EQ(last.items, (Lines{"app/1=v", "app/2=v"}));
   sign_in("unknown");
   EXPECT_EQ(run(ops::verb(Verb::status)), kUnauthenticated);
+}
+
+TEST_F(AdmissionTest, ADeniedLeaseRequestIsAuditedWithItsOperation) {
+  sign_in("nobody");
+  EXPECT_EQ(run(ops::verb(Verb::keep_alive, 0, 7)), kForbidden);
+  const Lines events = audited();
+  ASSERT_EQ(events.size(), 1U);
+  EXPECT_TRUE(events.front().starts_with("token:nobody | keyspace lease | ")) << events.front();
 }
 
 TEST_F(AdmissionTest, ReplacedValuesNeedReadPermission) {
@@ -124,20 +133,22 @@ TEST_F(AdmissionTest, OnlyBulkDeletesThatHadAnEffectAreAudited) {
       run(ops::txn({ops::version_is("b", 1)}, {ops::erase("app/", "app0"), ops::erase("x", "z")})),
       KvCode::ok);
   const int64_t revision = must(ops::verb(Verb::compact, last.status.revision));
-  EXPECT_EQ(audited(),
-            (Lines{"token:root | keyspace delete | __keyspace__/{k}/app/ | ok: deleted 2 keys",
-                   "token:root | keyspace delete | __keyspace__/{k}/x up to __keyspace__/{k}/z | "
-                   "ok: deleted 1 key",
-                   "token:root | keyspace compact | __keyspace__/{k}/ before revision " +
-                       std::to_string(revision) + " | ok"}));
+  EXPECT_EQ(
+      audited(),
+      (Lines{"token:root | keyspace delete range | __keyspace__/{k}/app/ | ok: deleted 2 keys",
+             "token:root | keyspace delete range | __keyspace__/{k}/x up to __keyspace__/{k}/z | "
+             "ok: deleted 1 key",
+             "token:root | keyspace compact | __keyspace__/{k}/ before revision " +
+                 std::to_string(revision) + " | ok"}));
 }
 
 TEST_F(AdmissionTest, ADeleteWithAnUnknownOutcomeIsAudited) {
   audited();
   decree.hold_commits = true;
   EXPECT_EQ(run(ops::erase("app/", "app0")), KvCode::unknown_outcome);
-  EXPECT_EQ(audited(), Lines{"token:root | keyspace delete | __keyspace__/{k}/app/ | unknown: "
-                             "deleted at least 0 keys"});
+  EXPECT_EQ(audited(),
+            Lines{"token:root | keyspace delete range | __keyspace__/{k}/app/ | unknown: "
+                  "deleted at least 0 keys"});
   decree.release_commits();
 }
 

@@ -137,7 +137,7 @@ bool Authorizer::deny_lease_keys(KvPermission permission, std::string_view root)
   const char* right = permission == KvPermission::read_key ? "read" : "write";
   return mode_ == KvAccessMode::off ||
          deny(permission, "keyspace lease", root,
-              std::string(right) + " permission for all keys of the lease");
+              std::string(right) + " permission for a key that is attached to the lease");
 }
 
 bool Authorizer::allow_repository_of(std::string_view name, std::string_view owner) {

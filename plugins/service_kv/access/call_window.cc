@@ -10,13 +10,13 @@ bool CallWindow::try_enter(Call* call) {
     ++first_attempts_;
     return true;
   }
-  (oldest_ ? newest_->next_ : oldest_) = call;
+  (oldest_ ? newest_->next_waiting : oldest_) = call;
   newest_ = call;
   return false;
 }
 
 void CallWindow::mark_large(Call* call) {
-  if (std::exchange(call->is_large_, true)) return;
+  if (std::exchange(call->is_large, true)) return;
   --first_attempts_;
   ++large_calls_;
   shrink();
@@ -24,7 +24,7 @@ void CallWindow::mark_large(Call* call) {
 }
 
 void CallWindow::leave(Call* call, Ending ending) {
-  if (call->is_large_) {
+  if (call->is_large) {
     --large_calls_;
     return admit_waiting(ending <= Ending::slow ? Ending::large : ending);
   }
@@ -40,7 +40,7 @@ void CallWindow::leave(Call* call, Ending ending) {
 void CallWindow::admit_waiting(Ending previous) {
   while (oldest_ && has_place()) {
     ++first_attempts_;
-    std::exchange(oldest_, oldest_->next_)->entered(previous);
+    std::exchange(oldest_, oldest_->next_waiting)->entered(previous);
   }
 }
 

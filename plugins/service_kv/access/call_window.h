@@ -19,19 +19,16 @@ class CallWindow {
   // How a call has ended.
   enum class Ending { prompt, slow, large, overloaded, unavailable };
 
-  class Call {
-   public:
+  // The window owns its fields.
+  struct Call {
     // It has a place, and leave() must follow later. `previous` has made that free.
     virtual void entered(Ending previous) = 0;
 
+    Call* next_waiting = nullptr;
+    bool is_large = false;
+
    protected:
     ~Call() = default;
-
-   private:
-    friend class CallWindow;
-
-    Call* next_ = nullptr;
-    bool is_large_ = false;
   };
 
   // False: it waits, and entered() follows.

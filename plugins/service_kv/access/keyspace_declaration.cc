@@ -34,7 +34,7 @@ KeyspaceDeclaration::KeyspaceDeclaration(const KeyspaceCommand& command)
 
 KeyUse KeyspaceDeclaration::use_of(const KvVersionedOperation& operation) {
   using Verb = KvVersionedVerb;
-  constexpr char kLeaseOperation[] = "keyspace lease";
+  constexpr const char* kLeaseOperation = "keyspace lease";
   const Verb verb = operation.verb;
   const bool has_items = (operation.flags & kKvWithItems) != 0;
   const uint32_t reads_items = has_items ? uint32_t{kReadsKey} : 0;
@@ -52,7 +52,7 @@ KeyUse KeyspaceDeclaration::use_of(const KvVersionedOperation& operation) {
       return {key, kWritesKey | kAddsData | reads_items};
     case Verb::erase:
       if (end.empty()) return {key, kWritesKey | reads_items};
-      return {key, kWritesKey | kIsAudited | reads_items, extent, end, "keyspace delete"};
+      return {key, kWritesKey | kIsAudited | reads_items, extent, end, "keyspace delete range"};
     case Verb::grant:
       return {all_keys_, kWritesKey | kAddsData, KeyExtent::any, {}, kLeaseOperation};
     case Verb::keep_alive:
