@@ -28,7 +28,7 @@ class BackupRecordReader final : private grey::backup::ReaderHandler {
  private:
   bool heading(const grey::backup::Heading& heading) override {
     notes_.taken_ms = heading.taken_ms;
-    has_keyspaces_ = grey::release_has_keyspaces(heading.version);
+    keyspaces_ = grey::BackupKeyspaces(heading.version);
     if (!heading.stale) return true;
     notes_.warnings = grey::backup::stale_warnings(*heading.stale);
     for (const auto& transaction : heading.stale->partial) {
@@ -50,8 +50,7 @@ class BackupRecordReader final : private grey::backup::ReaderHandler {
       record.key.assign(reinterpret_cast<const char*>(item.key.data), item.key.size);
       record.value.assign(reinterpret_cast<const char*>(item.value.data), item.value.size);
       record.ttl_ms = item.ttl_ms;
-      record.is_of_keyspace =
-          has_keyspaces_ && grey::may_be_keyspace_record(record.key, record.value);
+      record.is_of_keyspace = keyspaces_.is_record(record.key, record.value);
       sink_(std::move(record));
     }
     return true;
@@ -62,7 +61,7 @@ class BackupRecordReader final : private grey::backup::ReaderHandler {
 
   const RecordSink& sink_;
   ImportNotes notes_;
-  bool has_keyspaces_ = false;
+  grey::BackupKeyspaces keyspaces_;
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include "encoding.h"
 #include "failure.h"
+#include "grey/common/reserved_keys.h"
 
 namespace greyctl {
 
@@ -14,6 +15,9 @@ ImportOptions::ImportOptions(const Context& context)
       rename_reserved(context.has("rename-reserved")),
       dry_run(context.has("dry-run")),
       needs_staging(context.has("prefix") || context.has("into") || if_absent || replace) {
+  if (rename_reserved && grey::is_keyspace_key(destination)) {
+    destination = grey::renamed_key(destination);
+  }
   if (!replace) return;
   if (prefix.empty()) {
     throw Failure(kUsage, "--replace deletes keys, so it needs a --prefix that is not empty");

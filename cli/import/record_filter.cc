@@ -40,7 +40,9 @@ bool RecordFilter::admit(ImportRecord* record) {
     ++(record->key.empty() ? empty_keys_ : lock_keys_);
     return false;
   }
-  if (grey::is_keyspace_key(record->key) && !admit_reserved(record)) return false;
+  const bool is_reserved = grey::is_keyspace_key(record->key);
+  if (is_reserved && !admit_reserved(record)) return false;
+  check_new_name(*record, is_reserved);
   if (record->ttl_ms > kLongestTtlMs) {
     record->ttl_ms = kShortenedTtlMs;
     ++shortened_ttls_;
@@ -64,13 +66,20 @@ bool RecordFilter::admit_reserved(ImportRecord* record) {
   return false;
 }
 
+void RecordFilter::check_new_name(const ImportRecord& record, bool is_renamed) {
+  if (!options_.rename_reserved || !record.key.starts_with(grey::kRenamedKeysBegin)) return;
+  if (new_names_.emplace(record.key, is_renamed).first->second == is_renamed) return;
+  throw SourceError(record_text(record) +
+                    ": --rename-reserved would give two keys of the input this name; import the "
+                    "reserved keys with --prefix '__keyspace__/' --into PREFIX instead");
+}
+
 // That depends on the feature level. Unlike asking for it, a read needs no further permission.
 bool RecordFilter::cluster_reserves(const std::string& key) {
   if (api_ != nullptr && !cluster_reserves_) {
     read_keys(*api_, {key}, [this](size_t, const KeyState& state) {
-      cluster_reserves_ =
-          state.refusal &&
-          std::string_view(state.refusal->what()).find("versioned keyspaces") != std::string::npos;
+      const std::string_view message = state.refusal ? state.refusal->what() : "";
+      cluster_reserves_ = message.find("versioned keyspaces") != std::string_view::npos;
     });
   }
   return cluster_reserves_.value_or(true);

@@ -3,6 +3,7 @@
 #define GREY_CLI_IMPORT_RECORD_FILTER_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -31,12 +32,14 @@ class RecordFilter {
  private:
   bool check_default_limits(const ImportRecord& record);
   bool admit_reserved(ImportRecord* record);
+  void check_new_name(const ImportRecord& record, bool is_renamed);
   bool cluster_reserves(const std::string& key);
 
   const ImportOptions& options_;
   ImportReport& report_;
   Api* api_;
   std::optional<bool> cluster_reserves_;
+  std::map<std::string, bool> new_names_;  // Whether each is that of a renamed key.
   uint64_t renamed_keys_ = 0;
   uint64_t lock_keys_ = 0;
   uint64_t keyspace_keys_ = 0;

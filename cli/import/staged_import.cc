@@ -5,6 +5,7 @@
 
 #include "api_failure.h"
 #include "encoding.h"
+#include "grey/common/keyspace_names.h"
 #include "import/namespaces.h"
 #include "import/sorted_records.h"
 #include "json_view.h"
@@ -165,7 +166,7 @@ class StagedImport {
   // A client API refuses to reserve a namespace that already has keys.
   void check_namespace() {
     const std::string marker(namespace_of(options_.destination));
-    if (marker.empty()) return;
+    if (marker.empty() || grey::kKeyspacesBegin.starts_with(marker)) return;
     try {
       read_keys(context_.api(), {marker}, [&](size_t, const KeyState& state) {
         if (state.refusal || is_namespace_marker(marker, state.value)) return;

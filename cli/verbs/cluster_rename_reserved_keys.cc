@@ -113,10 +113,12 @@ int cluster_rename_reserved_keys(Context& context) {
   }
   context.out() << '\n';
   if (is_plan || tally.renamed == tally.found) return kDone;
-  throw Failure(kFailed, "could not rename " + keys_text(tally.found - tally.renamed) +
-                             ": the new name has another value, or a client is writing the key. "
-                             "Delete the new name or stop the client, and run the command again:" +
-                             reserved_key_lines(tally.conflicts));
+  throw Failure(kFailed,
+                "could not rename " + keys_text(tally.found - tally.renamed) +
+                    ": the new name has a different value, or a client is writing the key. "
+                    "Move the key that has the new name, or stop the client, and run the "
+                    "command again:" +
+                    reserved_key_lines(tally.conflicts));
 }
 
 }  // namespace

@@ -114,6 +114,13 @@ class ReservedPrefix(ClusterTest):
             self.expect_keys_under(RENAMED)
             self.cluster.greyctl("kv", "del", "--prefix", "", "--all", "--yes")
 
+    def test_an_import_refuses_to_merge_two_keys(self):
+        self.start()
+        path = pathlib.Path(self.cluster.directory, "keys.jsonl")
+        path.write_text("".join(json.dumps({"key": each + "z", "value": each}) + "\n" for each in (PREFIX, RENAMED)))
+        self.assertRegex(self.cluster.greyctl("kv", "import", str(path), "--rename-reserved", "--if-absent", status=1),
+                         "two keys of the input.*Nothing was imported")
+
     def test_an_import_keeps_their_names_below_level_4(self):
         self.start("visible")
         self.cluster.greyctl("kv", "del", "--prefix", PREFIX, "--yes")

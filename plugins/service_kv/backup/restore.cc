@@ -92,10 +92,9 @@ class Restoration final : private backup::ReaderHandler {
   }
 
   // The new cluster reserves the prefix of keyspaces, and so would hide an ordinary key under it.
-  bool is_stray(const backup::Item& item) const {
+  bool is_stray(const backup::Item& item) {
     const std::string_view key = text_of(item.key);
-    return is_keyspace_key(key) &&
-           !(has_keyspaces_ && may_be_keyspace_record(key, text_of(item.value)));
+    return is_keyspace_key(key) && !keyspaces_.is_record(key, text_of(item.value));
   }
 
   bool rename(backup::Item* item, std::string* new_key) {
@@ -123,7 +122,7 @@ class Restoration final : private backup::ReaderHandler {
   }
 
   bool heading(const backup::Heading& heading) override {
-    has_keyspaces_ = release_has_keyspaces(heading.version);
+    keyspaces_ = BackupKeyspaces(heading.version);
     if (heading.stale) {
       warnings_ = ". Warning:";
       for (const std::string& text : backup::stale_warnings(*heading.stale))
@@ -212,7 +211,7 @@ class Restoration final : private backup::ReaderHandler {
   uint64_t items_ = 0;
   uint64_t all_items_ = 0;
   uint32_t shards_ = 0;
-  bool has_keyspaces_ = false;
+  BackupKeyspaces keyspaces_;
   bool renames_ = false;
   uint64_t renamed_ = 0;
   std::set<std::string> new_names_;

@@ -97,7 +97,8 @@ Refusal Router::refusal_of_key(ByteView key) const {
   if (topology_->control->cluster.level >= kKeyspaceLevel) {
     return {KvCode::bad_request,
             "keys that begin with __keyspace__/{ belong to versioned keyspaces; use the etcd API "
-            "for them"};
+            "for them. If an older version stored such keys, run greyctl cluster "
+            "rename-reserved-keys"};
   }
   if (topology_->control->revision != 0 && !topology_->hides_keyspace_keys()) return {};
   return {KvCode::starting,

@@ -62,11 +62,15 @@ class StrayRenameJob final : public std::enable_shared_from_this<StrayRenameJob>
     put.key = view_of(name);
     put.value = value.view();
     put.ttl_ms = ttl_ms;
-    write(OperationKind::put, put, [this, stray, name, value](const Operation& stored) {
+    write(OperationKind::put, put, [this, stray, name, value, ttl_ms](const Operation& stored) {
       if (stored.code == KvCode::ok) return erase_original(stray);
-      // An interrupted attempt has left the same value.
-      get(name, [this, stray, value](const Operation& existing) {
-        const bool is_copy = existing.code == KvCode::ok && existing.value.text() == value.text();
+      // An interrupted attempt has left the same value, which does not expire sooner.
+      get(name, [this, stray, value, ttl_ms](const Operation& existing) {
+        constexpr uint64_t kReadDelayMs = 10'000;
+        const bool lasts = existing.expires_ms == 0 ||
+                           (ttl_ms != 0 && existing.expires_ms + kReadDelayMs >= ttl_ms);
+        const bool is_copy =
+            existing.code == KvCode::ok && existing.value.text() == value.text() && lasts;
         is_copy ? erase_original(stray) : conflict(stray);
       });
     });

@@ -16,9 +16,14 @@ TEST(ReservedKeysTest, NamesAndReleases) {
   for (const char* key : {"k}", "__keyspace__/{k", "__keyspace__/{}", "__keyspace__/{K}/a"}) {
     EXPECT_EQ(keyspace_root_of(key), "") << key;
   }
-  EXPECT_FALSE(release_has_keyspaces("0.2.0"));
-  EXPECT_TRUE(release_has_keyspaces("0.3.0"));
-  EXPECT_TRUE(release_has_keyspaces("0.20.0"));
+  const std::string root = "__keyspace__/{k}", state = "\1\1" + std::string(88, '\0');
+  EXPECT_FALSE(BackupKeyspaces("0.2.0").is_record(root, state));
+  for (const char* version : {"0.3.0", "0.20.0"}) {
+    BackupKeyspaces keyspaces(version);
+    EXPECT_FALSE(keyspaces.is_record(root + "#followed", "")) << "it has no root";
+    EXPECT_TRUE(keyspaces.is_record(root, state));
+    EXPECT_TRUE(keyspaces.is_record(root + "#followed", ""));
+  }
 }
 
 TEST(ReservedKeysTest, TextIsNeverAKeyspaceRecord) {
@@ -110,6 +115,16 @@ TEST_F(StrayKeysTest, AnotherValueIsAConflictAndTheSameOneIsAnInterruptedRename)
   EXPECT_EQ(get(1, "__keyspace__/{a").code, KvCode::not_found);
   EXPECT_EQ(get(1, "__keyspace__/{b").value, "1");
   EXPECT_EQ(get(1, "__renamed__/{b").value, "2");
+}
+
+TEST_F(StrayKeysTest, TheSameValueIsAConflictIfItExpiresSooner) {
+  start_upgraded();
+  put(1, "__keyspace__/{a", "1");
+  KvRequest request = request_for(KvOperation::put, "__renamed__/{a", "1");
+  request.ttl_ms = 60'000;
+  ASSERT_EQ(finish(1, request).code, KvCode::ok);
+  EXPECT_EQ(rename()["renamed"], 0);
+  EXPECT_EQ(get(1, "__keyspace__/{a").value, "1");
 }
 
 TEST_F(StrayKeysTest, AKeyThatAClientChangesDuringItsRenameStays) {

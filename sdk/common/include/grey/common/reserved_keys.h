@@ -4,6 +4,8 @@
 #define GREY_COMMON_RESERVED_KEYS_H_
 
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -44,10 +46,26 @@ inline bool may_be_keyspace_record(std::string_view key, std::string_view value)
   return rest.starts_with('/') && created != 0 && created <= modified && modified < kRevisionLimit;
 }
 
-// Whether a backup that this release of greyd wrote can have keyspaces.
-inline bool release_has_keyspaces(std::string_view version) {
-  return !version.starts_with("0.1.") && !version.starts_with("0.2.");
-}
+// Recognizes the records of keyspaces in a backup, where each keyspace's root comes first.
+class BackupKeyspaces {
+ public:
+  BackupKeyspaces() = default;
+  // `version` is that of the greyd that wrote the backup.
+  explicit BackupKeyspaces(std::string_view version)
+      : can_have_any_(!version.starts_with("0.1.") && !version.starts_with("0.2.")) {}
+
+  // For each item, in the backup's order.
+  bool is_record(std::string_view key, std::string_view value) {
+    if (!can_have_any_ || !may_be_keyspace_record(key, value)) return false;
+    const std::string_view root = keyspace_root_of(key);
+    if (key == root) roots_.emplace(root);
+    return roots_.contains(root);
+  }
+
+ private:
+  bool can_have_any_ = false;
+  std::set<std::string, std::less<>> roots_;
+};
 
 }  // namespace grey
 
