@@ -109,8 +109,8 @@ int retire_repository(Context& context, AgentLog& log) {
     throw Failure(kFailed, "an agent for this repository is running on " +
                                escape_for_display(agents.front().value) + "; stop it first");
   }
+  forget_repository(api, repository.id());  // First, because it needs more permission.
   close_chain(api, repository.id());
-  forget_repository(api, repository.id());
   log.event("retired", "The cluster no longer expects backups to " +
                            escape_for_display(repository.location()) + "; nothing was deleted");
   return kDone;

@@ -212,7 +212,7 @@ Command cluster_set_command() {
       .flags = {{.name = "yes", .value = "", .help = "do not ask for confirmation", .letter = 'y'},
                 {.name = "forget-repository",
                  .value = "NAME",
-                 .help = "stop tracking a retired backup repository;\n"
+                 .help = "forget a backup repository and its owner;\n"
                          "greyctl cluster status shows the names"}},
       .examples = {{"greyctl cluster set", "show the current settings"},
                    {"greyctl cluster set replication_factor=5", "after growing to five nodes"},
