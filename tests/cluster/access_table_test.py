@@ -289,7 +289,8 @@ class PermissionTable(AccessTest):
             for caller in (caller for caller in self.callers if route.needs <= caller.rights):
                 with self.subTest(method=route.method, target=target, body=body, caller=caller.name):
                     method = "HEAD" if route.path == "/v1/watch" else route.method  # a GET would not end
-                    response = self.node.served(caller.secret, method, target, body)
+                    own_chain = f"/v1/snapshot/chains/{self.callers.index(caller):032x}"  # a chain has one owner
+                    response = self.node.served(caller.secret, method, target.replace(CHAIN, own_chain), body)
                     if "write" in route.needs:
                         self.reset_key()
                     self.assertIn(status_of(route, response), route.statuses, response)
