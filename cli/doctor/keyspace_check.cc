@@ -21,8 +21,9 @@ std::optional<Finding> history_finding(const boost::json::value& keyspace) {
                ". Beyond the limit it is compacted early, and a watcher that falls behind must "
                "list its keys again.",
       .remedy =
-          "Look for a client that rewrites keys too often. For a longer history, raise the "
-          "keyspace's quota or set plugins.options.kv.keyspace_history.",
+          "Look for a client that rewrites keys too often. For a longer history, raise "
+          "plugins.options.kv.keyspace_history if it is set, and otherwise the keyspace's "
+          "quota or the disk space.",
       .command = "greyctl etcd keyspace list"};
 }
 
@@ -32,7 +33,9 @@ Finding hidden_keys_finding(double count, bool is_complete) {
       .cause = std::string("The prefix __keyspace__/{ is reserved for the etcd API, and hides ") +
                (is_complete ? "" : "at least ") + counted(static_cast<size_t>(count), "key") +
                " that a version before 0.3.0 stored.",
-      .remedy = "Move them to __renamed__/{, where clients can read them again.",
+      .remedy =
+          "Once all nodes run version 0.4.0, move them to __renamed__/{, where clients "
+          "can read them again.",
       .command = "greyctl cluster rename-reserved-keys --dry-run"};
 }
 
@@ -53,9 +56,12 @@ CheckResult check_keyspaces(const Documents& documents) {
   for (const boost::json::value& keyspace : keyspaces) {
     if (auto finding = history_finding(keyspace)) result.findings.push_back(std::move(*finding));
   }
-  result.summary = keyspaces.empty()
-                       ? "none"
-                       : counted(keyspaces.size(), "keyspace") + " below the history limit";
+  result.summary = keyspaces.empty() ? "none" : counted(keyspaces.size(), "keyspace");
+  if (!keyspaces.empty()) {
+    result.summary += number_at(keyspaces.front(), "history_limit_bytes")
+                          ? " below the history limit"
+                          : "; history has no size limit below feature level 5";
+  }
   return result;
 }
 
