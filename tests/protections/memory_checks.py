@@ -6,6 +6,7 @@ import re
 import time
 from collections.abc import Callable, Iterator
 
+from etcd_api import GatewayApi
 from load import Load, incompressible, sending
 from operation import Operation, Target, Trait
 from testbed import ProtectionTest, operations
@@ -17,6 +18,8 @@ CHARGED = "grey_client_memory_bytes"
 VALUE_BYTES = 60_000  # below the sizes from which the APIs treat a value as large
 EVENT_BYTES = 1_000_000
 WATCHERS = 100
+# The gateway copies an event into each socket while the budget has space, so sharing shows only beyond that.
+GATEWAY_WATCHERS = 400
 QUIET_S = 0.1
 
 
@@ -123,7 +126,8 @@ class Memory(ProtectionTest):
         if operation.has(Trait.CHANNEL):
             source, = (each.request for each in operations(Trait.CHANNEL) if each.has(Trait.WRITES))
         self.bed.require(operation.api, None, source(target))  # waits until the port serves
-        with sending(operation.api, self.bed.node, [[operation.request(target)]] * WATCHERS, reads=True) as load:
+        count = GATEWAY_WATCHERS if isinstance(operation.api, GatewayApi) else WATCHERS
+        with sending(operation.api, self.bed.node, [[operation.request(target)]] * count, reads=True) as load:
             self.eventually(load.is_answered, "the watchers' first responses")
             before = self.resident_mib("VmRSS")
             self.bed.require(operation.api, None, source(event))
@@ -131,5 +135,5 @@ class Memory(ProtectionTest):
             charged = self.bed.metric(CHARGED)
             wait_until(lambda: min(load.transfer()) >= EVENT_BYTES, PATIENCE_S, "the event at every watcher", 0)
             growth = self.resident_mib("VmHWM") - before
-            assert growth * MIB < WATCHERS * EVENT_BYTES / 3, f"{WATCHERS} watchers of 1 MB took {growth} MiB"
+            assert growth * MIB < count * EVENT_BYTES / 3, f"{count} watchers of 1 MB took {growth} MiB"
             assert charged >= EVENT_BYTES / 2, f"an unread event of 1 MB counted as {charged} bytes in {CHARGED}"
