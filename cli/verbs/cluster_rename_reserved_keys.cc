@@ -4,6 +4,7 @@
 
 #include "api_failure.h"
 #include "context.h"
+#include "encoding.h"
 #include "etcd/keyspace_api.h"
 #include "grey/common/reserved_keys.h"
 #include "json_view.h"
@@ -52,7 +53,7 @@ ReservedKeyTally visit_reserved_keys(Context& context, bool is_plan) {
     const boost::json::value page = request_renaming(context, body);
     tally.found += count_field(page, "found");
     tally.renamed += count_field(page, "renamed");
-    keep_first_keys(array_field(page, "examples"), &tally.examples);
+    keep_first_keys(array_field(page, "sample"), &tally.examples);
     keep_first_keys(array_field(page, "conflicts"), &tally.conflicts);
     const boost::json::value* next = member(page, "next");
     if (next == nullptr) return tally;
@@ -101,7 +102,7 @@ int cluster_rename_reserved_keys(Context& context) {
     context.out() << boost::json::serialize(boost::json::object{{"found", tally.found},
                                                                 {"renamed", tally.renamed},
                                                                 {"changed", tally.renamed != 0},
-                                                                {"examples", tally.examples},
+                                                                {"sample", tally.examples},
                                                                 {"conflicts", tally.conflicts}});
   } else if (tally.found == 0) {
     context.out() << "No ordinary key begins with " << grey::kKeyspacesBegin;

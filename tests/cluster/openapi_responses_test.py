@@ -19,7 +19,7 @@ SESSION_WINDOW = 64
 # They need faults, identities or amounts of data that this test does not produce.
 RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Lease.owner_base64",
                "RecoveryGroup.last_entry_ms", "RecoveryGroup.missing_entries", "RecoveryGroup.split",
-               "RecoveryPlan.splits"}
+               "RecoveryPlan.splits", "RenamedKeys.next"}
 
 
 def session(serial):
@@ -315,7 +315,8 @@ class Responses(AccessTest):
         client.expect(409, "changeKeyspaceImport", {**name, "step": "begin"})
         self.assertEqual([each["keys"] for each in client.ok("listKeyspaces")["keyspaces"]], [1])
         self.assertEqual(client.ok("countHiddenKeys"), {"hidden_keys": 0, "complete": True})
-        self.assertEqual(client.ok("renameReservedKeys", {})["found"], 0)
+        page = {"plan": True, "cursor": "X19rZXlzcGFjZV9fL3s="}  # the prefix itself
+        self.assertEqual(client.ok("renameReservedKeys", page)["found"], 0)
         for status in (200, 404):
             client.expect(status, "deleteKeyspace", **name)
 

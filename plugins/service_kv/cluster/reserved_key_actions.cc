@@ -49,7 +49,7 @@ Document renamed_document(uint64_t found, const boost::json::array& examples,
   for (const std::string& key : renamed.conflicts) conflicts.emplace_back(shown_stray_key(key));
   boost::json::object out{{"found", found},
                           {"renamed", renamed.count},
-                          {"examples", examples},
+                          {"sample", examples},
                           {"conflicts", std::move(conflicts)}};
   if (renamed.next) out["next"] = to_base64(*renamed.next);
   return {200, boost::json::serialize(out)};
