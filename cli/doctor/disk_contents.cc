@@ -55,6 +55,7 @@ void describe_disk_contents(const Documents& documents, const boost::json::value
   std::ranges::stable_sort(parts, std::greater(), &DataPart::bytes);
   parts.resize(std::min(parts.size(), kNamedParts));
   std::vector<std::string> names;
+  names.reserve(parts.size());
   for (const DataPart& part : parts)
     names.push_back(part.name + " (" + bytes_text(part.bytes) + ")");
   finding->cause += " Large parts of the cluster's data: " + joined(names) + ".";

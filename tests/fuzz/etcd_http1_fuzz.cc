@@ -1,6 +1,6 @@
 // HTTP/1.1 on the etcd port, from the bytes of a connection to its responses.
-#include "etcd_script.h"
 #include "testing/clients.h"
+#include "testing/fuzz_script.h"
 
 namespace grey::etcd {
 namespace {

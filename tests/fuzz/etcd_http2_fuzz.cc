@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "etcd_script.h"
+#include "testing/fuzz_script.h"
 
 namespace grey::etcd {
 namespace {

@@ -110,7 +110,7 @@ def etcd_inputs() -> list[bytes]:
 
 
 def etcd_scripts(requests: list[bytes]) -> list[bytes]:
-    """Each request with a few courses of events; etcd_script.h defines the steps."""
+    """Each request with a few courses of events; api_etcd's fuzz_script.h defines the steps."""
     serve, second, large_put = bytes([0, 29]), bytes([27]), bytes([25, 255, 29])
     stall, read, occupy, drain = bytes([19, 0]), bytes([19, 31]), bytes([26, 3]), bytes([31, 0])
     courses = [serve, serve + large_put + second * 6 + drain, bytes([0, 22, 0, 5, 23, 0, 5]),

@@ -33,6 +33,7 @@ void ManualLoop::defer(TurnPhase /*phase*/, Task* task) noexcept {
 }
 
 Timer* ManualLoop::make_timer(Task* task) noexcept {
+  // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
   return new ManualTimer(this, task);
 }
 

@@ -85,6 +85,7 @@ void ScriptedService::submit(Loop* loop, const KvVersionedRequest* request,
 
 KvVersionedWatch* ScriptedService::watch(Loop* /*loop*/, const KvVersionedWatchRequest* request,
                                          KvVersionedWatcher* watcher) noexcept {
+  // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
   return new ScriptedWatch(this, *request, watcher);
 }
 

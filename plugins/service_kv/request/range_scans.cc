@@ -22,7 +22,7 @@ bool accepts_ranges(const Router& router) {
 
 void admit_range(Router* router, const KvRangeRequest& request, KvDemand* demand,
                  std::function<void(const KvRangeRequest&)> run,
-                 std::function<void(KvCode)> respond) {
+                 const std::function<void(KvCode)>& respond) {
   ListingQueue* queue = router->listings();
   KvCode refusal = accepts_ranges(*router) ? KvCode::ok : KvCode::starting;
   if (request.limit == 0) refusal = KvCode::bad_request;

@@ -20,7 +20,7 @@ namespace grey::kv {
 // or with `ok` for an empty range. `demand` may be null.
 void admit_range(Router* router, const KvRangeRequest& request, KvDemand* demand,
                  std::function<void(const KvRangeRequest&)> run,
-                 std::function<void(KvCode)> respond);
+                 const std::function<void(KvCode)>& respond);
 
 // The engine key of a client's key.
 std::string scan_bound(ByteView key);

@@ -9,7 +9,7 @@
 
 namespace grey::sim {
 
-HistoryChecker::HistoryChecker(SimCluster* cluster, const std::string& name)
+HistoryLimitChecker::HistoryLimitChecker(SimCluster* cluster, const std::string& name)
     : cluster_(cluster), name_(name), root_(keyspace_root(name)) {
   cluster->observe_entries([this](uint32_t, uint32_t, const CommittedEntry&) {
     const uint32_t level = cluster_->members_judge().state().cluster.level;
@@ -17,8 +17,8 @@ HistoryChecker::HistoryChecker(SimCluster* cluster, const std::string& name)
   });
 }
 
-void HistoryChecker::applied(uint32_t group, const CommittedEntry& entry,
-                             const kv::KeyspaceState& state, const ShardReplay& replay) {
+void HistoryLimitChecker::applied(uint32_t group, const CommittedEntry& entry,
+                                  const kv::KeyspaceState& state, const ShardReplay& replay) {
   const Measurement before =
       std::exchange(last_, {group, entry.index, state, last_.has_older_revisions});
   const bool follows = before.group == group && before.index + 1 == entry.index;
@@ -36,7 +36,7 @@ void HistoryChecker::applied(uint32_t group, const CommittedEntry& entry,
   }
 }
 
-void HistoryChecker::measure(const EnginePartition::Records& records) {
+void HistoryLimitChecker::measure(const EnginePartition::Records& records) {
   const KvKeyspaceStatus& status = last_.state.status;
   std::map<int64_t, uint64_t> sizes;  // by revision
   const std::string changes_end = kv::change_bound(root_, INT64_MAX);
@@ -67,8 +67,8 @@ void HistoryChecker::measure(const EnginePartition::Records& records) {
   }
 }
 
-void HistoryChecker::check_write(const kv::KeyspaceLimits& limits,
-                                 const kv::KeyspaceState& before) {
+void HistoryLimitChecker::check_write(const kv::KeyspaceLimits& limits,
+                                      const kv::KeyspaceState& before) {
   const KvKeyspaceStatus& status = last_.state.status;
   const uint64_t limit = limits.history_bytes;
   if (limit != 0 && status.history_bytes > limit) {
@@ -81,12 +81,12 @@ void HistoryChecker::check_write(const kv::KeyspaceLimits& limits,
   if (limit == 0 || with_last_erased <= limit - limit / 8) fail("is compacted too early");
 }
 
-bool HistoryChecker::is_bounded() const {
+bool HistoryLimitChecker::is_bounded() const {
   const uint64_t limit = largest_keyspace_history(cluster_->options());
   return limit == 0 || last_.state.status.history_bytes <= limit || !last_.has_older_revisions;
 }
 
-void HistoryChecker::fail(const std::string& violation) {
+void HistoryLimitChecker::fail(const std::string& violation) {
   cluster_->fail("the history of the keyspace " + name_ + " " + violation);
 }
 

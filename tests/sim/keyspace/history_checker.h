@@ -16,9 +16,9 @@ namespace grey::sim {
 // The run fails if the reported size differs from that of the stored records, if a write leaves
 // more history than its limit or compacts much more than it must, or if a command declares limits
 // before the cluster has the feature level for them.
-class HistoryChecker {
+class HistoryLimitChecker {
  public:
-  HistoryChecker(SimCluster* cluster, const std::string& name);
+  HistoryLimitChecker(SimCluster* cluster, const std::string& name);
 
   // `state` and `replay` include the entry.
   void applied(uint32_t group, const CommittedEntry& entry, const kv::KeyspaceState& state,

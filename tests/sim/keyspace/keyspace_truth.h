@@ -38,7 +38,7 @@ class KeyspaceTruth {
   SimCluster* cluster_;
   const std::string name_;
   const std::string root_;  // as an engine key
-  HistoryChecker history_checker_;
+  HistoryLimitChecker history_checker_;
   ModelHistory history_;
   std::map<int64_t, Origin> origins_;  // the entry that made each revision
   int64_t compacted_ = 0;

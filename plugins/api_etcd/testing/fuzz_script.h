@@ -1,7 +1,7 @@
 // Runs an input as a script for one connection to the etcd port. Each step is one byte, modulo 32:
 // below 16 it sends something that depends on the protocol, and otherwise it is an Action.
-#ifndef GREY_TESTS_FUZZ_ETCD_SCRIPT_H_
-#define GREY_TESTS_FUZZ_ETCD_SCRIPT_H_
+#ifndef GREY_PLUGINS_API_ETCD_TESTING_FUZZ_SCRIPT_H_
+#define GREY_PLUGINS_API_ETCD_TESTING_FUZZ_SCRIPT_H_
 
 #include <cstdint>
 #include <cstdio>
@@ -140,4 +140,4 @@ class FuzzScript {
 
 }  // namespace grey::etcd
 
-#endif  // GREY_TESTS_FUZZ_ETCD_SCRIPT_H_
+#endif  // GREY_PLUGINS_API_ETCD_TESTING_FUZZ_SCRIPT_H_
