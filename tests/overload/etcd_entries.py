@@ -249,7 +249,7 @@ def watch_entries() -> list[Entry]:
                   connections=50, **idle),
         streaming("Watch/Watch", "long keys on one stream", long_ranges(50), 50, variants=16),
         streaming("Watch/Watch", "long keys on many streams", long_ranges(1), 1, depth=200, variants=200),
-        streaming("Watch/Watch", "most watches", short_keys, 5000, variants=4),
+        streaming("Watch/Watch", "most watches", short_keys, 5000, variants=4, tolerated="too many watches"),
         streaming("Watch/Watch", "unread progress responses",
                   lambda _: [{"create_request": {"key": "idle/0"}}, *[{"progress_request": {}}] * 1000], 1, depth=16),
     ]

@@ -29,7 +29,7 @@ void CallWindow::leave(Call* call, Ending ending) {
     return admit_waiting(ending <= Ending::slow ? Ending::large : ending);
   }
   --first_attempts_;
-  if (ending == Ending::prompt) {
+  if (ending == Ending::prompt && !is_fixed_) {
     window_ = std::min(window_ + 1, kMaxFirstAttempts);
   } else {
     shrink();

@@ -31,6 +31,10 @@ class CallWindow {
     ~Call() = default;
   };
 
+  CallWindow() = default;
+  // A window that neither grows nor shrinks.
+  explicit CallWindow(uint32_t size) : window_(size), is_fixed_(true) {}
+
   // False: it waits, and entered() follows.
   bool try_enter(Call* call);
   // Its first attempt has shown that it needs much memory or work. Repeating this is harmless.
@@ -40,10 +44,11 @@ class CallWindow {
 
  private:
   bool has_place() const { return first_attempts_ < window_ && large_calls_ < kMaxLargeCalls; }
-  void shrink() { window_ -= window_ / 2; }
+  void shrink() { window_ -= is_fixed_ ? 0 : window_ / 2; }
   void admit_waiting(Ending previous);
 
   uint32_t window_ = 1;
+  bool is_fixed_ = false;
   uint32_t first_attempts_ = 0;
   uint32_t large_calls_ = 0;
   Call* oldest_ = nullptr;  // of those that wait

@@ -57,6 +57,13 @@ TEST_F(CallWindowTest, LargeCallsMakeWayForSmallOnesUpToALimit) {
   EXPECT_EQ(last_ending, Ending::large);
 }
 
+TEST_F(CallWindowTest, AFixedWindowKeepsItsSize) {
+  window = CallWindow(4);
+  submit(100);
+  EXPECT_EQ(end_round(Ending::prompt), 4U);
+  EXPECT_EQ(end_round(Ending::slow), 4U);
+}
+
 TEST_F(CallWindowTest, EveryCallGetsItsTurnDuringAnOutage) {
   submit(3);
   EXPECT_EQ(end_round(Ending::unavailable), 1U);

@@ -55,6 +55,7 @@ struct ClientContext {
   // Separate, because each kind can be unavailable while the next one is served.
   struct KeyspaceWindows {
     CallWindow writes, reads, stale_reads;
+    CallWindow keep_alives = CallWindow(128);  // a slow shard must not make it shrink
   } keyspace_windows = {};
 
   Router* router() const { return service->shared->routers[loop->index()].get(); }

@@ -85,14 +85,13 @@ class KeyspaceRequest final : private CallWindow::Call {
   }
 
  private:
-  // Keep-alives and health checks have a small, constant cost.
+  // Health checks have a small, constant cost.
   void enter_window() {
-    if (head_.verb == KvVersionedVerb::keep_alive || head_.verb == KvVersionedVerb::status) {
-      return send();
-    }
+    if (head_.verb == KvVersionedVerb::status) return send();
     ClientContext::KeyspaceWindows& all = client_->keyspace_windows;
     const bool is_stale = call_.consistency == KvConsistency::stale;
     window_ = head_.writes ? &all.writes : is_stale ? &all.stale_reads : &all.reads;
+    if (head_.verb == KvVersionedVerb::keep_alive) window_ = &all.keep_alives;
     call_.found_large = [this] { window_->mark_large(this); };
     started_ns_ = client_->loop->now_ns();
     if (window_->try_enter(this)) send();
