@@ -29,7 +29,7 @@ add_executable(loop_benchmark EXCLUDE_FROM_ALL loop_benchmark.cc)
 target_link_libraries(loop_benchmark PRIVATE greyd_host)
 
 grey_add_test(greyd_host_loop_test
-  SOURCES loop_thread_test.cc machine_limits_test.cc thread_slice_test.cc timer_queue_test.cc worker_pool_test.cc
+  SOURCES loop_thread_test.cc machine_limits_test.cc outbox_test.cc thread_slice_test.cc timer_queue_test.cc worker_pool_test.cc
   LIBRARIES greyd_host)
 grey_add_test(greyd_host_files_test
   SOURCES local_files_test.cc local_file_test.cc

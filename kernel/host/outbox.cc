@@ -3,19 +3,48 @@
 #include <algorithm>
 #include <utility>
 
+#include "host/system_clock.h"
+
 namespace greyd {
 
 void Outbox::add(Sender* sender) {
-  if (waiting_.empty()) loop_->defer(grey::TurnPhase::flush, this);
+  schedule();
   waiting_.push_back(sender);
 }
 
+void Outbox::schedule() {
+  if (!std::exchange(is_scheduled_, true)) loop_->defer(grey::TurnPhase::flush, this);
+}
+
 void Outbox::run() noexcept {
-  std::swap(waiting_, sending_);
+  is_scheduled_ = false;
+  for (Sender* sender : waiting_) {
+    sender->is_bulk() ? bulk_.push_back(sender) : sending_.push_back(sender);
+  }
+  waiting_.clear();
   for (size_t at = 0; at < sending_.size(); at += SocketCalls::kMost) {
     send(&sending_[at], std::min<size_t>(SocketCalls::kMost, sending_.size() - at));
   }
   sending_.clear();
+  if (!bulk_.empty() && !is_postponed_) send_bulk();
+}
+
+void Outbox::send_bulk() {
+  if (std::exchange(bulk_iteration_ns_, loop_->now_ns()) != loop_->now_ns()) bulk_spent_ns_ = 0;
+  while (!bulk_.empty() && bulk_spent_ns_ < kBulkTimeNs) {
+    const uint64_t start_ns = monotonic_now_ns();
+    Sender* sender = bulk_.front();
+    bulk_.pop_front();
+    sender->send();
+    bulk_spent_ns_ += monotonic_now_ns() - start_ns;
+  }
+  is_postponed_ = !bulk_.empty();
+  if (is_postponed_) loop_->post(&resumption_);
+}
+
+void Outbox::Resumption::run() noexcept {
+  outbox_->is_postponed_ = false;
+  outbox_->schedule();
 }
 
 // They are asked for their descriptors only now, and nobody is called before all is sent: whoever

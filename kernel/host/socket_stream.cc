@@ -19,6 +19,7 @@ namespace {
 // One stream reads at most so many buffers before others have their turn.
 constexpr int kReadsPerTurn = 4;
 constexpr int kPriorityReadsPerIteration = 256;
+constexpr uint64_t kBulkBytes = 64 << 10;
 constexpr char kBroken[] = "connection lost";
 
 std::string address_of_peer(int fd) {
@@ -107,6 +108,10 @@ void SocketStream::send() noexcept {
   drop_hold();
 }
 
+bool SocketStream::is_bulk() const noexcept {
+  return queue_.bytes() > kBulkBytes && !priority_.is_high;
+}
+
 uint32_t SocketStream::offer(int* fd, iovec* parts, uint32_t most) noexcept {
   const bool may_send = (state_ == State::open || state_ == State::closing) && send_error_ == 0;
   if (!may_send || queue_.empty()) return 0;
@@ -131,7 +136,7 @@ void SocketStream::sent(int result) noexcept {
 void SocketStream::on_writable() noexcept {
   const Hold hold(this);
   waiting_writable_ = false;
-  flush();
+  is_bulk() ? schedule_flush() : flush();
 }
 
 void SocketStream::flush() {

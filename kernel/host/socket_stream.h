@@ -91,6 +91,7 @@ class SocketStream final : public grey::LoopObject<grey::Stream>,
   uint32_t offer(int* fd, iovec* parts, uint32_t most) noexcept override;
   void sent(int result) noexcept override;
   void send() noexcept override;
+  bool is_bulk() const noexcept override;
   void run() noexcept override;  // tells what was held back
 
   grey::Status after_queueing();

@@ -3,6 +3,7 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/common/host_load.h"
 #include "peers/loop_links.h"
 
 namespace greyd {
@@ -168,6 +169,9 @@ void OutboundLink::connected(grey::Status status, grey::Stream* stream) noexcept
   reader_ = FrameReader();
   reader_.set_limit(kMaxHelloBytes);
   stream_->set_handler(this);
+  // Heartbeats must not wait for the large responses of all clients.
+  const auto priority = grey::query_interface<grey::StreamPriority>(stream_.get());
+  if (priority) priority->prioritize();
   timer_->arm(links_->loop()->now_ns() + links_->owner().options().dial_timeout_ns);
   greet();
 }

@@ -29,7 +29,8 @@ class StreamPriority : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.stream_priority/1";
 
-  // From now on, each loop iteration reads much more from this stream than from a client's.
+  // From now on, each loop iteration reads much more from this stream than from a client's,
+  // and its large writes do not take turns with those of clients.
   virtual void prioritize() noexcept = 0;
 
  protected:
