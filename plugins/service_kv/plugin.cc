@@ -63,8 +63,8 @@ GREY_PLUGIN_DESCRIPTOR(
           .default_text = "1000000",
           .allowed = "0..1000000000",
           .documentation =
-              "Maximum leases in the cluster, divided among the shards by their slots and "
-              "rounded up. Use the same value on all nodes."},
+              "Maximum leases in the cluster, including those of keyspaces. Use the same value on "
+              "all nodes."},
          {.name = "gossip_key_period",
           .type = "duration",
           .default_text = "720h",

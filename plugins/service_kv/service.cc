@@ -19,6 +19,7 @@
 #include "cluster/wiped_members.h"
 #include "diagnostics/diagnostics.h"
 #include "events/event_recorder.h"
+#include "lease/lease_limit.h"
 #include "quota/quota_admin.h"
 #include "recovery/partial_txns.h"
 #include "recovery/recovery.h"
@@ -111,6 +112,8 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   shared_.corrupt = std::make_unique<CorruptionMarks>(host());
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
     shared_.routers.push_back(std::make_unique<Router>(&shared_, i));
+    shared_.lease_limits.push_back(
+        std::make_shared<LeaseLimit>(shared_.routers.back().get(), shared_.max_leases));
   }
   history_limit_.configure(config->size_bytes("keyspace_history", 0));
   const ServiceParts parts{&shared_,     &backups_,       &operations_,     &stopping_,

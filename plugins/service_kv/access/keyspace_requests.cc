@@ -7,10 +7,11 @@
 
 #include "access/admission.h"
 #include "access/keyspace_declaration.h"
-#include "lease/lease_job.h"
 #include "request/keyspace_read.h"
 #include "shard/versioned/keyspace_keys.h"
+#include "versioned/keyspace_lease_calls.h"
 #include "versioned/keyspace_watch.h"
+#include "versioned/stepwise_erase.h"
 
 namespace grey::kv {
 
@@ -126,7 +127,19 @@ class KeyspaceRequest final : private CallWindow::Call {
   }
 
   void send() {
-    call_keyspace(client_->router(), call_, [this](const KeyspaceReply& reply) { replied(reply); });
+    Router* router = client_->router();
+    const auto done = [this](const KeyspaceReply& reply) { replied(reply); };
+    switch (head_.verb) {
+      case KvVersionedVerb::erase:
+        return erase_keyspace_range(router, call_, done);
+      case KvVersionedVerb::grant:
+        return grant_keyspace_lease(router, client_->service->shared->lease_limit(client_->loop),
+                                    call_, done);
+      case KvVersionedVerb::inspect_lease:
+        return inspect_keyspace_lease(router, call_, done);
+      default:
+        return call_keyspace(router, call_, done);
+    }
   }
 
   // The client may not learn which key it lacks the permission for.
@@ -205,6 +218,10 @@ Refusal validate_keyspace_request(const Router& router, std::string_view root,
       (request.flags & ~kKvCreateKeyspace) != 0 || request.consistency > KvConsistency::stale) {
     return {KvCode::bad_request, usual_message(KvCode::bad_request)};
   }
+  if (operations.front().verb == KvVersionedVerb::keep_alive && operations.size() > 1 &&
+      router.current_topology()->control->cluster.level < kKeyspaceLimitsLevel) {
+    return {KvCode::not_implemented, "renewing several leases at once requires feature level 5"};
+  }
   return {};
 }
 
@@ -216,8 +233,6 @@ Buffer encode_client_command(ClientContext* client, std::string_view root,
                                    router->results()->budget->limit() / 2);
   }
   KvVersionedOperation grant = *request.operations;
-  grant.limit =
-      max_leases_in(*client->service->shared, *router, router->map().group_of(view_of(root)));
   while (grant.lease == 0)
     grant.lease = static_cast<int64_t>(router->host()->random()->next() >> 1U);
   return encode_keyspace_command(root, {&grant, 1});

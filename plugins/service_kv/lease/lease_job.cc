@@ -7,6 +7,7 @@
 #include "grey/glue/mark.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
+#include "lease/lease_limit.h"
 #include "txn/level_wait.h"
 
 namespace grey::kv {
@@ -102,16 +103,10 @@ void LeaseJob::grant() {
   const uint64_t random_bits = random->next();
   request_.id = make_lease_id(static_cast<uint16_t>(slot), static_cast<uint32_t>(request_.ttl_ms),
                               random_bits, static_cast<uint16_t>(random->next()));
-  router_->lease_calls()->call(
-      home(), {LeaseVerb::grant, request_.id, leases_in(home()), client_.identity},
-      request_.deadline_ns, [this](const LeaseReply& reply) { granted(reply); });
-}
-
-// Each split halves the share. It limits only new grants, so inherited leases stay.
-uint64_t max_leases_in(const RouterShared& shared, const Router& router, uint32_t group) {
-  uint64_t parts = router.current_topology()->control->cluster.shards;
-  while ((group = router.map().parent_of(group)) != 0) parts *= 2;
-  return (shared.max_leases + parts - 1) / parts;
+  leases_ = limit()->of(home());
+  router_->lease_calls()->call(home(), {LeaseVerb::grant, request_.id, leases_, client_.identity},
+                               request_.deadline_ns,
+                               [this](const LeaseReply& reply) { granted(reply); });
 }
 
 // Every attempt must reach the shard that has the session, and can recall only the id's nonce. The
@@ -144,8 +139,8 @@ void LeaseJob::grant_once() {
     respond(KvCode::ok);
   };
   const uint32_t group = home_of(id, router_->map());
-  router_->lease_calls()->call(group,
-                               {LeaseVerb::grant, id, leases_in(group), client_.identity, session},
+  leases_ = limit()->of(group);
+  router_->lease_calls()->call(group, {LeaseVerb::grant, id, leases_, client_.identity, session},
                                request_.deadline_ns, replied);
 }
 
@@ -153,6 +148,7 @@ void LeaseJob::grant_once() {
 void LeaseJob::granted(const LeaseReply& reply) {
   if (reply.is(LeaseOutcome::done)) {
     shared_->leases_granted->add(1);
+    limit()->count_grant(home());
     result_ = static_cast<const LeaseResult&>(reply);
     return respond(KvCode::ok);
   }
@@ -164,9 +160,9 @@ void LeaseJob::granted(const LeaseReply& reply) {
     return grant();
   }
   if (reply.code != KvCode::ok) return respond(reply.code, reply.message);
-  respond(KvCode::busy,
-          "too many leases: the shard has its share of plugins.options.kv.max_leases. Revoke "
-          "unused leases or raise the limit");
+  limit()->reconsider(home(), leases_, [this](bool has_risen) {
+    has_risen ? run() : respond(KvCode::busy, kTooManyLeases);
+  });
 }
 
 void LeaseJob::found(const LeaseReply& reply) {

@@ -14,9 +14,6 @@
 
 namespace grey::kv {
 
-// The shard's share of max_leases.
-uint64_t max_leases_in(const RouterShared& shared, const Router& router, uint32_t group);
-
 struct LeaseRequest {
   LeaseRequest(const KvLeaseRequest& request, const KvSession& of_session);
 
@@ -53,7 +50,7 @@ class LeaseJob {
 
   void run();
   uint32_t home() const { return home_of(request_.id, router_->map()); }
-  uint64_t leases_in(uint32_t group) const { return max_leases_in(*shared_, *router_, group); }
+  LeaseLimit* limit() const { return shared_->lease_limit(router_->own_loop()); }
   void end_in_references(std::span<const uint32_t> listed);
   void grant();
   void grant_once();
@@ -71,6 +68,7 @@ class LeaseJob {
   KvLeaseDone* const done_;
   LeaseResult result_;
   uint32_t attempts_ = 0;  // of a grant
+  uint64_t leases_ = 0;    // the limit of its last attempt
   bool in_doubt_ = false;  // a step may have been applied before its shard split
   // Of a revoke.
   size_t ending_ = 0;  // groups besides the home

@@ -45,14 +45,21 @@ bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
   return true;
 }
 
+LargeWriteGate::DeclaredWindow& LargeWriteGate::declared_window_of(const Operation& write) {
+  const KvVersionedVerb verb = keyspace_command_head(write.payload.view()).verb;
+  const bool deletes = verb == KvVersionedVerb::erase || verb == kEraseStep;
+  return deletes ? declared_deletions_ : declared_others_;
+}
+
 bool LargeWriteGate::try_enter_declared(Operation* operation, uint64_t now_ns) {
-  has_waiting_declared_ = has_waiting_declared_ || declared_in_flight_ >= declared_window_;
-  if (has_waiting_declared_) return false;
+  DeclaredWindow& declared = declared_window_of(*operation);
+  declared.has_waiting = declared.has_waiting || declared.in_flight >= declared.size;
+  if (declared.has_waiting) return false;
   const uint64_t bytes = declared_rewrite_bytes(*operation);
   const bool may_enter = bytes < kLargeRewriteBytes
                              ? engine_admits(operation->payload.size(), now_ns)
                              : !has_waiting_large_ && acquire(*operation, bytes, now_ns);
-  if (may_enter) ++declared_in_flight_;
+  if (may_enter) ++declared.in_flight;
   return may_enter;
 }
 
@@ -99,12 +106,13 @@ void LargeWriteGate::resolved(const Operation& operation, uint64_t now_ns) {
   if (operation.kind == OperationKind::keyspace_write) {
     const uint64_t bytes = declared_rewrite_bytes(operation);
     if (bytes >= kLargeRewriteBytes) budget_->release(bytes);
+    DeclaredWindow& declared = declared_window_of(operation);
     if (operation.code == kOverAllowance && operation.revision >= kLargeWriteBytes) {
-      declared_window_ = std::max(declared_window_ / 2, kMinDeclaredWrites);
-    } else if (declared_window_ < 2 * declared_in_flight_ || has_waiting_declared_) {
-      declared_window_ = std::min(declared_window_ + 1, kMaxDeclaredWrites);
+      declared.size = std::max(declared.size / 2, kMinDeclaredWrites);
+    } else if (declared.size < 2 * declared.in_flight || declared.has_waiting) {
+      declared.size = std::min(declared.size + 1, kMaxDeclaredWrites);
     }
-    --declared_in_flight_;
+    --declared.in_flight;
     return;
   }
   const RewriteSize* size = operation.write().rewrite.get();

@@ -9,7 +9,8 @@
 //
 // A write to a versioned keyspace is not measured, but declares an allowance that the replicas
 // enforce. Finding out that it is too small also costs a read, so these writes have a window
-// too. It doubles with each round, and is halved by each that meets large values.
+// too. It doubles with each round, and is halved by each that meets large values. Deletions have
+// one of their own, because even the first attempt at a range reads a page.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 
@@ -38,13 +39,23 @@ class LargeWriteGate {
   void resolved(const Operation& operation, uint64_t now_ns);
   // The waiting writes are about to try again, in order. Until then, new rewrites do not pass
   // them, except that small ones pass those that wait for the budget or the engine.
-  void begin_retries() { has_waiting_ = has_waiting_large_ = has_waiting_declared_ = false; }
+  void begin_retries() {
+    has_waiting_ = has_waiting_large_ = false;
+    declared_deletions_.has_waiting = declared_others_.has_waiting = false;
+  }
   // The replica has applied a batch that wrote this many bytes again.
   void applied(uint64_t rewritten_bytes);
 
  private:
   static constexpr uint32_t kMinDeclaredWrites = 16;
 
+  struct DeclaredWindow {
+    uint32_t size = kMinDeclaredWrites;
+    uint32_t in_flight = 0;
+    bool has_waiting = false;
+  };
+
+  DeclaredWindow& declared_window_of(const Operation& write);
   bool try_enter_declared(Operation* operation, uint64_t now_ns);
   // `rewritten_bytes` beside the payload. False also makes later large rewrites wait.
   bool acquire(const Operation& operation, uint64_t rewritten_bytes, uint64_t now_ns);
@@ -67,9 +78,8 @@ class LargeWriteGate {
   uint64_t resolved_ns_ = 0;
   bool has_waiting_ = false;        // for the window
   bool has_waiting_large_ = false;  // for the budget or the engine
-  uint32_t declared_window_ = kMinDeclaredWrites;
-  uint32_t declared_in_flight_ = 0;
-  bool has_waiting_declared_ = false;
+  DeclaredWindow declared_deletions_;
+  DeclaredWindow declared_others_;
 };
 
 }  // namespace grey::kv

@@ -20,6 +20,7 @@
 
 namespace grey::kv {
 
+class LeaseLimit;
 class PeerRpc;
 class Router;
 class ShardReplica;
@@ -35,6 +36,8 @@ class ControlObserver {
 
 // What all loops share; outlives them.
 struct RouterShared {
+  LeaseLimit* lease_limit(Loop* loop) const { return lease_limits[loop->index()].get(); }
+
   Host* host = nullptr;
   Storage* storage = nullptr;
   Consensus* consensus = nullptr;
@@ -51,7 +54,8 @@ struct RouterShared {
   Ref<NodeMemory> memory;
   TransitMemory transit{[this] { return memory->of_loop(0)->limit() / 2 * host->loop_count(); }};
   RewriteBudget rewrites{[this] { return memory->of_loop(0)->limit() / 8 * host->loop_count(); }};
-  std::vector<std::unique_ptr<Router>> routers;  // by loop
+  std::vector<std::unique_ptr<Router>> routers;           // by loop
+  std::vector<std::shared_ptr<LeaseLimit>> lease_limits;  // likewise
   std::unique_ptr<CorruptionMarks> corrupt;
   std::function<void(uint32_t group)> save_replica;               // any loop; see RouteHost
   std::function<void(JournalSize, JournalSize)> journal_resized;  // likewise

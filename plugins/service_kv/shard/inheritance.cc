@@ -41,7 +41,7 @@ InheritedRecord classify_record(ByteView engine_key) {
     return {Inheritance::shared};
   }
   if (kind == kinds.journal) return {Inheritance::journal};
-  if (kind == kOldVersionKind || kind == kChangeLogKind) {
+  if (kind == kOldVersionKind || kind == kChangeLogKind || kind == kKeyIndexKind) {
     return {Inheritance::key, slot_after(engine_key, 2)};
   }
   if (kind == kinds.timer && engine_key.size > kTimerPrefixBytes &&

@@ -67,7 +67,7 @@ struct KeyspaceFixture : ServiceTest {
   }
   // Signs in as the admin `root` if there are identities.
   void start(uint32_t level = kKeyspaceLimitsLevel) {
-    settings["storage.shards"] = "1";
+    settings["storage.shards"] = std::to_string(shards);
     prepare = [this, level](Server& server) {
       server.node.identity.level = server.node.identity.highest_level = level;
       if (rules.tokens.empty()) return;
@@ -98,7 +98,7 @@ struct KeyspaceFixture : ServiceTest {
   KvCode run(const ops::List& operations) {
     const KvVersionedRequest request{sizeof(request),
                                      kKvCreateKeyspace,
-                                     view_of("k"),
+                                     view_of(keyspace),
                                      operations.data(),
                                      static_cast<uint32_t>(operations.size()),
                                      KvConsistency::linearizable,
@@ -135,6 +135,8 @@ struct KeyspaceFixture : ServiceTest {
     return answer;
   }
 
+  int shards = 1;
+  std::string keyspace = "k";  // of run()
   AccessRules rules{1, KvAccessMode::enforced, false, {}, {}, {}};
   Ref<KvCaller> caller;
   KeyspaceResponse last;

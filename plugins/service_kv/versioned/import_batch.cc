@@ -6,7 +6,6 @@
 
 #include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
-#include "lease/lease_job.h"
 #include "versioned/keyspace_call.h"
 
 namespace grey::kv {
@@ -66,7 +65,7 @@ std::optional<int64_t> integer_at(const boost::json::object& fields, const char*
 std::string encode_import_batch(const RouterShared& shared, const Router& router,
                                 std::string_view root, const boost::json::object& fields,
                                 Buffer* out) {
-  const uint64_t max_leases = max_leases_in(shared, router, router.map().group_of(view_of(root)));
+  const uint64_t max_leases = shared.max_leases;
   std::vector<KvVersionedOperation> operations(1);
   std::deque<std::string> bytes;
   for (const std::string_view part : {"leases", "items"}) {

@@ -11,6 +11,7 @@
 #include "cluster/verb_fields.h"
 #include "grey/common/keyspace_names.h"
 #include "layout/placement.h"
+#include "lease/lease_limit.h"
 #include "versioned/import_batch.h"
 #include "versioned/keyspace_call.h"
 
@@ -166,8 +167,7 @@ void import_into_keyspace(RouterShared* shared, const KeyspaceAction& action,
   action.run(std::move(command), [](const KvVersionedResult& result, boost::json::object* out) {
     (*out)["skipped"] = result.count;
     if (result.more == 0) return std::optional<Document>();
-    return std::optional(
-        unsafe("too many leases: the shard has its share of plugins.options.kv.max_leases"));
+    return std::optional(unsafe(kTooManyLeases));
   });
 }
 

@@ -29,9 +29,6 @@ const char* keyspace_message(KvCode code) {
   if (code == kLeaseExists) return "the lease already exists";
   if (code == kKeyspaceInactive)
     return "the keyspace is being imported or deleted; after an interrupted migration, delete it";
-  if (code == KvCode::busy) {
-    return "too many leases: the shard has its share of plugins.options.kv.max_leases";
-  }
   if (code == KvCode::too_large) {
     return "the request covers too many keys or bytes; nothing was written. Use smaller "
            "ranges: a request that writes may cover 10000 keys and 32 MiB";
@@ -207,6 +204,11 @@ void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done) {
     return (new KeyspaceJob(router, std::move(call), std::move(done)))->start();
   }
   router->calls()->soon([code, done = std::move(done)] { done({code, usual_message(code)}); });
+}
+
+bool is_too_large_for_an_entry(const Router& router, const KeyspaceReply& reply) {
+  return reply.code == KvCode::too_large && reply.is_from_replica() &&
+         router.current_topology()->control->cluster.level >= kKeyspaceLimitsLevel;
 }
 
 Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "shard/versioned/keyspace_keys.h"
@@ -28,10 +29,7 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
   Loop* loop() const { return router_->own_loop(); }
 
   void visit_shards() {
-    if (router_->refusal() == KvCode::starting ||
-        router_->current_topology()->control->cluster.level < kKeyspaceLevel) {
-      return;
-    }
+    if (router_->refusal() == KvCode::starting || level() < kKeyspaceLevel) return;
     for (ShardReplica* replica : router_->replicas()) {
       const uint32_t group = replica->group_number();
       if (group == kControlGroup || !replica->machine()) continue;
@@ -41,27 +39,29 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
       if (!replica->owns_slots() || (!replica->leads() && !replica->caught_up())) continue;
       Visit& last = visits_[group];
       const Stamp stamp{replica->leads() ? replica->status().term : 0,
-                        replica->machine()->keyspaces().generation()};
+                        replica->machine()->keyspaces().generation(), level()};
       if (last.calls != 0 || (last.stamp == stamp && !is_due(last))) continue;
-      last = {stamp, UINT64_MAX};
+      last = {stamp, loop()->now_ns(), UINT64_MAX};
       call(group, keyspace_verb("", kListKeyspaces),
            [this, group](const KeyspaceReply& reply) { listed(group, reply); });
     }
   }
 
  private:
-  // The shard's term if this node leads it, and AppliedKeyspaces::generation().
-  using Stamp = std::pair<uint64_t, uint64_t>;
+  // The shard's term if this node leads it, AppliedKeyspaces::generation(), and the feature level.
+  using Stamp = std::tuple<uint64_t, uint64_t, uint32_t>;
   struct Visit {
     Stamp stamp;
+    uint64_t started_ns = 0;
     uint64_t due_ms = 0;  // of the next one, unless a keyspace changes
     uint32_t calls = 0;
     // The histories that were within their limits, by root. A limit can fall.
     std::map<std::string, uint64_t> history_bytes = {};
 
-    bool is_by_leader() const { return stamp.first != 0; }
+    bool is_by_leader() const { return std::get<0>(stamp) != 0; }
   };
 
+  uint32_t level() const { return router_->current_topology()->control->cluster.level; }
   uint64_t history_limit(const std::string& root) const {
     return history_->of(*router_->current_topology()->control, root);
   }
@@ -127,7 +127,24 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
       if (is_too_large || due_ms <= wall_ms() || (visit.is_by_leader() && state.has_garbage())) {
         trim(group, root);
       }
+      if (visit.is_by_leader() && item.version == 0 && state.phase == KeyspacePhase::active &&
+          level() >= kKeyspaceLimitsLevel) {
+        build_index(group, root);
+      }
     }
+  }
+
+  void build_index(uint32_t group, const std::string& root) {
+    call(group, keyspace_verb(root, kExtendKeyIndex),
+         [this, group, root](const KeyspaceReply& reply) {
+           if (reply.results.front().more == 0) return;
+           // The next visit continues, so that the history is trimmed in between.
+           if (loop()->now_ns() >= visits_[group].started_ns + kJanitorPeriodNs * 3 / 4) {
+             visits_[group].due_ms = 0;
+             return;
+           }
+           build_index(group, root);
+         });
   }
 
   void trim(uint32_t group, const std::string& root) {

@@ -1,5 +1,7 @@
 #include "shard/versioned/applied_keyspaces.h"
 
+#include "shard/versioned/erase_step.h"
+#include "shard/versioned/key_index.h"
 #include "shard/versioned/keyspace_history.h"
 #include "shard/versioned/keyspace_leases.h"
 #include "shard/versioned/keyspace_reads.h"
@@ -10,22 +12,43 @@
 namespace grey::kv {
 namespace {
 
+// The verbs that have a single result.
+Async run_single_verb(KeyspaceRun* run, KeyspaceWriter* writer) {
+  const KvVersionedVerb verb = run->command.first().verb;
+  KvVersionedResult result{};
+  if (verb < KvVersionedVerb::compact) {
+    co_await run_lease_verb(run, writer, &result);
+  } else if (verb == kEraseStep) {
+    co_await run_erase_step(run, writer, &result);
+  } else if (verb == kExtendKeyIndex) {
+    bool more = false;
+    co_await extend_key_index(run, writer, &more);
+    result.more = more ? 1 : 0;
+  } else {
+    co_await run_upkeep_verb(run, writer, &result);
+  }
+  result.revision = run->state.status.revision;
+  run->reply.add(result);
+}
+
 Async run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
   const KvVersionedVerb verb = run->command.first().verb;
   co_await run->load_state(&run->state);
-  if (verb < KvVersionedVerb::compact) require_active(run);
+  if (verb < KvVersionedVerb::compact || verb == kEraseStep || verb == kExtendKeyIndex) {
+    require_active(run);
+  }
   if (run->is_stopped()) co_return;
+  const bool was_missing = run->state.phase == KeyspacePhase::missing;
   const uint64_t history_bytes = run->state.status.history_bytes;
   if (verb <= KvVersionedVerb::txn) {
     co_await run_keyspace_txn(run, writer, nullptr);
+  } else if (verb == KvVersionedVerb::keep_alive && run->command.operations.size() > 1) {
+    co_await renew_leases(run, writer->context());
   } else {
-    KvVersionedResult result{};
-    if (verb < KvVersionedVerb::compact) co_await run_lease_verb(run, writer, &result);
-    if (verb >= KvVersionedVerb::compact) co_await run_upkeep_verb(run, writer, &result);
-    result.revision = run->state.status.revision;
-    run->reply.add(result);
+    co_await run_single_verb(run, writer);
   }
   if (run->is_stopped()) co_return;
+  if (was_missing && run->command.limits) begin_key_index(*run, writer);
   if (run->state.status.history_bytes > history_bytes) {
     bool more = false;
     co_await limit_history(run, writer, run->state.status.history_bytes - history_bytes, &more);
@@ -40,7 +63,7 @@ struct AppliedKeyspaces::Entry {
       : context(given),
         run({context.batch, &context.txns->table(), false, context.entry->proposal != nullptr},
             std::move(command)),
-        writer(context, run.command.root, &run.state) {}
+        writer(context, run.command.root, &run.state, run.command.limits.has_value()) {}
 
   const ApplyContext context;
   KeyspaceRun run;

@@ -53,6 +53,19 @@ struct AppliedKeyspacesTest : StateMachineTest {
     }
     return bytes;
   }
+  // The users' keys of the key index, without its progress record.
+  std::vector<std::string> indexed_keys() {
+    std::vector<std::string> keys;
+    const std::string prefix = index_key(kRoot) + kKeyMark;
+    for (const auto& [key, value] : records()) {
+      if (key.starts_with(prefix)) keys.push_back(key.substr(prefix.size()));
+    }
+    return keys;
+  }
+  bool has_index_progress() {
+    return std::ranges::any_of(records(),
+                               [](const auto& each) { return each.first == index_key(kRoot); });
+  }
   // It applies the whole log in one call, and has to wait for each read.
   void expect_another_replica_to_agree() {
     reopen(2, AppliedState{});
@@ -139,6 +152,50 @@ TEST_F(AppliedKeyspacesTest, ATrimAppliesALimitThatEarlierWritesDidNotHave) {
   ASSERT_EQ(run({ops::verb(kTrimKeyspace)}, limits), KvCode::ok);
   EXPECT_FALSE(has_more);
   EXPECT_EQ(status.keys, 50U);
+  expect_another_replica_to_agree();
+}
+
+TEST_F(AppliedKeyspacesTest, TheKeyIndexIsBuiltInStepsBesideWrites) {
+  const KeyspaceLimits limits{kWholeAllowance};
+  fill(1500, 1);
+  EXPECT_TRUE(indexed_keys().empty());
+  ASSERT_EQ(run({ops::verb(kExtendKeyIndex)}, limits), KvCode::ok);
+  EXPECT_TRUE(has_more);
+  ASSERT_EQ(run(ops::txn({}, {ops::erase("key0"), ops::put("a", "")}), limits), KvCode::ok);
+  ASSERT_EQ(run({ops::verb(kExtendKeyIndex)}, limits), KvCode::ok);
+  EXPECT_FALSE(has_more);
+  EXPECT_EQ(indexed_keys().size(), 1500U);
+  EXPECT_EQ(indexed_keys().front(), "a");
+  expect_another_replica_to_agree();
+}
+
+TEST_F(AppliedKeyspacesTest, AKeyFromANodeAtLevel4MakesTheIndexIncomplete) {
+  ASSERT_EQ(run({ops::verb(kExtendKeyIndex)}, KeyspaceLimits{}), KvCode::ok);
+  EXPECT_TRUE(has_index_progress());
+  fill(1, 1);
+  EXPECT_FALSE(has_index_progress());
+}
+
+TEST_F(AppliedKeyspacesTest, ADeletedKeyspaceLeavesNoIndex) {
+  ASSERT_EQ(run({ops::put("a", "")}, KeyspaceLimits{kWholeAllowance}), KvCode::ok);
+  ASSERT_EQ(run({ops::verb(kExtendKeyIndex)}, KeyspaceLimits{}), KvCode::ok);
+  do {
+    ASSERT_EQ(run({ops::verb(kDeleteKeyspace)}, KeyspaceLimits{}), KvCode::ok);
+  } while (has_more);
+  EXPECT_TRUE(indexed_keys().empty());
+  EXPECT_FALSE(has_index_progress());
+}
+
+TEST_F(AppliedKeyspacesTest, AnEraseStepSkipsNewerKeysAndAnotherKeyspace) {
+  fill(3, 1);
+  KvVersionedOperation step = ops::erase("key", "kez");
+  step.verb = kEraseStep;
+  step.number = status.revision - 1;
+  step.lease = status.revision - 3;  // the keyspace's id is its first revision
+  ASSERT_EQ(run({step}, KeyspaceLimits{}), KvCode::ok);
+  EXPECT_EQ(status.keys, 1U);
+  ++step.lease;
+  EXPECT_EQ(run({step}, KeyspaceLimits{}), kNoKeyspace);
   expect_another_replica_to_agree();
 }
 

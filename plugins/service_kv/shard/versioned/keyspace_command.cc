@@ -18,7 +18,7 @@ constexpr uint8_t kWritesFlag = 1, kStampFlag = 2, kAddsDataFlag = 4;
 constexpr uint64_t kOperationOverheadBytes = 48;
 
 bool has_key(Verb verb) {
-  return verb <= Verb::erase || verb == Verb::compare || verb == kReadChanges;
+  return verb <= Verb::erase || verb == Verb::compare || verb == kReadChanges || verb == kEraseStep;
 }
 
 uint8_t command_flags_of(std::span<const KvVersionedOperation> operations) {
@@ -26,7 +26,8 @@ uint8_t command_flags_of(std::span<const KvVersionedOperation> operations) {
   for (const KvVersionedOperation& each : operations) {
     const Verb verb = each.verb;
     const bool reads = verb == Verb::range || verb == Verb::txn || verb == Verb::compare ||
-                       verb == Verb::list_leases || verb == Verb::status || verb >= kReadChanges;
+                       verb == Verb::list_leases || verb == Verb::status ||
+                       (verb >= kReadChanges && verb <= kListLeaseKeys);
     if (!reads) flags |= kWritesFlag;
     if (verb >= Verb::grant && verb <= Verb::revoke) flags |= kStampFlag;
     if (verb == Verb::put || verb == Verb::grant) flags |= kAddsDataFlag;
@@ -116,7 +117,8 @@ KeyspaceLimits read_keyspace_limits(WireReader* reader) {
 }
 
 bool has_valid_fields(const KvVersionedOperation& operation) {
-  const bool has_parts = operation.verb == Verb::txn || operation.verb == kImportItems;
+  const bool has_parts = operation.verb == Verb::txn || operation.verb == kImportItems ||
+                         operation.verb == Verb::keep_alive;
   const bool has_valid_ttl =
       operation.number > 0 && static_cast<uint64_t>(operation.number) <= kMaxVersionedLeaseTtlMs;
   return operation.flags < kKvCreateKeyspace && operation.field <= KvVersionedField::lease &&
@@ -157,13 +159,15 @@ bool is_well_formed(std::span<const KvVersionedOperation> operations) {
   if (uint64_t{1} + first.compare_count + first.then_count + first.else_count != operations.size())
     return false;
   if (first.verb == Verb::txn) return nests_properly(operations);
-  const auto can_be_imported = [](const KvVersionedOperation& each) {
-    return each.verb == Verb::put || each.verb == Verb::grant;
+  const auto can_be_nested = [&first](const KvVersionedOperation& each) {
+    if (first.verb != Verb::keep_alive) return each.verb == Verb::put || each.verb == Verb::grant;
+    return each.verb == Verb::keep_alive &&
+           (each.compare_count | each.then_count | each.else_count) == 0;
   };
-  const bool is_known =
-      first.verb <= Verb::status || (first.verb >= kCreateKeyspace && first.verb <= kListKeyspaces);
+  const bool is_known = first.verb <= Verb::status ||
+                        (first.verb >= kCreateKeyspace && first.verb <= kExtendKeyIndex);
   return is_known && first.verb != Verb::compare &&
-         std::ranges::all_of(operations.subspan(1), can_be_imported);
+         std::ranges::all_of(operations.subspan(1), can_be_nested);
 }
 
 Buffer encode_keyspace_command(std::string_view root,

@@ -39,8 +39,15 @@ inline constexpr KvVersionedVerb kEndImport{69};  // the keyspace continues abov
 // The events of the keyspace with the id `lease` after the revision `number`, as pairs of items.
 // If there are none, it waits up to `limit` ms. The result's revision is where they end.
 inline constexpr KvVersionedVerb kReadChanges{70};
-// Of one shard, without a root. Each item has a name and a state.
+// Of one shard, without a root. Each item has a name and a state, and version 1 if its key index is
+// complete. `count` is the number of all leases of the shard.
 inline constexpr KvVersionedVerb kListKeyspaces{71};
+// The next three need kKeyspaceLimitsLevel.
+inline constexpr KvVersionedVerb kListLeaseKeys{72};
+// In the keyspace with the id `lease`, deletes the first keys of a range, except those that have
+// changed after the revision `number`. With `more`, the item is the last key that it has visited.
+inline constexpr KvVersionedVerb kEraseStep{73};
+inline constexpr KvVersionedVerb kExtendKeyIndex{74};  // `more`: it is still incomplete
 
 inline constexpr auto kRevisionCompacted = static_cast<KvCode>(kKvCompacted);
 inline constexpr auto kFutureRevision = static_cast<KvCode>(kKvFutureRevision);

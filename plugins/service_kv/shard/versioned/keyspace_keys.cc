@@ -39,6 +39,12 @@ std::string data_record_key(std::string_view key) {
   return out;
 }
 
+std::string index_key(std::string_view key) {
+  std::string out = history_key_start(kKeyIndexKind, key.size());
+  out += key;
+  return out;
+}
+
 std::string alias_key(std::string_view root, int64_t alias) {
   std::string key = std::string(root) + kAliasMark;
   append_big_endian(&key, alias);

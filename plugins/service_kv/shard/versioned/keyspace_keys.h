@@ -19,6 +19,8 @@ namespace grey::kv {
 // The second byte of the engine keys of a keyspace's history.
 inline constexpr uint8_t kOldVersionKind = 0x70;
 inline constexpr uint8_t kChangeLogKind = 0x71;
+// And of its key index.
+inline constexpr uint8_t kKeyIndexKind = 0x72;
 
 // What follows the root in a user's key.
 inline constexpr char kAliasMark = '#';
@@ -31,6 +33,15 @@ inline bool has_mark(std::string_view key, std::string_view root, char mark) {
 
 // The engine key of a user's key.
 std::string data_record_key(std::string_view key);
+inline std::string_view user_key_in_data(std::string_view engine_key) {
+  return engine_key.substr(1);
+}
+
+// The engine key of a user's key in the key index. That of the root has the index's progress.
+std::string index_key(std::string_view key);
+inline std::string_view user_key_in_index(std::string_view engine_key) {
+  return engine_key.substr(2);
+}
 
 std::string alias_key(std::string_view root, int64_t alias);
 int64_t alias_of(std::string_view key);

@@ -45,17 +45,20 @@ Async list_attached(KeyspaceRun* run, const LeaseId& id, std::vector<std::string
   }
 }
 
+void report_lease_key(KeyspaceRun* run, std::string_view key) {
+  KvVersionedItem item{};
+  item.key = run->client_key(key);
+  run->hold(key.size() + kReplyItemBytes);
+  run->reply.add(item);
+}
+
 Async report_attached(KeyspaceRun* run, const LeaseId& id) {
   std::vector<std::string> keys;
   bool is_complete = false;
   co_await list_attached(run, id, &keys, &is_complete);
   if (!is_complete) run->refuse(KvCode::too_large);
   for (const std::string& key : keys) {
-    if (!has_mark(key, run->command.root, kKeyMark)) continue;
-    KvVersionedItem item{};
-    item.key = run->client_key(key);
-    run->hold(key.size() + kReplyItemBytes);
-    run->reply.add(item);
+    if (has_mark(key, run->command.root, kKeyMark)) report_lease_key(run, key);
   }
 }
 
@@ -196,6 +199,59 @@ Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult
     if ((operation.flags & kKvWithItems) != 0) co_await report_attached(run, id);
   }
   if (!run->is_stopped()) leases.save();
+}
+
+Async renew_leases(KeyspaceRun* run, const ApplyContext& context) {
+  const std::vector<KvVersionedOperation>& operations = run->command.operations;
+  std::vector<LeaseId> ids(operations.size());
+  LeaseEdits leases(context.batch, context.keys);
+  for (size_t i = 0; i < ids.size(); ++i) {
+    co_await look_up_alias(run, operations[i].lease, &ids[i]);
+    if (ids[i] != kNoLease) co_await require_lease_scope(run, ids[i]);
+    leases.add(ids[i]);
+  }
+  co_await load_leases(run, &leases);
+  if (run->is_stopped()) co_return;
+  const ShardTime now = context.clock->now();
+  for (uint32_t i = 0; i < ids.size(); ++i) {
+    KvVersionedResult result{};
+    result.operation = i;
+    result.revision = run->state.status.revision;
+    result.lease = operations[i].lease;
+    std::optional<LeaseRecord>& lease = leases.at(ids[i]);
+    if (lease && lease->is_alive(now)) {
+      result.ttl_ms = result.remaining_ms = lease_ttl_ms(ids[i]);
+      lease->expires = now + result.ttl_ms + 1;
+      lease->timer = std::min(lease->timer, lease->expires);
+    }
+    run->reply.add(result);
+  }
+  leases.save();
+}
+
+Async list_lease_keys(KeyspaceRun* run) {
+  LeaseId id{};
+  co_await look_up_alias(run, run->command.first().lease, &id);
+  if (id == kNoLease) run->refuse(kNoKeyspaceLease);
+  const std::string start = attachment_key(id, view_of(run->command.root)) + kKeyMark;
+  ScanSpan span{start, behind_prefix(start), kWalkPageKeys, 0};
+  ScannedRecords page;
+  while (span.start < span.end) {
+    co_await run->scan_page(span, &page);
+    for (const EngineRecord& record : page.records) {
+      report_lease_key(run, std::string_view(record.key).substr(kAttachmentPrefixBytes));
+    }
+    span.start = page.end;
+  }
+}
+
+Async count_shard_leases(KeyspaceRun* run, uint64_t* count) {
+  const std::string key = lease_count_key();
+  std::string bytes;
+  co_await run->get(key, kWholeValue, &bytes);
+  if (!bytes.empty() && !decode_lease_count(view_of(bytes), count).ok()) {
+    run->refuse(KvCode::internal);
+  }
 }
 
 Async list_leases(KeyspaceRun* run) {

@@ -24,6 +24,11 @@ Async restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId
 Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
 // Live.
 Async list_leases(KeyspaceRun* run);
+// For a keep_alive that contains others. It adds their results.
+Async renew_leases(KeyspaceRun* run, const ApplyContext& context);
+// Runs kListLeaseKeys.
+Async list_lease_keys(KeyspaceRun* run);
+Async count_shard_leases(KeyspaceRun* run, uint64_t* count);
 // Refuses with kForbidden if a key of the lease is outside the command's KeyspaceLimits.
 Async require_lease_scope(KeyspaceRun* run, const LeaseId& id);
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "grey/glue/prefix.h"
+#include "shard/versioned/key_index.h"
 #include "shard/versioned/keyspace_leases.h"
 #include "shard/versioned/keyspace_txn.h"
 
@@ -89,7 +90,10 @@ Async list_keyspaces(KeyspaceRun* run) {
     WireWriter writer(&encoded);
     write_keyspace_state(state, &writer);
     run->hold(root.size() + encoded.size() + kReplyItemBytes);
-    run->reply.add(KvVersionedItem{view_of(keyspace_name(root)), view_of(encoded), 0, 0, 0, 0});
+    bool is_indexed = false;
+    co_await check_key_index(run, root, state.id, &is_indexed);
+    run->reply.add(KvVersionedItem{view_of(keyspace_name(root)), view_of(encoded), 0, 0,
+                                   is_indexed ? 1 : 0, 0});
   }
 }
 
@@ -105,6 +109,7 @@ Async run_keyspace_read(KeyspaceRun* run, CountCache* counts) {
   KvVersionedResult result{};
   if (verb == kListKeyspaces) {
     co_await list_keyspaces(run);
+    co_await count_shard_leases(run, &result.count);
     run->reply.add(result);
     co_return;
   }
@@ -117,6 +122,7 @@ Async run_keyspace_read(KeyspaceRun* run, CountCache* counts) {
   }
   result.revision = run->state.status.revision;
   if (verb == KvVersionedVerb::list_leases) co_await list_leases(run);
+  if (verb == kListLeaseKeys) co_await list_lease_keys(run);
   if (verb == kReadChanges) co_await read_changes(run, &result);
   run->reply.add(result);
 }

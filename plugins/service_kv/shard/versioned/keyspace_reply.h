@@ -41,6 +41,8 @@ struct KeyspaceReply {
   KeyspaceReply& operator=(const KeyspaceReply&) = delete;
 
   [[nodiscard]] bool decode(Buffer encoded);
+  // Otherwise it was refused or lost on the way.
+  bool is_from_replica() const { return bytes.size() != 0; }
 
   KvCode code = KvCode::ok;
   // These two are not part of the encoding.

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "shard/versioned/key_index.h"
 #include "shard/versioned/keyspace_leases.h"
 #include "shard/versioned/keyspace_writer.h"
 #include "shard/versioned/range_collector.h"
@@ -204,6 +205,11 @@ Async KeyspaceTxn::read_range(const KvVersionedOperation& range, KvVersionedResu
     if (is_old) co_await walk.next(limit, bytes, &page);
     if (!is_old) co_await next_page(&walk, limit, bytes, &page);
     for (EngineRecord& record : page.records) collector.add(std::move(record));
+    if (!walk.has_ended() && collector.fills_a_part()) {
+      collector.finish(result);
+      result->more = 1;
+      co_return;
+    }
   }
   if (!walk.has_ended() && at_start) {
     const std::vector<CountCache::Mark> passed{{walk.position(), collector.count()}};
@@ -220,11 +226,15 @@ Async KeyspaceTxn::count_rest(RangeWalk* walk, RangeCollector* collector,
   const std::optional<CountCache::Mark> known = counts_->find(*listing, walk->position());
   if (known) walk->end_at(known->first);
   std::vector<CountCache::Mark> passed;
+  bool is_indexed = false;
+  co_await check_key_index(run_, run_->command.root, run_->state.id, &is_indexed);
   ScannedRecords page;
   while (!walk->has_ended()) {
     passed.emplace_back(walk->position(), collector->count());
-    co_await walk->next(kWalkPageKeys, kVersionHeadBytes, &page);
-    collector->skip(page.records.size());
+    uint64_t count = 0;
+    if (is_indexed) co_await walk->count_next(&count);
+    if (!is_indexed) co_await walk->next(kWalkPageKeys, kVersionHeadBytes, &page);
+    collector->skip(is_indexed ? count : page.records.size());
   }
   if (known) collector->skip(known->second);
   if (!run_->is_stopped()) counts_->store(*listing, passed, collector->count());

@@ -66,6 +66,8 @@ Async continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
   co_await erase_keys(run, writer, &found);
   co_await erase_prefix(run, writer, versions, &found);
   co_await erase_prefix(run, writer, changes, &found);
+  const std::string index = index_key(run->command.root);
+  co_await erase_prefix(run, writer, index, &found);
   run->state.phase = found ? KeyspacePhase::deleting : KeyspacePhase::missing;
   writer->touch();
 }

@@ -53,8 +53,13 @@ void KeyspaceWriter::store(std::string_view key, std::string_view previous, std:
     subtract(&status.keys, 1);
     subtract(&status.bytes, key_bytes + version.item.value.size);
   }
+  const int64_t created = version.item.create_revision;
   if (next.empty() || !decode_version(next, &version)) {
+    erase(index_key(key));
     return context_.keys->write_unwatched(view_of(key), 0, std::nullopt);
+  }
+  if (previous.empty() || version.item.create_revision != created) {
+    indexes_ ? index(key, version.item.create_revision) : erase(index_key(root_));
   }
   context_.keys->write_unwatched(view_of(key), 0, version.record);
   ++status.keys;
@@ -69,6 +74,17 @@ void KeyspaceWriter::forget(const EngineRecord& change) {
   if (header.replaces) erase(old_version_key(decoded.key, decoded.revision));
   erase(change.key);
   subtract(&state_->status.history_bytes, header.bytes);
+}
+
+void KeyspaceWriter::index(std::string_view key, int64_t create_revision) {
+  std::string bytes;
+  WireWriter(&bytes).number(static_cast<uint64_t>(create_revision));
+  put(index_key(key), bytes);
+}
+
+void KeyspaceWriter::put(std::string_view engine_key, std::string_view value) {
+  ApplyBatch* batch = context_.batch;
+  batch->put(batch->copy(view_of(engine_key)), batch->copy(view_of(value)));
 }
 
 void KeyspaceWriter::erase(std::string_view engine_key) {

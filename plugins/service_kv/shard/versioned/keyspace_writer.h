@@ -13,8 +13,10 @@ namespace grey::kv {
 // Versions are as in keyspace_records.h, and empty for a missing key. The arguments outlive it.
 class KeyspaceWriter {
  public:
-  KeyspaceWriter(const ApplyContext& context, std::string_view root, KeyspaceState* state)
-      : context_(context), root_(root), state_(state) {}
+  // Unless it `indexes`, a new key makes the key index incomplete.
+  KeyspaceWriter(const ApplyContext& context, std::string_view root, KeyspaceState* state,
+                 bool indexes = false)
+      : context_(context), root_(root), state_(state), indexes_(indexes) {}
 
   const ApplyContext& context() const { return context_; }
 
@@ -26,6 +28,8 @@ class KeyspaceWriter {
   // Erases a record of the change log, of which the header suffices, and the version that it
   // replaced.
   void forget(const EngineRecord& change);
+  void index(std::string_view key, int64_t create_revision);
+  void put(std::string_view engine_key, std::string_view value);
   void erase(std::string_view engine_key);
 
   // Makes save() write the state although no key has changed.
@@ -37,6 +41,7 @@ class KeyspaceWriter {
   const ApplyContext& context_;
   const std::string_view root_;
   KeyspaceState* const state_;
+  const bool indexes_;
   uint32_t changes_ = 0;
   bool is_touched_ = false;
 };

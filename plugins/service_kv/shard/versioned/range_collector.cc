@@ -53,6 +53,12 @@ RangeCollector::RangeCollector(KeyspaceRun* run, const KvVersionedOperation& ope
   if ((operation.flags & kKvCountOnly) != 0) capacity_ = 0;
 }
 
+bool RangeCollector::fills_a_part() const {
+  constexpr uint64_t kPartBytes = 512 << 10;
+  return (operation_.flags & kKvInParts) != 0 && run_->is_live() && !sorts_ && !is_full() &&
+         added_bytes_ >= kPartBytes;
+}
+
 uint32_t RangeCollector::wanted_keys() const {
   if (is_full() || !takes_first_keys()) return kWalkPageKeys;
   return static_cast<uint32_t>(std::min<uint64_t>(capacity_ - kept_.size(), kWalkPageKeys));
@@ -83,6 +89,7 @@ void RangeCollector::add(EngineRecord record) {
     return;
   }
   run_->hold(bytes);
+  added_bytes_ += bytes;
   kept_.push_back(std::move(record));
   if (kept_.size() > 2 * limit_) keep_best();
 }

@@ -21,6 +21,8 @@ class RangeCollector {
   bool takes_first_keys() const { return !sorts_ && !filters_; }
   // Whether further keys only need to be counted.
   bool is_full() const { return kept_.size() >= capacity_; }
+  // Whether a range with kKvInParts may end here.
+  bool fills_a_part() const;
   // Of the next page.
   uint32_t wanted_keys() const;
   uint32_t wanted_value_bytes() const;
@@ -45,6 +47,7 @@ class RangeCollector {
   uint64_t limit_;
   uint64_t capacity_;
   std::vector<EngineRecord> kept_;
+  uint64_t added_bytes_ = 0;
   uint64_t count_ = 0;
   uint64_t matches_ = 0;
 };

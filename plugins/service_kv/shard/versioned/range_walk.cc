@@ -5,17 +5,15 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "shard/versioned/key_index.h"
 
 namespace grey::kv {
 namespace {
 
 constexpr uint32_t kMaxRecentChanges = 4096;
+constexpr uint32_t kCountedPageKeys = 8192;
 constexpr uint32_t kReplacedPageKeys = 1024;
 constexpr uint64_t kRestoredPageBytes = 1 << 20;
-
-std::string_view without_data_prefix(const std::string& engine_key) {
-  return std::string_view(engine_key).substr(1);
-}
 
 }  // namespace
 
@@ -69,6 +67,47 @@ Async RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page
   span_.start = page->end;
 }
 
+// A key that is in the index and was created by the revision has existed ever since. Any other that
+// existed then has changed since.
+Async RangeWalk::count_next(uint64_t* count) {
+  const ScanSpan span{index_key(user_key_in_data(span_.start)),
+                      index_key(user_key_in_data(span_.end)), kCountedPageKeys};
+  ScannedRecords index;
+  co_await run_->scan_page(span, &index);
+  std::erase_if(index.records, [this](const EngineRecord& record) {
+    return indexed_create_revision(record) > revision_;
+  });
+  ScannedRecords page;
+  page.end = data_record_key(user_key_in_index(index.end));
+  *count = 0;
+  int64_t latest = 0;
+  co_await run_->check_latest(revision_, &latest);
+  if (latest > revision_) {
+    FirstChanges replacements;
+    if (uses_change_log_) co_await read_recent_changes(latest);
+    if (!uses_change_log_) co_await find_replacements(&page, &replacements);
+    index.end_at(index_key(user_key_in_data(page.end)));
+    const FirstChanges& changes = uses_change_log_ ? recent_ : replacements;
+    co_await count_deleted(changes, index, count);
+    co_await run_->check_latest(revision_, &latest);
+  }
+  *count += index.records.size();
+  span_.start = page.end;
+}
+
+Async RangeWalk::count_deleted(const FirstChanges& changes, const ScannedRecords& index,
+                               uint64_t* count) {
+  std::string version;
+  for (auto change = changes.lower_bound(span_.start); change != changes.end(); ++change) {
+    const std::string indexed = index_key(user_key_in_data(change->first));
+    if (indexed >= index.end) break;
+    if (std::ranges::binary_search(index.records, indexed, {}, &EngineRecord::key)) continue;
+    const std::string key = old_version_key(user_key_in_data(change->first), change->second);
+    co_await run_->get(key, kVersionHeadBytes, &version);
+    if (!version.empty() && run_->version_of(version).item.mod_revision <= revision_) ++*count;
+  }
+}
+
 void RangeWalk::visit(ScannedRecords* page) {
   run_->visit_keys(page->records.size());
   if (is_single_ || !run_->has_allowance()) return;
@@ -99,10 +138,10 @@ Async RangeWalk::read_recent_changes(int64_t latest) {
 // Shortens the page if too many of its keys have been replaced. A key with many old versions costs
 // one seek, after the first page of them.
 Async RangeWalk::find_replacements(ScannedRecords* page, FirstChanges* out) {
-  const std::string_view start = without_data_prefix(span_.start);
+  const std::string_view start = user_key_in_data(span_.start);
   ScanSpan span{old_version_key(start, revision_ + 1),
-                old_version_bound(without_data_prefix(page->end)),
-                is_single_ ? 1 : kReplacedPageKeys, 0};
+                old_version_bound(user_key_in_data(page->end)), is_single_ ? 1 : kReplacedPageKeys,
+                0};
   ScannedRecords versions;
   std::string key;
   int64_t replaced_at = 0;
@@ -137,7 +176,7 @@ Async RangeWalk::restore_versions(const FirstChanges& changes, ScannedRecords* p
     }
     run_->visit_keys(1);
 
-    const std::string key = old_version_key(without_data_prefix(change->first), change->second);
+    const std::string key = old_version_key(user_key_in_data(change->first), change->second);
     std::string& version = versions.emplace_back();
     co_await run_->get(key, span_.value_bytes, &version);
     bytes += version.size();

@@ -27,6 +27,8 @@ class RangeWalk {
   void end_at(const std::string& key) { span_.end = key; }
   // A page may be empty, or exceed `limit`.
   Async next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page);
+  // Passes a page without reading its values. Only for a live run, a range and a complete index.
+  Async count_next(uint64_t* count);
 
  private:
   // From a key to the first revision after revision_ that has changed it.
@@ -36,6 +38,7 @@ class RangeWalk {
   void visit(ScannedRecords* page);
   Async read_recent_changes(int64_t latest);
   Async find_replacements(ScannedRecords* page, FirstChanges* out);
+  Async count_deleted(const FirstChanges& changes, const ScannedRecords& index, uint64_t* count);
   Async restore_versions(const FirstChanges& changes, ScannedRecords* page);
 
   KeyspaceRun* const run_;

@@ -41,6 +41,8 @@ enum class KvVersionedVerb : uint32_t {
   // range counts as one key whose numbers are 0, and has no value.
   compare = 4,
   grant = 5,  // `number` is the TTL in ms. With `lease` 0, the service chooses the id
+  // From feature level 5 on, it can contain `then_count` others. Each then has a result, whose TTL
+  // is 0 instead of the code kKvNoLease.
   keep_alive = 6,
   inspect_lease = 7,  // with kKvWithItems, the items have its keys
   revoke = 8,
@@ -69,6 +71,10 @@ enum KvVersionedFlag : uint32_t {
   kKvKeepValue = 32,        // put; the code is not_found if the key is missing
   kKvKeepLease = 64,        // likewise
   kKvCreateKeyspace = 128,  // request, watch: create the keyspace if it is missing
+  // Outside a transaction. A range in key order may end after about 1 MiB, with `more`; its `count`
+  // is then unspecified. From feature level 5 on, an erase without kKvWithItems that is too large
+  // takes several revisions and may exceed its deadline. It skips the keys written meanwhile.
+  kKvInParts = 32,
 };
 
 // Frozen. Fields that a verb does not use are zero.

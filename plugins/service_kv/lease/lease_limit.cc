@@ -1,0 +1,89 @@
+#include "lease/lease_limit.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "grey/glue/mark.h"
+#include "layout/keyspace_levels.h"
+#include "versioned/keyspace_call.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kCensusTimeoutNs = 1'000'000'000;
+constexpr uint64_t kMinCensusPeriodNs = 1'000'000'000;
+constexpr uint64_t kCensusPeriodPerShardNs = 10'000'000;
+
+}  // namespace
+
+uint64_t LeaseLimit::of(uint32_t group) {
+  if (!uses_census_) return share_of(group);
+  if (is_census_due()) start_census();
+  const auto own = counts_.find(group);
+  const uint64_t elsewhere = total_ - (own == counts_.end() ? 0 : own->second);
+  return max_leases_ - std::min(max_leases_, elsewhere);
+}
+
+void LeaseLimit::count_grant(uint32_t group) {
+  if (!uses_census_) return;
+  ++counts_[group];
+  ++total_;
+}
+
+void LeaseLimit::reconsider(uint32_t group, uint64_t refused_at, std::function<void(bool)> done) {
+  auto decide = [this, group, refused_at, done = std::move(done)] { done(of(group) > refused_at); };
+  if (is_census_due()) start_census();
+  if (unanswered_ == 0) {
+    uses_census_ = !counts_.empty();
+    return router_->calls()->soon(std::move(decide));
+  }
+  waiting_.emplace_back(std::move(decide));
+}
+
+// Each split halves the share. It limits only new grants, so inherited leases stay.
+uint64_t LeaseLimit::share_of(uint32_t group) const {
+  uint64_t parts = router_->current_topology()->control->cluster.shards;
+  while ((group = router_->map().parent_of(group)) != 0) parts *= 2;
+  return (max_leases_ + parts - 1) / parts;
+}
+
+bool LeaseLimit::is_census_due() const {
+  return unanswered_ == 0 && router_->own_loop()->now_ns() >= next_census_ns_ &&
+         router_->current_topology()->control->cluster.level >= kKeyspaceLimitsLevel;
+}
+
+// A stale read leaves a quiescent shard asleep. One that does not respond keeps its last count.
+void LeaseLimit::start_census() {
+  GREY_MARK("lease: the leases of all shards are counted");
+  const Buffer command = keyspace_verb("", kListKeyspaces);
+  for (const uint32_t group : router_->map().live()) {
+    ++unanswered_;
+    KeyspaceCall call{command, router_->own_loop()->now_ns() + kCensusTimeoutNs,
+                      KvConsistency::stale};
+    call.group = group;
+    call_keyspace(router_, std::move(call), [this, group](const KeyspaceReply& reply) {
+      uint64_t& count = counts_[group];
+      if (reply.code == KvCode::ok) {
+        total_ -= std::exchange(count, reply.results.front().count);
+        total_ += count;
+      }
+      if (--unanswered_ == 0) end_census();
+    });
+  }
+}
+
+void LeaseLimit::end_census() {
+  std::map<uint32_t, uint64_t> live;
+  uses_census_ = !waiting_.empty();
+  total_ = 0;
+  for (const uint32_t group : router_->map().live()) {
+    total_ += live[group] = counts_[group];
+    uses_census_ = uses_census_ || live[group] >= share_of(group);
+  }
+  counts_ = std::move(live);
+  next_census_ns_ = router_->own_loop()->now_ns() +
+                    std::max(kMinCensusPeriodNs, counts_.size() * kCensusPeriodPerShardNs);
+  for (const auto& decide : std::exchange(waiting_, {})) decide();
+}
+
+}  // namespace grey::kv

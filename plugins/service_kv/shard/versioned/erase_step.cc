@@ -1,0 +1,54 @@
+#include "shard/versioned/erase_step.h"
+
+#include <utility>
+#include <vector>
+
+#include "shard/versioned/keyspace_writer.h"
+
+namespace grey::kv {
+namespace {
+
+// Where a page ends differs between replicas, so it stops by its own count.
+Async read_erase_step(KeyspaceRun* run, std::vector<EngineRecord>* records, bool* is_full) {
+  const KvVersionedOperation& range = run->command.first();
+  ScanSpan span{data_record_key(text_of(range.key)), data_record_key(text_of(range.end)),
+                kEraseStepKeys};
+  ScannedRecords page;
+  uint64_t bytes = 0;
+  while (span.start < span.end) {
+    co_await run->scan_page(span, &page);
+    for (EngineRecord& record : page.records) {
+      bytes += record.key.size() + record.value.size();
+      records->push_back(std::move(record));
+      *is_full = bytes >= kEraseStepBytes || records->size() == kEraseStepKeys;
+      if (*is_full) co_return;
+    }
+    span.start = page.end;
+  }
+}
+
+}  // namespace
+
+Async run_erase_step(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+  const KvVersionedOperation& range = run->command.first();
+  if (static_cast<uint64_t>(range.lease) != run->state.id) run->refuse(kNoKeyspace);
+  std::vector<EngineRecord> records;
+  bool is_full = false;
+  co_await read_erase_step(run, &records, &is_full);
+  if (is_full) {
+    result->more = 1;
+    KvVersionedItem last{};
+    last.key = run->client_key(user_key_in_data(records.back().key));
+    run->reply.add(last);
+  }
+  std::erase_if(records, [&](const EngineRecord& record) {
+    return run->version_of(record.value).item.mod_revision > range.number;
+  });
+  if (run->is_stopped()) co_return;
+  for (const EngineRecord& record : records) {
+    writer->change(user_key_in_data(record.key), record.value, "");
+  }
+  result->count = records.size();
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,147 @@
+// The requests to a keyspace that cover many keys or leases.
+#include <algorithm>
+#include <deque>
+#include <random>
+
+#include "testing/keyspace_fixture.h"
+
+namespace grey::kv {
+namespace {
+
+struct LargeRequestTest : KeyspaceFixture {
+  static std::string key_of(int number) { return "key" + std::to_string(100'000 + number); }
+
+  void fill(int keys, const std::string& value = "", int64_t lease = 0) {
+    for (int first = 0; first < keys; first += 1000) {
+      std::deque<std::string> names;
+      ops::List puts;
+      for (int i = first; i < std::min(keys, first + 1000); ++i) {
+        puts.push_back(ops::put(names.emplace_back(key_of(i)), value, lease));
+      }
+      ASSERT_EQ(run(ops::txn({}, puts)), KvCode::ok);
+    }
+  }
+  uint64_t count(std::string_view key, std::string_view end, int64_t revision = 0) {
+    must(ops::with(kKvCountOnly, ops::range(key, end, revision)));
+    return last.results.at(0).count;
+  }
+  // Random puts and deletes. Each count must equal the length of the list, at any revision.
+  void expect_counts_to_match_lists(uint32_t seed) {
+    std::minstd_rand random(seed);
+    const auto random_key = [&] { return key_of(static_cast<int>(random() % 40)); };
+    std::vector<int64_t> revisions;
+    for (int i = 0; i < 60; ++i) {
+      const std::string key = random_key();
+      const std::string end = random_key();
+      const ops::List writes[] = {{ops::put(key, "v")},
+                                  {ops::put(key, "w")},
+                                  {ops::erase(key)},
+                                  ops::txn({}, {ops::erase(key), ops::put(key, "again")})};
+      ASSERT_EQ(run(writes[random() % 4]), KvCode::ok);
+      revisions.push_back(last.status.revision);
+      const int64_t revision = revisions[random() % revisions.size()];
+      must(ops::range(std::min(key, end), ops::kNoEnd, revision));
+      const size_t listed = last.items.size();
+      ASSERT_EQ(count(std::min(key, end), ops::kNoEnd, revision), listed) << i;
+    }
+  }
+};
+
+TEST_F(LargeRequestTest, ACountMatchesTheListAtEveryRevision) {
+  start();
+  fill(30);
+  expect_counts_to_match_lists(1);
+}
+
+TEST_F(LargeRequestTest, ACountAtAnOldRevisionFindsTheKeysDeletedSince) {
+  start();
+  fill(6000);
+  const int64_t full = last.status.revision;
+  must(ops::erase(key_of(500), key_of(5500)));
+  must(ops::put(key_of(7000), "new"));
+  EXPECT_EQ(count("", ops::kNoEnd, full), 6000U);
+  EXPECT_EQ(count("", ops::kNoEnd), 1001U);
+}
+
+TEST_F(LargeRequestTest, ARangeInPartsEndsEarlyAndContinues) {
+  start();
+  fill(1000, std::string(3000, 'v'));
+  std::string next;
+  size_t items = 0;
+  do {
+    must(ops::with(kKvInParts, ops::range(next, ops::kNoEnd)));
+    ASSERT_LT(last.items.size(), 600U);
+    items += last.items.size();
+    next = key_of(static_cast<int>(items));
+  } while (last.results.at(0).more != 0);
+  EXPECT_EQ(items, 1000U);
+}
+
+TEST_F(LargeRequestTest, AnEraseInPartsDeletesMoreThanOneEntryCan) {
+  start();
+  fill(11'000);
+  EXPECT_EQ(run(ops::erase("key", "kez")), KvCode::too_large);
+  EXPECT_EQ(run(ops::with(kKvInParts | kKvWithItems, ops::erase("key", "kez"))), KvCode::too_large);
+  must(ops::with(kKvInParts, ops::erase(key_of(1), ops::kNoEnd)));
+  EXPECT_EQ(last.results.at(0).count, 10'999U);
+  EXPECT_EQ(all_items(), Lines{key_of(0) + "="});
+  EXPECT_EQ(count("", ops::kNoEnd), 1U);
+}
+
+TEST_F(LargeRequestTest, ALeaseListsMoreKeysThanOneEntryCan) {
+  start();
+  must(ops::verb(ops::Verb::grant, 600'000, 7));
+  fill(11'000, "", 7);
+  must(ops::with(kKvWithItems, ops::verb(ops::Verb::inspect_lease, 0, 7)));
+  EXPECT_EQ(last.items.size(), 11'000U);
+  EXPECT_EQ(last.results.at(0).ttl_ms, 600'000U);
+}
+
+ops::List renewals_of(std::initializer_list<int64_t> leases) {
+  ops::List all;
+  for (const int64_t lease : leases) all.push_back(ops::verb(ops::Verb::keep_alive, 0, lease));
+  all.front().then_count = static_cast<uint32_t>(all.size() - 1);
+  return all;
+}
+
+TEST_F(LargeRequestTest, OneRequestRenewsSeveralLeases) {
+  start();
+  for (const int64_t lease : {1, 2, 3}) {
+    must(ops::verb(ops::Verb::grant, 5000, lease));
+    must(ops::put(std::to_string(lease), "", lease));
+  }
+  world.run_for(4000);
+  ASSERT_EQ(run(renewals_of({3, 9, 1, 3})), KvCode::ok);
+  std::vector<uint64_t> ttls;
+  for (const KvVersionedResult& result : last.results) ttls.push_back(result.ttl_ms);
+  EXPECT_EQ(ttls, (std::vector<uint64_t>{5000, 0, 5000, 5000}));
+  world.run_for(4000);
+  EXPECT_EQ(all_items(), (Lines{"1=", "3="}));
+}
+
+// A replica of release 0.3.0 would stop at these commands.
+TEST_F(LargeRequestTest, BelowLevel5NothingIsCombinedOrDivided) {
+  start(kKeyspaceLevel);
+  fill(11'000);
+  EXPECT_EQ(run(renewals_of({1, 2})), KvCode::not_implemented);
+  EXPECT_EQ(run(ops::with(kKvInParts, ops::erase("key", "kez"))), KvCode::too_large);
+  EXPECT_EQ(count("", ops::kNoEnd), 11'000U);
+}
+
+TEST_F(LargeRequestTest, AKeyspaceCanHaveAllLeasesOfTheCluster) {
+  settings["max_leases"] = "16";
+  shards = 8;
+  start();
+  for (int64_t lease = 1; lease <= 16; ++lease) must(ops::verb(ops::Verb::grant, 600'000, lease));
+  EXPECT_EQ(run(ops::verb(ops::Verb::grant, 600'000, 17)), KvCode::busy);
+  keyspace = "other";
+  EXPECT_EQ(run(ops::verb(ops::Verb::grant, 600'000, 1)), KvCode::busy);
+  keyspace = "k";
+  must(ops::verb(ops::Verb::revoke, 0, 1));
+  world.run_for(2000);
+  keyspace = "other";
+  must(ops::verb(ops::Verb::grant, 600'000, 1));
+}
+
+}  // namespace
+}  // namespace grey::kv
