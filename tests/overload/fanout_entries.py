@@ -78,7 +78,7 @@ def etcd_watch_entries(writer: Callable[[], Writer]) -> list[Entry]:
         watch("fragments", lambda: create(prev_kv=True, fragment=True), WRITABLE_VALUES, **largest),
         watch("values to closed windows", create, DISTINCT_VALUES, change=etcd_puts(DISTINCT_VALUES),
               closes_window=True),
-        watch("small history", before(etcd_puts(VISITED_KEYS, 100)), VISITED_KEYS),
+        watch("small history", before(etcd_puts(VISITED_KEYS, 100, f"{WATCHED}history/")), VISITED_KEYS),
         watch("a value on one stream", create, 1, WATCHERS, change=etcd_puts(1, MEDIUM_BYTES), connections=30),
         watch("a value on many streams", create, 1, depth=WATCHERS, change=etcd_puts(1, MEDIUM_BYTES), connections=30),
         watch("history on one stream", before(etcd_puts(1, MEDIUM_BYTES)), 1, 100, connections=100),

@@ -120,6 +120,7 @@ class KvCall final : public UnaryCall {
                                           each.compare_count + each.then_count + each.else_count});
       }
     }
+    if constexpr (kRequest == Message::delete_request) program.operations[0].flags |= kKvInParts;
     writes_ = std::ranges::any_of(program.operations, [](const KvVersionedOperation& each) {
       return each.verb == Verb::put || each.verb == Verb::erase;
     });
@@ -165,7 +166,6 @@ class CompactCall final : public UnaryCall {
 
 }  // namespace
 
-constexpr MakeCall kMakeRange = make_call<KvCall<Message::range_request, Message::range_response>>;
 constexpr MakeCall kMakePut = make_call<KvCall<Message::put_request, Message::put_response>>;
 constexpr MakeCall kMakeDeleteRange =
     make_call<KvCall<Message::delete_request, Message::delete_response>>;

@@ -6,7 +6,6 @@
 
 namespace grey::etcd {
 
-extern const MakeCall kMakeRange;
 extern const MakeCall kMakePut;
 extern const MakeCall kMakeDeleteRange;
 extern const MakeCall kMakeTxn;

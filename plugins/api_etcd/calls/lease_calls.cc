@@ -4,6 +4,7 @@
 #include <deque>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace grey::etcd {
 
@@ -28,6 +29,10 @@ class GrantCall final : public UnaryCall {
     KvVersionedOperation grant = operation_of(KvVersionedVerb::grant, view.integer("ID"));
     grant.number = static_cast<int64_t>(ttl_s * kMsPerSecond);
     submit({&grant, 1}, KvConsistency::linearizable, [this](const KvVersionedResponse& response) {
+      if (response.code == KvCode::busy &&
+          std::string_view(response.message).starts_with("too many leases")) {
+        return finish({GrpcCode::resource_exhausted, response.message});
+      }
       if (response.code != KvCode::ok) return finish(status_of(response.code, response.message));
       std::string message = new_message();
       MessageWriter<Message::lease_response> out(&message);
@@ -58,7 +63,8 @@ class RevokeCall final : public UnaryCall {
   }
 };
 
-// Renews several leases at a time, and responds in the order of the requests.
+// Responds in the order of the requests. Those that arrive during a renewal share the next one,
+// because a log entry for each would cost many times more.
 class KeepAliveCall final : public RpcCall {
  public:
   using RpcCall::RpcCall;
@@ -78,7 +84,7 @@ class KeepAliveCall final : public RpcCall {
   void drain() override { finish(server_stopping()); }
 
  private:
-  static constexpr size_t kConcurrentRenewals = 256;
+  static constexpr size_t kConcurrentRenewals = 256;  // of a connection
 
   struct Renewal {
     int64_t lease = 0;
@@ -87,10 +93,18 @@ class KeepAliveCall final : public RpcCall {
   };
 
   // The queue is no longer charged, but a renewal in flight keeps the call.
-  void closed() override { renewals_.clear(); }
+  void closed() override {
+    renewals_.clear();
+    set_started(0);
+  }
+
+  void set_started(size_t count) {
+    setting().load->renewals += count - std::exchange(started_, count);
+  }
 
   void proceed() {
-    for (; is_open() && started_ != 0 && renewals_.front().revision != 0; --started_) {
+    while (is_open() && started_ != 0 && renewals_.front().revision != 0) {
+      set_started(started_ - 1);
       std::string message = new_message();
       MessageWriter<Message::lease_response> out(&message);
       write_header(&out, renewals_.front().revision);
@@ -101,29 +115,50 @@ class KeepAliveCall final : public RpcCall {
       send(std::move(message));
     }
     if (renewals_.empty() && has_input_ended_) return finish();
-    while (is_open() && !channel()->is_blocked() &&
-           started_ < std::min(renewals_.size(), kConcurrentRenewals) &&
-           (started_ == 0 || setting().load->requests < endpoint().settings.max_streams)) {
-      renew(&renewals_[started_++]);
+    while (is_open() && started_ < renewals_.size() && !channel()->is_blocked()) {
+      const size_t places =
+          kConcurrentRenewals - std::min(kConcurrentRenewals, setting().load->renewals);
+      if (started_ != 0 && (combines_ || places == 0)) return;
+      renew(combines_ ? std::clamp<size_t>(places, 1, renewals_.size()) : 1);
     }
   }
 
-  void renew(Renewal* renewal) {
-    const KvVersionedOperation operation =
-        operation_of(KvVersionedVerb::keep_alive, renewal->lease);
-    submit({&operation, 1}, KvConsistency::linearizable,
-           [this, renewal](const KvVersionedResponse& response) {
-             if (response.code != KvCode::ok && response.code != kMissingLease)
-               return finish(status_of(response.code, response.message));
-             endpoint().raise_term(response.status.term);
-             if (response.code == KvCode::ok) renewal->ttl_ms = response.results->ttl_ms;
-             renewal->revision = response.status.revision;
-             proceed();
+  void renew(size_t count) {
+    std::vector<KvVersionedOperation> operations;
+    std::vector<Renewal*> renewals;
+    for (size_t i = started_; i < started_ + count; ++i) {
+      renewals.push_back(&renewals_[i]);
+      operations.push_back(operation_of(KvVersionedVerb::keep_alive, renewals_[i].lease));
+    }
+    operations.front().then_count = static_cast<uint32_t>(count - 1);
+    set_started(started_ + count);
+    submit(operations, KvConsistency::linearizable,
+           [this, renewals = std::move(renewals)](const KvVersionedResponse& response) {
+             renewed(renewals, response);
            });
+  }
+
+  void renewed(const std::vector<Renewal*>& renewals, const KvVersionedResponse& response) {
+    // The feature level is too low, or one forbidden lease would cost the client all others.
+    if (renewals.size() > 1 && (response.code == KvCode::not_implemented ||
+                                response.code == static_cast<KvCode>(kKvForbidden))) {
+      combines_ = false;
+      set_started(0);
+      return proceed();
+    }
+    if (response.code != KvCode::ok && response.code != kMissingLease)
+      return finish(status_of(response.code, response.message));
+    endpoint().raise_term(response.status.term);
+    for (size_t i = 0; i < renewals.size(); ++i) {
+      if (response.code == KvCode::ok) renewals[i]->ttl_ms = response.results[i].ttl_ms;
+      renewals[i]->revision = response.status.revision;
+    }
+    proceed();
   }
 
   std::deque<Renewal> renewals_;
   size_t started_ = 0;  // the first so many
+  bool combines_ = true;
   bool has_input_ended_ = false;
 };
 

@@ -18,23 +18,29 @@ class KeepAliveTest : public SessionFixture {
   }
 };
 
-TEST_F(KeepAliveTest, RespondsInTheOrderOfTheRequests) {
+TEST_F(KeepAliveTest, WithoutCombinedRenewalsItRespondsInTheOrderOfTheRequests) {
   Http2Call& call = renew(3).end();
-  service.respond(2);
-  service.respond(1, static_cast<KvCode>(kKvNoLease));
-  settle();
-  EXPECT_EQ(call.body, "");
   service.respond(0);
+  service.respond(0, KvCode::not_implemented);
+  service.respond(1);
+  settle();
+  EXPECT_EQ(call.take_protobuf().size(), 1U);
+  service.respond(0, static_cast<KvCode>(kKvNoLease));
   settle();
   const std::string header = R"({"header":{"revision":"1","raft_term":"1"},)";
-  EXPECT_EQ(call.take_json(), (Lines{header + R"("ID":"1","TTL":"10"})", header + R"("ID":"2"})",
-                                     header + R"("ID":"3","TTL":"10"})"}));
+  EXPECT_EQ(call.take_json(), (Lines{header + R"("ID":"2"})", header + R"("ID":"3","TTL":"10"})"}));
   EXPECT_EQ(call.grpc_status, 0);
 }
 
-TEST_F(KeepAliveTest, LimitsTheRenewalsInFlight) {
+TEST_F(KeepAliveTest, CombinesTheRenewalsThatWaitUpToTheLimitOfTheConnection) {
   Http2Call& call = renew(300);
-  EXPECT_EQ(service.requests.size(), 256U);
+  ASSERT_EQ(service.requests.size(), 1U);
+  service.respond();
+  ASSERT_EQ(service.requests.size(), 1U);
+  EXPECT_EQ(service.requests[0].operations.size(), 256U);
+  renew(300);
+  service.respond(1);
+  EXPECT_EQ(service.requests.at(1).operations.size(), 1U);
   holds_service = false;
   settle();
   EXPECT_EQ(call.take_protobuf().size(), 300U);
@@ -43,7 +49,7 @@ TEST_F(KeepAliveTest, LimitsTheRenewalsInFlight) {
 
 TEST_F(KeepAliveTest, AFailedRenewalEndsTheStream) {
   Http2Call& call = renew(3);
-  service.respond(1, KvCode::no_quorum);
+  service.respond(0, KvCode::no_quorum);
   service.step();
   settle();
   EXPECT_EQ(call.body, "");

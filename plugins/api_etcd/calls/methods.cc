@@ -6,6 +6,7 @@
 #include "calls/cluster_calls.h"
 #include "calls/kv_calls.h"
 #include "calls/lease_calls.h"
+#include "calls/range_call.h"
 #include "calls/watch_call.h"
 
 namespace grey::etcd {

@@ -33,6 +33,10 @@ class RpcChannel {
   virtual std::string encode_fields(std::string protobuf) const = 0;
   // Sends a message of a stream that continues with these encoded fields. Neither part is empty.
   virtual void send(std::string message, SharedBytes fields) = 0;
+  // Instead of send(), a unary call can send its message in parts, each of whole fields. Only gRPC
+  // needs their total size. If the call then fails, the client gets a truncated message.
+  virtual void begin_parts(uint64_t total_bytes) = 0;
+  virtual void send_part(std::string protobuf) = 0;
   // The last call.
   virtual void finish(const RpcStatus& status) = 0;
   // The client has much to read; RpcCall::writable() follows.
@@ -55,6 +59,7 @@ struct Caller {
 struct ClientLoad {
   Ref<MemoryAccount> memory;
   uint32_t requests = 0;      // in the service
+  uint64_t renewals = 0;      // that its streams have started and not yet reported
   uint64_t queued_bytes = 0;  // of the messages that its streams have yet to serve
 };
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "calls/cluster_calls.h"
-#include "wire/json_mapping.h"
 
 namespace grey::etcd {
 
@@ -21,6 +20,7 @@ constexpr uint64_t kCallStateBytes = 1536;
 // A parsed JSON text takes up to so many times its size, beside the copies of the request.
 constexpr uint64_t kJsonExpansion = 12;
 constexpr size_t kMaxJsonDepth = 128;
+constexpr int64_t kMaxJsonValues = 100'000;
 constexpr uint32_t kMaxJsonMessages = 1000;  // in one body
 
 const Method kHealthMethod{"", "", Message::empty, Message::empty,
@@ -38,6 +38,11 @@ uint64_t parse_grpc_timeout(std::string_view text) {
   if (error != std::errc() || unit + 1 != text.end() || kUnits.find(*unit) == kUnits.npos) return 0;
   const uint64_t unit_ns = kUnitNs.at(kUnits.find(*unit));
   return count > kMaxCallTimeoutNs / unit_ns ? kMaxCallTimeoutNs : count * unit_ns;
+}
+
+// Growing a large text by doubling would hold three times its size.
+uint64_t expected_json_bytes(std::string_view protobuf) {
+  return protobuf.size() + protobuf.size() / 2;
 }
 
 uint64_t frame_length(std::string_view frame) {
@@ -172,6 +177,8 @@ void Exchange::deliver_json() {
   const std::string body = std::move(input_);
   std::string_view rest = body;
   if (rest.find_first_not_of(kSpace) == rest.npos && !is_stream()) call_->received("");
+  // Base64 has no commas. Millions of tiny values would stall the loop before any other limit.
+  if (std::ranges::count(body, ',') > kMaxJsonValues) return finish(request_too_large());
   boost::json::parse_options options;
   options.max_depth = kMaxJsonDepth;
   for (uint32_t count = 0; is_open() && rest.find_first_not_of(kSpace) != rest.npos; ++count) {
@@ -252,6 +259,7 @@ void Exchange::send(std::string message) {
     return responder_->write(std::move(message));
   }
   std::string text = is_stream() ? R"({"result":)" : "";
+  text.reserve(expected_json_bytes(message));
   append_json(method_->response, std::string_view(message).substr(kFrameHeaderBytes), &text);
   if (is_stream()) text += "}\n";
   responder_->write(std::move(text));
@@ -277,6 +285,30 @@ void Exchange::send(std::string message, SharedBytes fields) {
   append_json(method_->response, std::string_view(message).substr(kFrameHeaderBytes), &text);
   text.pop_back();
   responder_->write(std::move(text), std::move(fields), "}\n");
+}
+
+void Exchange::begin_parts(uint64_t total_bytes) {
+  if (is_grpc_ && total_bytes > UINT32_MAX) {
+    return finish({GrpcCode::resource_exhausted,
+                   "the response exceeds gRPC's limit of 4 GiB; read the range in pages"});
+  }
+  has_begun_ = true;
+  responder_->begin(200, true);
+  if (!is_grpc_) {
+    json_parts_.emplace(method_->response);
+    return;
+  }
+  std::string frame(kFrameHeaderBytes, '\0');
+  set_frame_length(total_bytes, &frame);
+  responder_->write(std::move(frame));
+}
+
+void Exchange::send_part(std::string protobuf) {
+  if (!json_parts_) return responder_->write(std::move(protobuf));
+  std::string text;
+  text.reserve(expected_json_bytes(protobuf));
+  json_parts_->add(protobuf, &text);
+  responder_->write(std::move(text));
 }
 
 void Exchange::begin_response(unsigned http_status) {
@@ -307,7 +339,9 @@ void Exchange::finish_as_json(const RpcStatus& status) {
                                                           (status.ok() ? "true" : "false") +
                                                           R"(","reason":)" + reason + "}");
   }
-  if (status.ok()) return respond_with_json(200, "");
+  if (status.ok() || json_parts_) {
+    return respond_with_json(200, status.ok() && json_parts_ ? json_parts_->end() : "");
+  }
   const unsigned http_status = http_status_of(status.code);
   const std::string code = std::to_string(static_cast<unsigned>(status.code));
   const std::string text = json_quoted(status.message);

@@ -12,6 +12,7 @@
 #include "calls/methods.h"
 #include "grey/common/memory_hold.h"
 #include "http/client.h"
+#include "wire/json_mapping.h"
 
 namespace grey::etcd {
 
@@ -70,6 +71,8 @@ class Exchange final : private RpcChannel {
   bool is_json() const override { return !is_grpc_; }
   std::string encode_fields(std::string protobuf) const override;
   void send(std::string message, SharedBytes fields) override;
+  void begin_parts(uint64_t total_bytes) override;
+  void send_part(std::string protobuf) override;
   void finish(const RpcStatus& status) override;
   bool is_blocked() const override { return responder_->is_blocked(); }
   Stream* connection() const override { return client_->stream(); }
@@ -96,6 +99,7 @@ class Exchange final : private RpcChannel {
   bool has_ended_ = false;
   std::string input_;  // an incomplete message
   MemoryHold input_memory_;
+  std::optional<JsonWriter> json_parts_;
 };
 
 }  // namespace grey::etcd

@@ -1,6 +1,7 @@
 #include "testing/scripted_service.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "grey/glue/bytes.h"
@@ -103,6 +104,10 @@ void ScriptedService::respond(size_t index, KvCode code) {
   constexpr uint64_t kTtlMs = 10'000;
   const Request request = std::move(requests.at(index));
   requests.erase(requests.begin() + static_cast<ptrdiff_t>(index));
+  if (code == KvCode::ok && !listed_keys.empty() &&
+      (request.operations.front().flags & kKvInParts) != 0) {
+    return respond_with_part(request);
+  }
   const KvVersionedItem item{view_of("k"), view_of(range_value), 1, 1, 1, 0};
   std::vector<KvVersionedResult> results;
   std::vector<bool> is_skipped(request.operations.size());
@@ -117,6 +122,23 @@ void ScriptedService::respond(size_t index, KvCode code) {
   }
   const KvVersionedResponse response{sizeof(response), code,           "scripted", status,
                                      results.data(),   results.size(), 0,          0};
+  request.done->done(&response);
+}
+
+void ScriptedService::respond_with_part(const Request& request) {
+  const uint64_t limit = request.operations.front().limit;
+  const std::span rest(std::ranges::lower_bound(listed_keys, request.key), listed_keys.end());
+  std::vector<KvVersionedItem> items;
+  for (const std::string& key : rest.first(std::min<size_t>(rest.size(), limit == 1 ? 1 : 2))) {
+    items.push_back({view_of(key), view_of(range_value), 1, 1, 1, 0});
+  }
+  const bool more = items.size() < rest.size();
+  KvVersionedResult result{};
+  result.more = more ? 1 : 0;
+  result.count = more && items.size() != limit ? 0 : rest.size();
+  result.items = items.data();
+  result.item_count = items.size();
+  const KvVersionedResponse response{sizeof(response), KvCode::ok, "", status, &result, 1, 0, 0};
   request.done->done(&response);
 }
 

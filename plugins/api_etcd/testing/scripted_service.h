@@ -84,6 +84,8 @@ class ScriptedService final : public testkit::Service<KvVersioned> {
   KvKeyspaceStatus status{
       .revision = 1, .compacted = 0, .term = 1, .keys = 0, .bytes = 0, .history_bytes = 0};
   std::string range_value = "v";
+  // Unless it is empty, a range with kKvInParts finds these sorted keys instead, two at a time.
+  std::vector<std::string> listed_keys;
   int64_t revisions_per_batch = 1;
   uint64_t leader_silent_ms = 0;
   bool is_member = true;
@@ -108,6 +110,8 @@ class ScriptedService final : public testkit::Service<KvVersioned> {
     Identity caller;
     std::string last_token;
   };
+
+  void respond_with_part(const Request& request);
 
   Access access_{this};
 };

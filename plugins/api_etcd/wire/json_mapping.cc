@@ -124,20 +124,28 @@ std::string protobuf_from_json(Message message, const json::value& value, std::s
   return "";
 }
 
-// The plugin writes the values of a repeated field one after the other.
 void append_json(Message message, std::string_view bytes, std::string* out) {
-  const Field* previous = nullptr;
-  *out += '{';
-  visit_fields(message, bytes, [&](size_t index, const FieldValue& value) {
-    const Field& field = fields_of(message)[index];
-    if (previous) *out += previous != &field && previous->is_repeated ? "]," : ",";
-    if (previous != &field)
+  JsonWriter writer(message);
+  writer.add(bytes, out);
+  *out += writer.end();
+}
+
+// The plugin writes the values of a repeated field one after the other.
+void JsonWriter::add(std::string_view bytes, std::string* out) {
+  visit_fields(message_, bytes, [&](size_t index, const FieldValue& value) {
+    const Field& field = fields_of(message_)[index];
+    *out += !previous_ ? "{" : previous_ != &field && previous_->is_repeated ? "]," : ",";
+    if (previous_ != &field)
       out->append("\"").append(field.name) += field.is_repeated ? "\":[" : "\":";
     append_value(field, value, out);
-    previous = &field;
+    previous_ = &field;
     return true;
   });
-  *out += previous && previous->is_repeated ? "]}" : "}";
+}
+
+const char* JsonWriter::end() const {
+  if (!previous_) return "{}";
+  return previous_->is_repeated ? "]}" : "}";
 }
 
 std::string json_quoted(std::string_view text) {

@@ -18,6 +18,20 @@ std::string protobuf_from_json(Message message, const boost::json::value& value,
 // Appends the JSON of a message that this plugin has written.
 void append_json(Message message, std::string_view bytes, std::string* out);
 
+// The same for a message that arrives in parts, each of whole fields.
+class JsonWriter {
+ public:
+  explicit JsonWriter(Message message) : message_(message) {}
+
+  void add(std::string_view bytes, std::string* out);
+  // The last characters.
+  const char* end() const;
+
+ private:
+  const Message message_;
+  const Field* previous_ = nullptr;
+};
+
 // With quotes.
 std::string json_quoted(std::string_view text);
 
