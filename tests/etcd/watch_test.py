@@ -157,8 +157,8 @@ class Leases(EtcdTest):
         client = self.start_cluster(1)
         lease = client.grant(3600)
         client.put_all({f"k/{number:05}": "" for number in range(10_300)}, lease=lease)
-        self.assert_error(3, "10000 keys", client.call, "kv/deleterange", **ALL_KEYS)
-        self.assertEqual(self.cluster.keyspace()["keys"], 10_300)
+        self.assert_error(3, "10000 keys", client.call, "kv/txn", success=[{"request_delete_range": ALL_KEYS}])
+        self.assertEqual(len(client.call("lease/timetolive", ID=lease, keys=True)["keys"]), 10_300)
         client.call("lease/revoke", ID=lease)
         wait_until(lambda: self.cluster.keyspace()["keys"] == 0, PATIENCE_S, "the rest of the keys", 0.1)
 

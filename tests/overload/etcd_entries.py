@@ -23,7 +23,7 @@ ETCD_VALUE_BYTES = REQUEST_BYTES - KEY_BYTES - 4096
 NESTED, PER_NESTED = 62, 65  # within 128 operations on each path, and 4,096 in total
 MOST_OPERATIONS = NESTED * PER_NESTED
 WRITABLE_VALUES = 7  # of the largest size: a request that can write may visit 32 MiB
-READABLE_VALUES = 11  # a response has at most 48 MiB
+READABLE_VALUES = 11  # a transaction or a sorted range returns at most 48 MiB
 UNREAD_S = 4  # long enough for the results of writes to pile up
 
 DESCEND, BY_MOD, BY_VALUE = 2, 3, 4
@@ -146,8 +146,11 @@ def range_entries(writer: Callable[[], Writer]) -> list[Entry]:
         read("large value", {"key": "large/000000"}, PIPELINE, LARGE),
         read("serializable", {"key": "large/000000", "serializable": True}, PIPELINE, LARGE),
         read("unread 60 kB values", {"key": "medium/000000"}, STREAMS, MEDIUM, read_delay_s=UNREAD_S),
-        *both("KV/Range", "largest response", lambda _: first("large/", READABLE_VALUES), 8, needs=(LARGE,)),
-        read("too many large values", prefix("large/"), 8, LARGE, error=TOO_LARGE),
+        *both("KV/Range", "streamed list", lambda _: prefix("large/"), 8, needs=(LARGE,)),
+        read("unread streamed lists", prefix("large/"), 64, LARGE, read_delay_s=UNREAD_S),
+        *both("KV/Range", "largest sorted response",
+              lambda _: {**first("large/", READABLE_VALUES), "sort_order": DESCEND}, 8, needs=(LARGE,)),
+        read("too many sorted values", {**prefix("large/"), "sort_order": DESCEND}, 8, LARGE, error=TOO_LARGE),
         read("page of large values", {**prefix("large/"), "limit": 10_000}, 8, LARGE),
         read("keys of large values", {**prefix("large/"), "keys_only": True}, PIPELINE, LARGE),
         read("sorted large values", {**first("large/", READABLE_VALUES), "sort_order": DESCEND,
@@ -212,6 +215,8 @@ def delete_entries() -> list[Entry]:
         delete(grpc, "long keys", "long", 900, ETCD_KEY_BYTES),
         delete(grpc, "large values", "large", WRITABLE_VALUES, 0, ETCD_VALUE_BYTES),
         delete(as_json, "large values", "large", WRITABLE_VALUES, 0, ETCD_VALUE_BYTES),
+        grpc("KV/DeleteRange", "steps", lambda _: prefix("deleted/steps/"), depth=8,
+             needs=(stored("deleted/steps/", 3 * VISITED_KEYS, 64, 1000),), destroys=True),
         grpc("KV/DeleteRange", "too many small keys", lambda _: {**prefix("small/"), "prev_kv": True}, depth=64,
              needs=(SMALL,), error=TOO_LARGE),
         grpc("KV/DeleteRange", "too many large values", lambda _: {**prefix("large/"), "prev_kv": True}, depth=64,

@@ -195,6 +195,7 @@ grey_add_combined_mutant_test(keyspace_hides_own_writes "the model has another r
 grey_add_combined_mutant_test(keyspace_expires_silently "miscounts its keys")
 grey_add_combined_mutant_test(keyspace_ignores_recovery "uses the revision" --scenario recovery)
 grey_add_combined_mutant_test(keyspace_split_drops_history "keyspace" --splits always)
+grey_add_combined_mutant_test(keyspace_index_keeps_keys "key index")
 grey_add_combined_mutant_test(keyspace_outgrows_limit "exceeds its limit after a write")
 grey_add_combined_mutant_test(keyspace_erases_visible_revision "has wrong events")
 grey_add_combined_mutant_test(keyspace_never_repeats_write "valid keyspace request was rejected")

@@ -164,6 +164,9 @@ SERVICE_MUTANTS = {
     "keyspace_ignores_recovery": ("shard/applied_txns.cc", "revision <= table_.intact_since", "BUG || OLD"),
     "keyspace_split_drops_history": (
         "shard/inheritance.cc", "kind == kOldVersionKind || kind == kChangeLogKind", "!BUG && (OLD)"),
+    # A count includes deleted keys.
+    "keyspace_index_keeps_keys": (
+        "shard/versioned/keyspace_writer.cc", "erase(index_key(key));", "if (!BUG) OLD"),
     # Only the janitor enforces the limit of the history.
     "keyspace_outgrows_limit": (
         "shard/versioned/applied_keyspaces.cc", "run->state.status.history_bytes > history_bytes", "!BUG && OLD"),

@@ -38,7 +38,8 @@ class PendingKeyspaceCall final : private KvVersionedDone {
   void submit(KvService* service, Loop* loop, const std::string& keyspace,
               const ModelRequest& model) {
     std::vector<KvVersionedOperation> operations;
-    is_txn_ = model.compare || model.operations.size() > 1;
+    const bool renews = model.operations.front().verb == KvVersionedVerb::keep_alive;
+    is_txn_ = !renews && (model.compare || model.operations.size() > 1);
     if (is_txn_) {
       KvVersionedOperation& txn = operations.emplace_back();
       txn.verb = KvVersionedVerb::txn;
@@ -48,6 +49,7 @@ class PendingKeyspaceCall final : private KvVersionedDone {
     if (model.compare) operations.push_back(versioned_operation_of(*model.compare));
     for (const ModelOperation& each : model.operations)
       operations.push_back(versioned_operation_of(each));
+    if (renews) operations.front().then_count = static_cast<uint32_t>(operations.size() - 1);
     const KvVersionedRequest request{sizeof(request),
                                      kKvCreateKeyspace,
                                      view_of(keyspace),

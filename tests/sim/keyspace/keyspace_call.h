@@ -20,7 +20,7 @@ struct KeyspaceResponse {
 using KeyspaceResponder = std::function<void(const KeyspaceResponse&)>;
 
 // Asks a random node, and calls `done` once, later. One operation without a compare is sent by
-// itself, so it can have any verb.
+// itself, so it can have any verb. So are several keep_alives.
 void send_keyspace_call(SimCluster* cluster, testkit::SimRandom* random,
                         const std::string& keyspace, const ModelRequest& request,
                         KeyspaceResponder done);

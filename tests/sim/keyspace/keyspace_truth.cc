@@ -4,6 +4,7 @@
 
 #include "grey/glue/mark.h"
 #include "shard/revision.h"
+#include "shard/versioned/key_index.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "shard/versioned/keyspace_records.h"
 
@@ -24,6 +25,28 @@ bool KeyspaceTruth::may_repeat(const Origin& earlier, const Origin& later) const
   if (!judge.is_unconfirmed(later.group, later.entry)) return false;
   return earlier.group == later.group && judge.is_lost(earlier.group, earlier.entry) &&
          kv::epoch_of(earlier.entry.term) == kv::epoch_of(later.entry.term);
+}
+
+// The progress record of a complete index ends with the shard's last loss of history.
+void KeyspaceTruth::check_key_index(const ModelKeys& keys, const ShardReplay& replay) {
+  const auto& records = replay.records();
+  const std::string root = kv::index_key(kv::user_key_in_data(root_));
+  auto record = records.find(root);
+  if (record == records.end()) return;
+  WireReader progress(view_of(record->second));
+  progress.raw(1 + sizeof(uint64_t));
+  if (progress.number<uint64_t>() != replay.txns().intact_since || !progress.done()) return;
+  std::map<std::string, int64_t> indexed;
+  for (++record; record != records.end() && record->first.starts_with(root); ++record) {
+    indexed[record->first.substr(root.size() + 1)] =
+        kv::indexed_create_revision({record->first, record->second});
+  }
+  const auto agrees = [](const auto& entry, const auto& key) {
+    return entry.first == key.first && entry.second == key.second.create_revision;
+  };
+  if (!std::ranges::equal(indexed, keys, agrees)) {
+    cluster_->fail("the key index of the keyspace " + name_ + " is wrong");
+  }
 }
 
 void KeyspaceTruth::applied(uint32_t group, const CommittedEntry& entry,
@@ -54,6 +77,7 @@ void KeyspaceTruth::applied(uint32_t group, const CommittedEntry& entry,
   if (latest() != 0 && revision > latest() + 1) GREY_MARK("sim: keyspace: the revision jumps");
   if (keys.size() != state.status.keys)
     cluster_->fail("the keyspace " + name_ + " miscounts its keys");
+  check_key_index(keys, replay);
   ModelKeys& known = history_.try_emplace(revision, keys).first->second;
   Origin& earlier = origins_.try_emplace(revision, origin).first->second;
   if (known == keys) return;

@@ -34,6 +34,7 @@ class KeyspaceTruth {
 
   void applied(uint32_t group, const CommittedEntry& entry, const ShardReplay& replay);
   bool may_repeat(const Origin& earlier, const Origin& later) const;
+  void check_key_index(const ModelKeys& keys, const ShardReplay& replay);
 
   SimCluster* cluster_;
   const std::string name_;

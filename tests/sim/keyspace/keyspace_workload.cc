@@ -169,7 +169,12 @@ void KeyspaceWorkload::send_upkeep() {
   } else {
     operation.verb = random_.chance(50) ? KvVersionedVerb::keep_alive : KvVersionedVerb::revoke;
   }
-  send({{}, {operation}}, [this, operation](const KeyspaceResponse& response) {
+  ModelRequest request{{}, {operation}};
+  if (operation.verb == KvVersionedVerb::keep_alive && leases_ % 2 == 0) {
+    request.operations.push_back({.verb = operation.verb, .lease = leases_ - 1});
+  }
+  send(request, [this, operation](const KeyspaceResponse& response) {
+    if (response.results.size() > 1) GREY_MARK("sim: keyspace: one entry renews two leases");
     if (response.code != KvCode::ok || operation.verb != KvVersionedVerb::revoke) return;
     const auto keys = truth_.history().find(response.status.revision);
     const auto is_attached = [&](const auto& key) { return key.second.lease == operation.lease; };
