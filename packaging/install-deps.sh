@@ -16,7 +16,7 @@ build=(
   g++ cmake ninja-build pkgconf curl
   librocksdb-dev liblmdb-dev libzstd-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libssl-dev
   libcurl4-openssl-dev libxxhash-dev prometheus-cpp-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libjs-chart.js
-  libnghttp2-dev libprotozero-dev
+  libnghttp2-dev libprotozero-dev zlib1g-dev
 )
 optional=(ccache mold libmimalloc-dev liburing-dev)
 servers=(haproxy nginx prometheus redis-server)
@@ -56,7 +56,7 @@ print_requirements() {
 Dependencies are installed automatically only on Debian 12, Debian 13 and Ubuntu 24.04. Grey needs:
   tools:      g++ 12+ or clang 14+, CMake 3.25+, Ninja, pkg-config, curl
   libraries:  Boost 1.81+ (JSON, URL, Program Options), OpenSSL 3, libcurl, RocksDB, LMDB, zstd, xxHash,
-              yaml-cpp, spdlog, fmt, prometheus-cpp, Lua 5.1, lua-cjson, lua-bitop, nghttp2, protozero,
+              yaml-cpp, spdlog, fmt, prometheus-cpp, Lua 5.1, lua-cjson, lua-bitop, nghttp2, protozero, zlib,
               all with their headers; Chart.js 3 (cmake -DGREY_CHART_JS=/path/to/chart.min.js)
   optional:   ccache, mold, mimalloc, liburing
 TEXT

@@ -9,6 +9,7 @@
 #include "shard/versioned/keyspace_keys.h"
 #include "shard/versioned/keyspace_reply.h"
 #include "wire/json_mapping.h"
+#include "wire/json_reader.h"
 #include "wire/protobuf.h"
 
 namespace grey::etcd {
@@ -36,14 +37,13 @@ void decode_request(Message message, std::string_view bytes) {
 }
 
 void decode_json(Message message, std::string_view text) {
-  boost::system::error_code error;
-  const boost::json::value value = boost::json::parse(text, error);
   std::string bytes;
-  if (error || !protobuf_from_json(message, value, &bytes).empty()) return;
+  if (!protobuf_from_json(message, &text, &bytes).empty()) return;
   require(visit_fields(message, bytes, [](size_t, const FieldValue&) { return true; }));
   decode_request(message, bytes);
   std::string again;
   append_json(message, bytes, &again);
+  boost::system::error_code error;
   (void)boost::json::parse(again, error);
   require(!error);
 }

@@ -103,7 +103,8 @@ RpcStatus unsupported_method(std::string_view path) {
       return {GrpcCode::unimplemented,
               std::string("Grey does not support this method; ") + each.advice};
   }
-  return {GrpcCode::unimplemented, "unknown method; Grey serves the API of etcd 3.5"};
+  return {without_version(path).empty() ? GrpcCode::unimplemented : GrpcCode::not_found,
+          "unknown method; Grey serves the API of etcd 3.5"};
 }
 
 }  // namespace grey::etcd

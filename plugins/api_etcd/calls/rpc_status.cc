@@ -22,6 +22,10 @@ RpcStatus too_many_requests() {
   return etcd_error(GrpcCode::resource_exhausted, "too many requests");
 }
 
+RpcStatus deadline_exceeded() {
+  return {GrpcCode::deadline_exceeded, "context deadline exceeded"};
+}
+
 RpcStatus no_leader() {
   return etcd_error(GrpcCode::unavailable, "no leader");
 }
@@ -96,6 +100,8 @@ unsigned http_status_of(GrpcCode code) {
       return 501;
     case GrpcCode::unavailable:
       return 503;
+    case GrpcCode::deadline_exceeded:
+      return 504;
     case GrpcCode::unknown:
     case GrpcCode::internal:
       break;

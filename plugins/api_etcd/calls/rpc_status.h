@@ -13,6 +13,7 @@ enum class GrpcCode : uint8_t {
   ok = 0,
   unknown = 2,
   invalid_argument = 3,
+  deadline_exceeded = 4,
   not_found = 5,
   permission_denied = 7,
   resource_exhausted = 8,
@@ -39,6 +40,7 @@ inline RpcStatus invalid_request(const char* text) {
 RpcStatus malformed_request();
 RpcStatus request_too_large();
 RpcStatus too_many_requests();
+RpcStatus deadline_exceeded();
 RpcStatus no_leader();
 RpcStatus server_stopping();
 

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "calls/rpc_call.h"
+#include "http/decompressor.h"
 
 namespace grey::etcd {
 
@@ -66,6 +67,7 @@ class Client {
 
   Endpoint* const endpoint;
   Output output;
+  Decompressor decompressor;
   uint64_t input_bytes = 0;   // reserved for incomplete messages
   uint64_t call_bytes = 0;    // of the state of its short calls
   uint64_t stream_bytes = 0;  // of the state of its streaming calls

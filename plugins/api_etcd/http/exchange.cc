@@ -1,25 +1,24 @@
 #include "http/exchange.h"
 
 #include <algorithm>
-#include <boost/json/stream_parser.hpp>
-#include <charconv>
 #include <utility>
 
 #include "calls/cluster_calls.h"
+#include "wire/json_reader.h"
 
 namespace grey::etcd {
 
 namespace {
 
 constexpr size_t kFrameHeaderBytes = 5;  // a flag for compression, and the length
+// Of each request to the service. etcd also ends a write after 7 s.
 constexpr uint64_t kDefaultCallTimeoutNs = 7'000'000'000;
 constexpr uint64_t kMaxCallTimeoutNs = 30'000'000'000;
 
 // The state of a call in this plugin and in nghttp2.
 constexpr uint64_t kCallStateBytes = 1536;
-// A parsed JSON text takes up to so many times its size, beside the copies of the request.
+// A JSON text takes up to so many times its size, with its conversion and the request's copies.
 constexpr uint64_t kJsonExpansion = 12;
-constexpr size_t kMaxJsonDepth = 128;
 constexpr int64_t kMaxJsonValues = 100'000;
 constexpr uint32_t kMaxJsonMessages = 1000;  // in one body
 
@@ -27,18 +26,6 @@ const Method kHealthMethod{"", "", Message::empty, Message::empty,
                            [](CallSetting setting, RpcChannel* channel) {
                              return kMakeHealthCheck(std::move(setting), channel);
                            }};
-
-// 0 if it is malformed.
-uint64_t parse_grpc_timeout(std::string_view text) {
-  constexpr std::string_view kUnits = "numSMH";
-  constexpr std::array<uint64_t, 6> kUnitNs = {
-      1, 1'000, 1'000'000, 1'000'000'000, 60'000'000'000, 3'600'000'000'000};
-  uint64_t count = 0;
-  const auto [unit, error] = std::from_chars(text.begin(), text.end(), count);
-  if (error != std::errc() || unit + 1 != text.end() || kUnits.find(*unit) == kUnits.npos) return 0;
-  const uint64_t unit_ns = kUnitNs.at(kUnits.find(*unit));
-  return count > kMaxCallTimeoutNs / unit_ns ? kMaxCallTimeoutNs : count * unit_ns;
-}
 
 // Growing a large text by doubling would hold three times its size.
 uint64_t expected_json_bytes(std::string_view protobuf) {
@@ -61,25 +48,6 @@ void set_frame_length(uint64_t length, std::string* frame) {
 
 }  // namespace
 
-void RequestHead::add_header(std::string_view name, std::string_view value) {
-  if (name == ":path") {
-    path = value.substr(0, value.find('?'));
-  } else if (name == ":method") {
-    is_get = value == "GET";
-    is_post = value == "POST";
-  } else if (name == "content-type") {
-    is_grpc = value == "application/grpc" || value.starts_with("application/grpc+proto");
-  } else if (name == "grpc-timeout") {
-    timeout_ns = parse_grpc_timeout(value);
-  } else if (name == "token" || name == "authorization") {
-    token = value;
-  } else if (name == "hasleader" || name == "grpc-metadata-hasleader") {
-    needs_leader = value == "true";
-  } else if (name == "origin") {
-    is_from_browser = true;
-  }
-}
-
 Exchange::Exchange(Client* client, Responder* responder)
     : client_(client), responder_(responder), charged_to_(&client->call_bytes) {
   *charged_to_ += kCallStateBytes;
@@ -101,14 +69,31 @@ const Method* Exchange::choose_method(const RequestHead& head) {
   } else if (head.is_from_browser) {
     // Any web page could otherwise write to a node on its visitor's machine or network.
     finish({GrpcCode::permission_denied, "requests with an Origin header are refused"});
+  } else if (head.is_options && !is_grpc_) {
+    respond_with_json(200, "");
+  } else if (!is_grpc_ && (head.path == "/health" || head.path == "/version")) {
+    refuse_with(405, "the method must be GET");
+  } else if (!is_grpc_ && find_grpc_method(head.path)) {
+    refuse_with(415, "a gRPC call needs HTTP/2 and the content type application/grpc");
   } else if (!is_grpc_ && !head.path.starts_with("/v3")) {
     finish({GrpcCode::not_found, "this port serves the etcd v3 API, /version and /health"});
   } else if (!method) {
     finish(unsupported_method(head.path));
   } else if (!head.is_post) {
     finish({GrpcCode::unimplemented, "the method must be POST"});
+  } else if (head.has_malformed_timeout) {
+    finish({is_grpc_ ? GrpcCode::internal : GrpcCode::invalid_argument,
+            "malformed grpc-timeout: expected up to 8 digits and one of H, M, S, m, u and n"});
+  } else if (head.timeout_ns == 0U) {
+    finish(deadline_exceeded());
+  } else if (is_grpc_ && head.encoding == MessageEncoding::unsupported) {
+    finish({GrpcCode::unimplemented, "unsupported grpc-encoding; use gzip or identity"});
   }
   return has_ended_ ? nullptr : method;
+}
+
+void Exchange::refuse_with(unsigned http_status, const char* message) {
+  respond_with_json(http_status, R"({"message":)" + json_quoted(message) + "}");
 }
 
 // A stream may stay idle for long, so it has its memory from the pool that cannot block requests.
@@ -124,15 +109,22 @@ bool Exchange::admit() {
   return true;
 }
 
+uint64_t Exchange::set_deadline(std::optional<uint64_t> timeout_ns) {
+  if (!timeout_ns) return kDefaultCallTimeoutNs;
+  deadline_timer_ = Ref<Timer>::adopt(client_->loop()->make_timer(&expiry_));
+  deadline_timer_->arm(client_->loop()->now_ns() + *timeout_ns);
+  return std::min(*timeout_ns, kMaxCallTimeoutNs);
+}
+
 void Exchange::start(const RequestHead& head) {
   is_grpc_ = head.is_grpc;
+  is_gzip_ = head.encoding == MessageEncoding::gzip;
   method_ = choose_method(head);
   if (!method_) return;
   if (!admit()) return finish(too_many_requests());
-  call_ = method_->make(
-      {client_->endpoint, client_->loop(), client_->caller_for(head.token), client_->load(),
-       head.timeout_ns != 0 ? head.timeout_ns : kDefaultCallTimeoutNs, head.needs_leader},
-      this);
+  call_ = method_->make({client_->endpoint, client_->loop(), client_->caller_for(head.token),
+                         client_->load(), set_deadline(head.timeout_ns), head.needs_leader},
+                        this);
   if (is_grpc_ && is_stream()) begin_response(200);
 }
 
@@ -157,18 +149,29 @@ void Exchange::add_input(std::string_view bytes) {
 std::string_view Exchange::deliver_frames(std::string_view bytes) {
   while (is_open() && bytes.size() >= kFrameHeaderBytes) {
     const uint64_t length = frame_length(bytes);
-    if (bytes.front() != 0) {
-      finish({GrpcCode::unimplemented, "compressed messages are not supported"});
+    const bool is_compressed = bytes.front() != 0;
+    if (is_compressed && (bytes.front() != 1 || !is_gzip_)) {
+      finish({GrpcCode::internal, "the message's compression flag does not match grpc-encoding"});
     } else if (length > client_->endpoint->settings.max_request_bytes) {
       finish(request_too_large());
     } else if (bytes.size() - kFrameHeaderBytes < length) {
       break;
     } else {
-      call_->received(bytes.substr(kFrameHeaderBytes, length));
+      const std::string_view message = bytes.substr(kFrameHeaderBytes, length);
+      is_compressed ? deliver_compressed(message) : call_->received(message);
       bytes.remove_prefix(kFrameHeaderBytes + length);
     }
   }
   return bytes;
+}
+
+void Exchange::deliver_compressed(std::string_view message) {
+  std::string plain;
+  const RpcStatus status = client_->decompressor.gunzip(
+      message, client_->endpoint->settings.max_request_bytes, client_->loop()->now_ns(), &plain);
+  if (!status.ok()) return finish(status);
+  reserve_input(plain.size());
+  if (is_open()) call_->received(plain);
 }
 
 // The body of a stream may have several messages, and an empty body is an empty message.
@@ -179,19 +182,11 @@ void Exchange::deliver_json() {
   if (rest.find_first_not_of(kSpace) == rest.npos && !is_stream()) call_->received("");
   // Base64 has no commas. Millions of tiny values would stall the loop before any other limit.
   if (std::ranges::count(body, ',') > kMaxJsonValues) return finish(request_too_large());
-  boost::json::parse_options options;
-  options.max_depth = kMaxJsonDepth;
   for (uint32_t count = 0; is_open() && rest.find_first_not_of(kSpace) != rest.npos; ++count) {
     if (count == kMaxJsonMessages)
       return finish({GrpcCode::invalid_argument, "the body has more than 1000 messages"});
-    boost::json::stream_parser parser({}, options);
-    boost::system::error_code error;
-    rest.remove_prefix(parser.write_some(rest.data(), rest.size(), error));
-    if (!error && !parser.done()) parser.finish(error);
     std::string message;
-    const std::string problem =
-        error ? "the body is not JSON: " + error.message()
-              : protobuf_from_json(method_->request, parser.release(), &message);
+    const std::string problem = protobuf_from_json(method_->request, &rest, &message);
     if (!problem.empty()) return finish({GrpcCode::invalid_argument, problem});
     if (message.size() > client_->endpoint->settings.max_request_bytes)
       return finish(request_too_large());

@@ -11,24 +11,12 @@
 
 #include "calls/methods.h"
 #include "grey/common/memory_hold.h"
+#include "grey/glue/plugin.h"
 #include "http/client.h"
+#include "http/request_head.h"
 #include "wire/json_mapping.h"
 
 namespace grey::etcd {
-
-struct RequestHead {
-  // `name` is in lower case.
-  void add_header(std::string_view name, std::string_view value);
-
-  std::string path;
-  std::string token;
-  bool is_get = false;
-  bool is_post = false;
-  bool is_grpc = false;
-  bool needs_leader = false;
-  bool is_from_browser = false;
-  uint64_t timeout_ns = 0;  // 0: none
-};
 
 class Responder {
  public:
@@ -79,11 +67,15 @@ class Exchange final : private RpcChannel {
 
   const Method* choose_method(const RequestHead& head);
   bool admit();
+  // Returns the timeout of each request to the service.
+  uint64_t set_deadline(std::optional<uint64_t> timeout_ns);
+  void refuse_with(unsigned http_status, const char* message);
   void respond_with_json(unsigned http_status, std::string body);
   void begin_response(unsigned http_status);
   void finish_as_json(const RpcStatus& status);
   // Returns the rest.
   std::string_view deliver_frames(std::string_view bytes);
+  void deliver_compressed(std::string_view message);
   void deliver_json();
   void reserve_input(uint64_t bytes);
   void release_input();
@@ -95,11 +87,14 @@ class Exchange final : private RpcChannel {
   const Method* method_ = nullptr;
   std::shared_ptr<RpcCall> call_;
   bool is_grpc_ = false;
+  bool is_gzip_ = false;
   bool has_begun_ = false;
   bool has_ended_ = false;
   std::string input_;  // an incomplete message
   MemoryHold input_memory_;
   std::optional<JsonWriter> json_parts_;
+  FunctionTask expiry_{[this] { finish(deadline_exceeded()); }};
+  Ref<Timer> deadline_timer_;
 };
 
 }  // namespace grey::etcd

@@ -20,19 +20,47 @@ namespace beast = boost::beast;
 class RequestParser final : public beast::http::basic_parser<true> {
  public:
   explicit RequestParser(Exchange* exchange) : exchange_(exchange) {
-    header_limit(kMaxHeaderBytes);
-    body_limit(UINT64_MAX);  // the exchange has the limit, and responds
+    header_limit(2 * kMaxHeaderBytes);  // parse() has the limit, and adds bytes
+    body_limit(UINT64_MAX);             // the exchange has the limit, and responds
     eager(true);
   }
 
   // A chunked body ends with at least "0\r\n\r\n". Beast 1.81 aborts if it gets a part of it twice.
   bool needs_more_than(size_t bytes) const { return is_header_done() && chunked() && bytes < 5; }
 
+  // Returns how many bytes it has used. Beast needs CRLF, but a line of the head may end with LF.
+  size_t parse(std::string_view input, beast::error_code& error) {
+    if (is_header_done()) return put(boost::asio::const_buffer(input.data(), input.size()), error);
+    size_t used = 0;
+    for (bool is_complete = false; used < input.size() && !is_complete; ++used) {
+      if (++head_bytes_ > kMaxHeaderBytes) {
+        refuse(431, error);
+        return used;
+      }
+      const char c = input[used];
+      if (c == '\n' && last_ != '\r') lines_ += '\r';
+      lines_ += last_ = c;
+      is_complete = c == '\n' && is_line_empty_;
+      is_line_empty_ = c == '\n' || (c == '\r' && is_line_empty_);
+    }
+    lines_.erase(0, put(boost::asio::const_buffer(lines_.data(), lines_.size()), error));
+    if (is_header_done()) std::string().swap(lines_);
+    return used;
+  }
+
+  bool is_head() const { return head_.is_head; }
+
   bool expects_continue = false;
   bool is_http10 = false;
+  unsigned refusal_status = 400;  // for an error
 
  private:
   using Text = beast::string_view;
+
+  void refuse(unsigned status, beast::error_code& error) {
+    refusal_status = status;
+    error = beast::http::error::bad_value;
+  }
 
   void on_request_impl(beast::http::verb /*verb*/, Text method, Text target, int version,
                        beast::error_code& /*error*/) override {
@@ -41,11 +69,18 @@ class RequestParser final : public beast::http::basic_parser<true> {
     is_http10 = version < 11;
   }
   void on_field_impl(beast::http::field field, Text name, Text value,
-                     beast::error_code& /*error*/) override {
+                     beast::error_code& error) override {
+    if (is_header_done()) return;  // a trailer
     std::string lower(name.data(), name.size());
     for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     head_.add_header(lower, {value.data(), value.size()});
-    if (field == beast::http::field::expect) expects_continue = true;
+    if (field == beast::http::field::expect) {
+      if (!beast::iequals(value, "100-continue")) return refuse(417, error);
+      expects_continue = !is_http10;
+    }
+    if (field == beast::http::field::transfer_encoding && !beast::iequals(value, "chunked")) {
+      refuse(501, error);
+    }
   }
   void on_header_impl(beast::error_code& /*error*/) override {
     head_.is_grpc = false;
@@ -65,6 +100,10 @@ class RequestParser final : public beast::http::basic_parser<true> {
 
   Exchange* const exchange_;
   RequestHead head_;
+  std::string lines_;  // of the head, which Beast has yet to parse
+  size_t head_bytes_ = 0;
+  char last_ = 0;
+  bool is_line_empty_ = false;
 };
 
 class Http1 final : public Protocol, private Responder {
@@ -82,8 +121,7 @@ class Http1 final : public Protocol, private Responder {
     write_output();
     if (request_ && request_->has_ended && request_->parser.is_done() && output_.size() == 0 &&
         !client_->is_congested()) {
-      is_closing_ = is_closing_ || is_draining_ || !request_->parser.keep_alive() ||
-                    request_->parser.is_http10;
+      is_closing_ = is_closing_ || is_draining_ || request_->is_last;
       request_.reset();
       parse();
     }
@@ -117,6 +155,7 @@ class Http1 final : public Protocol, private Responder {
     RequestParser parser{&exchange};
     unsigned status = 0;
     bool is_stream = false;
+    bool is_last = false;  // of the connection
     bool has_ended = false;
     std::string body;  // unless it is a stream
   };
@@ -124,12 +163,17 @@ class Http1 final : public Protocol, private Responder {
   void parse() {
     size_t used = 0;
     while (!is_closing_ && used < input_.size() && !(request_ && request_->parser.is_done())) {
-      if (!request_) request_.emplace(client_, static_cast<Responder*>(this));
+      if (!request_) {
+        // Some clients send an empty line after a body.
+        used = std::min(input_.size(), input_.find_first_not_of("\r\n", used));
+        if (used == input_.size()) break;
+        request_.emplace(client_, static_cast<Responder*>(this));
+      }
       if (request_->parser.needs_more_than(input_.size() - used)) break;
       beast::error_code error;
-      used += request_->parser.put(boost::asio::const_buffer(&input_[used], input_.size() - used),
-                                   error);
-      if (std::exchange(request_->parser.expects_continue, false) && !request_->has_ended)
+      used += request_->parser.parse(std::string_view(input_).substr(used), error);
+      if (request_->parser.is_header_done() &&
+          std::exchange(request_->parser.expects_continue, false) && !request_->has_ended)
         queue("HTTP/1.1 100 Continue\r\n\r\n");
       // A chunk's header has no limit of its own.
       if (error == beast::http::error::need_more && input_.size() - used <= kMaxHeaderBytes) break;
@@ -144,8 +188,9 @@ class Http1 final : public Protocol, private Responder {
   }
 
   void refuse() {
-    if (request_->status == 0) queue(head_of(400) + "Content-Length: 0\r\n\r\n");
     is_closing_ = true;
+    if (request_->status == 0)
+      queue(head_of(request_->parser.refusal_status) + "Content-Length: 0\r\n\r\n");
     client_->wake();
   }
 
@@ -154,10 +199,19 @@ class Http1 final : public Protocol, private Responder {
     holds ? client_->hold_input() : client_->release_input();
   }
 
-  static std::string head_of(unsigned status) {
+  // It also decides whether the connection ends after the response.
+  std::string head_of(unsigned status) {
+    const RequestParser& parser = request_->parser;
+    // A client that is refused before its body may send it or not.
+    request_->is_last = is_closing_ || is_draining_ || !parser.keep_alive() ||
+                        parser.expects_continue || (request_->is_stream && !is_chunked());
     const auto reason = beast::http::obsolete_reason(beast::http::int_to_status(status));
     return "HTTP/1.1 " + std::to_string(status) + " " + std::string(reason.data(), reason.size()) +
-           "\r\nContent-Type: application/json\r\n";
+           "\r\nContent-Type: application/json\r\n" +
+           (status == 405 ? std::string("Allow: ") + kPageMethods + "\r\n" : "") +
+           (request_->is_last  ? "Connection: close\r\n"
+            : parser.is_http10 ? "Connection: keep-alive\r\n"
+                               : "");
   }
 
   void begin(unsigned http_status, bool is_stream) override {
@@ -185,7 +239,8 @@ class Http1 final : public Protocol, private Responder {
     if (!request_->is_stream) {
       queue(head_of(request_->status) + "Content-Length: " + std::to_string(request_->body.size()) +
             "\r\n\r\n");
-      queue(std::exchange(request_->body, {}));
+      std::string body = std::exchange(request_->body, {});
+      if (!request_->parser.is_head()) queue(std::move(body));
     } else {
       queue(is_chunked() ? "0\r\n\r\n" : "");
     }

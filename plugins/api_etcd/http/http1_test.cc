@@ -48,7 +48,19 @@ TEST_F(Http1Test, StatusCodes) {
        "1\r\n{\r\n1\r\n}\r\n0\r\n\r\n",
        200, true},
       {"POST /v3/kv/put HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n", 400, false},
-      {"GET /version HTTP/1.1\r\nLong: " + std::string(20'000, 'x'), 400, false},
+      {"GET /version HTTP/1.1\r\nLong: " + std::string(20'000, 'x'), 431, false},
+      {"OPTIONS * HTTP/1.1\r\n\r\n", 200, true},
+      {"OPTIONS /health HTTP/1.0\r\nConnection: keep-alive\r\n\r\n", 200, true},
+      {"GET http://a:1/%76ersion?b://c HTTP/1.1\r\n\r\n", 200, true},
+      {"GET /a://b/version HTTP/1.1\r\n\r\n", 404, true},
+      {"GET /version%4 HTTP/1.1\r\n\r\n", 404, true},
+      {"\r\n\nGET /version HTTP/1.1\nA: b\n\n", 200, true},
+      {Http1Client::request("/health", ""), 405, true},
+      {Http1Client::request("/v3/nothing", ""), 404, true},
+      {Http1Client::request("/etcdserverpb.KV/Put", ""), 415, true},
+      {Http1Client::request("/v3/kv/put", kKeyA, "Grpc-Timeout: x\r\n"), 400, true},
+      {Http1Client::request("/v3/kv/put", kKeyA, "Expect: other\r\n"), 417, false},
+      {"POST /v3/kv/put HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\n", 501, false},
       {"nonsense\r\n\r\n", 400, false},
   };
   for (const auto& each : cases) {
@@ -59,6 +71,31 @@ TEST_F(Http1Test, StatusCodes) {
     EXPECT_EQ(reply.http_status, each.status) << each.request.substr(0, 60);
     EXPECT_EQ(other.is_connected(), each.stays_open) << each.request.substr(0, 60);
   }
+}
+
+TEST_F(Http1Test, AResponseSaysWhetherTheConnectionStaysOpen) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"GET /version HTTP/1.0\r\nConnection: keep-alive\r\n\r\n", "keep-alive"},
+      {"GET /version HTTP/1.1\r\nConnection: close\r\n\r\n", "close"},
+      {"POST /other HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n", "close"},
+  };
+  for (const auto& [request, expected] : cases) {
+    auto& other = connect<Http1Client>();
+    const Reply& reply = other.expect();
+    other.write(request);
+    settle();
+    EXPECT_TRUE(reply.head.find(std::string("Connection: ") + expected) != reply.head.npos)
+        << request;
+  }
+}
+
+TEST_F(Http1Test, AnEmptyLineAfterARequestDoesNotDelayADrain) {
+  client.post("/v3/kv/put", kKeyA);
+  client.write("\r\n");
+  settle();
+  drain();
+  settle();
+  EXPECT_FALSE(client.is_connected());
 }
 
 TEST_F(Http1Test, AChunkedBodyMayArriveByteByByte) {

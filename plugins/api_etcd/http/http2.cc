@@ -21,6 +21,8 @@ constexpr uint64_t kConnectionBacklogBytes = 4 << 20;
 // Even a refusal holds a stream for a while, so without memory, further streams are reset.
 constexpr size_t kStreamsWithoutMemory = 8;
 constexpr uint64_t kResetsPerSecond = 100'000;
+// For the calls that a client has sent before it learns of a shutdown.
+constexpr uint64_t kShutdownNoticeNs = 500'000'000;
 
 nghttp2_nv header_field(std::string_view name, std::string_view value) {
   // nghttp2 copies them, and changes neither.
@@ -65,6 +67,7 @@ class Http2Stream final : private Responder {
   }
   void start() {
     is_grpc_ = head_.is_grpc;
+    has_body_ = !head_.is_head;
     const RequestHead head = std::move(head_);
     exchange.start(head);
   }
@@ -108,7 +111,8 @@ class Http2Stream final : private Responder {
     const std::string status = std::to_string(http_status);
     const std::array fields = {
         header_field(":status", status),
-        header_field("content-type", is_grpc_ ? "application/grpc" : "application/json")};
+        header_field("content-type", is_grpc_ ? "application/grpc" : "application/json"),
+        header_field("allow", kPageMethods)};
     nghttp2_data_provider provider{};
     provider.source.ptr = this;
     provider.read_callback = [](nghttp2_session*, int32_t, uint8_t* out, size_t size,
@@ -116,12 +120,13 @@ class Http2Stream final : private Responder {
       return static_cast<Http2Stream*>(source->ptr)->read(out, size, flags);
     };
     has_begun_ = true;
-    nghttp2_submit_response(shared_->session, id_, fields.data(), fields.size(), &provider);
+    nghttp2_submit_response(shared_->session, id_, fields.data(), http_status == 405 ? 3 : 2,
+                            &provider);
     shared_->client->wake();
   }
 
   void write(std::string bytes) override {
-    output_.push(std::move(bytes));
+    if (has_body_) output_.push(std::move(bytes));
     resume();
   }
 
@@ -148,12 +153,12 @@ class Http2Stream final : private Responder {
     const std::string message = percent_encoded(status_->message);
     const std::array fields = {
         header_field(":status", "200"), header_field("content-type", "application/grpc"),
-        header_field("grpc-status", code), header_field("grpc-message", message)};
-    const size_t count = status_->ok() ? 3 : 4;
+        header_field("grpc-status", code), header_field("grpc-message", message),
+        header_field("grpc-accept-encoding", "gzip")};
     if (has_begun_) {
-      nghttp2_submit_trailer(shared_->session, id_, &fields[2], count - 2);
+      nghttp2_submit_trailer(shared_->session, id_, &fields[2], status_->ok() ? 1 : 2);
     } else {
-      nghttp2_submit_response(shared_->session, id_, fields.data(), count, nullptr);
+      nghttp2_submit_response(shared_->session, id_, fields.data(), fields.size(), nullptr);
     }
   }
 
@@ -183,6 +188,7 @@ class Http2Stream final : private Responder {
   OutputQueue output_;
   std::optional<RpcStatus> status_;  // once the response is complete
   bool is_grpc_ = false;
+  bool has_body_ = true;
   bool has_begun_ = false;
   bool is_deferred_ = false;
   mutable bool is_listed_ = false;
@@ -204,13 +210,7 @@ class Http2 final : public Protocol {
   }
   bool flush() override;
   void tick() override;
-  void drain() override {
-    if (std::exchange(is_draining_, true)) return;
-    nghttp2_submit_goaway(shared_.session, NGHTTP2_FLAG_NONE,
-                          nghttp2_session_get_last_proc_stream_id(shared_.session),
-                          NGHTTP2_NO_ERROR, nullptr, 0);
-    for (const auto& [id, stream] : streams_) stream->exchange.drain();
-  }
+  void drain() override;
   bool input_ended() override { return false; }
   bool is_idle() const override { return streams_.empty(); }
 
@@ -223,12 +223,15 @@ class Http2 final : public Protocol {
     return found == streams_.end() ? nullptr : found->second.get();
   }
   void frame_received(const nghttp2_frame& frame);
+  bool accepts_stream() const;
+  void refuse_further_streams();
   uint64_t expected_progress(int32_t id, bool is_reading) const;
 
   Http2Shared shared_;
   std::unordered_map<int32_t, std::unique_ptr<Http2Stream>> streams_;
   uint64_t sent_at_tick_ = 0;
-  bool is_draining_ = false;
+  std::optional<uint64_t> notice_end_ns_;  // once it drains
+  bool refuses_streams_ = false;
   bool has_failed_ = false;
 };
 
@@ -276,7 +279,13 @@ const nghttp2_session_callbacks* Http2::callbacks() {
           of(self)->frame_received(*frame);
           return 0;
         });
-
+    // A ping that is queued earlier would overtake the GOAWAY.
+    nghttp2_session_callbacks_set_on_frame_send_callback(
+        all, [](nghttp2_session* session, const nghttp2_frame* frame, void*) {
+          if (frame->hd.type == NGHTTP2_GOAWAY && frame->goaway.last_stream_id == INT32_MAX)
+            nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, nullptr);
+          return 0;
+        });
     nghttp2_session_callbacks_set_on_stream_close_callback(
         all, [](nghttp2_session*, int32_t id, uint32_t, void* self) {
           of(self)->streams_.erase(id);
@@ -306,18 +315,43 @@ Http2::Http2(Client* client) : shared_{client} {
                                         kConnectionWindowBytes);
 }
 
+// The first GOAWAY excludes no call. The second follows when the client has acknowledged a ping.
+void Http2::drain() {
+  if (notice_end_ns_) return;
+  notice_end_ns_ = shared_.client->loop()->now_ns() + kShutdownNoticeNs;
+  nghttp2_submit_shutdown_notice(shared_.session);
+  for (const auto& [id, stream] : streams_) stream->exchange.drain();
+}
+
+void Http2::refuse_further_streams() {
+  if (!notice_end_ns_ || std::exchange(refuses_streams_, true)) return;
+  nghttp2_submit_goaway(shared_.session, NGHTTP2_FLAG_NONE,
+                        nghttp2_session_get_last_proc_stream_id(shared_.session), NGHTTP2_NO_ERROR,
+                        nullptr, 0);
+  shared_.client->wake();
+}
+
+// nghttp2 accepts streams until the last GOAWAY is sent, which tells the client to repeat them.
+bool Http2::accepts_stream() const {
+  const Client& client = *shared_.client;
+  if (refuses_streams_ || (notice_end_ns_ && !client.endpoint->service->is_serving(client.loop())))
+    return false;
+  return streams_.size() <= kStreamsWithoutMemory || client.memory()->may_buffer() != 0;
+}
+
 void Http2::frame_received(const nghttp2_frame& frame) {
+  if (frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) != 0)
+    return refuse_further_streams();
   Http2Stream* stream = find(frame.hd.stream_id);
   if (!stream) return;
   if (is_request_head(frame)) {
-    // nghttp2 accepts streams until the GOAWAY is sent, which tells the client to repeat them.
-    if (is_draining_ ||
-        (streams_.size() > kStreamsWithoutMemory && shared_.client->memory()->may_buffer() == 0)) {
+    if (!accepts_stream()) {
       nghttp2_submit_rst_stream(shared_.session, NGHTTP2_FLAG_NONE, frame.hd.stream_id,
                                 NGHTTP2_REFUSED_STREAM);
       return;
     }
     stream->start();
+    if (notice_end_ns_) stream->exchange.drain();
   }
   if (ends_stream(frame)) stream->exchange.end_input();
 }
@@ -333,6 +367,8 @@ uint64_t Http2::expected_progress(int32_t id, bool is_reading) const {
 // A client that is still sending after the response is told to stop, which also frees the stream.
 // Not at once, because curl then drops the response.
 void Http2::tick() {
+  if (notice_end_ns_ && shared_.client->loop()->now_ns() >= *notice_end_ns_)
+    refuse_further_streams();
   const uint64_t sent = shared_.client->sent_bytes();
   const bool is_reading = sent - std::exchange(sent_at_tick_, sent) >= kSlowClientBytes;
   for (const auto& [id, stream] : streams_) {

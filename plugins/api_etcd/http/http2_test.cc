@@ -1,3 +1,6 @@
+#define ZLIB_CONST
+#include <zlib.h>
+
 #include "testing/session_fixture.h"
 
 namespace grey::etcd {
@@ -51,6 +54,82 @@ TEST_F(Http2Test, HeadersReachTheService) {
   EXPECT_EQ(service.requests.at(0).timeout_ns, 250'000'000U);
 }
 
+TEST_F(Http2Test, EveryKindOfCallEndsAtItsDeadline) {
+  const Headers minute = {{"grpc-timeout", "1M"}};
+  const Http2Call& watch = created(grpc.open("Watch/Watch", minute).send(create_watch("a")));
+  const Http2Call& unsent = grpc.open("KV/Put", minute);
+  const Http2Call& json = grpc.open("/v3/kv/put", minute);
+  const Http2Call& longest = grpc.open("Lease/LeaseKeepAlive", {{"grpc-timeout", "99999999H"}});
+  pass_ms(59'000);
+  EXPECT_FALSE(watch.is_complete || unsent.is_complete || json.is_complete);
+  pass_ms(2000);
+  EXPECT_EQ(outcome(watch), "4 context deadline exceeded");
+  EXPECT_EQ(outcome(unsent), "4 context deadline exceeded");
+  EXPECT_EQ(json.http_status, 504U);
+  EXPECT_FALSE(longest.is_complete);
+  EXPECT_TRUE(service.watches.empty());
+}
+
+TEST_F(Http2Test, HeadersThatRefuseACall) {
+  holds_service = true;
+  const auto put = [this](Headers headers) -> const Http2Call& {
+    const Http2Call& call = grpc.open("KV/Put", std::move(headers)).send(kKeyA).end();
+    settle();
+    return call;
+  };
+  EXPECT_EQ(put({{"grpc-timeout", "0n"}}).grpc_status, 4);
+  for (const char* timeout : {"", "1", "S", "1s", "-1S", "123456789n"}) {
+    EXPECT_EQ(put({{"grpc-timeout", timeout}}).grpc_status, 13) << timeout;
+  }
+  const Http2Call& snappy = put({{"grpc-encoding", "snappy"}});
+  EXPECT_EQ(snappy.grpc_status, 12);
+  EXPECT_NE(snappy.head.find("grpc-accept-encoding: gzip"), std::string::npos);
+  EXPECT_EQ(put({{"content-type", "application/grpc-web"}}).http_status, 415U);
+  EXPECT_TRUE(service.requests.empty());
+  put({{"content-type", "application/grpc;charset=utf-8"}});
+  EXPECT_EQ(service.requests.size(), 1U);
+}
+
+TEST_F(Http2Test, AResponseToHeadHasNoBody) {
+  const Http2Call& call = grpc.open("/version", {{":method", "HEAD"}}).end();
+  settle();
+  EXPECT_TRUE(call.is_complete && call.http_status == 200 && call.body.empty());
+}
+
+std::string gzipped(std::string_view bytes) {
+  z_stream stream{};
+  deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, 16 + MAX_WBITS, 8, Z_DEFAULT_STRATEGY);
+  std::string out(deflateBound(&stream, bytes.size()), '\0');
+  stream.next_in = view_of(bytes).data;
+  stream.avail_in = static_cast<uInt>(bytes.size());
+  stream.next_out = reinterpret_cast<Bytef*>(out.data());
+  stream.avail_out = static_cast<uInt>(out.size());
+  deflate(&stream, Z_FINISH);
+  out.resize(stream.total_out);
+  deflateEnd(&stream);
+  return out;
+}
+
+TEST_F(Http2Test, CompressedRequestsAreBounded) {
+  const auto range = [this](std::string_view message) {
+    const std::string frame = grpc_frame(message).replace(0, 1, "\1");
+    return outcome(grpc.open("KV/Range", {{"grpc-encoding", "gzip"}}).send_bytes(frame).end());
+  };
+  const std::string valid = gzipped("\x0a\x01k");
+  EXPECT_EQ(range(valid), "0 ");
+  EXPECT_EQ(range(gzipped("\x0a") + gzipped("\x01k")), "0 ");
+  for (const std::string& invalid :
+       {valid.substr(0, valid.size() - 1), valid + "x", std::string()}) {
+    EXPECT_EQ(range(invalid), "13 grpc: failed to decompress the received message");
+  }
+  const std::string large = gzipped(std::string(8 * kMiB, '\0'));
+  EXPECT_EQ(range(large), "3 etcdserver: request is too large");
+  for (int i = 0; i < 20; ++i) range(large);
+  EXPECT_EQ(range(large), "8 etcdserver: too many requests");
+  pass_ms(1000);
+  EXPECT_EQ(range(valid), "0 ");
+}
+
 TEST_F(Http2Test, ASerializableReadSeesAnAcknowledgedWrite) {
   holds_service = true;
   for (const KvConsistency expected : {KvConsistency::stale, KvConsistency::linearizable}) {
@@ -88,7 +167,8 @@ TEST_F(Http2Test, ABadRequestEndsOnlyItsCall) {
       {"", "13 the call has no request message"},
       {grpc_frame("abc").substr(0, 6), "13 the last message is truncated"},
       {grpc_frame("\x0a"), "13 grpc: failed to unmarshal the received message"},
-      {std::string("\1\0\0\0\0", 5), "12 compressed messages are not supported"},
+      {std::string("\1\0\0\0\0", 5),
+       "13 the message's compression flag does not match grpc-encoding"},
       {std::string("\0\0\x20\0\1", 5), "3 etcdserver: request is too large"},
   };
   for (const auto& [body, expected] : bodies) {
@@ -109,7 +189,7 @@ TEST_F(Http2Test, AProtocolErrorClosesTheConnection) {
   created(grpc.watch("a"));
   grpc.write(http2_frame(NGHTTP2_DATA, 0, 0, "x"));
   settle();
-  EXPECT_TRUE(grpc.has_goaway);
+  EXPECT_EQ(grpc.goaways.size(), 1U);
   EXPECT_FALSE(grpc.is_connected());
 }
 
@@ -209,7 +289,7 @@ TEST_F(Http2Test, DrainEndsStreamsAndFinishesUnaryCalls) {
   settle();
   drain();
   EXPECT_EQ(outcome(watch), "14 etcdserver: server stopped");
-  EXPECT_TRUE(grpc.has_goaway);
+  EXPECT_EQ(grpc.goaways, (std::vector{INT32_MAX, 3}));
   EXPECT_FALSE(has_drained);
   service.respond();
   EXPECT_EQ(outcome(put), "0 ");
@@ -217,17 +297,31 @@ TEST_F(Http2Test, DrainEndsStreamsAndFinishesUnaryCalls) {
   EXPECT_TRUE(has_drained);
 }
 
-// Clients repeat the calls that a GOAWAY excludes.
-TEST_F(Http2Test, ACallThatGoawayExcludesIsNotExecuted) {
-  holds_service = true;
+TEST_F(Http2Test, ACallThatCrossesTheFirstGoawayIsServed) {
   settle();
   drain();
   const Http2Call& put = grpc.call("KV/Put", kKeyA);
+  const Http2Call& watch = grpc.watch("a");
   post(&loop(), [this] { grpc.deliver(); });
   loop().run_once();
+  EXPECT_EQ(outcome(put), "0 ");
+  EXPECT_EQ(outcome(watch), "14 etcdserver: server stopped");
+}
+
+// Clients repeat the calls that a GOAWAY excludes.
+TEST_F(Http2Test, ACallThatTheSecondGoawayExcludesIsNotExecuted) {
+  holds_service = true;
+  grpc.call("KV/Range", kKeyA);
+  settle();
+  grpc.readable_bytes = 0;  // so it acknowledges no ping
+  drain();
+  pass_ms(1000);
+  const Http2Call& put = grpc.call("KV/Put", kKeyA);
+  settle();
+  grpc.readable_bytes = UINT64_MAX;
   settle();
   EXPECT_EQ(put.reset_code, NGHTTP2_REFUSED_STREAM);
-  EXPECT_TRUE(service.requests.empty());
+  EXPECT_EQ(service.requests.size(), 1U);
 }
 
 TEST_F(Http2Test, ARemovedNodeSendsItsClientsAway) {

@@ -32,6 +32,8 @@ std::unique_ptr<Protocol> make_http1(Client* client);
 std::unique_ptr<Protocol> make_http2(Client* client);
 
 inline constexpr uint32_t kMaxHeaderBytes = 16 << 10;
+// The Allow header of a response with status 405.
+inline constexpr char kPageMethods[] = "GET, HEAD, OPTIONS";
 // Of one write to the socket.
 inline constexpr uint64_t kWriteBytes = 256 << 10;
 

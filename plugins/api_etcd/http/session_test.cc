@@ -192,7 +192,8 @@ class RandomRun {
     for (const Http2Client* client : clients_) {
       for (const Http2Call& call : client->calls) {
         const bool is_unary = call.type == Message::range_response;
-        EXPECT_TRUE(!is_unary || call.is_closed || !client->is_connected() || client->has_goaway);
+        EXPECT_TRUE(!is_unary || call.is_closed || !client->is_connected() ||
+                    !client->goaways.empty());
       }
     }
     EXPECT_EQ(server_.stop(), "");

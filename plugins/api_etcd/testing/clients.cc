@@ -57,6 +57,7 @@ const nghttp2_session_callbacks* Http2Client::callbacks() {
           Http2Call* call = call_of(session, frame->hd.stream_id);
           const std::string_view key = text_of(ByteView{name, name_size});
           const std::string text = string_of(ByteView{value, value_size});
+          call->head.append(key).append(": " + text + "\r\n");
           if (key == ":status") call->http_status = static_cast<unsigned>(std::stoi(text));
           if (key == "grpc-status") call->grpc_status = std::stoi(text);
           if (key == "grpc-message") call->grpc_message = text;
@@ -74,7 +75,8 @@ const nghttp2_session_callbacks* Http2Client::callbacks() {
         });
     nghttp2_session_callbacks_set_on_frame_recv_callback(
         all, [](nghttp2_session* session, const nghttp2_frame* frame, void* self) {
-          if (frame->hd.type == NGHTTP2_GOAWAY) static_cast<Http2Client*>(self)->has_goaway = true;
+          if (frame->hd.type == NGHTTP2_GOAWAY)
+            static_cast<Http2Client*>(self)->goaways.push_back(frame->goaway.last_stream_id);
           Http2Call* call = call_of(session, frame->hd.stream_id);
           if (call && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) call->is_complete = true;
           return 0;
@@ -188,7 +190,7 @@ bool Http1Client::parse_part(Reply* reply) {
   size_t used = 0;
   if (reply->http_status < 200) {
     if ((used = input_.find("\r\n\r\n")) == input_.npos) return false;
-    const std::string head = input_.substr(0, used += 4);
+    const std::string& head = reply->head = input_.substr(0, used += 4);
     reply->http_status = static_cast<unsigned>(std::stoi(head.substr(head.find(' '))));
     is_chunked_ = head.find("Transfer-Encoding: chunked") != head.npos;
     if (const size_t at = head.find(kLength); at != head.npos) {

@@ -9,6 +9,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "testing/messages.h"
 #include "testing/test_server.h"
@@ -62,7 +63,7 @@ class Http2Client final : public TestConnection {
   void go_away();
 
   std::deque<Http2Call> calls;
-  bool has_goaway = false;
+  std::vector<int32_t> goaways;  // the last stream of each
 
  private:
   void produce() override;

@@ -1,10 +1,12 @@
 #include "testing/messages.h"
 
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <stdexcept>
 
 #include "grey/common/base64.h"
 #include "wire/json_mapping.h"
+#include "wire/json_reader.h"
 #include "wire/protobuf.h"
 
 namespace grey::etcd {
@@ -14,13 +16,6 @@ namespace {
 std::string big_endian(uint64_t number, int bytes) {
   std::string out;
   while (bytes-- != 0) out += static_cast<char>(number >> (8 * bytes));
-  return out;
-}
-
-std::string encode_or_throw(Message message, const boost::json::value& value) {
-  std::string out;
-  const std::string problem = protobuf_from_json(message, value, &out);
-  if (!problem.empty()) throw std::invalid_argument(problem);
   return out;
 }
 
@@ -36,7 +31,10 @@ std::string describe_event(std::string_view protobuf) {
 }  // namespace
 
 std::string protobuf_of(Message message, std::string_view json) {
-  return encode_or_throw(message, boost::json::parse(json));
+  std::string out;
+  const std::string problem = protobuf_from_json(message, &json, &out);
+  if (!problem.empty()) throw std::invalid_argument(problem);
+  return out;
 }
 
 std::string json_of(Message message, std::string_view protobuf) {
@@ -96,7 +94,7 @@ Lines Reply::take_protobuf() {
   for (size_t end = 0; is_json && (end = rest.find('\n')) != rest.npos;) {
     const boost::json::value line = boost::json::parse(rest.substr(0, end));
     if (const auto* result = line.as_object().if_contains("result")) {
-      messages.push_back(encode_or_throw(type, *result));
+      messages.push_back(protobuf_of(type, boost::json::serialize(*result)));
     } else {
       grpc_status = static_cast<int>(line.at("error").at("grpc_code").as_int64());
     }

@@ -44,6 +44,7 @@ struct Reply {
   unsigned http_status = 0;
   int grpc_status = -1;
   std::string grpc_message;
+  std::string head;  // in HTTP/2, a line "name: value" for each header and trailer
   std::string body;
   bool is_complete = false;
 };

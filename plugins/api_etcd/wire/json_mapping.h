@@ -1,19 +1,14 @@
-// Converts between protobuf and the JSON of etcd's gateway: original field names, 64-bit integers
+// Converts protobuf to the JSON of etcd's gateway: original field names, 64-bit integers
 // as strings, bytes in base64, and no default values.
 #ifndef GREY_PLUGINS_API_ETCD_WIRE_JSON_MAPPING_H_
 #define GREY_PLUGINS_API_ETCD_WIRE_JSON_MAPPING_H_
 
-#include <boost/json/value.hpp>
 #include <string>
 #include <string_view>
 
 #include "wire/schema.h"
 
 namespace grey::etcd {
-
-// Appends the message's encoding. Returns what is wrong with the value, or "". The parser has
-// limited its depth.
-std::string protobuf_from_json(Message message, const boost::json::value& value, std::string* out);
 
 // Appends the JSON of a message that this plugin has written.
 void append_json(Message message, std::string_view bytes, std::string* out);

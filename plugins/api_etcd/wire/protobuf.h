@@ -25,7 +25,8 @@ struct FieldValue {
 using FieldVisitor = std::function<bool(size_t index, const FieldValue&)>;
 bool visit_fields(Message message, std::string_view bytes, const FieldVisitor& visit);
 
-// The last value of each field. It borrows the bytes, and does not look into nested messages.
+// The last value of each field, and the last member of a oneof. It borrows the bytes, and does not
+// look into nested messages.
 template <Message kMessage>
 class MessageView {
  public:
@@ -33,6 +34,7 @@ class MessageView {
 
   explicit MessageView(std::string_view bytes)
       : is_valid_(visit_fields(kMessage, bytes, [this](size_t index, const FieldValue& value) {
+          if (fields_of(kMessage)[index].is_in_oneof) clear_oneof();
           values_.at(index) = value;
           return true;
         })) {}
@@ -44,6 +46,12 @@ class MessageView {
   std::string_view bytes(Name name) const { return values_.at(name.index).bytes; }
 
  private:
+  void clear_oneof() {
+    for (size_t i = 0; i < values_.size(); ++i) {
+      if (fields_of(kMessage)[i].is_in_oneof) values_.at(i) = {};
+    }
+  }
+
   std::array<FieldValue, fields_of(kMessage).size()> values_{};
   const bool is_valid_;
 };

@@ -24,7 +24,12 @@ TEST(Protobuf, AcceptsOnlyWellFormedMessages) {
       {"a varint as bytes", "\x1a\x01\x01", false},
       {"a varint as fixed32", "\x1dwxyz", false},
       {"field 0", "\x00\x01"sv, false},
-      {"a group", "\x7b", false},
+      {"a reserved field number", "\xc0\xa3\x09\x01", true},
+      {"nested unknown groups", "\x7b\x08\x01\x0b\x0c\x7c", true},
+      {"a group without its end", "\x7b", false},
+      {"the end of no group", "\x7c", false},
+      {"bytes as a group", "\x0b\x0c", false},
+      {"wire type 6", "\x7e", false},
       {"a length of 4 GiB", "\x0a\xff\xff\xff\xff\x0f", false},
   };
   for (const auto& each : cases) {
@@ -37,6 +42,17 @@ TEST(Protobuf, TheLastValueOfAFieldCounts) {
   EXPECT_EQ(view.bytes("key"), "y");
   EXPECT_EQ(view.integer("lease"), 5);
   EXPECT_FALSE(view.has("value"));
+}
+
+TEST(Protobuf, TheLastMemberOfAOneofCounts) {
+  const MessageView<Message::compare> view("\x1a\x01k\x20\x05\x3a\x01v");
+  EXPECT_FALSE(view.has("version"));
+  EXPECT_EQ(view.bytes("value"), "v");
+  EXPECT_EQ(view.bytes("key"), "k");
+}
+
+TEST(Protobuf, TheFieldsOfAnUnknownGroupAreNotThoseOfTheMessage) {
+  EXPECT_EQ(MessageView<Message::put_request>("\x0a\x01x\x7b\x0a\x01y\x7c").bytes("key"), "x");
 }
 
 TEST(Protobuf, RepeatedNumbersMayBePacked) {

@@ -3,6 +3,7 @@
 #ifndef GREY_PLUGINS_API_ETCD_WIRE_SCHEMA_H_
 #define GREY_PLUGINS_API_ETCD_WIRE_SCHEMA_H_
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <span>
@@ -38,6 +39,16 @@ enum class Message : uint8_t {
   ttl_request,
   ttl_response,
   leases_response,
+  lock_request,
+  lock_response,
+  unlock_request,
+  leader_key,
+  campaign_request,
+  campaign_response,
+  proclaim_request,
+  resign_request,
+  leader_request,
+  leader_response,
   member,
   member_list_response,
   status_response,
@@ -55,8 +66,17 @@ struct Field {
   Message message = Message::empty;
   bool is_repeated = false;
   std::string_view enumerators = {};  // their names from 0 on, separated by spaces
+  bool is_in_oneof = false;           // a message has at most one oneof
 
   constexpr bool is_varint() const { return type <= FieldType::enumeration; }
+  // Empty past the last one.
+  constexpr std::string_view enumerator(uint64_t value) const {
+    std::string_view names = enumerators;
+    for (; value != 0 && !names.empty(); --value) {
+      names.remove_prefix(std::min(names.size(), names.substr(0, names.find(' ')).size() + 1));
+    }
+    return names.substr(0, names.find(' '));
+  }
 };
 
 namespace schema {
@@ -70,6 +90,10 @@ constexpr Field list_of(uint32_t number, std::string_view name, Message of) {
 constexpr Field choice(uint32_t number, std::string_view name, std::string_view names,
                        bool is_repeated = false) {
   return {number, name, enumeration, M::empty, is_repeated, names};
+}
+constexpr Field one_of(uint32_t number, std::string_view name, FieldType type,
+                       Message of = M::empty) {
+  return {number, name, type, of, false, {}, true};
 }
 
 inline constexpr Field kHeaderField{1, "header", message, M::header};
@@ -104,12 +128,14 @@ inline constexpr Field kDeleteResponse[] = {
 inline constexpr Field kCompare[] = {
     choice(1, "result", "EQUAL GREATER LESS NOT_EQUAL"),
     choice(2, "target", "VERSION CREATE MOD VALUE LEASE"), {3, "key", bytes},
-    {4, "version", int64}, {5, "create_revision", int64}, {6, "mod_revision", int64},
-    {7, "value", bytes}, {8, "lease", int64}, {64, "range_end", bytes}};
+    one_of(4, "version", int64), one_of(5, "create_revision", int64),
+    one_of(6, "mod_revision", int64), one_of(7, "value", bytes), one_of(8, "lease", int64),
+    {64, "range_end", bytes}};
 inline constexpr Field kRequestOp[] = {
-    {1, "request_range", message, M::range_request}, {2, "request_put", message, M::put_request},
-    {3, "request_delete_range", message, M::delete_request},
-    {4, "request_txn", message, M::txn_request}};
+    one_of(1, "request_range", message, M::range_request),
+    one_of(2, "request_put", message, M::put_request),
+    one_of(3, "request_delete_range", message, M::delete_request),
+    one_of(4, "request_txn", message, M::txn_request)};
 inline constexpr Field kResponseOp[] = {
     {1, "response_range", message, M::range_response},
     {2, "response_put", message, M::put_response},
@@ -123,8 +149,8 @@ inline constexpr Field kTxnResponse[] = {
 inline constexpr Field kCompactRequest[] = {{1, "revision", int64}};
 inline constexpr Field kHeaderResponse[] = {kHeaderField};
 inline constexpr Field kWatchRequest[] = {
-    {1, "create_request", message, M::watch_create},
-    {2, "cancel_request", message, M::watch_cancel}, {3, "progress_request", message}};
+    one_of(1, "create_request", message, M::watch_create),
+    one_of(2, "cancel_request", message, M::watch_cancel), one_of(3, "progress_request", message)};
 inline constexpr Field kWatchCreate[] = {
     {1, "key", bytes}, {2, "range_end", bytes}, {3, "start_revision", int64},
     {4, "progress_notify", boolean}, choice(5, "filters", "NOPUT NODELETE", true),
@@ -142,6 +168,19 @@ inline constexpr Field kTtlResponse[] = {
     kHeaderField, {2, "ID", int64}, {3, "TTL", int64}, {4, "grantedTTL", int64},
     {5, "keys", bytes, M::empty, true}};
 inline constexpr Field kLeasesResponse[] = {kHeaderField, list_of(2, "leases", M::lease_id)};
+inline constexpr Field kLockRequest[] = {{1, "name", bytes}, {2, "lease", int64}};
+inline constexpr Field kLockResponse[] = {kHeaderField, {2, "key", bytes}};
+inline constexpr Field kUnlockRequest[] = {{1, "key", bytes}};
+inline constexpr Field kLeaderKey[] = {
+    {1, "name", bytes}, {2, "key", bytes}, {3, "rev", int64}, {4, "lease", int64}};
+inline constexpr Field kCampaignRequest[] = {
+    {1, "name", bytes}, {2, "lease", int64}, {3, "value", bytes}};
+inline constexpr Field kCampaignResponse[] = {kHeaderField, {2, "leader", message, M::leader_key}};
+inline constexpr Field kProclaimRequest[] = {
+    {1, "leader", message, M::leader_key}, {2, "value", bytes}};
+inline constexpr Field kResignRequest[] = {{1, "leader", message, M::leader_key}};
+inline constexpr Field kLeaderRequest[] = {{1, "name", bytes}};
+inline constexpr Field kLeaderResponse[] = {kHeaderField, {2, "kv", message, M::key_value}};
 inline constexpr Field kMember[] = {
     {1, "ID", uint64}, {2, "name", string}, {3, "peerURLs", string, M::empty, true},
     {4, "clientURLs", string, M::empty, true}};
@@ -161,6 +200,8 @@ inline constexpr std::span<const Field> kMessages[] = {
     kCompare, kRequestOp, kResponseOp, kTxnRequest, kTxnResponse, kCompactRequest, kHeaderResponse,
     kWatchRequest, kWatchCreate, kWatchCancel, kWatchResponse,
     kGrantRequest, kLeaseId, kLeaseResponse, kTtlRequest, kTtlResponse, kLeasesResponse,
+    kLockRequest, kLockResponse, kUnlockRequest, kLeaderKey, kCampaignRequest, kCampaignResponse,
+    kProclaimRequest, kResignRequest, kLeaderRequest, kLeaderResponse,
     kMember, kMemberListResponse, kStatusResponse, kAlarmRequest, kAuthenticateRequest,
     kAuthenticateResponse};
 // clang-format on
