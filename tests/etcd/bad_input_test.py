@@ -98,7 +98,7 @@ class BadInput(EtcdTest):
                 ("KV/Put", framed(b"\x08\x01"), 13, "unmarshal"),
                 ("KV/Put", framed(field(1, b"a"))[:-1], 13, "truncated"),
                 ("KV/Put", b"", 13, "no request"),
-                ("KV/Put", b"\1" + framed(field(1, b"a"))[1:], 12, "compressed"),
+                ("KV/Put", b"\1" + framed(field(1, b"a"))[1:], 13, "compression flag"),
                 ("KV/Put", b"\0\xff\xff\xff\xff", 3, "request is too large"),
                 ("KV/Put", framed(field(1, b"k" * 40_000)), 3, "limits.key"),
                 ("KV/Txn", framed(nested), 3, "too many operations"),
@@ -115,9 +115,9 @@ class BadInput(EtcdTest):
         for path, body, status, text in (
                 ("/v3/kv/put", "{", 400, "not JSON"), ("/v3/kv/put", "[]", 400, "object"),
                 ("/v3/kv/put", '{"key": "!"}', 400, "base64"), ("/v3/kv/range", '{"limit": "x"}', 400, '"limit"'),
-                ("/v3/kv/txn", '{"success": 1}', 400, "array"), ("/v3/kv/txn", "[" * 100_000, 400, "not JSON"),
+                ("/v3/kv/txn", '{"success": 1}', 400, "array"), ("/v3/kv/txn", '{"x":' + "[" * 100_000, 400, "not JSON"),
                 ("/v3/kv/put", " " * (7 << 20), 400, "too large"), ("/v2/keys", "{}", 404, "v3 API"),
-                ("/v3/lock/lock", "{}", 501, "greyctl lock"), ("/v3/watch", "{}" * 1001, 400, "1000 messages")):
+                ("/v3/auth/user/add", "{}", 501, "greyctl access"), ("/v3/watch", "{}" * 1001, 400, "1000 messages")):
             with self.subTest(path=path, text=text):
                 actual, error = self.client.request("POST", path, body)
                 self.assertEqual(actual, status)
@@ -164,9 +164,8 @@ class BadInput(EtcdTest):
         self.assertEqual(response["responses"][-1]["response_delete_range"]["deleted"], 3)
 
     def test_http1(self):
-        for request in (b"\x16\x03\x01 not HTTP\r\n\r\n",
-                        b"GET /version HTTP/1.1\r\nX: " + b"y" * 16_500 + b"\r\n\r\n"):
-            self.assertRegex(self.send(request), rb"^HTTP/1.1 400 ")
+        self.assertRegex(self.send(b"\x16\x03\x01 not HTTP"), rb"^HTTP/1.1 400 ")
+        self.assertRegex(self.send(b"GET /version HTTP/1.1\r\nX: " + b"y" * 16_500 + b"\r\n\r\n"), rb"^HTTP/1.1 431 ")
         pipelined = b"GET /version HTTP/1.1\r\n\r\nGET /health HTTP/1.1\r\nConnection: close\r\n\r\n"
         self.assertRegex(self.send(pipelined), rb'(?s)"etcdserver":"3.5.16".*"health":"true"')
 

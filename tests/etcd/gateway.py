@@ -1,4 +1,4 @@
-"""A client of etcd's JSON gateway, for both Grey and etcd. Keys and values are bytes or text."""
+"""A client of etcd's JSON gateway, for both Grey and etcd. Keys and values are bytes or text; a lock's name is bytes."""
 import base64
 import http.client
 import json
@@ -25,7 +25,7 @@ def encode(value: Any, name: str = "") -> Any:
         return {key: encode(each, key) for key, each in value.items()}
     if isinstance(value, list):
         return [encode(each, name) for each in value]
-    if name in BYTES_FIELDS and not isinstance(value, bool):
+    if isinstance(value, bytes) or name in BYTES_FIELDS and not isinstance(value, bool):
         return base64.b64encode(value.encode() if isinstance(value, str) else value).decode()
     return value
 
@@ -57,7 +57,7 @@ class Stream:
             raise RpcError(UNAVAILABLE, "the stream has ended")
         message = json.loads(line)
         if "error" in message:
-            raise RpcError(message["error"]["grpc_code"], message["error"]["message"])
+            raise RpcError(message["error"].get("grpc_code") or message["error"]["code"], message["error"]["message"])
         return decode(message["result"])
 
     def until(self, is_last: Callable[[Object], object]) -> list[Object]:

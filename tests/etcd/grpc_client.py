@@ -56,6 +56,16 @@ MESSAGES = {
     "Ttl": "ID keys",
     "TtlResponse": "header:Header ID TTL grantedTTL keys:bytes*",
     "Leases": "header:Header leases:Lease*",
+    "Lock": "name:bytes lease",
+    "LockResponse": "header:Header key:bytes",
+    "Unlock": "key:bytes",
+    "LeaderKey": "name:bytes key:bytes rev lease",
+    "Campaign": "name:bytes lease value:bytes",
+    "CampaignResponse": "header:Header leader:LeaderKey",
+    "Proclaim": "leader:LeaderKey value:bytes",
+    "Resign": "leader:LeaderKey",
+    "Leader": "name:bytes",
+    "LeaderResponse": "header:Header kv:KeyValue",
     "Member": "ID name:text peerURLs:text* clientURLs:text*",
     "Members": "header:Header members:Member*",
     "Status": "header:Header version:text dbSize leader raftIndex raftTerm raftAppliedIndex 9=dbSizeInUse",
@@ -83,6 +93,13 @@ METHODS = {
     "Lease/LeaseRevoke": Method("Lease", "Response", "lease/revoke"),
     "Lease/LeaseTimeToLive": Method("Ttl", "TtlResponse", "lease/timetolive"),
     "Lease/LeaseLeases": Method("Empty", "Leases", "lease/leases"),
+    "v3lockpb.Lock/Lock": Method("Lock", "LockResponse", "lock/lock"),
+    "v3lockpb.Lock/Unlock": Method("Unlock", "Response", "lock/unlock"),
+    "v3electionpb.Election/Campaign": Method("Campaign", "CampaignResponse", "election/campaign"),
+    "v3electionpb.Election/Proclaim": Method("Proclaim", "Response", "election/proclaim"),
+    "v3electionpb.Election/Resign": Method("Resign", "Response", "election/resign"),
+    "v3electionpb.Election/Leader": Method("Leader", "LeaderResponse", "election/leader"),
+    "v3electionpb.Election/Observe": Method("Leader", "LeaderResponse", "election/observe"),
     "Cluster/MemberList": Method("Empty", "Members", "cluster/member/list"),
     "Maintenance/Status": Method("Empty", "Status", "maintenance/status"),
     "Maintenance/Alarm": Method("Alarm", "Response", "maintenance/alarm"),
@@ -303,7 +320,8 @@ class Connection:
     def open(self, method: str, *requests: Object | bytes, end: bool = True, headers: dict[str, str] | None = None,
              make: Callable[[Connection, int, str, bytes], Stream] = Stream) -> Stream:
         """Queues a call of a method such as "KV/Put". Without `end`, the stream can send more requests."""
-        head = _header_block(*{**self._headers, ":path": f"/etcdserverpb.{method}", **(headers or {})}.items())
+        path = f"/{method}" if "." in method else f"/etcdserverpb.{method}"
+        head = _header_block(*{**self._headers, ":path": path, **(headers or {})}.items())
         stream = self.streams[self._next_id] = make(self, self._next_id, method, head)
         self._next_id += 2
         stream.send(*requests, end=end)

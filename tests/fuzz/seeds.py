@@ -121,7 +121,7 @@ def etcd_scripts(requests: list[bytes]) -> list[bytes]:
 def etcd_http1_inputs() -> list[bytes]:
     body = b'{"create_request":{"key":"YQ==","filters":["NOPUT"],"fragment":true}}'
     chunk = b"%x\r\n%s\r\n" % (len(body), body)
-    return etcd_scripts([*(bytes([1, call]) for call in range(16)), bytes([2, 0, len(body)]) + body,
+    return etcd_scripts([*(bytes([1, call]) for call in range(20)), bytes([2, 0, len(body)]) + body,
                          bytes([5, 12, 15, 4, 16, len(chunk)]) + chunk + bytes([7]), bytes([8, 4, 9, 4]),
                          bytes([18, 0, 5, 4, 7]), bytes([5, 4, 6, 16, 6]) + b"0\r\nA:b" + bytes([4, 4])])
 
@@ -129,7 +129,7 @@ def etcd_http1_inputs() -> list[bytes]:
 def etcd_http2_inputs() -> list[bytes]:
     watch_requests = bytes([1, 0, 4, 0, 1, 4, 0, 3, 4, 0, 2])
     timeout = bytes([14, 5, 0, 2]) + b"5S" + bytes([4, 0, 5])
-    return etcd_scripts([*(bytes([kind, call]) for kind in (1, 3) for call in range(16)), watch_requests, timeout,
+    return etcd_scripts([*(bytes([kind, call]) for kind in (1, 3) for call in range(20)), watch_requests, timeout,
                          bytes([11, 0, 0, 1, 0, 0, 7, 0, 1, 1]), bytes([1, 4] * 14 + [6, 0, 13, 0])])
 
 

@@ -28,7 +28,7 @@ UNREAD_S = 4  # long enough for the results of writes to pile up
 
 DESCEND, BY_MOD, BY_VALUE = 2, 3, 4
 GREATER, NOT_EQUAL, VALUE = 1, 3, 3
-SMALL_LEASE, LONG_LEASE, REVOKED_LEASE = 1, 2, 3
+SMALL_LEASE, LONG_LEASE, REVOKED_LEASE, LOCK_LEASE = 1, 2, 3, 4
 
 TOO_LARGE = "^3 .*(exceed|too large|too many|more than|at most|limit)"
 NO_LEASE = "lease not found"
@@ -37,7 +37,7 @@ WRITE = {"request_put": {"key": "written/0"}}
 
 def etcd_methods() -> set[str]:
     source = (TREE / "plugins/api_etcd/calls/methods.cc").read_text()
-    return set(re.findall(r'"([A-Z]\w*/[A-Z]\w*)"', source))
+    return set(re.findall(r'"(\w[\w.]*/[A-Z]\w*)"', source))
 
 
 def large_value() -> bytes:
@@ -80,6 +80,7 @@ MEDIUM = stored("medium/", 1, value_bytes=60_000)
 SMALL = stored("small/", 100_000, 64)
 LONG = stored("long/", 1000, ETCD_KEY_BYTES, lease=LONG_LEASE)
 LEASED = stored("leased/", VISITED_KEYS, 64, lease=SMALL_LEASE)
+HELD = stored("held/", 1, lease=LOCK_LEASE)
 LEASES = Dataset(lambda writer: writer.etcd_all("Lease/LeaseGrant", [{"TTL": 600}] * 20_000))
 
 
@@ -281,6 +282,40 @@ def lease_entries() -> list[Entry]:
     ]
 
 
+def lock_entries() -> list[Entry]:
+    lock, election = "v3lockpb.Lock/", "v3electionpb.Election/"
+
+    def campaign(number: int) -> Object:
+        return {"name": b"campaign/%d" % number, "lease": LOCK_LEASE, "value": large_value()}
+
+    def leader(_: int) -> Object:
+        return {"leader": {"key": "proclaimed".ljust(ETCD_KEY_BYTES, "k"), "lease": LOCK_LEASE}}
+
+    def long_name(number: int) -> Object:
+        return {"name": (b"free/%d/" % number).ljust(ETCD_KEY_BYTES - 20, b"k"), "lease": LOCK_LEASE}
+
+    return [
+        # Without a lease, each call gets one of its own, and so a key of its own.
+        Entry(lock + "Lock", "waiting candidates", Grpc(lock + "Lock", 0),
+              lambda _: [request_bytes(lock + "Lock", {"name": b"held"})], depth=STREAMS - 1, connections=8,
+              needs=(HELD,), linger_s=3, tolerated="too many"),
+        grpc(lock + "Lock", "long names", long_name, depth=32, variants=32, needs=(HELD,)),
+        grpc(lock + "Lock", "too many candidates", lambda _: {"name": b"small", "lease": LOCK_LEASE}, depth=64,
+             needs=(SMALL, HELD), error=TOO_LARGE),
+        grpc(lock + "Unlock", "long keys", lambda _: {"key": "k" * ETCD_KEY_BYTES}, depth=PIPELINE),
+        *both(election + "Campaign", "large values", campaign, 16, variants=8, needs=(HELD,)),
+        grpc(election + "Proclaim", "large values", lambda _: {**leader(0), "value": large_value()}, depth=16,
+             needs=(HELD,), tolerated="not leader"),
+        grpc(election + "Resign", "long keys", leader, depth=PIPELINE),
+        grpc(election + "Leader", "large values", lambda _: {"name": b"large"}, depth=16, needs=(LARGE,)),
+        grpc(election + "Leader", "small keys", lambda _: {"name": b"small"}, depth=16, needs=(SMALL,)),
+        streaming(election + "Observe", "idle streams", lambda _: [{"name": b"held"}], 1, depth=STREAMS - 1,
+                  needs=(HELD,), linger_s=1),
+        streaming(election + "Observe", "unread 60 kB values", lambda _: [{"name": b"medium"}], 0, depth=STREAMS - 1,
+                  connections=30, needs=(MEDIUM,), read_delay_s=UNREAD_S),
+    ]
+
+
 def other_entries() -> list[Entry]:
     return [
         *(grpc(method, "constant cost", lambda _: {}, depth=STREAMS)
@@ -292,4 +327,4 @@ def other_entries() -> list[Entry]:
 
 def etcd_entries(writer: Callable[[], Writer]) -> list[Entry]:
     return (put_entries() + range_entries(writer) + transaction_entries() + delete_entries() +
-            compaction_entries(writer) + watch_entries() + lease_entries() + other_entries())
+            compaction_entries(writer) + watch_entries() + lease_entries() + lock_entries() + other_entries())

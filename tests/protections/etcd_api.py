@@ -13,7 +13,7 @@ import gateway
 import grpc_client
 
 METHOD_TABLE = TREE / "plugins/api_etcd/calls/methods.cc"
-STREAMING = {"Watch/Watch", "Lease/LeaseKeepAlive"}
+STREAMING = {"Watch/Watch", "Lease/LeaseKeepAlive", "v3electionpb.Election/Observe"}
 ERRORS = {"permission denied": Outcome.DENIED, "too many requests": Outcome.RATE_LIMITED,
           "database space exceeded": Outcome.OVER_QUOTA}
 

@@ -76,6 +76,30 @@ def watch_and_lease_entries() -> list[Entry]:
     ]
 
 
+def lock_entries() -> list[Entry]:
+    """Target.key is the only candidate of the election that Target.prefix names. Nobody holds the lock Target.key."""
+    def acquire(target: Target) -> dict[str, Any]:
+        return {"name": target.key.encode(), "lease": target.lease}
+
+    def election(target: Target) -> dict[str, Any]:
+        return {"name": target.prefix[:-1].encode()}
+
+    def leader(target: Target) -> dict[str, Any]:
+        return {"leader": key(target, rev=target.revision, lease=target.lease or 0)}
+
+    enters = LIST | Trait.WRITES | Trait.ADDS
+    return [
+        ("v3lockpb.Lock/Lock", "", enters | Trait.ATTACHES, acquire),
+        ("v3lockpb.Lock/Lock", "without a lease", enters, lambda t: {**acquire(t), "lease": 0}),
+        ("v3lockpb.Lock/Unlock", "", CHANGE, key),
+        ("v3electionpb.Election/Campaign", "", enters | Trait.ATTACHES, lambda t: {**acquire(t), "value": t.value}),
+        ("v3electionpb.Election/Proclaim", "", UPDATE | Trait.ATTACHES, lambda t: {**leader(t), "value": t.value}),
+        ("v3electionpb.Election/Resign", "", CHANGE | GET, leader),
+        ("v3electionpb.Election/Leader", "", LIST | Trait.RETURNS_VALUE, election),
+        ("v3electionpb.Election/Observe", "", LIST, election),
+    ]
+
+
 def other_entries() -> list[Entry]:
     names = ("Cluster/MemberList", "Maintenance/Alarm", "Maintenance/Defragment", "Auth/Authenticate")
     traits = {"Maintenance/Status": Trait.STATUS, **dict.fromkeys(names, Trait.NO_DATA)}
@@ -87,6 +111,6 @@ def _operation(api: Api, method: str, form: str, traits: Trait, message: Message
 
 
 def etcd_operations() -> list[Operation]:
-    entries = kv_entries() + transaction_entries() + watch_and_lease_entries() + other_entries()
+    entries = kv_entries() + transaction_entries() + watch_and_lease_entries() + lock_entries() + other_entries()
     return ([_operation(api, *entry) for api in (GRPC, GATEWAY) for entry in entries] +
             [_operation(GRPC, method, "idle", Trait.IDLE, lambda _: None) for method in sorted(STREAMING)])

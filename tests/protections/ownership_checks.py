@@ -39,7 +39,8 @@ class LeaseOwnership(ProtectionTest):
                 if not foreign_key if operation.api.is_versioned else owner == self.shop:
                     self.expect(reply, Outcome.SERVED, situation)
                     assert foreign.key not in str(reply.content), f"{situation}, it revealed that key"
-                    assert not operation.has(Trait.READS) or target.key in str(reply.content), f"no key in {reply}"
+                    lists_keys = operation.has(Trait.READS) and operation.has(Trait.LEASE)
+                    assert not lists_keys or target.key in str(reply.content), f"no key in {reply}"
                 else:
                     self.expect(reply, Outcome.DENIED, situation)
                     assert before == [bed.stored(operation.api, each) for each in (target, foreign)], "it changed data"

@@ -1,13 +1,13 @@
 #include "calls/methods.h"
 
 #include <algorithm>
-#include <array>
 
 #include "calls/cluster_calls.h"
 #include "calls/kv_calls.h"
 #include "calls/lease_calls.h"
 #include "calls/range_call.h"
 #include "calls/watch_call.h"
+#include "locks/lock_calls.h"
 
 namespace grey::etcd {
 
@@ -18,7 +18,7 @@ constexpr std::string_view kGrpcPrefix = "/etcdserverpb.";
 // The most frequent ones come first.
 std::span<const Method> all_methods() {
   using M = Message;
-  static const std::array<Method, 19> methods{{
+  static const Method methods[] = {
       {"KV/Range", "kv/range", M::range_request, M::range_response, kMakeRange},
       {"KV/Txn", "kv/txn", M::txn_request, M::txn_response, kMakeTxn},
       {"KV/Put", "kv/put", M::put_request, M::put_response, kMakePut},
@@ -36,6 +36,19 @@ std::span<const Method> all_methods() {
        kMakeLeaseTimeToLive},
       {"Lease/LeaseLeases", "lease/leases", M::empty, M::leases_response, kMakeLeaseLeases},
       {"Lease/LeaseLeases", "kv/lease/leases", M::empty, M::leases_response, kMakeLeaseLeases},
+      {"v3lockpb.Lock/Lock", "lock/lock", M::lock_request, M::lock_response, kMakeLock, false,
+       true},
+      {"v3lockpb.Lock/Unlock", "lock/unlock", M::unlock_request, M::header_response, kMakeUnlock},
+      {"v3electionpb.Election/Campaign", "election/campaign", M::campaign_request,
+       M::campaign_response, kMakeCampaign, false, true},
+      {"v3electionpb.Election/Proclaim", "election/proclaim", M::proclaim_request,
+       M::header_response, kMakeProclaim},
+      {"v3electionpb.Election/Resign", "election/resign", M::resign_request, M::header_response,
+       kMakeResign},
+      {"v3electionpb.Election/Leader", "election/leader", M::leader_request, M::leader_response,
+       kMakeLeader},
+      {"v3electionpb.Election/Observe", "election/observe", M::leader_request, M::leader_response,
+       kMakeObserve, true},
       {"Cluster/MemberList", "cluster/member/list", M::empty, M::member_list_response,
        kMakeMemberList},
       {"Maintenance/Status", "maintenance/status", M::empty, M::status_response, kMakeStatus},
@@ -44,7 +57,7 @@ std::span<const Method> all_methods() {
        kMakeDefragment},
       {"Auth/Authenticate", "auth/authenticate", M::authenticate_request, M::authenticate_response,
        kMakeAuthenticate},
-  }};
+  };
   return methods;
 }
 
@@ -67,8 +80,6 @@ constexpr Replacement kReplacements[] = {
     {"/etcdserverpb.Maintenance/Hash", "maintenance/hash", "use greyctl cluster verify"},
     {"/etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade",
      "see greyctl cluster finalize --help"},
-    {"/v3lockpb.", "lock/", "use your client library's lock, or greyctl lock"},
-    {"/v3electionpb.", "election/", "use your client library's election, or greyctl elect"},
 };
 
 // Empty if it is not a path of the gateway.
@@ -88,8 +99,11 @@ const Method* find_method(std::string_view Method::*column, std::string_view pat
 }  // namespace
 
 const Method* find_grpc_method(std::string_view path) {
-  if (!path.starts_with(kGrpcPrefix)) return nullptr;
-  return find_method(&Method::grpc_path, path.substr(kGrpcPrefix.size()));
+  const bool is_abbreviated = path.starts_with(kGrpcPrefix);
+  if (!path.starts_with('/')) return nullptr;
+  path.remove_prefix(is_abbreviated ? kGrpcPrefix.size() : 1);
+  const bool has_package = path.find('.') != path.npos;
+  return is_abbreviated == has_package ? nullptr : find_method(&Method::grpc_path, path);
 }
 
 const Method* find_gateway_method(std::string_view path) {

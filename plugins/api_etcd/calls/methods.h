@@ -9,12 +9,13 @@
 namespace grey::etcd {
 
 struct Method {
-  std::string_view grpc_path;     // after "/etcdserverpb."
+  std::string_view grpc_path;     // after "/", and without the package if that is etcdserverpb
   std::string_view gateway_path;  // after "/v3/"
   Message request;
   Message response;
   MakeCall make;
   bool is_stream = false;
+  bool waits = false;  // for another client, and so for any time
 };
 
 // Null if it is not supported.

@@ -9,7 +9,7 @@ struct RpcCall::Request final : KvVersionedDone {
   void done(const KvVersionedResponse* response) noexcept override {
     const std::unique_ptr<Request> self(this);
     --call->setting_.load->requests;
-    if (call->is_open()) responded(*response);
+    call->is_open() ? responded(*response) : call->abandoned(*response);
   }
 
   std::shared_ptr<RpcCall> call;

@@ -96,6 +96,8 @@ class RpcCall : public std::enable_shared_from_this<RpcCall> {
   using Responded = std::function<void(const KvVersionedResponse&)>;
 
   virtual void closed() {}
+  // Instead of a request's `done`, once the call is closed.
+  virtual void abandoned(const KvVersionedResponse& /*response*/) {}
 
   // `done` runs only if the call is still open. It counts against the connection until then.
   void submit(std::span<const KvVersionedOperation> operations, KvConsistency consistency,

@@ -96,12 +96,12 @@ void Exchange::refuse_with(unsigned http_status, const char* message) {
   respond_with_json(http_status, R"({"message":)" + json_quoted(message) + "}");
 }
 
-// A stream may stay idle for long, so it has its memory from the pool that cannot block requests.
+// A call that may stay idle for long has its memory from the pool that cannot block requests.
 bool Exchange::admit() {
   MemoryAccount* memory = client_->memory();
   // The requests of cancelled calls count too.
   if (client_->load()->requests >= 2 * client_->endpoint->settings.max_streams) return false;
-  if (!is_stream()) return memory->may_buffer() != 0;
+  if (!is_long_lived()) return memory->may_buffer() != 0;
   if (memory->may_retain(client_->stream_bytes + kCallStateBytes) == 0) return false;
   *std::exchange(charged_to_, &client_->stream_bytes) -= kCallStateBytes;
   *charged_to_ += kCallStateBytes;
@@ -113,7 +113,8 @@ uint64_t Exchange::set_deadline(std::optional<uint64_t> timeout_ns) {
   if (!timeout_ns) return kDefaultCallTimeoutNs;
   deadline_timer_ = Ref<Timer>::adopt(client_->loop()->make_timer(&expiry_));
   deadline_timer_->arm(client_->loop()->now_ns() + *timeout_ns);
-  return std::min(*timeout_ns, kMaxCallTimeoutNs);
+  // A call that waits must learn whether it has a key to delete, also after its deadline.
+  return method_->waits ? kDefaultCallTimeoutNs : std::min(*timeout_ns, kMaxCallTimeoutNs);
 }
 
 void Exchange::start(const RequestHead& head) {

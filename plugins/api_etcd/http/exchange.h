@@ -51,6 +51,8 @@ class Exchange final : private RpcChannel {
   void drain();
 
   bool is_stream() const { return method_ && method_->is_stream; }
+  // It may stay idle for any time, and ends when its client closes its side.
+  bool is_long_lived() const { return is_stream() || (method_ && method_->waits); }
   bool renews_leases() const { return is_stream() && method_->response == Message::lease_response; }
 
  private:

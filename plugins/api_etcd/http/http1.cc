@@ -143,7 +143,7 @@ class Http1 final : public Protocol, private Responder {
   }
   bool input_ended() override {
     is_draining_ = true;
-    return request_ && request_->parser.is_done() && !request_->exchange.is_stream();
+    return request_ && request_->parser.is_done() && !request_->exchange.is_long_lived();
   }
   bool is_idle() const override { return !request_ || !request_->parser.is_done(); }
 

@@ -105,7 +105,8 @@ Http2Client::Http2Client(Loop* loop) : TestConnection(loop) {
 Http2Call& Http2Client::open(const std::string& method, Headers headers) {
   Http2Call& call = calls.emplace_back();
   call.is_json = method.starts_with('/');
-  const std::string path = call.is_json ? method : "/etcdserverpb." + method;
+  const std::string path =
+      call.is_json ? method : (method.find('.') == method.npos ? "/etcdserverpb." : "/") + method;
   if (const Method* known = call.is_json ? find_gateway_method(path) : find_grpc_method(path)) {
     call.request_type_ = known->request;
     call.type = known->response;

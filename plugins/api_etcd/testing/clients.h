@@ -51,7 +51,7 @@ class Http2Client final : public TestConnection {
   explicit Http2Client(Loop* loop);
   ~Http2Client() override { nghttp2_session_del(session_); }
 
-  // `method` is like "KV/Range" for gRPC, or a whole path of the JSON gateway.
+  // `method` is like "KV/Range" or "v3lockpb.Lock/Lock", or a whole path of the JSON gateway.
   Http2Call& open(const std::string& method, Headers headers = {});
   Http2Call& call(const std::string& method, std::string_view json) {
     return open(method).send(json).end();

@@ -35,6 +35,10 @@ inline constexpr FuzzedCall kFuzzedCalls[] = {
     {"/v3/lease/revoke", R"({"ID":1})"},
     {"/v3/lease/timetolive", R"({"ID":1,"keys":true})"},
     {"/v3/lease/leases", "{}"},
+    {"/v3/lock/lock", R"({"name":"YQ==","lease":1})"},
+    {"/v3/election/campaign", R"({"name":"YQ==","value":"YQ=="})"},
+    {"/v3/election/proclaim", R"({"leader":{"key":"YQ==","rev":1}})"},
+    {"/v3/election/observe", R"({"name":"YQ=="})"},
     {"/v3/maintenance/status", "{}"},
     {"/v3/auth/authenticate", R"({"name":"a","password":"b"})"},
 };

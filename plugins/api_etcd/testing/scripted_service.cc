@@ -108,7 +108,8 @@ void ScriptedService::respond(size_t index, KvCode code) {
       (request.operations.front().flags & kKvInParts) != 0) {
     return respond_with_part(request);
   }
-  const KvVersionedItem item{view_of("k"), view_of(range_value), 1, 1, 1, 0};
+  const std::vector<Found> found = std::exchange(found_, {});
+  std::deque<KvVersionedItem> items;
   std::vector<KvVersionedResult> results;
   std::vector<bool> is_skipped(request.operations.size());
   for (uint32_t i = 0; code == KvCode::ok && i < request.operations.size(); ++i) {
@@ -116,9 +117,16 @@ void ScriptedService::respond(size_t index, KvCode code) {
     if (is_skipped[i] || each.verb == KvVersionedVerb::compare) continue;
     std::fill_n(is_skipped.begin() + i + 1 + each.compare_count + each.then_count, each.else_count,
                 true);
-    const uint64_t count = each.verb == KvVersionedVerb::range ? 1 : 0;
+    KvVersionedItem item{view_of("k"), view_of(range_value), 1, 1, 1, 0};
+    if (each.verb == KvVersionedVerb::range && items.size() < found.size()) {
+      item.key = view_of(found[items.size()].key);
+      item.create_revision = item.mod_revision = found[items.size()].create_revision;
+    }
+    const bool is_range = each.verb == KvVersionedVerb::range;
+    const uint64_t count = is_range && item.key.size != 0 ? 1 : 0;
     results.push_back({i, each.verb == KvVersionedVerb::txn ? 1U : 0U, status.revision, count,
-                       each.lease, kTtlMs, kTtlMs, &item, count});
+                       each.lease, kTtlMs, kTtlMs, is_range ? &items.emplace_back(item) : nullptr,
+                       count});
   }
   const KvVersionedResponse response{sizeof(response), code,           "scripted", status,
                                      results.data(),   results.size(), 0,          0};
@@ -140,6 +148,11 @@ void ScriptedService::respond_with_part(const Request& request) {
   result.item_count = items.size();
   const KvVersionedResponse response{sizeof(response), KvCode::ok, "", status, &result, 1, 0, 0};
   request.done->done(&response);
+}
+
+void ScriptedService::respond_with(std::vector<Found> found) {
+  found_ = std::move(found);
+  respond();
 }
 
 bool ScriptedService::step() {

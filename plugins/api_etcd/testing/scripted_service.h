@@ -75,6 +75,12 @@ class ScriptedService final : public testkit::Service<KvVersioned> {
   void put(std::string key, std::string value) { commit({{std::move(key), std::move(value)}}); }
   // A range finds the key "k" with `range_value`. Compares hold, and leases have a TTL of 10 s.
   void respond(size_t index = 0, KvCode code = KvCode::ok);
+  // The same, but its ranges find these keys, one each. An empty key is none.
+  struct Found {
+    std::string key;
+    int64_t create_revision = 0;
+  };
+  void respond_with(std::vector<Found> found);
   // Responds to all requests, and steps each watch. False: there was nothing to do.
   bool step();
 
@@ -114,6 +120,7 @@ class ScriptedService final : public testkit::Service<KvVersioned> {
   void respond_with_part(const Request& request);
 
   Access access_{this};
+  std::vector<Found> found_;  // for the next response
 };
 
 }  // namespace grey::etcd
