@@ -1,17 +1,20 @@
 #!/usr/bin/env python3
-"""Random requests give the same responses, errors and events in Grey as in etcd 3.5.
+"""Random requests give the same responses, errors and events in Grey as in etcd 3.5, as JSON and over gRPC.
 
 Both raise their revision by one with each change, so revisions are matched by their distance from the first."""
 import random
 
-from etcd_fixture import EtcdTest, Settings, main
-from gateway import ALL_KEYS, RpcError
+from etcd_fixture import PATIENCE_S, EtcdTest, Settings, main, retried, wait_until
+from gateway import ALL_KEYS, RpcError, prefix
+from transports import GrpcTransport, JsonTransport
 
 # At most 12, because Go sorts only so many with a stable algorithm.
 KEYS = [b"\0", b"a", b"a\0", b"a\0\0", b"a\1", b"a/1", b"a/2", b"b", b"b\xff", b"c", b"\xff", b"\xff\xff"]
 LEASES = [0, 0, 0, 0, 1, 2, -3, 1 << 62]
 REVISIONS = {"revision", "create_revision", "mod_revision", "compact_revision", "start_revision", "min_mod_revision",
-             "max_mod_revision", "min_create_revision", "max_create_revision"}
+             "max_mod_revision", "min_create_revision", "max_create_revision", "rev"}
+# The keys of these candidates are among KEYS.
+LOCK, CANDIDATES = b"a", {1: b"a/1", 2: b"a/2"}
 STEPS = 1500
 
 
@@ -24,41 +27,68 @@ def shifted(value, offset, name=""):
     return value + offset if name in REVISIONS and value > 0 else value
 
 
+def last_changes(events):
+    """Grey has one event for a key that a transaction changes twice: the last change, in the place of the first."""
+    merged = {}
+    for event in events:
+        change = event["kv"]["mod_revision"], event["kv"]["key"]
+        previous = {name: value for name, value in merged.get(change, event).items() if name == "prev_kv"}
+        merged[change] = {**event, **previous}
+    return list(merged.values())
+
+
+def without_previous(events, revision):
+    """Grey still has the values that the compaction revision has replaced."""
+    return [{name: value for name, value in event.items() if name != "prev_kv" or event["kv"]["mod_revision"] != revision}
+            for event in events]
+
+
 class Server:
-    """A gateway whose first revision is 1."""
+    """A client of a server whose first revision is 1."""
 
-    def __init__(self, gateway):
-        self.gateway, self.offset = gateway, gateway.revision() - 1
+    def __init__(self, client):
+        self.client, self.offset = client, client.revision() - 1
 
-    def call(self, path, request):
+    def outcome(self, path, pending):
         try:
-            response = shifted(self.gateway.call(path, **shifted(request, self.offset)), -self.offset)
+            response = shifted(pending.next(), -self.offset)
         except RpcError as error:
             return error.code, error.message
         if path == "lease/timetolive":
             response.update(TTL=min(response["TTL"], 1), keys=sorted(response.get("keys", [])))
         if path == "lease/leases":
             response["leases"] = sorted(each["ID"] for each in response.get("leases", []))
+        if path == "election/campaign":  # etcd's header is from before the call's wait
+            response["header"]["revision"] = response["leader"]["rev"]
         return response
 
+    def start(self, path, request):
+        return self.client.start(path, **shifted(request, self.offset))
+
+    def call(self, path, request):
+        with self.start(path, request) as pending:
+            return self.outcome(path, pending)
+
     def watch(self, request):
-        return self.gateway.stream("watch", {"create_request": shifted(request, self.offset)})
+        return self.client.stream("watch", {"create_request": shifted(request, self.offset)})
 
     def events(self, stream, revision):
         """Up to the event of that revision, or the watch's end."""
-        def is_last(response):
-            return response.get("canceled") or any(
-                event["kv"]["mod_revision"] - self.offset >= revision for event in response.get("events", []))
-
+        events, response = [], {}
         with stream:
-            responses = shifted(stream.until(is_last), -self.offset)
-        ending = {name: responses[-1].get(name) for name in ("canceled", "compact_revision", "cancel_reason")}
-        return [event for response in responses for event in response.get("events", [])], ending
+            while not response.get("canceled") and not (events and events[-1]["kv"]["mod_revision"] >= revision):
+                response = shifted(stream.next(), -self.offset)
+                events += response.get("events", [])
+        return events, {name: response.get(name) for name in ("canceled", "compact_revision", "cancel_reason")}
+
+    def wait_for_key(self, key, exists):
+        wait_until(lambda: ("kvs" in self.client.call("kv/range", key=key)) == exists, PATIENCE_S, f"a change of {key}")
 
 
 class Requests:
     def __init__(self, seed):
         self.random, self.revision = random.Random(seed), 1
+        self.created = {}  # the create revisions of the candidates' keys, as last seen
 
     def some(self, chance, **fields):
         return {name: value for name, value in fields.items() if self.random.random() < chance}
@@ -72,8 +102,8 @@ class Requests:
     def value(self):
         return self.random.choice([b"", b"1", b"12", b"2", b"\xff" * 70])
 
-    def span(self, open_end=True):
-        return {"key": self.key(), **self.some(0.5, range_end=self.random.choice(KEYS[1:] + [b"\0"] * 4 * open_end))}
+    def span(self):
+        return {"key": self.key(), **self.some(0.5, range_end=self.random.choice(KEYS[1:] + [b"\0"] * 4))}
 
     def range(self):
         choice = self.random.choice
@@ -88,8 +118,8 @@ class Requests:
         return {"key": self.key(), "value": self.value(), "lease": self.random.choice(LEASES),
                 **self.some(0.5, prev_kv=True), **self.some(0.08, ignore_value=True, ignore_lease=True)}
 
-    def delete(self, open_end=True):
-        return {**(self.span(open_end) if self.random.random() < 0.4 else {"key": self.key()}),
+    def delete(self):
+        return {**(self.span() if self.random.random() < 0.4 else {"key": self.key()}),
                 **self.some(0.5, prev_kv=True)}
 
     def compare(self):
@@ -106,12 +136,17 @@ class Requests:
             if kind == "txn":
                 return {"request_txn": self.txn(writes, depth + 1)}
             if kind == "delete":
-                # etcd misses the duplicates in a range without an end; docs/etcd.md has the difference.
-                return {"request_delete_range": self.delete(open_end=False)}
+                # etcd misses the duplicates in a range without an end, so a key can change twice.
+                return {"request_delete_range": self.delete()}
             return {f"request_{kind}": self.range() if kind == "range" else self.put()}
 
         return {"compare": [self.compare() for _ in range(self.random.randrange(3))],
                 **{branch: [operation() for _ in range(self.random.randrange(4))] for branch in ("success", "failure")}}
+
+    def leader_key(self):
+        leader = {"name": LOCK, "key": self.random.choice([*CANDIDATES.values()] * 9 + [b""]),
+                  "rev": self.random.choice([0, *self.created.values()]), "lease": self.random.choice(LEASES[4:])}
+        return self.some(0.95, leader=leader)
 
     def next(self):
         lease = self.random.choice(LEASES[4:])
@@ -119,60 +154,138 @@ class Requests:
             (25, lambda: ("kv/put", self.put())), (25, lambda: ("kv/range", self.range())),
             (4, lambda: ("kv/deleterange", self.delete())), (25, lambda: ("kv/txn", self.txn(True))),
             (5, lambda: ("kv/txn", self.txn(False))),
-            (1, lambda: ("kv/compaction", {"revision": self.recent(), "physical": True})),
+            (1, lambda: ("kv/compaction", {"revision": self.random.choice([0, -1, *[self.recent()] * 8]), "physical": True})),
             (6, lambda: ("lease/grant", {"ID": lease, "TTL": self.random.choice([3600, 200_000, 10**10])})),
             (2, lambda: ("lease/revoke", {"ID": lease})), (1, lambda: ("lease/leases", {})),
-            (3, lambda: ("lease/timetolive", {"ID": lease, "keys": True})))
+            (3, lambda: ("lease/timetolive", {"ID": lease, "keys": True})),
+            (1, lambda: ("lock/unlock", {"key": self.key()})), (2, lambda: ("election/leader", {"name": LOCK})),
+            (3, lambda: ("election/proclaim", {**self.leader_key(), "value": self.value()})),
+            (1, lambda: ("election/resign", self.leader_key())))
         return self.random.choices(makers, weights)[0]()
 
 
 class Differential(EtcdTest):
     maxDiff = None
 
-    def call(self, path, request):
-        expected, actual = (server.call(path, request) for server in self.servers)
-        self.assertEqual(actual, expected, f"{path} {request}")
-        if isinstance(expected, dict):
-            self.requests.revision = max(self.requests.revision, expected["header"]["revision"])
+    def same(self, observe, what):
+        """Returns what both servers have shown."""
+        expected, actual = (observe(*each) for each in enumerate(self.servers))
+        self.assertEqual(actual, expected, what)
         return expected
 
-    def compare_history(self):
-        """Of a watch that starts in the past, up to a last put and delete that it selects."""
-        request = {"key": self.requests.random.choice(KEYS[:6]), "range_end": b"\0",
-                   "start_revision": self.requests.recent(), **self.requests.some(0.5, prev_kv=True),
-                   **self.requests.some(0.2, filters=["NOPUT"])}
+    def call(self, path, request):
+        response = self.same(lambda _, server: server.call(path, request), f"{path} {request}")
+        self.outcomes.add(path if isinstance(response, dict) else response[1])
+        if isinstance(response, dict):
+            self.requests.revision = max(self.requests.revision, response["header"]["revision"])
+            if path == "kv/compaction":
+                self.compacted = request["revision"]
+        return response
+
+    def compare_events(self, streams, request):
+        """Up to a last put and delete, which every watch selects."""
         self.call("kv/put", {"key": KEYS[-1]})
         last = self.call("kv/deleterange", {"key": KEYS[-1]})["header"]["revision"]
-        expected, actual = (server.events(server.watch(request), last) for server in self.servers)
-        # etcd can lose the deletions of the compaction revision (its issue 19179); watch_test.py covers them.
-        if request["start_revision"] != self.compacted:
-            self.assertEqual(actual, expected, request)
+        (expected, expected_end), (actual, end) = (server.events(stream, last)
+                                                   for server, stream in zip(self.servers, streams))
+        self.assertEqual(end, expected_end, request)
+        if request.get("start_revision") == self.compacted:
+            actual = without_previous(actual, self.compacted)
+        expected = [event for event in last_changes(expected) if "filters" not in request or "type" in event]
+        self.assertEqual(actual, expected, request)
 
-    def run_requests(self, seed, **cluster):
+    def compare_history(self):
+        """Of a watch that starts in the past."""
+        start = self.requests.random.choice([self.requests.recent(), max(self.compacted, 1)])
+        request = {"key": self.requests.random.choice(KEYS[:6]), "range_end": b"\0", "start_revision": start,
+                   **self.requests.some(0.5, prev_kv=True), **self.requests.some(0.2, filters=["NOPUT"])}
+        etcd, grey = self.servers
+        # last_changes() needs all of etcd's events.
+        self.compare_events([etcd.watch({**request, "filters": []}), grey.watch(request)], request)
+
+    def acquire(self):
+        """A Lock or a Campaign. One that must wait gets the lock, is cancelled, or loses its lease."""
+        choice = self.requests.random.choice
+        lease, key = choice(list(CANDIDATES.items()))
+        path, fields = choice([("lock/lock", {}), ("election/campaign", {"value": self.requests.value()})])
+        request = {"name": LOCK, "lease": lease, **fields}
+        created = self.requests.created = {item["key"]: item["create_revision"]
+                                           for item in self.call("kv/range", prefix("a/")).get("kvs", [])}
+        older = [other for other in created if key not in created or created[other] < created[key]]
+        if older or key in created:
+            self.call("lease/grant", {"ID": lease, "TTL": 3600})
+        if not older:
+            self.call(path, request)
+            return
+        self.call("lock/unlock", {"key": key})
+        calls = [server.start(path, request) for server in self.servers]
+        for server in self.servers:
+            server.wait_for_key(key, True)
+        # etcd elects a candidate that has lost its key.
+        ending = choice(["acquired", "cancelled"] + ["expired"] * (path == "lock/lock"))
+        self.outcomes.add(ending)
+        if ending == "expired":
+            self.call("lease/revoke", {"ID": lease})
+        if ending != "cancelled":
+            for other in older:
+                self.call("lock/unlock", {"key": other})
+            self.same(lambda index, server: server.outcome(path, calls[index]), f"{path} {request} {ending}")
+        for server, call in zip(self.servers, calls):
+            call.close()
+            server.wait_for_key(key, ending == "acquired")
+
+    def observe(self):
+        leader = self.call("election/leader", {"name": LOCK})
+        if not isinstance(leader, dict):
+            return
+        streams = [server.client.stream("election/observe", {"name": LOCK}) for server in self.servers]
+        for value in (None, b"small", b"large" * 1000):
+            if value:
+                self.call("kv/put", {"key": leader["kv"]["key"], "value": value})
+            self.same(lambda index, server: server.outcome("", streams[index]), "election/observe")
+        for stream in streams:
+            stream.close()
+        self.outcomes.add("election/observe")
+
+    def compact_at_zero(self):
+        """etcd accepts it once, without any effect. Grey says that the revision has been compacted."""
+        etcd, grey = (server.call("kv/compaction", {"revision": 0}) for server in self.servers)
+        self.assertEqual(etcd, {"header": {"revision": 1}})
+        self.assertEqual(grey, self.call("kv/compaction", {"revision": 0}))
+
+    def restart(self, nodes, gracefully):
+        for node in nodes:
+            node.stop() if gracefully else node.kill()
+        for node in nodes:
+            node.start()
+        self.cluster.wait_healthy(PATIENCE_S)
+        retried(self.servers[1].client.revision)
+
+    def run_requests(self, seed, transport, **cluster):
+        """Grey restarts between three rounds, and a watch follows each round."""
         grey = self.start_cluster(**cluster)
-        self.servers, self.requests, self.compacted = [Server(self.start_etcd()), Server(grey)], Requests(seed), 0
-        live = [server.watch(ALL_KEYS) for server in self.servers]
-        for stream in live:
-            self.assertTrue(stream.next()["created"])
-        outcomes = set()
-        for step in range(STEPS * Settings.rounds // 3):
-            path, request = self.requests.next()
-            response = self.call(path, request)
-            outcomes.add(path if isinstance(response, dict) else response[1])
-            if path == "kv/compaction" and isinstance(response, dict):
-                self.compacted = request["revision"]
-            if step % 100 == 99:
-                self.compare_history()
-        last = self.call("kv/put", {"key": "last"})["header"]["revision"]
-        expected, actual = (server.events(stream, last) for server, stream in zip(self.servers, live))
-        self.assertEqual(actual, expected)
-        self.assertGreaterEqual(len(outcomes), 18, sorted(outcomes))
+        self.servers = [Server(transport(each.host, each.port)) for each in (self.start_etcd(), grey)]
+        self.requests, self.compacted, self.outcomes = Requests(seed), 0, set()
+        self.compact_at_zero()
+        for restart in (lambda: self.restart([self.cluster.leader()], True),
+                        lambda: self.restart(self.cluster.nodes, False), lambda: None):
+            live = [server.watch(ALL_KEYS) for server in self.servers]
+            for stream in live:
+                self.assertTrue(stream.next()["created"])
+            for step in range(STEPS * Settings.rounds // 9):
+                self.call(*self.requests.next())
+                for period, action in ((15, self.acquire), (50, self.compare_history), (100, self.observe)):
+                    if step % period == 0:
+                        action()
+            self.compare_events(live, ALL_KEYS)
+            restart()
+        self.assertGreaterEqual(len(self.outcomes), 30, sorted(self.outcomes))
 
-    def test_three_nodes(self):
-        self.run_requests(1)
+    def test_three_nodes_over_grpc(self):
+        self.run_requests(1, GrpcTransport)
 
-    def test_lmdb(self):
-        self.run_requests(2, count=1, engine="lmdb")
+    def test_lmdb_as_json(self):
+        self.run_requests(2, JsonTransport, count=1, engine="lmdb")
 
 
 if __name__ == "__main__":
