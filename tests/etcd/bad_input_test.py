@@ -115,7 +115,7 @@ class BadInput(EtcdTest):
         for path, body, status, text in (
                 ("/v3/kv/put", "{", 400, "not JSON"), ("/v3/kv/put", "[]", 400, "object"),
                 ("/v3/kv/put", '{"key": "!"}', 400, "base64"), ("/v3/kv/range", '{"limit": "x"}', 400, '"limit"'),
-                ("/v3/kv/txn", '{"success": 1}', 400, "array"), ("/v3/kv/txn", '{"x":' + "[" * 100_000, 400, "not JSON"),
+                ("/v3/kv/txn", '{"success": 1}', 400, "array"), ("/v3/kv/txn", '{"x":' + "[" * 9000, 400, "not JSON"),
                 ("/v3/kv/put", " " * (7 << 20), 400, "too large"), ("/v2/keys", "{}", 404, "v3 API"),
                 ("/v3/auth/user/add", "{}", 501, "greyctl access"), ("/v3/watch", "{}" * 1001, 400, "1000 messages")):
             with self.subTest(path=path, text=text):

@@ -39,8 +39,8 @@ def last_changes(events):
 
 def without_previous(events, revision):
     """Grey still has the values that the compaction revision has replaced."""
-    return [{name: value for name, value in event.items() if name != "prev_kv" or event["kv"]["mod_revision"] != revision}
-            for event in events]
+    return [{name: value for name, value in event.items() if name != "prev_kv"}
+            if event["kv"]["mod_revision"] == revision else event for event in events]
 
 
 class Server:
@@ -150,11 +150,12 @@ class Requests:
 
     def next(self):
         lease = self.random.choice(LEASES[4:])
+        compacted = self.random.choice([0, -1, *[self.recent()] * 8])
         weights, makers = zip(
             (25, lambda: ("kv/put", self.put())), (25, lambda: ("kv/range", self.range())),
             (4, lambda: ("kv/deleterange", self.delete())), (25, lambda: ("kv/txn", self.txn(True))),
             (5, lambda: ("kv/txn", self.txn(False))),
-            (1, lambda: ("kv/compaction", {"revision": self.random.choice([0, -1, *[self.recent()] * 8]), "physical": True})),
+            (1, lambda: ("kv/compaction", {"revision": compacted, "physical": True})),
             (6, lambda: ("lease/grant", {"ID": lease, "TTL": self.random.choice([3600, 200_000, 10**10])})),
             (2, lambda: ("lease/revoke", {"ID": lease})), (1, lambda: ("lease/leases", {})),
             (3, lambda: ("lease/timetolive", {"ID": lease, "keys": True})),

@@ -1,4 +1,4 @@
-"""A client of etcd's JSON gateway, for both Grey and etcd. Keys and values are bytes or text; a lock's name is bytes."""
+"""A client of etcd's JSON gateway, for both Grey and etcd. Keys and values are bytes or text, and names bytes."""
 import base64
 import http.client
 import json

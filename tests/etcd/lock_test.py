@@ -56,7 +56,8 @@ class Locks(EtcdTest):
             client.call("election/proclaim", leader=leader, value="second")
             listener.wait_for(lambda: "second" in listener.output(), "the proclamation")
             client.call("election/resign", leader=leader)
-            self.assertEqual(values + [observer.next()["kv"]["value"] for _ in range(2)], [b"first", b"second", b"third"])
+            values += [observer.next()["kv"]["value"] for _ in range(2)]
+        self.assertEqual(values, [b"first", b"second", b"third"])
         self.assert_error(2, "election: not leader", client.call, "election/proclaim", leader=leader)
 
     def test_a_candidate_that_stops_waiting_leaves_no_key(self):

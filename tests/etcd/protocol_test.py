@@ -95,7 +95,7 @@ class Protocols(EtcdTest):
         etcd = self.start_etcd()
         for client in (grey, etcd):
             client.put(b"\xfb\xff")
-        for outcome, requests in ((json_outcome, JSON), (http_outcome, [[text] for text in HTTP]), (grpc_outcome, GRPC)):
+        for outcome, requests in ((json_outcome, JSON), (http_outcome, zip(HTTP)), (grpc_outcome, GRPC)):
             for request in requests:
                 with self.subTest(request=request):
                     self.assertEqual(outcome(grey, *request), outcome(etcd, *request))

@@ -62,9 +62,9 @@ class FuzzedFrames {
   }
 
   std::string headers(const FuzzedCall& call, bool is_json, const std::string& more = "") {
-    const std::string path =
-        is_json ? call.path
-                : "/etcdserverpb." + std::string(find_gateway_method(call.path)->grpc_path);
+    const std::string method(find_gateway_method(call.path)->grpc_path);
+    const char* package = method.find('.') == method.npos ? "/etcdserverpb." : "/";
+    const std::string path = is_json ? call.path : package + method;
     next_stream_ += 2;
     return http2_frame(NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS, next_stream_ - 2,
                        literal_field(":method", "POST") + literal_field(":path", path) +
@@ -80,8 +80,8 @@ class FuzzedFrames {
   }
 
   std::string open_with_header() {
-    constexpr const char* kNames[] = {"grpc-timeout", "token",   "hasleader",   "origin",
-                                      ":path",        ":method", "content-type"};
+    constexpr const char* kNames[] = {"grpc-timeout", "token",   "hasleader",    "origin",
+                                      ":path",        ":method", "content-type", "grpc-encoding"};
     const FuzzedCall& call = script_->call();
     const uint8_t choice = script_->byte();
     return headers(

@@ -1,4 +1,5 @@
 """Starting inputs and dictionaries for libFuzzer. Both come from the source tree, so they follow the product."""
+import gzip
 import json
 import pathlib
 import re
@@ -129,8 +130,11 @@ def etcd_http1_inputs() -> list[bytes]:
 def etcd_http2_inputs() -> list[bytes]:
     watch_requests = bytes([1, 0, 4, 0, 1, 4, 0, 3, 4, 0, 2])
     timeout = bytes([14, 5, 0, 2]) + b"5S" + bytes([4, 0, 5])
+    message = gzip.compress(b"\n\1a", mtime=0)
+    frame = struct.pack(">BI", 1, len(message)) + message
+    compressed = bytes([14, 5, 7, 4]) + b"gzip" + bytes([9, 0, len(frame)]) + frame
     return etcd_scripts([*(bytes([kind, call]) for kind in (1, 3) for call in range(20)), watch_requests, timeout,
-                         bytes([11, 0, 0, 1, 0, 0, 7, 0, 1, 1]), bytes([1, 4] * 14 + [6, 0, 13, 0])])
+                         compressed, bytes([11, 0, 0, 1, 0, 0, 7, 0, 1, 1]), bytes([1, 4] * 14 + [6, 0, 13, 0])])
 
 
 def inputs(target: str) -> list[bytes]:

@@ -110,9 +110,12 @@ bool Exchange::admit() {
 }
 
 uint64_t Exchange::set_deadline(std::optional<uint64_t> timeout_ns) {
+  constexpr uint64_t kGraceNs = 1'000'000'000;
   if (!timeout_ns) return kDefaultCallTimeoutNs;
   deadline_timer_ = Ref<Timer>::adopt(client_->loop()->make_timer(&expiry_));
-  deadline_timer_->arm(client_->loop()->now_ns() + *timeout_ns);
+  const uint64_t deadline_ns = client_->loop()->now_ns() + *timeout_ns;
+  deadline_timer_->arm(deadline_ns);
+  overdue_ns_ = deadline_ns + kGraceNs;
   // A call that waits must learn whether it has a key to delete, also after its deadline.
   return method_->waits ? kDefaultCallTimeoutNs : std::min(*timeout_ns, kMaxCallTimeoutNs);
 }

@@ -53,6 +53,8 @@ class Exchange final : private RpcChannel {
   bool is_stream() const { return method_ && method_->is_stream; }
   // It may stay idle for any time, and ends when its client closes its side.
   bool is_long_lived() const { return is_stream() || (method_ && method_->waits); }
+  // Its deadline has passed, and so has the time to send the status.
+  bool is_overdue() const { return client_->loop()->now_ns() >= overdue_ns_; }
   bool renews_leases() const { return is_stream() && method_->response == Message::lease_response; }
 
  private:
@@ -97,6 +99,7 @@ class Exchange final : private RpcChannel {
   std::optional<JsonWriter> json_parts_;
   FunctionTask expiry_{[this] { finish(deadline_exceeded()); }};
   Ref<Timer> deadline_timer_;
+  uint64_t overdue_ns_ = UINT64_MAX;
 };
 
 }  // namespace grey::etcd

@@ -74,6 +74,11 @@ class Http2Stream final : private Responder {
   void tick(uint64_t expected_bytes) {
     output_.check_progress(expected_bytes);
     exchange.tick();
+    // The status would wait behind the messages that the client does not take.
+    if (output_.size() != 0 && exchange.is_overdue() && !std::exchange(is_reset_, true)) {
+      nghttp2_submit_rst_stream(shared_->session, NGHTTP2_FLAG_NONE, id_, NGHTTP2_CANCEL);
+      shared_->client->wake();
+    }
   }
   // Returns whether it is still blocked.
   bool check_backlog() {
@@ -191,6 +196,7 @@ class Http2Stream final : private Responder {
   bool has_body_ = true;
   bool has_begun_ = false;
   bool is_deferred_ = false;
+  bool is_reset_ = false;
   mutable bool is_listed_ = false;
 };
 

@@ -70,6 +70,17 @@ TEST_F(Http2Test, EveryKindOfCallEndsAtItsDeadline) {
   EXPECT_TRUE(service.watches.empty());
 }
 
+TEST_F(Http2Test, AnUnreadResponseIsDroppedAtItsDeadline) {
+  service.range_value.assign(500'000, 'v');
+  Http2Call& call = grpc.open("KV/Range", {{"grpc-timeout", "3S"}}).send(kKeyA).end();
+  call.stall();
+  pass_ms(2500);
+  EXPECT_FALSE(call.is_closed);
+  pass_ms(3000);
+  EXPECT_EQ(call.reset_code, NGHTTP2_CANCEL);
+  EXPECT_EQ(used_bytes(), 0U);
+}
+
 TEST_F(Http2Test, HeadersThatRefuseACall) {
   holds_service = true;
   const auto put = [this](Headers headers) -> const Http2Call& {
