@@ -1,11 +1,39 @@
 #include "endpoint.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "grey/glue/crc32c.h"
 #include "grey/glue/wire.h"
+#include "monitoring/call_stats.h"
+#include "monitoring/log_sync_times.h"
 
 namespace grey::etcd {
+
+namespace {
+
+template <typename Number>
+Number raise_to(Number value, std::atomic<Number>* highest) {
+  Number known = highest->load(std::memory_order_relaxed);
+  while (known < value && !highest->compare_exchange_weak(known, value)) {
+  }
+  return std::max(known, value);
+}
+
+}  // namespace
+
+bool is_etcd_version(std::string_view text) {
+  return text.find_first_not_of("0123456789.") == text.npos && std::ranges::count(text, '.') == 2 &&
+         text.front() != '.' && text.back() != '.' && text.find("..") == text.npos;
+}
+
+Endpoint::Endpoint(Host* owner, Settings limits, std::string name, std::string listen_address)
+    : host(owner),
+      settings(std::move(limits)),
+      keyspace(std::move(name)),
+      address(std::move(listen_address)),
+      stats(std::make_shared<CallStats>(owner->loop_count())),
+      log_sync_times(std::make_shared<LogSyncTimes>()) {}
 
 Endpoint::Ids Endpoint::ids() {
   if (own_number_ == 0) {
@@ -33,10 +61,11 @@ void Endpoint::note_write(uint64_t now_ns) {
 }
 
 uint64_t Endpoint::raise_term(uint64_t term) {
-  uint64_t known = term_.load(std::memory_order_relaxed);
-  while (known < term && !term_.compare_exchange_weak(known, term)) {
-  }
-  return std::max(known, term);
+  return raise_to(term, &term_);
+}
+
+int64_t Endpoint::raise_revision(int64_t revision) {
+  return raise_to(revision, &revision_);
 }
 
 }  // namespace grey::etcd

@@ -4,7 +4,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "grey/common/kv_versioned.h"
@@ -13,12 +15,21 @@
 
 namespace grey::etcd {
 
+class CallStats;
+class LogSyncTimes;
 class MemberDirectory;
 class SharedEvents;
 
 inline constexpr char kDefaultKeyspace[] = "default";
-// Kubernetes relies on progress requests only from etcd 3.5.13 on.
-inline constexpr char kEtcdVersion[] = "3.5.16";
+// kubeadm requires 3.5.24. kube-apiserver relies on progress requests from 3.5.13 on.
+inline constexpr char kEtcdVersion[] = "3.5.26";
+
+// Whether it is three numbers with dots between them.
+bool is_etcd_version(std::string_view text);
+// Such as "3.5".
+inline std::string minor_version_of(const std::string& version) {
+  return version.substr(0, version.rfind('.'));
+}
 
 struct Settings {
   uint64_t max_request_bytes = 4 << 20;
@@ -26,6 +37,7 @@ struct Settings {
   uint32_t max_streams = 1000;  // of one connection
   uint64_t max_connections = 10'000;
   uint64_t progress_interval_ns = 5'000'000'000;
+  std::string version = kEtcdVersion;
 };
 
 // Any loop.
@@ -36,17 +48,16 @@ class Endpoint {
     uint64_t member = 0;
   };
 
-  Endpoint(Host* owner, const Settings& limits, std::string name, std::string listen_address)
-      : host(owner),
-        settings(limits),
-        keyspace(std::move(name)),
-        address(std::move(listen_address)) {}
+  Endpoint(Host* owner, Settings limits, std::string name, std::string listen_address);
 
   // Zeros until the node has joined a cluster.
   Ids ids();
   uint64_t member_id(uint32_t node_number);
-  // Returns the highest term so far. Patroni rejects a node whose term falls.
+  // These return the highest so far, or 0 if none is known. Patroni rejects a node whose term
+  // falls.
   uint64_t raise_term(uint64_t term);
+  int64_t raise_revision(int64_t revision);
+  int64_t highest_revision() const { return revision_.load(std::memory_order_relaxed); }
 
   // Replicas apply entries in batches, so for a moment only a linearizable read sees a new write.
   // An etcd member's serializable reads see the writes that it has acknowledged.
@@ -59,6 +70,8 @@ class Endpoint {
   const Settings settings;
   const std::string keyspace;
   const std::string address;
+  const std::shared_ptr<const CallStats> stats;
+  const std::shared_ptr<LogSyncTimes> log_sync_times;
   // These outlive the connections, and are set before the first one.
   KvAccess* access = nullptr;
   KvVersioned* service = nullptr;
@@ -69,7 +82,8 @@ class Endpoint {
  private:
   std::atomic<uint64_t> cluster_id_{0};
   std::atomic<uint32_t> own_number_{0};
-  std::atomic<uint64_t> term_{1};
+  std::atomic<uint64_t> term_{0};
+  std::atomic<int64_t> revision_{0};
   std::atomic<uint64_t> recent_until_ns_{0};
 };
 

@@ -22,6 +22,7 @@ Settings read_settings(ConfigView* config) {
       config->integer("max_connections", static_cast<int64_t>(settings.max_connections)));
   settings.progress_interval_ns =
       config->duration_ns("progress_interval", settings.progress_interval_ns);
+  if (config->text("reported_version")) settings.version = config->text("reported_version");
   return settings;
 }
 
@@ -56,6 +57,10 @@ Status EtcdApi::start(ErrorText* error) noexcept {
   KeyspaceAddresses addresses;
   if (const std::string problem = read_addresses(host()->config(), &addresses); !problem.empty()) {
     set_error(error, "plugins.options.etcd.keyspaces: " + problem);
+    return make_status(StatusCode::invalid_argument);
+  }
+  if (!is_etcd_version(read_settings(host()->config()).version)) {
+    set_error(error, "plugins.options.etcd.reported_version: expected a release such as 3.5.24");
     return make_status(StatusCode::invalid_argument);
   }
   face_.text = addresses.at(kDefaultKeyspace);

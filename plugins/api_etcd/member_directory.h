@@ -6,22 +6,19 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
-#include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "grey/common/kv_keyspace_probe.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
 #include "grey/peers.h"
+#include "members/address_file.h"
+#include "members/member_addresses.h"
 
 namespace grey::etcd {
-
-// From keyspace to "host:port".
-using KeyspaceAddresses = std::map<std::string, std::string>;
-
-std::string encode_announcement(const KeyspaceAddresses& addresses);
-std::optional<KeyspaceAddresses> decode_announcement(ByteView bytes);
 
 // On loop 0, except members().
 class MemberDirectory final : private PeerHandler, private PeerObserver, private Task {
@@ -30,32 +27,47 @@ class MemberDirectory final : private PeerHandler, private PeerObserver, private
     uint32_t number = 0;
     std::string node_id;
     std::string peer_address;
-    std::string address;
+    std::string address;  // empty: it is down, and has never announced itself
+    bool is_up = false;
+    uint64_t failed_sends = 0;  // of announcements
   };
 
-  // A wildcard host is replaced by the one that the node advertises.
+  // Blocking. `own` has the configured keyspaces.
   MemberDirectory(Host* host, KeyspaceAddresses own);
 
   void stop();
-  // Those that serve the keyspace, including this node and members that are down.
-  std::vector<Member> members(const std::string& keyspace);
+  // Each keyspace that it adds has the same port on every node, and the host of the default one.
+  void set_own(KeyspaceAddresses own);
+  // Those of the cluster's members that serve the keyspace, or may do so.
+  std::vector<Member> members(const std::string& keyspace,
+                              std::span<const KvClusterMember> cluster);
 
  private:
   uint32_t loop_of(uint32_t /*route*/) noexcept override { return 0; }
   void on_message(uint32_t from, uint32_t route, const BufferRef* payload,
                   const PeerInfo* info) noexcept override;
   void on_peer_up(const PeerInfo* info) noexcept override;
-  void on_peer_down(uint32_t number, PeerDown /*reason*/) noexcept override { up_.erase(number); }
+  void on_peer_down(uint32_t number, PeerDown reason) noexcept override;
   void on_self(uint32_t /*number*/) noexcept override {}
   void run() noexcept override;
-  void announce_to(uint32_t number);
+
+  void save();
+  void announce();
+  void greet(uint32_t number);
+  void send_to(uint32_t number, const std::string& bytes);
+  std::string encode_known() const;
 
   Host* const host_;
-  const KeyspaceAddresses own_;
-  std::set<uint32_t> up_;
+  const KeyspaceAddresses configured_;
+  AddressFile file_;
+  bool is_unsaved_ = false;
+  std::set<uint32_t> greeted_;  // since they came up
   Ref<Timer> timer_;
-  std::mutex mutex_;
-  std::map<uint32_t, KeyspaceAddresses> announced_;  // by node; guarded by mutex_
+  std::mutex mutex_;  // for changes of the rest, and for reads on other loops
+  KeyspaceAddresses own_;
+  MemberAddresses known_;
+  std::set<uint32_t> up_;
+  std::map<uint32_t, uint64_t> failed_sends_;
 };
 
 }  // namespace grey::etcd

@@ -48,6 +48,11 @@ GREY_PLUGIN_DESCRIPTOR(
           .allowed = "1s..1h",
           .documentation = "How often a watch with progress_notify is notified while it has no "
                            "events."},
+         {.name = "reported_version",
+          .type = "text",
+          .default_text = "3.5.26",
+          .documentation = "The etcd release that /version and Status report, as "
+                           "MAJOR.MINOR.PATCH. It does not change the API."},
          {.name = "buffer_limit",
           .type = "size",
           .allowed = "64MiB..1TiB",

@@ -167,7 +167,7 @@ class BadInput(EtcdTest):
         self.assertRegex(self.send(b"\x16\x03\x01 not HTTP"), rb"^HTTP/1.1 400 ")
         self.assertRegex(self.send(b"GET /version HTTP/1.1\r\nX: " + b"y" * 16_500 + b"\r\n\r\n"), rb"^HTTP/1.1 431 ")
         pipelined = b"GET /version HTTP/1.1\r\n\r\nGET /health HTTP/1.1\r\nConnection: close\r\n\r\n"
-        self.assertRegex(self.send(pipelined), rb'(?s)"etcdserver":"3.5.16".*"health":"true"')
+        self.assertRegex(self.send(pipelined), rb'(?s)"etcdserver":"3.5.26".*"health":"true"')
 
     def test_too_many_streams(self):
         with socket.create_connection((self.client.host, self.client.port), PATIENCE_S) as connection:

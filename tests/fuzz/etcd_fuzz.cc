@@ -5,6 +5,7 @@
 
 #include "calls/kv_request.h"
 #include "member_directory.h"
+#include "monitoring/health_checks.h"
 #include "shard/versioned/keyspace_command.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "shard/versioned/keyspace_reply.h"
@@ -51,6 +52,8 @@ void decode_json(Message message, std::string_view text) {
 // What other nodes send, and what the engine stores.
 void decode_internal(std::string_view bytes) {
   (void)decode_announcement(view_of(bytes));
+  (void)decode_member_addresses("", view_of(bytes));
+  (void)HealthQuery(bytes).evaluate(KvKeyspaceReport{}, false);
   kv::KeyspaceCommand command;
   (void)kv::decode_keyspace_command(view_of(bytes), &command);
   (void)kv::keyspace_command_head(view_of(bytes));

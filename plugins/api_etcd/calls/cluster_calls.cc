@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "calls/probe_call.h"
 #include "grey/certificate.h"
 #include "grey/common/client_identity.h"
 #include "member_directory.h"
@@ -10,83 +11,94 @@ namespace grey::etcd {
 
 namespace {
 
-// A call that the plugin serves without the keyspace's shard.
-class LocalCall : public UnaryCall {
+class ClusterCall : public ProbeCall {
  public:
-  using UnaryCall::UnaryCall;
+  using ProbeCall::ProbeCall;
 
  protected:
-  // Otherwise it finishes the call.
-  bool may_connect(KvCaller* caller, const char* operation) {
-    const std::optional<Denial> denial =
-        check_permission(caller, KvPermission::connect, operation, true);
-    if (denial) finish(status_of(denial->code, denial->message.c_str()));
-    return !denial;
-  }
-
-  void respond_with_header() {
-    std::string message = new_message();
-    MessageWriter<Message::header_response> out(&message);
-    write_header(&out, 0);
-    respond(std::move(message));
+  // Finishes the call if the probe is refused, or misses a quorum that it has waited for.
+  void prepare_response(Quorum quorum, uint32_t flags, Reported write) {
+    probe(quorum, flags | kKvProbeCreates,
+          [this, quorum, write = std::move(write)](const KvKeyspaceReport& report) {
+            if (report.code != KvCode::ok) return finish(status_of(report.code, report.message));
+            if (quorum == Quorum::awaited && !has_fact(report, kKvConfirmed))
+              return finish(no_leader());
+            write(report);
+          });
   }
 };
 
 // Like etcd 3.5, it needs no credentials: clients discover the members before they authenticate.
-class MemberListCall final : public UnaryCall {
+class MemberListCall final : public ClusterCall {
  public:
-  using UnaryCall::UnaryCall;
+  using ClusterCall::ClusterCall;
 
  private:
-  void serve(std::string_view /*request*/) override {
+  void serve(std::string_view request) override {
+    const MessageView<Message::member_list_request> view(request);
+    if (!view.is_valid()) return finish(malformed_request());
     if (endpoint().ids().member == 0) return finish(no_leader());
-    const bool is_encrypted = bool{query_interface<EncryptedStream>(channel()->connection())};
-    const std::string scheme = is_encrypted ? "https://" : "http://";
+    scheme_ = query_interface<EncryptedStream>(channel()->connection()) ? "https://" : "http://";
+    prepare_response(view.flag("linearizable") ? Quorum::awaited : Quorum::preferred, 0,
+                     [this](const KvKeyspaceReport& report) { list(report); });
+  }
+
+  void list(const KvKeyspaceReport& report) {
     std::string message = new_message();
     MessageWriter<Message::member_list_response> out(&message);
-    write_header(&out, 0);
-    for (const MemberDirectory::Member& each : endpoint().members->members(endpoint().keyspace)) {
+    write_header_of(report, &out, false);
+    for (const auto& each : endpoint().members->members(endpoint().keyspace, members_of(report))) {
       MessageWriter<Message::member> member(&out, "members");
       member.integer("ID", endpoint().member_id(each.number));
       member.bytes("name", each.node_id);
-      member.bytes("peerURLs", scheme + each.peer_address);
-      member.bytes("clientURLs", scheme + each.address);
+      member.bytes("peerURLs", scheme_ + each.peer_address);
+      if (!each.address.empty()) member.bytes("clientURLs", scheme_ + each.address);
     }
+    respond(std::move(message));
+  }
+
+  const char* scheme_ = "";
+};
+
+class StatusCall final : public ClusterCall {
+ public:
+  using ClusterCall::ClusterCall;
+
+ private:
+  void serve(std::string_view /*request*/) override {
+    prepare_response(Quorum::preferred, kKvProbeAsRequest,
+                     [this](const KvKeyspaceReport& report) { describe(report); });
+  }
+
+  void describe(const KvKeyspaceReport& report) {
+    if (report.read_code != KvCode::ok) return finish(status_of(report.read_code, report.message));
+    if (has_fact(report, kKvUnsettled) || !has_fact(report, kKvHasTotals))
+      return finish(no_leader());
+    const int64_t revision = endpoint().raise_revision(report.status.revision);
+    const uint64_t term = endpoint().raise_term(report.status.term);
+    std::string message = new_message();
+    MessageWriter<Message::status_response> out(&message);
+    write_header(&out, revision, term);
+    out.bytes("version", endpoint().settings.version);
+    out.integer("dbSize", database_bytes(report.status));
+    if (report.leader != 0) out.integer("leader", endpoint().member_id(report.leader));
+    out.integer("raftIndex", revision);
+    out.integer("raftTerm", term);
+    out.integer("raftAppliedIndex", report.status.revision);
+    if (report.leader == 0) out.bytes("errors", no_leader().message);
+    const std::string member = "memberID:" + std::to_string(endpoint().ids().member);
+    for (const Alarm& alarm : alarms_of(report)) {
+      out.bytes("errors", member + " alarm:" + std::string(alarm.name) + ' ');
+    }
+    out.integer("dbSizeInUse", database_bytes(report.status));
     respond(std::move(message));
   }
 };
 
-class StatusCall final : public UnaryCall {
+// Disarming changes nothing, so its response lists no alarm.
+class AlarmCall final : public ClusterCall {
  public:
-  using UnaryCall::UnaryCall;
-
- private:
-  void serve(std::string_view /*request*/) override {
-    const KvVersionedOperation read = operation_of(KvVersionedVerb::status);
-    submit({&read, 1}, local_consistency(), [this](const KvVersionedResponse& response) {
-      if (response.code != KvCode::ok) return finish(status_of(response.code, response.message));
-      const KvKeyspaceStatus& status = response.status;
-      std::string message = new_message();
-      MessageWriter<Message::status_response> out(&message);
-      write_header(&out, status.revision, status.term);
-      out.bytes("version", kEtcdVersion);
-      // Tools divide by the size.
-      const uint64_t bytes = std::max<uint64_t>(status.bytes + status.history_bytes, 1);
-      out.integer("dbSize", bytes);
-      if (response.leader != 0) out.integer("leader", endpoint().member_id(response.leader));
-      out.integer("raftIndex", status.revision);
-      out.integer("raftTerm", endpoint().raise_term(status.term));
-      out.integer("raftAppliedIndex", status.revision);
-      out.integer("dbSizeInUse", bytes);
-      respond(std::move(message));
-    });
-  }
-};
-
-// There are never any: a keyspace takes writes again as soon as it is below its quota.
-class AlarmCall final : public LocalCall {
- public:
-  using LocalCall::LocalCall;
+  using ClusterCall::ClusterCall;
 
  private:
   void serve(std::string_view request) override {
@@ -94,27 +106,50 @@ class AlarmCall final : public LocalCall {
     const MessageView<Message::alarm_request> view(request);
     if (!view.is_valid()) return finish(malformed_request());
     if (view.integer("action") == kActivate) {
-      return finish(
-          {GrpcCode::unimplemented, "Grey has no alarms to raise; use greyctl quota set"});
+      return finish({GrpcCode::unimplemented, "Grey raises alarms itself; use greyctl quota set"});
     }
-    if (may_connect(setting().caller.rights.get(), "etcd alarm")) respond_with_header();
+    lists_ = view.integer("action") == 0;
+    type_ = view.integer("alarm");
+    prepare_response(Quorum::awaited, kKvProbeAsRequest,
+                     [this](const KvKeyspaceReport& report) { list(report); });
   }
+
+  void list(const KvKeyspaceReport& report) {
+    std::string message = new_message();
+    MessageWriter<Message::alarm_response> out(&message);
+    write_header_of(report, &out);
+    for (const Alarm& alarm : alarms_of(report)) {
+      if (!lists_ || (type_ != 0 && type_ != alarm.type)) continue;
+      MessageWriter<Message::alarm_member> member(&out, "alarms");
+      member.integer("memberID", endpoint().ids().member);
+      member.integer("alarm", alarm.type);
+    }
+    respond(std::move(message));
+  }
+
+  bool lists_ = false;
+  int64_t type_ = 0;  // 0: any
 };
 
-class DefragmentCall final : public LocalCall {
+class DefragmentCall final : public ClusterCall {
  public:
-  using LocalCall::LocalCall;
+  using ClusterCall::ClusterCall;
 
  private:
   void serve(std::string_view /*request*/) override {
-    if (may_connect(setting().caller.rights.get(), "etcd defragment")) respond_with_header();
+    prepare_response(Quorum::preferred, kKvProbeAsRequest, [this](const KvKeyspaceReport& report) {
+      std::string message = new_message();
+      MessageWriter<Message::header_response> out(&message);
+      write_header_of(report, &out);
+      respond(std::move(message));
+    });
   }
 };
 
 // The token that it returns is the secret itself, so every node accepts it and nothing is stored.
-class AuthenticateCall final : public UnaryCall {
+class AuthenticateCall final : public ClusterCall {
  public:
-  using UnaryCall::UnaryCall;
+  using ClusterCall::ClusterCall;
 
  private:
   void serve(std::string_view request) override {
@@ -132,41 +167,36 @@ class AuthenticateCall final : public UnaryCall {
       return finish(etcd_error(GrpcCode::failed_precondition, "authentication is not enabled"));
     if (denial || view.bytes("name").empty())
       return finish(invalid_request("authentication failed, invalid user ID or password"));
-    std::string message = new_message();
-    MessageWriter<Message::authenticate_response> out(&message);
-    write_header(&out, 0);
-    out.bytes("token", view.bytes("password"));
-    respond(std::move(message));
-  }
-};
-
-// A read of the keyspace shows whether its shard serves. A client that may not read gets the
-// readiness of the whole cluster instead.
-class HealthCall final : public UnaryCall, private KvDocumentDone {
- public:
-  using UnaryCall::UnaryCall;
-
- private:
-  void serve(std::string_view /*request*/) override {
-    KvCaller* caller = setting().caller.rights.get();
-    if (caller->mode() != KvAccessMode::off) {
-      self_ = shared_from_this();
-      ++setting().load->requests;
-      return query_interface<KvService>(caller)->document(setting().loop, "readyz", this);
-    }
-    const KvVersionedOperation read = operation_of(KvVersionedVerb::status);
-    submit({&read, 1}, KvConsistency::linearizable, [this](const KvVersionedResponse& response) {
-      finish(status_of(response.code, response.message));
+    token_ = view.bytes("password");
+    prepare_response(Quorum::preferred, 0, [this](const KvKeyspaceReport& report) {
+      std::string message = new_message();
+      MessageWriter<Message::authenticate_response> out(&message);
+      write_header_of(report, &out);
+      out.bytes("token", token_);
+      respond(std::move(message));
     });
   }
 
-  void done(uint32_t http_status, ByteView /*json*/) noexcept override {
-    const std::shared_ptr<RpcCall> self = std::move(self_);
-    --setting().load->requests;
-    finish(http_status == 200 ? RpcStatus{} : no_leader());
-  }
+  std::string token_;
+};
 
-  std::shared_ptr<RpcCall> self_;  // while the document is requested
+// It needs no credentials: the error of any other call shows whether they are required.
+class AuthStatusCall final : public ClusterCall {
+ public:
+  using ClusterCall::ClusterCall;
+
+ private:
+  void serve(std::string_view /*request*/) override {
+    prepare_response(Quorum::awaited, 0, [this](const KvKeyspaceReport& report) {
+      std::string message = new_message();
+      MessageWriter<Message::auth_status_response> out(&message);
+      write_header_of(report, &out);
+      out.integer("enabled", report.access_mode == KvAccessMode::enforced);
+      // That of a new etcd is 1.
+      if (has_fact(report, kKvHasTotals)) out.integer("authRevision", report.access_generation + 1);
+      respond(std::move(message));
+    });
+  }
 };
 
 }  // namespace
@@ -176,6 +206,6 @@ constexpr MakeCall kMakeStatus = make_call<StatusCall>;
 constexpr MakeCall kMakeAlarm = make_call<AlarmCall>;
 constexpr MakeCall kMakeDefragment = make_call<DefragmentCall>;
 constexpr MakeCall kMakeAuthenticate = make_call<AuthenticateCall>;
-constexpr MakeCall kMakeHealthCheck = make_call<HealthCall>;
+constexpr MakeCall kMakeAuthStatus = make_call<AuthStatusCall>;
 
 }  // namespace grey::etcd

@@ -1,4 +1,4 @@
-// The supported methods of the Cluster, Maintenance and Auth services, and the health check.
+// The supported methods of the Cluster, Maintenance and Auth services.
 #ifndef GREY_PLUGINS_API_ETCD_CALLS_CLUSTER_CALLS_H_
 #define GREY_PLUGINS_API_ETCD_CALLS_CLUSTER_CALLS_H_
 
@@ -11,8 +11,7 @@ extern const MakeCall kMakeStatus;
 extern const MakeCall kMakeAlarm;
 extern const MakeCall kMakeDefragment;
 extern const MakeCall kMakeAuthenticate;
-// Its status is the result. It needs no credentials.
-extern const MakeCall kMakeHealthCheck;
+extern const MakeCall kMakeAuthStatus;
 
 }  // namespace grey::etcd
 

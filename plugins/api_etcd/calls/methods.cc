@@ -8,6 +8,7 @@
 #include "calls/range_call.h"
 #include "calls/watch_call.h"
 #include "locks/lock_calls.h"
+#include "monitoring/monitoring_calls.h"
 
 namespace grey::etcd {
 
@@ -49,14 +50,15 @@ std::span<const Method> all_methods() {
        kMakeLeader},
       {"v3electionpb.Election/Observe", "election/observe", M::leader_request, M::leader_response,
        kMakeObserve, true},
-      {"Cluster/MemberList", "cluster/member/list", M::empty, M::member_list_response,
+      {"Cluster/MemberList", "cluster/member/list", M::member_list_request, M::member_list_response,
        kMakeMemberList},
       {"Maintenance/Status", "maintenance/status", M::empty, M::status_response, kMakeStatus},
-      {"Maintenance/Alarm", "maintenance/alarm", M::alarm_request, M::header_response, kMakeAlarm},
+      {"Maintenance/Alarm", "maintenance/alarm", M::alarm_request, M::alarm_response, kMakeAlarm},
       {"Maintenance/Defragment", "maintenance/defragment", M::empty, M::header_response,
        kMakeDefragment},
       {"Auth/Authenticate", "auth/authenticate", M::authenticate_request, M::authenticate_response,
        kMakeAuthenticate},
+      {"Auth/AuthStatus", "auth/status", M::empty, M::auth_status_response, kMakeAuthStatus},
   };
   return methods;
 }
@@ -99,6 +101,7 @@ const Method* find_method(std::string_view Method::*column, std::string_view pat
 }  // namespace
 
 const Method* find_grpc_method(std::string_view path) {
+  if (const Method* health = find_health_method(path)) return health;
   const bool is_abbreviated = path.starts_with(kGrpcPrefix);
   if (!path.starts_with('/')) return nullptr;
   path.remove_prefix(is_abbreviated ? kGrpcPrefix.size() : 1);

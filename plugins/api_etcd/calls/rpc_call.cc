@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "calls/tracked_request.h"
+
 namespace grey::etcd {
 
 // Deletes itself.
@@ -62,7 +64,7 @@ void RpcCall::submit(std::span<const KvVersionedOperation> operations, KvConsist
                                    static_cast<uint32_t>(operations.size()),
                                    consistency,
                                    setting_.loop->now_ns() + setting_.timeout_ns};
-  setting_.caller.keyspaces->submit(setting_.loop, &request, pending);
+  submit_tracked(*this, setting_, request, pending);
 }
 
 void RpcCall::send(std::string message) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "calls/page.h"
 #include "calls/rpc_status.h"
 #include "endpoint.h"
 #include "grey/common/client_memory.h"
@@ -39,6 +40,8 @@ class RpcChannel {
   virtual void send_part(std::string protobuf) = 0;
   // The last call.
   virtual void finish(const RpcStatus& status) = 0;
+  // The same for a page.
+  virtual void respond_with(Page page) = 0;
   // The client has much to read; RpcCall::writable() follows.
   virtual bool is_blocked() const = 0;
   // Only while a message is being delivered.
@@ -130,6 +133,7 @@ class RpcCall : public std::enable_shared_from_this<RpcCall> {
     MessageWriter<Message::header> header(response, "header");
     header.integer("cluster_id", ids.cluster);
     header.integer("member_id", ids.member);
+    endpoint().raise_revision(revision);
     header.integer("revision", revision);
     header.integer("raft_term", endpoint().raise_term(term));
   }

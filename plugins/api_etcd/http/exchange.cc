@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "calls/cluster_calls.h"
+#include "monitoring/monitoring_calls.h"
 #include "wire/json_reader.h"
 
 namespace grey::etcd {
@@ -21,11 +21,6 @@ constexpr uint64_t kCallStateBytes = 1536;
 constexpr uint64_t kJsonExpansion = 12;
 constexpr int64_t kMaxJsonValues = 100'000;
 constexpr uint32_t kMaxJsonMessages = 1000;  // in one body
-
-const Method kHealthMethod{"", "", Message::empty, Message::empty,
-                           [](CallSetting setting, RpcChannel* channel) {
-                             return kMakeHealthCheck(std::move(setting), channel);
-                           }};
 
 // Growing a large text by doubling would hold three times its size.
 uint64_t expected_json_bytes(std::string_view protobuf) {
@@ -62,21 +57,19 @@ Exchange::~Exchange() {
 // Responds itself if there is none.
 const Method* Exchange::choose_method(const RequestHead& head) {
   const Method* method = is_grpc_ ? find_grpc_method(head.path) : find_gateway_method(head.path);
-  if (head.is_get && head.path == "/health") return &kHealthMethod;
-  if (head.is_get && head.path == "/version") {
-    respond_with_json(
-        200, std::string(R"({"etcdserver":")") + kEtcdVersion + R"(","etcdcluster":"3.5.0"})");
-  } else if (head.is_from_browser) {
+  const Method* page = is_grpc_ ? nullptr : find_page(head.path);
+  if (page && head.is_get) return page;
+  if (head.is_from_browser) {
     // Any web page could otherwise write to a node on its visitor's machine or network.
     finish({GrpcCode::permission_denied, "requests with an Origin header are refused"});
   } else if (head.is_options && !is_grpc_) {
     respond_with_json(200, "");
-  } else if (!is_grpc_ && (head.path == "/health" || head.path == "/version")) {
+  } else if (page) {
     refuse_with(405, "the method must be GET");
   } else if (!is_grpc_ && find_grpc_method(head.path)) {
     refuse_with(415, "a gRPC call needs HTTP/2 and the content type application/grpc");
   } else if (!is_grpc_ && !head.path.starts_with("/v3")) {
-    finish({GrpcCode::not_found, "this port serves the etcd v3 API, /version and /health"});
+    finish({GrpcCode::not_found, "this port serves the etcd v3 API, /metrics and health checks"});
   } else if (!method) {
     finish(unsupported_method(head.path));
   } else if (!head.is_post) {
@@ -123,13 +116,16 @@ uint64_t Exchange::set_deadline(std::optional<uint64_t> timeout_ns) {
 void Exchange::start(const RequestHead& head) {
   is_grpc_ = head.is_grpc;
   is_gzip_ = head.encoding == MessageEncoding::gzip;
+  responder_->content_type = "application/json";
   method_ = choose_method(head);
   if (!method_) return;
+  meter_.start(*client_->endpoint->stats, client_->loop(), method_);
   if (!admit()) return finish(too_many_requests());
   call_ = method_->make({client_->endpoint, client_->loop(), client_->caller_for(head.token),
                          client_->load(), set_deadline(head.timeout_ns), head.needs_leader},
                         this);
   if (is_grpc_ && is_stream()) begin_response(200);
+  if (method_->grpc_path.empty()) call_->received(head.path + head.query);
 }
 
 void Exchange::add_input(std::string_view bytes) {
@@ -162,6 +158,7 @@ std::string_view Exchange::deliver_frames(std::string_view bytes) {
       break;
     } else {
       const std::string_view message = bytes.substr(kFrameHeaderBytes, length);
+      meter_.received(length);
       is_compressed ? deliver_compressed(message) : call_->received(message);
       bytes.remove_prefix(kFrameHeaderBytes + length);
     }
@@ -194,6 +191,7 @@ void Exchange::deliver_json() {
     if (!problem.empty()) return finish({GrpcCode::invalid_argument, problem});
     if (message.size() > client_->endpoint->settings.max_request_bytes)
       return finish(request_too_large());
+    meter_.received(message.size());
     call_->received(message);
     if (!is_stream()) break;
   }
@@ -252,6 +250,7 @@ std::string Exchange::new_message(uint64_t expected_bytes) {
 }
 
 void Exchange::send(std::string message) {
+  meter_.sent(message.size() - kFrameHeaderBytes);
   begin_response(200);
   if (is_grpc_) {
     set_frame_length(message.size() - kFrameHeaderBytes, &message);
@@ -275,6 +274,7 @@ std::string Exchange::encode_fields(std::string protobuf) const {
 }
 
 void Exchange::send(std::string message, SharedBytes fields) {
+  meter_.sent(message.size() - kFrameHeaderBytes + fields->size());
   begin_response(200);
   if (is_grpc_) {
     set_frame_length(message.size() - kFrameHeaderBytes + fields->size(), &message);
@@ -291,6 +291,7 @@ void Exchange::begin_parts(uint64_t total_bytes) {
     return finish({GrpcCode::resource_exhausted,
                    "the response exceeds gRPC's limit of 4 GiB; read the range in pages"});
   }
+  meter_.sent(total_bytes);
   has_begun_ = true;
   responder_->begin(200, true);
   if (!is_grpc_) {
@@ -322,8 +323,16 @@ void Exchange::respond_with_json(unsigned http_status, std::string body) {
   responder_->end({});
 }
 
+void Exchange::respond_with(Page page) {
+  call_->close();
+  release_input();
+  responder_->content_type = page.content_type;
+  respond_with_json(page.http_status, std::move(page.body));
+}
+
 void Exchange::finish(const RpcStatus& status) {
   if (has_ended_) return;
+  meter_.finish(status.code);
   if (call_) call_->close();
   release_input();
   if (!is_grpc_) return finish_as_json(status);
@@ -332,12 +341,6 @@ void Exchange::finish(const RpcStatus& status) {
 }
 
 void Exchange::finish_as_json(const RpcStatus& status) {
-  if (method_ == &kHealthMethod) {
-    const std::string reason = json_quoted(status.message);
-    return respond_with_json(status.ok() ? 200 : 503, std::string(R"({"health":")") +
-                                                          (status.ok() ? "true" : "false") +
-                                                          R"(","reason":)" + reason + "}");
-  }
   if (status.ok() || json_parts_) {
     return respond_with_json(200, status.ok() && json_parts_ ? json_parts_->end() : "");
   }

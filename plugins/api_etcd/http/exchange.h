@@ -14,6 +14,7 @@
 #include "grey/glue/plugin.h"
 #include "http/client.h"
 #include "http/request_head.h"
+#include "monitoring/call_stats.h"
 #include "wire/json_mapping.h"
 
 namespace grey::etcd {
@@ -29,6 +30,8 @@ class Responder {
   virtual void end(const RpcStatus& status) = 0;
   // Exchange::writable() follows.
   virtual bool is_blocked() const = 0;
+
+  const char* content_type = "application/json";  // of the next response, unless it is gRPC
 
  protected:
   ~Responder() = default;
@@ -66,6 +69,7 @@ class Exchange final : private RpcChannel {
   void begin_parts(uint64_t total_bytes) override;
   void send_part(std::string protobuf) override;
   void finish(const RpcStatus& status) override;
+  void respond_with(Page page) override;
   bool is_blocked() const override { return responder_->is_blocked(); }
   Stream* connection() const override { return client_->stream(); }
 
@@ -90,6 +94,7 @@ class Exchange final : private RpcChannel {
   uint64_t* charged_to_;  // the client's total that includes this call's state
   const Method* method_ = nullptr;
   std::shared_ptr<RpcCall> call_;
+  CallMeter meter_;
   bool is_grpc_ = false;
   bool is_gzip_ = false;
   bool has_begun_ = false;

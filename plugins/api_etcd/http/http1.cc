@@ -207,7 +207,7 @@ class Http1 final : public Protocol, private Responder {
                         parser.expects_continue || (request_->is_stream && !is_chunked());
     const auto reason = beast::http::obsolete_reason(beast::http::int_to_status(status));
     return "HTTP/1.1 " + std::to_string(status) + " " + std::string(reason.data(), reason.size()) +
-           "\r\nContent-Type: application/json\r\n" +
+           "\r\nContent-Type: " + content_type + "\r\n" +
            (status == 405 ? std::string("Allow: ") + kPageMethods + "\r\n" : "") +
            (request_->is_last  ? "Connection: close\r\n"
             : parser.is_http10 ? "Connection: keep-alive\r\n"

@@ -116,7 +116,7 @@ class Http2Stream final : private Responder {
     const std::string status = std::to_string(http_status);
     const std::array fields = {
         header_field(":status", status),
-        header_field("content-type", is_grpc_ ? "application/grpc" : "application/json"),
+        header_field("content-type", is_grpc_ ? "application/grpc" : content_type),
         header_field("allow", kPageMethods)};
     nghttp2_data_provider provider{};
     provider.source.ptr = this;

@@ -57,6 +57,7 @@ void RequestHead::add_header(std::string_view name, std::string_view value) {
       name.starts_with(kGatewayMetadata) ? name.substr(kGatewayMetadata.size()) : name;
   if (name == ":path") {
     path = path_of(value);
+    query = value.substr(std::min(value.find('?'), value.size()));
   } else if (name == ":method") {
     is_head = value == "HEAD";
     is_get = value == "GET" || is_head;

@@ -16,7 +16,8 @@ struct RequestHead {
   // `name` is in lower case.
   void add_header(std::string_view name, std::string_view value);
 
-  std::string path;  // decoded, without the authority and the query
+  std::string path;   // decoded, without the authority and the query
+  std::string query;  // with its question mark
   std::string token;
   bool is_get = false;   // also for HEAD
   bool is_head = false;  // the response has no body

@@ -13,6 +13,7 @@
 #include "grey/glue/ref.h"
 #include "grey/kv_access.h"
 #include "grey/testkit/service.h"
+#include "testing/scripted_probe.h"
 
 namespace grey::etcd {
 
@@ -68,6 +69,7 @@ class ScriptedService final : public testkit::Service<KvVersioned> {
   KvVersionedWatch* watch(Loop* loop, const KvVersionedWatchRequest* request,
                           KvVersionedWatcher* watcher) noexcept override;
   KvAccess* access() { return &access_; }
+  KvKeyspaceReport& report() { return access_.caller.probe.report; }
   const std::string& last_token() const { return access_.last_token; }
 
   // Adds one revision to the history.
@@ -101,6 +103,7 @@ class ScriptedService final : public testkit::Service<KvVersioned> {
   struct Identity final : testkit::Service<KvCaller> {
     explicit Identity(KvVersioned* service) : keyspaces(service) {}
     Object* query(const char* interface_id) noexcept override {
+      if (std::string_view(interface_id) == KvKeyspaceProbe::kInterfaceId) return &probe;
       return std::string_view(interface_id) == KvVersioned::kInterfaceId ? keyspaces : nullptr;
     }
     KvCode check(const KvCheck*, const char**) noexcept override { return KvCode::ok; }
@@ -108,6 +111,7 @@ class ScriptedService final : public testkit::Service<KvVersioned> {
     const char* identity() noexcept override { return "anonymous"; }
 
     KvVersioned* const keyspaces;
+    ScriptedProbe probe;
   };
   struct Access final : testkit::Service<KvAccess> {
     explicit Access(KvVersioned* service) : caller(service) {}

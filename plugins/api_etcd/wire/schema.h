@@ -53,6 +53,12 @@ enum class Message : uint8_t {
   member_list_response,
   status_response,
   alarm_request,
+  alarm_member,
+  alarm_response,
+  member_list_request,
+  auth_status_response,
+  health_request,
+  health_response,
   authenticate_request,
   authenticate_response,
 };
@@ -188,8 +194,18 @@ inline constexpr Field kMemberListResponse[] = {kHeaderField, list_of(2, "member
 inline constexpr Field kStatusResponse[] = {
     kHeaderField, {2, "version", string}, {3, "dbSize", int64}, {4, "leader", uint64},
     {5, "raftIndex", uint64}, {6, "raftTerm", uint64}, {7, "raftAppliedIndex", uint64},
-    {9, "dbSizeInUse", int64}};
-inline constexpr Field kAlarmRequest[] = {choice(1, "action", "GET ACTIVATE DEACTIVATE")};
+    {8, "errors", string, M::empty, true}, {9, "dbSizeInUse", int64}};
+inline constexpr Field kAlarmRequest[] = {
+    choice(1, "action", "GET ACTIVATE DEACTIVATE"), choice(3, "alarm", "NONE NOSPACE CORRUPT")};
+inline constexpr Field kAlarmMember[] = {
+    {1, "memberID", uint64}, choice(2, "alarm", "NONE NOSPACE CORRUPT")};
+inline constexpr Field kAlarmResponse[] = {kHeaderField, list_of(2, "alarms", M::alarm_member)};
+inline constexpr Field kMemberListRequest[] = {{1, "linearizable", boolean}};
+inline constexpr Field kAuthStatusResponse[] = {
+    kHeaderField, {2, "enabled", boolean}, {3, "authRevision", uint64}};
+inline constexpr Field kHealthRequest[] = {{1, "service", string}};
+inline constexpr Field kHealthResponse[] = {
+    choice(1, "status", "UNKNOWN SERVING NOT_SERVING SERVICE_UNKNOWN")};
 inline constexpr Field kAuthenticateRequest[] = {{1, "name", string}, {2, "password", string}};
 inline constexpr Field kAuthenticateResponse[] = {kHeaderField, {2, "token", string}};
 
@@ -202,7 +218,8 @@ inline constexpr std::span<const Field> kMessages[] = {
     kGrantRequest, kLeaseId, kLeaseResponse, kTtlRequest, kTtlResponse, kLeasesResponse,
     kLockRequest, kLockResponse, kUnlockRequest, kLeaderKey, kCampaignRequest, kCampaignResponse,
     kProclaimRequest, kResignRequest, kLeaderRequest, kLeaderResponse,
-    kMember, kMemberListResponse, kStatusResponse, kAlarmRequest, kAuthenticateRequest,
+    kMember, kMemberListResponse, kStatusResponse, kAlarmRequest, kAlarmMember, kAlarmResponse,
+    kMemberListRequest, kAuthStatusResponse, kHealthRequest, kHealthResponse, kAuthenticateRequest,
     kAuthenticateResponse};
 // clang-format on
 

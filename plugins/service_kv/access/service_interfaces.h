@@ -12,6 +12,7 @@
 #include "access/watch_requests.h"
 #include "grey/glue/plugin.h"
 #include "grey/kv_stale_backup.h"
+#include "versioned/keyspace_probe.h"
 
 namespace grey::kv {
 
@@ -34,6 +35,7 @@ class ServiceInterfaces {
         leases_(owner, source),
         lease_sessions_(owner, source),
         versioned_(owner, source),
+        probe_(owner, source),
         backups_(owner, source),
         chains_(owner, source),
         stale_(owner, source) {}
@@ -48,6 +50,7 @@ class ServiceInterfaces {
     if (std::strcmp(interface_id, KvBackups::kInterfaceId) == 0) return &backups_;
     if (std::strcmp(interface_id, KvLeaseSessions::kInterfaceId) == 0) return &lease_sessions_;
     if (std::strcmp(interface_id, KvVersioned::kInterfaceId) == 0) return &versioned_;
+    if (std::strcmp(interface_id, KvKeyspaceProbe::kInterfaceId) == 0) return &probe_;
     if (std::strcmp(interface_id, KvBackupChains::kInterfaceId) == 0) return &chains_;
     return std::strcmp(interface_id, KvStaleBackups::kInterfaceId) == 0 ? &stale_ : nullptr;
   }
@@ -140,6 +143,13 @@ class ServiceInterfaces {
     }
   };
 
+  struct Probe final : Face<KvKeyspaceProbe> {
+    using Face::Face;
+    void probe(Loop* loop, const KvProbeRequest* request, KvProbeDone* done) noexcept override {
+      probe_keyspace(client(loop), *request, done);
+    }
+  };
+
   struct Chains final : Face<KvBackupChains> {
     using Face::Face;
     KvBackup* open(Loop* loop, const KvChainRequest* request,
@@ -163,6 +173,7 @@ class ServiceInterfaces {
   Leases leases_;
   LeaseSessions lease_sessions_;
   Versioned versioned_;
+  Probe probe_;
   Opener<KvBackups, KvConsistency::linearizable> backups_;
   Chains chains_;
   Opener<KvStaleBackups, KvConsistency::stale> stale_;

@@ -98,11 +98,13 @@ bool GroupRoute::dispatch_away(Operation* operation) {
   if (leader_hint_ != 0 && !order_.may_send(*operation, leader_hint_)) return false;
   if (leader_hint_ != 0 && forward_to(operation, leader_hint_)) return true;
   const uint64_t now_ns = host_->loop()->now_ns();
+  const bool is_stale_read =
+      operation->consistency == KvConsistency::stale && !operation->is_write();
   bool hope = now_ns < opened_ns_ + 2 * host_->topology().election_timeout_ns;
   for (size_t i = 0; i < candidates_.size(); ++i) {
     const Candidate& next = candidates_[(rotation_ + i) % candidates_.size()];
     if (!host_->accepts_requests(next.node)) continue;
-    if (!next.no_quorum || next.not_before_ns <= now_ns) hope = true;
+    if (is_stale_read || !next.no_quorum || next.not_before_ns <= now_ns) hope = true;
     if (forward_to(operation, next.node)) {
       rotation_ = static_cast<uint32_t>((rotation_ + i) % candidates_.size());
       return true;

@@ -81,9 +81,11 @@ std::string ShardReplica::problem() const {
 
 void ShardReplica::refresh() {
   if (!group_) return;
+  const uint32_t previous_leader = status_.leader;
   status_ = GroupStatus{};
   status_.struct_size = sizeof(status_);
   group_->status(&status_);
+  if (status_.leader != 0 && status_.leader != previous_leader) ++leader_changes_;
 }
 
 void ShardReplica::update_keepers() {

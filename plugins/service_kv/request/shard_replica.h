@@ -79,6 +79,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   void refresh();
   const GroupStatus& status() const { return status_; }
   bool leads() const { return status_.role == GroupRole::leader; }
+  uint64_t leader_changes() const { return leader_changes_; }
   // Starts or stops the background work of a leader.
   void update_keepers();
   // It is open, belongs to its group and has not failed.
@@ -172,6 +173,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   GroupStatus status_{};
   std::pair<uint32_t, uint32_t> quorums_{0, 0};  // as last passed to the group
   uint64_t replica_id_ = 0;
+  uint64_t leader_changes_ = 0;
   uint64_t unsealed_at_ns_ = 0;
   uint64_t paused_at_ns_ = 0;  // 0: it is not paused
   uint64_t reported_sessions_ = 0;

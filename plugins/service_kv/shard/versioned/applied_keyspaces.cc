@@ -53,6 +53,7 @@ Async run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
     bool more = false;
     co_await limit_history(run, writer, run->state.status.history_bytes - history_bytes, &more);
   }
+  if (run->command.limits) run->state.term_jumps = true;
   writer->save();
 }
 

@@ -6,6 +6,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint8_t kKeyspaceStateVersion = 1;
+constexpr uint64_t kTermJumpsBit = uint64_t{1} << 63U;  // in the leader's term
 
 template <typename State, typename Visit>
 void visit_state_numbers(State& state, Visit visit) {
@@ -20,7 +21,6 @@ void visit_state_numbers(State& state, Visit visit) {
   visit(state.offset);
   visit(state.trimmed);
   visit(state.oldest_ms);
-  visit(state.leader_term);
 }
 
 }  // namespace
@@ -29,6 +29,7 @@ void write_keyspace_state(const KeyspaceState& state, WireWriter<>* writer) {
   writer->number(kKeyspaceStateVersion);
   writer->number(static_cast<uint8_t>(state.phase));
   visit_state_numbers(state, [writer](auto each) { writer->number(static_cast<uint64_t>(each)); });
+  writer->number(state.leader_term | (state.term_jumps ? kTermJumpsBit : 0));
 }
 
 KeyspaceState read_keyspace_state(WireReader* reader) {
@@ -39,6 +40,9 @@ KeyspaceState read_keyspace_state(WireReader* reader) {
   visit_state_numbers(state, [reader]<typename Number>(Number& each) {
     each = static_cast<Number>(reader->number<uint64_t>());
   });
+  const auto marked_term = reader->number<uint64_t>();
+  state.leader_term = marked_term & ~kTermJumpsBit;
+  state.term_jumps = marked_term != state.leader_term;
   return state;
 }
 
@@ -55,6 +59,7 @@ bool decode_keyspace_state(std::string_view record, uint64_t intact_since, Keysp
     const uint64_t resumed = std::max(stored.revision, intact_since) + out->offset;
     status.revision = std::max(status.revision + 1, static_cast<int64_t>(resumed));
     status.compacted = status.revision;
+    if (out->term_jumps) status.term = std::max(status.term, resumed);
   }
   return reader.done();
 }

@@ -23,6 +23,9 @@ struct KeyspaceState {
   int64_t trimmed = 0;       // the history before this revision is erased
   uint64_t oldest_ms = 0;    // no change after `compacted` is older; 0: there is none
   uint64_t leader_term = 0;  // of the shard, at its last change
+  // From feature level 5 on, the term starts at `id` and jumps with the revision. It rises at most
+  // once for each entry, so it then exceeds the terms of lost history and of earlier keyspaces.
+  bool term_jumps = false;
 
   // False: the history has only the newest revision, which no compaction erases.
   bool has_older_changes() const { return trimmed < status.revision; }

@@ -100,6 +100,7 @@ void KeyspaceWriter::save() {
   state_->written = context_.revision();
   if (std::exchange(state_->leader_term, context_.entry->term) != context_.entry->term)
     ++state_->status.term;
+  if (state_->term_jumps) state_->status.term = std::max(state_->status.term, state_->id);
   std::string bytes;
   bytes.reserve(sizeof(KeyspaceState));
   WireWriter writer(&bytes);
