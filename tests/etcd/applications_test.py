@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Patroni, Vault, CoreDNS, Go's concurrency package and npm's etcd3, unchanged, on three nodes."""
+"""Patroni, kubeadm, Vault, CoreDNS, Go's concurrency package and npm's etcd3, unchanged, on three nodes."""
 import json
 import os
 import re
@@ -8,8 +8,9 @@ import struct
 import subprocess
 
 import programs
-from etcd_fixture import PATIENCE_S, EtcdTest, Ports, Program, installed, main
+from etcd_fixture import PATIENCE_S, EtcdTest, Ports, Program, installed, main, retried
 from gateway import Gateway, prefix
+from kubernetes import CONFIG_MAPS, ControlPlane
 
 
 def run(*command, environment=None):
@@ -27,12 +28,14 @@ class Libraries(EtcdTest):
 
     def test_the_field_numbers_are_those_of_etcds_definitions(self):
         programs.go_client("concurrency")
-        protos = "".join(path.read_text() for path in (programs.ROOT / "go-libraries").rglob("*pb/*.proto"))
+        protos = "".join(path.read_text() for pattern in ("*pb/*.proto", "health.proto")
+                         for path in (programs.ROOT / "go-libraries").rglob(pattern))
         defined = [set(re.findall(r"(\w+) = (\d+)", body)) for body in re.split(r"(?m)^message ", protos)]
         tables = re.findall(r"Field (k\w+)\[] = (.*?);", (programs.TREE / "plugins/api_etcd/wire/schema.h").read_text(),
                             re.S)
         self.assertGreater(len(tables), 25)
-        for name, table in tables:
+        # Debian 12 has the definitions of etcd 3.4. Other tests send these two with etcdctl 3.5.
+        for name, table in (each for each in tables if each[0] not in ("kMemberListRequest", "kAuthStatusResponse")):
             fields = {(field, number) for number, field in re.findall(r'(\d+), "(\w+)"', table)}
             self.assertTrue(any(fields <= message for message in defined), name)
 
@@ -66,6 +69,58 @@ class CoreDns(EtcdTest):
         client.call("kv/deleterange", key="/skydns/test/example/web/1")
         self.cluster.leader().kill()
         server.wait_for(lambda: self.resolve(port) == ["192.0.2.2"], "one address")
+
+
+class Kubeadm(EtcdTest):
+    def complaints(self):
+        """Runs the preflight checks as a dry run. Those of the machine are only warnings."""
+        kubeadm, config = installed("kubernetes") / "kubeadm", self.directory / "kubeadm.yaml"
+        version = re.match(r"v[\d.]+", run(kubeadm, "version", "-o", "short")).group()
+        documents = [
+            {"kind": "InitConfiguration", "localAPIEndpoint": {"advertiseAddress": "192.0.2.1"},
+             "nodeRegistration": {"name": "localhost", "criSocket": f"unix://{self.directory}/no-runtime.sock"}},
+            {"kind": "ClusterConfiguration", "kubernetesVersion": version,
+             "etcd": {"external": {"endpoints": self.cluster.urls()}}}]
+        config.write_text("\n---\n".join(json.dumps({"apiVersion": "kubeadm.k8s.io/v1beta4", **each})
+                                         for each in documents))
+        done = subprocess.run(
+            [kubeadm, "init", "phase", "preflight", "--dry-run", "--ignore-preflight-errors=all", f"--config={config}"],
+            env={"PATH": str(self.directory), "KUBEADM_INIT_DRYRUN_DIR": str(self.directory)}, capture_output=True,
+            text=True, timeout=120, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return re.findall(r"ExternalEtcd.*", done.stdout + done.stderr)
+
+    def test_its_preflight_accepts_the_cluster(self):
+        self.start_cluster()
+        self.assertEqual(self.complaints(), [])
+
+    def test_its_preflight_reads_the_reported_version(self):
+        self.start_cluster(1, etcd={"reported_version": "3.5.16"})
+        self.assertIn("3.5.16", "".join(self.complaints()))
+
+
+class Apiserver(EtcdTest):
+    def test_the_reported_version_enables_consistent_lists_from_its_cache(self):
+        """Such a list waits until a progress request has brought the cache up to the keyspace's revision."""
+        installed("kubernetes")
+        client = self.start_cluster()
+        plane = ControlPlane(self, self.directory)
+        plane.start_apiserver(self.cluster.urls())
+        api = plane.apis[0]
+
+        def cached_lists():
+            page = api.request("GET", "/metrics")[1]
+            lines = re.findall(rb"(?m)^apiserver_watch_cache_consistent_read_total.*", page)
+            return sum(int(line.split()[-1]) for line in lines
+                       if all(label in line for label in (b'"configmaps"', b'fallback="false"', b'success="true"')))
+
+        def list_after_a_write():
+            client.put("unwatched")
+            self.assertEqual(api.request("GET", CONFIG_MAPS)[0], 200)
+            return cached_lists()
+
+        goal = cached_lists() + 5
+        plane.servers[0].wait_for(lambda: list_after_a_write() >= goal, "lists from the cache")
 
 
 class Vault(EtcdTest):
@@ -125,13 +180,33 @@ class Patroni(EtcdTest):
                                "-c", statement], env=self.environment, capture_output=True, text=True, timeout=30,
                               check=False).stdout.strip()
 
-    def test_a_failover(self):
+    def start_primary(self):
         environment, self.postgres = programs.patroni_runtime()
         self.start_cluster()
         self.environment = {**environment, "PATH": os.environ["PATH"], "HOME": str(self.directory)}
-        first, first_port = self.start_member("first")
-        first.wait_for(lambda: "the leader with the lock" in first.output(), "the primary")
-        self.sql(first_port, "create table t as select 7 as n")
+        primary, port = self.start_member("first")
+        primary.wait_for(lambda: "the leader with the lock" in primary.output(), "the primary")
+        self.sql(port, "create table t as select 7 as n")
+        return primary, port
+
+    def test_the_primary_is_writable_again_after_an_outage_of_all_nodes(self):
+        """Patroni rejects every node whose term is lower than one that it has seen."""
+        primary, port = self.start_primary()
+        lost = self.cluster.leader()
+        lost.kill()
+        retried(lambda: self.cluster.gateway((lost.index + 1) % 3).put("raises the term"))
+        renewals = primary.output().count("the leader with the lock")
+        primary.wait_for(lambda: primary.output().count("the leader with the lock") > renewals + 1, "renewals")
+        for node in self.cluster.running():
+            node.kill()
+        primary.wait_for(lambda: self.sql(port, "select pg_is_in_recovery()") == "t", "the demotion", 2 * PATIENCE_S)
+        self.cluster.start()
+        primary.wait_for(lambda: self.sql(port, "update t set n = n + 1 returning n") == "8", "the promotion",
+                         2 * PATIENCE_S)
+        self.assertNotIn("Old known term", primary.output())
+
+    def test_a_failover(self):
+        first, first_port = self.start_primary()
         second, second_port = self.start_member("second")
         second.wait_for(lambda: self.sql(second_port, "select n from t") == "7", "the replica")
 

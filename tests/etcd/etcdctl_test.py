@@ -52,15 +52,19 @@ class Plaintext(EtcdctlTest):
         wait_until(lambda: [line.split(", ")[4] for line in self.etcdctl("member", "list").splitlines()]
                    == self.cluster.urls(), PATIENCE_S, "all members", 0.1)
         statuses = [each["Status"] for each in json.loads(self.etcdctl("endpoint", "status", "-w", "json"))]
-        self.assertEqual({status["version"] for status in statuses}, {"3.5.16"})
+        self.assertEqual({status["version"] for status in statuses}, {"3.5.26"})
         self.assertLessEqual({status["leader"] for status in statuses},
                              {status["header"]["member_id"] for status in statuses})
         self.assertEqual(self.etcdctl("endpoint", "health", "--cluster", "-w", "json").count('"health":true'), 3)
         self.assertEqual(self.etcdctl("alarm", "list"), "")
+        self.assertIn("Authentication Status: false", self.etcdctl("auth", "status"))
         self.assertEqual(self.etcdctl("defrag").count("Finished"), 3)
         for arguments, advice in ((("user", "list"), "greyctl access token"),
                                   (("member", "remove", "1"), "greyctl cluster remove-member")):
             self.assertIn(advice, self.etcdctl(*arguments, succeeds=False))
+        for node in self.cluster.nodes[1:]:
+            node.kill()
+        self.assertIn("no leader", self.etcdctl("--command-timeout=5s", "member", "list", succeeds=False))
 
     def test_locks_queue_in_order_across_a_failover(self):
         """etcdctl's lock is the Mutex of Go's concurrency package."""
@@ -93,6 +97,7 @@ class Secured(EtcdctlTest):
         self.flags = ("--cacert", certificates.ca)
         self.assertIn("user name is empty", self.etcdctl("get", "app/a", succeeds=False))
         self.assertIn("authentication failed", self.etcdctl("--user=till:wrong", "get", "app/a", succeeds=False))
+        self.assertRegex(self.etcdctl(f"--user=till:{secret}", "auth", "status"), r"Status: true\nAuthRevision: [2-9]")
         for identity in (("--cert", certificate, "--key", key), (f"--user=till:{secret}",)):
             lease = self.etcdctl(*identity, "lease", "grant", "600").split()[1]
             self.etcdctl(*identity, "put", "app/a", "1", f"--lease={lease}")

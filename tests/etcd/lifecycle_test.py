@@ -250,7 +250,7 @@ class History(EtcdTest):
                 node.pause()
         with self.assertRaises(RpcError) as raised:
             self.cluster.gateway(index).call("lease/revoke", ID=self.lease)
-        self.assertEqual(self.cluster.gateway(index).call("maintenance/status")["version"], "3.5.16")
+        self.assertEqual(self.cluster.gateway(index).call("maintenance/status")["version"], "3.5.26")
         self.cluster.greyctl("snapshot", "create", "--consistency", "stale", "--output", "stale.snap", index=index)
         # The state and one key remain, unless the leader had stepped down before the request.
         self.assertEqual(json.loads(self.cluster.greyctl("snapshot", "inspect", "stale.snap", "-o", "json"))["keys"],
