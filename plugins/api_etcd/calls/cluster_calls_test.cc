@@ -78,6 +78,12 @@ TEST_F(ClusterCallsTest, ASerializableReadBelowAReportedRevisionIsRepeatedWithAQ
   EXPECT_TRUE(call.take_json().at(0).starts_with(header));
 }
 
+TEST_F(ClusterCallsTest, OneAtAFixedRevisionOnlyGetsTheHigherHeader) {
+  result_of("Maintenance/Status");
+  EXPECT_TRUE(result_of("KV/Range", R"({"key":"YQ==","serializable":true,"revision":1})")
+                  .starts_with(header));
+}
+
 TEST(EtcdVersionTest, HasThreeNumbers) {
   EXPECT_TRUE(is_etcd_version(kEtcdVersion));
   for (const char* text : {"", "3.5", "3..5", ".3.5", "3.5.", "v3.5.1", "3.5.1.2", "3.5.\""}) {

@@ -63,6 +63,13 @@ class MonotonicRead final : public KvVersionedDone {
         response->status.revision >= min_revision_) {
       return done_->done(response);
     }
+    const KvVersionedOperation& first = operations_.front();
+    if (first.verb == KvVersionedVerb::range && first.number > 0) {
+      // Every replica that has its revision returns the same keys.
+      KvVersionedResponse raised = *response;
+      raised.status.revision = min_revision_;
+      return done_->done(&raised);
+    }
     // The next reads would probably be in vain too.
     setting_.endpoint->note_write(setting_.loop->now_ns());
     setting_.caller.keyspaces->submit(setting_.loop, &request_, done_);
