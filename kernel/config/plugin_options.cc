@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/named_addresses.h"
 #include "config/suggestion.h"
 
 namespace greyd {
@@ -99,6 +100,7 @@ std::vector<ConfigError> check_plugin_options(const PluginOptions& options,
       continue;
     }
     std::optional<ConfigError> error = value_error(option, *spec);
+    if (!error) error = named_address_conflict(option, *spec, options, specs);
     if (error) report(option, std::move(*error));
   }
   return errors;
