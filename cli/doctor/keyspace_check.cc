@@ -1,4 +1,6 @@
 // Checks the etcd keyspaces, and the prefix that is reserved for them.
+#include <algorithm>
+
 #include "doctor/checks.h"
 #include "doctor/phrases.h"
 #include "json_view.h"
@@ -25,6 +27,37 @@ std::optional<Finding> history_finding(const boost::json::value& keyspace) {
           "plugins.options.kv.keyspace_history if it is set, and otherwise the keyspace's "
           "quota or the disk space.",
       .command = "greyctl etcd keyspace list"};
+}
+
+// The cluster's status reports an import that has stalled, and a port that cannot be opened.
+std::optional<Finding> service_finding(const boost::json::value& keyspace,
+                                       const boost::json::value& status) {
+  const std::string name = field(keyspace, "name");
+  const bool has_stalled = std::ranges::any_of(list_at(status, "findings"), [](const auto& each) {
+    return field(each, "id") == "keyspaces.import_interrupted";
+  });
+  if (field(keyspace, "state") == "importing" && !has_stalled) {
+    return Finding{.id = "keyspaces.importing",
+                   .severity = Severity::advice,
+                   .cause = "The keyspace " + name +
+                            " refuses clients, because a migration or restore has not ended.",
+                   .remedy = "Wait for that command. If it has stopped, this becomes a warning.",
+                   .command = "greyctl etcd keyspace list"};
+  }
+  // Below feature level 5 there is no history limit, and some nodes may not report listeners.
+  const bool is_known = number_at(keyspace, "history_limit_bytes") && member(keyspace, "listeners");
+  if (!is_known || field(keyspace, "state") != "active" ||
+      !list_at(keyspace, "listeners").empty()) {
+    return std::nullopt;
+  }
+  const std::string port = field(keyspace, "port");
+  return Finding{.id = "keyspaces.not_served",
+                 .severity = Severity::advice,
+                 .cause = "No responding node serves the keyspace " + name + ".",
+                 .remedy = port.empty() ? "Give it a port. A backup does not contain the ports."
+                                        : "Add etcd to plugins.api, and restart the nodes in turn.",
+                 .command = "greyctl etcd keyspace create " + shell_word(name) + " --port " +
+                            (port.empty() ? "PORT" : shell_word(port))};
 }
 
 Finding hidden_keys_finding(double count, bool is_complete) {
@@ -54,6 +87,9 @@ CheckResult check_keyspaces(const Documents& documents) {
   }
   const boost::json::array& keyspaces = list_at(documents.keyspaces.body, "keyspaces");
   for (const boost::json::value& keyspace : keyspaces) {
+    if (auto finding = service_finding(keyspace, documents.status.body)) {
+      result.findings.push_back(std::move(*finding));
+    }
     if (auto finding = history_finding(keyspace)) result.findings.push_back(std::move(*finding));
   }
   result.summary = keyspaces.empty() ? "none" : counted(keyspaces.size(), "keyspace");

@@ -33,6 +33,7 @@ constexpr Explanation kExplanations[] = {
     {"versions.restart_pending", "versions.restart_pending", Explanation::same_nodes},
     {"backup.overdue", "backup.overdue", Explanation::any_node},
     {"backup.failed", "backup.failed", Explanation::any_node},
+    {"quotas.exceeded", "quotas.exceeded", Explanation::any_node},
 };
 
 bool is_explained(const Finding& problem, const std::vector<CheckResult>& others) {

@@ -1,6 +1,7 @@
 #include <boost/json.hpp>
 
 #include "etcd/keyspace_api.h"
+#include "etcd/keyspace_ports.h"
 #include "json_view.h"
 #include "snapshot_view.h"
 #include "table.h"
@@ -11,22 +12,22 @@ namespace {
 
 int keyspace_create(Context& context) {
   const std::string& name = checked_keyspace_name(context.values()[0]);
+  const uint64_t port = context.number("port", 0, 1, UINT16_MAX);
+  boost::json::object body{{"name", name}};
+  if (port != 0) body["port"] = port;
   const std::string text =
-      context.api()
-          .call_with_retries(keyspace_request(context, "POST", "keyspaces", {{"name", name}}))
-          .body;
+      context.api().call_with_retries(keyspace_request(context, "POST", "keyspaces", body)).body;
+  const boost::json::value keyspace = parse_document(text);
+  if (port != 0) require_port_support(keyspace);
   if (context.json()) {
     context.print_verbatim(text);
-    return kDone;
+  } else {
+    context.out() << (is_true(keyspace, "created") ? "Created the keyspace " + name
+                                                   : "The keyspace " + name + " already exists")
+                  << " in shard " << field(keyspace, "shard") << ".\n";
+    print_listeners(keyspace, context.out(), context.err());
   }
-  const boost::json::value keyspace = parse_document(text);
-  context.out() << (is_true(keyspace, "created") ? "Created the keyspace " + name
-                                                 : "The keyspace " + name + " already exists")
-                << " in shard " << field(keyspace, "shard") << ".\n";
-  if (name != "default") {
-    context.out() << "To serve it, add " << name
-                  << "=HOST:PORT to plugins.options.etcd.keyspaces and restart the nodes.\n";
-  }
+  if (port != 0) require_a_listener(keyspace);
   return kDone;
 }
 
@@ -38,7 +39,7 @@ int keyspace_list(Context& context) {
   }
   const boost::json::value document = parse_document(text);
   Table table({"NAME", "STATE", "SHARD", "KEYS", "SIZE", "HISTORY", "REVISION", "COMPACTED",
-               "HISTORY LIMIT"});
+               "HISTORY LIMIT", "PORT", "SERVED BY"});
   for (const boost::json::value& each : array_field(document, "keyspaces")) {
     const boost::json::value* limit = member(each, "history_limit_bytes");
     const bool has_limit = limit != nullptr && !limit->is_null();
@@ -46,7 +47,8 @@ int keyspace_list(Context& context) {
                    field(each, "keys"), size_text(count_field(each, "bytes")),
                    size_text(count_field(each, "history_bytes")), field(each, "revision"),
                    field(each, "compacted_revision"),
-                   has_limit ? size_text(count_field(each, "history_limit_bytes")) : "-"});
+                   has_limit ? size_text(count_field(each, "history_limit_bytes")) : "-",
+                   ports_cell(each), serving_nodes_cell(each)});
   }
   table.print(context.out(), context.colour());
   return kDone;
@@ -83,19 +85,26 @@ Command etcd_keyspace_create_command() {
           .summary = "Create a keyspace for etcd clients",
           .details =
               "To its clients, a keyspace is a separate etcd cluster. The keyspace default is\n"
-              "created on first use. Creating one that exists changes nothing.",
-          .flags = {},
-          .examples = {{"greyctl etcd keyspace create staging", "one for a second application"}},
+              "created on first use. With --port, every node with the etcd plugin serves it\n"
+              "without a restart, on the host of plugins.options.etcd.address. A node that\n"
+              "cannot open the port keeps trying; the command exits 1 if no node serves it.\n"
+              "For a keyspace that exists, the command only sets or changes the port.",
+          .flags = {{.name = "port",
+                     .value = "N",
+                     .help = "serve it on this port; needs feature level 5"}},
+          .examples = {{"greyctl etcd keyspace create staging --port 2479",
+                        "one for a second application"}},
           .run = keyspace_create};
 }
 
 Command etcd_keyspace_list_command() {
   return {.words = {"etcd", "keyspace", "list"},
           .arguments = "",
-          .summary = "List the keyspaces with their shards, sizes and revisions",
+          .summary = "List the keyspaces with their shards, sizes, revisions and ports",
           .details =
               "SIZE counts the current keys and values, and HISTORY what compaction frees.\n"
-              "Above HISTORY LIMIT, the oldest history is compacted early.",
+              "Above HISTORY LIMIT, the oldest history is compacted early. SERVED BY counts\n"
+              "the responding nodes that listen for the keyspace.",
           .flags = {},
           .examples = {{"greyctl etcd keyspace list", "show all keyspaces"}},
           .run = keyspace_list};
@@ -110,7 +119,7 @@ Command etcd_keyspace_delete_command() {
       .summary = "Delete a keyspace with its keys, leases and history",
       .details =
           "Waits until it is gone; the cluster also finishes an interrupted deletion.\n"
-          "Exits 4 if there is no such keyspace.",
+          "The port from keyspace create --port is closed. Exits 4 if there is no such keyspace.",
       .flags = {{.name = "yes", .value = "", .help = "do not ask for confirmation", .letter = 'y'}},
       .examples = {{"greyctl etcd keyspace delete staging --yes", "delete it from a script"}},
       .run = keyspace_delete};

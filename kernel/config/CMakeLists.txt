@@ -11,6 +11,7 @@ add_library(greyd_config STATIC
   endpoint.cc
   environment.cc
   load_config.cc
+  named_addresses.cc
   plugin_options.cc
   suggestion.cc
   text_check.cc
@@ -32,6 +33,7 @@ grey_add_test(config_test
     endpoint_test.cc
     environment_test.cc
     load_config_test.cc
+    named_addresses_test.cc
     plugin_options_test.cc
     suggestion_test.cc
     text_check_test.cc

@@ -12,7 +12,7 @@ find_package(ZLIB REQUIRED)
 find_path(PROTOZERO_INCLUDE_DIR protozero/pbf_reader.hpp REQUIRED)
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
-  calls/*.cc http/*.cc locks/*.cc members/*.cc monitoring/*.cc wire/*.cc)
+  calls/*.cc http/*.cc locks/*.cc members/*.cc monitoring/*.cc ports/*.cc wire/*.cc)
 set(tests ${sources})
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 list(FILTER sources EXCLUDE REGEX "_test\\.cc$")

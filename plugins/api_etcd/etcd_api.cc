@@ -1,5 +1,6 @@
 #include "etcd_api.h"
 
+#include <functional>
 #include <utility>
 
 #include "grey/common/keyspace_names.h"
@@ -49,8 +50,8 @@ EtcdApi::EtcdApi(Host* host) : PluginBase(host) {
 Status EtcdApi::start(ErrorText* error) noexcept {
   auto* kv = static_cast<KvService*>(host()->interface_of(KvService::kInterfaceId));
   // The interfaces live as long as the service.
-  KvAccess* access = query_interface<KvAccess>(kv).get();
-  if (!access || !query_interface<KvVersioned>(kv)) {
+  KvKeyspacePorts* ports = query_interface<KvKeyspacePorts>(kv).get();
+  if (!ports || !query_interface<KvAccess>(kv) || !query_interface<KvVersioned>(kv)) {
     set_error(error, "the key-value service is older than this plugin; install matching versions");
     return make_status(StatusCode::incompatible);
   }
@@ -70,29 +71,40 @@ Status EtcdApi::start(ErrorText* error) noexcept {
   }
   members_.emplace(host(), addresses);
   for (const auto& [keyspace, address] : addresses) {
-    if (const Status status = listen(keyspace, address, access, error); !status.ok()) return status;
+    if (const Status status = listen(keyspace, address, error); !status.ok()) return status;
   }
+  assigned_ports_.emplace(host(), ports, addresses, std::bind_front(&EtcdApi::make_server, this),
+                          [this](const KeyspaceAddresses& served) { members_->set_own(served); });
   return ok_status();
 }
 
-Status EtcdApi::listen(const std::string& keyspace, const std::string& address, KvAccess* access,
-                       ErrorText* error) {
-  Listener& listener = listeners_.emplace_back();
-  listener.endpoint =
-      std::make_unique<Endpoint>(host(), read_settings(host()->config()), keyspace, address);
-  Endpoint* endpoint = listener.endpoint.get();
-  endpoint->access = access;
+Endpoint* EtcdApi::endpoint_of(const std::string& keyspace, const std::string& address) {
+  std::unique_ptr<Endpoint>& endpoint = endpoints_[keyspace];
+  if (endpoint) return endpoint.get();
+  endpoint = std::make_unique<Endpoint>(host(), read_settings(host()->config()), keyspace, address);
+  endpoint->access = query_interface<KvAccess>(host()->interface_of(KvService::kInterfaceId)).get();
   endpoint->service =
       query_interface<KvVersioned>(host()->interface_of(KvService::kInterfaceId)).get();
   endpoint->members = &*members_;
   for (SharedEvents& events : shared_events_) endpoint->shared_events.push_back(&events);
-  listener.server = std::make_unique<Server>(host(), [this, endpoint](Stream* stream) {
+  return endpoint.get();
+}
+
+std::unique_ptr<Server> EtcdApi::make_server(const std::string& keyspace,
+                                             const std::string& address) {
+  Endpoint* endpoint = endpoint_of(keyspace, address);
+  auto server = std::make_unique<Server>(host(), [this, endpoint](Stream* stream) {
     auto account = Ref<MemoryAccount>::adopt(memory_->open_account(stream->loop()));
     return std::make_shared<Session>(endpoint, std::move(account), stream);
   });
-  listener.server->limit(endpoint->settings.max_connections);
+  server->limit(endpoint->settings.max_connections);
+  return server;
+}
+
+Status EtcdApi::listen(const std::string& keyspace, const std::string& address, ErrorText* error) {
+  configured_servers_.push_back(make_server(keyspace, address));
   ErrorText reason = empty_error_text();
-  const Status status = listener.server->listen("grpc", address, &reason);
+  const Status status = configured_servers_.back()->listen("grpc", address, &reason);
   if (status.ok()) return status;
   const char* option = keyspace == kDefaultKeyspace ? "address: " : "keyspaces: ";
   set_error(error, std::string("plugins.options.etcd.") + option + reason.text);
@@ -100,11 +112,14 @@ Status EtcdApi::listen(const std::string& keyspace, const std::string& address, 
 }
 
 void EtcdApi::for_all_servers(void (Server::*step)(Completion*), Completion* done) {
-  const auto waiting = std::make_shared<size_t>(listeners_.size() + 1);
+  std::vector<Server*> servers;
+  if (assigned_ports_) servers = assigned_ports_->freeze();
+  for (const auto& server : configured_servers_) servers.push_back(server.get());
+  const auto waiting = std::make_shared<size_t>(servers.size() + 1);
   const auto ended = [waiting, done](Status) {
     if (--*waiting == 0) done->complete(ok_status());
   };
-  for (const Listener& listener : listeners_) (*listener.server.*step)(completion(ended));
+  for (Server* server : servers) (server->*step)(completion(ended));
   ended(ok_status());
 }
 

@@ -1,8 +1,9 @@
-// The plugin: one listener for each keyspace that the node serves.
+// The plugin: the endpoints of the keyspaces that the node serves, and their configured listeners.
 #ifndef GREY_PLUGINS_API_ETCD_ETCD_API_H_
 #define GREY_PLUGINS_API_ETCD_ETCD_API_H_
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +16,7 @@
 #include "grey/glue/plugin.h"
 #include "grey/glue/server.h"
 #include "member_directory.h"
+#include "ports/assigned_ports.h"
 
 namespace grey::etcd {
 
@@ -32,20 +34,20 @@ class EtcdApi final : public PluginBase {
     const char* address() noexcept override { return text.c_str(); }
     std::string text;
   };
-  struct Listener {
-    std::unique_ptr<Endpoint> endpoint;
-    std::unique_ptr<Server> server;
-  };
 
-  Status listen(const std::string& keyspace, const std::string& address, KvAccess* access,
-                ErrorText* error);
+  Endpoint* endpoint_of(const std::string& keyspace, const std::string& address);
+  std::unique_ptr<Server> make_server(const std::string& keyspace, const std::string& address);
+  Status listen(const std::string& keyspace, const std::string& address, ErrorText* error);
   void for_all_servers(void (Server::*step)(Completion*), Completion* done);
 
   Face face_{this};
   Ref<ClientMemory> memory_;
   std::deque<SharedEvents> shared_events_;  // by loop
   std::optional<MemberDirectory> members_;
-  std::vector<Listener> listeners_;
+  // By keyspace. One stays when its port is closed, so that its term cannot fall.
+  std::map<std::string, std::unique_ptr<Endpoint>> endpoints_;
+  std::vector<std::unique_ptr<Server>> configured_servers_;
+  std::optional<AssignedPorts> assigned_ports_;
 };
 
 }  // namespace grey::etcd

@@ -18,8 +18,8 @@ GREY_PLUGIN_DESCRIPTOR(
          {.name = "keyspaces",
           .type = "list",
           .allowed = "NAME=HOST:PORT",
-          .documentation = "Listen addresses of further keyspaces, each as NAME=HOST:PORT. Create "
-                           "them with greyctl etcd keyspace create."},
+          .documentation = "Listen addresses of further keyspaces, each as NAME=HOST:PORT. greyctl "
+                           "etcd keyspace create --port needs no entry here, and no restart."},
          {.name = "max_connections",
           .type = "integer",
           .default_text = "10000",

@@ -21,6 +21,7 @@
 #include "events/event_recorder.h"
 #include "lease/lease_limit.h"
 #include "quota/quota_admin.h"
+#include "quota/quota_problems.h"
 #include "recovery/partial_txns.h"
 #include "recovery/recovery.h"
 #include "request/engine_flusher.h"
@@ -28,6 +29,7 @@
 #include "split/split_driver.h"
 #include "versioned/keyspace_admin.h"
 #include "versioned/keyspace_janitor.h"
+#include "versioned/port_admin.h"
 
 namespace grey::kv {
 namespace {
@@ -73,6 +75,7 @@ KvPlugin::KvPlugin(Host* host)
   expose(Maintenance::kInterfaceId, &upkeep_);
   expose(ClusterRecord::kInterfaceId, upkeep_.record());
   expose(LossAcceptance::kInterfaceId, &loss_);
+  expose(KvKeyspacePorts::kInterfaceId, &port_board_);
   shared_.host = host;
 }
 
@@ -186,10 +189,13 @@ void KvPlugin::make_components() {
   recovery->add_actions(&operations_.actions);
   auto* quotas = parts.add<QuotaMonitor>(&shared_, &quota_gate_);
   parts.add<QuotaAdmin>(host()->loop(0), control_, quotas)->add_actions(&operations_.actions);
+  gatherer_->watch_quotas([quotas](auto* out) { add_quota_problems(quotas->statuses(), out); });
   backup_registry_ = parts.add<BackupRegistry>(host(), control_);
   backup_registry_->add_actions(&operations_.actions);
   parts.add<KeyspaceJanitor>(&shared_, &history_limit_);
   add_keyspace_actions(&shared_, &history_limit_, &operations_.actions);
+  parts.add<PortAdmin>(host()->loop(0), control_, gatherer_, &port_board_)
+      ->extend_actions(&operations_.actions);
   parts.add<EventRecorder>(&shared_)->add_documents(&operations_.documents);
 }
 

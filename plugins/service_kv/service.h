@@ -28,6 +28,7 @@
 #include "runtime/peer_rpc.h"
 #include "upkeep/accepted_loss.h"
 #include "upkeep/record_upkeep.h"
+#include "versioned/port_board.h"
 
 namespace grey::kv {
 
@@ -76,6 +77,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   BackupRestorer restorer_;
   RecordUpkeep upkeep_;
   AcceptedLoss loss_;
+  PortBoard port_board_{this, host()};
   RouterShared shared_;
   QuotaGate quota_gate_;
   HistoryLimit history_limit_;

@@ -34,6 +34,9 @@ class TlsCluster(AccessCluster):
         super().__init__(configure=self.add_tls)
 
     def add_tls(self, node, sections):
+        if node.index == 0:
+            sections["plugins"]["api"].append("etcd")
+            sections["plugins"]["options"]["etcd"] = {"address": f"{node.host}:{Ports.take()}"}
         own = self.ca.issue(node.id)
         node.tls = ClientTls(self.ca.file, f"{node.id}.grey.internal")
         sections["security"] = {"mtls": {"enabled": True}, "tls": {
@@ -306,6 +309,9 @@ class Responses(AccessTest):
         client, name = self.client, {"name": "staging"}
         client.expect(404, "importKeyspaceItems", name)
         self.assertTrue(client.ok("createKeyspace", name)["created"])
+        for port in (Ports.take(), Ports.take()):
+            self.assertEqual(client.ok("createKeyspace", {**name, "port": port})["port"], port)
+        client.expect(409, "createKeyspace", {"name": "other", "port": port})
         client.expect(409, "importKeyspaceItems", name)
         client.ok("changeKeyspaceImport", {**name, "step": "begin"})
         client.ok("importKeyspaceItems", {**name, "leases": [{"id": "7", "ttl_s": 600}], "items": [

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates docs/metrics.md by scraping a temporary cluster that has TLS and the Redis port enabled."""
+"""Generates docs/metrics.md by scraping a temporary cluster that has TLS, Redis and etcd ports."""
 import contextlib
 import re
 import sys
@@ -44,16 +44,16 @@ def table_rows(exposition: str) -> dict[str, str]:
     return rows
 
 
-def scrape_all(node: Node) -> dict[str, str]:
+def scrape_all(node: Node, etcd_port: int) -> dict[str, str]:
     expected = names_in_sources()
     rows: dict[str, str] = {}
 
     def complete() -> bool:
-        with node.client() as api, Client(node.metrics_port) as metrics:
+        with node.client() as api, Client(node.metrics_port) as metrics, Client(etcd_port, tls=node.tls) as etcd:
             api.put("key", "value")
             api.request("POST", "/v1/cluster/quotas", '{"prefix":"quota/","bytes":1}',
                         {"Content-Type": "application/json"})
-            api.request("POST", "/v1/cluster/keyspaces", '{"name":"default"}', {"Content-Type": "application/json"})
+            etcd.request("POST", "/v3/kv/put", '{"key":"YQ=="}')
             rows.update(table_rows(metrics.request("GET", "/metrics").body.decode()))
         return expected <= rows.keys()
 
@@ -65,12 +65,12 @@ def generate(build: Path) -> str:
     Settings.build_dir = str(build)
     with tempfile.TemporaryDirectory() as directory, \
             contextlib.closing(TlsCluster(Authority(f"{directory}/ca"))) as cluster:
-        node = cluster.nodes[0]
+        node, etcd_port = cluster.nodes[0], Ports.take()
         with open(node.config_file, "a", encoding="utf-8") as config:
-            config.write(f"\nplugins:\n  api: [http, resp]\n  options:\n    resp:\n"
-                         f"      address: 127.0.0.1:{Ports.take()}\n")
+            config.write(f"\nplugins:\n  api: [http, resp, etcd]\n  options:\n    resp:\n"
+                         f"      address: 127.0.0.1:{Ports.take()}\n    etcd:\n      address: 127.0.0.1:{etcd_port}\n")
         cluster.start().wait_healthy(60)
-        rows = scrape_all(node)
+        rows = scrape_all(node, etcd_port)
     return HEAD + "".join(rows[name] for name in sorted(rows))
 
 

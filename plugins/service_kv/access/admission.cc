@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "grey/common/reserved_keys.h"
 #include "grey/glue/prefix.h"
 #include "layout/placement.h"
 
@@ -95,6 +96,11 @@ RequestAdmission::Extras& RequestAdmission::extras() {
   return *extras_;
 }
 
+void RequestAdmission::count_for(std::string_view key) {
+  const std::string_view root = keyspace_root_of(key);
+  if (!root.empty()) keyspace_ = keyspace_name(root);
+}
+
 // A router that is not serving refuses every request itself, with the reason.
 std::optional<Denial> RequestAdmission::admit(ClientContext* client,
                                               const Declaration& declaration) {
@@ -159,7 +165,7 @@ void RequestAdmission::prepare_audit(const ClientContext& client, const Declarat
 }
 
 void RequestAdmission::finish(KvCode* code, const char** message, const Deleted& deleted) {
-  metrics_->record(loop_, kind_, refused_as_.value_or(counted_code(*code)), started_ns_);
+  metrics_->record(loop_, kind_, refused_as_.value_or(counted_code(*code)), started_ns_, keyspace_);
   if (!extras_) return;
   audit(*code, deleted);
   if (*code != kQuotaExceeded) return;
@@ -187,6 +193,7 @@ void RequestAdmission::audit(KvCode code, const Deleted& deleted) const {
 WatchAdmission admit_watch(ClientContext* client, RequestKind kind, const KeyUse& keys,
                            uint64_t key_bytes, KvCode no_memory) {
   RequestAdmission admission(client, kind);
+  if (kind == RequestKind::keyspace_watch) admission.count_for(keys.key);
   WatchAdmission result{admission.admit(client, {{&keys, 1}}), nullptr};
   const uint64_t bytes = kCopiesOfWatchedKey * key_bytes;
   KvCode code = result.denial ? result.denial->code : KvCode::ok;

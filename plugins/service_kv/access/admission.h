@@ -26,6 +26,8 @@ class RequestAdmission {
   RequestAdmission& operator=(const RequestAdmission&) = delete;
   ~RequestAdmission();
 
+  // It also counts for the keyspace of this root or key, which must last until finish().
+  void count_for(std::string_view key);
   // Returns why the request may not proceed. Either way, finish() must follow.
   std::optional<Denial> admit(ClientContext* client, const Declaration& declaration);
   // It was admitted, but must end with kQuotaExceeded unless its session has an earlier outcome.
@@ -65,6 +67,7 @@ class RequestAdmission {
   Loop* const loop_;
   const uint64_t started_ns_;
   const RequestKind kind_;
+  std::string_view keyspace_;
   std::optional<KvCode> refused_as_;  // in the metrics, which know more codes than some clients
   std::unique_ptr<Extras> extras_;
 };

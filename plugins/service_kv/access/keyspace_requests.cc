@@ -61,7 +61,9 @@ class KeyspaceRequest final : private CallWindow::Call {
         call_(std::move(call)),
         done_(done),
         head_(keyspace_command_head(call_.command.view())),
-        admission_(client, request_kind_of(head_), call_.command.size()) {}
+        admission_(client, request_kind_of(head_), call_.command.size()) {
+    admission_.count_for(head_.root);
+  }
 
   void serve() {
     KeyspaceCommand command;

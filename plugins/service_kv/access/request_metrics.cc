@@ -20,7 +20,8 @@ RequestMetrics::RequestMetrics(Host* host)
   }
 }
 
-void RequestMetrics::record(Loop* loop, RequestKind kind, KvCode code, uint64_t started_ns) {
+void RequestMetrics::record(Loop* loop, RequestKind kind, KvCode code, uint64_t started_ns,
+                            std::string_view keyspace) {
   const auto labels = [kind] { return std::string("operation=\"") + traits_of(kind).name + '"'; };
   LoopSeries& own = *loops_[loop->index()];
   Series& series = own.kinds.at(static_cast<size_t>(kind));
@@ -28,8 +29,9 @@ void RequestMetrics::record(Loop* loop, RequestKind kind, KvCode code, uint64_t 
   if (code == kQuotaExceeded) column = kCodeColumns - 2;
   if (code == kRateLimited) column = kCodeColumns - 1;
   Ref<Instrument>& counter = series.counters.at(column);
+  const char* label = code == kRateLimited ? "rate_limited" : code_label(code);
+  if (!keyspace.empty()) keyspaces_.count(loop->index(), keyspace, kind, label);
   if (!counter) {
-    const char* label = code == kRateLimited ? "rate_limited" : code_label(code);
     counter = Ref<Instrument>::adopt(host_->meter()->instrument(
         MetricKind::counter, "grey_kv_requests_total", "Requests completed, by operation and code.",
         (labels() + ",code=\"" + label + '"').c_str(), nullptr, 0));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "access/declaration.h"
+#include "access/keyspace_counters.h"
 #include "access/latency_window.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
@@ -23,7 +24,8 @@ class RequestMetrics {
   explicit RequestMetrics(Host* host);
 
   // On `loop`. A code without a label, such as one from a newer node, counts as `internal`.
-  void record(Loop* loop, RequestKind kind, KvCode code, uint64_t started_ns);
+  void record(Loop* loop, RequestKind kind, KvCode code, uint64_t started_ns,
+              std::string_view keyspace = {});
   // On `loop`: a latency that a client API has measured, which includes its own waits.
   void record_reported(Loop* loop, uint64_t latency_ns);
   // Sets grey_request_latency_p99 to the higher of the service's and the APIs'. Any thread.
@@ -47,6 +49,7 @@ class RequestMetrics {
   Clock* const clock_;
   const Ref<Instrument> p99_;
   std::vector<std::unique_ptr<LoopSeries>> loops_;
+  KeyspaceCounters keyspaces_{host_->meter(), host_->loop_count()};
 };
 
 }  // namespace grey::kv

@@ -107,7 +107,7 @@ Document status_document(const ClusterView& view) {
       view.topology ? json::value(view.topology->members.size()) : json::value(nullptr);
   out["fault_tolerance"] = groups.empty() ? json::value(nullptr) : json::value(tolerance);
   out["shards"] = std::move(shards);
-  out["problems"] = problem_messages(view, /*with_backups=*/true);
+  out["problems"] = problem_messages(view, /*with_data=*/true);
   out["findings"] = problem_findings(view);
   json::array notices;
   add_notices(view, &notices);
@@ -276,8 +276,8 @@ Document ready_document(const ClusterView& view) {
   json::object out;
   out["ready"] = ready;
   out["state"] = state_name(state);
-  // This document needs no permission, and backups do not affect readiness.
-  if (!ready) out["reasons"] = problem_messages(view, /*with_backups=*/false);
+  // This document needs no permission, and backups, keyspaces and quotas do not affect readiness.
+  if (!ready) out["reasons"] = problem_messages(view, /*with_data=*/false);
   return {ready ? 200u : 503u, serialized(std::move(out), view)};
 }
 

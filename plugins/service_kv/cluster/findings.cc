@@ -27,6 +27,13 @@ bool matters(ProblemCode code, GroupPhase phase) {
           code == ProblemCode::diverged || code == ProblemCode::failed);
 }
 
+// Such a problem names a repository, a keyspace or a prefix, and does not affect readiness.
+bool concerns_data(ProblemCode code) {
+  return code == ProblemCode::backup_overdue || code == ProblemCode::backup_failed ||
+         code == ProblemCode::keyspace_port || code == ProblemCode::import_interrupted ||
+         code == ProblemCode::quota_exceeded;
+}
+
 class ProblemFinder {
  public:
   explicit ProblemFinder(const ClusterView& view) : view_(view) {}
@@ -90,7 +97,14 @@ class ProblemFinder {
         alike[{notice.text, problem_with_topic(notice.topic)}].insert(number);
       }
     }
-    for (const auto& [what, nodes] : alike) add_for_nodes({what.second, what.first, nodes});
+    for (const auto& [what, nodes] : alike) {
+      // The shard's leader reports it, but is not at fault.
+      if (what.second == ProblemCode::import_interrupted) {
+        found_.push_back({what.second, what.first});
+      } else {
+        add_for_nodes({what.second, what.first, nodes});
+      }
+    }
   }
 
   void add_membership(const ControlState& state) {
@@ -247,12 +261,10 @@ std::vector<Problem> find_problems(const ClusterView& view) {
   return ProblemFinder(view).find();
 }
 
-boost::json::array problem_messages(const ClusterView& view, bool with_backups) {
+boost::json::array problem_messages(const ClusterView& view, bool with_data) {
   boost::json::array out;
   for (const Problem& problem : view.problems) {
-    const bool is_backup =
-        problem.code == ProblemCode::backup_overdue || problem.code == ProblemCode::backup_failed;
-    if (is_backup && !with_backups) continue;
+    if (concerns_data(problem.code) && !with_data) continue;
     // A replica with two problems describes both in one message.
     if (out.empty() || out.back() != problem.message.c_str()) out.emplace_back(problem.message);
   }

@@ -12,8 +12,9 @@ namespace grey::kv {
 // Leaves `since_ms` at 0.
 std::vector<Problem> find_problems(const ClusterView& view);
 
-// `view.problems` as the fields `problems` and `findings` of the status.
-boost::json::array problem_messages(const ClusterView& view, bool with_backups);
+// `view.problems` as the fields `problems` and `findings` of the status. `with_data` includes the
+// problems of backups, keyspaces and quotas.
+boost::json::array problem_messages(const ClusterView& view, bool with_data);
 boost::json::array problem_findings(const ClusterView& view);
 
 }  // namespace grey::kv

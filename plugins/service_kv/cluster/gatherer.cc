@@ -271,6 +271,7 @@ void Gatherer::finish() {
   view_.as_of_ms = host_->clock()->wall_ms();
   fill_members();
   view_.problems = find_problems(view_);
+  if (view_.topology && add_quotas_) add_quotas_(&view_.problems);
   history_.stamp(&view_.problems, view_.as_of_ms);
   std::vector<Gathered> waiting;
   waiting.swap(waiting_);

@@ -31,6 +31,10 @@ class Gatherer final : public Component, private PeerObserver, private Task {
   }
   // `unconfirmed` returns whether the node refuses requests for lack of confirmed access rules.
   void watch_rules(std::function<bool()> unconfirmed) { unconfirmed_ = std::move(unconfirmed); }
+  // `add` appends the problems of the quotas, which the reports do not show.
+  void watch_quotas(std::function<void(std::vector<Problem>*)> add) {
+    add_quotas_ = std::move(add);
+  }
   void set_drain() { draining_ = true; }
   // This node serves nothing any more, for this reason.
   void set_expelled(const std::string& why) override { expelled_ = why; }
@@ -89,6 +93,7 @@ class Gatherer final : public Component, private PeerObserver, private Task {
   ClusterView view_;
   ProblemHistory history_;
   std::function<bool()> unconfirmed_;
+  std::function<void(std::vector<Problem>*)> add_quotas_;
   Ref<Timer> timer_;
 };
 

@@ -129,6 +129,17 @@ constexpr ProblemKind kProblemKinds[] = {
      "The shard resumes automatically once the control group and both sides of its split have a "
      "quorum. Bring the missing nodes back, or free their disk space.",
      kOnClient, "greyctl cluster jobs"},
+    {ProblemCode::keyspace_port, "keyspaces.port_unavailable", kWarning,
+     "The node retries every second. Free the port, or choose another with greyctl etcd keyspace "
+     "create NAME --port PORT.",
+     kOnNode, "ss -ltnp"},
+    {ProblemCode::import_interrupted, "keyspaces.import_interrupted", kWarning,
+     "Unless the command is still running, repeat it. Before you repeat a migration, delete the "
+     "keyspace, which also releases its port.",
+     kOnClient, "greyctl etcd keyspace list"},
+    {ProblemCode::quota_exceeded, "quotas.exceeded", kWarning,
+     "Delete keys under the prefix, or raise the limit with greyctl quota set.", kOnClient,
+     "greyctl quota list"},
 };
 
 constexpr bool has_every_code_in_order() {
@@ -146,6 +157,8 @@ constexpr std::pair<std::string_view, ProblemCode> kProblemTopics[] = {
     {"cluster.foreign_member", ProblemCode::split_brain},
     {"cluster.unknown_member", ProblemCode::members_outdated},
     {"cluster.wiped", ProblemCode::rejoin_blocked},
+    {kInterruptedImportTopic, ProblemCode::import_interrupted},
+    {kKeyspacePortTopic, ProblemCode::keyspace_port},
     {"peers.relay.", ProblemCode::relayed},
     {"raft.slow_disk", ProblemCode::slow_disk},
     {"restart", ProblemCode::restart_pending},

@@ -48,6 +48,9 @@ enum class ProblemCode {
   backup_overdue,
   backup_failed,
   split_stalled,
+  keyspace_port,
+  import_interrupted,
+  quota_exceeded,
   count,
 };
 
@@ -73,6 +76,9 @@ struct Problem {
 
 // The topic of the notice that a node reports while it cannot confirm its access rules.
 inline constexpr char kRulesUnconfirmedTopic[] = "access.unconfirmed";
+// Those for ports that it cannot open, and for imports that have stalled in the shards it leads.
+inline constexpr char kKeyspacePortTopic[] = "keyspaces.port";
+inline constexpr char kInterruptedImportTopic[] = "keyspaces.import_interrupted";
 
 const ProblemKind& problem_kind(ProblemCode code);
 // For an id in a group's report; `unclassified` if this release does not know it.

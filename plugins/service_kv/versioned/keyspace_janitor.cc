@@ -23,19 +23,22 @@ constexpr uint64_t kCompactionSteps = 16;
 // On its router's loop.
 class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJanitor> {
  public:
-  LoopJanitor(Router* router, uint64_t retention_ms, const HistoryLimit* history)
-      : router_(router), retention_ms_(retention_ms), history_(history) {}
+  LoopJanitor(Router* router, uint64_t retention_ms, const HistoryLimit* history,
+              KeyspaceMonitor* monitor)
+      : router_(router), retention_ms_(retention_ms), history_(history), monitor_(monitor) {}
 
   Loop* loop() const { return router_->own_loop(); }
 
   void visit_shards() {
+    forget_lost_shards();
     if (router_->refusal() == KvCode::starting || level() < kKeyspaceLevel) return;
     for (ShardReplica* replica : router_->replicas()) {
       const uint32_t group = replica->group_number();
       if (group == kControlGroup || !replica->machine()) continue;
       for (const auto& [root, count] : replica->machine()->keyspaces().take_early_compactions()) {
-        count_early_compactions(root, count);
+        monitor_->count_early_compactions(keyspace_name(root), count);
       }
+      monitor_->set_leads(group, replica->owns_slots() && replica->leads());
       if (!replica->owns_slots() || (!replica->leads() && !replica->caught_up())) continue;
       Visit& last = visits_[group];
       const Stamp stamp{replica->leads() ? replica->status().term : 0,
@@ -76,15 +79,16 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
            });
   }
 
-  void count_early_compactions(std::string_view root, uint64_t count) {
-    const std::string labels = "keyspace=\"" + std::string(keyspace_name(root)) + '"';
-    Ref<Instrument>::adopt(
-        router_->host()->meter()->instrument(
-            MetricKind::counter, "grey_kv_keyspace_early_compactions_total",
-            "Compactions of a keyspace's history because it had reached its size limit, "
-            "counted by the shard's leader.",
-            labels.c_str(), nullptr, 0))
-        ->add(static_cast<double>(count));
+  // The replica has moved, has been split, or the node has left the cluster.
+  void forget_lost_shards() {
+    for (auto& [group, visit] : visits_) {
+      ShardReplica* replica = router_->replica(group);
+      const bool is_held =
+          router_->serving() && replica && replica->machine() && replica->owns_slots();
+      if (is_held || visit.calls != 0 || visit.stamp == Stamp()) continue;
+      visit = {};
+      monitor_->forget(group);
+    }
   }
 
   uint64_t wall_ms() const { return router_->host()->clock()->wall_ms(); }
@@ -111,11 +115,14 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
 
   void listed(uint32_t group, const KeyspaceReply& reply) {
     Visit& visit = visits_[group];
+    KeyspaceMonitor::States states;
     for (const KvVersionedItem& item : reply.items) {
       WireReader reader(item.value);
       const KeyspaceState state = read_keyspace_state(&reader);
       const std::string root = keyspace_root(text_of(item.key));
-      count_early_compactions(root, 0);  // so that the first one shows as an increase
+      states.emplace(text_of(item.key), state);
+      // So that the first one shows as an increase.
+      monitor_->count_early_compactions(text_of(item.key), 0);
       const bool is_too_large =
           state.has_older_changes() && exceeds_limit(root, state.status.history_bytes);
       if (!is_too_large && state.has_older_changes())
@@ -132,6 +139,7 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
         build_index(group, root);
       }
     }
+    monitor_->update(group, states, loop()->now_ns());
   }
 
   void build_index(uint32_t group, const std::string& root) {
@@ -160,6 +168,7 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
   Router* const router_;
   const uint64_t retention_ms_;
   const HistoryLimit* const history_;
+  KeyspaceMonitor* const monitor_;
   std::map<uint32_t, Visit> visits_;  // by group
 };
 
@@ -167,11 +176,13 @@ KeyspaceJanitor::KeyspaceJanitor(RouterShared* shared, HistoryLimit* history)
     : shared_(shared),
       history_(history),
       loop_(shared->host->loop(0)),
+      monitor_(shared->host->meter(), query_interface<Notices>(shared->host)),
       timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
   const uint64_t retention_ns =
       shared->host->config()->duration_ns("keyspace_retention", kDefaultKeyspaceRetentionNs);
   for (const auto& router : shared->routers) {
-    loops_.push_back(std::make_shared<LoopJanitor>(router.get(), retention_ns / kNsPerMs, history));
+    loops_.push_back(
+        std::make_shared<LoopJanitor>(router.get(), retention_ns / kNsPerMs, history, &monitor_));
   }
   timer_->arm(loop_->now_ns() + kJanitorPeriodNs);
 }
@@ -196,6 +207,7 @@ void KeyspaceJanitor::measure_disk() {
 
 void KeyspaceJanitor::run() noexcept {
   measure_disk();
+  monitor_.report_imports(loop_->now_ns());
   for (const auto& each : loops_) post(each->loop(), [each] { each->visit_shards(); });
   timer_->arm(loop_->now_ns() + kJanitorPeriodNs);
 }

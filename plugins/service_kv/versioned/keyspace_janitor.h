@@ -1,6 +1,6 @@
 // Compacts keyspaces by age, erases compacted history and finishes interrupted deletions, in the
 // shards that this node leads. In all its shards, it compacts a history that exceeds this node's
-// limit. It keeps no state that a new leader would need.
+// limit. It keeps no state that a new leader would need, and shows what it sees to the monitor.
 #ifndef GREY_SERVICE_KV_VERSIONED_KEYSPACE_JANITOR_H_
 #define GREY_SERVICE_KV_VERSIONED_KEYSPACE_JANITOR_H_
 
@@ -10,6 +10,7 @@
 #include "request/router.h"
 #include "runtime/component.h"
 #include "versioned/history_limit.h"
+#include "versioned/keyspace_monitor.h"
 
 namespace grey::kv {
 
@@ -29,6 +30,7 @@ class KeyspaceJanitor final : public Component, private Task {
   RouterShared* const shared_;
   HistoryLimit* const history_;
   Loop* const loop_;
+  KeyspaceMonitor monitor_;
   std::vector<std::shared_ptr<LoopJanitor>> loops_;
   Ref<Timer> timer_;
   bool is_measuring_ = false;
