@@ -6,10 +6,12 @@ import { followCluster } from "./cluster/feeds.js";
 import { el } from "./dom.js";
 import * as inventory from "./inventory/page.js";
 import * as keys from "./keys/page.js";
+import * as keyspaces from "./keyspaces/page.js";
 import * as leases from "./leases/page.js";
 import * as locks from "./locks/page.js";
 import * as members from "./members/page.js";
 import * as overview from "./overview/page.js";
+import * as quotas from "./quotas/page.js";
 import { Router } from "./router.js";
 import { mayAccessCluster, Session } from "./session.js";
 import * as shards from "./shards/page.js";
@@ -29,6 +31,8 @@ const ROUTES = [
   { path: "/keys", title: "Keys", page: keys },
   { path: "/locks", title: "Locks", page: locks },
   { path: "/leases", title: "Leases", page: leases },
+  { path: "/keyspaces", title: "Keyspaces", page: keyspaces },
+  { path: "/quotas", title: "Quotas", page: quotas },
   { path: "/access", title: "Access", page: access },
 ];
 

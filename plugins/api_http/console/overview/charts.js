@@ -54,7 +54,7 @@ export class Charts {
 
     const counted = nodes.filter((node) => typeof node.requests_total === "number").length;
     const scope = counted < nodes.length ? `only ${counted} of ${nodes.length} nodes` : "all nodes";
-    draw(this.#requests, `HTTP and Redis, ${scope}`, [
+    draw(this.#requests, `All client APIs, ${scope}`, [
       ["Requests", (sample) => sample.requests],
       ["Errors", (sample) => sample.errors],
     ]);
