@@ -84,6 +84,18 @@ class Locks(EtcdTest):
         node.start()
         self.assertEqual(len(retried(lambda: holder.items(**prefix("job/")))), 1)
 
+    def test_a_rate_limit_does_not_keep_a_cancelled_candidate(self):
+        self.start_cluster(1)
+        self.cluster.set_role("slow", read=[""], write=[""], rate=1)
+        secret = self.cluster.create_token("slow", "slow")
+        self.cluster.enable()
+        holder = self.cluster.gateway(token=self.cluster.admin)
+        holder.call("lock/lock", name=b"job", lease=holder.grant(600))
+        slow = JsonTransport(holder.host, holder.port, token=secret)
+        with slow.start("lock/lock", name=b"job", lease=holder.grant(600)):
+            wait_until(lambda: len(holder.items()) == 2, PATIENCE_S, "the candidate's key")
+        wait_until(lambda: len(holder.items()) == 1, PATIENCE_S, "its deletion")
+
     def test_the_queue_survives_its_leader(self):
         self.start_cluster()
         leader = self.cluster.leader()

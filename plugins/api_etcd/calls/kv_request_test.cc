@@ -108,8 +108,7 @@ TEST(KvRequest, TranslatesFlagsAndOperands) {
       {put_request, R"("prev_kv":true,"ignore_value":true)", kKvWithItems | kKvKeepValue, 0},
       {put_request, R"("ignore_lease":true)", kKvKeepLease, 0},
       {delete_request, R"("prev_kv":true)", kKvWithItems, 0},
-      {txn_request, R"("compare":[{"key":"YQ==","target":"MOD","version":1,"mod_revision":3}])", 0,
-       3},
+      {txn_request, R"("compare":[{"key":"YQ==","target":"MOD","mod_revision":3}])", 0, 3},
       {txn_request, R"("compare":[{"key":"YQ==","target":"LEASE","lease":9}])", 0, 9},
   };
   for (const auto& each : cases) {

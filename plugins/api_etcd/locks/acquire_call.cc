@@ -29,7 +29,7 @@ class Withdrawal final : private KvVersionedDone {
   void submit() {
     const std::array operations = {txn_operation(1, 1), was_created_at(key_, revision_),
                                    operation_on(Verb::erase, key_)};
-    const KvVersionedRequest request{sizeof(request),    0,
+    const KvVersionedRequest request{sizeof(request),    kKvReleasesLock,
                                      view_of(keyspace_), operations.data(),
                                      operations.size(),  KvConsistency::linearizable,
                                      deadline_ns_};

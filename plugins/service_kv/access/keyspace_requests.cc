@@ -65,7 +65,7 @@ class KeyspaceRequest final : private CallWindow::Call {
     admission_.count_for(head_.root);
   }
 
-  void serve() {
+  void serve(bool releases_lock) {
     KeyspaceCommand command;
     if (!decode_keyspace_command(call_.command.view(), &command)) {
       return refuse({KvCode::bad_request, usual_message(KvCode::bad_request)});
@@ -74,8 +74,8 @@ class KeyspaceRequest final : private CallWindow::Call {
     const Declaration declaration{
         .uses = declared.uses(),
         .is_stale_read = !head_.writes && call_.consistency == KvConsistency::stale,
-        .keeps_lease =
-            head_.verb == KvVersionedVerb::keep_alive || head_.verb == KvVersionedVerb::revoke};
+        .keeps_lease = releases_lock || head_.verb == KvVersionedVerb::keep_alive ||
+                       head_.verb == KvVersionedVerb::revoke};
     if (std::optional<Denial> denial = admission_.admit(client_, declaration)) {
       return refuse(std::move(*denial));
     }
@@ -217,7 +217,8 @@ Refusal validate_keyspace_request(const Router& router, std::string_view root,
     return {KvCode::too_large, "the request's keys and values exceed 8 MiB or twice limits.value"};
   }
   if (!is_well_formed(operations) || operations.front().verb > KvVersionedVerb::status ||
-      (request.flags & ~kKvCreateKeyspace) != 0 || request.consistency > KvConsistency::stale) {
+      (request.flags & ~(kKvCreateKeyspace | kKvReleasesLock)) != 0 ||
+      request.consistency > KvConsistency::stale) {
     return {KvCode::bad_request, usual_message(KvCode::bad_request)};
   }
   if (operations.front().verb == KvVersionedVerb::keep_alive && operations.size() > 1 &&
@@ -268,8 +269,10 @@ void submit_keyspace_request(ClientContext* client, const KvVersionedRequest& re
       {encode_client_command(client, root, request), deadline_ns, request.consistency,
        (request.flags & kKvCreateKeyspace) != 0, client->account},
       done);
-  if (!client->must_wait(request.consistency == KvConsistency::stale)) return admitted->serve();
-  client->hold(deadline_ns, [admitted] { admitted->serve(); });
+  const bool releases_lock = (request.flags & kKvReleasesLock) != 0;
+  const auto serve = [admitted, releases_lock] { admitted->serve(releases_lock); };
+  if (!client->must_wait(request.consistency == KvConsistency::stale)) return serve();
+  client->hold(deadline_ns, serve);
 }
 
 KvVersionedWatch* open_keyspace_watch(ClientContext* client, const KvVersionedWatchRequest& request,

@@ -62,6 +62,10 @@ enum class KvVersionedField : uint32_t {
 
 enum class KvRelation : uint32_t { equal = 0, greater = 1, less = 2, not_equal = 3 };
 
+// A flag of a request that the API sends for a client that has stopped waiting for a lock. Like a
+// revoke, it does not count against the client's ordinary rate.
+inline constexpr uint32_t kKvReleasesLock = 1U << 16U;
+
 enum KvVersionedFlag : uint32_t {
   kKvWithItems = 1,         // put, erase, watch: return the replaced versions
   kKvKeysOnly = 2,          // range
