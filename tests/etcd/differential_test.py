@@ -27,16 +27,6 @@ def shifted(value, offset, name=""):
     return value + offset if name in REVISIONS and value > 0 else value
 
 
-def last_changes(events):
-    """Grey has one event for a key that a transaction changes twice: the last change, in the place of the first."""
-    merged = {}
-    for event in events:
-        change = event["kv"]["mod_revision"], event["kv"]["key"]
-        previous = {name: value for name, value in merged.get(change, event).items() if name == "prev_kv"}
-        merged[change] = {**event, **previous}
-    return list(merged.values())
-
-
 def without_previous(events, revision):
     """Grey still has the values that the compaction revision has replaced."""
     return [{name: value for name, value in event.items() if name != "prev_kv"}
@@ -192,7 +182,6 @@ class Differential(EtcdTest):
         self.assertEqual(end, expected_end, request)
         if request.get("start_revision") == self.compacted:
             actual = without_previous(actual, self.compacted)
-        expected = [event for event in last_changes(expected) if "filters" not in request or "type" in event]
         self.assertEqual(actual, expected, request)
 
     def compare_history(self):
@@ -200,9 +189,7 @@ class Differential(EtcdTest):
         start = self.requests.random.choice([self.requests.recent(), max(self.compacted, 1)])
         request = {"key": self.requests.random.choice(KEYS[:6]), "range_end": b"\0", "start_revision": start,
                    **self.requests.some(0.5, prev_kv=True), **self.requests.some(0.2, filters=["NOPUT"])}
-        etcd, grey = self.servers
-        # last_changes() needs all of etcd's events.
-        self.compare_events([etcd.watch({**request, "filters": []}), grey.watch(request)], request)
+        self.compare_events([server.watch(request) for server in self.servers], request)
 
     def acquire(self):
         """A Lock or a Campaign. One that must wait gets the lock, is cancelled, or loses its lease."""
@@ -248,12 +235,6 @@ class Differential(EtcdTest):
             stream.close()
         self.outcomes.add("election/observe")
 
-    def compact_at_zero(self):
-        """etcd accepts it once, without any effect. Grey says that the revision has been compacted."""
-        etcd, grey = (server.call("kv/compaction", {"revision": 0}) for server in self.servers)
-        self.assertEqual(etcd, {"header": {"revision": 1}})
-        self.assertEqual(grey, self.call("kv/compaction", {"revision": 0}))
-
     def restart(self, nodes, gracefully):
         for node in nodes:
             node.stop() if gracefully else node.kill()
@@ -267,7 +248,9 @@ class Differential(EtcdTest):
         grey = self.start_cluster(**cluster)
         self.servers = [Server(transport(each.host, each.port)) for each in (self.start_etcd(), grey)]
         self.requests, self.compacted, self.outcomes = Requests(seed), 0, set()
-        self.compact_at_zero()
+        # etcd accepts revision 0 once, and Grey until the first compaction.
+        for revision in (0, 1, 0):
+            self.call("kv/compaction", {"revision": revision})
         for restart in (lambda: self.restart([self.cluster.leader()], True),
                         lambda: self.restart(self.cluster.nodes, False), lambda: None):
             live = [server.watch(ALL_KEYS) for server in self.servers]

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "calls/kv_request.h"
+#include "grey/kv_watch.h"
 
 namespace grey::etcd {
 
@@ -154,13 +155,22 @@ class CompactCall final : public UnaryCall {
     if (!view.is_valid()) return finish(malformed_request());
     KvVersionedOperation compact = operation_of(Verb::compact);
     compact.number = view.integer("revision");
-    submit({&compact, 1}, KvConsistency::linearizable, [this](const KvVersionedResponse& response) {
-      if (response.code != KvCode::ok) return finish(status_of(response.code, response.message));
-      std::string message = new_message();
-      MessageWriter<Message::header_response> out(&message);
-      write_header(&out, response.status.revision, response.status.term);
-      respond(std::move(message));
-    });
+    submit({&compact, 1}, KvConsistency::linearizable,
+           [this, revision = compact.number](const KvVersionedResponse& response) {
+             responded(revision, response);
+           });
+  }
+
+  void responded(int64_t revision, const KvVersionedResponse& response) {
+    // Before its first compaction, etcd accepts one at revision 0.
+    const bool is_void = revision == 0 && response.code == static_cast<KvCode>(kKvCompacted) &&
+                         response.status.compacted == 0;
+    if (response.code != KvCode::ok && !is_void)
+      return finish(status_of(response.code, response.message));
+    std::string message = new_message();
+    MessageWriter<Message::header_response> out(&message);
+    write_header(&out, response.status.revision, response.status.term);
+    respond(std::move(message));
   }
 };
 

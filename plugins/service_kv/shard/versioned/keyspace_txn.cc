@@ -43,10 +43,15 @@ class KeyspaceTxn {
   struct Slot {
     std::string stored;
     std::optional<std::string> written;
+    size_t change = 0;  // the index of the one that wrote it
 
     const std::string& current() const { return written ? *written : stored; }
   };
   using Slots = std::map<std::string, Slot, std::less<>>;  // by engine key
+  struct Change {
+    Slots::iterator slot;
+    std::optional<std::string> superseded = {};  // its version, if a later one replaces it
+  };
 
   const KvVersionedOperation& operation(const Step& step) const {
     return run_->command.operations[step.index];
@@ -68,7 +73,7 @@ class KeyspaceTxn {
   const int64_t base_;
   std::vector<Step> path_;
   Slots slots_;
-  std::vector<Slots::iterator> changed_;  // in the order of their events
+  std::vector<Change> changed_;  // in the order of their events
 };
 
 Async KeyspaceTxn::choose_path() {
@@ -283,14 +288,21 @@ void KeyspaceTxn::write(Slots::iterator slot, uint32_t flags, std::string versio
     if (slot->second.written) run_->hold(previous.size());
     run_->reply.add(item);
   }
-  if (!slot->second.written) changed_.push_back(slot);
+  // Below feature level 5, a key has one event in a revision.
+  if (slot->second.written && run_->command.limits) {
+    changed_[slot->second.change].superseded = std::exchange(slot->second.written, {});
+  }
+  if (!slot->second.written) {
+    slot->second.change = changed_.size();
+    changed_.push_back({slot});
+  }
   slot->second.written = std::move(version);
 }
 
 void KeyspaceTxn::commit() {
-  for (const Slots::iterator& slot : changed_) {
+  for (const auto& [slot, superseded] : changed_) {
     writer_->change(std::string_view(slot->first).substr(1), slot->second.stored,
-                    slot->second.current());
+                    superseded ? *superseded : slot->second.current(), superseded.has_value());
   }
 }
 

@@ -16,8 +16,8 @@ void subtract(uint64_t* total, uint64_t part) {
 
 }  // namespace
 
-void KeyspaceWriter::change(std::string_view key, std::string_view previous,
-                            std::string_view next) {
+void KeyspaceWriter::change(std::string_view key, std::string_view previous, std::string_view next,
+                            bool is_superseded) {
   KvKeyspaceStatus& status = state_->status;
   if (changes_ == 0) ++status.revision;
   if (state_->oldest_ms == 0)
@@ -27,7 +27,7 @@ void KeyspaceWriter::change(std::string_view key, std::string_view previous,
       batch->copy(view_of(change_key(root_, status.revision, changes_++, key)));
   const uint64_t record_bytes = kChangeHeaderBytes + next.size();
   uint64_t bytes = log_key.size + record_bytes;
-  if (!previous.empty()) {
+  if (!previous.empty() && !is_superseded) {
     const ByteView old_key = batch->copy(view_of(old_version_key(key, status.revision)));
     batch->put(old_key, batch->copy(view_of(previous)));
     bytes += old_key.size + previous.size();
@@ -40,7 +40,7 @@ void KeyspaceWriter::change(std::string_view key, std::string_view previous,
   writer.raw(view_of(next));
   batch->put(log_key, {record, record_bytes});
   status.history_bytes += bytes;
-  store(key, previous, next);
+  if (!is_superseded) store(key, previous, next);
 }
 
 void KeyspaceWriter::store(std::string_view key, std::string_view previous, std::string_view next) {

@@ -21,8 +21,10 @@ class KeyspaceWriter {
   const ApplyContext& context() const { return context_; }
 
   // Replaces a key's version, and records that in the history. All changes of one writer have the
-  // keyspace's next revision, and each key may change once.
-  void change(std::string_view key, std::string_view previous, std::string_view next);
+  // keyspace's next revision, and `previous` is always the version before that revision. A change
+  // that `is_superseded` by a later one of the writer is only an event.
+  void change(std::string_view key, std::string_view previous, std::string_view next,
+              bool is_superseded = false);
   // The same without a revision or history.
   void store(std::string_view key, std::string_view previous, std::string_view next);
   // Erases a record of the change log, of which the header suffices, and the version that it
