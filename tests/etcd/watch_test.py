@@ -4,6 +4,7 @@ import threading
 
 from etcd_fixture import PATIENCE_S, EtcdTest, main, retried, wait_until
 from gateway import ALL_KEYS, prefix
+from grpc_client import Connection
 
 COMPACTED = (11, "etcdserver: mvcc: required revision has been compacted")
 
@@ -61,6 +62,7 @@ class KnownBugs(EtcdTest):
             last = [client.put("big", bytes([number]) * (512 << 10)) for number in range(60)][-1]
             self.assertEqual(revisions(kept.events(60)), list(range(first, last + 1)))
             client.call("kv/compaction", revision=last)
+            wait_until(lambda: self.cluster.keyspace()["history_bytes"] < 2 << 20, PATIENCE_S, "no history", 0.1)
             responses = overtaken.until(lambda response: response.get("canceled"))
         seen = revisions(event for each in responses for event in each.get("events", []))
         self.assertEqual(seen, list(range(first, first + len(seen))))
@@ -120,6 +122,46 @@ class Watches(EtcdTest):
             (1, None, None, 0), (-1, "mvcc: duplicate watch ID provided on the WatchStream", None, 0),
             (-1, "mvcc: watcher range is empty", None, 0), (0, None, None, 0), (1, True, None, 0), (1, None, None, 0),
             (1, None, True, 2), (1, None, None, 2)])
+
+    def test_many_watches_resume_on_a_stream_that_is_read_slowly(self):
+        client = self.start_cluster()
+        first = client.revision() + 1
+        changes = []
+        for number in range(30):
+            keys = [f"k/{key:03}" for key in range(number % 3, 300, 3)]
+            client.put_all(dict.fromkeys(keys, str(number) * 500))
+            changes += [(first + number, key) for key in keys]
+        watches = {number + 1: {"key": f"k/{number % 300:03}", "start_revision": first + number % 29,
+                                "range_end": f"k/{number % 300 + 3:03}" if number % 2 else "",
+                                "prev_kv": number % 5 == 0} for number in range(600)}
+        expected = {number: [(revision, key) for revision, key in changes if revision >= each["start_revision"]
+                             and each["key"] <= key < (each["range_end"] or each["key"] + "\0")]
+                    for number, each in watches.items()}
+        seen = {number: [] for number in watches}
+        node = self.cluster.nodes[1]
+        with Connection(self.cluster.port(node), node.host, window=1 << 16) as connection:
+            stream = connection.open("Watch/Watch", *({"create_request": {**each, "watch_id": number}}
+                                                      for number, each in watches.items()), end=False)
+            missing = sum(map(len, expected.values()))
+            while missing > 0:
+                response = stream.next()
+                for event in response.get("events", []):
+                    number, item = response["watch_id"], event["kv"]
+                    seen[number].append((item["mod_revision"], item["key"].decode()))
+                    self.assertEqual("prev_kv" in event, watches[number]["prev_kv"] and item["version"] > 1)
+                    missing -= 1
+        self.assertEqual({number: sorted(events) for number, events in seen.items()}, expected)
+        self.assertTrue(all(events == sorted(events, key=lambda event: event[0]) for events in seen.values()))
+
+    def test_a_watch_from_the_compaction_revision_has_previous_values_like_etcd(self):
+        def previous_values(client):
+            _, compacted, _ = (client.put("a", value) for value in "123")
+            client.call("kv/compaction", revision=compacted)
+            with client.watch(key="a", start_revision=compacted, prev_kv=True) as stream:
+                return [event.get("prev_kv", {}).get("value") for event in stream.events(2)]
+
+        self.assertEqual(previous_values(self.start_cluster(1)), [None, b"2"])
+        self.assertEqual(previous_values(self.start_etcd()), [None, b"2"])
 
     def test_history_is_compacted_by_age(self):
         client = self.start_cluster(1, options={"kv": {"keyspace_retention": "1s"}})

@@ -5,12 +5,6 @@
 
 namespace grey::kv {
 
-KeyInterval::KeyInterval(ByteView key, ByteView range_end)
-    : start(text_of(key)), end(text_of(range_end)) {
-  if (range_end.size == 0) end = start + '\0';
-  if (range_end.size == 1 && range_end.data[0] == 0) end.clear();
-}
-
 EventPage::EventPage(const KeyspaceReply& reply, bool with_previous)
     : status(reply.state.status),
       through(reply.results.front().revision),
@@ -25,14 +19,16 @@ EventPage::EventPage(const KeyspaceReply& reply, bool with_previous)
   by_key_.resize(events_.size());
   std::iota(by_key_.begin(), by_key_.end(), 0);
   std::ranges::sort(by_key_, {}, [this](uint32_t each) { return text_of(events_[each].item.key); });
+  keys_.reserve(events_.size());
+  for (const uint32_t each : by_key_) keys_.push_back(text_of(events_[each].item.key));
 }
 
 std::vector<KvVersionedEvent> EventPage::select(const KeyInterval& keys, int64_t after) const {
-  const auto key_of = [this](uint32_t each) { return text_of(events_[each].item.key); };
   std::vector<uint32_t> matches;
-  for (auto next = std::ranges::lower_bound(by_key_, std::string_view(keys.start), {}, key_of);
-       next != by_key_.end() && (keys.end.empty() || key_of(*next) < keys.end); ++next) {
-    if (events_[*next].item.mod_revision > after) matches.push_back(*next);
+  for (auto next = std::ranges::lower_bound(keys_, std::string_view(keys.start));
+       next != keys_.end() && (keys.end.empty() || *next < keys.end); ++next) {
+    const uint32_t index = by_key_[static_cast<size_t>(next - keys_.begin())];
+    if (events_[index].item.mod_revision > after) matches.push_back(index);
   }
   std::ranges::sort(matches);
   std::vector<KvVersionedEvent> selected;

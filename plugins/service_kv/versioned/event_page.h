@@ -3,27 +3,22 @@
 #define GREY_SERVICE_KV_VERSIONED_EVENT_PAGE_H_
 
 #include <cstdint>
-#include <string>
+#include <span>
+#include <string_view>
 #include <vector>
 
 #include "shard/versioned/keyspace_reply.h"
+#include "versioned/key_interval.h"
 
 namespace grey::kv {
-
-// Client keys from `start` to before `end`.
-struct KeyInterval {
-  // As in KvVersionedOperation.
-  KeyInterval(ByteView key, ByteView range_end);
-
-  std::string start;
-  std::string end;  // empty: no limit
-};
 
 // It borrows from the reply, which must be `ok`.
 class EventPage {
  public:
   EventPage(const KeyspaceReply& reply, bool with_previous);
 
+  // Of the events, sorted. A key can repeat.
+  std::span<const std::string_view> keys() const { return keys_; }
   // Those in the interval and after the revision, in order.
   std::vector<KvVersionedEvent> select(const KeyInterval& keys, int64_t after) const;
 
@@ -34,7 +29,8 @@ class EventPage {
 
  private:
   std::vector<KvVersionedEvent> events_;
-  std::vector<uint32_t> by_key_;  // indexes into events_
+  std::vector<std::string_view> keys_;
+  std::vector<uint32_t> by_key_;  // for each of keys_, its index in events_
 };
 
 }  // namespace grey::kv

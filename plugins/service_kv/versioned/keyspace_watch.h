@@ -5,10 +5,12 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 
 #include "versioned/event_page.h"
 #include "versioned/keyspace_feeds.h"
+#include "versioned/watch_groups.h"
 #include "watch/watch.h"
 
 namespace grey::kv {
@@ -32,24 +34,16 @@ class KeyspaceWatch : public std::enable_shared_from_this<KeyspaceWatch> {
   int64_t progress() const;
   uint64_t silent_ms() const;
 
-  // For KeyspaceFeeds. Reads one page of the history, and then calls read_ended().
-  void read();
-  // Takes the feed's next page.
+  // The rest is for its feed.
+  Follower* follower() { return &follower_; }
+  // Offers the events that it needs of a page which has all its keys.
   void follow(const EventPage& page);
-  // Leaves the feed, if it follows it, and reads for itself.
-  void fall_behind();
   // Otherwise it ends.
   bool is_permitted();
 
  private:
-  KvVersionedOperation history_read() const;
-  void opened(const KeyspaceReply& reply);
-  void page_read(const KeyspaceReply& reply);
-  // After all events up to the revision `reached` have been accepted.
-  void follow_or_read(int64_t reached);
-  void leave_feed();
-  bool offer(std::vector<KvVersionedEvent> events, const EventPage& page);
-  bool wants_previous() const { return (flags_ & kKvWithItems) != 0; }
+  void open(std::shared_ptr<KeyspaceFeed> feed, KvKeyspaceStatus status);
+  void offer(std::span<KvVersionedEvent> events, const EventPage& page);
 
   const std::string root_;
   const KeyInterval keys_;
@@ -59,13 +53,10 @@ class KeyspaceWatch : public std::enable_shared_from_this<KeyspaceWatch> {
   KvVersionedWatcher* watcher_;     // null once it has ended
   KeyspaceFeeds* feeds_ = nullptr;  // from start() until it has ended
   WatchGuard guard_;
-  uint64_t number_ = 0;
-  uint64_t keyspace_id_ = 0;
-  int64_t after_ = 0;    // it needs no event up to here, nor up to its feed's position
-  int64_t reached_ = 0;  // a revision that the keyspace is known to have reached
-  uint64_t heard_ns_ = 0;
-  std::shared_ptr<KeyspaceFeed> feed_;  // while it follows
-  bool awaits_page_ = false;            // from a read of the history until one succeeds
+  std::shared_ptr<KeyspaceFeed> feed_;  // from its opening until it has ended
+  Follower follower_;
+  int64_t compacted_ = 0;  // when it opened
+  uint64_t resumed_ns_ = 0;
   bool is_offering_ = false;
   bool is_paused_ = false;
 };

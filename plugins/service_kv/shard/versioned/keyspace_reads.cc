@@ -1,73 +1,15 @@
 #include "shard/versioned/keyspace_reads.h"
 
-#include <algorithm>
 #include <string>
 
 #include "grey/glue/prefix.h"
+#include "shard/versioned/change_read.h"
 #include "shard/versioned/key_index.h"
 #include "shard/versioned/keyspace_leases.h"
 #include "shard/versioned/keyspace_txn.h"
 
 namespace grey::kv {
 namespace {
-
-// A reply ends with the revision in which it reaches one of these.
-constexpr uint64_t kEventPageBytes = 256 << 10;
-constexpr uint32_t kEventPageChanges = 4096;
-
-bool selects_key(const KvVersionedOperation& range, std::string_view key) {
-  if (range.end.size == 0) return key == text_of(range.key);
-  return key >= text_of(range.key) && key < text_of(range.end);
-}
-
-Async report_change(KeyspaceRun* run, const ChangeKey& change, const std::string& record) {
-  WireReader reader(view_of(record));
-  const ChangeHeader header = read_change_header(&reader);
-  KvVersionedItem item = run->version_of(text_of(reader.rest())).item;
-  item.key = run->client_key(change.key);
-  item.mod_revision = change.revision;
-  run->reply.add(item);
-  std::string bytes;
-  if (header.replaces && (run->command.first().flags & kKvWithItems) != 0 && item.version != 1 &&
-      change.revision >= run->state.status.compacted) {
-    const std::string key = old_version_key(change.key, change.revision);
-    co_await run->get(key, kWholeValue, &bytes);
-  }
-  run->reply.add(run->version_of(bytes).item);
-}
-
-Async read_changes(KeyspaceRun* run, KvVersionedResult* result) {
-  const KvVersionedOperation& operation = run->command.first();
-  const std::string_view root = run->command.root;
-  const KvKeyspaceStatus status = run->state.status;
-  const int64_t first = operation.number + 1;
-  if (static_cast<uint64_t>(operation.lease) != run->state.id) run->refuse(kNoKeyspace);
-  run->require_history(first);
-  result->revision = std::max(operation.number, status.revision);
-  if (first > status.revision) co_return;
-  ScanSpan span{change_bound(root, first), change_bound(root, status.revision + 1),
-                kEventPageChanges};
-  ScannedRecords page;
-  uint64_t changes = 0;
-  int64_t revision = 0;
-  while (span.start < span.end && result->more == 0) {
-    co_await run->scan_page(span, &page);
-    span.start = page.end;
-    for (const EngineRecord& record : page.records) {
-      const ChangeKey change = decode_change_key(root, record.key);
-      const bool is_full = changes++ >= kEventPageChanges || run->reply.bytes() >= kEventPageBytes;
-      if (is_full && change.revision != revision) {
-        result->revision = revision;
-        result->more = 1;
-        break;
-      }
-      revision = change.revision;
-      if (selects_key(operation, change.key)) co_await report_change(run, change, record.value);
-    }
-  }
-  int64_t latest = 0;
-  co_await run->check_latest(first, &latest);
-}
 
 // Takes the first record under each root, which is its state, and skips the others.
 Async list_keyspaces(KeyspaceRun* run) {
