@@ -41,7 +41,7 @@ struct WatchCall::Watcher final : KvVersionedWatcher {
   WatchCall* call = nullptr;
   int64_t id = 0;
   bool is_open = false;
-  bool is_paused = false;
+  bool has_start = false;
   WatchOptions options;
   bool notifies = false;
   uint64_t sent_ns = 0;
@@ -57,6 +57,7 @@ WatchCall::~WatchCall() = default;
 void WatchCall::closed() {
   progress_timer_ = {};
   watchers_.clear();
+  paused_ = {};
   requests_.clear();
 }
 
@@ -129,6 +130,7 @@ void WatchCall::create(std::string_view request) {
     return true;
   });
   const int64_t start = view.integer("start_revision");
+  watcher.has_start = start != 0;
   const KvVersionedWatchRequest watch{
       sizeof(watch),
       keyspace_flags() | (view.flag("prev_kv") ? uint32_t{kKvWithItems} : 0),
@@ -150,8 +152,15 @@ void WatchCall::refuse_watch(const std::string& reason) {
   });
 }
 
+bool WatchCall::remove_watch(int64_t id) {
+  if (watchers_.erase(id) == 0) return false;
+  paused_.remove(id);
+  resume_watches();
+  return true;
+}
+
 void WatchCall::cancel(int64_t id) {
-  if (watchers_.erase(id) == 0) return;
+  if (!remove_watch(id)) return;
   send_response(id, revision_, [](Response* out) { out->integer("canceled", true); });
 }
 
@@ -160,21 +169,33 @@ void WatchCall::opened(Watcher* watcher, const KvKeyspaceStatus& status) {
   watcher->sent_ns = setting().loop->now_ns();
   revision_ = std::max(revision_, status.revision);
   endpoint().raise_term(status.term);
-  send_response(watcher->id, status.revision, [](Response* out) { out->integer("created", true); });
+  // Without a start, the client resumes from this revision. With one, the status may be a little
+  // old.
+  const int64_t revision = watcher->has_start ? revision_ : status.revision;
+  send_response(watcher->id, revision, [](Response* out) { out->integer("created", true); });
   end_request();
   serve_requests();
 }
 
 bool WatchCall::deliver(Watcher* watcher, std::span<const KvVersionedEvent> events,
                         const KvKeyspaceStatus& status) {
-  watcher->is_paused = channel()->is_blocked();
-  if (watcher->is_paused) return false;
+  const int64_t id = watcher->id;
+  if (channel()->is_blocked() || !send_events(watcher, events, status)) {
+    paused_.refuse(id);
+    return false;
+  }
+  paused_.accept(id);
+  resume_watches();
+  return true;
+}
+
+bool WatchCall::send_events(Watcher* watcher, std::span<const KvVersionedEvent> events,
+                            const KvKeyspaceStatus& status) {
   const EventBatch batch(events, watcher->options);
   std::shared_ptr<const SharedEvents::Fragments> shared;
   if (batch.bytes() >= kSharedBatchBytes) {
     shared = share(batch, status);
-    watcher->is_paused = !shared;
-    if (watcher->is_paused) return false;
+    if (!shared) return false;
   }
   endpoint().raise_term(status.term);
   // The header does not claim more than the response holds.
@@ -210,7 +231,8 @@ std::shared_ptr<const SharedEvents::Fragments> WatchCall::share(const EventBatch
   events.wait(batch.bytes(), [this, alive = weak_from_this()] {
     if (alive.expired() || !is_open()) return false;
     waits_for_memory_ = false;
-    return resume_watches();
+    resume_watches();
+    return !paused_.empty();
   });
   return nullptr;
 }
@@ -219,7 +241,7 @@ void WatchCall::ended(Watcher* watcher, KvCode code, const char* message,
                       const KvKeyspaceStatus& status) {
   const int64_t id = watcher->id;
   const bool was_open = watcher->is_open;
-  watchers_.erase(id);
+  remove_watch(id);
   // A client that resumed in a new keyspace of the same name would miss the deletion.
   const bool is_compacted = code == static_cast<KvCode>(kKvCompacted) ||
                             (was_open && code == static_cast<KvCode>(kKvNoKeyspace));
@@ -284,14 +306,9 @@ void WatchCall::run() noexcept {
   progress_timer_->arm(now_ns + kProgressRetryNs);
 }
 
-bool WatchCall::resume_watches() {
-  bool has_resumed = false;
-  for (const auto& [id, watcher] : watchers_) {
-    if (!std::exchange(watcher->is_paused, false)) continue;
-    watcher->watch->resume();
-    has_resumed = true;
-  }
-  return has_resumed;
+void WatchCall::resume_watches() {
+  if (paused_.empty() || !is_open() || waits_for_memory_ || channel()->is_blocked()) return;
+  for (const int64_t id : paused_.next_round()) watchers_.at(id)->watch->resume();
 }
 
 void WatchCall::writable() {

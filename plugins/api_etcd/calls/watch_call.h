@@ -9,6 +9,7 @@
 #include <string>
 
 #include "calls/event_batch.h"
+#include "calls/paused_watches.h"
 #include "calls/rpc_call.h"
 #include "calls/shared_events.h"
 
@@ -45,13 +46,18 @@ class WatchCall final : public RpcCall, private Task {
   std::shared_ptr<const SharedEvents::Fragments> share(const EventBatch& batch,
                                                        const KvKeyspaceStatus& status);
   SharedEvents& shared_events() const { return *endpoint().shared_events[setting().loop->index()]; }
-  // Returns whether any was paused.
-  bool resume_watches();
+  // Encodes and sends them. False: they must be offered again.
+  bool send_events(Watcher* watcher, std::span<const KvVersionedEvent> events,
+                   const KvKeyspaceStatus& status);
+  bool remove_watch(int64_t id);  // returns whether it existed
+  // Starts the next round, unless one is in progress or the stream cannot take events.
+  void resume_watches();
   // `fill` adds the fields after the id.
   template <typename Fill>
   void send_response(int64_t id, int64_t revision, Fill fill, SharedBytes events = nullptr);
 
   std::map<int64_t, std::unique_ptr<Watcher>> watchers_;
+  PausedWatches paused_;
   // Requests take effect in order, so they wait while a watch opens.
   std::list<std::string> requests_;
   bool retries_ = false;  // the first request was refused for the moment, and waits for tick()

@@ -134,6 +134,19 @@ TEST_F(WatchTest, AStalledStreamPausesAloneAndLosesNothing) {
   EXPECT_EQ(responses(stalled), expected);
 }
 
+TEST_F(WatchTest, MoreWatchesThanOneRoundResumeEvenIfSomeEnd) {
+  Http2Call& call = created(grpc.watch("a"));
+  for (int i = 1; i < 100; ++i) created(call.send(create_watch("a")));
+  call.stall();
+  service.put("a", std::string(40'000, 'x'));
+  service.put("a", "small");
+  settle();
+  ASSERT_TRUE(service.watches.back()->is_paused);
+  service.watches.back()->end(static_cast<KvCode>(kKvCompacted));
+  call.resume();
+  EXPECT_EQ(responses(call).size(), 2 * 99 + 1U);
+}
+
 TEST_F(WatchTest, ACongestedSocketPausesAJsonWatch) {
   auto& client = connect<Http1Client>();
   Reply& watch = created(client.watch("a"));
