@@ -1,18 +1,23 @@
 #!/usr/bin/env python3
 """Compares a keyspace with etcd 3.5, on three nodes each and with the same gRPC client. Needs Go.
 
-  benchmark.py --parts rates list memory disk"""
+  benchmark.py --parts rates list memory disk
+  benchmark.py --parts full-list count watches renewals --objects 20000
+
+The second group exits 1 if Grey needs over 1.5 times etcd's CPU time, or a node over twice runtime.memory."""
 import argparse
 import contextlib
 import statistics
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 import programs
+import scale_benchmark as scale
 from etcd_fixture import PATIENCE_S, EtcdCluster, Ports, harness, retried
 from gateway import Gateway
 
@@ -38,9 +43,13 @@ class System(NamedTuple):
 
 
 @contextlib.contextmanager
-def grey(keyspaces: Sequence[str] = ()) -> Iterator[tuple[System, EtcdCluster]]:
+def grey(keyspaces: Sequence[str] = (), memory_mib: int = 0) -> Iterator[tuple[System, EtcdCluster]]:
     cluster = EtcdCluster(shards=32, keyspaces=keyspaces)
     try:
+        if memory_mib:
+            cluster.more = f"runtime: {{memory: {memory_mib}MiB}}\n"
+            for node in cluster.nodes:
+                node.write_config()
         cluster.serve()
         yield System("Grey", cluster.urls(), [node.process.pid for node in cluster.nodes]), cluster
     finally:
@@ -55,7 +64,8 @@ def etcd(directory: Path) -> Iterator[System]:
     processes = [harness.start_process(
         [str(programs.directory_of("etcd") / "etcd"), f"--name={port}", f"--data-dir={directory}/etcd-{port}",
          f"--listen-client-urls={url}", f"--advertise-client-urls={url}", f"--listen-peer-urls={peer}",
-         f"--initial-advertise-peer-urls={peer}", f"--initial-cluster={members}"], subprocess.DEVNULL)
+         f"--initial-advertise-peer-urls={peer}", f"--initial-cluster={members}",
+         f"--quota-backend-bytes={8 << 30}"], subprocess.DEVNULL)
         for port, url, peer in zip(ports, urls, peers)]
     try:
         for port in ports:
@@ -110,22 +120,51 @@ def measure_disk(options: argparse.Namespace) -> None:
                   f"log {sizes[0]} MiB, engine {sizes[2]} MiB", flush=True)
 
 
+def is_leader(url: str) -> bool:
+    status = Gateway("127.0.0.1", int(url.rsplit(":", 1)[1])).call("maintenance/status")
+    return bool(status["leader"] == status["header"]["member_id"])
+
+
+def measure_scale(options: argparse.Namespace) -> bool:
+    """One system at a time, because each needs gigabytes. Returns whether Grey meets the goals."""
+    costs, goals = {}, []
+    via_leader = options.via == "leader"
+    if "Grey" in options.systems:
+        with grey(memory_mib=options.memory) as (ours, cluster):
+            leader = cluster.leader()
+            url = next(url for node, url in zip(cluster.nodes, ours.urls) if (node is leader) == via_leader)
+            costs[ours.name] = scale.measure(ours.name, url, ours.pids, options)
+            goals += [(f"peak memory of {node.id} over runtime.memory", scale.peak_mib(pid) / options.memory,
+                       scale.MAX_MEMORY_RATIO) for node, pid in zip(cluster.nodes, ours.pids)]
+    if "etcd" in options.systems:
+        with tempfile.TemporaryDirectory(dir=programs.TREE / "build") as directory, etcd(Path(directory)) as theirs:
+            url = next(url for url in theirs.urls if is_leader(url) == via_leader)
+            costs[theirs.name] = scale.measure(theirs.name, url, theirs.pids, options)
+    if len(costs) == 2:
+        goals += [(f"{part}, Grey's CPU over etcd's", cpu_s / costs["etcd"][part], scale.MAX_CPU_RATIO)
+                  for part, cpu_s in costs["Grey"].items()]
+    return sum(not scale.meets_goal(*goal) for goal in goals) == 0
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     harness.add_arguments(parser)
-    parts = ["rates", "list", "memory", "disk"]
+    parts = ["rates", "list", "memory", "disk", *scale.PARTS]
     parser.add_argument("--parts", nargs="+", choices=parts, default=parts)
     parser.add_argument("--runs", type=int, default=3, help="of each system, in turns")
     parser.add_argument("--seconds", type=int, default=4, help="of a run or round")
     parser.add_argument("--rounds", type=int, default=30, help="of churn and compaction")
+    scale.add_arguments(parser)
     options = parser.parse_args()
-    harness.set_up(options, 3600)
+    harness.set_up(options, 3 * 3600)
     if {"rates", "list"} & set(options.parts):
         measure_speed(options)
     if "memory" in options.parts:
         measure_memory()
     if "disk" in options.parts:
         measure_disk(options)
+    if set(scale.PARTS) & set(options.parts) and not measure_scale(options):
+        sys.exit(1)
 
 
 if __name__ == "__main__":
