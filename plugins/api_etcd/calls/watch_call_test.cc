@@ -135,16 +135,17 @@ TEST_F(WatchTest, AStalledStreamPausesAloneAndLosesNothing) {
 }
 
 TEST_F(WatchTest, MoreWatchesThanOneRoundResumeEvenIfSomeEnd) {
-  Http2Call& call = created(grpc.watch("a"));
-  for (int i = 1; i < 100; ++i) created(call.send(create_watch("a")));
+  Http2Call& call = created(grpc.watch("large"));
+  for (int i = 0; i < 100; ++i) created(call.send(create_watch("a")));
   call.stall();
-  service.put("a", std::string(40'000, 'x'));
+  service.put("large", std::string(400'000, 'x'));
+  settle();
   service.put("a", "small");
   settle();
   ASSERT_TRUE(service.watches.back()->is_paused);
   service.watches.back()->end(static_cast<KvCode>(kKvCompacted));
   call.resume();
-  EXPECT_EQ(responses(call).size(), 2 * 99 + 1U);
+  EXPECT_EQ(responses(call).size(), 101U);
 }
 
 TEST_F(WatchTest, ACongestedSocketPausesAJsonWatch) {

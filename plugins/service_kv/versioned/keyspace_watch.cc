@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "grey/common/keyspace_names.h"
-#include "grey/glue/mark.h"
 #include "versioned/keyspace_feed.h"
 
 namespace grey::kv {
@@ -63,7 +62,6 @@ void KeyspaceWatch::start(KeyspaceFeeds* feeds, WatchGuard guard) {
   guard_ = std::move(guard);
   const auto self = shared_from_this();
   if (const auto feed = feeds->find(root_); feed && feed->can_open(start_)) {
-    GREY_MARK("keyspace: many watches open with one read");
     return open(feed, feed->status());
   }
   call_keyspace(router,
