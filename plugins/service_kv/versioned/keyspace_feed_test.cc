@@ -233,6 +233,48 @@ TEST_F(KeyspaceFeedTest, AnIdleWatchEndsWhenItsTokenIsRevoked) {
   EXPECT_EQ(idle.end, kUnauthenticated);
 }
 
+TEST_F(KeyspaceFeedTest, ACompactionSparesAnOpenWatchThatIsAFewSecondsBehind) {
+  start();
+  const int64_t first = must(ops::put("a", "1"));
+  PreviousWatcher behind;
+  behind.is_paused = true;
+  begin_watch(behind, "a", first + 1, kKvWithItems);
+  KeyspaceWatcher& stalled = open("a");
+  stalled.is_paused = true;
+  must(ops::put("a", "2"));
+  const int64_t compacted = must(ops::put("a", "3"));
+  must(ops::verb(Verb::compact, compacted));
+  const uint64_t history_bytes = last.status.history_bytes;
+  KeyspaceWatcher& late = open("a", "", compacted - 1);
+  decree.timestamp_ms += 4000;
+  world.run_for(4000);
+  behind.is_paused = false;
+  behind.watch->resume();
+  world.run_for(100);
+  decree.timestamp_ms += 1000;
+  world.run_for(3000);
+  resume(stalled);
+  world.run_for(100);
+  EXPECT_EQ(behind.lines, (Lines{"a=2 was 1", "a=3 was 2"}));
+  for (const KeyspaceWatcher* each : {&late, &stalled}) {
+    EXPECT_EQ(each->lines, Lines{});
+    EXPECT_EQ(each->compacted, compacted);
+  }
+  must(ops::verb(Verb::status));
+  EXPECT_LT(last.status.history_bytes, history_bytes / 2);
+}
+
+TEST_F(KeyspaceFeedTest, CompactedChangesAreErasedAlthoughTheLogsTimestampsStall) {
+  start();
+  decree.timestamp_ms = entry().node.host->clock()->wall_ms() + 60'000;
+  must(ops::put("a", std::string(1000, 'v')));
+  must(ops::verb(Verb::compact, must(ops::put("b", ""))));
+  EXPECT_GT(last.status.history_bytes, 1000U);
+  world.run_for(3000);
+  must(ops::verb(Verb::status));
+  EXPECT_LT(last.status.history_bytes, 1000U);
+}
+
 // A trim erases 1,000 changes, and so a part of the revision.
 TEST_F(KeyspaceFeedTest, APartlyErasedRevisionIsNotDelivered) {
   start(kKeyspaceLevel);

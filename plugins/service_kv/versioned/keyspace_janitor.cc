@@ -157,8 +157,12 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
 
   void trim(uint32_t group, const std::string& root) {
     const uint64_t retention_ms = visits_[group].is_by_leader() ? retention_ms_ : 0;
+    KvVersionedOperation operation{};
+    operation.verb = kTrimKeyspace;
+    operation.number = static_cast<int64_t>(retention_ms);
+    operation.limit = wall_ms();
     call(
-        group, keyspace_verb(root, kTrimKeyspace, static_cast<int64_t>(retention_ms)),
+        group, encode_keyspace_command(root, {&operation, 1}),
         [this, group, root](const KeyspaceReply& reply) {
           if (reply.results.front().more != 0) trim(group, root);
         },

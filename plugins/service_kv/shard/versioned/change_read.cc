@@ -28,7 +28,7 @@ Async report_change(KeyspaceRun* run, const ChangeKey& change, const std::string
   item.mod_revision = change.revision;
   run->reply.add(item);
   std::string bytes;
-  if (header.replaces && (run->command.first().flags & kKvWithItems) != 0) {
+  if (header.replaces && item.version != 1 && (run->command.first().flags & kKvWithItems) != 0) {
     const std::string key = old_version_key(change.key, change.revision);
     co_await run->get(key, kWholeValue, &bytes);
   }

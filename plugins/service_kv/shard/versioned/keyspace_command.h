@@ -28,8 +28,8 @@ inline constexpr uint64_t kMaxKeyspaceResultBytes = 48 << 20;
 inline constexpr KvVersionedVerb kCreateKeyspace{64};  // `more`: it was missing
 // Starts a deletion, and continues like a trim.
 inline constexpr KvVersionedVerb kDeleteKeyspace{65};
-// Compacts what is older than `number` ms, if that is not 0, and erases some garbage. `more`: there
-// is more to do.
+// Compacts what is older than `number` ms, if that is not 0, and erases some garbage. `limit` is
+// the sender's wall clock in ms, or 0. `more`: there is more to do.
 inline constexpr KvVersionedVerb kTrimKeyspace{66};
 inline constexpr KvVersionedVerb kBeginImport{67};
 // Its branch has grants, and puts whose `number` and minimum revisions are those of the item. A

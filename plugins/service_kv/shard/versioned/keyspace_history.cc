@@ -13,6 +13,7 @@ namespace {
 
 // Part of the log's meaning: never change them.
 constexpr uint64_t kTrimmedBytes = 8 << 20;
+constexpr uint64_t kSparedChangeMs = 5000;
 // Erasing a little more than necessary spares the next writes a scan.
 constexpr uint64_t kHistorySlackBytes = 256 << 10;
 constexpr uint64_t kHistorySlackDivisor = 8;
@@ -70,7 +71,7 @@ Async compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retentio
 }
 
 // The changes of the compaction revision stay, because a watch may start there.
-Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer) {
+Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer, bool* more) {
   KeyspaceState& state = run->state;
   if (!state.has_garbage()) co_return;
   const std::string_view root = run->command.root;
@@ -78,11 +79,21 @@ Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer) {
                       kTrimmedRecords, kChangeHeaderBytes};
   ScannedRecords changes;
   co_await scan_changes(run, span, kTrimmedBytes, &changes);
-  for (const EngineRecord& change : changes.records) writer->forget(change);
-  state.trimmed = changes.end == span.end
-                      ? state.status.compacted
-                      : decode_change_key(root, changes.records.back().key).revision;
   writer->touch();
+  const uint64_t now_ms = writer->context().entry->timestamp_ms;
+  // After a leader's clock was ahead, the log's timestamps stall, and no change would grow old.
+  const KvVersionedOperation& operation = run->command.first();
+  const bool spares = run->command.limits && (operation.verb == KvVersionedVerb::compact ||
+                                              now_ms < operation.limit + kSparedChangeMs);
+  for (const EngineRecord& change : changes.records) {
+    state.trimmed = decode_change_key(root, change.key).revision;
+    const uint64_t then_ms = header_of_change(change).timestamp_ms;
+    const uint64_t age_ms = std::max(now_ms, then_ms) - std::min(now_ms, then_ms);
+    if (spares && age_ms < kSparedChangeMs) co_return;
+    writer->forget(change);
+  }
+  if (changes.end == span.end) state.trimmed = state.status.compacted;
+  *more = *more || state.has_garbage();
 }
 
 Async limit_history(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t added_bytes, bool* more) {

@@ -15,7 +15,9 @@ inline constexpr uint32_t kTrimmedRecords = 1000;
 
 // `more`: further changes may be as old.
 Async compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retention_ms, bool* more);
-Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer);
+// A command with limits spares the changes of the last seconds, which open watches may have yet to
+// read. `more` is set if another call would erase more.
+Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer, bool* more);
 // If the history exceeds the command's limit, compacts and erases its oldest changes: at least as
 // many bytes as the entry has added, so that writes cannot outrun it. The newest revision stays.
 // It never refuses. `more`: another call would erase more.

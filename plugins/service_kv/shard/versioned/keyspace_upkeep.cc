@@ -164,10 +164,10 @@ Async run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResul
     } else if (operation.number > 0) {
       co_await compact_by_age(run, writer, static_cast<uint64_t>(operation.number), &more);
     }
-    co_await erase_compacted(run, writer);
+    co_await erase_compacted(run, writer, &more);
     bool is_too_large = false;
     co_await limit_history(run, writer, 0, &is_too_large);
-    result->more = more || is_too_large || state.has_garbage() ? 1 : 0;
+    result->more = more || is_too_large ? 1 : 0;
   }
 }
 
