@@ -1,11 +1,13 @@
 #include "versioned/import_batch.h"
 
+#include <algorithm>
 #include <charconv>
 #include <deque>
 #include <vector>
 
 #include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
+#include "shard/versioned/keyspace_upkeep.h"
 #include "versioned/keyspace_call.h"
 
 namespace grey::kv {
@@ -62,11 +64,40 @@ std::optional<int64_t> integer_at(const boost::json::object& fields, const char*
   return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
 }
 
+std::optional<int64_t> import_fence_at(const boost::json::object& fields) {
+  if (!fields.contains("compacted_revision")) return 0;
+  const int64_t compacted = integer_at(fields, "compacted_revision").value_or(-1);
+  if (compacted < 0 || compacted == INT64_MAX) return std::nullopt;
+  return import_fence(compacted);
+}
+
+std::string import_size_problem(const RouterShared& shared, const Router& router,
+                                std::string_view root, uint64_t max_batch_bytes,
+                                const boost::json::object& fields) {
+  const auto size_at = [&fields](const char* name) {
+    return static_cast<uint64_t>(integer_at(fields, name).value_or(-1));
+  };
+  const std::string key(std::min(size_at("key_bytes"), router.max_key_bytes()), 'k');
+  KvVersionedOperation largest{};
+  largest.key = view_of(key);
+  largest.value.size = size_at("value_bytes");
+  if (const char* problem = keyspace_size_problem(router, root, largest)) return problem;
+  if (size_at("batch_bytes") > max_batch_bytes) return "a value in base64 exceeds limits.batch";
+  if (size_at("leases") > shared.max_leases)
+    return "the leases exceed plugins.options.kv.max_leases";
+  return "";
+}
+
 std::string encode_import_batch(const RouterShared& shared, const Router& router,
                                 std::string_view root, const boost::json::object& fields,
                                 Buffer* out) {
   const uint64_t max_leases = shared.max_leases;
   std::vector<KvVersionedOperation> operations(1);
+  const std::optional<int64_t> fence = import_fence_at(fields);
+  if (!fence) return kBadImportFence;
+  operations.front().lease = *fence;
+  // Other clients' leases must not stop a restore that has already erased the keyspace.
+  const bool is_restore = flag_at(fields, "restore");
   std::deque<std::string> bytes;
   for (const std::string_view part : {"leases", "items"}) {
     const boost::json::value* list = fields.if_contains(part);
@@ -76,7 +107,7 @@ std::string encode_import_batch(const RouterShared& shared, const Router& router
       if (!each.is_object()) return '"' + std::string(part) + "\" must contain objects";
       if (operations.size() == kMaxVersionedOperations) return "more than 4095 leases and items";
       KvVersionedOperation& operation = operations.emplace_back();
-      if (part == "leases") operation.limit = max_leases;
+      if (part == "leases") operation.limit = is_restore ? UINT64_MAX : max_leases;
       const char* problem = part == "leases"
                                 ? read_imported_lease(each.get_object(), &operation)
                                 : read_imported_item(each.get_object(), &bytes, &operation);

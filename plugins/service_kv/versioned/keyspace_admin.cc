@@ -9,9 +9,12 @@
 
 #include "cluster/reserved_key_actions.h"
 #include "cluster/verb_fields.h"
+#include "grey/common/base64.h"
 #include "grey/common/keyspace_names.h"
+#include "layout/keyspace_levels.h"
 #include "layout/placement.h"
 #include "lease/lease_limit.h"
+#include "shard/versioned/keyspace_upkeep.h"
 #include "versioned/import_batch.h"
 #include "versioned/keyspace_call.h"
 
@@ -27,7 +30,9 @@ constexpr uint64_t kDeletionStepsNs = 1'000'000'000;
 Document keyspace_error(const KeyspaceReply& reply) {
   if (reply.code == kNoKeyspace) return error_document(404, "not_found", reply.message, false);
   if (reply.code == KvCode::condition_failed) {
-    return unsafe("an import needs a keyspace that is missing or empty, and must be begun first");
+    return unsafe(
+        "the keyspace is in the wrong state for this step of an import: it has keys, the import "
+        "has not begun or has lost data, or another import or a deletion has taken over");
   }
   if (reply.code == KvCode::not_implemented)
     return error_document(501, "not_implemented", reply.message, false);
@@ -145,17 +150,73 @@ void delete_named_keyspace(const KeyspaceAction& action, const boost::json::obje
   delete_in_steps(action, kDeleteKeyspace, action.router->own_loop()->now_ns() + kDeletionStepsNs);
 }
 
-void begin_or_end_import(const KeyspaceAction& action, const boost::json::object& fields) {
-  // Far above any revision that a server can reach, and far below an overflow.
-  constexpr int64_t kMaxImportedRevision = int64_t{1} << 60;
+Buffer import_verb(const KeyspaceAction& action, KvVersionedVerb verb, int64_t fence,
+                   int64_t number, std::string_view key = "") {
+  KvVersionedOperation operation{};
+  operation.verb = verb;
+  operation.lease = fence;
+  operation.number = number;
+  operation.key = view_of(key);
+  return encode_keyspace_command(action.root(), {&operation, 1});
+}
+
+void clear_in_steps(const KeyspaceAction& action, int64_t fence, std::string_view first,
+                    uint64_t until_ns) {
+  call_keyspace(
+      action.router, {import_verb(action, kClearKeyspace, fence, 0, first), action.deadline_ns},
+      [action, until_ns](const KeyspaceReply& reply) {
+        if (reply.code != KvCode::ok) return action.respond(keyspace_error(reply));
+        const bool has_more = reply.results.front().more != 0;
+        const std::string_view next = text_of(reply.items.front().key);
+        if (has_more && action.router->own_loop()->now_ns() < until_ns) {
+          return clear_in_steps(action, import_fence(reply.state.status.compacted), next, until_ns);
+        }
+        boost::json::object out =
+            keyspace_json(*action.router, *action.history, action.name, reply.state);
+        if (has_more) out["next"] = to_base64(next);
+        action.respond({200, boost::json::serialize(out)});
+      });
+}
+
+void clear_for_import(const KeyspaceAction& action, int64_t fence,
+                      const boost::json::object& fields) {
+  const std::optional<std::string> first = from_base64(text_at(fields, "cursor"));
+  if (fence == 0 || !first || first->size() > action.router->max_key_bytes()) {
+    return action.respond(bad_keyspace_request(
+        R"("clear" needs a "compacted_revision", and its "cursor" must be the last "next")"));
+  }
+  clear_in_steps(action, fence, *first, action.router->own_loop()->now_ns() + kDeletionStepsNs);
+}
+
+void check_import(RouterShared* shared, const KeyspaceAction& action,
+                  const boost::json::object& fields) {
+  constexpr uint64_t kDefaultBatchBytes = 16 << 20;
+  const uint64_t limit = shared->host->config()->size_bytes("limits.batch", kDefaultBatchBytes);
+  const std::string problem =
+      import_size_problem(*shared, *action.router, action.root(), limit, fields);
+  if (!problem.empty()) return action.respond(unsafe(problem));
+  action.respond({200, boost::json::serialize(boost::json::object{{"max_batch_bytes", limit}})});
+}
+
+void run_import_step(RouterShared* shared, const KeyspaceAction& action,
+                     const boost::json::object& fields) {
   const std::string step = text_at(fields, "step");
+  const std::optional<int64_t> fence = import_fence_at(fields);
+  if (!fence) return action.respond(bad_keyspace_request(kBadImportFence));
   if (step == "begin") return action.run(keyspace_verb(action.root(), kBeginImport));
+  if (step == "check" || step == "clear") {
+    const ControlState& control = *action.router->current_topology()->control;
+    if (control.cluster.level < kKeyspaceLimitsLevel)
+      return action.respond(level_unavailable(control, kKeyspaceLimitsLevel, "keyspace restores"));
+    return step == "check" ? check_import(shared, action, fields)
+                           : clear_for_import(action, *fence, fields);
+  }
   const std::optional<int64_t> revision = integer_at(fields, "revision");
   if (step != "end" || !revision || *revision < 1 || *revision > kMaxImportedRevision) {
     return action.respond(bad_keyspace_request(
-        R"("step" must be "begin", or "end" with a "revision" from 1 to 2^60)"));
+        R"("step" must be "check", "begin", "clear", or "end" with a "revision" from 1 to 2^60)"));
   }
-  action.run(keyspace_verb(action.root(), kEndImport, *revision));
+  action.run(import_verb(action, kEndImport, *fence, *revision));
 }
 
 void import_into_keyspace(RouterShared* shared, const KeyspaceAction& action,
@@ -192,9 +253,8 @@ void add_keyspace_actions(RouterShared* shared, const HistoryLimit* history, Adm
           act(action, fields);
         });
   };
-  const auto import_items = [shared](const KeyspaceAction& action, const auto& fields) {
-    import_into_keyspace(shared, action, fields);
-  };
+  const auto import_step = std::bind_front(run_import_step, shared);
+  const auto import_items = std::bind_front(import_into_keyspace, shared);
   actions->insert({
       {"keyspaces/list",
        {KvPermission::cluster_read, AdminKind::report,
@@ -203,7 +263,7 @@ void add_keyspace_actions(RouterShared* shared, const HistoryLimit* history, Adm
        {KvPermission::cluster_read, AdminKind::report, when_serving(count_hidden_keys)}},
       {"keyspaces/create", {KvPermission::admin, AdminKind::change, named(create_named_keyspace)}},
       {"keyspaces/delete", {KvPermission::admin, AdminKind::change, named(delete_named_keyspace)}},
-      {"keyspaces/import", {KvPermission::admin, AdminKind::change, named(begin_or_end_import)}},
+      {"keyspaces/import", {KvPermission::admin, AdminKind::change, named(import_step)}},
       {"keyspaces/items", {KvPermission::admin, AdminKind::data, named(import_items)}},
   });
 }

@@ -28,7 +28,7 @@ const char* keyspace_message(KvCode code) {
   if (code == kNoKeyspaceLease) return "no such lease";
   if (code == kLeaseExists) return "the lease already exists";
   if (code == kKeyspaceInactive)
-    return "the keyspace is being imported or deleted; after an interrupted migration, delete it";
+    return "the keyspace is being restored, imported or deleted; see greyctl doctor";
   if (code == KvCode::too_large) {
     return "the request covers too many keys or bytes; nothing was written. Use smaller "
            "ranges: a request that writes may cover 10000 keys and 32 MiB";

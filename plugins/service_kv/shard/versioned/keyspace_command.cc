@@ -18,7 +18,8 @@ constexpr uint8_t kWritesFlag = 1, kStampFlag = 2, kAddsDataFlag = 4;
 constexpr uint64_t kOperationOverheadBytes = 48;
 
 bool has_key(Verb verb) {
-  return verb <= Verb::erase || verb == Verb::compare || verb == kReadChanges || verb == kEraseStep;
+  return verb <= Verb::erase || verb == Verb::compare || verb == kReadChanges ||
+         verb == kEraseStep || verb == kClearKeyspace;
 }
 
 uint8_t command_flags_of(std::span<const KvVersionedOperation> operations) {
@@ -165,7 +166,7 @@ bool is_well_formed(std::span<const KvVersionedOperation> operations) {
            (each.compare_count | each.then_count | each.else_count) == 0;
   };
   const bool is_known = first.verb <= Verb::status ||
-                        (first.verb >= kCreateKeyspace && first.verb <= kExtendKeyIndex);
+                        (first.verb >= kCreateKeyspace && first.verb <= kClearKeyspace);
   return is_known && first.verb != Verb::compare &&
          std::ranges::all_of(operations.subspan(1), can_be_nested);
 }

@@ -42,12 +42,15 @@ inline constexpr KvVersionedVerb kReadChanges{70};
 // Of one shard, without a root. Each item has a name and a state, and version 1 if its key index is
 // complete. `count` is the number of all leases of the shard.
 inline constexpr KvVersionedVerb kListKeyspaces{71};
-// The next three need kKeyspaceLimitsLevel.
+// The others need kKeyspaceLimitsLevel.
 inline constexpr KvVersionedVerb kListLeaseKeys{72};
 // In the keyspace with the id `lease`, deletes the first keys of a range, except those that have
 // changed after the revision `number`. With `more`, the item is the last key that it has visited.
 inline constexpr KvVersionedVerb kEraseStep{73};
 inline constexpr KvVersionedVerb kExtendKeyIndex{74};  // `more`: it is still incomplete
+// Begins an import that replaces a keyspace, and erases some of its leases and of its keys from
+// `key` on. `more`: there are more, from the key of the item on. See import_fence().
+inline constexpr KvVersionedVerb kClearKeyspace{75};
 
 inline constexpr auto kRevisionCompacted = static_cast<KvCode>(kKvCompacted);
 inline constexpr auto kFutureRevision = static_cast<KvCode>(kKvFutureRevision);

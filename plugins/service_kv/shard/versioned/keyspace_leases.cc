@@ -256,13 +256,16 @@ Async count_shard_leases(KeyspaceRun* run, uint64_t* count) {
 
 Async list_leases(KeyspaceRun* run) {
   const std::string start = data_record_key(run->command.root) + kAliasMark;
-  ScanSpan span{start, behind_prefix(start), kWalkPageKeys, 0};
+  ScanSpan span{start, behind_prefix(start), kWalkPageKeys, kMaxValueHeaderBytes};
   ScannedRecords page;
   while (span.start < span.end) {
     co_await run->scan_page(span, &page);
     for (const EngineRecord& record : page.records) {
       KvVersionedItem item{};
       item.lease = alias_of(record.key);
+      ValueRecord alias;
+      if (decode_value_record(view_of(record.value), &alias).ok())
+        item.version = static_cast<int64_t>(lease_ttl_ms(alias.lease));
       run->hold(kReplyItemBytes);
       run->reply.add(item);
     }

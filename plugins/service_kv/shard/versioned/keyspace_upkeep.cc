@@ -25,27 +25,37 @@ void create_keyspace(KeyspaceWriter* writer, KeyspaceState* state) {
   writer->touch();
 }
 
-Async erase_keys(KeyspaceRun* run, KeyspaceWriter* writer, bool* found) {
-  const ApplyContext& context = writer->context();
-  const std::string root = data_record_key(run->command.root);
-  const ScanSpan span{root + '\0', behind_prefix(root), kTrimmedRecords, kMaxValueHeaderBytes};
-  ScannedRecords page;
-  co_await run->scan(span, &page);
-  *found = !page.records.empty();
-  for (const EngineRecord& each : page.records) {
-    const std::string_view key = std::string_view(each.key).substr(1);
-    ValueRecord record;
-    if (!decode_value_record(view_of(each.value), &record).ok()) record = {};
-    context.keys->detach(view_of(key), record.lease);
-    context.keys->write_unwatched(view_of(key), record.expires_ms, std::nullopt);
-    if (record.lease == kNoLease || !has_mark(key, run->command.root, kAliasMark)) continue;
-    LeaseEdits leases(context.batch, context.keys);
-    leases.add(record.lease);
-    const auto load = [&leases] { return leases.load(); };
-    co_await run->repeat(load);
-    leases.at(record.lease).reset();
-    leases.save();
-  }
+// Compacts everything, including the new revision.
+void continue_above(KeyspaceWriter* writer, int64_t source_revision, KeyspaceState* state) {
+  state->status.revision = std::max(source_revision, state->status.revision) + 1;
+  state->status.compacted = state->status.revision;
+  const auto revision = static_cast<uint64_t>(state->status.revision);
+  state->offset =
+      std::max(state->offset, revision - std::min(revision, writer->context().revision()));
+  writer->touch();
+}
+
+// The first aliases and keys from the user's key `first` on.
+ScanSpan span_to_erase(std::string_view root, std::string_view first) {
+  const std::string state = data_record_key(root);
+  return {first.empty() ? state + '\0' : data_record_key(first), behind_prefix(state),
+          kTrimmedRecords, kVersionHeadBytes};
+}
+
+// Also the lease of an alias. It leaves the totals as they are.
+Async erase_record(KeyspaceRun* run, const ApplyContext& context, const EngineRecord& stored) {
+  const std::string_view key = std::string_view(stored.key).substr(1);
+  ValueRecord record;
+  if (!decode_value_record(view_of(stored.value), &record).ok()) record = {};
+  context.keys->detach(view_of(key), record.lease);
+  context.keys->write_unwatched(view_of(key), record.expires_ms, std::nullopt);
+  if (record.lease == kNoLease || !has_mark(key, run->command.root, kAliasMark)) co_return;
+  LeaseEdits leases(context.batch, context.keys);
+  leases.add(record.lease);
+  const auto load = [&leases] { return leases.load(); };
+  co_await run->repeat(load);
+  leases.at(record.lease).reset();
+  leases.save();
 }
 
 // Not a range erase, which the later lookups of the batch would miss.
@@ -62,14 +72,46 @@ Async continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
   const std::string versions = old_version_bound(run->command.root);
   std::string changes = change_bound(run->command.root, 0);
   changes.resize(2 + run->command.root.size());
-  bool found = false;
-  co_await erase_keys(run, writer, &found);
+  const ScanSpan span = span_to_erase(run->command.root, "");
+  ScannedRecords keys;
+  co_await run->scan(span, &keys);
+  for (const EngineRecord& each : keys.records) co_await erase_record(run, writer->context(), each);
+  bool found = !keys.records.empty();
   co_await erase_prefix(run, writer, versions, &found);
   co_await erase_prefix(run, writer, changes, &found);
   const std::string index = index_key(run->command.root);
   co_await erase_prefix(run, writer, index, &found);
   run->state.phase = found ? KeyspacePhase::deleting : KeyspacePhase::missing;
   writer->touch();
+}
+
+// The janitor erases the history, as after any compaction. Each step continues where the last one
+// has ended, because an engine would otherwise pass all erased keys again.
+Async clear_keyspace(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+  KeyspaceState& state = run->state;
+  const std::string_view root = run->command.root;
+  const std::string_view first = text_of(run->command.first().key);
+  const ScanSpan span = span_to_erase(root, run->client_key(first).size == 0 ? "" : first);
+  if (state.phase == KeyspacePhase::missing) create_keyspace(writer, &state);
+  ScannedRecords erased;
+  co_await run->scan(span, &erased);
+  KvVersionedItem next{};
+  next.key = run->client_key(first);
+  for (const EngineRecord& each : erased.records) {
+    const std::string_view key = std::string_view(each.key).substr(1);
+    if (has_mark(key, root, kKeyMark)) {
+      writer->store(key, each.value, "");
+      next.key = run->client_key(key);
+    } else {
+      co_await erase_record(run, writer->context(), each);
+    }
+  }
+  run->reply.add(next);
+  result->more = erased.records.size() == kTrimmedRecords ? 1 : 0;
+  // It has not read the sizes of the values.
+  if (result->more == 0) state.status.keys = state.status.bytes = 0;
+  state.phase = KeyspacePhase::importing;
+  continue_above(writer, 0, &state);
 }
 
 // Repeating it changes nothing. It counts the keys and starts whose lease has ended, and skips
@@ -108,19 +150,21 @@ Async import_items(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* 
   }
 }
 
-void end_import(KeyspaceWriter* writer, int64_t source_revision, KeyspaceState* state) {
-  state->phase = KeyspacePhase::active;
-  state->status.revision = std::max(source_revision, state->status.revision) + 1;
-  state->status.compacted = state->status.revision;
-  const auto revision = static_cast<uint64_t>(state->status.revision);
-  state->offset =
-      std::max(state->offset, revision - std::min(revision, writer->context().revision()));
-  writer->touch();
+bool is_fenced_out(const KeyspaceCommand& command, const KeyspaceState& state) {
+  const KvVersionedOperation& operation = command.first();
+  const bool has_fence = command.limits && operation.lease != 0 &&
+                         (operation.verb == kImportItems || operation.verb == kEndImport);
+  const int64_t compacted = state.phase == KeyspacePhase::missing ? 0 : state.status.compacted;
+  return (has_fence || operation.verb == kClearKeyspace) &&
+         operation.lease != import_fence(compacted);
 }
 
 KvCode upkeep_refusal(const KvVersionedOperation& operation, const KeyspaceState& state) {
   const KvVersionedVerb verb = operation.verb;
   const bool is_active = state.phase == KeyspacePhase::active;
+  if (verb == kClearKeyspace) {
+    return state.phase == KeyspacePhase::deleting ? KvCode::condition_failed : KvCode::ok;
+  }
   if (state.phase == KeyspacePhase::missing) {
     return verb == kCreateKeyspace || verb == kBeginImport ? KvCode::ok : kNoKeyspace;
   }
@@ -142,17 +186,21 @@ Async run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResul
   const KvVersionedVerb verb = operation.verb;
   KeyspaceState& state = run->state;
   run->refuse(upkeep_refusal(operation, state));
+  if (is_fenced_out(run->command, state)) run->refuse(KvCode::condition_failed);
   if (run->is_stopped()) co_return;
   if (verb == kCreateKeyspace || verb == kBeginImport) {
     result->more = state.phase == KeyspacePhase::missing ? 1 : 0;
     if (result->more != 0) create_keyspace(writer, &state);
     if (verb == kCreateKeyspace) co_return;
     state.phase = KeyspacePhase::importing;
-    writer->touch();
+    run->command.limits ? continue_above(writer, 0, &state) : writer->touch();
+  } else if (verb == kClearKeyspace) {
+    co_await clear_keyspace(run, writer, result);
   } else if (verb == kImportItems) {
     co_await import_items(run, writer, result);
   } else if (verb == kEndImport) {
-    end_import(writer, operation.number, &state);
+    state.phase = KeyspacePhase::active;
+    continue_above(writer, operation.number, &state);
   } else if (verb == kDeleteKeyspace || state.phase == KeyspacePhase::deleting) {
     co_await continue_deletion(run, writer);
     result->more = state.phase == KeyspacePhase::deleting ? 1 : 0;
