@@ -4,6 +4,7 @@ find_package(Boost 1.81 REQUIRED COMPONENTS program_options json)
 find_package(CURL 7.88 REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(yaml-cpp REQUIRED)
+find_path(PROTOZERO_INCLUDE_DIR protozero/pbf_reader.hpp REQUIRED)
 find_package(Threads REQUIRED)
 find_package(Python3 COMPONENTS Interpreter)
 
@@ -69,6 +70,7 @@ add_library(greyctl_core STATIC ${sources}
   ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 set_target_properties(greyctl_core PROPERTIES UNITY_BUILD_MODE GROUP)
 target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} PRIVATE ${CURL_INCLUDE_DIRS})
+target_include_directories(greyctl_core SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR})
 # The commands wait for the network, and -O1 compiles faster. The load generator and the parsers keep -O2.
 target_compile_options(greyctl_core PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 target_link_libraries(greyctl_core PUBLIC greyctl_chain greyctl_elf greyctl_parsers grey::common grey::credentials grey::backup Boost::json Boost::headers

@@ -5,6 +5,7 @@
 #include "api_failure.h"
 #include "etcd/etcd_source.h"
 #include "etcd/keyspace_api.h"
+#include "etcd/keyspace_import.h"
 #include "json_view.h"
 #include "key_progress.h"
 #include "verbs/verbs.h"
@@ -12,85 +13,17 @@
 namespace greyctl {
 namespace {
 
-// Clients may see later revisions of etcd before they are switched over.
-constexpr int64_t kRevisionHeadroom = 1'000'000'000;
-
-// Sends leases and keys to a keyspace that is being imported.
-class ImportSender {
- public:
-  ImportSender(Context& context, std::string name) : context_(context), name_(std::move(name)) {}
-
-  void add_lease(int64_t id, int64_t ttl_s) {
-    granted_.emplace_back(id, ttl_s);
-    add(&leases_, {{"id", std::to_string(id)}, {"ttl_s", ttl_s}}, 0);
-  }
-  // Until then, they do not expire.
-  void start_leases() {
-    flush();
-    const uint64_t skipped_keys = skipped_;
-    for (const auto& [id, ttl_s] : granted_) {
-      add(&leases_, {{"id", std::to_string(id)}, {"ttl_s", ttl_s}, {"start", true}}, 0);
-    }
-    flush();
-    if (skipped_ != skipped_keys)
-      throw Failure(kFailed, "leases have expired, because the copy has taken more than an hour");
-  }
-  void add_item(boost::json::object item) {
-    uint64_t bytes = 0;
-    for (const auto& [name, value] : item)
-      bytes += value.is_string() ? value.get_string().size() : 0;
-    add(&items_, std::move(item), bytes);
-  }
-
-  void flush() {
-    if (leases_.empty() && items_.empty()) return;
-    const HttpRequest request = keyspace_request(context_, "POST", "keyspace-imports/items",
-                                                 {{"name", name_},
-                                                  {"leases", std::exchange(leases_, {})},
-                                                  {"items", std::exchange(items_, {})}});
-    bytes_ = 0;
-    skipped_ +=
-        count_field(parse_document(context_.api().call_with_retries(request).body), "skipped");
-  }
-
-  // Keys whose lease has ended.
-  uint64_t skipped() const { return skipped_; }
-
- private:
-  void add(boost::json::array* list, boost::json::object entry, uint64_t bytes) {
-    constexpr uint64_t kImportBatchBytes = 1 << 20;
-    constexpr size_t kImportBatchEntries = 1000;
-    list->push_back(std::move(entry));
-    bytes_ += bytes;
-    if (bytes_ >= kImportBatchBytes || leases_.size() + items_.size() >= kImportBatchEntries)
-      flush();
-  }
-
-  Context& context_;
-  const std::string name_;
-  boost::json::array leases_;
-  boost::json::array items_;
-  std::vector<std::pair<int64_t, int64_t>> granted_;  // ids and TTLs
-  uint64_t bytes_ = 0;
-  uint64_t skipped_ = 0;
-};
-
-void begin_import(Context& context, const std::string& name) {
-  const boost::json::value listing = parse_document(list_keyspaces(context));
-  for (const boost::json::value& each : array_field(listing, "keyspaces")) {
-    if (field(each, "name") != name) continue;
-    if (field(each, "state") == "active" && count_field(each, "keys") == 0) continue;
-    const std::string problem =
-        field(each, "state") == "active"
-            ? " has " + keys_text(count_field(each, "keys"))
-            : " is " + field(each, "state") + ", perhaps by another command";
-    std::string message = "the keyspace " + name;
-    message += problem;
-    message += "; choose another --keyspace, or delete it with greyctl etcd keyspace delete ";
-    throw Failure(kFailed, message.append(name));
-  }
-  context.api().call(
-      keyspace_request(context, "POST", "keyspace-imports", {{"name", name}, {"step", "begin"}}));
+void require_empty_keyspace(Context& context, const std::string& name) {
+  const boost::json::value keyspace = find_keyspace(context, name);
+  const bool is_active = field(keyspace, "state") == "active";
+  if (keyspace.is_null() || (is_active && count_field(keyspace, "keys") == 0)) return;
+  const std::string problem =
+      is_active ? " has " + keys_text(count_field(keyspace, "keys"))
+                : " is " + field(keyspace, "state") + ", perhaps by another command";
+  throw Failure(kFailed, "the keyspace " + name + problem +
+                             "; choose another --keyspace, or delete it with greyctl etcd "
+                             "keyspace delete " +
+                             name);
 }
 
 struct CopiedKeyspace {
@@ -100,27 +33,25 @@ struct CopiedKeyspace {
 };
 
 // The leases come first, because the import skips a key whose lease it does not have.
-CopiedKeyspace copy_keyspace(Context& context, const std::string& name, EtcdSource& source,
+CopiedKeyspace copy_keyspace(Context& context, KeyspaceImport& target, EtcdSource& source,
                              const EtcdSource::Summary& summary) {
-  ImportSender sender(context, name);
   KeyProgress progress(context, "Copied");
   CopiedKeyspace copied;
   source.for_each_lease([&](int64_t id, int64_t ttl_s) {
-    sender.add_lease(id, ttl_s);
+    target.add_lease(id, ttl_s);
     ++copied.leases;
   });
   source.scan(summary.revision, [&](boost::json::object& item) {
-    sender.add_item(std::move(item));
+    target.add_item(std::move(item));
     ++copied.keys;
     progress.show(copied.keys,
                   static_cast<double>(copied.keys) / static_cast<double>(summary.keys));
   });
-  sender.start_leases();
   if (copied.keys != summary.keys) {
     throw Failure(kFailed, "etcd has counted " + keys_text(summary.keys) + ", but listed " +
                                std::to_string(copied.keys));
   }
-  copied.skipped = sender.skipped();
+  copied.skipped = target.flush();
   copied.keys -= copied.skipped;
   return copied;
 }
@@ -129,17 +60,16 @@ int etcd_migrate(Context& context) {
   const std::string name = checked_keyspace_name(context.flag("keyspace").value_or("default"));
   EtcdSource source(context);
   const EtcdSource::Summary summary = source.summary();
-  begin_import(context, name);
+  require_empty_keyspace(context, name);
+  KeyspaceImport target(context, name);
+  target.begin();
   CopiedKeyspace copied;
   int64_t latest = 0;
-  boost::json::value keyspace;
+  uint64_t revision = 0;
   try {
-    copied = copy_keyspace(context, name, source, summary);
+    copied = copy_keyspace(context, target, source, summary);
     latest = source.summary().revision;
-    const boost::json::object end{
-        {"name", name}, {"step", "end"}, {"revision", latest + kRevisionHeadroom}};
-    keyspace = parse_document(
-        context.api().call(keyspace_request(context, "POST", "keyspace-imports", end)).body);
+    revision = target.end(latest);
   } catch (const Failure& failure) {
     throw Failure(kFailed, without_no_change_claim(failure) +
                                ". etcd is unchanged; before you try again, run greyctl etcd "
@@ -157,14 +87,14 @@ int etcd_migrate(Context& context) {
                                          {"expired_keys", copied.skipped},
                                          {"source_revision", summary.revision},
                                          {"source_changed", latest != summary.revision},
-                                         {"revision", count_field(keyspace, "revision")}}
+                                         {"revision", revision}}
                   << '\n';
     return kDone;
   }
   context.out() << "Copied " << keys_text(copied.keys) << " and " << copied.leases
                 << (copied.leases == 1 ? " lease" : " leases") << " from etcd's revision "
                 << summary.revision << ". The keyspace " << name << " continues at revision "
-                << field(keyspace, "revision") << ".\n";
+                << revision << ".\n";
   if (copied.skipped != 0)
     context.out() << "Left out " << keys_text(copied.skipped) << " whose lease has ended.\n";
   return kDone;

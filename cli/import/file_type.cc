@@ -40,7 +40,8 @@ constexpr FileSignature kFileSignatures[] = {
     {"VALKEY0", "a Valkey RDB file", kRedisAdvice},
     {"*2\r\n$6\r\nSELECT", "a Redis append-only file (AOF)", kRedisAdvice},
     {"\xED\xDA\x0C\xED", "an etcd snapshot or another bbolt database",
-     "restore it with etcdutl snapshot restore, start etcd, and import the output of "
+     "for etcd clients, use greyctl etcd keyspace restore. For ordinary keys, restore it with "
+     "etcdutl snapshot restore, start etcd, and import the output of "
      "etcdctl get '' --prefix -w json",
      16},
     {"SQLite format 3", "an SQLite database", kConvertAdvice},

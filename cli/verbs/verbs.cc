@@ -60,6 +60,7 @@ const std::vector<Command>& all_commands() {
       etcd_keyspace_create_command(),
       etcd_keyspace_list_command(),
       etcd_keyspace_delete_command(),
+      etcd_keyspace_restore_command(),
       etcd_migrate_command(),
       plugin_list_command(),
       plugin_inspect_command(),

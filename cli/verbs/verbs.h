@@ -80,6 +80,7 @@ Command quota_delete_command();
 Command etcd_keyspace_create_command();
 Command etcd_keyspace_list_command();
 Command etcd_keyspace_delete_command();
+Command etcd_keyspace_restore_command();
 Command etcd_migrate_command();
 Command top_command();
 Command doctor_command();

@@ -1,0 +1,61 @@
+// The steps that fill a keyspace, for a migration or a restore.
+#ifndef GREY_CLI_ETCD_KEYSPACE_IMPORT_H_
+#define GREY_CLI_ETCD_KEYSPACE_IMPORT_H_
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "context.h"
+
+namespace greyctl {
+
+// The keyspace's entry in the list, or null if it is missing.
+boost::json::value find_keyspace(Context& context, const std::string& name);
+
+// An upper bound for a request that has only one item with so many bytes of key and value.
+uint64_t import_batch_bytes(uint64_t item_bytes);
+
+// From begin() or replace() until end(), the keyspace serves no clients. The cluster refuses the
+// later steps if another import has taken over, or if it has lost data meanwhile. Methods throw
+// Failure.
+class KeyspaceImport {
+ public:
+  KeyspaceImport(Context& context, std::string name) : context_(context), name_(std::move(name)) {}
+
+  // The keyspace must be missing or empty.
+  void begin();
+  // Erases what the keyspace has, also from an interrupted import.
+  void replace(uint64_t max_batch_bytes);
+
+  // Before its keys. It does not expire until end().
+  void add_lease(int64_t id, int64_t ttl_s);
+  // A KeyValue of etcd's JSON gateway.
+  void add_item(boost::json::object item);
+  // Sends the rest. Returns how many keys were left out because their lease is missing.
+  uint64_t flush();
+  // Starts the leases. Returns the keyspace's revision, which is far above `source_revision`.
+  uint64_t end(int64_t source_revision);
+
+ private:
+  void add(boost::json::array* list, boost::json::object entry, uint64_t bytes);
+  boost::json::value step(const char* name, boost::json::object fields);
+
+  Context& context_;
+  const std::string name_;
+  bool is_restore_ = false;
+  uint64_t compacted_ = 0;  // identifies this import
+  uint64_t max_batch_bytes_ = 1 << 20;
+  boost::json::array leases_;
+  boost::json::array items_;
+  std::vector<std::pair<int64_t, int64_t>> granted_;  // ids and TTLs
+  uint64_t bytes_ = 0;
+  uint64_t skipped_ = 0;
+};
+
+}  // namespace greyctl
+
+#endif  // GREY_CLI_ETCD_KEYSPACE_IMPORT_H_
