@@ -97,7 +97,7 @@ campaign_applications() {
 
 campaign_etcd() {
   python3 tests/etcd/applications_test.py
-  python3 tests/etcd/kubernetes_test.py Migration Faults
+  python3 tests/etcd/kubernetes_test.py Migration Snapshots Restore Faults
 }
 
 campaign_guide() {

@@ -78,6 +78,7 @@ class Endpoint {
   MemberDirectory* members = nullptr;
   // By loop, and common to all endpoints. Each is used only on its loop.
   std::vector<SharedEvents*> shared_events;
+  std::atomic<uint32_t> snapshots{0};  // that are being sent
 
  private:
   std::atomic<uint64_t> cluster_id_{0};

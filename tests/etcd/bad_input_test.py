@@ -105,7 +105,7 @@ class BadInput(EtcdTest):
                 ("KV/Txn", framed(field(2, field(1, field(1, b"a"))) * 129), 3, "too many operations"),
                 ("Watch/Watch", framed(field(1, b"\xff")), 13, "unmarshal"),
                 ("KV/RangeStream", framed(b""), 12, "unknown method"),
-                ("Maintenance/Snapshot", framed(b""), 12, "greyctl snapshot create")):
+                ("Maintenance/HashKV", framed(b""), 12, "greyctl cluster verify")):
             with self.subTest(method=method, text=text):
                 fields = self.grpc(method, body)
                 self.assertEqual(int(fields["grpc-status"]), status, fields)

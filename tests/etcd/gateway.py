@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 Object = dict[str, Any]
-BYTES_FIELDS = {"key", "value", "range_end", "keys"}
+BYTES_FIELDS = {"key", "value", "range_end", "keys", "blob"}
 TEXT_FIELDS = {"message", "error", "cancel_reason", "token", "name", "type", "clientURLs", "peerURLs", "http_status"}
 TIMEOUT_S = 30
 UNAVAILABLE = 14

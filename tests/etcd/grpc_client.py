@@ -69,6 +69,7 @@ MESSAGES = {
     "Member": "ID name:text peerURLs:text* clientURLs:text*",
     "Members": "header:Header members:Member*",
     "Status": "header:Header version:text dbSize leader raftIndex raftTerm raftAppliedIndex 9=dbSizeInUse",
+    "Snapshot": "header:Header remaining_bytes blob:bytes",
     "Alarm": "action memberID alarm",
     "Authenticate": "name:text password:text",
     "Token": "header:Header token:text",
@@ -104,6 +105,7 @@ METHODS = {
     "Maintenance/Status": Method("Empty", "Status", "maintenance/status"),
     "Maintenance/Alarm": Method("Alarm", "Response", "maintenance/alarm"),
     "Maintenance/Defragment": Method("Empty", "Response", "maintenance/defragment"),
+    "Maintenance/Snapshot": Method("Empty", "Snapshot", "maintenance/snapshot"),
     "Auth/Authenticate": Method("Authenticate", "Token", "auth/authenticate"),
 }
 

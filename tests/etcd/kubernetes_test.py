@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Kubernetes 1.34 on Grey. The class Faults needs root, for network namespaces."""
 import json
+import subprocess
 import sys
 
 import programs
 from etcd_fixture import PATIENCE_S, EtcdTest, installed, main, wait_until
-from kubernetes import CONFIG_MAPS, Churn, ControlPlane, Informer, versions_of
+from kubernetes import CONFIG_MAPS, Background, Churn, ControlPlane, Informer, versions_of
 
 sys.path.insert(0, str(programs.TREE / "tests/faults"))
 
@@ -86,6 +87,96 @@ class Migration(KubernetesTest):
         self.plane.kubectl("label", "configmap", "settings", "a=b")
         version = json.loads(self.plane.kubectl("get", "configmap", "settings", "-o", "json"))
         self.assertGreater(int(version["metadata"]["resourceVersion"]), max(map(int, versions_of(before).values())))
+
+
+class Snapshots(KubernetesTest):
+    def objects(self):
+        listed = self.plane.kubectl("get", "-A", "-o", "json", "secrets,deployments,clusterroles,namespaces")
+        return json.loads(listed)["items"]
+
+    def save(self, url):
+        self.plane.servers[-1].kill()
+        subprocess.run([installed("etcd") / "etcdctl", f"--endpoints={url}", "snapshot", "save", "etcd.db"],
+                       cwd=self.directory, env={}, capture_output=True, check=True)
+
+    def test_a_control_plane_moves_to_etcd_and_back(self):
+        self.start_cluster(1)
+        self.plane = ControlPlane(self, self.directory)
+        self.plane.start_apiserver(self.cluster.urls())
+        self.plane.kubectl("create", "deployment", "web", "--image=web")
+        before = self.objects()
+        self.save(self.cluster.urls()[0])
+        subprocess.run([installed("etcd") / "etcdutl", "snapshot", "restore", "etcd.db", "--data-dir=etcd"],
+                       cwd=self.directory, env={}, capture_output=True, check=True)
+        etcd = f"http://127.0.0.1:{self.start_etcd().port}"
+        self.plane.start_apiserver([etcd])
+        self.assertEqual(self.objects(), before)
+
+        self.plane.kubectl("scale", "deployment", "web", "--replicas=2")
+        self.plane.kubectl("create", "secret", "generic", "from-etcd", "--from-literal=a=b")
+        before = self.objects()
+        self.save(etcd)
+        self.etcd.kill()
+        self.cluster.greyctl("etcd", "keyspace", "restore", "default", "--input", "etcd.db")
+        self.plane.start_apiserver(self.cluster.urls())
+        self.assertEqual(self.objects(), before)
+
+
+class StrictWriter(Background):
+    """Creates config maps, and records the status of each request."""
+
+    def __init__(self, test, api):
+        self._api, self.statuses = api, []
+        super().__init__(test)
+
+    def step(self):
+        self.statuses.append(None)
+        body = json.dumps({"metadata": {"name": f"map-{len(self.statuses)}"}})
+        self.statuses[-1] = self._api.request("POST", CONFIG_MAPS, body)[0]
+        self.stopping.wait(0.05)
+
+
+class Restore(KubernetesTest):
+    def start_plane(self, keyspace):
+        (self.directory / keyspace).mkdir()
+        plane = ControlPlane(self, self.directory / keyspace)
+        return plane, plane.start_apiserver(self.cluster.urls(keyspace))
+
+    def test_a_deleted_namespace_comes_back_while_another_control_plane_sees_no_error(self):
+        def shop():
+            listed = plane.kubectl("get", "-n", "shop", "-o", "json", "secrets,deployments")
+            return [(item["metadata"]["uid"], item.get("data"), item.get("spec"))
+                    for item in json.loads(listed)["items"]]
+
+        installed("kubernetes")
+        self.start_cluster(shards=1, keyspaces=["other"])
+        (plane, api), (_, other) = self.start_plane("default"), self.start_plane("other")
+        manager = plane.start_controller_manager()
+        plane.kubectl("create", "namespace", "shop")
+        plane.kubectl("create", "-n", "shop", "secret", "generic", "password", "--from-literal=a=b")
+        plane.kubectl("create", "-n", "shop", "deployment", "web", "--image=web", "--replicas=0")
+        before = shop()
+        self.cluster.greyctl("snapshot", "create", "--output", "backup.snap")
+        plane.kubectl("delete", "namespace", "shop")
+        self.assertEqual(shop(), [])
+        manager.kill()
+
+        own_view, other_view, writer = Informer(self, api), Informer(self, other), StrictWriter(self, other)
+        plane.kubectl("create", "configmap", "later")
+        wait_until(lambda: "later" in own_view.view and other_view.view, PATIENCE_S, "both views")
+        self.cluster.greyctl("etcd", "keyspace", "restore", "default", "--input", "backup.snap")
+        # The apiserver keeps running, so it must notice the compaction and refill its caches.
+        wait_until(lambda: "later" not in own_view.view, 2 * PATIENCE_S, "a new list")
+        wait_until(lambda: api.request("GET", "/api/v1/namespaces/shop?resourceVersion=0")[0] == 200, 2 * PATIENCE_S,
+                   "the namespace in the cache")
+        self.assertEqual(shop(), before)
+        plane.kubectl("scale", "-n", "shop", "deployment", "web", "--replicas=1")
+
+        writer.stopping.set()
+        writer.join()
+        self.assertEqual(set(writer.statuses), {201})
+        wait_until(lambda: len(other_view.view) == len(writer.statuses), PATIENCE_S, "every config map")
+        self.assertEqual(other_view.lists, 1)
 
 
 class Faults(KubernetesTest):

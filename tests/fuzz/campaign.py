@@ -26,6 +26,7 @@ FUNCTION = re.compile(r"^(?:UN)?COVERED_FUNC: hits: \d+ edges: (\d+)/(\d+) .* (\
 PARSERS = {
     "access": r"plugins/service_kv/(layout/access_rules|access/rule_(edits|documents))",
     "backup": r"sdk/backup/(?!writer)",
+    "bolt": r"cli/etcd/(bolt_reader|etcd_snapshot)",
     "config": r"kernel/config/(?!config_reference)",
     "credentials": r"sdk/credentials/(certificate|credentials|trust)",
     "elf": r"cli/(elf|descriptor)|sdk/common/elf",

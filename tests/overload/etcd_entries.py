@@ -320,6 +320,8 @@ def other_entries() -> list[Entry]:
     return [
         *(grpc(method, "constant cost", lambda _: {}, depth=STREAMS)
           for method in ("Cluster/MemberList", "Maintenance/Status", "Maintenance/Alarm", "Maintenance/Defragment")),
+        *(grpc("Maintenance/Snapshot", form, lambda _: {}, depth=64, needs=(LARGE, LEASES), read_delay_s=delay_s,
+               tolerated="too many requests") for form, delay_s in (("large values", 0), ("unread", UNREAD_S))),
         grpc("Auth/Authenticate", "long password", lambda _: {"name": "user", "password": large_value()}, depth=16,
              error="authentication is not enabled"),
     ]

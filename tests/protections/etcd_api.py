@@ -114,7 +114,7 @@ class GatewayApi(EtcdApi):
 
     def first_response(self, caller: Caller, call: Call) -> dict[str, Any]:
         client = gateway.Gateway(caller.node.host, _port(caller), token=caller.secret)
-        if call.method not in STREAMING:
+        if call.method not in STREAMING | {"Maintenance/Snapshot"}:
             return client.call(gateway_paths()[call.method], **(call.message or {}))
         with client.stream(gateway_paths()[call.method], call.message) as stream:
             return stream.next()

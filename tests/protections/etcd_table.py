@@ -32,6 +32,7 @@ def kv_entries() -> list[Entry]:
          lambda t: key(t, prev_kv=True)),
         ("KV/DeleteRange", "prefix", DELETE_RANGE, lambda t: prefix(t.prefix)),
         ("KV/Compact", "", Trait.ALL_KEYS | Trait.WRITES | Trait.BULK, lambda t: {"revision": t.revision}),
+        ("Maintenance/Snapshot", "", Trait.ALL_KEYS | Trait.READS, lambda _: {}),
     ]
 
 

@@ -9,6 +9,7 @@
 #include "calls/watch_call.h"
 #include "locks/lock_calls.h"
 #include "monitoring/monitoring_calls.h"
+#include "snapshot/snapshot_call.h"
 
 namespace grey::etcd {
 
@@ -56,6 +57,8 @@ std::span<const Method> all_methods() {
       {"Maintenance/Alarm", "maintenance/alarm", M::alarm_request, M::alarm_response, kMakeAlarm},
       {"Maintenance/Defragment", "maintenance/defragment", M::empty, M::header_response,
        kMakeDefragment},
+      {"Maintenance/Snapshot", "maintenance/snapshot", M::empty, M::snapshot_response,
+       kMakeSnapshot, true},
       {"Auth/Authenticate", "auth/authenticate", M::authenticate_request, M::authenticate_response,
        kMakeAuthenticate},
       {"Auth/AuthStatus", "auth/status", M::empty, M::auth_status_response, kMakeAuthStatus},
@@ -76,7 +79,6 @@ constexpr Replacement kReplacements[] = {
     {"/etcdserverpb.Cluster/MemberRemove", "cluster/member/remove",
      "use greyctl cluster remove-member"},
     {"/etcdserverpb.Cluster/", "cluster/", "use greyctl cluster add-member or replace-member"},
-    {"/etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", "use greyctl snapshot create"},
     {"/etcdserverpb.Maintenance/MoveLeader", "maintenance/transfer-leadership",
      "use greyctl cluster transfer-leader"},
     {"/etcdserverpb.Maintenance/Hash", "maintenance/hash", "use greyctl cluster verify"},

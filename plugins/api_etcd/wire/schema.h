@@ -52,6 +52,7 @@ enum class Message : uint8_t {
   member,
   member_list_response,
   status_response,
+  snapshot_response,
   alarm_request,
   alarm_member,
   alarm_response,
@@ -195,6 +196,8 @@ inline constexpr Field kStatusResponse[] = {
     kHeaderField, {2, "version", string}, {3, "dbSize", int64}, {4, "leader", uint64},
     {5, "raftIndex", uint64}, {6, "raftTerm", uint64}, {7, "raftAppliedIndex", uint64},
     {8, "errors", string, M::empty, true}, {9, "dbSizeInUse", int64}};
+inline constexpr Field kSnapshotResponse[] = {
+    kHeaderField, {2, "remaining_bytes", uint64}, {3, "blob", bytes}};
 inline constexpr Field kAlarmRequest[] = {
     choice(1, "action", "GET ACTIVATE DEACTIVATE"), choice(3, "alarm", "NONE NOSPACE CORRUPT")};
 inline constexpr Field kAlarmMember[] = {
@@ -218,9 +221,9 @@ inline constexpr std::span<const Field> kMessages[] = {
     kGrantRequest, kLeaseId, kLeaseResponse, kTtlRequest, kTtlResponse, kLeasesResponse,
     kLockRequest, kLockResponse, kUnlockRequest, kLeaderKey, kCampaignRequest, kCampaignResponse,
     kProclaimRequest, kResignRequest, kLeaderRequest, kLeaderResponse,
-    kMember, kMemberListResponse, kStatusResponse, kAlarmRequest, kAlarmMember, kAlarmResponse,
-    kMemberListRequest, kAuthStatusResponse, kHealthRequest, kHealthResponse, kAuthenticateRequest,
-    kAuthenticateResponse};
+    kMember, kMemberListResponse, kStatusResponse, kSnapshotResponse, kAlarmRequest, kAlarmMember,
+    kAlarmResponse, kMemberListRequest, kAuthStatusResponse, kHealthRequest, kHealthResponse,
+    kAuthenticateRequest, kAuthenticateResponse};
 // clang-format on
 
 static_assert(std::size(kMessages) == static_cast<size_t>(M::authenticate_response) + 1);
