@@ -26,7 +26,7 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc
   split/repeated_writes.cc split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc rolling_restart.cc
   keyspace/keyspace_call.cc keyspace/keyspace_model.cc keyspace/keyspace_truth.cc keyspace/keyspace_watcher.cc
-  keyspace/keyspace_workload.cc keyspace/history_checker.cc combined/upgrade_operator.cc)
+  keyspace/keyspace_workload.cc keyspace/keyspace_restorer.cc keyspace/history_checker.cc combined/upgrade_operator.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE greyd_levels greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
@@ -201,7 +201,7 @@ grey_add_combined_mutant_test(keyspace_erases_visible_revision "has wrong events
 grey_add_combined_mutant_test(keyspace_never_repeats_write "valid keyspace request was rejected")
 grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target kv --clients combined
   --require-mark "sim: combined:" --require-mark "sim: loops:" --require-mark "keyspace: a"
-  --require-mark "keyspace: history is compacted by size")
+  --require-mark "keyspace: history is compacted by size" --require-mark "sim: keyspace: a restore")
 grey_test_needs(sim_smoke_combined api_resp)
 
 # The arguments after `clients` are the violations that count as finding the bug.

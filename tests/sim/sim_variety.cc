@@ -113,6 +113,10 @@ bool upgrades(const SimOptions& options) {
   return options.clients == Clients::combined && has(options.seed, 63, 30);
 }
 
+bool restores_keyspaces(uint64_t seed) {
+  return has(seed, 26, 30);
+}
+
 bool has_large_keyspace_values(uint64_t seed) {
   return has(seed, 28, 40);
 }

@@ -49,6 +49,8 @@ bool combines(const SimOptions& options, Feature feature);
 bool upgrades(const SimOptions& options);
 // Whether a few of a keyspace's values exceed the first allowance of a write that reads them.
 bool has_large_keyspace_values(uint64_t seed);
+// An operator restores the keyspaces to earlier revisions.
+bool restores_keyspaces(uint64_t seed);
 // The largest keyspace_history among the machines. 0: they have the default.
 uint64_t largest_keyspace_history(const SimOptions& options);
 bool splits_shards(const SimOptions& options);

@@ -30,6 +30,7 @@ void HistoryLimitChecker::applied(uint32_t group, const CommittedEntry& entry,
     return;
   }
   if (highest_level_ < kv::kKeyspaceLimitsLevel) return fail("has limits below feature level 5");
+  if (command.first().verb >= kv::kBeginImport) return;  // it compacts everything
   if (follows && state.status.revision == before.state.status.revision + 1 &&
       state.written != before.state.written) {
     check_write(*command.limits, before.state);

@@ -1,10 +1,12 @@
 #include "keyspace/keyspace_truth.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "grey/glue/mark.h"
 #include "shard/revision.h"
 #include "shard/versioned/key_index.h"
+#include "shard/versioned/keyspace_command.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "shard/versioned/keyspace_records.h"
 
@@ -49,6 +51,20 @@ void KeyspaceTruth::check_key_index(const ModelKeys& keys, const ShardReplay& re
   }
 }
 
+void KeyspaceTruth::check_restore(const CommittedEntry& entry, const ModelKeys& keys) {
+  kv::KeyspaceCommand command;
+  if (!kv::decode_keyspace_command(view_of(entry.payload), &command) ||
+      command.first().verb != kv::kEndImport) {
+    return;  // a recovery has lost the beginning of the restore
+  }
+  ModelKeys expected = restores_[command.first().number];
+  std::erase_if(expected, [&keys](const auto& each) {
+    return each.second.lease != 0 && !keys.contains(each.first);
+  });
+  if (keys != expected) cluster_->fail("a restore of the keyspace " + name_ + " has other keys");
+  GREY_MARK("sim: keyspace: a restore ends");
+}
+
 void KeyspaceTruth::applied(uint32_t group, const CommittedEntry& entry,
                             const ShardReplay& replay) {
   const Origin origin{group, {entry.index, entry.term}};
@@ -78,6 +94,11 @@ void KeyspaceTruth::applied(uint32_t group, const CommittedEntry& entry,
   if (keys.size() != state.status.keys)
     cluster_->fail("the keyspace " + name_ + " miscounts its keys");
   check_key_index(keys, replay);
+  // No client may see a revision of an import.
+  const bool was_importing =
+      std::exchange(is_importing_, state.phase == kv::KeyspacePhase::importing);
+  if (is_importing_) return;
+  if (was_importing) check_restore(entry, keys);
   ModelKeys& known = history_.try_emplace(revision, keys).first->second;
   Origin& earlier = origins_.try_emplace(revision, origin).first->second;
   if (known == keys) return;

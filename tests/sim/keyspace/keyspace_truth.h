@@ -25,6 +25,11 @@ class KeyspaceTruth {
   int64_t compacted() const { return compacted_; }
   bool was_written(const std::string& label) const { return written_.contains(label); }
   bool has_bounded_history() const { return history_checker_.is_bounded(); }
+  bool is_importing() const { return is_importing_; }
+  // An import that ends above this revision must leave these keys, unless their leases have ended.
+  void expect_restore(int64_t source_revision, const ModelKeys& keys) {
+    restores_[source_revision] = keys;
+  }
 
  private:
   struct Origin {
@@ -33,6 +38,7 @@ class KeyspaceTruth {
   };
 
   void applied(uint32_t group, const CommittedEntry& entry, const ShardReplay& replay);
+  void check_restore(const CommittedEntry& entry, const ModelKeys& keys);
   bool may_repeat(const Origin& earlier, const Origin& later) const;
   void check_key_index(const ModelKeys& keys, const ShardReplay& replay);
 
@@ -44,6 +50,8 @@ class KeyspaceTruth {
   std::map<int64_t, Origin> origins_;  // the entry that made each revision
   int64_t compacted_ = 0;
   std::map<std::string, int64_t> written_;  // the revision of each value, by its label
+  ModelHistory restores_;
+  bool is_importing_ = false;
 };
 
 }  // namespace grey::sim

@@ -28,14 +28,17 @@ KeyspaceWorkload::KeyspaceWorkload(SimCluster* cluster, ChangeObserver* observer
       truth_(cluster, observer, name) {
   watchers_.emplace_back(cluster, &truth_, ModelOperation{.key = "k", .end = "l"});
   watchers_.emplace_back(cluster, &truth_, choose_range(KvVersionedVerb::range));
+  if (restores_keyspaces(cluster->options().seed)) restorer_.emplace(cluster, &truth_);
 }
 
 void KeyspaceWorkload::start() {
   for (KeyspaceWatcher& watcher : watchers_) watcher.start();
+  if (restorer_) restorer_->start();
 }
 
 void KeyspaceWorkload::stop() {
   for (KeyspaceWatcher& watcher : watchers_) watcher.settle_down();
+  if (restorer_) restorer_->stop();
 }
 
 void KeyspaceWorkload::finish() {
@@ -190,6 +193,7 @@ std::string KeyspaceWorkload::wind_up() const {
     if (truth_.was_written(value))
       return "the keyspace " + truth_.name() + " has the refused " + value;
   }
+  if (truth_.is_importing()) return "the restore of the keyspace " + truth_.name() + " never ends";
   if (!truth_.has_bounded_history()) {
     return "the history of the keyspace " + truth_.name() + " stays above its limit";
   }

@@ -3,11 +3,13 @@
 #define GREY_TESTS_SIM_KEYSPACE_KEYSPACE_WORKLOAD_H_
 
 #include <deque>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "keyspace/keyspace_call.h"
+#include "keyspace/keyspace_restorer.h"
 #include "keyspace/keyspace_truth.h"
 #include "keyspace/keyspace_watcher.h"
 
@@ -41,6 +43,7 @@ class KeyspaceWorkload {
   testkit::SimRandom random_;
   KeyspaceTruth truth_;
   std::deque<KeyspaceWatcher> watchers_;
+  std::optional<KeyspaceRestorer> restorer_;
   std::set<int64_t> acknowledged_;  // the revisions of writes
   std::vector<std::string> refused_values_;
   uint64_t values_ = 0;
