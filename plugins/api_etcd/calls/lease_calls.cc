@@ -107,7 +107,7 @@ class KeepAliveCall final : public RpcCall {
       set_started(started_ - 1);
       std::string message = new_message();
       MessageWriter<Message::lease_response> out(&message);
-      write_header(&out, renewals_.front().revision);
+      write_header(&out, endpoint().raise_revision(renewals_.front().revision));
       out.integer("ID", renewals_.front().lease);
       out.integer("TTL", renewals_.front().ttl_ms / kMsPerSecond);
       renewals_.pop_front();

@@ -145,7 +145,7 @@ void WatchCall::create(std::string_view request) {
 }
 
 void WatchCall::refuse_watch(const std::string& reason) {
-  send_response(kNoWatchId, revision_, [&reason](Response* out) {
+  send_response(kNoWatchId, endpoint().raise_revision(revision_), [&reason](Response* out) {
     out->integer("created", true);
     out->integer("canceled", true);
     out->bytes("cancel_reason", reason);
@@ -161,7 +161,8 @@ bool WatchCall::remove_watch(int64_t id) {
 
 void WatchCall::cancel(int64_t id) {
   if (!remove_watch(id)) return;
-  send_response(id, revision_, [](Response* out) { out->integer("canceled", true); });
+  send_response(id, endpoint().raise_revision(revision_),
+                [](Response* out) { out->integer("canceled", true); });
 }
 
 void WatchCall::opened(Watcher* watcher, const KvKeyspaceStatus& status) {
@@ -171,7 +172,8 @@ void WatchCall::opened(Watcher* watcher, const KvKeyspaceStatus& status) {
   endpoint().raise_term(status.term);
   // Without a start, the client resumes from this revision. With one, the status may be a little
   // old.
-  const int64_t revision = watcher->has_start ? revision_ : status.revision;
+  const int64_t revision =
+      watcher->has_start ? endpoint().raise_revision(revision_) : status.revision;
   send_response(watcher->id, revision, [](Response* out) { out->integer("created", true); });
   end_request();
   serve_requests();
@@ -266,11 +268,12 @@ void WatchCall::ended(Watcher* watcher, KvCode code, const char* message,
     end_request();
     return serve_requests();
   }
-  send_response(id, std::max(revision_, status.revision), [&](Response* out) {
-    out->integer("canceled", true);
-    is_compacted ? out->integer("compact_revision", std::max<int64_t>(status.compacted, 1))
-                 : out->bytes("cancel_reason", reason);
-  });
+  send_response(
+      id, endpoint().raise_revision(std::max(revision_, status.revision)), [&](Response* out) {
+        out->integer("canceled", true);
+        is_compacted ? out->integer("compact_revision", std::max<int64_t>(status.compacted, 1))
+                     : out->bytes("cancel_reason", reason);
+      });
 }
 
 // The response covers every write that was acknowledged before the request.

@@ -78,6 +78,7 @@ class SnapshotCall final : public RpcCall {
     range.key = view_of(next_key_);
     range.end = view_of(kNoEnd);
     range.number = status_.revision;
+    range.flags = kKvInParts;
     range.limit = page_keys_;
     is_reading_ = true;
     submit({&range, 1}, KvConsistency::stale, [this](const KvVersionedResponse& response) {

@@ -165,8 +165,8 @@ bool is_well_formed(std::span<const KvVersionedOperation> operations) {
     return each.verb == Verb::keep_alive &&
            (each.compare_count | each.then_count | each.else_count) == 0;
   };
-  const bool is_known = first.verb <= Verb::status ||
-                        (first.verb >= kCreateKeyspace && first.verb <= kClearKeyspace);
+  const bool is_known =
+      first.verb <= Verb::status || (first.verb >= kCreateKeyspace && first.verb <= kClearKeyspace);
   return is_known && first.verb != Verb::compare &&
          std::ranges::all_of(operations.subspan(1), can_be_nested);
 }
