@@ -17,7 +17,7 @@ BINARY_GROUP = "/y9h"  # a key below a prefix that is not UTF-8
 UNKNOWN_LEASE = "0001" + "ab" * 14
 SESSION_WINDOW = 64
 # They need faults, identities or amounts of data that this test does not produce.
-RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Lease.owner_base64",
+RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Keyspace.next", "Lease.owner_base64",
                "RecoveryGroup.last_entry_ms", "RecoveryGroup.missing_entries", "RecoveryGroup.split",
                "RecoveryPlan.splits", "RenamedKeys.next"}
 
@@ -320,6 +320,12 @@ class Responses(AccessTest):
         client.ok("changeKeyspaceImport", {**name, "step": "end", "revision": 3})
         client.expect(409, "changeKeyspaceImport", {**name, "step": "begin"})
         self.assertEqual([each["keys"] for each in client.ok("listKeyspaces")["keyspaces"]], [1])
+        sizes = dict.fromkeys(("key_bytes", "value_bytes", "batch_bytes", "leases"), 1)
+        client.ok("changeKeyspaceImport", {**name, "step": "check", **sizes})
+        before = {**name, "compacted_revision": client.ok("listKeyspaces")["keyspaces"][0]["compacted_revision"]}
+        cleared = client.ok("changeKeyspaceImport", {**before, "step": "clear", "cursor": ""})
+        client.expect(409, "importKeyspaceItems", before)
+        client.ok("importKeyspaceItems", {**name, "compacted_revision": cleared["compacted_revision"], "restore": True})
         self.assertEqual(client.ok("countHiddenKeys"), {"hidden_keys": 0, "complete": True})
         page = {"plan": True, "cursor": "X19rZXlzcGFjZV9fL3s="}  # the prefix itself
         self.assertEqual(client.ok("renameReservedKeys", page)["found"], 0)

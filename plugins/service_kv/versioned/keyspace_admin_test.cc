@@ -63,6 +63,7 @@ TEST_F(KeyspaceRestoreTest, ReplacesKeysAndLeasesAndServesNothingMeanwhile) {
   EXPECT_EQ(run(ops::verb(ops::Verb::keep_alive, 0, 8)), kNoKeyspaceLease);
   must(ops::verb(ops::Verb::keep_alive, 0, 7));
   EXPECT_EQ(last.results.at(0).ttl_ms, 60'000U);
+  decree.timestamp_ms += 5000;  // younger changes are spared
   world.run_for(5000);
   must(ops::verb(ops::Verb::status));
   EXPECT_EQ(last.status.history_bytes, 0U);

@@ -46,7 +46,7 @@ enum class KvVersionedVerb : uint32_t {
   keep_alive = 6,
   inspect_lease = 7,  // with kKvWithItems, the items have its keys
   revoke = 8,
-  list_leases = 9,  // the items have their ids
+  list_leases = 9,  // the items have their ids, and from 0.4.0 on their TTLs in ms as `version`
   compact = 10,     // discards what is older than the revision `number`
   status = 11,
 };
