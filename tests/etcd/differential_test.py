@@ -202,10 +202,13 @@ class Differential(EtcdTest):
         older = [other for other in created if key not in created or created[other] < created[key]]
         if older or key in created:
             self.call("lease/grant", {"ID": lease, "TTL": 3600})
+        # Only Grey writes the key of a candidate that repeats its call; lock_test.py covers that.
+        self.call("lock/unlock", {"key": key})
+        if not older and key in created:
+            return
         if not older:
             self.call(path, request)
             return
-        self.call("lock/unlock", {"key": key})
         calls = [server.start(path, request) for server in self.servers]
         for server in self.servers:
             server.wait_for_key(key, True)

@@ -34,6 +34,7 @@ class Locks(EtcdTest):
         client.call("lease/grant", ID=-255, TTL=600)
         held = client.call("lock/lock", name=b"job", lease=-255)["key"]
         self.assertEqual(held, b"job/-ff")
+        self.assertEqual(client.call("lock/lock", name=b"job", lease=-255)["key"], held)
         second = self.etcdctl("lock", "--ttl=600", "job")
         self.wait_for_candidates(2)
         third = self.wait_in_line(client, 3)

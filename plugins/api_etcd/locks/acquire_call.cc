@@ -15,6 +15,9 @@ using Verb = KvVersionedVerb;
 
 // Deletes the key of a candidate that has stopped waiting, also after its client has gone. If that
 // fails, the key stays until its lease ends. Deletes itself.
+//
+// Each call writes the key, also if it exists, and only that version is deleted. A client that has
+// repeated its call meanwhile would otherwise lose a lock that it believes to own.
 class Withdrawal final : private KvVersionedDone {
  public:
   Withdrawal(CallSetting setting, std::string keyspace, std::string key, int64_t revision,
@@ -27,7 +30,9 @@ class Withdrawal final : private KvVersionedDone {
         ended_(std::move(ended)) {}
 
   void submit() {
-    const std::array operations = {txn_operation(1, 1), was_created_at(key_, revision_),
+    KvVersionedOperation is_unchanged = was_created_at(key_, revision_);
+    is_unchanged.field = KvVersionedField::mod_revision;
+    const std::array operations = {txn_operation(1, 1), is_unchanged,
                                    operation_on(Verb::erase, key_)};
     const KvVersionedRequest request{sizeof(request),    kKvReleasesLock,
                                      view_of(keyspace_), operations.data(),
@@ -91,8 +96,6 @@ class AcquireCall : public WaitingCall {
                [this](int64_t granted, std::string_view kept) { enter(granted, kept); });
   }
 
-  // If it holds, the key is left as it is. A candidate whose key exists keeps its place either way.
-  virtual KvVersionedOperation is_entered(std::string_view value) const = 0;
   virtual void respond_as_owner(const KvKeyspaceStatus& status) = 0;
   virtual RpcStatus key_lost() const = 0;
 
@@ -103,7 +106,6 @@ class AcquireCall : public WaitingCall {
 
  private:
   static constexpr uint64_t kCopiesOfName = 3;
-  static constexpr uint64_t kResultsWithPut = 5;
 
   enum class Phase : uint8_t { idle, entering, waiting, done };
 
@@ -111,10 +113,8 @@ class AcquireCall : public WaitingCall {
     lease_ = lease;
     key_ = candidates_.key_of(lease);
     phase_ = Phase::entering;
-    const std::array operations = {txn_operation(0, 5),
-                                   txn_operation(1, 0, 1),
-                                   is_entered(value),
-                                   put_operation(key_, value, lease),
+    // A candidate whose key exists keeps its place.
+    const std::array operations = {txn_operation(0, 3), put_operation(key_, value, lease),
                                    operation_on(Verb::range, key_, kKvKeysOnly),
                                    candidates_.read_owner(kKvKeysOnly)};
     submit(operations, KvConsistency::linearizable, [this](const KvVersionedResponse& response) {
@@ -123,6 +123,7 @@ class AcquireCall : public WaitingCall {
       endpoint().note_write(setting().loop->now_ns());
       const Position position(response);
       revision_ = position.revision;
+      written_at_ = response.status.revision;
       if (!position.older) return respond_as_owner(response.status);
       phase_ = Phase::waiting;
       is_draining_ ? fail(server_stopping()) : read();
@@ -133,10 +134,8 @@ class AcquireCall : public WaitingCall {
   void abandoned(const KvVersionedResponse& response) final {
     if (phase_ != Phase::entering || response.code != KvCode::ok) return;
     const Position position(response);
-    revision_ = position.revision;
-    const bool is_new =
-        response.result_count == kResultsWithPut && revision_ == response.status.revision;
-    if (is_new || position.older) withdraw(nullptr);
+    written_at_ = response.status.revision;
+    if (position.revision == written_at_ || position.older) withdraw(nullptr);
   }
 
   // Each candidate watches only its predecessor, so a release wakes one of them.
@@ -178,10 +177,11 @@ class AcquireCall : public WaitingCall {
   void withdraw(std::function<void()> ended) {
     phase_ = Phase::done;
     stop_waiting();
-    (new Withdrawal(setting(), keyspace_, key_, revision_, std::move(ended)))->submit();
+    (new Withdrawal(setting(), keyspace_, key_, written_at_, std::move(ended)))->submit();
   }
 
   std::string keyspace_;  // the endpoint is not valid once the call is closed
+  int64_t written_at_ = 0;
   Phase phase_ = Phase::idle;
   bool is_draining_ = false;
 };
@@ -195,12 +195,6 @@ class LockCall final : public AcquireCall {
     const MessageView<Message::lock_request> view(request);
     if (!view.is_valid()) return finish(malformed_request());
     acquire(view.bytes("name"), view.integer("lease"), "");
-  }
-
-  KvVersionedOperation is_entered(std::string_view /*value*/) const override {
-    KvVersionedOperation exists = was_created_at(key_, 0);
-    exists.relation = KvRelation::not_equal;
-    return exists;
   }
 
   void respond_as_owner(const KvKeyspaceStatus& status) override {
@@ -223,13 +217,6 @@ class CampaignCall final : public AcquireCall {
     const MessageView<Message::campaign_request> view(request);
     if (!view.is_valid()) return finish(malformed_request());
     acquire(view.bytes("name"), view.integer("lease"), view.bytes("value"));
-  }
-
-  KvVersionedOperation is_entered(std::string_view value) const override {
-    KvVersionedOperation has_value = operation_on(Verb::compare, key_);
-    has_value.field = KvVersionedField::value;
-    has_value.value = view_of(value);
-    return has_value;
   }
 
   void respond_as_owner(const KvKeyspaceStatus& status) override {

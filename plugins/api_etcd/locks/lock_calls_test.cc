@@ -39,7 +39,8 @@ class LockCallsTest : public SessionFixture {
     settle();
     if (service.requests.size() != 1 || !service.watches.empty()) return false;
     const std::vector<KvVersionedOperation>& operations = service.requests[0].operations;
-    return operations.back().verb == KvVersionedVerb::erase && operations[1].number == 5;
+    return operations.back().verb == KvVersionedVerb::erase && operations[1].number == 5 &&
+           operations[1].field == KvVersionedField::mod_revision;
   }
 };
 
@@ -122,7 +123,7 @@ TEST_F(LockCallsTest, AnOwnerThatCancelsARepeatedCallKeepsTheLock) {
   settle();
   call.reset();
   settle();
-  service.respond_with({{kOwnKey, 5}, {kOwnKey, 5}});
+  service.respond_with({{kOwnKey, 4}, {kOwnKey, 4}});
   EXPECT_TRUE(service.requests.empty());
 }
 
