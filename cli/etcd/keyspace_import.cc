@@ -56,9 +56,9 @@ void KeyspaceImport::replace(uint64_t max_batch_bytes) {
     if (last.is_null()) last = find_keyspace(context_, name_);
     if (!last.is_null()) old_keys = std::max(old_keys, count_field(last, "keys"));
     try {
-      keyspace = step("clear", {{"compacted_revision",
-                                 last.is_null() ? 0 : count_field(last, "compacted_revision")},
-                                {"cursor", field(last, "next")}});
+      keyspace =
+          step("clear", {{"compacted_revision", last.is_null() ? 0 : count_field(last, "revision")},
+                         {"cursor", field(last, "next")}});
     } catch (const ResponseFailure& failure) {
       if (failure.status() != 409 || ++conflicts == kMaxConflicts) throw;
     }

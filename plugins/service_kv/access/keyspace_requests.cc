@@ -65,17 +65,19 @@ class KeyspaceRequest final : private CallWindow::Call {
     admission_.count_for(head_.root);
   }
 
-  void serve(bool releases_lock) {
+  void serve(uint32_t flags) {
+    const bool releases_lock = (flags & kKvReleasesLock) != 0;
     KeyspaceCommand command;
     if (!decode_keyspace_command(call_.command.view(), &command)) {
       return refuse({KvCode::bad_request, usual_message(KvCode::bad_request)});
     }
     const KeyspaceDeclaration declared(command);
-    const Declaration declaration{
+    Declaration declaration{
         .uses = declared.uses(),
         .is_stale_read = !head_.writes && call_.consistency == KvConsistency::stale,
         .keeps_lease = releases_lock || head_.verb == KvVersionedVerb::keep_alive ||
                        head_.verb == KvVersionedVerb::revoke};
+    if ((flags & kKvContinuesRead) != 0 && !head_.writes) declaration.requests = 0;
     if (std::optional<Denial> denial = admission_.admit(client_, declaration)) {
       return refuse(std::move(*denial));
     }
@@ -84,7 +86,8 @@ class KeyspaceRequest final : private CallWindow::Call {
     router->shard_load()->count(router->map().group_of(view_of(head_.root)), head_.writes,
                                 client_->loop->now_ns());
     if (head_.writes) set_limits(declared);
-    enter_window();
+    // A withdrawal that is refused would leave its lock blocked.
+    releases_lock ? send() : enter_window();
   }
 
  private:
@@ -217,7 +220,7 @@ Refusal validate_keyspace_request(const Router& router, std::string_view root,
     return {KvCode::too_large, "the request's keys and values exceed 8 MiB or twice limits.value"};
   }
   if (!is_well_formed(operations) || operations.front().verb > KvVersionedVerb::status ||
-      (request.flags & ~(kKvCreateKeyspace | kKvReleasesLock)) != 0 ||
+      (request.flags & ~(kKvCreateKeyspace | kKvReleasesLock | kKvContinuesRead)) != 0 ||
       request.consistency > KvConsistency::stale) {
     return {KvCode::bad_request, usual_message(KvCode::bad_request)};
   }
@@ -269,8 +272,7 @@ void submit_keyspace_request(ClientContext* client, const KvVersionedRequest& re
       {encode_client_command(client, root, request), deadline_ns, request.consistency,
        (request.flags & kKvCreateKeyspace) != 0, client->account},
       done);
-  const bool releases_lock = (request.flags & kKvReleasesLock) != 0;
-  const auto serve = [admitted, releases_lock] { admitted->serve(releases_lock); };
+  const auto serve = [admitted, flags = request.flags] { admitted->serve(flags); };
   if (!client->must_wait(request.consistency == KvConsistency::stale)) return serve();
   client->hold(deadline_ns, serve);
 }

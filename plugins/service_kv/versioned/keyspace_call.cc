@@ -206,11 +206,6 @@ void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done) {
   router->calls()->soon([code, done = std::move(done)] { done({code, usual_message(code)}); });
 }
 
-bool is_too_large_for_an_entry(const Router& router, const KeyspaceReply& reply) {
-  return reply.code == KvCode::too_large && reply.is_from_replica() &&
-         router.current_topology()->control->cluster.level >= kKeyspaceLimitsLevel;
-}
-
 Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number) {
   KvVersionedOperation operation{};
   operation.verb = verb;
@@ -227,7 +222,10 @@ const char* keyspace_size_problem(const Router& router, std::string_view root,
     const auto zeros = static_cast<uint64_t>(std::ranges::count(text_of(key), '\0'));
     return 2 * root.size() + key.size + zeros + kKeyMarginBytes <= router.max_key_bytes();
   };
-  if (!fits(operation.key) || !fits(operation.end)) return "a key exceeds limits.key";
+  // A list continues at its last key followed by a zero byte.
+  ByteView key = operation.key;
+  if (operation.verb == KvVersionedVerb::range && text_of(key).ends_with('\0')) --key.size;
+  if (!fits(key) || !fits(operation.end)) return "a key exceeds limits.key";
   const bool value_fits = operation.value.size <= kMaxVersionedValueBytes &&
                           operation.value.size + kValueMarginBytes <= router.max_value_bytes();
   return value_fits ? nullptr : "a value exceeds 4 MiB or limits.value";

@@ -31,9 +31,6 @@ using KeyspaceDone = std::function<void(const KeyspaceReply&)>;
 // On the router's loop. Calls `done` once, later.
 void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done);
 
-// Whether a replica has refused a write for its size, in a cluster that has the verbs to divide it.
-bool is_too_large_for_an_entry(const Router& router, const KeyspaceReply& reply);
-
 // A command of one operation without keys.
 Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number = 0);
 

@@ -210,13 +210,17 @@ void KeyspaceFeed::deliver(std::span<WatchGroup* const> groups, const Read& read
     numbers = index_.find(page.keys());
   }
   std::ranges::sort(numbers);
+  // The watches beyond it read the page again, in a later iteration of the loop.
+  constexpr uint64_t kMaxSelectedEvents = 500'000;
+  uint64_t selected_events = 0;
   for (const uint64_t number : numbers) {
     const auto found = watches_.find(number);  // a watcher's callback may end any watch
     if (found == watches_.end()) continue;
     Follower* follower = found->second->follower();
     if (!follower->group || !follower->group->is_served) continue;
-    if (!read.keys || read.keys->covers(found->second->keys())) {
-      found->second->shared_from_this()->follow(page);
+    if (selected_events < kMaxSelectedEvents &&
+        (!read.keys || read.keys->covers(found->second->keys()))) {
+      found->second->shared_from_this()->follow(page, &selected_events);
     } else {
       pause(follower);
       resume(follower);

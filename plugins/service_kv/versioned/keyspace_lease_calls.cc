@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "layout/keyspace_levels.h"
 #include "lease/lease_limit.h"
 
 namespace grey::kv {
@@ -51,15 +52,16 @@ void grant_keyspace_lease(Router* router, LeaseLimit* limit, KeyspaceCall call, 
 }
 
 void inspect_keyspace_lease(Router* router, const KeyspaceCall& call, KeyspaceDone done) {
-  call_keyspace(router, call, [router, call, done = std::move(done)](const KeyspaceReply& reply) {
-    if (!is_too_large_for_an_entry(*router, reply)) return done(reply);
-    const auto without_keys = [](KvVersionedOperation* inspect) { inspect->flags = 0; };
-    call_keyspace(router, with_changed_operation(call, without_keys),
-                  [router, call, done](const KeyspaceReply& lease) {
-                    if (lease.code != KvCode::ok) return done(lease);
-                    add_lease_keys(router, call, lease.results.front(), done);
-                  });
-  });
+  if (!call.returns_values ||
+      router->current_topology()->control->cluster.level < kKeyspaceLimitsLevel) {
+    return call_keyspace(router, call, std::move(done));
+  }
+  const auto without_keys = [](KvVersionedOperation* inspect) { inspect->flags = 0; };
+  call_keyspace(router, with_changed_operation(call, without_keys),
+                [router, call, done = std::move(done)](const KeyspaceReply& lease) {
+                  if (lease.code != KvCode::ok) return done(lease);
+                  add_lease_keys(router, call, lease.results.front(), done);
+                });
 }
 
 }  // namespace grey::kv

@@ -12,7 +12,7 @@ class LeaseLimit;
 
 // Sets the grant's limit.
 void grant_keyspace_lease(Router* router, LeaseLimit* limit, KeyspaceCall call, KeyspaceDone done);
-// Reads the lease's keys separately if a log entry cannot list them.
+// From feature level 5 on, a read lists the lease's keys, because a log entry would delay writes.
 void inspect_keyspace_lease(Router* router, const KeyspaceCall& call, KeyspaceDone done);
 
 }  // namespace grey::kv

@@ -90,8 +90,9 @@ void KeyspaceWatch::open(std::shared_ptr<KeyspaceFeed> feed, KvKeyspaceStatus st
   feed_->resume(&follower_, true);
 }
 
-void KeyspaceWatch::follow(const EventPage& page) {
+void KeyspaceWatch::follow(const EventPage& page, uint64_t* selected_events) {
   std::vector<KvVersionedEvent> events = page.select(keys_, follower_.position());
+  *selected_events += events.size();
   if (events.empty() || !is_permitted()) return;
   // It needs nothing before these, should it have to read them again.
   follower_.after = events.front().item.mod_revision - 1;

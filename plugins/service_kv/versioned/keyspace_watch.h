@@ -37,7 +37,7 @@ class KeyspaceWatch : public std::enable_shared_from_this<KeyspaceWatch> {
   // The rest is for its feed.
   Follower* follower() { return &follower_; }
   // Offers the events that it needs of a page which has all its keys.
-  void follow(const EventPage& page);
+  void follow(const EventPage& page, uint64_t* selected_events);
   // Otherwise it ends.
   bool is_permitted();
 

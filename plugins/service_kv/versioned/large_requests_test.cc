@@ -97,6 +97,32 @@ TEST_F(LargeRequestTest, ALeaseListsMoreKeysThanOneEntryCan) {
   EXPECT_EQ(last.results.at(0).ttl_ms, 600'000U);
 }
 
+TEST_F(LargeRequestTest, ManyWatchesOfALargeRevisionAreServedInSeveralPasses) {
+  start();
+  fill(4000);
+  std::deque<KeyspaceWatcher> watchers(150);
+  for (KeyspaceWatcher& watcher : watchers) watch(&watcher, "key", "kez");
+  const auto served = [&watchers] {
+    return std::ranges::count(watchers, 4000U, [](const auto& each) { return each.lines.size(); });
+  };
+  KeyspaceResponse erased;
+  const KvVersionedOperation erase = ops::erase("key", "kez");
+  const KvVersionedRequest request{sizeof(request), 0, view_of("k"), &erase, 1, {}, 0};
+  query_interface<KvVersioned>(caller.get())->submit(entry().loop(), &request, &erased);
+  ASSERT_TRUE(world.run_until([&] { return served() != 0; }));
+  EXPECT_LT(served(), 150);
+  EXPECT_TRUE(world.run_until([&] { return served() == 150 && erased.code; }));
+}
+
+TEST_F(LargeRequestTest, AListCanContinueAfterTheLongestKey) {
+  start();
+  std::string key(33 << 10, 'k');
+  while (run(ops::range(key)) == KvCode::too_large) key.pop_back();
+  must(ops::put(key, ""));
+  must(ops::range(key + '\0', ops::kNoEnd));
+  EXPECT_EQ(count("", ops::kNoEnd), 1U) << "the key index leaves it out";
+}
+
 ops::List renewals_of(std::initializer_list<int64_t> leases) {
   ops::List all;
   for (const int64_t lease : leases) all.push_back(ops::verb(ops::Verb::keep_alive, 0, lease));

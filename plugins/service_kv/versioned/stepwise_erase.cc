@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "layout/keyspace_levels.h"
 #include "shard/versioned/erase_step.h"
 #include "shard/versioned/keyspace_keys.h"
 
@@ -26,6 +27,7 @@ class StepwiseErase : public std::enable_shared_from_this<StepwiseErase> {
         next_(text_of(command.first().key).substr(root_.size() + 1)),
         end_(client_end(text_of(command.first().end))),
         revision_(state.status.revision),
+        reached_(revision_),
         keyspace_id_(state.id),
         history_bytes_(history_bytes),
         done_(std::move(done)),
@@ -37,6 +39,7 @@ class StepwiseErase : public std::enable_shared_from_this<StepwiseErase> {
     erase.key = view_of(next_);
     erase.end = view_of(end_);
     erase.number = revision_;
+    erase.min_mod_revision = reached_;
     erase.lease = static_cast<int64_t>(keyspace_id_);
     KeyspaceCall call{encode_keyspace_command(root_, {&erase, 1}), now_ns() + kDefaultTimeoutNs};
     call.limits = {kEraseStepBytes, history_bytes_};
@@ -55,6 +58,7 @@ class StepwiseErase : public std::enable_shared_from_this<StepwiseErase> {
   void replied(const KeyspaceReply& reply) {
     if (reply.code != KvCode::ok) return failed(reply);
     progress_ns_ = now_ns();
+    reached_ = reply.state.status.revision;
     deleted_ += reply.results.front().count;
     if (reply.results.front().more != 0) {
       next_ = string_of(reply.items.front().key) + '\0';
@@ -78,7 +82,7 @@ class StepwiseErase : public std::enable_shared_from_this<StepwiseErase> {
     if (is_temporary && !calls->stopping() && now_ns() < progress_ns_ + kErasePatienceNs) {
       return calls->after(kEraseRetryNs, [self = shared_from_this()] { self->step(); });
     }
-    if (deleted_ == 0 && !is_in_doubt_) return done_(reply);
+    if (deleted_ == 0 && !is_in_doubt_ && code != kRevisionCompacted) return done_(reply);
     done_({KvCode::unknown_outcome, kEraseIncomplete});
   }
 
@@ -87,6 +91,7 @@ class StepwiseErase : public std::enable_shared_from_this<StepwiseErase> {
   std::string next_;
   const std::string end_;
   const int64_t revision_;
+  int64_t reached_;  // the revision of the last step
   const uint64_t keyspace_id_;
   const uint64_t history_bytes_;
   const KeyspaceDone done_;
@@ -101,7 +106,8 @@ void erase_keyspace_range(Router* router, const KeyspaceCall& call, KeyspaceDone
   auto replied = [router, bytes = call.command, history_bytes = call.limits.history_bytes,
                   done = std::move(done)](const KeyspaceReply& reply) {
     KeyspaceCommand command;
-    if (!is_too_large_for_an_entry(*router, reply) ||
+    if (reply.code != KvCode::too_large || !reply.is_from_replica() ||
+        router->current_topology()->control->cluster.level < kKeyspaceLimitsLevel ||
         !decode_keyspace_command(bytes.view(), &command) || command.first().end.size == 0 ||
         command.first().flags != kKvInParts) {
       return done(reply);

@@ -194,6 +194,8 @@ TEST_F(AppliedKeyspacesTest, AnEraseStepSkipsNewerKeysAndAnotherKeyspace) {
   step.lease = status.revision - 3;  // the keyspace's id is its first revision
   ASSERT_EQ(run({step}, KeyspaceLimits{}), KvCode::ok);
   EXPECT_EQ(status.keys, 1U);
+  ASSERT_EQ(run({ops::verb(ops::Verb::compact, status.revision)}), KvCode::ok);
+  EXPECT_EQ(run({step}, KeyspaceLimits{}), kRevisionCompacted);
   ++step.lease;
   EXPECT_EQ(run({step}, KeyspaceLimits{}), kNoKeyspace);
   expect_another_replica_to_agree();

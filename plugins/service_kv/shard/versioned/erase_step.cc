@@ -32,6 +32,8 @@ Async read_erase_step(KeyspaceRun* run, std::vector<EngineRecord>* records, bool
 Async run_erase_step(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
   const KvVersionedOperation& range = run->command.first();
   if (static_cast<uint64_t>(range.lease) != run->state.id) run->refuse(kNoKeyspace);
+  // A restore brings back keys with old revisions, and compacts everything before.
+  if (run->state.status.compacted > range.min_mod_revision) run->refuse(kRevisionCompacted);
   std::vector<EngineRecord> records;
   bool is_full = false;
   co_await read_erase_step(run, &records, &is_full);

@@ -54,6 +54,14 @@ Async check_key_index(KeyspaceRun* run, std::string_view root, uint64_t keyspace
   *is_complete = next.empty();
 }
 
+Async can_count_by_index(KeyspaceRun* run, bool* out) {
+  co_await check_key_index(run, run->command.root, run->state.id, out);
+  const std::string key = long_keys_index_key(run->command.root);
+  std::string has_long_keys;
+  co_await run->get(key, kWholeValue, &has_long_keys);
+  *out = *out && has_long_keys.empty();
+}
+
 void begin_key_index(const KeyspaceRun& run, KeyspaceWriter* writer) {
   save_index_progress(run, "", writer);
 }

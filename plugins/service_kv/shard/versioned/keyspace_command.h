@@ -46,6 +46,7 @@ inline constexpr KvVersionedVerb kListKeyspaces{71};
 inline constexpr KvVersionedVerb kListLeaseKeys{72};
 // In the keyspace with the id `lease`, deletes the first keys of a range, except those that have
 // changed after the revision `number`. With `more`, the item is the last key that it has visited.
+// It is refused if `min_mod_revision`, the revision of the step before, is compacted.
 inline constexpr KvVersionedVerb kEraseStep{73};
 inline constexpr KvVersionedVerb kExtendKeyIndex{74};  // `more`: it is still incomplete
 // Begins an import that replaces a keyspace, and erases some of its leases and of its keys from

@@ -39,6 +39,12 @@ inline std::string_view user_key_in_data(std::string_view engine_key) {
 
 // The engine key of a user's key in the key index. That of the root has the index's progress.
 std::string index_key(std::string_view key);
+// A longer key is not indexed, because each copy of it costs a large deletion much memory. The
+// index then has this record, and is not used. Part of the log's meaning: never change it.
+inline constexpr size_t kMaxIndexedKeyBytes = 4096;
+inline std::string long_keys_index_key(std::string_view root) {
+  return index_key(root) + '!';
+}
 inline std::string_view user_key_in_index(std::string_view engine_key) {
   return engine_key.substr(2);
 }

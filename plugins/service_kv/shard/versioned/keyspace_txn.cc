@@ -232,7 +232,7 @@ Async KeyspaceTxn::count_rest(RangeWalk* walk, RangeCollector* collector,
   if (known) walk->end_at(known->first);
   std::vector<CountCache::Mark> passed;
   bool is_indexed = false;
-  co_await check_key_index(run_, run_->command.root, run_->state.id, &is_indexed);
+  co_await can_count_by_index(run_, &is_indexed);
   ScannedRecords page;
   while (!walk->has_ended()) {
     passed.emplace_back(walk->position(), collector->count());

@@ -154,9 +154,13 @@ bool is_fenced_out(const KeyspaceCommand& command, const KeyspaceState& state) {
   const KvVersionedOperation& operation = command.first();
   const bool has_fence = command.limits && operation.lease != 0 &&
                          (operation.verb == kImportItems || operation.verb == kEndImport);
-  const int64_t compacted = state.phase == KeyspacePhase::missing ? 0 : state.status.compacted;
-  return (has_fence || operation.verb == kClearKeyspace) &&
-         operation.lease != import_fence(compacted);
+  if (operation.verb != kClearKeyspace && !has_fence) return false;
+  if (state.phase == KeyspacePhase::missing) return operation.lease != import_fence(0);
+  // Writes at the history's limit raise the compaction revision all the time, so a clear may name
+  // a later one. An import or lost history raises it above every revision that was reported.
+  const int64_t fence = import_fence(state.status.compacted);
+  if (operation.verb != kClearKeyspace) return operation.lease != fence;
+  return operation.lease < fence || operation.lease > import_fence(state.status.revision);
 }
 
 KvCode upkeep_refusal(const KvVersionedOperation& operation, const KeyspaceState& state) {

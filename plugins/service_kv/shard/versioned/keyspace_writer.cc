@@ -55,7 +55,7 @@ void KeyspaceWriter::store(std::string_view key, std::string_view previous, std:
   }
   const int64_t created = version.item.create_revision;
   if (next.empty() || !decode_version(next, &version)) {
-    erase(index_key(key));
+    if (key.size() <= kMaxIndexedKeyBytes) erase(index_key(key));
     return context_.keys->write_unwatched(view_of(key), 0, std::nullopt);
   }
   if (previous.empty() || version.item.create_revision != created) {
@@ -77,6 +77,7 @@ void KeyspaceWriter::forget(const EngineRecord& change) {
 }
 
 void KeyspaceWriter::index(std::string_view key, int64_t create_revision) {
+  if (key.size() > kMaxIndexedKeyBytes) return put(long_keys_index_key(root_), "1");
   std::string bytes;
   WireWriter(&bytes).number(static_cast<uint64_t>(create_revision));
   put(index_key(key), bytes);

@@ -65,6 +65,8 @@ enum class KvRelation : uint32_t { equal = 0, greater = 1, less = 2, not_equal =
 // A flag of a request that the API sends for a client that has stopped waiting for a lock. Like a
 // revoke, it does not count against the client's ordinary rate.
 inline constexpr uint32_t kKvReleasesLock = 1U << 16U;
+// A flag of a read that continues a client's request, which has already counted against its rate.
+inline constexpr uint32_t kKvContinuesRead = 1U << 17U;
 
 enum KvVersionedFlag : uint32_t {
   kKvWithItems = 1,         // put, erase, watch: return the replaced versions
