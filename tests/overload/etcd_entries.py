@@ -4,13 +4,14 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from entry import KEY_BYTES, PIPELINE, Dataset, Entry, http, text
-from flood import GATEWAY, Parts
+from flood import GATEWAY, PATIENCE_S, Parts
 from grpc_flood import Grpc
 from import_paths import TREE
 from writer import Writer
 import gateway
 from gateway import Object, prefix
 from grpc_client import METHODS, request_bytes
+from harness import wait_until
 
 # The defaults of docs/limits.md and docs/etcd.md.
 REQUEST_BYTES = 4 << 20
@@ -66,9 +67,18 @@ def put_all(writer: Writer, keys: list[str], value: bytes = b"1", lease: int = 0
 
 
 def stored(start: str, count: int, key_bytes: int = 0, value_bytes: int = 1, lease: int = 0) -> Dataset:
+    def grant(writer: Writer) -> bool:
+        """A revoked lease keeps its id until all its keys are deleted."""
+        try:
+            return bool(writer.etcd("Lease/LeaseGrant", ID=lease, TTL=86_400))
+        except AssertionError as error:
+            if "already exists" not in str(error):
+                raise
+            return False
+
     def store(writer: Writer) -> None:
         if lease and writer.etcd("Lease/LeaseTimeToLive", ID=lease).get("TTL") == -1:
-            writer.etcd("Lease/LeaseGrant", ID=lease, TTL=86_400)
+            wait_until(lambda: grant(writer), PATIENCE_S, "the lease can be granted again", 0.2)
         put_all(writer, numbered(start, count, key_bytes), text(value_bytes), lease=lease)
 
     return Dataset(store)
@@ -319,7 +329,8 @@ def lock_entries() -> list[Entry]:
 def other_entries() -> list[Entry]:
     return [
         *(grpc(method, "constant cost", lambda _: {}, depth=STREAMS)
-          for method in ("Cluster/MemberList", "Maintenance/Status", "Maintenance/Alarm", "Maintenance/Defragment")),
+          for method in ("Cluster/MemberList", "Maintenance/Status", "Maintenance/Alarm", "Maintenance/Defragment",
+                         "Auth/AuthStatus")),
         *(grpc("Maintenance/Snapshot", form, lambda _: {}, depth=64, needs=(LARGE, LEASES), read_delay_s=delay_s,
                tolerated="too many requests") for form, delay_s in (("large values", 0), ("unread", UNREAD_S))),
         grpc("Auth/Authenticate", "long password", lambda _: {"name": "user", "password": large_value()}, depth=16,

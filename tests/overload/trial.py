@@ -84,7 +84,9 @@ class Result:
 
 
 def outcome_problems(entry: Entry, connections: int, outcomes: Outcomes) -> list[str]:
-    """Any request may be refused temporarily among many connections. A single connection must get its result."""
+    """Any request may be refused temporarily among many connections. A single connection must get its result.
+
+    Watchers that do not read while memory is short may all be disconnected."""
     def matches(pattern: str | None) -> set[str]:
         return {text for text in permanent if pattern and re.search(pattern, text)}
 
@@ -95,7 +97,7 @@ def outcome_problems(entry: Entry, connections: int, outcomes: Outcomes) -> list
         problems.append(f"{outcomes.served} requests succeeded instead of failing with {entry.error!r}")
     if not outcomes.received_bytes:
         problems.append("no connection got a response")
-    elif entry.events and not outcomes.events:
+    elif entry.events and not outcomes.events and not (connections > 1 and outcomes.errors[CLOSED] == connections):
         problems.append("no watcher got an event")
     elif connections == 1:
         if outcomes.unfinished or (CLOSED in outcomes.errors and not expected):

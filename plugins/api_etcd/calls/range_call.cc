@@ -14,8 +14,10 @@ namespace {
 
 using RangeResponse = MessageWriter<Message::range_response>;
 
-// Once a response has begun, a part is asked for again for so many seconds.
-constexpr uint32_t kPartAttempts = 30;
+// A part that is refused for now is asked for again every second, so many times.
+constexpr uint32_t kAttemptsWhileMeasuring = 3;
+constexpr uint32_t kAttemptsWhileSending = 30;
+constexpr uint32_t kMaxRestarts = 3;
 
 uint64_t listed_bytes(const KvVersionedResult& result) {
   constexpr uint64_t kItemOverheadBytes = 64;
@@ -65,12 +67,12 @@ class RangeCall final : public UnaryCall {
 
   void writable() override { send_parts(); }
   void tick() override {
-    if (!std::exchange(retries_, false)) return;
-    is_reading_ = false;
-    send_parts();
+    if (retry_) std::exchange(retry_, nullptr)();
   }
 
  private:
+  using PartRead = std::function<void(const KvVersionedResult&)>;
+
   void serve(std::string_view request) override {
     KvProgram program;
     const RpcStatus status = decode_kv_request(Message::range_request, request,
@@ -83,14 +85,29 @@ class RangeCall final : public UnaryCall {
       start_ = text_of(range.key);
       end_ = text_of(range.end);
     }
-    submit(program.operations,
-           program.is_serializable ? local_consistency() : KvConsistency::linearizable,
+    consistency_ = program.is_serializable ? local_consistency() : KvConsistency::linearizable;
+    read_first_part(range);
+  }
+
+  void read_first_part(const KvVersionedOperation& range) {
+    submit({&range, 1}, consistency_,
            [this](const KvVersionedResponse& response) { responded(response); });
   }
 
   void closed() override {
+    retry_ = nullptr;
+    drop_kept();
+  }
+
+  void drop_kept() {
     kept_.clear();
+    if (kept_memory_.account()) set_kept_bytes(0);
     kept_memory_.close();
+  }
+
+  void set_kept_bytes(uint64_t bytes) {
+    setting().load->listed_bytes += bytes - std::exchange(kept_bytes_, bytes);
+    kept_memory_.resize(bytes);
   }
 
   void responded(const KvVersionedResponse& response) {
@@ -111,38 +128,55 @@ class RangeCall final : public UnaryCall {
   }
 
   void begin_list(const KvVersionedResponse& response) {
-    if (range_.number <= 0) range_.number = response.status.revision;
+    revision_ = range_.number > 0 ? range_.number : response.status.revision;
     {
       RangeResponse out(&kept_.emplace_back());
       write_header(&out, response.status.revision, response.status.term);
     }
     message_bytes_ = kept_.front().size();
     kept_memory_.open(setting().load->memory.get());
-    unsent_.key = start_;
+    measured_ = unsent_ = {start_};
     measure(*response.results);
     const bool has_filters = (range_.min_mod_revision | range_.max_mod_revision |
                               range_.min_create_revision | range_.max_create_revision) != 0;
     has_filters ? count_range() : measure_rest();
   }
 
-  // Any replica that has reached the revision has the same keys.
-  void read(const ListCursor& from, uint32_t flags, Responded done) {
+  KvVersionedOperation range_from(const ListCursor& from) const {
     KvVersionedOperation range = range_;
-    range.flags |= flags;
     range.key = view_of(from.key);
     range.end = view_of(end_);
     if (range.limit != 0) range.limit -= from.items;
-    if ((flags & kKvCountOnly) != 0) {
-      range.min_mod_revision = range.max_mod_revision = 0;
-      range.min_create_revision = range.max_create_revision = 0;
-    }
-    submit({&range, 1}, KvConsistency::stale, std::move(done));
+    return range;
+  }
+
+  // Any replica that has reached the revision has the same keys. The range borrows from members.
+  void read(KvVersionedOperation range, const PartRead& done, uint32_t attempt = 1) {
+    range.number = revision_;
+    const auto responded = [this, range, done, attempt](const KvVersionedResponse& response) {
+      const KvCode code = response.code;
+      if (code == KvCode::ok) return done(*response.results);
+      if ((code == KvCode::busy || code == KvCode::no_quorum || code == KvCode::read_only) &&
+          attempt < (is_sending_ ? kAttemptsWhileSending : kAttemptsWhileMeasuring)) {
+        retry_ = [this, range, done, attempt] { read(range, done, attempt + 1); };
+      } else if (code == static_cast<KvCode>(kKvCompacted) && range_.number <= 0 && !is_sending_ &&
+                 restarts_++ < kMaxRestarts) {
+        drop_kept();
+        read_first_part(range_from({start_}));
+      } else {
+        fail(response);
+      }
+    };
+    submit({&range, 1}, KvConsistency::stale, responded, kKvContinuesRead);
   }
 
   void count_range() {
-    read({start_}, kKvCountOnly, [this](const KvVersionedResponse& response) {
-      if (response.code != KvCode::ok) return fail(response);
-      filtered_count_ = response.results->count;
+    KvVersionedOperation count = operation_of(KvVersionedVerb::range);
+    count.flags = kKvCountOnly;
+    count.key = view_of(start_);
+    count.end = view_of(end_);
+    read(count, [this](const KvVersionedResult& result) {
+      filtered_count_ = result.count;
       measure_rest();
     });
   }
@@ -159,12 +193,12 @@ class RangeCall final : public UnaryCall {
 
   // Only spare memory, so that lists cannot keep each other from reading their next parts.
   bool try_keep(uint64_t bytes) {
-    const uint64_t before = kept_memory_.bytes();
     const uint64_t limit = kept_memory_.account()->limit_bytes();
-    if (before + bytes > limit / 4 || !kept_memory_.try_resize(before + bytes + limit / 2)) {
+    if (setting().load->listed_bytes + bytes > limit / 4 ||
+        !kept_memory_.try_resize(kept_bytes_ + bytes + limit / 2)) {
       return false;
     }
-    kept_memory_.resize(before + bytes);
+    set_kept_bytes(kept_bytes_ + bytes);
     return true;
   }
 
@@ -175,9 +209,8 @@ class RangeCall final : public UnaryCall {
       is_sending_ = true;
       return send_parts();
     }
-    read(measured_, 0, [this](const KvVersionedResponse& response) {
-      if (response.code != KvCode::ok) return fail(response);
-      measure(*response.results);
+    read(range_from(measured_), [this](const KvVersionedResult& result) {
+      measure(result);
       measure_rest();
     });
   }
@@ -195,24 +228,18 @@ class RangeCall final : public UnaryCall {
       if (kept_.empty()) return unsent_.has_ended ? end_list() : read_unsent();
       std::string part = std::move(kept_.front());
       kept_.pop_front();
-      kept_memory_.resize(kept_memory_.bytes() - std::min(kept_memory_.bytes(), part.capacity()));
+      set_kept_bytes(kept_bytes_ - std::min(kept_bytes_, part.capacity()));
       channel()->send_part(std::move(part));
     }
   }
 
   void read_unsent() {
-    kept_memory_.close();
+    drop_kept();
     is_reading_ = true;
-    read(unsent_, 0, [this](const KvVersionedResponse& response) {
-      const KvCode code = response.code;
-      retries_ = (code == KvCode::busy || code == KvCode::no_quorum || code == KvCode::read_only) &&
-                 ++failed_attempts_ < kPartAttempts;
-      if (retries_) return;
-      if (code != KvCode::ok) return fail(response);
-      failed_attempts_ = 0;
+    read(range_from(unsent_), [this](const KvVersionedResult& result) {
       is_reading_ = false;
-      unsent_.pass(*response.results, range_.limit);
-      channel()->send_part(encode_part(*response.results));
+      unsent_.pass(result, range_.limit);
+      channel()->send_part(encode_part(result));
       send_parts();
     });
   }
@@ -222,20 +249,23 @@ class RangeCall final : public UnaryCall {
     finish();
   }
 
-  // The members are used only for a range of keys.
+  KvConsistency consistency_ = KvConsistency::linearizable;
+  // The other members are used only for a range of keys.
   KvVersionedOperation range_{};  // its keys are in the next two
   std::string start_;
   std::string end_;
+  int64_t revision_ = 0;
   ListCursor measured_;
   ListCursor unsent_;  // behind the kept parts
   std::list<std::string> kept_;
   MemoryHold kept_memory_;
+  uint64_t kept_bytes_ = 0;
   uint64_t message_bytes_ = 0;  // before measured_
   std::optional<uint64_t> filtered_count_;
-  uint32_t failed_attempts_ = 0;
+  std::function<void()> retry_;
+  uint32_t restarts_ = 0;
   bool is_sending_ = false;
   bool is_reading_ = false;
-  bool retries_ = false;
 };
 
 }  // namespace

@@ -64,6 +64,19 @@ TEST_F(LongListTest, WaitsForASlowClientAndKeepsItsRevision) {
   expect_list(call.take_json(), 401, false);
 }
 
+TEST_F(LongListTest, StartsAgainIfACompactionOvertakesItBeforeItsResponse) {
+  holds_service = true;
+  Http2Call& call = grpc.call("KV/Range", kFromAToZ);
+  settle();
+  service.respond();
+  service.respond(0, static_cast<KvCode>(kKvCompacted));
+  ASSERT_EQ(service.requests.size(), 1U);
+  EXPECT_EQ(service.requests[0].operations[0].number, 0);
+  holds_service = false;
+  settle();
+  expect_list(call.take_json(), 401, false);
+}
+
 TEST_F(LongListTest, AFailureInTheMiddleLeavesNoValidResponse) {
   Http2Call& call = grpc.call("KV/Range", kFromAToZ);
   Http2Call& json = grpc.call("/v3/kv/range", kFromAToZ);
@@ -78,10 +91,22 @@ TEST_F(LongListTest, AFailureInTheMiddleLeavesNoValidResponse) {
   settle();
   EXPECT_EQ(call.take_protobuf().size(), 0U);
   EXPECT_NE(call.grpc_message.find("compacted"), std::string::npos);
-  EXPECT_TRUE(json.is_complete);
-  boost::system::error_code error;
-  boost::json::parse(json.body, error);
-  EXPECT_TRUE(error.failed());
+  EXPECT_EQ(json.reset_code, NGHTTP2_INTERNAL_ERROR);
+}
+
+using LargeJsonTest = SessionFixture;
+
+TEST_F(LargeJsonTest, IsConvertedAsTheClientTakesIt) {
+  service.range_value.assign(300 * kKiB, 'v');
+  std::string ranges = R"({"request_range":{"key":"YQ=="}})";
+  for (int i = 0; i < 5; ++i) ranges += ',' + std::string(ranges);
+  Http2Call& call = grpc.call("/v3/kv/txn", R"({"success":[)" + ranges + "]}");
+  call.stall();
+  settle();
+  EXPECT_LT(used_bytes(), 11 * kMiB);
+  call.resume();
+  settle();
+  EXPECT_EQ(boost::json::parse(call.body).at("responses").as_array().size(), 32U);
 }
 
 }  // namespace

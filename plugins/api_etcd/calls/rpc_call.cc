@@ -52,13 +52,13 @@ RpcStatus RpcCall::status_of(KvCode code, const char* message) const {
 }
 
 void RpcCall::submit(std::span<const KvVersionedOperation> operations, KvConsistency consistency,
-                     Responded done) {
+                     Responded done, uint32_t flags) {
   auto* pending = new Request;
   pending->call = shared_from_this();
   pending->responded = std::move(done);
   ++setting_.load->requests;
   const KvVersionedRequest request{sizeof(request),
-                                   keyspace_flags(),
+                                   keyspace_flags() | flags,
                                    view_of(endpoint().keyspace),
                                    operations.data(),
                                    static_cast<uint32_t>(operations.size()),

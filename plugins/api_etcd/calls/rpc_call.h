@@ -62,6 +62,7 @@ struct Caller {
 struct ClientLoad {
   Ref<MemoryAccount> memory;
   uint32_t requests = 0;      // in the service
+  uint64_t listed_bytes = 0;  // of the parts that its lists keep
   uint64_t renewals = 0;      // that its streams have started and not yet reported
   uint64_t queued_bytes = 0;  // of the messages that its streams have yet to serve
 };
@@ -104,7 +105,7 @@ class RpcCall : public std::enable_shared_from_this<RpcCall> {
 
   // `done` runs only if the call is still open. It counts against the connection until then.
   void submit(std::span<const KvVersionedOperation> operations, KvConsistency consistency,
-              Responded done);
+              Responded done, uint32_t flags = 0);
   uint32_t keyspace_flags() const;
   // For a read that an etcd member would serve from its own state.
   KvConsistency local_consistency() const {

@@ -20,6 +20,8 @@ constexpr uint64_t kCallStateBytes = 1536;
 // A JSON text takes up to so many times its size, with its conversion and the request's copies.
 constexpr uint64_t kJsonExpansion = 12;
 constexpr int64_t kMaxJsonValues = 100'000;
+constexpr size_t kWholeJsonBytes = 5 << 20;  // of a response as protobuf
+constexpr size_t kJsonPartBytes = 128 << 10;
 constexpr uint32_t kMaxJsonMessages = 1000;  // in one body
 
 // Growing a large text by doubling would hold three times its size.
@@ -52,6 +54,7 @@ Exchange::~Exchange() {
   *charged_to_ -= kCallStateBytes;
   if (call_) call_->close();
   release_input();
+  drop_unconverted();
 }
 
 // Responds itself if there is none.
@@ -94,6 +97,7 @@ bool Exchange::admit() {
   MemoryAccount* memory = client_->memory();
   // The requests of cancelled calls count too.
   if (client_->load()->requests >= 2 * client_->endpoint->settings.max_streams) return false;
+  if (method_->grpc_path.empty()) return true;  // a probe must not fail because of other clients
   if (!is_long_lived()) return memory->may_buffer() != 0;
   if (memory->may_retain(client_->stream_bytes + kCallStateBytes) == 0) return false;
   *std::exchange(charged_to_, &client_->stream_bytes) -= kCallStateBytes;
@@ -230,6 +234,7 @@ void Exchange::release_input() {
 }
 
 void Exchange::writable() {
+  convert_to_json();
   if (is_open()) call_->writable();
 }
 
@@ -251,6 +256,9 @@ std::string Exchange::new_message(uint64_t expected_bytes) {
 
 void Exchange::send(std::string message) {
   meter_.sent(message.size() - kFrameHeaderBytes);
+  if (!is_grpc_ && !is_stream() && message.size() > kWholeJsonBytes) {
+    return send_as_json_parts(std::move(message));
+  }
   begin_response(200);
   if (is_grpc_) {
     set_frame_length(message.size() - kFrameHeaderBytes, &message);
@@ -292,12 +300,8 @@ void Exchange::begin_parts(uint64_t total_bytes) {
                    "the response exceeds gRPC's limit of 4 GiB; read the range in pages"});
   }
   meter_.sent(total_bytes);
-  has_begun_ = true;
-  responder_->begin(200, true);
-  if (!is_grpc_) {
-    json_parts_.emplace(method_->response);
-    return;
-  }
+  if (!is_grpc_) return begin_json_parts();
+  begin_response(200);
   std::string frame(kFrameHeaderBytes, '\0');
   set_frame_length(total_bytes, &frame);
   responder_->write(std::move(frame));
@@ -307,8 +311,41 @@ void Exchange::send_part(std::string protobuf) {
   if (!json_parts_) return responder_->write(std::move(protobuf));
   std::string text;
   text.reserve(expected_json_bytes(protobuf));
-  json_parts_->add(protobuf, &text);
+  json_parts_->add(protobuf);
+  json_parts_->write(&text);
   responder_->write(std::move(text));
+}
+
+// Converting a large message at once would stall the loop, and hold it twice.
+void Exchange::send_as_json_parts(std::string message) {
+  begin_json_parts();
+  unconverted_ = std::move(message);
+  client_->output.own_bytes += unconverted_.capacity();
+  client_->report_load();
+  json_parts_->add(std::string_view(unconverted_).substr(kFrameHeaderBytes));
+}
+
+void Exchange::begin_json_parts() {
+  has_begun_ = true;
+  responder_->begin(200, true);
+  json_parts_.emplace(method_->response);
+}
+
+void Exchange::convert_to_json() {
+  while (!unconverted_.empty() && !responder_->is_blocked()) {
+    std::string text;
+    const bool is_done = json_parts_->write(&text, kJsonPartBytes);
+    responder_->write(std::move(text));
+    if (!is_done) continue;
+    drop_unconverted();
+    respond_with_json(200, json_parts_->end());
+  }
+}
+
+void Exchange::drop_unconverted() {
+  if (unconverted_.empty()) return;
+  client_->output.own_bytes -= unconverted_.capacity();
+  std::string().swap(unconverted_);
 }
 
 void Exchange::begin_response(unsigned http_status) {
@@ -341,8 +378,12 @@ void Exchange::finish(const RpcStatus& status) {
 }
 
 void Exchange::finish_as_json(const RpcStatus& status) {
-  if (status.ok() || json_parts_) {
-    return respond_with_json(200, status.ok() && json_parts_ ? json_parts_->end() : "");
+  if (status.ok() && !unconverted_.empty()) return convert_to_json();
+  if (status.ok()) return respond_with_json(200, json_parts_ ? json_parts_->end() : "");
+  if (json_parts_) {
+    drop_unconverted();
+    has_ended_ = true;
+    return responder_->end(status);
   }
   const unsigned http_status = http_status_of(status.code);
   const std::string code = std::to_string(static_cast<unsigned>(status.code));

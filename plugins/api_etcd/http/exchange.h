@@ -26,7 +26,8 @@ class Responder {
   virtual void write(std::string bytes) = 0;
   // Only in a stream.
   virtual void write(std::string before, SharedBytes shared, std::string after) = 0;
-  // Only gRPC sends the status. It must not destroy the exchange before it returns.
+  // Only gRPC sends the status; otherwise an error makes the response end abnormally.
+  // It must not destroy the exchange before it returns.
   virtual void end(const RpcStatus& status) = 0;
   // Exchange::writable() follows.
   virtual bool is_blocked() const = 0;
@@ -80,6 +81,10 @@ class Exchange final : private RpcChannel {
   void refuse_with(unsigned http_status, const char* message);
   void respond_with_json(unsigned http_status, std::string body);
   void begin_response(unsigned http_status);
+  void begin_json_parts();
+  void send_as_json_parts(std::string message);
+  void convert_to_json();
+  void drop_unconverted();
   void finish_as_json(const RpcStatus& status);
   // Returns the rest.
   std::string_view deliver_frames(std::string_view bytes);
@@ -102,6 +107,7 @@ class Exchange final : private RpcChannel {
   std::string input_;  // an incomplete message
   MemoryHold input_memory_;
   std::optional<JsonWriter> json_parts_;
+  std::string unconverted_;  // a large response, which json_parts_ is working on
   FunctionTask expiry_{[this] { finish(deadline_exceeded()); }};
   Ref<Timer> deadline_timer_;
   uint64_t overdue_ns_ = UINT64_MAX;

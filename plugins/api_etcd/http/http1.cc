@@ -235,14 +235,15 @@ class Http1 final : public Protocol, private Responder {
     queue(after + chunk_tail());
   }
 
-  void end(const RpcStatus& /*status*/) override {
+  void end(const RpcStatus& status) override {
     if (!request_->is_stream) {
       queue(head_of(request_->status) + "Content-Length: " + std::to_string(request_->body.size()) +
             "\r\n\r\n");
       std::string body = std::exchange(request_->body, {});
       if (!request_->parser.is_head()) queue(std::move(body));
     } else {
-      queue(is_chunked() ? "0\r\n\r\n" : "");
+      queue(is_chunked() && status.ok() ? "0\r\n\r\n" : "");
+      request_->is_last = request_->is_last || !status.ok();
     }
     request_->has_ended = true;
   }

@@ -112,7 +112,7 @@ class Http2Stream final : private Responder {
   }
 
   void begin(unsigned http_status, bool is_stream) override {
-    if (is_stream) output_.mark_as_stream();
+    if (is_stream && exchange.is_stream()) output_.mark_as_stream();
     const std::string status = std::to_string(http_status);
     const std::array fields = {
         header_field(":status", status),
@@ -142,6 +142,10 @@ class Http2Stream final : private Responder {
   }
 
   void end(const RpcStatus& status) override {
+    if (!is_grpc_ && !status.ok()) {
+      nghttp2_submit_rst_stream(shared_->session, NGHTTP2_FLAG_NONE, id_, NGHTTP2_INTERNAL_ERROR);
+      return shared_->client->wake();
+    }
     status_ = status;
     has_begun_ ? resume() : submit_status();
     shared_->client->wake();

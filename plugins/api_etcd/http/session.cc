@@ -10,6 +10,7 @@ namespace grey::etcd {
 namespace {
 
 constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0";
+constexpr uint64_t kSmallInputBytes = 4 << 10;
 constexpr uint64_t kFirstRequestNs = 30'000'000'000;
 constexpr uint64_t kShortestRetryNs = 1'000'000;
 constexpr uint64_t kLongestRetryNs = 250'000'000;
@@ -19,15 +20,43 @@ constexpr uint64_t kLongestRetryNs = 250'000'000;
 Session::Session(Endpoint* endpoint, Ref<MemoryAccount> memory, Stream* stream)
     : ServerSession(stream),
       client_(endpoint, stream, std::move(memory), [this] { wake(); }),
+      loop_load_(query_interface<LoopLoad>(loop())),
       opened_ns_(loop()->now_ns()) {}
 
+// Large requests take turns, because one from each connection could outlast an election timeout.
 void Session::received(ByteView bytes) {
   received_bytes_ += bytes.size;
+  const bool may_wait = bytes.size > kSmallInputBytes && loop_load_;
+  if (postponed_.empty() && !may_wait) return parse(text_of(bytes));
+  postponed_ += text_of(bytes);
+  client_.call_bytes += bytes.size;
+  if (client_.memory()->may_buffer() == 0) return parse_postponed();
+  if (!std::exchange(postponing_, shared_from_this()))
+    loop()->defer(TurnPhase::step, &resume_task_);
+}
+
+void Session::resume_parsing() {
+  const bool waits = stream() && !postponed_.empty() && loop_load_->has_client_time() == 0;
+  if (std::exchange(waits_for_time_, waits) != waits) {
+    waits ? client_.hold_input() : client_.release_input();
+    client_.report_load();
+  }
+  if (waits) return loop()->post(&resume_task_);
+  const std::shared_ptr<ServerSession> self = std::move(postponing_);
+  if (stream()) parse_postponed();
+}
+
+void Session::parse_postponed() {
+  client_.call_bytes -= postponed_.size();
+  if (!postponed_.empty()) parse(std::exchange(postponed_, {}));
+}
+
+void Session::parse(std::string_view bytes) {
   if (protocol_) {
-    protocol_->received(text_of(bytes));
+    protocol_->received(bytes);
     return wake();
   }
-  first_bytes_ += text_of(bytes);
+  first_bytes_ += bytes;
   is_http2_ = first_bytes_.starts_with(kHttp2Preface);
   if (!is_http2_ && kHttp2Preface.starts_with(first_bytes_)) return;
   if (should_use_another_node()) return close();
@@ -47,12 +76,15 @@ void Session::writable() {
 }
 
 void Session::drain() {
+  parse_postponed();
+  if (!stream()) return;
   if (!protocol_) return close();
   protocol_->drain();
   wake();
 }
 
 bool Session::half_closed() {
+  parse_postponed();
   wake();
   return protocol_ && protocol_->input_ended();
 }
@@ -105,7 +137,8 @@ void Session::check_time(uint64_t now_ns) {
 }
 
 bool Session::can_be_spared(uint64_t now_ns) const {
-  return (!protocol_ || protocol_->is_idle()) && ServerSession::can_be_spared(now_ns);
+  return postponed_.empty() && (!protocol_ || protocol_->is_idle()) &&
+         ServerSession::can_be_spared(now_ns);
 }
 
 void Session::gone() {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "grey/common/host_load.h"
 #include "grey/glue/server_session.h"
 #include "http/protocol.h"
 
@@ -24,12 +25,20 @@ class Session final : public ServerSession, private Task {
   void gone() override;
 
  private:
+  void parse(std::string_view bytes);
+  void parse_postponed();
+  void resume_parsing();
   void wake();
   void run() noexcept override;
   void flush_again(bool has_progressed);
   bool should_use_another_node();
 
   Client client_;
+  const Ref<LoopLoad> loop_load_;              // may be null
+  std::string postponed_;                      // input that waits for the loop's time
+  std::shared_ptr<ServerSession> postponing_;  // itself, until resume_parsing() has ended
+  FunctionTask resume_task_{[this] { resume_parsing(); }};
+  bool waits_for_time_ = false;
   std::string first_bytes_;
   std::unique_ptr<Protocol> protocol_;     // once the version is known
   std::shared_ptr<ServerSession> waking_;  // itself, until run()

@@ -94,7 +94,7 @@ void add_member_series(Endpoint* endpoint, const KvKeyspaceReport& report, Famil
 }
 
 void add_store_series(const KvKeyspaceReport& report, Families* out) {
-  if (report.quota_bytes != 0) {
+  if (report.quota_bytes != 0 && has_fact(report, kKvHasTotals)) {
     out->gauge("etcd_server_quota_backend_bytes", "The quota on the keyspace.", report.quota_bytes);
   }
   if (report.read_code != KvCode::ok || !has_fact(report, kKvHasTotals)) return;

@@ -1,6 +1,9 @@
 #include "wire/json_mapping.h"
 
+#include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <protozero/pbf_reader.hpp>
+#include <utility>
 
 #include "grey/common/base64.h"
 #include "grey/common/text.h"
@@ -33,7 +36,7 @@ void append_value(const Field& field, const FieldValue& value, std::string* out)
       *out += json_quoted(value.bytes);
       return;
     case FieldType::message:
-      return append_json(field.message, value.bytes, out);
+      return;  // a level of JsonWriter
   }
 }
 
@@ -41,26 +44,52 @@ void append_value(const Field& field, const FieldValue& value, std::string* out)
 
 void append_json(Message message, std::string_view bytes, std::string* out) {
   JsonWriter writer(message);
-  writer.add(bytes, out);
+  writer.add(bytes);
+  writer.write(out);
   *out += writer.end();
 }
 
-// The plugin writes the values of a repeated field one after the other.
-void JsonWriter::add(std::string_view bytes, std::string* out) {
-  visit_fields(message_, bytes, [&](size_t index, const FieldValue& value) {
-    const Field& field = fields_of(message_)[index];
-    *out += !previous_ ? "{" : previous_ != &field && previous_->is_repeated ? "]," : ",";
-    if (previous_ != &field)
-      out->append("\"").append(field.name) += field.is_repeated ? "\":[" : "\":";
-    append_value(field, value, out);
-    previous_ = &field;
-    return true;
-  });
+bool JsonWriter::write(std::string* out, size_t size) {
+  while (levels_.size() > 1 || !levels_.front().rest.empty()) {
+    if (out->size() >= size) return false;
+    if (levels_.back().rest.empty()) {
+      *out += end();
+      levels_.pop_back();
+    } else {
+      write_field(out);
+    }
+  }
+  return true;
+}
+
+// The plugin writes the values of a repeated field one after the other, and does not pack them.
+void JsonWriter::write_field(std::string* out) {
+  Level& level = levels_.back();
+  protozero::pbf_reader reader(level.rest.data(), level.rest.size());
+  reader.next();
+  const std::span<const Field> fields = fields_of(level.message);
+  const auto field = std::ranges::find(fields, reader.tag(), &Field::number);
+  FieldValue value;
+  if (reader.wire_type() == protozero::pbf_wire_type::varint) {
+    value.number = reader.get_uint64();
+  } else {
+    const protozero::data_view bytes = reader.get_view();
+    value.bytes = {bytes.data(), bytes.size()};
+  }
+  level.rest.remove_prefix(level.rest.size() - reader.length());
+  if (field == fields.end()) return;
+  const Field* previous = std::exchange(level.previous, &*field);
+  *out += !previous ? "{" : previous != &*field && previous->is_repeated ? "]," : ",";
+  if (previous != &*field)
+    out->append("\"").append(field->name) += field->is_repeated ? "\":[" : "\":";
+  if (field->type != FieldType::message) return append_value(*field, value, out);
+  levels_.push_back({field->message, value.bytes});
 }
 
 const char* JsonWriter::end() const {
-  if (!previous_) return "{}";
-  return previous_->is_repeated ? "]}" : "}";
+  const Field* previous = levels_.back().previous;
+  if (!previous) return "{}";
+  return previous->is_repeated ? "]}" : "}";
 }
 
 std::string json_quoted(std::string_view text) {
