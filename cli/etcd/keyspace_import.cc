@@ -110,14 +110,14 @@ uint64_t KeyspaceImport::flush() {
   return skipped_;
 }
 
-uint64_t KeyspaceImport::end(int64_t source_revision) {
+uint64_t KeyspaceImport::end(int64_t source_revision, bool headroom) {
   const uint64_t skipped_keys = flush();
   for (const auto& [id, ttl_s] : granted_) {
     add(&leases_, {{"id", std::to_string(id)}, {"ttl_s", ttl_s}, {"start", true}}, 0);
   }
   if (flush() != skipped_keys)
     throw Failure(kFailed, "leases have expired, because the copy has taken more than an hour");
-  const int64_t revision = source_revision + kRevisionHeadroom;
+  const int64_t revision = source_revision + (headroom ? kRevisionHeadroom : 0);
   boost::json::value keyspace;
   bool was_sent = false;
   context_.api().retry([&] {

@@ -37,8 +37,9 @@ class KeyspaceImport {
   void add_item(boost::json::object item);
   // Sends the rest. Returns how many keys were left out because their lease is missing.
   uint64_t flush();
-  // Starts the leases. Returns the keyspace's revision, which is far above `source_revision`.
-  uint64_t end(int64_t source_revision);
+  // Starts the leases. Returns the keyspace's revision, which is above `source_revision`, and with
+  // `headroom` also above any that the source has reached since.
+  uint64_t end(int64_t source_revision, bool headroom = true);
 
  private:
   void add(boost::json::array* list, boost::json::object entry, uint64_t bytes);

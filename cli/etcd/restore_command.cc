@@ -36,7 +36,8 @@ class KeyspaceRestore {
       report(staged, replace(staged, max_batch_bytes));
     } catch (const Failure& failure) {
       throw Failure(kFailed, without_no_change_claim(failure) + ". The keyspace " + name_ +
-                                 " may be unavailable until you repeat this command");
+                                 " may be unavailable until you repeat this command; first check "
+                                 "with greyctl etcd keyspace list that no other restore has run");
     }
   }
 
@@ -97,10 +98,9 @@ class KeyspaceRestore {
 
   static std::string source_text(const StagedKeyspace& staged) {
     const KeyspaceSummary& summary = staged.summary();
+    const boost::json::object taken{{"at", static_cast<int64_t>(summary.taken_ms)}};
     const std::string file =
-        staged.is_etcd_snapshot()
-            ? "an etcd snapshot"
-            : "the backup of " + time_field(boost::json::object{{"at", summary.taken_ms}}, "at");
+        staged.is_etcd_snapshot() ? "an etcd snapshot" : "the backup of " + time_field(taken, "at");
     return content_text(staged) + " from " + file + ", at its revision " +
            std::to_string(summary.revision);
   }
@@ -137,7 +137,16 @@ class KeyspaceRestore {
     });
     if (const uint64_t skipped = target.flush(); skipped != 0)
       throw Failure(kFailed, "the lease of " + keys_text(skipped) + " ended during the restore");
-    return target.end(staged.summary().revision);
+    const int64_t revision = staged.summary().revision;
+    return target.end(revision, !has_passed_clock_revision(revision));
+  }
+
+  // Revisions of 15 digits come from the clock, as does that of a later restore of the cluster.
+  // Headroom would put them ahead of it, and a keyspace that has passed the file's needs none.
+  bool has_passed_clock_revision(int64_t revision) const {
+    constexpr int64_t kMinClockRevision = 100'000'000'000'000;
+    return revision >= kMinClockRevision && !keyspace_.is_null() &&
+           count_field(keyspace_, "revision") >= static_cast<uint64_t>(revision);
   }
 
   // A dry run has no revision.
@@ -153,6 +162,8 @@ class KeyspaceRestore {
                               {"expired_keys", summary.expired_keys},
                               {"replaced_keys", present_keys()},
                               {"source_revision", summary.revision}};
+      if (summary.taken_ms != 0) out["taken_ms"] = summary.taken_ms;
+      out["created"] = keyspace_.is_null();
       if (revision) out["revision"] = *revision;
       context_.out() << out << '\n';
       return;
@@ -167,6 +178,9 @@ class KeyspaceRestore {
       context_.out() << "They fit the keyspace " << name_ << ", and would replace "
                      << keys_text(present_keys()) << ". Nothing was changed.\n";
     }
+    if (!keyspace_.is_null() || name_ == "default") return;
+    context_.out() << "The keyspace is new. To serve it: greyctl etcd keyspace create " << name_
+                   << " --port PORT\n";
   }
 
   Context& context_;

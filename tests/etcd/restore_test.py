@@ -64,7 +64,8 @@ class Restore(EtcdTest):
                          (3000, 1, count, seen))
         with other.watch(**ALL_KEYS) as neighbour, client.watch(**ALL_KEYS) as own:
             readers = Reader(self.cluster.gateway(2)), Reader(other)
-            self.assertIn("Restored 1 lease and 3000 keys", self.cluster.greyctl(*RESTORE, "backup.snap"))
+            self.assertIn("Restored 1 lease and 3000 keys from the backup of 2",
+                          self.cluster.greyctl(*RESTORE, "backup.snap"))
             self.assertLessEqual(readers[0].stop(), {count, f"error {UNAVAILABLE}", 3000})
             self.assertEqual(readers[1].stop(), {1})
             other.put("neighbour")
@@ -82,6 +83,15 @@ class Restore(EtcdTest):
         self.cluster.greyctl(*RESTORE, "backup.snap", "--as", "other")
         self.assertEqual((other.items(), len(client.items())), (items, 2999))
         self.cluster.greyctl("cluster", "verify")
+
+    def test_it_does_not_put_a_revision_from_the_clock_ahead_of_the_clock(self):
+        client = self.start_cluster(1)
+        for step in {"step": "begin"}, {"step": "end", "revision": 2 * 10 ** 14}:
+            self.cluster.administer("POST", "/v1/cluster/keyspace-imports", {"name": "default", **step})
+        seen = client.put("key")
+        self.back_up()
+        self.cluster.greyctl(*RESTORE, "backup.snap")
+        self.assertIn(client.revision(), range(seen + 1, seen + 100))
 
     def test_an_input_that_is_bad_or_too_large_changes_nothing(self):
         client = self.start_cluster(1)
