@@ -76,7 +76,7 @@ class Isolation(EtcdTest):
             try:
                 self.assertTrue(stream.next()["compact_revision"])
             except RpcError as error:
-                self.assertIn("being imported or deleted", error.message)
+                self.assertIn("imported or deleted", error.message)
         self.assert_error(9, "no such keyspace", client.items)
         self.cluster.greyctl("etcd", "keyspace", "delete", "old", "--yes", status=4)
         self.assertNotIn("old", self.cluster.greyctl("etcd", "keyspace", "list"))

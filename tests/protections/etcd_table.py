@@ -102,8 +102,9 @@ def lock_entries() -> list[Entry]:
 
 
 def other_entries() -> list[Entry]:
-    names = ("Cluster/MemberList", "Maintenance/Alarm", "Maintenance/Defragment", "Auth/Authenticate")
-    traits = {"Maintenance/Status": Trait.STATUS, **dict.fromkeys(names, Trait.NO_DATA)}
+    reading = ("Maintenance/Status", "Maintenance/Alarm", "Maintenance/Defragment")
+    others = ("Cluster/MemberList", "Auth/Authenticate", "Auth/AuthStatus")
+    traits = {**dict.fromkeys(reading, Trait.STATUS), **dict.fromkeys(others, Trait.NO_DATA)}
     return [(name, "", each, lambda _: {}) for name, each in traits.items()]
 
 

@@ -120,8 +120,8 @@ def check_includes(root, path, text):
             testkit = include.startswith("grey/testkit/")
             if testkit and not (is_test or path.startswith(("sdk/testkit/", "tests/"))):
                 yield where + f'"{include}": only tests stand on the testkit'
-            if top == "cli" and not re.match(r"grey/(plugin\.h|glue/duration\.h|common/|credentials/|backup/)", include):
-                yield where + f'"{include}": the CLI speaks HTTP and knows no more of the SDK than plugin.h, durations and the internal libraries'
+            if top == "cli" and not re.match(r"grey/(plugin\.h|glue/(duration|wire)\.h|common/|credentials/|backup/)", include):
+                yield where + f'"{include}": the CLI speaks HTTP and knows no more of the SDK than plugin.h, durations, byte encoding and the internal libraries'
         elif top == "sdk":
             if path.startswith("sdk/testkit/sim") or exists_beside(root, path, include):
                 continue

@@ -1,12 +1,14 @@
 #include "calls/range_call.h"
 
 #include <algorithm>
+#include <functional>
 #include <list>
 #include <optional>
 #include <utility>
 
 #include "calls/kv_request.h"
 #include "grey/common/memory_hold.h"
+#include "grey/kv_watch.h"
 
 namespace grey::etcd {
 

@@ -99,7 +99,8 @@ TEST_F(MonitoringTest, CallsAreCountedByTheirOutcomes) {
   cancelled.reset();
   settle();
   for (const std::string code : {"OK", "Unavailable", "Canceled"}) {
-    EXPECT_EQ(metric("grpc_server_handled_total{grpc_code=\"" + code + "\"," + put + "}"), "1");
+    std::string series = "grpc_server_handled_total{grpc_code=\"";
+    EXPECT_EQ(metric(series.append(code).append("\",").append(put).append("}")), "1");
   }
   EXPECT_EQ(metric("grpc_server_started_total{" + put + "}"), "3");
   EXPECT_EQ(metric("grpc_server_handling_seconds_bucket{" + put + R"(,le="0.1"})"), "1");

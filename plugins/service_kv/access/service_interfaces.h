@@ -7,12 +7,12 @@
 
 #include "access/admin_requests.h"
 #include "access/key_requests.h"
+#include "access/keyspace_probe.h"
 #include "access/keyspace_requests.h"
 #include "access/lease_requests.h"
 #include "access/watch_requests.h"
 #include "grey/glue/plugin.h"
 #include "grey/kv_stale_backup.h"
-#include "versioned/keyspace_probe.h"
 
 namespace grey::kv {
 

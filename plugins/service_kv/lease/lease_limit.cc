@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "grey/glue/mark.h"
 #include "layout/keyspace_levels.h"
-#include "versioned/keyspace_call.h"
+#include "request/router.h"
+#include "shard/versioned/keyspace_command.h"
+#include "shard/versioned/keyspace_reply.h"
 
 namespace grey::kv {
 namespace {
@@ -54,18 +55,19 @@ bool LeaseLimit::is_census_due() const {
 
 // A stale read leaves a quiescent shard asleep. One that does not respond keeps its last count.
 void LeaseLimit::start_census() {
-  GREY_MARK("lease: the leases of all shards are counted");
-  const Buffer command = keyspace_verb("", kListKeyspaces);
+  KvVersionedOperation list{};
+  list.verb = kListKeyspaces;
+  const Buffer command = encode_keyspace_command("", {&list, 1});
   for (const uint32_t group : router_->map().live()) {
     ++unanswered_;
-    KeyspaceCall call{command, router_->own_loop()->now_ns() + kCensusTimeoutNs,
-                      KvConsistency::stale};
-    call.group = group;
-    call_keyspace(router_, std::move(call), [this, group](const KeyspaceReply& reply) {
-      uint64_t& count = counts_[group];
-      if (reply.code == KvCode::ok) {
-        total_ -= std::exchange(count, reply.results.front().count);
-        total_ += count;
+    InternalCall call{OperationKind::keyspace_read, group, command,
+                      router_->own_loop()->now_ns() + kCensusTimeoutNs};
+    call.consistency = KvConsistency::stale;
+    router_->calls()->call(std::move(call), [this, group](const Operation& read) {
+      KeyspaceReply reply;
+      if (read.code == KvCode::ok && reply.decode(read.value) && reply.code == KvCode::ok) {
+        total_ -= std::exchange(counts_[group], reply.results.front().count);
+        total_ += counts_[group];
       }
       if (--unanswered_ == 0) end_census();
     });

@@ -43,8 +43,8 @@ struct KeyspaceRestoreTest : KeyspaceFixture {
 TEST_F(KeyspaceRestoreTest, ReplacesKeysAndLeasesAndServesNothingMeanwhile) {
   start();
   for (const int64_t lease : {7, 8}) must(ops::verb(ops::Verb::grant, 600'000, lease));
-  std::vector<std::string> keys;
-  for (int i = 0; i < 2500; ++i) keys.push_back("key" + std::to_string(i));
+  std::vector<std::string> keys(2500);
+  for (size_t i = 0; i < keys.size(); ++i) keys[i] = "key" + std::to_string(i);
   ops::List puts;
   for (const std::string& key : keys) puts.push_back(ops::put(key, "new", 7));
   ASSERT_EQ(run(ops::txn({}, puts)), KvCode::ok);

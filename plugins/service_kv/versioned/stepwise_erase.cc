@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "grey/glue/mark.h"
 #include "layout/keyspace_levels.h"
 #include "shard/versioned/erase_step.h"
 #include "shard/versioned/keyspace_keys.h"
@@ -112,7 +111,6 @@ void erase_keyspace_range(Router* router, const KeyspaceCall& call, KeyspaceDone
         command.first().flags != kKvInParts) {
       return done(reply);
     }
-    GREY_MARK("keyspace: a range is deleted in steps");
     std::make_shared<StepwiseErase>(router, command, reply.state, history_bytes, done)->step();
   };
   call_keyspace(router, call, std::move(replied));

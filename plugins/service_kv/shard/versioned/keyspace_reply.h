@@ -42,7 +42,7 @@ struct KeyspaceReply {
 
   [[nodiscard]] bool decode(Buffer encoded);
   // Otherwise it was refused or lost on the way.
-  bool is_from_replica() const { return bytes.size() != 0; }
+  bool is_from_replica() const { return !bytes.empty(); }
 
   KvCode code = KvCode::ok;
   // These two are not part of the encoding.

@@ -1,6 +1,6 @@
 // Serves grey/common/kv_keyspace_probe.h.
-#ifndef GREY_SERVICE_KV_VERSIONED_KEYSPACE_PROBE_H_
-#define GREY_SERVICE_KV_VERSIONED_KEYSPACE_PROBE_H_
+#ifndef GREY_SERVICE_KV_ACCESS_KEYSPACE_PROBE_H_
+#define GREY_SERVICE_KV_ACCESS_KEYSPACE_PROBE_H_
 
 #include "access/client_context.h"
 #include "grey/common/kv_keyspace_probe.h"
@@ -12,4 +12,4 @@ void probe_keyspace(ClientContext* client, const KvProbeRequest& request, KvProb
 
 }  // namespace grey::kv
 
-#endif  // GREY_SERVICE_KV_VERSIONED_KEYSPACE_PROBE_H_
+#endif  // GREY_SERVICE_KV_ACCESS_KEYSPACE_PROBE_H_

@@ -1,4 +1,4 @@
-#include "versioned/keyspace_probe.h"
+#include "access/keyspace_probe.h"
 
 #include <memory>
 #include <optional>
