@@ -72,6 +72,7 @@ MESSAGES = {
     "Snapshot": "header:Header remaining_bytes blob:bytes",
     "Alarm": "action memberID alarm",
     "Authenticate": "name:text password:text",
+    "AuthStatus": "header:Header enabled authRevision",
     "Token": "header:Header token:text",
 }
 
@@ -106,6 +107,7 @@ METHODS = {
     "Maintenance/Alarm": Method("Alarm", "Response", "maintenance/alarm"),
     "Maintenance/Defragment": Method("Empty", "Response", "maintenance/defragment"),
     "Maintenance/Snapshot": Method("Empty", "Snapshot", "maintenance/snapshot"),
+    "Auth/AuthStatus": Method("Empty", "AuthStatus", "auth/status"),
     "Auth/Authenticate": Method("Authenticate", "Token", "auth/authenticate"),
 }
 

@@ -16,7 +16,7 @@ constexpr uint64_t kDefaultCallTimeoutNs = 7'000'000'000;
 constexpr uint64_t kMaxCallTimeoutNs = 30'000'000'000;
 
 // The state of a call in this plugin and in nghttp2.
-constexpr uint64_t kCallStateBytes = 1536;
+constexpr uint64_t kCallStateBytes = 2560;
 // A JSON text takes up to so many times its size, with its conversion and the request's copies.
 constexpr uint64_t kJsonExpansion = 12;
 constexpr int64_t kMaxJsonValues = 100'000;

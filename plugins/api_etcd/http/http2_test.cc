@@ -261,7 +261,7 @@ TEST_F(Http2Test, CancelledCallsCountUntilTheServiceResponds) {
 }
 
 TEST_F(Http2Test, IdleStreamsAreChargedAndRefusedAtTheLimit) {
-  constexpr uint64_t kStreamBytes = 1536;
+  constexpr uint64_t kStreamBytes = 2560;
   occupy(0, 4 * kMiB);
   size_t accepted = 0;
   for (int connection = 0; connection < 150; ++connection) {

@@ -93,7 +93,7 @@ Status AppliedKeyspaces::resume() {
 Status AppliedKeyspaces::finish(Status status) {
   if (status.code == StatusCode::would_block) return status;
   const std::unique_ptr<Entry> entry = std::move(entry_);
-  const KeyspaceRun& run = entry->run;
+  KeyspaceRun& run = entry->run;
   TransitMemory* memory = entry->context.result_memory;
   EntryOutcome& outcome = *entry->context.outcome;
   if (run.wanted_bytes() != 0) {

@@ -1,5 +1,7 @@
 #include "shard/versioned/keyspace_reply.h"
 
+#include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "grey/glue/wire.h"
@@ -7,16 +9,32 @@
 namespace grey::kv {
 namespace {
 
+constexpr uint64_t kHeadGapBytes = 256;
+
 int64_t read_signed(WireReader* reader) {
   return static_cast<int64_t>(reader->number<uint64_t>());
 }
 
 }  // namespace
 
+void KeyspaceReplyWriter::reserve(uint64_t bytes) {
+  const uint64_t size = kHeadGapBytes + item_bytes_ + bytes;
+  if (!is_wanted_ || size <= items_.size()) return;
+  Buffer grown = Buffer::allocate(std::max(size, items_.size() * 3 / 2));
+  if (item_bytes_ != 0) {
+    std::memcpy(grown.mutable_data() + kHeadGapBytes, items_.data() + kHeadGapBytes, item_bytes_);
+  }
+  items_ = std::move(grown);
+}
+
 void KeyspaceReplyWriter::add(const KvVersionedItem& item) {
   if (!is_wanted_) return;
   ++item_count_;
-  WireWriter writer(&items_);
+  const uint64_t bytes = kReplyItemBytes + item.key.size + item.value.size;
+  reserve(bytes);
+  WireMemory memory(items_.mutable_data() + kHeadGapBytes + item_bytes_);
+  item_bytes_ += bytes;
+  WireWriter writer(&memory);
   writer.bytes(item.key);
   writer.bytes(item.value);
   for (const int64_t each : {item.create_revision, item.mod_revision, item.version, item.lease}) {
@@ -37,7 +55,7 @@ void KeyspaceReplyWriter::add(const KvVersionedResult& result) {
   writer.number(std::exchange(item_count_, 0));
 }
 
-Buffer KeyspaceReplyWriter::finish(KvCode code, const KeyspaceState& state) const {
+Buffer KeyspaceReplyWriter::finish(KvCode code, const KeyspaceState& state) {
   constexpr size_t kStateBytes = 128;
   if (!is_wanted_) return {};
   const bool has_results = code == KvCode::ok;
@@ -47,12 +65,16 @@ Buffer KeyspaceReplyWriter::finish(KvCode code, const KeyspaceState& state) cons
   writer.number(static_cast<uint8_t>(code));
   write_keyspace_state(state, &writer);
   writer.text(has_results ? std::string_view(results_) : "");
-  const std::string_view items = has_results ? std::string_view(items_) : "";
-  Buffer out = Buffer::allocate(head.size() + items.size());
+  if (!has_results || item_bytes_ == 0) return Buffer::copy_of(head);
+  if (head.size() <= kHeadGapBytes) {
+    std::ranges::copy(head, items_.mutable_data() + kHeadGapBytes - head.size());
+    return items_.slice(kHeadGapBytes - head.size(), head.size() + item_bytes_);
+  }
+  Buffer out = Buffer::allocate(head.size() + item_bytes_);
   WireMemory memory(out.mutable_data());
   WireWriter whole(&memory);
   whole.raw(view_of(head));
-  whole.raw(view_of(items));
+  whole.raw({items_.data() + kHeadGapBytes, item_bytes_});
   return out;
 }
 

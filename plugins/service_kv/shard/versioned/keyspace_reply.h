@@ -22,13 +22,16 @@ class KeyspaceReplyWriter {
   // A result follows its items. Their number in `result` is ignored.
   void add(const KvVersionedItem& item);
   void add(const KvVersionedResult& result);
-  uint64_t bytes() const { return items_.size(); }
-  // Unless the code is `ok`, the results are left out.
-  Buffer finish(KvCode code, const KeyspaceState& state) const;
+  // For so many more bytes of items.
+  void reserve(uint64_t bytes);
+  uint64_t bytes() const { return item_bytes_; }
+  // Unless the code is `ok`, the results are left out. It is the last call.
+  Buffer finish(KvCode code, const KeyspaceState& state);
 
  private:
   const bool is_wanted_;
-  std::string items_;
+  Buffer items_;  // after a gap for the head, so that a large reply is not copied
+  uint64_t item_bytes_ = 0;
   std::string results_;
   uint32_t item_count_ = 0;  // of the next result
 };

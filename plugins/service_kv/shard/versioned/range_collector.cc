@@ -124,11 +124,18 @@ void RangeCollector::finish(KvVersionedResult* result) {
   if (sorts_) keep_best();
   result->count = count_;
   result->more = (operation_.flags & kKvCountOnly) == 0 && matches_ > limit_ ? 1 : 0;
+  const bool has_values = (operation_.flags & kKvKeysOnly) == 0;
+  uint64_t bytes = 0;
+  for (const EngineRecord& each : kept_) {
+    bytes += kReplyItemBytes + each.key.size() + (has_values ? each.value.size() : 0);
+  }
+  if (!run_->is_stopped()) run_->reply.reserve(bytes);
   for (EngineRecord& each : kept_) {
+    if (run_->is_stopped()) return;
     const EngineRecord record = std::move(each);  // freed as the reply grows
     KvVersionedItem item = run_->version_of(record.value).item;
     item.key = run_->client_key(std::string_view(record.key).substr(1));
-    if ((operation_.flags & kKvKeysOnly) != 0) item.value = {nullptr, 0};
+    if (!has_values) item.value = {nullptr, 0};
     run_->reply.add(item);
   }
 }
