@@ -47,6 +47,10 @@ void FetchQueue::release() {
 void FetchQueue::spend(uint64_t bytes) {
   if (std::exchange(spent_ns_, loop_->now_ns()) != loop_->now_ns()) spent_bytes_ = 0;
   spent_bytes_ += bytes;
+  expect(bytes);
+}
+
+void FetchQueue::expect(uint64_t bytes) {
   if (bytes * window_ <= kWindowBytes) return;
   window_ =
       std::min(window_, static_cast<uint32_t>(std::max(kWindowBytes / bytes, kSmallestWindow)));

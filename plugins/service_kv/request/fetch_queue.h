@@ -31,6 +31,8 @@ class FetchQueue final : private Task {
   bool try_acquire_ahead();
   void release();
 
+  // A read is about to fetch so many bytes at a time.
+  void expect(uint64_t bytes);
   // A read has handled so many bytes on the loop.
   void spend(uint64_t bytes);
   // Whether further reads must wait for another loop iteration.

@@ -1,5 +1,6 @@
 #include "request/keyspace_read.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -101,6 +102,13 @@ void serve_keyspace_read(RouteHost* host, ShardReplica* replica, Operation* oper
   }
   if (!replica->machine() || !replica->machine()->txns().known()) {
     return done(make_status(StatusCode::cancelled));
+  }
+  // Workers can read pages faster than a busy loop takes them, and no budget covers those.
+  constexpr uint64_t kExpectedPageBytes = 2 << 20;
+  const auto scans = [](const KvVersionedOperation& each) { return each.end.size != 0; };
+  if (operation->kind == OperationKind::keyspace_read &&
+      std::ranges::any_of(command.operations, scans)) {
+    host->fetches()->expect(kExpectedPageBytes);
   }
   (new LiveKeyspaceRead(host, replica, operation, std::move(command), std::move(done)))->start();
 }

@@ -21,9 +21,13 @@ import (
 	"go.etcd.io/etcd/clientv3"
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 const prefix, objectBytes, putsPerTxn = "/registry/objects/", 2000, 100
+
+const writeAttempts = 10
 
 var ctx = context.Background()
 
@@ -75,7 +79,12 @@ func write(client *clientv3.Client, objects, changes int) {
 				Value: text[number*objectBytes%(len(text)-objectBytes):][:objectBytes]}
 			txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
 		}
-		must(kv.Txn(ctx, &txn))
+		// Loading at full speed can stall the storage engine for longer than a call's timeout.
+		_, err := kv.Txn(ctx, &txn)
+		for attempt := 1; attempt < writeAttempts && status.Code(err) == codes.Unavailable; attempt++ {
+			_, err = kv.Txn(ctx, &txn)
+		}
+		check(err)
 	})
 }
 
