@@ -1615,40 +1615,40 @@ struct grey_kv_backups {
 };
 
 struct grey_kv_keyspace_port {
-  const char* keyspace;
+  const char *keyspace;
   uint32_t port;
   uint32_t reserved;
 };
 
 struct grey_kv_keyspace_listener {
-  const char* keyspace;
-  const char* address;
-  const char* error;
+  const char *keyspace;
+  const char *address;
+  const char *error;
   uint32_t is_configured;
   uint32_t reserved;
 };
 
 struct grey_kv_keyspace_port_observer_functions {
-  void* (*extension)(struct grey_kv_keyspace_port_observer* self, const char* interface_id);
-  void (*ports_changed)(struct grey_kv_keyspace_port_observer* self,
-                        const struct grey_kv_keyspace_port* ports, uint32_t count);
+  void *(*extension)(struct grey_kv_keyspace_port_observer *self, const char *interface_id);
+  void (*ports_changed)(struct grey_kv_keyspace_port_observer *self, const struct
+      grey_kv_keyspace_port *ports, uint32_t count);
 };
 struct grey_kv_keyspace_port_observer {
-  const struct grey_kv_keyspace_port_observer_functions* functions;
+  const struct grey_kv_keyspace_port_observer_functions *functions;
 };
 
 #define GREY_KV_KEYSPACE_PORTS_ID "grey.kv_keyspace_ports/1"
 struct grey_kv_keyspace_ports_functions {
-  struct grey_object* (*query)(struct grey_kv_keyspace_ports* self, const char* interface_id);
-  void (*retain)(struct grey_kv_keyspace_ports* self);
-  void (*release)(struct grey_kv_keyspace_ports* self);
-  void (*set_observer)(struct grey_kv_keyspace_ports* self,
-                       struct grey_kv_keyspace_port_observer* observer);
-  void (*report)(struct grey_kv_keyspace_ports* self,
-                 const struct grey_kv_keyspace_listener* listeners, uint32_t count);
+  struct grey_object *(*query)(struct grey_kv_keyspace_ports *self, const char *interface_id);
+  void (*retain)(struct grey_kv_keyspace_ports *self);
+  void (*release)(struct grey_kv_keyspace_ports *self);
+  void (*set_observer)(struct grey_kv_keyspace_ports *self, struct grey_kv_keyspace_port_observer
+      *observer);
+  void (*report)(struct grey_kv_keyspace_ports *self, const struct grey_kv_keyspace_listener
+      *listeners, uint32_t count);
 };
 struct grey_kv_keyspace_ports {
-  const struct grey_kv_keyspace_ports_functions* functions;
+  const struct grey_kv_keyspace_ports_functions *functions;
 };
 
 #define GREY_MIN_LEASE_TTL_MS UINT64_C(1000)
