@@ -17,6 +17,7 @@ constexpr uint64_t kMaxCallTimeoutNs = 30'000'000'000;
 
 // The state of a call in this plugin and in nghttp2.
 constexpr uint64_t kCallStateBytes = 2560;
+constexpr uint64_t kUnreportedCallBytes = 16 * kCallStateBytes;
 // A JSON text takes up to so many times its size, with its conversion and the request's copies.
 constexpr uint64_t kJsonExpansion = 12;
 constexpr int64_t kMaxJsonValues = 100'000;
@@ -98,6 +99,8 @@ bool Exchange::admit() {
   // The requests of cancelled calls count too.
   if (client_->load()->requests >= 2 * client_->endpoint->settings.max_streams) return false;
   if (method_->grpc_path.empty()) return true;  // a probe must not fail because of other clients
+  // An account that seems to hold little is always admitted, so a burst must show at once.
+  if (client_->call_bytes > kUnreportedCallBytes) client_->report_load();
   if (!is_long_lived()) return memory->may_buffer() != 0;
   if (memory->may_retain(client_->stream_bytes + kCallStateBytes) == 0) return false;
   *std::exchange(charged_to_, &client_->stream_bytes) -= kCallStateBytes;
