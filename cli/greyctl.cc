@@ -2,6 +2,7 @@
 
 #include <exception>
 
+#include "commit.h"
 #include "encoding.h"
 #include "failure.h"
 #include "grey/common/client_identity.h"
@@ -27,7 +28,7 @@ int print_help(const Arguments& arguments, std::ostream& out) {
 int run_or_throw(const std::vector<std::string>& words, const Environment& environment) {
   const Arguments arguments = parse_arguments(all_commands(), words);
   if (arguments.version) {
-    environment.out << "greyctl " << kVersion << '\n';
+    environment.out << "greyctl " << kVersion << " commit " << grey::kCommit << '\n';
     return kDone;
   }
   if (arguments.help) return print_help(arguments, environment.out);

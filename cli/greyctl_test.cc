@@ -59,7 +59,8 @@ TEST(Greyctl, BareCommandsAreWrongUsageWithHelpOnStderr) {
 }
 
 TEST(Greyctl, PrintsItsVersion) {
-  EXPECT_THAT(run_words({"--version"}).out, testing::MatchesRegex("greyctl [0-9.]+\n"));
+  EXPECT_THAT(run_words({"--version"}).out,
+              testing::MatchesRegex("greyctl [0-9.]+ commit ([0-9a-f]{12}(-modified)?|unknown)\n"));
 }
 
 TEST(Greyctl, WrongUsageIsOneSentence) {

@@ -4,6 +4,7 @@ find_package(Threads REQUIRED)
 add_library(greyd_levels STATIC levels.cc)
 target_include_directories(greyd_levels PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 
+add_subdirectory(commit)
 add_subdirectory(config)
 add_subdirectory(host)
 add_subdirectory(peers)

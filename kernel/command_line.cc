@@ -14,9 +14,13 @@ constexpr char kArgument[] = "argument";  // what stands without a name; no opti
 constexpr CommandOption kOptions[] = {
     {"config", "FILE", "configuration file"},
     {"check", nullptr,
-     "validate the configuration and its plugins, then exit without changing anything"},
+     "validate the configuration and its plugins, then exit without changing anything; as root, "
+     "also test the file access of the user grey"},
     {"check-plugins", nullptr,
      "run the node and log plugins that block an event loop (for plugin authors)"},
+    {"reload", "PID",
+     "make a running node reload its configuration and certificates, like SIGHUP, and wait for the "
+     "result; used by systemctl reload"},
     {"dev", nullptr,
      "run one development node without a configuration file: HTTP on 127.0.0.1:8080, Redis on "
      "127.0.0.1:6379, and etcd on 127.0.0.1:2379 if that port is free"},
@@ -27,7 +31,7 @@ constexpr CommandOption kOptions[] = {
     {"data-dir", "DIR",
      "data directory for --dev (default: temporary), or for --offline instead of --config"},
     {"config-reference", nullptr, "print the configuration reference as Markdown"},
-    {"version", nullptr, "print the version"},
+    {"version", nullptr, "print the version and the commit"},
     {"help", nullptr, "print this help"}};
 
 options::options_description known_options() {
@@ -70,11 +74,22 @@ std::string read_dev_options(const options::variables_map& given, CommandLine* c
   return "--port-offset must be a number from 0 to " + std::to_string(kMaxPortOffset);
 }
 
+// Returns the usage error, or an empty string.
+std::string read_reload_options(const options::variables_map& given, CommandLine* command) {
+  if (given.size() > 1) return "--reload cannot be combined with other arguments";
+  const std::string pid = text_of(given, "reload");
+  const char* end = pid.data() + pid.size();
+  const auto [rest, error] = std::from_chars(pid.data(), end, command->reload_pid);
+  if (error == std::errc() && rest == end && command->reload_pid > 0) return {};
+  return "--reload needs the process id of a running greyd";
+}
+
 }  // namespace
 
 const char kUsage[] =
     "greyd --config FILE [--check | --check-plugins]\n"
     "       greyd --dev [--data-dir DIR] [--port-offset N]\n"
+    "       greyd --reload PID\n"
     "       greyd --offline OPERATION (--config FILE | --data-dir DIR) [ARGUMENT...]";
 const char kExample[] =
     "greyd --config /etc/grey/grey.yaml --check && greyd --config /etc/grey/grey.yaml";
@@ -117,6 +132,9 @@ CommandLine read_command_line(int argc, const char* const* argv) {
     command.action = Action::version;
   } else if (given.count("config-reference")) {
     command.action = Action::config_reference;
+  } else if (given.count("reload")) {
+    command.error = read_reload_options(given, &command);
+    if (command.error.empty()) command.action = Action::reload;
   } else if (given.count("dev")) {
     command.error = read_dev_options(given, &command);
     if (command.error.empty()) command.action = Action::dev;

@@ -11,13 +11,24 @@ namespace greyd {
 
 // What greyd is asked to do.
 struct CommandLine {
-  enum class Action { run, dev, check, offline, help, version, config_reference, usage_error };
+  enum class Action {
+    run,
+    dev,
+    check,
+    reload,
+    offline,
+    help,
+    version,
+    config_reference,
+    usage_error
+  };
 
   Action action = Action::usage_error;
   std::string config_file;
   bool check_plugins = false;
   std::string dev_data_dir;  // empty: a temporary directory
   uint16_t dev_port_offset = 0;
+  int reload_pid = 0;
   OfflineRequest offline;
   std::string error;  // of a usage error
 };

@@ -141,7 +141,7 @@ runtime: {{loops: 2}}
     def test_version_and_help(self):
         status, output = self.run_to_end("--version")
         self.assertEqual(status, 0)
-        self.assertRegex(output, r"^greyd \d+\.\d+\.\d+ \(SDK \d+\.\d+\)\n$")
+        self.assertRegex(output, r"^greyd \d+\.\d+\.\d+ \(SDK \d+\.\d+\) commit ([0-9a-f]{12}(-modified)?|unknown)\n$")
         status, output = self.run_to_end("--help")
         self.assertEqual(status, 0)
         self.assertIn("Example:", output)

@@ -6,11 +6,13 @@
 #include <cstdio>
 #include <functional>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <utility>
 
 #include "allocator.h"
 #include "command_line.h"
+#include "commit/commit.h"
 #include "config/config_reference.h"
 #include "config/load_config.h"
 #include "config/text_check.h"
@@ -18,7 +20,9 @@
 #include "daemon/daemon.h"
 #include "daemon/data_engines.h"
 #include "daemon/dev_node.h"
+#include "daemon/reload_socket.h"
 #include "daemon/runtime_sizing.h"
+#include "daemon/service_access.h"
 #include "daemon/shown_settings.h"
 #include "host/log_text.h"
 #include "host/own_addresses.h"
@@ -149,7 +153,9 @@ int check_and_run(const CommandLine& command, const ConfigResult& loaded,
   if (!credentials.errors.empty()) return refuse(credentials.errors);
   if (command.action == CommandLine::Action::check) {
     print_composition(command.config_file, config, composition.plugins);
-    for (const auto* warnings : {&std::as_const(composition.warnings), &credentials.warnings}) {
+    const std::vector<std::string> access = service_access_warnings(config, composition.plugins);
+    for (const auto* warnings :
+         {&std::as_const(composition.warnings), &credentials.warnings, &access}) {
       for (const std::string& warning : *warnings) std::printf("warning: %s\n", warning.c_str());
     }
     for (const std::string& warning :
@@ -176,6 +182,13 @@ int run(const CommandLine& command) {
     };
   }
   return check_and_run(command, load_config(command.config_file, options));
+}
+
+int run_reload(const CommandLine& command) {
+  const ReloadResult result = request_reload(command.reload_pid, std::chrono::seconds(60));
+  std::istringstream lines(result.message);
+  for (std::string line; std::getline(lines, line);) print_error("greyd: " + line);
+  return result.ok ? 0 : kExitFailure;
 }
 
 int run_dev(const CommandLine& command) {
@@ -213,13 +226,16 @@ int main(int argc, char** argv) {
       std::fputs(greyd::help_text().c_str(), stdout);
       return 0;
     case greyd::CommandLine::Action::version:
-      std::printf("greyd %s (SDK %u.%u)\n", GREY_VERSION, grey::kSdkMajor, grey::kSdkMinor);
+      std::printf("greyd %s (SDK %u.%u) commit %s\n", GREY_VERSION, grey::kSdkMajor,
+                  grey::kSdkMinor, grey::kCommit);
       return 0;
     case greyd::CommandLine::Action::config_reference:
       std::fputs(greyd::config_reference_markdown().c_str(), stdout);
       return 0;
     case greyd::CommandLine::Action::offline:
       return greyd::run_offline(command.offline, greyd::own_plugin_dir(), GREY_VERSION);
+    case greyd::CommandLine::Action::reload:
+      return greyd::run_reload(command);
     case greyd::CommandLine::Action::dev:
       return greyd::run_dev(command);
     case greyd::CommandLine::Action::check:

@@ -18,14 +18,17 @@ add_library(greyd_daemon STATIC
   plugin_host.cc
   plugins_json.cc
   process_inspection.cc
+  reload_socket.cc
   runtime_sizing.cc
   secret_files.cc
+  service_access.cc
   shown_settings.cc
   signal_watch.cc
   small_file.cc
-  space_reserve.cc)
+  space_reserve.cc
+  unix_socket.cc)
 target_link_libraries(greyd_daemon
-  PUBLIC grey::sdk greyd_config greyd_host greyd_levels greyd_peers greyd_plugin Threads::Threads
+  PUBLIC grey::sdk grey_commit greyd_config greyd_host greyd_levels greyd_peers greyd_plugin Threads::Threads
   PRIVATE grey::credentials)
 target_include_directories(greyd_daemon PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 
@@ -44,7 +47,9 @@ grey_add_test(daemon_test
     plugin_config_test.cc
     plugins_json_test.cc
     process_inspection_test.cc
+    reload_socket_test.cc
     runtime_sizing_test.cc
+    secret_files_test.cc
     shown_settings_test.cc
     small_file_test.cc
     space_reserve_test.cc

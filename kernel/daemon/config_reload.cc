@@ -2,6 +2,7 @@
 
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "config/config_keys.h"
@@ -67,25 +68,44 @@ ConfigReload::ConfigReload(const ConfigFile* file, LogSink* log, ProcessInspecti
       inspection_(inspection),
       running_(file ? file->started_with : Config()) {}
 
-void ConfigReload::request(grey::Workers* workers) {
-  if (!file_)
-    return report(grey::LogLevel::info, "nothing to reload: --dev has no configuration file");
-  if (requests_++ != 0) return;
-  const bool submitted = grey::submit(workers, [this] {
-    for (uint32_t served = requests_; served != 0; served = requests_ -= served) reload();
+void ConfigReload::request(grey::Workers* workers, ReloadDone done) {
+  {
+    const std::lock_guard lock(mutex_);
+    requests_.push_back(std::move(done));
+    if (std::exchange(serving_, true)) return;
+  }
+  if (grey::submit(workers, [this] { serve_requests([this] { return reload(); }); })) return;
+  serve_requests([this] {
+    return report_problem("configuration not reloaded: the node is too busy; try again");
   });
-  if (submitted) return;
-  requests_ = 0;
-  report(grey::LogLevel::error, "configuration not reloaded: the node is too busy; try again");
 }
 
-void ConfigReload::reload() {
+void ConfigReload::serve_requests(const std::function<std::string()>& serve) {
+  std::unique_lock lock(mutex_);
+  while (!requests_.empty()) {
+    const std::vector<ReloadDone> batch = std::exchange(requests_, {});
+    lock.unlock();
+    const std::string problems = serve();
+    for (const ReloadDone& done : batch) {
+      if (done) done(problems);
+    }
+    lock.lock();
+  }
+  serving_ = false;
+}
+
+std::string ConfigReload::reload() {
+  if (!file_) {
+    report(grey::LogLevel::info, "nothing to reload: --dev has no configuration file");
+    return {};
+  }
   const ConfigResult loaded = file_->load();
   if (!loaded.config) {
-    for (const ConfigError& error : loaded.errors) report(grey::LogLevel::error, error.text());
-    return report(grey::LogLevel::error,
-                  "configuration not reloaded: no setting was changed; correct the file, because "
-                  "the node cannot restart with it");
+    std::string problems;
+    for (const ConfigError& error : loaded.errors) problems += report_problem(error.text());
+    return problems + report_problem(
+                          "configuration not reloaded: no setting was changed; correct the file, "
+                          "because the node cannot restart with it");
   }
   const Config& config = *loaded.config;
   const KeyNames applied = changed_keys(running_, config, TakesEffect::reload);
@@ -103,6 +123,12 @@ void ConfigReload::reload() {
   }
   report(grey::LogLevel::info, "configuration reloaded from " + config.source.file + ": applied " +
                                    (applied.empty() ? "no changes" : key_list(applied)));
+  return {};
+}
+
+std::string ConfigReload::report_problem(const std::string& text) {
+  report(grey::LogLevel::error, text);
+  return text + "\n";
 }
 
 // Must cover the keys with TakesEffect::reload.

@@ -2,13 +2,14 @@
 #ifndef GREY_KERNEL_DAEMON_CONFIG_RELOAD_H_
 #define GREY_KERNEL_DAEMON_CONFIG_RELOAD_H_
 
-#include <atomic>
-#include <cstdint>
 #include <functional>
+#include <mutex>
 #include <string>
+#include <vector>
 
 #include "config/load_config.h"
 #include "daemon/process_inspection.h"
+#include "daemon/reload_done.h"
 #include "grey/loop.h"
 #include "host/log_sink.h"
 
@@ -27,18 +28,22 @@ class ConfigReload {
 
   // Reloads on a worker, because the disk may be slow, and logs the result at any log level.
   // Requests that arrive during a reload cause one more. Any thread.
-  void request(grey::Workers* workers);
+  void request(grey::Workers* workers, ReloadDone done = nullptr);
 
  private:
-  void reload();
+  void serve_requests(const std::function<std::string()>& serve);
+  std::string reload();  // returns the problems
+  std::string report_problem(const std::string& text);
   void apply(const Config& config);
   void report(grey::LogLevel level, const std::string& text);
 
   const ConfigFile* const file_;
   LogSink* const log_;
   ProcessInspection* const inspection_;
-  std::atomic<uint32_t> requests_{0};  // not yet served
-  Config running_;                     // used only by the one reload in progress
+  std::mutex mutex_;
+  std::vector<ReloadDone> requests_;  // not yet served; guarded by mutex_
+  bool serving_ = false;              // guarded by mutex_
+  Config running_;                    // used only by the one reload in progress
 };
 
 }  // namespace greyd

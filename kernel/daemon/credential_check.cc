@@ -1,8 +1,6 @@
 #include "daemon/credential_check.h"
 
-#include <pwd.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <optional>
 #include <utility>
@@ -72,15 +70,6 @@ CredentialCheck check_credentials(const Config& config, uint64_t now_ms) {
   if (::stat(tls.key_file.c_str(), &key) == 0 && (key.st_mode & (S_IROTH | S_IWOTH)) != 0) {
     check.warnings.push_back(tls.key_file +
                              " is accessible to all users: use chmod 640 and group grey");
-  }
-  // Root may read everything; the service is not root.
-  const passwd* const service = ::geteuid() == 0 ? ::getpwnam("grey") : nullptr;
-  const bool service_reads = !service || (key.st_mode & S_IROTH) != 0 ||
-                             (key.st_gid == service->pw_gid && (key.st_mode & S_IRGRP) != 0) ||
-                             (key.st_uid == service->pw_uid && (key.st_mode & S_IRUSR) != 0);
-  if (!service_reads) {
-    check.warnings.push_back("the service runs as user grey, which cannot read " + tls.key_file +
-                             ": chown root:grey and chmod 640");
   }
   const auto first = credentials->first_to_expire();
   if (first.info.expires_ms < now_ms + kSoonMs) {

@@ -1,12 +1,17 @@
 #include "daemon/daemon.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <utility>
 
+#include "commit/commit.h"
 #include "daemon/error_place.h"
 #include "daemon/plugins_json.h"
+#include "daemon/reload_socket.h"
 #include "daemon/runtime_sizing.h"
+#include "daemon/unix_socket.h"
 #include "grey/api.h"
 #include "grey/metrics.h"
 #include "plugin/blame.h"
@@ -42,14 +47,25 @@ Daemon::Daemon(const DaemonParts& parts)
       host_metrics_(metrics_, {workers_, files_, parts.log_sink, *connections_}),
       reserve_(SpaceReserve(parts.data_dir.path()), loops_.loop(0), &workers_, metrics_.meter()),
       services_(make_services()),
-      lifecycle_(loops_.loop(0), &log_) {}
+      lifecycle_(loops_.loop(0), &log_) {
+  notices_.observe("tls.reload", [this](const std::string& text) { secrets_.reloaded(text); });
+}
 
 Daemon::~Daemon() = default;
 
 int Daemon::run() {
   grey::post(loops_.loop(0), [this] { start(); });
   signals_.set_calls(signal_calls());
-  loops_.run();
+  {
+    const ReloadSocket reloads([this](const ReloadDone& done) {
+      grey::post(loops_.loop(0), [this, done] { reload(done); });
+    });
+    if (!reloads.error().empty()) {
+      log(grey::LogLevel::warning,
+          "cannot open the reload socket, so reloads are not confirmed: " + reloads.error());
+    }
+    loops_.run();
+  }
   signals_.set_calls(last_signal_calls());
   log(grey::LogLevel::info, "stopped");
   return exit_status_;
@@ -75,6 +91,20 @@ SignalWatch::Calls Daemon::signal_calls() {
     say_last(why + (waiting.empty() ? "" : " (was waiting for plugin " + waiting + ")"));
   };
   return calls;
+}
+
+void Daemon::reload(const ReloadDone& done) {
+  if (stopping_ || exit_status_ != 0) return done("cannot reload: the node is stopping\n");
+  // The SDK does not require a transport to report its reloads. The bundled one does.
+  if (std::string_view(parts_.plugins.front().descriptor.name) != "tls") {
+    secrets_.reload();
+    return config_reload_.request(&workers_, done);
+  }
+  secrets_.reload([this, done](const std::string& tls_problems) {
+    config_reload_.request(&workers_, [done, tls_problems](const std::string& config_problems) {
+      done(tls_problems + config_problems);
+    });
+  });
 }
 
 // While the node is being taken apart: touches nothing of it.
@@ -141,7 +171,8 @@ void Daemon::start() {
           ", data in " + parts_.data_dir.path() +
           ", event loops: " + std::to_string(loops_.count()) +
           (loops_.plain_because().empty() ? ", io_uring enabled"
-                                          : ", io_uring disabled: " + loops_.plain_because()));
+                                          : ", io_uring disabled: " + loops_.plain_because()) +
+          ", commit " + grey::kCommit);
   freed_memory_.start();
   const std::string few = parts_.descriptors.warning();
   if (!few.empty()) log(grey::LogLevel::warning, few);
@@ -171,6 +202,7 @@ void Daemon::start() {
     loop_watch_ = std::make_unique<LoopWatch>(services_.loops, &log_);
   }
   log(grey::LogLevel::info, "started");
+  if (exit_status_ == 0) notify_systemd();
   if (!parts_.on_ready) return;
   ready_watch_.start(static_cast<grey::KvService*>(interface_of(grey::KvService::kInterfaceId)));
 }
@@ -271,6 +303,17 @@ void Daemon::log_addresses() {
           " until one does. If clients or peers cannot reach that host, set "
           "network.advertise_host");
   own_entry_.start();
+}
+
+// See sd_notify(3). Ready means listening: operators start the bootstrap peers one after another,
+// so waiting for a quorum would deadlock.
+void Daemon::notify_systemd() {
+  const char* const name = std::getenv("NOTIFY_SOCKET");
+  if (!name || *name == '\0') return;
+  const UnixSocket systemd = UnixSocket::open(SOCK_DGRAM, std::chrono::seconds(30));
+  if (systemd.connect(name) && systemd.send("READY=1\n")) return;
+  const std::string reason = std::strerror(errno);
+  log(grey::LogLevel::warning, std::string("cannot notify systemd at ") + name + ": " + reason);
 }
 
 void Daemon::own_entry_found(const std::string& host) {

@@ -88,7 +88,10 @@ class Daemon {
   bool load_plugin_at(size_t index, std::string* error);
   bool start_peers(std::string* error);
   void log_addresses();
+  void notify_systemd();
   void own_entry_found(const std::string& host);
+
+  void reload(const ReloadDone& done);  // loop 0
 
   // Loop 0; the first call counts.
   void begin_stop();

@@ -5,12 +5,15 @@
 namespace greyd {
 
 void NoticeBoard::set(const char* topic, grey::NoticeKind kind, const char* text) noexcept {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (!text || *text == '\0') {
     notices_.erase(topic);
   } else {
     notices_[topic] = {kind, text};
   }
+  lock.unlock();
+  const auto observer = observers_.find(topic);
+  if (observer != observers_.end()) observer->second(text ? text : "");
 }
 
 void NoticeBoard::visit(grey::NoticeVisitor* visitor) noexcept {

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "daemon/small_file.h"
 
@@ -65,8 +66,26 @@ void SecretFiles::set_observer(grey::SecretsObserver* observer) noexcept {
   timer_->arm(loop_->now_ns() + kLookNs);
 }
 
-void SecretFiles::reload() {
-  if (observer_) observer_->on_secrets_changed();
+void SecretFiles::reload(ReloadDone done) {
+  if (!observer_) {
+    if (done) done("");
+    return;
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    if (reloads_.size() < 2) reloads_.emplace_back();
+    if (done) reloads_.back().push_back(std::move(done));
+  }
+  observer_->on_secrets_changed();
+}
+
+void SecretFiles::reloaded(const std::string& problem) {
+  std::unique_lock lock(mutex_);
+  if (reloads_.empty()) return;
+  const std::vector<ReloadDone> waiting = std::move(reloads_.front());
+  reloads_.pop_front();
+  lock.unlock();
+  for (const ReloadDone& done : waiting) done(problem.empty() ? "" : problem + "\n");
 }
 
 // A file may lie on a disk that does not answer, so a worker looks.

@@ -2,11 +2,14 @@
 #ifndef GREY_KERNEL_DAEMON_SECRET_FILES_H_
 #define GREY_KERNEL_DAEMON_SECRET_FILES_H_
 
+#include <deque>
 #include <map>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "daemon/config_values.h"
+#include "daemon/reload_done.h"
 #include "grey/glue/plugin.h"
 #include "grey/secrets.h"
 #include "host/borrowed.h"
@@ -35,8 +38,10 @@ class SecretFiles final : public Borrowed<grey::Secrets> {
                     grey::ErrorText* error) noexcept override;
   void set_observer(grey::SecretsObserver* observer) noexcept override;
 
-  // The operator asks for it. Loop 0.
-  void reload();
+  // The operator asks for it. Loop 0. Pass `done` only if the observer's results reach reloaded().
+  void reload(ReloadDone done = nullptr);
+  // The observer has finished a reload; `problem` is empty if it succeeded. Any thread.
+  void reloaded(const std::string& problem);
 
  private:
   void look();
@@ -52,6 +57,9 @@ class SecretFiles final : public Borrowed<grey::Secrets> {
   using States = std::map<std::string, std::string>;  // by path: what tells one file from another
   States states_;                                     // of the files as they were read
   States seen_;                                       // at the last look
+  // Who waits for the observer's current reload, and for its next one. It merges all requests that
+  // arrive during a reload into one more.
+  std::deque<std::vector<ReloadDone>> reloads_;
 };
 
 }  // namespace greyd

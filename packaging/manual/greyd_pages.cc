@@ -31,6 +31,9 @@ std::string greyd_page() {
   page.paragraph(
       "greyd reads its configuration, loads the configured plugins, and runs them as one node of a "
       "strongly consistent, sharded key-value store. It normally runs as greyd.service.");
+  page.paragraph(
+      "If NOTIFY_SOCKET is set, greyd reports readiness to systemd as soon as it listens, without "
+      "waiting for other nodes.");
   page.section("OPTIONS");
   for (const greyd::CommandOption& option : greyd::command_options()) {
     page.item(std::string("--") + option.name + (option.value ? " " : "") +

@@ -78,7 +78,8 @@ class Document(AccessTest):
 
     def test_version(self):
         version = self.node.call(None, "GET", "/v1/version").json()
-        self.assertEqual(run_greyd("--version")[1].strip(), f"greyd {version['version']} (SDK {version['sdk']})")
+        self.assertEqual(run_greyd("--version")[1].split(" commit ")[0],
+                         f"greyd {version['version']} (SDK {version['sdk']})")
         self.assertGreaterEqual(version["feature_level"], 3)
         self.assertEqual(version["feature_level"], version["highest_feature_level"])
         self.assertEqual(self.node.call(None, "GET", "/v1/openapi.json").json()["info"]["version"], version["version"])

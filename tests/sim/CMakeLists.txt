@@ -28,7 +28,7 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   keyspace/keyspace_call.cc keyspace/keyspace_model.cc keyspace/keyspace_truth.cc keyspace/keyspace_watcher.cc
   keyspace/keyspace_workload.cc keyspace/keyspace_restorer.cc keyspace/history_checker.cc combined/upgrade_operator.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
-  PRIVATE greyd_levels greyd_plugin greyctl_chain)
+  PRIVATE grey_commit greyd_levels greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
@@ -39,6 +39,7 @@ endif()
 
 add_library(greysim_main OBJECT greysim.cc traffic.cc)
 target_link_libraries(greysim_main PRIVATE greysim_parts)
+target_compile_definitions(greysim_main PRIVATE GREY_VERSION="${PROJECT_VERSION}")
 add_executable(greysim $<TARGET_OBJECTS:greysim_main>)
 target_link_libraries(greysim PRIVATE ${GREY_SIM_LIBRARIES})
 install(TARGETS greysim RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT dev)

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "batch.h"
+#include "commit/commit.h"
 #include "plugin_plan.h"
 #include "traffic.h"
 
@@ -21,6 +22,7 @@ constexpr char kUsage[] =
     "        [--clients NAME] [--focus NAME] [--splits WHEN] [--require-mark PREFIX]...\n"
     "        [--min-operations N] [--require-marks] [--lying-disk] [--tls] [--expect TEXT]...\n"
     "greysim traffic [FLAGS]    counts messages between nodes; see greysim traffic --help\n"
+    "greysim --version          prints the version and the commit\n"
     "\n"
     "Simulates clusters with injected faults, one run per seed, and checks the results.\n"
     "\n"
@@ -168,6 +170,10 @@ bool parse(int count, char** arguments, CommandLine* line) {
 int main(int count, char** arguments) {
   if (count == 2 && std::strcmp(arguments[1], "--help") == 0) {
     std::fputs(kUsage, stdout);
+    return 0;
+  }
+  if (count == 2 && std::strcmp(arguments[1], "--version") == 0) {
+    std::printf("greysim %s commit %s\n", GREY_VERSION, grey::kCommit);
     return 0;
   }
   if (count >= 2 && std::strcmp(arguments[1], "traffic") == 0) {

@@ -1,0 +1,54 @@
+// Both ends of `greyd --reload PID`, which reloads like SIGHUP but also gets the result.
+//
+// The node listens on an abstract Unix socket named after its process id, so the client needs
+// neither a valid configuration file nor a runtime directory. Connecting is the request; the node
+// reads nothing. It responds with "ok\n", or with "failed\n" and the problems. After a package
+// upgrade, the two ends are different releases.
+#ifndef GREY_KERNEL_DAEMON_RELOAD_SOCKET_H_
+#define GREY_KERNEL_DAEMON_RELOAD_SOCKET_H_
+
+#include <sys/types.h>
+
+#include <chrono>
+#include <functional>
+#include <string>
+#include <thread>
+
+#include "daemon/reload_done.h"
+#include "daemon/unix_socket.h"
+
+namespace greyd {
+
+// Accepts requests from root and from the node's own user.
+class ReloadSocket {
+ public:
+  // Calls `reload` on the socket's own thread until the destructor returns. It must not block.
+  explicit ReloadSocket(std::function<void(ReloadDone)> reload);
+  ~ReloadSocket();
+
+  // Why the socket does not listen, or an empty string.
+  const std::string& error() const { return error_; }
+
+ private:
+  void serve();
+  bool accept_request();
+
+  const std::function<void(ReloadDone)> reload_;
+  const UnixSocket listener_;
+  const int stop_fd_;
+  std::string error_;
+  std::thread thread_;
+};
+
+struct ReloadResult {
+  bool ok = false;
+  std::string message;  // for the operator; may be empty or have several lines
+};
+
+// Reloads the node with this process id and waits for the result. A process without the socket,
+// such as greyd 0.3, gets SIGHUP instead, unless that would terminate it.
+ReloadResult request_reload(pid_t pid, std::chrono::milliseconds timeout);
+
+}  // namespace greyd
+
+#endif  // GREY_KERNEL_DAEMON_RELOAD_SOCKET_H_
