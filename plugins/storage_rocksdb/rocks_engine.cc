@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "grey/glue/engine.h"
+#include "rocks_open.h"
 #include "rocks_options.h"
 
 namespace grey::rocks {
@@ -85,13 +86,11 @@ Status RocksEngine::open_to_read(const std::string& path, const rocksdb::Options
     set_error(error, path + " is not a RocksDB database: CURRENT is missing");
     return make_status(StatusCode::not_found, "no database");
   }
-  rocksdb::DB* db = nullptr;
-  const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(options, path, &db);
+  const rocksdb::Status status = open_rocksdb(options, path, OpenMode::read_only, &db_);
   if (!status.ok()) {
     set_error(error, "cannot open RocksDB in " + path + ": " + status.ToString());
     return to_status(status);
   }
-  db_.reset(db);
   options_ = options;
   read_only_ = true;
   return ok_status();

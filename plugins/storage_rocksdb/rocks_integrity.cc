@@ -4,6 +4,7 @@
 
 #include "rocks_engine.h"
 #include "rocks_iterator.h"
+#include "rocks_open.h"
 #include "rocks_options.h"
 
 namespace grey::rocks {
@@ -21,9 +22,7 @@ rocksdb::Status RocksEngine::open_database(const std::string& path,
   if (std::ranges::count_if(names, is_table) <= options.max_open_files / 2) {
     opening.max_open_files = -1;
   }
-  rocksdb::DB* db = nullptr;
-  rocksdb::Status status = rocksdb::DB::Open(opening, path, &db);
-  db_.reset(db);
+  rocksdb::Status status = open_rocksdb(opening, path, OpenMode::read_write, &db_);
   if (!status.ok() || opening.max_open_files == options.max_open_files) return status;
   return db_->SetDBOptions({{"max_open_files", std::to_string(options.max_open_files)}});
 }

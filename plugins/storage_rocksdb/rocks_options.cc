@@ -111,6 +111,15 @@ void size_for_machine(ConfigView* config, rocksdb::Options* options) {
   options->max_open_files = most_open_tables(config->integer("max_open_files", tables));
 }
 
+// A compaction over masked blocks reads fewer records than its tables declare, which RocksDB 8.6
+// and later reject by default. A template, so that the option is set wherever it exists.
+template <typename Options>
+void allow_masked_records(Options* options) {
+  if constexpr (requires { options->compaction_verify_record_count; }) {
+    options->compaction_verify_record_count = false;
+  }
+}
+
 }  // namespace
 
 uint64_t block_cache_bytes(ConfigView* config) {
@@ -142,9 +151,8 @@ rocksdb::Options make_options(ConfigView* config) {
   options.compaction_readahead_size = kPieceBytes;
 #if ROCKSDB_MAJOR < 9  // later versions give no hint
   options.access_hint_on_compaction_start = rocksdb::Options::NONE;
-#else  // a compaction over masked blocks reads fewer records than its tables declare
-  options.compaction_verify_record_count = false;
 #endif
+  allow_masked_records(&options);
   // Otherwise a compaction's table reserves more than it may become and gives the rest back when it
   // is done, which for a small table is 130 MiB; a disk that is told of freed blocks (mount option
   // discard) hears of all of them.

@@ -5,6 +5,7 @@
 #include <rocksdb/db.h>
 
 #include "grey/testkit/fake_host.h"
+#include "rocks_open.h"
 #include "rocks_options.h"
 
 namespace grey::testkit {
@@ -19,9 +20,8 @@ class CompactionPaceTest : public testing::Test {
     host_.settings["runtime.memory"] = "256MiB";
     options_ = rocks::make_options(host_.config());
     options_.disable_auto_compactions = true;
-    rocksdb::DB* db = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(options_, host_.fake_files().folder() + "/db", &db).ok());
-    db_.reset(db);
+    const std::string path = host_.fake_files().folder() + "/db";
+    ASSERT_TRUE(rocks::open_rocksdb(options_, path, rocks::OpenMode::read_write, &db_).ok());
   }
   void make_tables(int count, const std::string& value = "value") {
     rocksdb::WriteOptions write;

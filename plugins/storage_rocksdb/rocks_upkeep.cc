@@ -15,6 +15,7 @@
 
 #include "grey/glue/finding.h"
 #include "rocks_log.h"
+#include "rocks_open.h"
 #include "rocks_options.h"
 
 namespace grey::rocks {
@@ -59,9 +60,8 @@ Status RocksUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
   if (!status.ok()) return status;
   rocksdb::Options options = make_options(host_->config());
   options.info_log = std::make_shared<HostLogger>(host_->log());
-  rocksdb::DB* raw = nullptr;
-  const rocksdb::Status opened = rocksdb::DB::OpenForReadOnly(options, path, &raw);
-  const std::unique_ptr<rocksdb::DB> db(raw);
+  std::unique_ptr<rocksdb::DB> db;
+  const rocksdb::Status opened = open_rocksdb(options, path, OpenMode::read_only, &db);
   if (!opened.ok()) {
     if (is_passing(opened)) {
       set_error(error, "cannot open RocksDB in " + std::string(path) + ": " + opened.ToString());
@@ -106,9 +106,8 @@ Status RocksUpkeep::Remains::salvage(Examiner* examiner, ErrorText*) noexcept {
   rocksdb::Status status = rocksdb::RepairDB(path, options);
   const Status kept = examiner->set_aside((std::string(kDatabaseFolder) + "/lost").c_str());
   if (!kept.ok()) return kept;
-  rocksdb::DB* raw = nullptr;
-  if (status.ok()) status = rocksdb::DB::OpenForReadOnly(options, path, &raw);
-  const std::unique_ptr<rocksdb::DB> db(raw);
+  std::unique_ptr<rocksdb::DB> db;
+  if (status.ok()) status = open_rocksdb(options, path, OpenMode::read_only, &db);
   if (status.ok()) status = db->VerifyChecksum();
   return status.ok() ? ok_status() : examiner->set_aside(kDatabaseFolder);
 }

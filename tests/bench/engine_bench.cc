@@ -20,6 +20,7 @@
 #include "grey/storage.h"
 #include "grey/testkit/fake_host.h"
 #include "lmdb_storage.h"
+#include "rocks_open.h"
 #include "rocks_options.h"
 #include "rocks_storage.h"
 
@@ -130,9 +131,9 @@ std::string raw_key(uint32_t partition, const std::string& key) {
 class RawRocks final : public Store {
  public:
   RawRocks(const std::string& folder, ConfigView* config) {
-    rocksdb::DB* db = nullptr;
-    expect(rocksdb::DB::Open(rocks::make_options(config), folder, &db).ok(), "opening RocksDB");
-    db_.reset(db);
+    const rocksdb::Options options = rocks::make_options(config);
+    expect(rocks::open_rocksdb(options, folder, rocks::OpenMode::read_write, &db_).ok(),
+           "opening RocksDB");
   }
   void write(uint32_t partition, uint64_t, const std::vector<Item>& items) override {
     rocksdb::WriteBatch batch;
