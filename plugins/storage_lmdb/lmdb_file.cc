@@ -112,6 +112,8 @@ ReadNow::ReadNow(LmdbFile* file) : file_(file), open_(file->map_), guard_(&file-
 
 ReadNow::~ReadNow() {
   if (!txn_) return;
+  // liblmdb frees the reader's slot with a plain store, which on arm64 may overtake page reads.
+  std::atomic_thread_fence(std::memory_order_release);
   mdb_txn_reset(txn_);
   auto& idle = file_->idle_.of_this_thread();
   const std::lock_guard lock(idle.mutex);
@@ -452,7 +454,8 @@ void LmdbFile::give_up(bool all) {
   const uint64_t now_ns = all ? 0 : host_->clock()->monotonic_ns();
   std::erase_if(frozen_, [&](const std::shared_ptr<Frozen>& frozen) {
     const uint64_t read_at_ns = frozen->read_at_ns_;
-    const bool stalled = read_at_ns == 0 || now_ns - read_at_ns > settings_.view_timeout_ns;
+    const uint64_t idle_ns = now_ns - std::min(now_ns, read_at_ns);  // a read may have just ended
+    const bool stalled = read_at_ns == 0 || idle_ns > settings_.view_timeout_ns;
     if (!all && !stalled && frozen.use_count() > 1) return false;
     const std::lock_guard reading(frozen->mutex_);
     if (frozen->txn_) mdb_txn_abort(frozen->txn_);
