@@ -266,8 +266,10 @@ void LoadWorker::wait(int64_t until, int64_t now) {
   const int64_t pause = std::max<int64_t>(until - now, 0);
   const timespec timeout{pause / kSecond, pause % kSecond};
   const int size = static_cast<int>(events.size());
-  int count = epoll_pwait2(epoll_fd_, events.data(), size, &timeout, nullptr);
-  if (count < 0 && errno == ENOSYS) {  // Linux before 5.11
+  constexpr long kEpollPwait2 = 441;  // on x86-64 and arm64; glibc has a wrapper only from 2.35
+  auto count =
+      static_cast<int>(syscall(kEpollPwait2, epoll_fd_, events.data(), size, &timeout, nullptr, 0));
+  if (count < 0 && errno != EINTR) {  // Linux before 5.11, or a seccomp filter of that age
     const auto rounded_up = static_cast<int>((pause + kMillisecond - 1) / kMillisecond);
     count = epoll_wait(epoll_fd_, events.data(), size, rounded_up);
   }

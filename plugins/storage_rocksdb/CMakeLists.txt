@@ -16,7 +16,8 @@ grey_add_plugin(storage_rocksdb ENTRY plugin.cc
           rocks_footer.cc rocks_key_counts.cc rocks_lookup.cc rocks_table_check.cc
           rocks_cold_gets.cc rocks_compactor.cc rocks_resident_pages.cc rocks_tombstones.cc
           rocks_entries.cc rocks_large_blocks.cc rocks_merge_memory.cc rocks_scan_batches.cc
-  LIBRARIES grey::common RocksDB::rocksdb-shared PkgConfig::XXHASH)
+  LIBRARIES grey::common PkgConfig::XXHASH
+            $<IF:$<TARGET_EXISTS:RocksDB::rocksdb-shared>,RocksDB::rocksdb-shared,RocksDB::rocksdb>)
 
 if(NOT GREY_BUILD_TESTS)
   return()

@@ -12,6 +12,8 @@
 #include <thread>
 #include <utility>
 
+#include "seccomp_notify.h"
+
 namespace grey::testkit {
 namespace {
 

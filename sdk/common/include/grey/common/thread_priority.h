@@ -3,6 +3,7 @@
 #define GREY_COMMON_THREAD_PRIORITY_H_
 
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 namespace grey {
@@ -14,7 +15,7 @@ inline constexpr int kBackgroundNiceIncrement = 7;
 // no effect on the main thread, when repeated, or where the system forbids it.
 inline void lower_thread_priority() {
   const auto main_thread = static_cast<id_t>(::getpid());
-  const auto thread = static_cast<id_t>(::gettid());
+  const auto thread = static_cast<id_t>(::syscall(SYS_gettid));
   if (thread == main_thread) return;
   (void)::setpriority(PRIO_PROCESS, thread,
                       ::getpriority(PRIO_PROCESS, main_thread) + kBackgroundNiceIncrement);
