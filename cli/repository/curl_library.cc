@@ -33,6 +33,7 @@ CurlLibrary load_libcurl() {
   }
   if (global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) throw curl_unavailable("it failed to start");
   CurlLibrary curl{};
+  curl.has_default_ca = version->cainfo != nullptr || version->capath != nullptr;
   find("curl_easy_init", curl.init);
   find("curl_easy_cleanup", curl.cleanup);
   find("curl_easy_reset", curl.reset);

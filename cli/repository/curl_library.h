@@ -19,6 +19,7 @@ struct CurlLibrary {
   decltype(&curl_easy_strerror) strerror;
   decltype(&curl_slist_append) slist_append;
   decltype(&curl_slist_free_all) slist_free_all;
+  bool has_default_ca;  // false in the release build, which runs on any distribution
 };
 
 // Thread-safe. Throws Failure if libcurl is missing or too old.

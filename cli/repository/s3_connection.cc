@@ -8,6 +8,7 @@
 #include "repository/curl_library.h"
 #include "repository/digest.h"
 #include "repository/object_store.h"
+#include "repository/system_ca.h"
 #include "version.h"
 
 namespace greyctl::backups {
@@ -68,8 +69,10 @@ void set_connection_options(CURL* curl, const S3Settings& settings) {
   libcurl().setopt(curl, CURLOPT_CONNECTTIMEOUT, 10L);
   libcurl().setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 100L);
   libcurl().setopt(curl, CURLOPT_LOW_SPEED_TIME, 30L);
-  if (!settings.ca_bundle.empty()) {
-    libcurl().setopt(curl, CURLOPT_CAINFO, settings.ca_bundle.c_str());
+  std::string ca_bundle = settings.ca_bundle;
+  if (ca_bundle.empty() && !libcurl().has_default_ca) ca_bundle = find_system_ca_bundle();
+  if (!ca_bundle.empty()) {
+    libcurl().setopt(curl, CURLOPT_CAINFO, ca_bundle.c_str());
     libcurl().setopt(curl, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
 }
