@@ -1,4 +1,5 @@
-# Alert rules. The annotation `runbook` names a section of Grey's documentation.
+# Alert rules. The annotation `runbook` names a section of Grey's documentation. On a node, its path
+# is relative to /usr/share/doc/grey-distributed, or /usr/local/share/doc/grey-distributed for the archive.
 groups:
   - name: grey
     rules:

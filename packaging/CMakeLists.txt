@@ -2,11 +2,12 @@
 # installing: in /etc for the prefixes /usr and /usr/local, else below the prefix.
 install(CODE "
   include(\"${CMAKE_SOURCE_DIR}/config/etc_dir.cmake\")
+  string(MD5 key \"\${CMAKE_INSTALL_PREFIX}\")  # installations to two prefixes may run at once
   foreach(unit greyd grey-backup grey-backup-agent)
-    configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/\${unit}.service.in\"
-                   \"${CMAKE_CURRENT_BINARY_DIR}/\${unit}.service\" @ONLY)
-    file(INSTALL \"${CMAKE_CURRENT_BINARY_DIR}/\${unit}.service\"
-         DESTINATION \"\${CMAKE_INSTALL_PREFIX}/lib/systemd/system\")
+    set(generated \"${CMAKE_CURRENT_BINARY_DIR}/\${unit}.\${key}.service\")
+    configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/\${unit}.service.in\" \"\${generated}\" @ONLY)
+    file(INSTALL DESTINATION \"\${CMAKE_INSTALL_PREFIX}/lib/systemd/system\"
+         TYPE FILE RENAME \${unit}.service FILES \"\${generated}\")
   endforeach()
   file(INSTALL \"${CMAKE_CURRENT_SOURCE_DIR}/needrestart/grey.conf\"
        DESTINATION \"\${GREY_ETC}/needrestart/conf.d\")"
@@ -25,7 +26,7 @@ target_link_libraries(grey-manual PRIVATE greyd_command_line greyd_config greyct
 set(pages greyd.8 greyctl.8 grey.yaml.5)
 add_custom_command(OUTPUT ${pages} greyctl COMMAND grey-manual ${CMAKE_CURRENT_BINARY_DIR}
                    DEPENDS grey-manual VERBATIM)
-add_custom_target(manual ALL DEPENDS ${pages} greyctl)
+add_custom_target(manual ALL DEPENDS ${pages} greyctl doc/README.md)
 foreach(page ${pages})
   string(REGEX MATCH "[0-9]$" section ${page})
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section}
@@ -33,6 +34,24 @@ foreach(page ${pages})
 endforeach()
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/greyctl
         DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT runtime)
+
+# The Markdown manual keeps the source tree's layout, because alerts and messages cite its paths.
+file(GLOB_RECURSE documents CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
+     ${PROJECT_SOURCE_DIR}/docs/*.md ${PROJECT_SOURCE_DIR}/docs/images/*)
+list(APPEND documents README.md CHANGELOG.md SECURITY.md LICENSE packaging/README.md)
+list(TRANSFORM documents PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE document_paths)
+add_custom_command(OUTPUT doc/README.md DEPENDS ${document_paths} manual/copy_pages.cmake VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} "-DFILES=${documents}"
+          -DOUTPUT=${CMAKE_CURRENT_BINARY_DIR}/doc -P ${CMAKE_CURRENT_SOURCE_DIR}/manual/copy_pages.cmake)
+install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/doc/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/grey-distributed
+        COMPONENT runtime)
+
+# The component `client` is the subset of `runtime` that a machine without a node needs.
+set(client COMPONENT client EXCLUDE_FROM_ALL)
+install(TARGETS greyctl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} ${client})
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/greyctl.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8 ${client})
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/greyctl
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions ${client})
 
 if(GREY_BUILD_TESTS)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)

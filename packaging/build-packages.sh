@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the packages in dist/: grey-distributed, grey-distributed-dev (for plugin authors)
-# and separate debug symbols.
+# Builds packages that use this system's libraries, in dist/: grey-distributed, -client (greyctl
+# alone), -dev (for plugin authors) and separate debug symbols.
 #   packaging/build-packages.sh                  .deb and .rpm
 #   packaging/build-packages.sh --deb            .deb only
 #   packaging/build-packages.sh --rpm            .rpm only
@@ -26,12 +26,8 @@ while [ $# -gt 0 ]; do
 done
 tree_version=$(sed -n 's/^#define GREY_RELEASE_VERSION "\(.*\)"/\1/p' sdk/include/grey/version.h)
 version=${version:-$tree_version}
-# The project has no address of its own; this one is reserved for leading nowhere.
-maintainer=${GREY_MAINTAINER:-The authors of Grey Distributed <authors@grey-distributed.invalid>}
-[[ $maintainer =~ ^[^\<\>]+\ \<[^\<\>@\ ]+@[^\<\>@\ ]+\>$ ]] || {
-  echo "${0##*/}: GREY_MAINTAINER is '$maintainer'; expected 'Name <mail@example.org>'" >&2
-  exit 2
-}
+# shellcheck source=packaging/packers.sh
+. packaging/packers.sh
 build=$PWD/build/release variables=(-DGREY_BUILD_DEV=ON)
 if [ "$clean" = 1 ] || [ "$version" != "$tree_version" ]; then
   build=$PWD/build/packages
@@ -41,63 +37,19 @@ stage=$PWD/build/packages/stage
 
 step() { printf '== %s (%s s)\n' "$*" "$SECONDS"; }
 
-# Runs a packer: its output is worth reading only when it fails.
-quietly() {
-  "$@" >"$stage/log" 2>&1 || { tail -n 15 "$stage/log" >&2; exit 1; }
-}
-
-# The text of one of Debian's files, with its maintainer.
-filled_in() {
-  local text
-  text=$(<"packaging/debian/$1")
-  printf '%s\n' "${text//@MAINTAINER@/"$maintainer"}"
-}
-
-pack_deb() {
-  cp -r packaging/debian "$stage/source/"
-  filled_in control >"$stage/source/debian/control"
-  filled_in changelog | sed "1s/(.*)/($version)/" >"$stage/source/debian/changelog"
-  cd "$stage/source"
-  GREY_BUILD=$build quietly dpkg-buildpackage -b -us -uc
-  cd "$OLDPWD"
-  mv "$stage"/*.deb "$output"
-}
-
-pack_rpm() {
-  local spec=$stage/grey-distributed.spec
-  cp packaging/rpm/grey-distributed.spec "$spec"
-  # Debian's changelog in the other format.
-  filled_in changelog | awk -v version="$version" '
-    /^grey-distributed / { if (entries++) { version = substr($2, 2, length($2) - 2) } text = "" }
-    /^  / { text = text (/^  \*/ ? "- " substr($0, 5) : "  " substr($0, 5)) "\n" }
-    /^ -- / {
-      sub(/^ -- /, ""); split($0, part, "  "); split(part[2], date, /,? /)
-      printf "* %s %s %s %s %s - %s-1\n%s\n", date[1], date[3], date[2], date[4], part[1], version, text
-    }' >>"$spec"
-  quietly rpmbuild -bb --define "_topdir $stage/rpm" --define "grey_version $version" \
-    --define "packager $maintainer" --define "grey_build $build" --define "grey_source $PWD" "$spec"
-  mv "$stage"/rpm/RPMS/*/*.rpm "$output"
-}
-
 step "dependencies"
 packaging/install-deps.sh --packages
-# One time for everything that packages date, so that two builds of one commit are equal.
-SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null ||
-  filled_in changelog | dpkg-parsechangelog -l - -S Timestamp)}
-export SOURCE_DATE_EPOCH
+arch=$(dpkg --print-architecture) libraries=system
 
 step "compiling (about five minutes on two cores, or one after the quick start)"
 [ "$clean" = 0 ] || rm -rf "$build"
 packaging/build.sh -B "$build" "${variables[@]}" installable
 
-mkdir -p "$output"
 for format in "${formats[@]}"; do
   step "packing .$format"
-  rm -rf "$stage"
-  mkdir -p "$stage/source"
-  "pack_$format"
+  pack "$format"
 done
 
 step "done"
 ls -1sh "$output"
-echo "To install it here: apt install $output/grey-distributed_${version}_$(dpkg --print-architecture).deb"
+echo "To install it here: apt install $output/grey-distributed_${version}_$arch.deb"

@@ -78,5 +78,3 @@ install(DIRECTORY template/ DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/plugin-tem
         USE_SOURCE_PERMISSIONS)
 install(FILES c/example.c DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/examples COMPONENT dev)
 install(DIRECTORY ../plugins/storage_memory DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/examples COMPONENT dev)
-# The plugin guide and the SDK reference link to the rest of the manual.
-install(DIRECTORY ../docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/grey-distributed-dev COMPONENT dev)

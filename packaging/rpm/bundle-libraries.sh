@@ -8,7 +8,7 @@ root=$1/usr
 private=$root/lib/grey/lib
 
 # The same name and the same symbols there as here: these come from the system.
-system='^(ld-linux.*|lib(c|m|pthread|gcc_s|stdc\+\+|ssl|crypto|z|zstd|lz4))\.so'
+system='^(ld-linux.*|lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+|ssl|crypto|z|zstd|lz4))\.so'
 
 mkdir -p "$private" "$root/share/licenses/grey-distributed"
 mapfile -t programs < <(find "$root/bin" "$root/lib/grey" -type f -exec sh -c \

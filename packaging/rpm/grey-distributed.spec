@@ -1,15 +1,20 @@
-# Makes packages of what packaging/build-packages.sh has compiled; it says where and which version.
+# Makes packages of the files in grey_root. packaging/packers.sh defines the grey_* macros.
+%bcond_with bundled
+# Loaded at run time: libgcc by glibc for backtraces, and libcurl by greyctl for backups on S3.
+%if %{with bundled}
+%global loaded_library libgcc_s.so.1()(64bit)
+%else
+%global loaded_library libcurl.so.4()(64bit)
+%endif
+
 Name:           grey-distributed
 Version:        %{grey_version}
 Release:        1
 Summary:        Strongly consistent, sharded key-value store composed of plugins
 License:        Apache-2.0
-# For /bin/kill, which reloads the service.
-Requires:       util-linux
 # For greyctl doctor --bundle.
 Requires:       tar, gzip
-# greyctl loads it for backups on S3.
-Requires:       libcurl.so.4()(64bit)
+Requires:       %{loaded_library}
 Requires(post): systemd, util-linux
 Requires(preun): systemd
 
@@ -25,9 +30,9 @@ Requires(preun): systemd
 # Links to programs by build id only beside their symbols, since libraries of others are here, too.
 %global _build_id_links alldebug
 
-# What bundle-libraries.sh brings along is for this package alone.
+# The private libraries are neither provided nor required.
 %global __provides_exclude_from ^%{_prefix}/lib/grey/
-%global __requires_exclude ^lib(boost|bz2|fmt|gflags|lmdb|lua|mimalloc|prometheus|rocksdb|snappy|spdlog|yaml).*
+%global __requires_exclude ^(%{grey_private})[(]
 
 %description
 greyd stores keys in shards, each replicated by its own Raft group. An
@@ -36,10 +41,23 @@ node serves any request. Transport, consensus, storage, membership, metrics and
 the HTTP API are plugins.
 
 This package contains the daemon, its systemd service, the greyctl tool,
-and examples for Prometheus, HAProxy and nginx.
+the manual, and examples for Prometheus, HAProxy and nginx.
+
+%package client
+Summary:        Command-line client for Grey Distributed
+Requires:       tar, gzip, %{loaded_library}
+Conflicts:      %{name}
+
+%description client
+greyctl reads and writes keys, manages a cluster, and makes backups.
+
+This package is for machines without a node. The server package,
+grey-distributed, already contains greyctl.
 
 %package dev
 Summary:        Write and test plugins for Grey Distributed
+# The tools use its private libraries.
+Requires:       %{name} = %{version}-%{release}
 
 %description dev
 This package contains the SDK headers, a CMake package that provides
@@ -48,11 +66,10 @@ it includes fake and simulated hosts, the deterministic cluster simulator
 greysim, and the conformance suite that greyctl plugin test runs.
 
 %install
-DESTDIR="%{buildroot}" cmake --install "%{grey_build}" --prefix %{_prefix} --component runtime
-DESTDIR="%{buildroot}" cmake --install "%{grey_build}" --prefix %{_prefix} --component dev
-"%{grey_source}"/packaging/rpm/bundle-libraries.sh "%{buildroot}"
+mkdir -p "%{buildroot}"
+cp -a "%{grey_root}"/. "%{buildroot}"
 # Only what may be executed has its symbols taken out.
-chmod 755 "%{buildroot}"%{_prefix}/lib/grey/plugins/*.so
+chmod 755 "%{buildroot}"%{_prefix}/lib/grey/{plugins,lib}/*.so*
 gzip -9n "%{buildroot}"%{_mandir}/man?/*
 # Not the times of the tree's checkout; what is newer is dated so by rpm.
 find "%{buildroot}" -exec touch -h -d @$SOURCE_DATE_EPOCH {} +
@@ -80,6 +97,19 @@ find "%{buildroot}" -exec touch -h -d @$SOURCE_DATE_EPOCH {} +
 %{_datadir}/licenses/grey-distributed
 %{_mandir}/man5/grey.yaml.5*
 %{_mandir}/man8/grey*.8*
+%doc %{_docdir}/grey-distributed
+
+%files client
+%{_bindir}/greyctl
+%dir %{_prefix}/lib/grey
+%{_prefix}/lib/grey/lib
+%{_datadir}/bash-completion/completions/greyctl
+%{_datadir}/licenses/grey-distributed
+%{_mandir}/man8/greyctl.8*
+%if %{with bundled}
+%dir %{_docdir}/grey-distributed
+%license %{_docdir}/grey-distributed/third-party
+%endif
 
 %files dev
 %{_bindir}/greysim
@@ -87,7 +117,6 @@ find "%{buildroot}" -exec touch -h -d @$SOURCE_DATE_EPOCH {} +
 %{_prefix}/lib/cmake/GreyDistributed
 %{_prefix}/lib/grey/*.a
 %{_prefix}/lib/grey/greyd-plugin-check
-%doc %{_docdir}/grey-distributed-dev
 %{_datadir}/grey/examples
 %{_datadir}/grey/plugin-template
 
@@ -108,5 +137,7 @@ fi
 
 %postun
 systemctl daemon-reload || :
+[ $1 -eq 0 ] || exit 0
+#LEFTOVERS#
 
 %changelog

@@ -1,0 +1,33 @@
+# Copies the Markdown manual for installation in share/doc/grey-distributed:
+#   cmake -DROOT=SOURCE_TREE "-DFILES=README.md;docs/runbook.md" -DOUTPUT=DIRECTORY -P copy_pages.cmake
+# Links to config/ lead to share/grey. Links to files that are not installed become plain text.
+cmake_minimum_required(VERSION 3.25)
+
+function(rewrite_links page)
+  file(READ ${ROOT}/${page} text)
+  get_filename_component(directory ${ROOT}/${page} DIRECTORY)
+  set(unchecked "${text}")
+  while(unchecked MATCHES "\\[([^][]+)\\]\\(([A-Za-z0-9_./-]+)(#[^) ]*)?\\)")
+    set(link "${CMAKE_MATCH_0}")
+    set(label "${CMAKE_MATCH_1}")
+    get_filename_component(target ${CMAKE_MATCH_2} ABSOLUTE BASE_DIR ${directory})
+    file(RELATIVE_PATH target ${ROOT} ${target})
+    string(REPLACE "${link}" "" unchecked "${unchecked}")
+    if(target MATCHES "^config/([^/]+)$")
+      file(RELATIVE_PATH up ${directory} ${ROOT})
+      string(REPLACE "${link}" "[${label}](${up}../../grey/${CMAKE_MATCH_1})" text "${text}")
+    elseif(EXISTS ${ROOT}/${target} AND NOT EXISTS ${OUTPUT}/${target})
+      string(REPLACE "${link}" "${label} (`${target}` in the source tree)" text "${text}")
+    endif()
+  endwhile()
+  file(WRITE ${OUTPUT}/${page} "${text}")
+endfunction()
+
+file(REMOVE_RECURSE ${OUTPUT})
+foreach(file IN LISTS FILES)
+  configure_file(${ROOT}/${file} ${OUTPUT}/${file} COPYONLY NO_SOURCE_PERMISSIONS)
+endforeach()
+list(FILTER FILES INCLUDE REGEX "\\.md$")
+foreach(page IN LISTS FILES)
+  rewrite_links(${page})
+endforeach()
