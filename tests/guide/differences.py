@@ -51,10 +51,9 @@ class Added(NamedTuple):
 ADDED = [
     Added("1. Prepare Nodes", NODES, "cp /srv/packages-1/grey-distributed_*.deb /root/",
           "somebody has built the package and copied it to the nodes, if the guide wants it there"),
-    Added("3. Configure Nodes", NODES, "command -v greyd || apt-get install -y grey-distributed",
-          "the guide does not say how greyd comes onto a machine"),
-    Added("3. Configure Nodes", NODES, "ln -s /usr/bin/greyd /usr/local/bin/",
-          "the guide's unit starts greyd from where a build from source has it, not the package"),
+    Added("3. Configure Nodes", NODES, "command -v greyd || { apt-get install -y grey-distributed >installer.log && "
+          "sed -n 's/\\r//; s/^WARNING: .* Run: //p' installer.log | sh -e; }",
+          "if the guide does not install greyd, the operator does, and runs what the installer asks for"),
     Added("6. Close the Ports", NODES, "apt-get install -y nftables && "
           "echo 'table inet own {}' >>/etc/nftables.conf && nft -f /etc/nftables.conf",
           "machines may have rules of their own, which the guide's must leave alone"),
@@ -83,6 +82,9 @@ ADDED = [
           "an earlier restore worked, so what it had moved away goes"),
     Added("Rolling Upgrades", NODES, "apt-get update",
           "machines look for new versions once a day, and here one came out a moment ago"),
+    Added("Rolling Upgrades", NODES,
+          "rm grey-distributed_*.deb && cp /srv/packages-1/next.deb grey-distributed_next.deb",
+          "the operator has copied the new package to the nodes, if the guide wants it there"),
 ]
 
 

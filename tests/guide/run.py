@@ -146,7 +146,7 @@ def build_package(folder, built):
     with tempfile.TemporaryDirectory() as output:
         if not built:
             subprocess.run([os.path.join(ROOT, "packaging", "build-packages.sh"), "--deb", "--output", output],
-                           check=True)
+                           check=True, env={**os.environ, "GREY_FAST_COMPRESSION": "1"})
         package, = glob.glob(os.path.join(built or output, "grey-distributed_*.deb"))
         shutil.copy(package, folder)
 

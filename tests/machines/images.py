@@ -48,23 +48,23 @@ chroot root apt-get -q -o Dir::Cache::Archives=/srv install -y --download-only \
 """
 
 
-def base():
+def base(suite=SUITE):
     """The folder of the base system; a minute or two when it has to be made."""
     def make(folder):
-        _run("debootstrap", "--variant=minbase", "--include=" + ",".join(BASE_PACKAGES), SUITE,
+        _run("debootstrap", "--variant=minbase", "--include=" + ",".join(BASE_PACKAGES), suite,
              folder, _mirror())
         _run("sh", "-ec", SETTLE_BASE, "sh", folder)
 
-    return _cached("base", [SUITE, SETTLE_BASE, *BASE_PACKAGES], make)
+    return _cached("base", [suite, SETTLE_BASE, *BASE_PACKAGES], make)
 
 
-def repository(packages):
+def repository(packages, suite=SUITE):
     """A folder with these Debian packages and all that they need on the base system."""
-    system = base()
+    system = base(suite)
 
     def make(folder):
         _run("unshare", "--mount", "--propagation", "private", "sh", "-ec", DOWNLOAD, "sh", system,
-             folder, _mirror(), SUITE, *packages)
+             folder, _mirror(), suite, *packages)
         index(folder)
 
     return _cached("packages", [system, DOWNLOAD, *sorted(packages)], make)

@@ -8,6 +8,7 @@ Each is a copy of one base system, booted by systemd-nspawn, on a bridge with th
 another network. node-2 is also node-2.grey.internal, and root of node-1 may `ssh node-2`. The first
 has the addresses 10.0.0.1 and fd00::1, as in the deployment guide, and so on. What can be installed:
 the .deb files in `folders`, Debian's packages of `packages`, and what both need.
+`suite="trixie"` boots Debian 13 instead.
 
 Their disks are in this machine's memory: a sync costs nothing there, and proves nothing. All of it,
 mounts and network included, lives as long as a few processes, which die with the thread that made
@@ -175,13 +176,13 @@ class Machine:
 class Machines:
     """Machines by name; `with` boots them and ends them, however it is left."""
 
-    def __init__(self, names, packages=(), folders=()):
+    def __init__(self, names, packages=(), folders=(), suite=images.SUITE):
         folders = [os.path.realpath(folder) for folder in folders]
         for folder in folders:
             images.index(folder)
             packages = {*packages, *images.needed_by(folder)}
-        self._sources = ([images.repository(packages)] if packages else []) + folders
-        self._base = images.base()
+        self._sources = ([images.repository(packages, suite)] if packages else []) + folders
+        self._base = images.base(suite)
         self._addresses = {name: f"10.0.0.{number}" for number, name in enumerate(names, 1)}
         self._hub = None
         self._machines = {}

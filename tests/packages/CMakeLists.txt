@@ -14,6 +14,7 @@ grey_add_packages_test(rules 900)
 grey_add_packages_test(plugin_author 2400)
 grey_add_packages_test(out_of_tree 1800)
 grey_add_packages_test(life 1200)
+grey_add_packages_test(archive 900)
 grey_label_tests(extended packages_plugin_author packages_out_of_tree)
 
 # Needs no packages.

@@ -24,13 +24,21 @@ def build(folder, *arguments, **environment):
                    check=True, env={**os.environ, **environment})
 
 
+def pack_archive(folder, tree):
+    arch = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+    subprocess.run(["packaging/release/pack.sh", tree, arch, folder, "archive"], cwd=TREE, check=True)
+
+
 def main():
+    os.environ["GREY_FAST_COMPRESSION"] = "1"
     build(NEXT, "--deb", "--version", NEXT_VERSION, GREY_MAINTAINER=PUBLISHER)
     package, = glob.glob(f"{NEXT}/grey-distributed_*.deb")
     next_package.make(package, package)
     # ccache supplies the objects, unless the `reproducible` campaign turns it off.
     build(AGAIN, "--clean", **({"CCACHE_RECACHE": "1"} if sys.argv[1:] == ["--recompile"] else {}))
+    pack_archive(AGAIN, "build/packages")
     build(THIS)
+    pack_archive(THIS, "build/release")
 
 
 if __name__ == "__main__":

@@ -2,17 +2,18 @@
 """The life of an installed node on a booted machine: installation, upgrades, a killed dpkg, a downgrade,
 removal and purge, from the .deb; and a node from the .rpm. No step may stop the node by itself or lose what it holds."""
 import os
+import re
 import sys
 import unittest
+from pathlib import Path
 
 import built
+import installed
 
 sys.path.insert(0, os.path.join(built.TREE, "tests", "machines"))
 import machine  # noqa: E402
 
 CONFIG = "node: {id: node-1, data_dir: /var/lib/grey}\n"
-UNTIL_READY = ("curl -s --retry 50 --retry-all-errors --retry-delay 1 -fo /dev/null "
-               "http://127.0.0.1:8080/readyz")
 # Without --force-confold: no version may have a question about the configuration.
 APT = "DEBIAN_FRONTEND=noninteractive apt-get -q -y --allow-downgrades install"
 
@@ -34,7 +35,7 @@ class Life(unittest.TestCase):
         return self.node.check(f"systemctl show -P {name} greyd").strip()
 
     def restart(self):
-        self.node.check("systemctl restart greyd && " + UNTIL_READY)
+        installed.restart(self.node)
 
     def check_node(self, pid):
         """The same process as before still holds what was written to it."""
@@ -47,6 +48,10 @@ class Life(unittest.TestCase):
     def check_restart_pending(self, expected):
         metrics = self.node.check("curl -fs http://127.0.0.1:10080/metrics").split("\n")
         self.assertIn(f"grey_restart_pending {expected}", metrics)
+
+    def test_0_the_client_installs_without_the_server(self):
+        self.node.check(f"{APT} grey-distributed-client={built.VERSION} && greyctl --version")
+        self.node.check("! command -v greyd && ! id grey && ! ls /etc/grey")
 
     def test_1_a_first_installation_waits_for_its_operator(self):
         self.assertIn("systemctl start greyd", self.install(built.VERSION))
@@ -61,6 +66,21 @@ class Life(unittest.TestCase):
                           self.property("ExecMainStatus")), ("failed", "0", "78"))
         self.assertIn("WARNING", self.install(built.NEXT_VERSION))
 
+    def test_2_systemctl_reports_what_the_node_did(self):
+        listens = "curl -fs http://127.0.0.1:8080/healthz"
+        # The first of three peers, whose others never start.
+        alone = ("echo '{node: {id: node-1, data_dir: /var/lib/grey/alone}, cluster: {bootstrap_expect: 3, "
+                 'bootstrap_peers: ["10.0.0.1:9080", "10.0.0.2:9080", "10.0.0.3:9080"]}}\' >/etc/grey/grey.yaml')
+        self.node.check(f"{alone} && systemctl start greyd && {listens}")
+        self.node.check(f"systemctl restart greyd && systemctl reload greyd && {listens}")
+        pid = self.property("MainPID")
+        self.node.check(f"echo 'node: {{identity: 7}}' >/etc/grey/grey.yaml && ! systemctl reload greyd && {listens}")
+        self.assertEqual(self.property("MainPID"), pid)
+        for verb in ("restart", "start"):
+            self.assertEqual(self.node.run(f"systemctl reset-failed; systemctl {verb} greyd")[0], 1)
+            self.assertEqual(self.property("ExecMainStatus"), "78")
+        self.node.check("rm -r /var/lib/grey/alone")
+
     def test_3_an_upgrade_restarts_nothing(self):
         self.install(built.VERSION)
         self.node.check(f"echo '{CONFIG}' >/etc/grey/grey.yaml")
@@ -68,7 +88,11 @@ class Life(unittest.TestCase):
         self.node.check("greyctl kv put key value")
         pid = self.property("MainPID")
         self.check_restart_pending(0)
-        self.assertIn("Restart one node at a time", self.install(built.NEXT_VERSION))
+        self.node.check("systemctl start grey-backup-agent")
+        output = self.install(built.NEXT_VERSION)
+        self.assertIn("Restart one node at a time", output)
+        self.assertIn("systemctl restart grey-backup-agent", output)
+        self.node.check("systemctl stop grey-backup-agent")
         self.check_node(pid)
         self.check_restart_pending(1)
         self.check_version(built.NEXT_VERSION)
@@ -78,7 +102,7 @@ class Life(unittest.TestCase):
 
     def test_4_a_downgrade_restarts_nothing(self):
         pid = self.property("MainPID")
-        self.install(built.VERSION)
+        self.assertNotIn("backup agent", self.install(built.VERSION))
         self.check_node(pid)
         self.restart()
         self.check_node(self.property("MainPID"))
@@ -136,6 +160,19 @@ class Life(unittest.TestCase):
         self.restart()
         self.check_node(self.property("MainPID"))
 
+    def test_9_a_purge_names_secrets_and_backups(self):
+        installed.check_removal_names_leftovers(self.node, "apt-get -q -y purge grey-distributed")
+
+    def test_9_the_installer_gives_the_step_for_the_guides_unit(self):
+        installed.write_own_unit(self.node)
+        step, = re.findall(r"WARNING: .* Run: ([^\r\n]*)", self.install(built.VERSION))
+        for page in ("installation.md", "deployment.md"):
+            self.assertIn(step, Path(built.TREE, "docs", page).read_text("utf-8"))
+        self.node.check(f"{step} && {installed.CONFIGURE}")
+        self.restart()
+        self.check_node(self.property("MainPID"))
+        self.assertNotIn("WARNING", self.install(built.NEXT_VERSION))
+
 
 class Rpm(unittest.TestCase):
     """The .rpm brings what Debian's packages would, and does the same at each step."""
@@ -149,7 +186,7 @@ class Rpm(unittest.TestCase):
             self.assertIn("systemctl start greyd", node.check(f"{rpm} -i {package}"))
             self.assertEqual(node.run("systemctl is-enabled greyd; systemctl is-active greyd"),
                              (3, "enabled\ninactive\n"))
-            node.check(f"echo '{CONFIG}' >/etc/grey/grey.yaml; systemctl start greyd; {UNTIL_READY}")
+            node.check(f"echo '{CONFIG}' >/etc/grey/grey.yaml; systemctl start greyd; {installed.UNTIL_READY}")
             node.check("greyctl kv put key value")
             pid = node.check("pgrep greyd")
             self.assertIn("Restart one node at a time", node.check(f"{rpm} -U --replacepkgs {package}"))
@@ -158,11 +195,12 @@ class Rpm(unittest.TestCase):
             node.check("systemctl enable --now grey-backup.timer grey-backup-agent")
             node.check("timeout 60 sh -c 'until greyctl backup verify --from /var/backups/grey/repository; "
                        "do sleep 1; done'")
-            node.check(f"{rpm} -e grey-distributed")
+            installed.check_removal_names_leftovers(node, f"{rpm} -e grey-distributed")
             self.assertEqual(node.check("find /etc/systemd/system -name 'grey*'"), "")
             self.assertEqual(node.run("pgrep greyctl")[0], 1)
             self.assertEqual(node.run("pgrep greyd")[0], 1)
             node.check("ls /var/lib/grey/FORMAT")
+            node.check(f"{rpm} -i /srv/packages-*/grey-distributed-client-*.rpm && greyctl --version")
 
 
 if __name__ == "__main__":

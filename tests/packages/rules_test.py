@@ -2,11 +2,19 @@
 """The packages by the rules of the distributions, and the unit by systemd's."""
 import filecmp
 import glob
+import os
+import re
 import subprocess
+import sys
+import tarfile
 import tempfile
 import unittest
+from pathlib import Path
 
 import built
+
+sys.path.insert(0, os.path.join(built.TREE, "tests", "docs"))
+import links  # noqa: E402
 
 
 def run(*command):
@@ -44,11 +52,47 @@ class Rules(unittest.TestCase):
         self.assertEqual(of_deb(built.NEXT), (0, built.PUBLISHER + "\n"))
 
     def test_two_builds_are_equal(self):
-        names = glob.glob("*.[dr][ep][bm]", root_dir=built.AGAIN)
-        self.assertEqual(len(names), 7, "two packages and their symbols as .deb, and as .rpm, where the "
-                         "symbols are one package")
+        names = glob.glob("grey-distributed*", root_dir=built.AGAIN)
+        self.assertEqual(len(names), 10, "three packages in two formats, three of symbols, and the archive")
         equal, different, missing = filecmp.cmpfiles(built.THIS, built.AGAIN, names, shallow=False)
-        self.assertEqual((len(equal), different, missing), (7, [], []))
+        self.assertEqual((len(equal), different, missing), (10, [], []))
+
+    def test_the_rpm_bundles_no_part_of_glibc_and_requires_nothing_that_it_bundles(self):
+        package, = glob.glob(built.THIS + "/grey-distributed-[0-9]*.rpm")
+        bundled = re.findall(r"/lib/grey/lib/(.+)", run("rpm", "-qpl", package)[1])
+        requires, glibc = run("rpm", "-qp", "--requires", package)[1], run("dpkg", "-L", "libc6")[1]
+        self.assertTrue(bundled)
+        self.assertEqual([name for name in bundled if name in requires or name in glibc], [])
+        self.assertNotIn("GLIBC_ABI", requires)
+        minor = max(map(int, re.findall(r"GLIBC_2\.(\d+)", requires)))
+        self.assertIn(f"must provide glibc 2.{minor},", Path(built.TREE, "packaging/README.md").read_text("utf-8"))
+
+    def test_the_server_has_the_manual_and_the_runbook_of_every_alert(self):
+        with tempfile.TemporaryDirectory() as root:
+            run("dpkg-deb", "-x", glob.glob(built.THIS + "/grey-distributed_*.deb")[0], root)
+            manual = Path(root, "usr/share/doc/grey-distributed")
+            self.assertEqual(list(links.problems(manual)), [])
+            sections = list(links.references(manual, Path(root, "usr/share/grey/alerts.yml")))
+            self.assertTrue(sections)
+            for page, anchor in sections:
+                self.assertIn(anchor, links.anchors(page))
+
+    def test_the_archive_has_one_top_directory(self):
+        path, = Path(built.THIS).glob("*.tar.gz")
+        top = path.name.removesuffix(".tar.gz")
+        with tarfile.open(path) as archive:
+            self.assertEqual({(each.name.split("/")[0], each.uid) for each in archive}, {(top, 0)})
+            self.assertIn(f"{top}/LICENSE", archive.getnames())
+        self.assertIn(f"{path.name}: OK", run("env", "-C", built.THIS, "sha256sum", "-c", "SHA256SUMS")[1])
+
+    def test_an_ordinary_build_cannot_become_a_release_package(self):
+        arch = run("dpkg", "--print-architecture")[1].strip()
+        for named, reason in ((arch, "system's libraries"), ("arm64" if arch == "amd64" else "amd64", "not compiled")):
+            with tempfile.TemporaryDirectory() as directory:
+                status, output = run(built.TREE + "/packaging/release/pack.sh", built.TREE + "/build/release",
+                                     named, directory)
+                self.assertEqual((status, os.listdir(directory)), (2, []))
+                self.assertIn(reason, output)
 
     def test_unit(self):
         with tempfile.TemporaryDirectory() as root:
@@ -60,7 +104,7 @@ class Rules(unittest.TestCase):
                 with open(unit, encoding="utf-8") as file:
                     text = file.read()
                 with open(unit, "w", encoding="utf-8") as file:
-                    file.write(text.replace("ExecStart=/usr", f"ExecStart={root}/usr"))
+                    file.write(text.replace("=/usr/", f"={root}/usr/"))
                 status, output = run("systemd-analyze", "verify", "--man=no", unit)
                 self.assertEqual((status, output), (0, ""))
 

@@ -1,0 +1,52 @@
+"""Checks that the tests of the packages and of the archive share."""
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "machines"))
+from machine import Machine  # noqa: E402
+
+CONFIGURE = "echo 'node: {id: node-1, data_dir: /var/lib/grey}' >/etc/grey/grey.yaml"
+UNTIL_READY = "curl -s --retry 90 --retry-all-errors --retry-delay 1 -fo /dev/null http://127.0.0.1:8080/readyz"
+OWN_UNIT_PATH = "/etc/systemd/system/greyd.service"
+# The unit of the original deployment guide.
+OWN_UNIT = """[Unit]
+Description=Grey Distributed Node
+After=network.target
+
+[Service]
+Type=simple
+User=grey
+Group=grey
+ExecStart=/usr/local/bin/greyd --config /etc/grey/grey.yaml
+Restart=always
+RestartSec=5
+LimitNOFILE=65536
+
+[Install]
+WantedBy=multi-user.target
+"""
+PRIVATE_FILES = "/etc/grey/backup.env /etc/grey/certs/server.key /var/backups/grey/old.snap"
+
+
+def main_pid(node: Machine) -> str:
+    return node.check("systemctl show -P MainPID greyd").strip()
+
+
+def restart(node: Machine) -> None:
+    # Tests restart more often than systemd's rate limit allows.
+    node.check(f"systemctl reset-failed; systemctl restart greyd && {UNTIL_READY}")
+
+
+def write_own_unit(node: Machine) -> None:
+    node.check(f"echo '{OWN_UNIT}' >{OWN_UNIT_PATH} && systemctl daemon-reload")
+
+
+def check_removal_names_leftovers(node: Machine, command: str) -> None:
+    node.check(f"touch {PRIVATE_FILES} && "
+               "printf 'REPOSITORY=/srv/repository\\nAWS_SECRET_ACCESS_KEY=unprintable\\n' >/etc/grey/backup.env")
+    output = node.check(command)
+    for text in ("rm -r /var/lib/grey", "rm -r /var/backups/grey", "/etc/grey/backup.env",
+                 "/etc/grey/certs/server.key", "/srv/repository"):
+        assert text in output, f"the removal does not mention {text}:\n{output}"
+    assert "unprintable" not in output, output
+    node.check(f"ls /var/lib/grey/FORMAT && rm {PRIVATE_FILES}")
