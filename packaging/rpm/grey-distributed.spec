@@ -69,7 +69,7 @@ greysim, and the conformance suite that greyctl plugin test runs.
 mkdir -p "%{buildroot}"
 cp -a "%{grey_root}"/. "%{buildroot}"
 # Only what may be executed has its symbols taken out.
-chmod 755 "%{buildroot}"%{_prefix}/lib/grey/{plugins,lib}/*.so*
+chmod 755 "%{buildroot}"%{_prefix}/lib/grey/*/*.so*
 gzip -9n "%{buildroot}"%{_mandir}/man?/*
 # Not the times of the tree's checkout; what is newer is dated so by rpm.
 find "%{buildroot}" -exec touch -h -d @$SOURCE_DATE_EPOCH {} +
