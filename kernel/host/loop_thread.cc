@@ -169,6 +169,7 @@ void LoopThread::run() {
     reactor_.dispatch();
     timers_.run_due(now_ns_);
     stopping = run_inbox();
+    if (stopping) outbox_.drain();
     run_phases();
     turns_.fetch_add(1, std::memory_order_relaxed);
   }

@@ -31,7 +31,7 @@ void Outbox::run() noexcept {
 
 void Outbox::send_bulk() {
   if (std::exchange(bulk_iteration_ns_, loop_->now_ns()) != loop_->now_ns()) bulk_spent_ns_ = 0;
-  while (!bulk_.empty() && bulk_spent_ns_ < kBulkTimeNs) {
+  while (!bulk_.empty() && (is_draining_ || bulk_spent_ns_ < kBulkTimeNs)) {
     const uint64_t start_ns = monotonic_now_ns();
     Sender* sender = bulk_.front();
     bulk_.pop_front();

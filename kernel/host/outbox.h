@@ -39,6 +39,8 @@ class Outbox final : private grey::Task {
 
   // The sender is asked once, in the flush phase, and lives until it has been told.
   void add(Sender* sender);
+  // For the loop's last iteration: it postpones no bulk sender, which would never be released.
+  void drain() { is_draining_ = true; }
 
  private:
   static constexpr uint32_t kParts = 4;
@@ -67,6 +69,7 @@ class Outbox final : private grey::Task {
   uint64_t bulk_spent_ns_ = 0;
   bool is_scheduled_ = false;
   bool is_postponed_ = false;
+  bool is_draining_ = false;
 };
 
 }  // namespace greyd

@@ -49,5 +49,18 @@ TEST(Outbox, BulkSendersTakeTurnsAndDoNotDelayTheOthers) {
   EXPECT_EQ(senders[4].iterations_ns, senders[0].iterations_ns);
 }
 
+TEST(Outbox, AStoppingLoopLeavesNoBulkSenderBehind) {
+  LoopGroup group(1);
+  std::array<SlowSender, 4> senders;
+  for (SlowSender& sender : senders) {
+    sender.group = &group;
+    sender.has_much = sender.stops_loop = true;
+    group.loop(0)->outbox().add(&sender);
+  }
+  group.run();
+
+  for (const SlowSender& sender : senders) EXPECT_EQ(sender.iterations_ns.size(), 1U);
+}
+
 }  // namespace
 }  // namespace greyd
