@@ -43,6 +43,19 @@ class QuotaCommandsTest(NodeTest):
         self.assertEqual(json.loads(self.run_ok("quota", "delete", "a+b&c/", "-o", "json")), {"ok": True})
         self.assertEqual(query_of(self.node.requests[-1])["prefix"], ["a+b&c/"])
 
+    def test_set_warns_of_a_prefix_that_matches_no_keyspace(self):
+        def warning(prefix):
+            result = run("quota", "set", prefix, "--bytes", "1", "-o", "json", "--endpoint", self.node.url)
+            self.assertEqual((result.returncode, json.loads(result.stdout)), (0, {"ok": True}))
+            return result.stderr.decode()
+
+        self.assertIn("cannot check", warning("__keyspace__/{app}/"))
+        self.node.document("/v1/cluster/keyspaces", {"keyspaces": [{"name": "app"}]})
+        for rest in ("", "{a", "{app}", "{app}/", "{app}//registry/", "{default}/"):
+            self.assertEqual(warning("__keyspace__/" + rest), "")
+        for rest in ("{ap}/", "{apps}/", "app/", "{app}registry"):
+            self.assertIn("matches no keyspace", warning("__keyspace__/" + rest))
+
     def test_list(self):
         self.node.document(PATH, QUOTAS)
         self.assertEqual(self.run_ok("quota", "list").decode().splitlines(), [

@@ -8,7 +8,9 @@
 #include "doctor/documents.h"
 #include "doctor/phrases.h"
 #include "encoding.h"
+#include "etcd/keyspace_api.h"
 #include "failure.h"
+#include "grey/common/keyspace_names.h"
 #include "json_view.h"
 #include "snapshot_view.h"
 #include "table.h"
@@ -50,6 +52,28 @@ int report_quota_change(Context& context, const std::string& response, const std
   return kDone;
 }
 
+// Only a warning, because a quota may precede its keyspace.
+void warn_of_unknown_keyspace(Context& context, const std::string& prefix) {
+  const auto covers = [&prefix](const std::string& name) {
+    const std::string keys = grey::keyspace_root(name) + '/';
+    return keys.starts_with(prefix) || prefix.starts_with(keys);
+  };
+  // The keyspace default is created on first use.
+  if (!prefix.starts_with("__keyspace__") || covers("default")) return;
+  try {
+    const boost::json::value document = parse_document(list_keyspaces(context));
+    for (const boost::json::value& each : array_field(document, "keyspaces")) {
+      if (covers(field(each, "name"))) return;
+    }
+    context.err() << "greyctl: warning: " << escape_for_display(prefix)
+                  << " matches no keyspace; the form is __keyspace__/{NAME}/, with a name from "
+                     "greyctl etcd keyspace list\n";
+  } catch (const Failure& failure) {
+    context.err() << "greyctl: warning: cannot check that the keyspace exists: " << failure.what()
+                  << '\n';
+  }
+}
+
 int quota_set(Context& context) {
   const std::optional<std::string> size = context.flag("bytes");
   if (!size) throw Failure(kUsage, "quota set needs --bytes SIZE, such as --bytes 10GiB");
@@ -65,8 +89,10 @@ int quota_set(Context& context) {
   HttpRequest request = quota_request(context, "POST");
   request.headers["Content-Type"] = "application/json";
   request.body = boost::json::serialize(body);
+  const std::string response = call_quota_route(context, request);
+  warn_of_unknown_keyspace(context, prefix);
   return report_quota_change(
-      context, call_quota_route(context, request),
+      context, response,
       "Set the quota of " + quota_prefix_text(prefix) + " to " + size_text(*bytes) + ".");
 }
 
