@@ -89,7 +89,9 @@ class AssignedPorts(KeyspaceTest):
         self.start_cluster(1, keyspaces=["old"], client_auth="require")
         cluster, port = self.cluster, Ports.take()
         node = cluster.nodes[0]
-        for taken, user in ((cluster.port(node), "the keyspace default"), (node.api_port, "the HTTP API")):
+        for taken, user in ((cluster.port(node), "the keyspace default"), (node.api_port, "the HTTP API"),
+                            (node.gossip_port, "the gossip of node-1"), (node.metrics_port, "network.metrics_addr"),
+                            (node.redis_port, "plugins.options.resp.address of node-1")):
             self.assertIn(f"is used by {user}", self.create("new", taken, status=1))
         self.create("new", 65536, status=2)
         self.assertIn("node-1 serves it", self.create("old", cluster.port(node, "old")))
@@ -99,10 +101,14 @@ class AssignedPorts(KeyspaceTest):
         cluster.gateway(keyspace="old", client="app").put("a", "1")
         self.assertEqual(Gateway(node.host, port, cluster.certificates.context("app")).values(), {"a": "1"})
         self.assertRaises(OSError, Gateway(node.host, port, cluster.certificates.context()).values)
-        self.assertIn("no node is known to serve it", self.create("new", node.redis_port, status=1))
+        contested = Ports.take()
+        with socket.create_server((node.host, contested)):
+            self.assertIn("no node is known to serve it", self.create("new", contested, status=1))
+            node.kill()
 
-        # The Redis plugin keeps its port, and the keyspace gets its own back.
-        node.kill()
+        # The Redis plugin gets the port in its configuration, and the other keyspace gets its own back.
+        node.redis_port = contested
+        node.write_config()
         cluster.start().wait_healthy(PATIENCE_S)
         self.assertEqual(retried(Gateway(node.host, port, cluster.certificates.context("app")).values), {"a": "1"})
         self.assertIn("keyspace new", self.finding("keyspaces.port_unavailable")["cause"])

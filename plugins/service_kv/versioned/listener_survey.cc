@@ -20,12 +20,16 @@ boost::json::object listener_json(const char* name, std::string_view value,
 
 }  // namespace
 
-std::string encode_listeners(const std::vector<KeyspaceListener>& listeners) {
+std::string encode_listeners(const std::vector<KeyspaceListener>& listeners,
+                             const OtherPorts& other_ports) {
   boost::json::array list;
   for (const KeyspaceListener& each : listeners) {
     list.push_back(listener_json("keyspace", each.keyspace, each));
   }
-  return boost::json::serialize(boost::json::object{{"listeners", std::move(list)}});
+  boost::json::object ports;
+  for (const auto& [key, port] : other_ports) ports[key] = port;
+  return boost::json::serialize(
+      boost::json::object{{"listeners", std::move(list)}, {"other_ports", std::move(ports)}});
 }
 
 std::optional<std::vector<KeyspaceListener>> decode_listeners(std::string_view fact) {
@@ -49,10 +53,22 @@ ListenerSurvey::ListenerSurvey(const ClusterView& view) : view_(view) {
       const auto listeners = decode_listeners(notice.text);
       if (!listeners) continue;
       reporting_.insert(node);
+      add_other_ports(node, notice.text);
       for (const KeyspaceListener& each : *listeners) {
         entries_[each.keyspace].push_back({node, each});
       }
     }
+  }
+}
+
+void ListenerSurvey::add_other_ports(uint32_t node, const std::string& fact) {
+  const boost::json::object document = fields_of(fact);
+  const boost::json::value* ports = document.if_contains("other_ports");
+  if (!ports || !ports->is_object()) return;
+  for (const auto& each : ports->get_object()) {
+    if (!each.value().is_int64()) continue;
+    other_uses_.emplace(each.value().get_int64(),
+                        std::string(each.key()) + " of " + node_label(view_, node));
   }
 }
 
@@ -80,8 +96,9 @@ std::string ListenerSurvey::other_use_of(uint16_t port, const std::string& keysp
   for (const Member* member : view_.topology->members) {
     if (port_in(member->api_address) == port) return "the HTTP API of " + member->node_id;
     if (port_in(member->raft_address) == port) return "the peer traffic of " + member->node_id;
+    if (port_in(member->gossip_address) == port) return "the gossip of " + member->node_id;
   }
-  return "";
+  return other_uses_.contains(port) ? other_uses_.at(port) : "";
 }
 
 bool ListenerSurvey::has_settled(const std::string& keyspace, uint16_t port) const {

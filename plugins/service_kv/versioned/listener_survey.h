@@ -22,7 +22,11 @@ struct KeyspaceListener {
   bool is_configured = false;
 };
 
-std::string encode_listeners(const std::vector<KeyspaceListener>& listeners);
+// Ports of a node that the list of members lacks, by configuration key.
+using OtherPorts = std::map<std::string, uint16_t>;
+
+std::string encode_listeners(const std::vector<KeyspaceListener>& listeners,
+                             const OtherPorts& other_ports = {});
 // Nothing if it is malformed.
 std::optional<std::vector<KeyspaceListener>> decode_listeners(std::string_view fact);
 
@@ -49,11 +53,13 @@ class ListenerSurvey {
   };
 
   const std::vector<Entry>& entries_of(const std::string& keyspace) const;
+  void add_other_ports(uint32_t node, const std::string& fact);
   bool has_tried(uint32_t node, const std::string& keyspace, uint16_t port) const;
 
   const ClusterView& view_;
   std::set<uint32_t> reporting_;
   std::map<std::string, std::vector<Entry>> entries_;  // by keyspace
+  std::map<int64_t, std::string> other_uses_;          // by port
 };
 
 }  // namespace grey::kv
