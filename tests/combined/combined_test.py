@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""All features at once, through what the simulator lacks: HTTP, real engines, restores and a strict write quorum.
+"""All features at once, through what the simulator lacks: HTTP, etcd, real engines, restores and a strict write quorum.
 
 With --build-dir build/tsan or build/asan, a sanitizer report in any log fails the test.
 GREY_RELEASED_GREYD names a greyd of release bde5898d that creates the data directories.
@@ -10,6 +10,7 @@ import pathlib
 import shutil
 import time
 
+from etcd_load import EtcdLoad, EtcdPorts
 from mixed_load import PATIENCE_S, TAGS, MixedLoad, mixed_cluster, set_loops
 from harness import ClusterTest, Settings, main, wait_until
 
@@ -69,6 +70,14 @@ class Combined(ClusterTest):
         cluster.wait_healthy(PATIENCE_S)
         self.greyctl("cluster", "set", "write_quorum=2")
 
+    def kill_the_leader_of_the_keyspace(self):
+        cluster = self.cluster
+        shard = cluster.administer("GET", "/v1/cluster/keyspaces")["keyspaces"][0]["shard"]
+        name = wait_until(lambda: cluster.shard_leaders(cluster.nodes[0])[shard], PATIENCE_S, "a leader")
+        cluster.node_named(name).kill()
+        cluster.node_named(name).start()
+        cluster.wait_healthy(PATIENCE_S)
+
     def import_an_earlier_export(self):
         node, admin = self.cluster.nodes[0], self.cluster.admin
         kept, released = (node.served(admin, "POST", "/v1/leases?ttl=10m").json()["lease"] for _ in range(2))
@@ -82,7 +91,8 @@ class Combined(ClusterTest):
         self.assertEqual(node.served(admin, "GET", "/v1/kv?prefix=lock/").json()["items"], [])
 
     def exercise(self, engine):
-        self.cluster = cluster = mixed_cluster(engine)
+        etcd_ports = EtcdPorts()
+        self.cluster = cluster = mixed_cluster(engine, etcd_ports.configure)
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
         self.create_with_one_loop()
         set_loops(cluster, 8)
@@ -90,11 +100,13 @@ class Combined(ClusterTest):
         self.greyctl("cluster", "finalize")
         set_loops(cluster, 3)
         load = MixedLoad(cluster, pause_s=0.1)
+        load.clients += EtcdLoad(load, etcd_ports).clients
         with load.running():
             self.greyctl("snapshot", "create", "--output", "backup", "--timeout", "30s")
             self.restore(cluster.nodes[2:])  # by mistake, on one node only
             load.await_progress()
             self.import_an_earlier_export()
+            self.kill_the_leader_of_the_keyspace()
             self.renew_without_a_write_quorum()
         self.greyctl("cluster", "verify")
         for break_history in (lambda: self.restore(cluster.nodes), self.recover, lambda: self.restore(cluster.nodes)):

@@ -33,8 +33,8 @@ def account(tag: str) -> str:
     return f"account/{{{tag}}}"
 
 
-def mixed_cluster(engine: str) -> AccessCluster:
-    """Three nodes with four event loops each and small budgets, not started."""
+def mixed_cluster(engine: str, extend: Callable[[AccessNode, dict[str, Any]], None] | None = None) -> AccessCluster:
+    """Three nodes with four event loops each and small budgets, not started. `extend` may change a configuration."""
     options = {"raft": {"log_budget": "16MiB", "segment_size": "1MiB"},
                "resp": {"notify_keyspace_events": "KEA", "script_timeout": "1m"},
                "kv": {"watch_history": "4MiB", "watch_retention": "10m", "wiped_after": "1s"}}
@@ -43,9 +43,11 @@ def mixed_cluster(engine: str) -> AccessCluster:
         # The default cache fills for over an hour, and default write buffers vary by 50 MiB. Both would hide a leak.
         options["rocksdb"] = {"block_cache": "4MiB", "write_buffer": "4MiB"}
 
-    def configure(_: AccessNode, sections: dict[str, Any]) -> None:
+    def configure(node: AccessNode, sections: dict[str, Any]) -> None:
         for plugin, values in options.items():
             sections["plugins"]["options"].setdefault(plugin, {}).update(values)
+        if extend:
+            extend(node, sections)
 
     cluster = AccessCluster(3, SHARDS, configure=configure)
     cluster.replace["engine: rocksdb"] = f"engine: {engine}"
