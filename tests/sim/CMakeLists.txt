@@ -26,7 +26,8 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc
   split/repeated_writes.cc split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc rolling_restart.cc
   keyspace/keyspace_call.cc keyspace/keyspace_model.cc keyspace/keyspace_truth.cc keyspace/keyspace_watcher.cc
-  keyspace/keyspace_workload.cc keyspace/keyspace_restorer.cc keyspace/history_checker.cc combined/upgrade_operator.cc)
+  keyspace/keyspace_workload.cc keyspace/keyspace_restorer.cc keyspace/history_checker.cc combined/upgrade_operator.cc
+  keyspace/keyspace_candidate.cc keyspace/keyspace_lister.cc keyspace/lease_limit_client.cc keyspace/range_deleter.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE grey_commit greyd_levels greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
@@ -204,6 +205,18 @@ grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target
   --require-mark "sim: combined:" --require-mark "sim: loops:" --require-mark "keyspace: a"
   --require-mark "keyspace: history is compacted by size" --require-mark "sim: keyspace: a restore")
 grey_test_needs(sim_smoke_combined api_resp)
+
+# Only seeds from 1000 on have requests of several steps. A later --seeds overrides the first.
+grey_add_combined_mutant_test(delete_step_takes_new_keys "takes the wrong key" --seeds 1057..1500)
+grey_add_combined_mutant_test(delete_step_skips_keys "a large delete leaves keys" --seeds 1057..1500)
+grey_add_combined_mutant_test(list_ends_after_a_part "a list differs" --seeds 1057..1500)
+grey_add_combined_mutant_test(census_counts_nothing "max_leases" --seeds 1002..1500)
+grey_add_combined_mutant_test(lease_lists_no_keys "keys lack" --seeds 1002..1500)
+grey_add_combined_mutant_test(snapshot_lacks_leases "the wrong leases" --seeds 1002..1500)
+grey_add_combined_mutant_test(lock_ignores_creation_order "out of turn" --seeds 1002..1500)
+grey_add_sim_test(sim_smoke_steps greysim --seeds 1036..1043 --nodes both --target kv --clients combined
+  --require-mark "sim: keyspace: steps:")
+grey_test_needs(sim_smoke_steps api_resp)
 
 # The arguments after `clients` are the violations that count as finding the bug.
 function(grey_add_split_mutant_test name first_seed clients)

@@ -175,6 +175,18 @@ SERVICE_MUTANTS = {
         "shard/versioned/keyspace_history.cc", "state.status.compacted = oldest;",
         "OLD if (BUG) state.status.compacted = state.trimmed;"),
     "keyspace_never_repeats_write": ("shard/versioned/applied_keyspaces.cc", "run.wanted_bytes() != 0", "!BUG && OLD"),
+    "delete_step_takes_new_keys": (
+        "shard/versioned/erase_step.cc", "item.mod_revision > range.number", "OLD && !BUG"),
+    "delete_step_skips_keys": (
+        "versioned/stepwise_erase.cc", "return step();", "if (BUG) ++next_[2]; OLD"),
+    "census_counts_nothing": (
+        "shard/versioned/keyspace_reads.cc", "co_await count_shard_leases(run, &result.count);", "if (!BUG) OLD"),
+    "lease_lists_no_keys": ("shard/versioned/keyspace_reads.cc", "verb == kListLeaseKeys", "!BUG && OLD"),
+    "snapshot_lacks_leases": (
+        "shard/versioned/keyspace_reads.cc", "verb == KvVersionedVerb::list_leases", "!BUG && OLD"),
+    "list_ends_after_a_part": ("shard/versioned/keyspace_txn.cc", "result->more = 1;", "if (!BUG) OLD"),
+    "lock_ignores_creation_order": (
+        "shard/versioned/range_collector.cc", "if (std::is_eq(result))", "if (BUG || std::is_eq(result))"),
 }
 MUTANTS = {name: (f"{directory}/{file}", old, replacement)
            for directory, mutants in (("plugins/consensus_raft", RAFT_MUTANTS), ("kernel/peers", PEER_MUTANTS),

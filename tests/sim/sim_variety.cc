@@ -67,7 +67,7 @@ std::map<std::string, std::string> raft_options(const SimOptions& options, uint3
   if (has(seed, 6, 50)) raft["entry_cache"] = "1KiB";
   if (has(seed, 7, 25)) raft["max_uncommitted"] = "4KiB";
   if (has(seed, 8, 40)) raft["snapshot_transfers"] = "1";
-  if (has(seed, 9, 40)) raft["snapshot_window"] = "64B";
+  if (has(seed, 9, 40) && !deletes_large_range(options)) raft["snapshot_window"] = "64B";
   // Groups fall asleep between two requests, between bursts of them, or hardly ever.
   static constexpr const char* kQuiesceAfter[] = {"10ms", "200ms", "600ms", "3s"};
   raft["quiesce_after"] = kQuiesceAfter[seed / 4 % std::size(kQuiesceAfter)];
@@ -115,6 +115,19 @@ bool upgrades(const SimOptions& options) {
 
 bool restores_keyspaces(uint64_t seed) {
   return has(seed, 26, 30);
+}
+
+// The searches for most mutants use the lower seeds, which these clients would only slow down.
+bool has_multistep_requests(const SimOptions& options) {
+  return options.clients == Clients::combined && options.seed >= 1000;
+}
+
+bool deletes_large_range(const SimOptions& options) {
+  return has_multistep_requests(options) && options.seed % 7 == 0;
+}
+
+bool limits_leases(const SimOptions& options) {
+  return has_multistep_requests(options) && options.varies_plugins && options.seed % 3 == 0;
 }
 
 bool has_large_keyspace_values(uint64_t seed) {
@@ -166,7 +179,7 @@ uint64_t watch_retention_ms(uint64_t seed) {
 }
 
 bool has_short_pages(const SimOptions& options) {
-  return has_dense_watches(options) && has(options.seed, 42, 70);
+  return has_dense_watches(options) && has(options.seed, 42, 70) && !deletes_large_range(options);
 }
 
 bool has_frequent_txn_faults(const SimOptions& options) {
@@ -221,6 +234,7 @@ std::map<std::string, std::string> service_options(const SimOptions& options, ui
   if (const uint64_t bytes = largest_keyspace_history(options); bytes != 0) {
     service["keyspace_history"] = std::to_string(machine % 3 == 0 ? bytes / 2 : bytes) + "B";
   }
+  if (limits_leases(options)) service["max_leases"] = std::to_string(kSimMaxLeases);
   return service;
 }
 

@@ -51,6 +51,13 @@ bool upgrades(const SimOptions& options);
 bool has_large_keyspace_values(uint64_t seed);
 // An operator restores the keyspaces to earlier revisions.
 bool restores_keyspaces(uint64_t seed);
+// Keyspace clients also take locks and read lists in parts.
+bool has_multistep_requests(const SimOptions& options);
+// A client deletes more keys than one log entry may.
+bool deletes_large_range(const SimOptions& options);
+// max_leases is kSimMaxLeases, and a client reaches it.
+bool limits_leases(const SimOptions& options);
+inline constexpr uint64_t kSimMaxLeases = 64;
 // The largest keyspace_history among the machines. 0: they have the default.
 uint64_t largest_keyspace_history(const SimOptions& options);
 bool splits_shards(const SimOptions& options);

@@ -47,6 +47,8 @@ WatchClients::WatchClients(SimCluster* cluster, ChangeObserver* truth)
     for (const char* name : {"a", "b"})
       keyspaces_.emplace_back(cluster, truth_, name + std::to_string(random_.below(100)));
   }
+  if (deletes_large_range(cluster->options())) deleter_.emplace(cluster, truth_);
+  if (limits_leases(cluster->options())) lease_limit_.emplace(cluster, truth_);
 }
 
 void WatchClients::start() {
@@ -58,6 +60,8 @@ void WatchClients::start() {
   if (quotas_) quotas_->start();
   if (backups_) backups_->start();
   if (upgrade_) upgrade_->start();
+  if (deleter_) deleter_->start();
+  if (lease_limit_) lease_limit_->start();
   if (retries_) repeat(random_.between(60'000, 200'000), [this] { retries_->step(); });
   for (KeyspaceWorkload& keyspace : keyspaces_) {
     keyspace.start();
@@ -82,6 +86,8 @@ void WatchClients::stop() {
   if (quotas_) quotas_->stop();
   if (backups_) backups_->stop();
   if (upgrade_) upgrade_->stop();
+  if (deleter_) deleter_->stop();
+  if (lease_limit_) lease_limit_->stop();
   for (KeyspaceWorkload& keyspace : keyspaces_) keyspace.stop();
   for (WatchClient& watcher : watchers_) watcher.settle_down();
   for (LockContender& contender : contenders_) contender.stop();
@@ -146,6 +152,8 @@ std::string WatchClients::wind_up() {
     return "writes do not end";
   }
   if (upgrade_ && !upgrade_->is_done()) return "the upgrade is not finalized";
+  if (std::string wrong = deleter_ ? deleter_->wind_up() : ""; !wrong.empty()) return wrong;
+  if (lease_limit_ && !lease_limit_->has_converged()) return "grants do not stop at max_leases";
   if (truth_->has_leases()) return "the records or keys of an abandoned lease remain";
   // Its keys cannot expire until it is resolved, which takes longer than their TTLs.
   if (truth_->has_locks()) return "the lock of an abandoned transaction remains";

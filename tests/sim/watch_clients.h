@@ -16,6 +16,8 @@
 #include "combined/token_operator.h"
 #include "combined/upgrade_operator.h"
 #include "keyspace/keyspace_workload.h"
+#include "keyspace/lease_limit_client.h"
+#include "keyspace/range_deleter.h"
 #include "lock_contender.h"
 #include "watch_client.h"
 
@@ -59,6 +61,8 @@ class WatchClients {
   std::optional<RetryWorkload> retries_;
   std::optional<UpgradeOperator> upgrade_;
   std::deque<KeyspaceWorkload> keyspaces_;
+  std::optional<RangeDeleter> deleter_;
+  std::optional<LeaseLimitClient> lease_limit_;
   std::deque<WatchClient> watchers_;
   std::deque<LockContender> contenders_;
   std::map<std::string, uint64_t> fences_;  // the highest token written, by key

@@ -21,6 +21,12 @@ KvVersionedOperation versioned_operation_of(const ModelOperation& model) {
     operation.field = KvVersionedField::mod_revision;
     operation.relation = KvRelation::less;
   }
+  if (model.flags != 0) operation.flags = model.flags;
+  if (model.by_creation) {
+    operation.field = KvVersionedField::create_revision;
+    operation.relation = KvRelation::equal;
+  }
+  operation.max_create_revision = model.max_create_revision;
   operation.key = view_of(model.key);
   operation.end = view_of(model.end);
   operation.value = view_of(model.value);
@@ -55,7 +61,7 @@ class PendingKeyspaceCall final : private KvVersionedDone {
                                      view_of(keyspace),
                                      operations.data(),
                                      static_cast<uint32_t>(operations.size()),
-                                     KvConsistency::linearizable,
+                                     model.consistency,
                                      loop->now_ns() + kKeyspaceTimeoutMs * testkit::kMillisecondNs};
     query_interface<KvVersioned>(service)->submit(loop, &request, this);
   }
@@ -68,7 +74,9 @@ class PendingKeyspaceCall final : private KvVersionedDone {
       ModelKeys& items = copy.results.emplace_back(ModelResult{result.count, {}}).items;
       for (uint64_t j = 0; j < result.item_count; ++j) {
         items[string_of(result.items[j].key)] = model_item_of(result.items[j]);
+        copy.leases.insert(result.items[j].lease);
       }
+      copy.has_more = result.more != 0;
     }
     done_(copy);
     delete this;
@@ -84,8 +92,8 @@ void send_keyspace_call(SimCluster* cluster, testkit::SimRandom* random,
                         const std::string& keyspace, const ModelRequest& request,
                         KeyspaceResponder done) {
   SimDaemon* daemon = cluster->any_daemon(random);
-  const auto respond =
-      expect_response<KeyspaceResponse>(cluster, daemon, kKeyspaceTimeoutMs + 200, std::move(done));
+  const auto respond = expect_response<KeyspaceResponse>(
+      cluster, daemon, kKeyspaceTimeoutMs + request.grace_ms, std::move(done));
   if (!daemon) return;
   daemon->on_service([keyspace, request, respond](Loop* loop, KvService* service) {
     if (!service) return respond({KvCode::starting});

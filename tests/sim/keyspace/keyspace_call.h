@@ -3,6 +3,7 @@
 #define GREY_TESTS_SIM_KEYSPACE_KEYSPACE_CALL_H_
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,8 @@ struct KeyspaceResponse {
   KvCode code = KvCode::unknown_outcome;
   KvKeyspaceStatus status{};
   std::vector<ModelResult> results = {};  // of ModelRequest::operations
+  bool has_more = false;                  // of the last result
+  std::set<int64_t> leases = {};          // of all items
 };
 
 using KeyspaceResponder = std::function<void(const KeyspaceResponse&)>;

@@ -62,6 +62,11 @@ bool explains(const ModelHistory& history, const ModelRequest& request, int64_t 
                              });
 }
 
+bool is_continuous(const ModelHistory& history, int64_t first, int64_t last) {
+  while (first <= last && history.contains(first)) ++first;
+  return first > last;
+}
+
 std::optional<ModelEvents> events_of(const ModelHistory& history, const ModelOperation& range,
                                      int64_t first, int64_t last) {
   ModelEvents events;

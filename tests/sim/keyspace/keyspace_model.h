@@ -42,6 +42,10 @@ struct ModelOperation {
   int64_t number = 0;
   int64_t lease = 0;
   uint64_t limit = 0;
+  // explains() supports none of these three.
+  uint32_t flags = 0;        // if any, they replace kKvWithItems of a write
+  bool by_creation = false;  // a range is in that order; a compare needs it to be at `number`
+  int64_t max_create_revision = 0;
 
   bool covers(const std::string& other) const {
     return end.empty() ? other == key : other >= key && other < end;
@@ -52,6 +56,8 @@ struct ModelOperation {
 struct ModelRequest {
   std::optional<ModelOperation> compare;
   std::vector<ModelOperation> operations;
+  KvConsistency consistency = KvConsistency::linearizable;
+  uint64_t grace_ms = 200;  // how long the client waits beyond the deadline
 };
 
 struct ModelResult {
@@ -65,6 +71,9 @@ struct ModelResult {
 // as they are at `revision`. Sets `wrote` if it is the former.
 bool explains(const ModelHistory& history, const ModelRequest& request, int64_t revision,
               const std::vector<ModelResult>& results, bool* wrote);
+
+// Whether no restore or recovery lies between two revisions.
+bool is_continuous(const ModelHistory& history, int64_t first, int64_t last);
 
 struct ModelEvent {
   ModelItem item;

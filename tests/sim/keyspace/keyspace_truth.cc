@@ -12,6 +12,20 @@
 
 namespace grey::sim {
 
+std::optional<std::set<int64_t>> keyspace_leases_in(const ShardReplay& replay,
+                                                    const std::string& name) {
+  const auto& records = replay.records();
+  const std::string root = kv::data_record_key(keyspace_root(name));
+  if (!records.contains(root) || !replay.is_complete() || replay.is_sealed()) return std::nullopt;
+  std::set<int64_t> leases;
+  const std::string prefix = root + kv::kAliasMark;
+  for (auto each = records.lower_bound(prefix);
+       each != records.end() && each->first.starts_with(prefix); ++each) {
+    leases.insert(kv::alias_of(each->first));
+  }
+  return leases;
+}
+
 KeyspaceTruth::KeyspaceTruth(SimCluster* cluster, ChangeObserver* observer, const std::string& name)
     : cluster_(cluster),
       name_(name),

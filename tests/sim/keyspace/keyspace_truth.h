@@ -4,6 +4,7 @@
 #define GREY_TESTS_SIM_KEYSPACE_KEYSPACE_TRUTH_H_
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -12,6 +13,10 @@
 #include "keyspace/keyspace_model.h"
 
 namespace grey::sim {
+
+// The ids of a keyspace's leases. Nothing unless the shard serves the keyspace.
+std::optional<std::set<int64_t>> keyspace_leases_in(const ShardReplay& replay,
+                                                    const std::string& name);
 
 // The run fails if a value is written twice, or a revision is used twice, also across a recovery.
 // The one exception is an unconfirmed entry that a recovery has reported (docs/guarantees.md).

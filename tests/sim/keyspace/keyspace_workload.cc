@@ -14,6 +14,8 @@ namespace grey::sim {
 namespace {
 
 constexpr uint64_t kKeyspaceKeys = 12;
+constexpr int64_t kKeyspaceCandidates = 3;
+constexpr int64_t kLeaseIdsPerClient = 1'000'000;
 
 std::string keyspace_key(uint64_t number) {
   return {'k', static_cast<char>('a' + number)};
@@ -29,16 +31,25 @@ KeyspaceWorkload::KeyspaceWorkload(SimCluster* cluster, ChangeObserver* observer
   watchers_.emplace_back(cluster, &truth_, ModelOperation{.key = "k", .end = "l"});
   watchers_.emplace_back(cluster, &truth_, choose_range(KvVersionedVerb::range));
   if (restores_keyspaces(cluster->options().seed)) restorer_.emplace(cluster, &truth_);
+  if (!has_multistep_requests(cluster->options())) return;
+  lister_.emplace(cluster, observer, &truth_);
+  for (int64_t number = 1; number <= kKeyspaceCandidates; ++number) {
+    candidates_.emplace_back(cluster, &truth_, number * kLeaseIdsPerClient);
+  }
 }
 
 void KeyspaceWorkload::start() {
   for (KeyspaceWatcher& watcher : watchers_) watcher.start();
   if (restorer_) restorer_->start();
+  if (lister_) lister_->start();
+  for (KeyspaceCandidate& candidate : candidates_) candidate.start();
 }
 
 void KeyspaceWorkload::stop() {
   for (KeyspaceWatcher& watcher : watchers_) watcher.settle_down();
   if (restorer_) restorer_->stop();
+  if (lister_) lister_->stop();
+  for (KeyspaceCandidate& candidate : candidates_) candidate.stop();
 }
 
 void KeyspaceWorkload::finish() {

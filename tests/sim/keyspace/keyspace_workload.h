@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "keyspace/keyspace_call.h"
+#include "keyspace/keyspace_candidate.h"
+#include "keyspace/keyspace_lister.h"
 #include "keyspace/keyspace_restorer.h"
 #include "keyspace/keyspace_truth.h"
 #include "keyspace/keyspace_watcher.h"
@@ -44,6 +46,8 @@ class KeyspaceWorkload {
   KeyspaceTruth truth_;
   std::deque<KeyspaceWatcher> watchers_;
   std::optional<KeyspaceRestorer> restorer_;
+  std::optional<KeyspaceLister> lister_;
+  std::deque<KeyspaceCandidate> candidates_;
   std::set<int64_t> acknowledged_;  // the revisions of writes
   std::vector<std::string> refused_values_;
   uint64_t values_ = 0;
