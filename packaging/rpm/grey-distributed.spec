@@ -57,7 +57,7 @@ grey-distributed, already contains greyctl.
 %package dev
 Summary:        Write and test plugins for Grey Distributed
 # The tools use its private libraries.
-Requires:       %{name} = %{version}-%{release}
+Requires:       %{name} = %{version}
 
 %description dev
 This package contains the SDK headers, a CMake package that provides
@@ -70,6 +70,7 @@ mkdir -p "%{buildroot}"
 cp -a "%{grey_root}"/. "%{buildroot}"
 # Only what may be executed has its symbols taken out.
 chmod 755 "%{buildroot}"%{_prefix}/lib/grey/*/*.so*
+ln -sf ../../licenses/%{name}/LICENSE "%{buildroot}"%{_docdir}/%{name}/LICENSE
 gzip -9n "%{buildroot}"%{_mandir}/man?/*
 # Not the times of the tree's checkout; what is newer is dated so by rpm.
 find "%{buildroot}" -exec touch -h -d @$SOURCE_DATE_EPOCH {} +
@@ -139,5 +140,8 @@ fi
 systemctl daemon-reload || :
 [ $1 -eq 0 ] || exit 0
 #LEFTOVERS#
+
+%post client -p /sbin/ldconfig
+%postun client -p /sbin/ldconfig
 
 %changelog

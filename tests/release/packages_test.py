@@ -29,7 +29,7 @@ GLIBC = r"(ld-linux-(x86-64|aarch64)|lib(c|m|dl|rt|pthread|resolv))\.so\.\d"
 # What a minimal EL 8 provides, with rpm 4.14.
 EL8 = "|".join([GLIBC + r"\((GLIBC_2\.(1?\d|2[0-8])(\.\d+)?)?\)\(64bit\)", r"libgcc_s\.so\.1\(\)\(64bit\)",
                 r"rpmlib\((CompressedFileNames|FileDigests|PayloadFilesHavePrefix)\) .*", r"rtld\(GNU_HASH\)",
-                "/bin/sh", "/bin/bash", "/usr/bin/env", "gzip", "systemd", "tar", "util-linux"])
+                "/bin/sh", "/bin/bash", "/sbin/ldconfig", "gzip", "systemd", "tar", "util-linux"])
 APT = "DEBIAN_FRONTEND=noninteractive apt-get -q -y --no-install-recommends"
 
 
