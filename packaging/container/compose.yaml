@@ -1,5 +1,5 @@
 # A three-node cluster on one machine, for development; see docs/containers.md.
-#   packaging/build-packages.sh --deb
+#   packaging/build-release.sh
 #   docker compose -f packaging/container/compose.yaml up --build --wait
 name: grey
 

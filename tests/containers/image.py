@@ -1,6 +1,7 @@
 """Builds packaging/container/Containerfile with buildah on a debootstrap base, without a registry."""
 import hashlib
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -15,7 +16,8 @@ import images  # noqa: E402
 WORK = TREE / "build/containers"
 # The built image: its file system, its configuration, and a hash of what it was built from.
 ROOT, CONFIG, STAMP = (WORK / "image" / name for name in ("root", "config.json", "stamp"))
-SOURCES = [TREE / ".dockerignore", *sorted((TREE / "packaging/container").glob("[Cg]*"))]
+SOURCES = [TREE / ".dockerignore", TREE / "config/etc/grey.yaml",
+           *sorted((TREE / "packaging/container").glob("[Cg]*"))]
 
 
 def config() -> dict[str, Any]:
@@ -23,7 +25,7 @@ def config() -> dict[str, Any]:
 
 
 def build(package: Path) -> None:
-    """Needs a private mount namespace, for buildah's mounts."""
+    """Takes a release archive or a .deb. Needs a private mount namespace, for buildah's mounts."""
     base = images.base()
     stamp = hashlib.sha256(b"".join([base.encode(), *(path.read_bytes() for path in [package, *SOURCES])])).hexdigest()
     if STAMP.exists() and STAMP.read_text() == stamp:
@@ -69,9 +71,9 @@ def _build(base: str, package: Path, scratch: Path) -> None:
         "build", "--format", "docker", "--isolation", "chroot", "--pull-never", "--volume", f"{repository}:/srv:ro",
         "--build-arg", "BASE_IMAGE=localhost/base", "--file", context / "packaging/container/Containerfile",
         "--tag", "localhost/grey", context]
-    older = context / "dist" / package.name.replace("_", "_0~", 1)
+    older = context / "dist" / re.sub(r"(?=\d)", "0~", package.name, count=1)
     older.touch()
-    if "exactly one grey-distributed package" not in buildah(*command, check=False):
+    if "exactly one version" not in buildah(*command, check=False):
         raise RuntimeError("the build does not explain that dist/ holds two versions")
     older.unlink()
     buildah(*command)

@@ -36,6 +36,15 @@ class ImageTest(unittest.TestCase):
         self.assertEqual(list(image.config()["Volumes"]), ["/var/lib/grey"])
         self.assertEqual((image.ROOT / "var/lib/grey").stat().st_uid, UID)
 
+    def test_paths_are_those_of_the_package_without_the_sdk(self):
+        for path in ("usr/bin/greyd", "usr/bin/greyctl", "usr/lib/grey/plugins", "usr/lib/grey/backup",
+                     "usr/share/grey/alerts.yml", "usr/share/doc/grey-distributed", "etc/grey/grey.yaml"):
+            self.assertEqual((image.ROOT / path).stat().st_uid, 0, path)
+        self.assertEqual((image.ROOT / "var/backups/grey").stat().st_uid, UID)
+        for pattern in ("include/grey", "bin/greysim", "lib/grey/**/*.a", "lib/grey/greyd-plugin-check",
+                        "lib/cmake/Grey*", "share/grey/plugin-template", "share/grey/examples"):
+            self.assertEqual(list((image.ROOT / "usr").glob(pattern)), [])
+
     def test_bad_variables_are_named(self):
         for variables, message in [
                 ({}, "GREY_NODE_ID is not set"),
@@ -64,7 +73,7 @@ class ImageTest(unittest.TestCase):
             **SMALL, "GREY_ZONE": "a", "GREY_ADVERTISE_HOST": "node-1", "GREY_REPLICATION_FACTOR": "2",
             "GREY_BOOTSTRAP_PEERS": "node-1:9080, 10.77.0.250:9080,[fd00::1]:9080", "GREY_ENGINE": "lmdb",
             "GREY_ELECTION_TIMEOUT": "2s", "GREY_HEARTBEAT_INTERVAL": "200ms", "GREY_LOG_LEVEL": "debug",
-            "GREY_MEMORY": "512MiB",
+            "GREY_MEMORY": "512MiB", "GREY_CACERT": "/ca.crt", "GREY_CERT": "/a.crt", "GREY_KEY": "/a.key",
             "KUBERNETES_SERVICE_HOST": "10.78.0.1", "GREY_PORT": "tcp://10.78.0.2:8080", "GREY_SERVICE_PORT_API": "1",
         }, "--check")
 
@@ -77,9 +86,10 @@ class ImageTest(unittest.TestCase):
         self.output({"GREY_CONFIG": "/config/grey.yaml", "GREY_MINE": "a"}, "--check", mounts={"/config": directory})
 
     def test_single_node_applies_its_variables_and_stops_cleanly(self):
-        node = self.serve({**SMALL, "GREY_REDIS": "true", "GREY_ENGINE": "lmdb", "GREY_LOG_FORMAT": "json"})
+        node = self.serve({**SMALL, "GREY_REDIS": "true", "GREY_ETCD": "true", "GREY_ENGINE": "lmdb",
+                           "GREY_LOG_FORMAT": "json"})
         plugins = json.loads(node.exec("greyctl", "plugin", "list", "-o", "json").stdout)["plugins"]
-        self.assertLessEqual({"resp", "lmdb"}, {plugin["name"] for plugin in plugins})
+        self.assertLessEqual({"resp", "etcd", "lmdb"}, {plugin["name"] for plugin in plugins})
         status = json.loads(node.exec("greyctl", "cluster", "status", "-o", "json").stdout)
         self.assertEqual(status["shards"]["total"], 2)
         self.assertEqual(node.stop(), 0)
