@@ -6,6 +6,7 @@ imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
 # Number of nodes, at least replicationFactor. Change it only with helm upgrade.
+# 1 is for development: it implies replicationFactor 1, and the release cannot be scaled.
 replicas: 3
 # These two apply only at bootstrap. The first replicationFactor pods are the bootstrap peers.
 # Shards can be split later; see docs/splitting.md.
@@ -21,8 +22,27 @@ config:
 # Pods, such as grey-1, that sleep instead of running greyd from their next start, for offline repairs.
 maintenance: []
 
+# Each loads its plugin and adds its port to the services: 6379 and 2379.
 redis:
   enabled: false
+etcd:
+  enabled: false
+  # Further ports for the services, as given to greyctl etcd keyspace create --port.
+  keyspacePorts: []
+
+# Sets each pod's node.zone from a label of its Kubernetes node, and spreads the pods over the zones.
+zones:
+  # true, false or auto. auto enables zones, unless the release already runs without them or sets
+  # config.node.zone.
+  enabled: auto
+  label: topology.kubernetes.io/zone
+  # Read the label from the API server. Needed before Kubernetes 1.35, and for any other label.
+  # Implies enabled: true, and serviceAccount.create unless serviceAccount.name is set.
+  nodeLookup: false
+  # With nodeLookup, allow the service account to get nodes. If false, an administrator must do so.
+  createClusterRole: true
+  # required: leave a pod pending if it would make the zones uneven, or if no node has the label.
+  spread: preferred
 
 tls:
   # A secret with tls.crt, tls.key and ca.crt. Setting it enables TLS.
@@ -66,7 +86,23 @@ service:
 extraHosts: []
 clusterDomain: cluster.local
 
+# Needs the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  # Labels that your Prometheus selects ServiceMonitors by.
+  labels: {}
+  interval: 15s
+  relabelings: []
+  metricRelabelings: []
+
+serviceAccount:
+  create: false
+  # Empty: the StatefulSet's name with create, and otherwise the namespace's default account.
+  name: ""
+  annotations: {}
+
 persistence:
+  # To raise it later, see "Enlarging the volumes" in docs/containers.md.
   size: 100Gi
   # Empty: the default storage class.
   storageClass: ""
@@ -79,11 +115,23 @@ resources:
 
 # required: never run two pods on one machine. preferred: allow it, as on a one-machine cluster.
 antiAffinity: required
+# Added to the rule above. nodeAffinity also applies to the drain job and the backup agents.
+affinity: {}
 nodeSelector: {}
 tolerations: []
+# These replace the constraint from zones.spread.
 topologySpreadConstraints: []
 priorityClassName: ""
+# These two apply to the nodes' pods.
 podAnnotations: {}
+podLabels: {}
+# For all objects and pods, except the volume claims.
+commonLabels: {}
+
+# In Kubernetes' syntax, for the nodes, the drain job and the backup agents, which all read `config`.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
 
 # Set these to null where the platform assigns ids.
 podSecurityContext:

@@ -1,12 +1,16 @@
 #!/bin/bash
 # Runs in every pod of the StatefulSet. It may add the node to the cluster, but never removes it.
-#   node.sh start   run greyd, and join the cluster if the volume has no member's data
-#   node.sh ready   the readiness probe
+#   node.sh start          run greyd, and join the cluster if the volume has no member's data
+#   node.sh ready          the readiness probe
+#   node.sh look-up-zone   the init container, which reads the zone from the Kubernetes node
 set -euo pipefail
 
 volume=/var/lib/grey
 data=$volume/data
 ordinal=${GREY_NODE_ID##*-}
+zone_file=/tmp/grey-zone
+zoned_config=/tmp/grey-zoned.yaml
+account=/etc/grey/account
 
 # greyd writes this file once the cluster has permanently removed the node.
 is_removed() { [ -e "$data/service_kv/removed" ]; }
@@ -49,6 +53,34 @@ pause_for_maintenance() {
   exit 1
 }
 
+# Fails if the zone is unknown, because starting without it could move replicas into one zone.
+look_up_zone() {
+  [ ! -s "$zone_file" ] || return 0  # init containers run again after a reboot
+  local host=$KUBERNETES_SERVICE_HOST node
+  [[ $host != *:* ]] || host="[$host]"
+  if ! node=$(sed 's/^/Authorization: Bearer /' "$account/token" |
+    curl --silent --show-error --fail --max-time 20 --noproxy '*' --cacert "$account/ca.crt" --header @- \
+      "https://$host:$KUBERNETES_SERVICE_PORT/api/v1/nodes/$NODE_NAME"); then
+    log "cannot read the Kubernetes node $NODE_NAME; the pod must reach the API server," \
+      "and its service account needs permission to get nodes"
+    exit 1
+  fi
+  jq -r --arg key "$ZONE_LABEL" '.metadata.labels[$key] // ""' <<<"$node" >"$zone_file"
+}
+
+# greyd rejects an empty node.zone, so the shared configuration cannot refer to a variable.
+configure_zone() {
+  local zone=${POD_ZONE:-}
+  [ ! -e "$zone_file" ] || zone=$(<"$zone_file")
+  if [ -z "$zone" ]; then
+    log "starting without a zone, because the label $ZONE_LABEL was not found;" \
+      "if the Kubernetes node has it, set zones.nodeLookup"
+    return
+  fi
+  sed "s/^node:\$/&\n  zone: '$zone'/" "$GREY_CONFIG" >"$zoned_config"
+  export GREY_CONFIG=$zoned_config
+}
+
 start() {
   # Kubernetes reads the variables again when it restarts the container.
   [[ " $MAINTENANCE " != *" $GREY_NODE_ID "* ]] || pause_for_maintenance
@@ -66,6 +98,7 @@ start() {
     fi
     join &
   fi
+  [ ! -v ZONE_LABEL ] || configure_zone
   stop_when_removed &
   exec grey-entrypoint
 }
@@ -84,5 +117,6 @@ ready() {
 case "$*" in
   start) start ;;
   ready) ready ;;
-  *) echo "usage: ${0##*/} start|ready" >&2; exit 2 ;;
+  look-up-zone) look_up_zone ;;
+  *) echo "usage: ${0##*/} start|ready|look-up-zone" >&2; exit 2 ;;
 esac

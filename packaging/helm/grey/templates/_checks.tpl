@@ -1,12 +1,65 @@
 {{/* Checks that values.schema.json cannot express or cannot explain. */}}
 {{- define "grey.checkValues" -}}
-{{- if lt (int .Values.replicas) (int .Values.replicationFactor) -}}
+{{- if and (gt (int .Values.replicas) 1) (lt (int .Values.replicationFactor) 3) -}}
+  {{- fail "replicationFactor must be at least 3, unless replicas is 1" -}}
+{{- end -}}
+{{- if lt (int .Values.replicas) (include "grey.replicationFactor" . | int) -}}
   {{- fail (printf "replicas is %d, but must be at least replicationFactor, which is %d" (int .Values.replicas) (int .Values.replicationFactor)) -}}
 {{- end -}}
 {{- $name := include "grey.name" . -}}
 {{- range .Values.maintenance -}}
   {{- if not (regexMatch (printf "^%s-(0|[1-9][0-9]*)$" $name) .) -}}
     {{- fail (printf "maintenance lists %q, but takes pod names such as %s-0" . $name) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "grey.checkZones" -}}
+{{- $source := include "grey.zoneSource" . -}}
+{{- if and $source (include "grey.configSetsZone" .) -}}
+  {{- fail "config.node.zone conflicts with zones; remove it, or set zones.enabled to false" -}}
+{{- end -}}
+{{- if and (eq $source "pod") (ne (include "grey.zoneLabel" .) "topology.kubernetes.io/zone") -}}
+  {{- fail "a zones.label other than topology.kubernetes.io/zone needs zones.nodeLookup" -}}
+{{- end -}}
+{{- if and (eq ((.Values.zones).spread | default "") "required") (or .Values.topologySpreadConstraints (not $source)) -}}
+  {{- fail "zones.spread: required would have no effect; it needs zones.enabled: true and no topologySpreadConstraints" -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Ports, labels, variables and volumes must not collide with the chart's own. */}}
+{{- define "grey.checkAdditions" -}}
+{{- range (.Values.etcd).keyspacePorts -}}
+  {{- if not $.Values.etcd.enabled -}}
+    {{- fail "etcd.keyspacePorts needs etcd.enabled" -}}
+  {{- end -}}
+  {{- if has (int .) (list 2379 6379 7946 8080 9080 10080) -}}
+    {{- fail (printf "etcd.keyspacePorts lists %d, which the chart reserves; choose another port" (int .)) -}}
+  {{- end -}}
+{{- end -}}
+{{- range $value, $labels := pick .Values "commonLabels" "podLabels" -}}
+  {{- range $key, $_ := $labels -}}
+    {{- if regexMatch "^app[.]kubernetes[.]io/(name|instance|component|managed-by)$" $key -}}
+      {{- fail (printf "%s sets %s, which the chart reserves; choose another label" $value $key) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- $variables := splitList " " "GREY_NODE_ID GREY_CONFIG GREY_TLS_CERT_FILE GREY_TLS_KEY_FILE GREY_TOKEN_FILE PEER_DOMAIN READY_DOMAIN SCHEME BOOTSTRAP_HOSTS BOOTSTRAP_WAIT DESIRED_REPLICAS DEPLOYED_REPLICAS MAINTENANCE ZONE_LABEL POD_ZONE" -}}
+{{- range .Values.extraEnv -}}
+  {{- if has .name $variables -}}
+    {{- fail (printf "extraEnv sets %s, which the chart reserves; choose another name" .name) -}}
+  {{- end -}}
+{{- end -}}
+{{- $volumes := list -}}
+{{- range .Values.extraVolumes -}}
+  {{- if has .name (splitList " " "data tmp chart scale tls access account backups backup-token backup-key") -}}
+    {{- fail (printf "extraVolumes lists %s, which the chart reserves; choose another name" .name) -}}
+  {{- end -}}
+  {{- $volumes = append $volumes .name -}}
+{{- end -}}
+{{- range .Values.extraVolumeMounts -}}
+  {{- if not (has .name $volumes) -}}
+    {{- fail (printf "extraVolumeMounts lists %s; add that volume to extraVolumes" .name) -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -60,15 +113,48 @@ security.tls.peer_names: the certificate in tls.secretName must name the headles
 {{- end -}}
 {{- end -}}
 
+{{/* Whether this is an upgrade, or an install on the volumes of an earlier release. */}}
+{{- define "grey.hasData" -}}
+{{- $name := include "grey.name" . -}}
+{{- $found := .Release.IsUpgrade -}}
+{{- range $ordinal := until (int ((lookup "v1" "ConfigMap" .Release.Namespace $name).data).replicas) -}}
+  {{- $found = or $found (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name $ordinal)) -}}
+{{- end -}}
+{{- if $found }}true{{ end -}}
+{{- end -}}
+
+{{/* Kubernetes would also refuse, but without advice, and only after the hooks have run. */}}
+{{- define "grey.checkVolumeSize" -}}
+{{- $name := include "grey.name" . -}}
+{{- with ((lookup "apps/v1" "StatefulSet" .Release.Namespace $name).spec).volumeClaimTemplates -}}
+  {{- $old := (first .).spec.resources.requests.storage -}}
+  {{- $new := $.Values.persistence.size -}}
+  {{- $growth := sub (include "grey.bytes" $new) (include "grey.bytes" $old) -}}
+  {{- if lt $growth 0 -}}
+    {{- fail (printf "persistence.size is %s, but volumes cannot shrink; set it to %s" $new $old) -}}
+  {{- else if gt $growth 0 -}}
+    {{- fail (include "grey.enlargeSteps" $) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "grey.enlargeSteps" -}}
+{{- $kubectl := printf "kubectl --namespace %s" .Release.Namespace -}}
+Kubernetes cannot change persistence.size in an existing StatefulSet. Run these commands, which stop no pod, and repeat the upgrade:
+  {{ $kubectl }} get pvc -o name -l app.kubernetes.io/name=grey,app.kubernetes.io/instance={{ .Release.Name }} |
+    xargs {{ $kubectl }} patch -p '{"spec":{"resources":{"requests":{"storage":"{{ .Values.persistence.size }}"}}}}' &&
+  {{ $kubectl }} delete statefulset {{ include "grey.name" . }} --cascade=orphan
+{{- end -}}
+
 {{/* Compares the values with the deployed release. Without a server, lookup finds nothing. */}}
 {{- define "grey.checkChange" -}}
 {{- $name := include "grey.name" . -}}
 {{- with (lookup "v1" "ConfigMap" .Release.Namespace $name).data -}}
-  {{- $hasData := $.Release.IsUpgrade -}}
-  {{- range $ordinal := until (int .replicas) -}}
-    {{- $hasData = or $hasData (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name $ordinal)) -}}
+  {{- $hasData := include "grey.hasData" $ -}}
+  {{- $factor := include "grey.replicationFactor" $ | int -}}
+  {{- if and $hasData (ne (eq (int .replicas) 1) (eq $factor 1)) -}}
+    {{- fail (printf "cannot scale to or from one replica; keep replicas: %s, or install another release and restore a backup into it" .replicas) -}}
   {{- end -}}
-  {{- $factor := int $.Values.replicationFactor -}}
   {{- if and $hasData .replicationFactor (ne (int .replicationFactor) $factor) -}}
     {{- fail (printf "replicationFactor applies only at bootstrap and must stay %s; to change the cluster, run greyctl cluster set replication_factor=%d" .replicationFactor $factor) -}}
   {{- end -}}

@@ -1,3 +1,6 @@
+{{/* helm upgrade --reuse-values omits the defaults of values that the previous chart lacked, so
+templates must accept that such a value is missing. */}}
+
 {{/* Kubernetes appends 11 characters to a StatefulSet's name in a label of at most 63. */}}
 {{- define "grey.name" -}}
 {{- $name := contains "grey" .Release.Name | ternary .Release.Name (printf "%s-grey" .Release.Name) -}}
@@ -11,10 +14,14 @@
 {{ include "grey.name" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
+{{- define "grey.replicationFactor" -}}
+{{ eq (int .Values.replicas) 1 | ternary 1 (int .Values.replicationFactor) }}
+{{- end -}}
+
 {{/* The bootstrap peers. They do not depend on replicas, so scaling restarts no pod, and a
 scale-down never removes the members from which an empty node accepts an invitation. */}}
 {{- define "grey.bootstrapHosts" -}}
-{{- range $ordinal := until (int .Values.replicationFactor) -}}
+{{- range $ordinal := until (include "grey.replicationFactor" . | int) -}}
 {{ if $ordinal }} {{ end }}{{ include "grey.name" $ }}-{{ $ordinal }}.{{ include "grey.peerDomain" $ }}
 {{- end -}}
 {{- end -}}
@@ -29,10 +36,18 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: node
 {{- end -}}
 
+{{/* Not for selectors, which are immutable. */}}
+{{- define "grey.commonLabels" -}}
+{{ include "grey.labels" . }}
+{{- with .Values.commonLabels }}
+{{ toYaml . }}
+{{- end }}
+{{- end -}}
+
 {{- define "grey.metadata" -}}
 namespace: {{ .Release.Namespace | quote }}
 labels:
-  {{- include "grey.labels" . | nindent 2 }}
+  {{- include "grey.commonLabels" . | nindent 2 }}
   app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 
@@ -41,19 +56,52 @@ labels:
 {{- if not .Values.tls.secretName }}off{{ else if eq $plaintext "accept" }}optional{{ else }}required{{ end -}}
 {{- end -}}
 
+{{- define "grey.metricsScheme" -}}
+{{- $tlsOnly := eq (include "grey.config" . | fromYaml | dig "security" "tls" "metrics" "") "require" -}}
+{{ and $tlsOnly (not (empty .Values.tls.secretName)) | ternary "HTTPS" "HTTP" }}
+{{- end -}}
+
+{{/* Converts a Kubernetes quantity. */}}
+{{- define "grey.bytes" -}}
+{{- $unit := regexFind "[A-Za-z]*$" . -}}
+{{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 -}}
+{{ mulf (trimSuffix $unit .) (get $units $unit) | int64 }}
+{{- end -}}
+
 {{/* Half of the memory request, which greyd cannot see. Without a request, 1GiB. */}}
 {{- define "grey.memory" -}}
 {{- $request := .Values.resources | default dict | dig "requests" dict | default dict | dig "memory" "" | default "2Gi" | toString -}}
-{{- $unit := regexFind "[A-Za-z]*$" $request -}}
-{{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
-{{- $bytes := mulf (trimSuffix $unit $request) (get $units $unit) -}}
-{{ divf $bytes 2 1048576 | int64 | max 64 }}MiB
+{{ divf (include "grey.bytes" $request) 2 1048576 | int64 | max 64 }}MiB
 {{- end -}}
 
 {{/* grey.yaml. greyd expands the variables, which statefulset.yaml sets. */}}
 {{- define "grey.config" -}}
 {{- include "grey.checkConfig" . -}}
-{{- mergeOverwrite (include "grey.baseConfig" . | fromYaml) (.Values.config | default dict) | toYaml -}}
+{{- $config := mergeOverwrite (include "grey.baseConfig" . | fromYaml) (.Values.config | default dict) -}}
+{{- range include "grey.protocols" . | fromYamlArray -}}
+  {{- $_ := append $config.plugins.api .plugin | uniq | set $config.plugins "api" -}}
+{{- end -}}
+{{- toYaml $config -}}
+{{- end -}}
+
+{{/* The enabled client protocols besides HTTP. */}}
+{{- define "grey.protocols" -}}
+{{- if .Values.redis.enabled }}
+- {name: redis, plugin: resp, port: 6379}
+{{- end }}
+{{- if (.Values.etcd).enabled }}
+- {name: etcd, plugin: etcd, port: 2379}
+{{- end }}
+{{- end -}}
+
+{{- define "grey.clientPorts" -}}
+- {name: api, port: 8080, targetPort: api}
+{{- range include "grey.protocols" . | fromYamlArray }}
+- {name: {{ .name }}, port: {{ .port }}, targetPort: {{ .name }}}
+{{- end }}
+{{- range (.Values.etcd).keyspacePorts }}
+- {name: etcd-{{ . }}, port: {{ . }}, targetPort: {{ . }}}
+{{- end }}
 {{- end -}}
 
 {{- define "grey.baseConfig" -}}
@@ -71,13 +119,13 @@ cluster:
     {{- end }}
 storage:
   shards: {{ int .Values.shards }}
-  replication_factor: {{ int .Values.replicationFactor }}
+  replication_factor: {{ include "grey.replicationFactor" . }}
 {{- if not (.Values.resources | default dict | dig "limits" dict | default dict | dig "memory" "") }}
 runtime:
   memory: {{ include "grey.memory" . }}
 {{- end }}
 plugins:
-  api: [http{{ if .Values.redis.enabled }}, resp{{ end }}]
+  api: [http]
   options:
     kv:
       bootstrap_wait: ${BOOTSTRAP_WAIT}
@@ -118,6 +166,16 @@ securityContext: {{ mergeOverwrite $fixed (.Values.podSecurityContext | default 
 {{ $key }}: {{ toJson . }}
 {{- end }}
 {{- end }}
+{{- end -}}
+
+{{- define "grey.createsAccount" -}}
+{{- $account := .Values.serviceAccount | default dict -}}
+{{- if or $account.create (and (eq (include "grey.zoneSource" .) "node") (not $account.name)) }}true{{ end -}}
+{{- end -}}
+
+{{/* Empty for the namespace's default account. */}}
+{{- define "grey.accountName" -}}
+{{- with (.Values.serviceAccount).name }}{{ . }}{{ else }}{{ if include "grey.createsAccount" . }}{{ include "grey.name" . }}{{ end }}{{ end -}}
 {{- end -}}
 
 {{- define "grey.containerSettings" -}}

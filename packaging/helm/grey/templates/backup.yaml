@@ -22,12 +22,18 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "grey.labels" . | nindent 8 }}
+        {{- include "grey.commonLabels" . | nindent 8 }}
         app.kubernetes.io/component: backup
       # greyctl reads the TLS settings from it.
       annotations: {{ dict "grey/config" (include "grey.config" .) | toJson }}
     spec:
       {{- include "grey.podSettings" . | nindent 6 }}
+      {{- with include "grey.accountName" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      {{- with (.Values.affinity).nodeAffinity }}
+      affinity: {nodeAffinity: {{ toJson . }}}
+      {{- end }}
       containers:
         - name: backup
           {{- include "grey.containerSettings" . | nindent 10 }}
@@ -53,6 +59,7 @@ spec:
             {{- end }}
           env:
             - {name: GREY_CONFIG, value: /etc/grey/chart/grey.yaml}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           {{- with $backup.envSecret }}
           envFrom:
             - secretRef: {name: {{ . | quote }}}
@@ -74,6 +81,7 @@ spec:
             {{- if $backup.existingClaim }}
             - {name: backups, mountPath: /backups}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - {name: tmp, emptyDir: {}}
         - name: chart
@@ -92,4 +100,5 @@ spec:
         {{- with $backup.existingClaim }}
         - {name: backups, persistentVolumeClaim: {claimName: {{ . | quote }}}}
         {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
 {{- end }}

@@ -1,5 +1,8 @@
 {{- include "grey.checkValues" . }}
+{{- include "grey.checkZones" . }}
+{{- include "grey.checkAdditions" . }}
 {{- include "grey.checkChange" . }}
+{{- include "grey.checkVolumeSize" . }}
 # Describes the deployed release. Helm updates it only after the drain job has succeeded.
 apiVersion: v1
 kind: ConfigMap
@@ -10,8 +13,9 @@ metadata:
     helm.sh/resource-policy: keep  # like the volume claims, so that a reinstall can be checked
 data:
   replicas: {{ int .Values.replicas | quote }}
-  replicationFactor: {{ int .Values.replicationFactor | quote }}
+  replicationFactor: {{ include "grey.replicationFactor" . | quote }}
   tls: {{ include "grey.tlsMode" . | quote }}
+  zoneSource: {{ include "grey.zoneSource" . | quote }}
   maintenance: {{ join " " .Values.maintenance | quote }}
   # If all bootstrap peers lose their volumes, the other members must reach them before they form
   # a second cluster. They wait a third of this, and DNS caches hide a new address for 30 seconds.

@@ -8,7 +8,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: {{ $policy }}
   labels:
-    {{- include "grey.labels" . | nindent 4 }}
+    {{- include "grey.commonLabels" . | nindent 4 }}
 spec:
   matchConstraints:
     namespaceSelector:
@@ -33,7 +33,7 @@ kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: {{ $policy }}
   labels:
-    {{- include "grey.labels" . | nindent 4 }}
+    {{- include "grey.commonLabels" . | nindent 4 }}
 spec:
   policyName: {{ $policy }}
   validationActions: [Deny]

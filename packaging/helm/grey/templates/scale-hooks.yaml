@@ -32,10 +32,17 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "grey.labels" . | nindent 8 }}
+        {{- include "grey.commonLabels" . | nindent 8 }}
         app.kubernetes.io/component: drain
     spec:
       {{- include "grey.podSettings" . | nindent 6 }}
+      {{- /* Hooks run before Helm creates the chart's own account. */}}
+      {{- if and (.Values.serviceAccount).name (not (include "grey.createsAccount" .)) }}
+      serviceAccountName: {{ quote .Values.serviceAccount.name }}
+      {{- end }}
+      {{- with (.Values.affinity).nodeAffinity }}
+      affinity: {nodeAffinity: {{ toJson . }}}
+      {{- end }}
       restartPolicy: Never
       containers:
         - name: drain
@@ -48,12 +55,15 @@ spec:
             - name: DEPLOYED_REPLICAS
               valueFrom:
                 configMapKeyRef: {name: {{ $name }}, key: replicas, optional: true}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           resources:
             requests: {cpu: 50m, memory: 64Mi}
             limits: {cpu: 500m, memory: 256Mi}
           volumeMounts:
             {{- include "grey.mounts" . | nindent 12 }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - {name: chart, configMap: {name: {{ $name }}-scale}}
         {{- include "grey.tlsVolume" . | nindent 8 }}
         {{- with include "grey.accessVolume" . }}{{ nindent 8 . }}{{ end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}

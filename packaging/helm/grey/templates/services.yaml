@@ -3,6 +3,7 @@ kind: Service
 metadata:
   name: {{ include "grey.name" . }}-peers
   {{- include "grey.metadata" . | nindent 2 }}
+    app.kubernetes.io/component: peers
 spec:
   clusterIP: None
   # A pod becomes ready only after the nodes have found each other.
@@ -10,7 +11,7 @@ spec:
   selector:
     {{- include "grey.nodeLabels" . | nindent 4 }}
   ports:
-    - {name: api, port: 8080, targetPort: api}
+    {{- include "grey.clientPorts" . | nindent 4 }}
     - {name: raft, port: 9080, targetPort: raft}
     - {name: gossip, port: 7946, targetPort: gossip}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
@@ -40,7 +41,4 @@ spec:
   selector:
     {{- include "grey.nodeLabels" . | nindent 4 }}
   ports:
-    - {name: api, port: 8080, targetPort: api}
-    {{- if .Values.redis.enabled }}
-    - {name: redis, port: 6379, targetPort: redis}
-    {{- end }}
+    {{- include "grey.clientPorts" . | nindent 4 }}

@@ -1,4 +1,5 @@
 {{- $name := include "grey.name" . }}
+{{- $zoneSource := include "grey.zoneSource" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -20,26 +21,35 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "grey.nodeLabels" . | nindent 8 }}
+        {{- $labels := mergeOverwrite (include "grey.nodeLabels" . | fromYaml) (.Values.commonLabels | default dict) (.Values.podLabels | default dict) }}
+        {{- toYaml $labels | nindent 8 }}
       # A shared ConfigMap would also change the files of the pods that an update has not reached.
       {{- $files := dict "grey/config" (include "grey.config" .) "grey/script" (.Files.Get "files/node.sh") }}
       annotations: {{ merge $files (.Values.podAnnotations | default dict) | toJson }}
     spec:
       {{- include "grey.podSettings" . | nindent 6 }}
+      {{- with include "grey.accountName" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       # A graceful shutdown transfers leadership and drains clients for up to a minute.
       terminationGracePeriodSeconds: 90
-      affinity:
-        podAntiAffinity:
-          {{- $selector := dict "matchLabels" (include "grey.nodeLabels" . | fromYaml) }}
-          {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
-          {{- if eq .Values.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - {weight: 100, podAffinityTerm: {{ toJson $term }}}
-          {{- end }}
-      {{- with .Values.topologySpreadConstraints }}
-      topologySpreadConstraints: {{ toJson . }}
+      {{- include "grey.nodePlacement" . | nindent 6 }}
+      {{- if eq $zoneSource "node" }}
+      # Only this container gets a token for the API server.
+      initContainers:
+        - name: zone
+          {{- include "grey.containerSettings" . | nindent 10 }}
+          command: [bash, /etc/grey/chart/node.sh, look-up-zone]
+          env:
+            - {name: GREY_NODE_ID, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: ZONE_LABEL, value: {{ include "grey.zoneLabel" . | quote }}}
+          # The node's own resources, so that the pod keeps its QoS class.
+          resources: {{ .Values.resources | default dict | toJson }}
+          volumeMounts:
+            - {name: tmp, mountPath: /tmp}
+            - {name: chart, mountPath: /etc/grey/chart, readOnly: true}
+            - {name: account, mountPath: /etc/grey/account, readOnly: true}
       {{- end }}
       containers:
         - name: grey
@@ -61,18 +71,28 @@ spec:
             - {name: GREY_TLS_CERT_FILE, value: /etc/grey/tls/tls.crt}
             - {name: GREY_TLS_KEY_FILE, value: /etc/grey/tls/tls.key}
             {{- end }}
+            {{- if $zoneSource }}
+            - {name: ZONE_LABEL, value: {{ include "grey.zoneLabel" . | quote }}}
+            {{- end }}
+            {{- if eq $zoneSource "pod" }}
+            - name: POD_ZONE
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['{{ include "grey.zoneLabel" . }}']"}
+            {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: api, containerPort: 8080}
             - {name: raft, containerPort: 9080}
             - {name: gossip, containerPort: 7946}
             - {name: gossip-udp, containerPort: 7946, protocol: UDP}
             - {name: metrics, containerPort: 10080}
-            {{- if .Values.redis.enabled }}
-            - {name: redis, containerPort: 6379}
+            {{- $options := (include "grey.config" . | fromYaml).plugins.options }}
+            {{- range include "grey.protocols" . | fromYamlArray }}
+            {{- $address := get $options .plugin | default dict | dig "address" "" | toString }}
+            - {name: {{ .name }}, containerPort: {{ regexFind "[0-9]+$" $address | default .port }}}
             {{- end }}
           # The metrics port needs no client certificate, so an expired one restarts no pod.
-          {{- $tlsOnly := eq (include "grey.config" . | fromYaml | dig "security" "tls" "metrics" "") "require" }}
-          {{- $scheme := and $tlsOnly (not (empty .Values.tls.secretName)) | ternary "HTTPS" "HTTP" }}
+          {{- $scheme := include "grey.metricsScheme" . }}
           startupProbe:
             httpGet: {path: /healthz, port: metrics, scheme: {{ $scheme }}}
             periodSeconds: 2
@@ -99,6 +119,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
             - {name: scale, mountPath: /etc/grey/scale, readOnly: true}
             {{- include "grey.mounts" . | nindent 12 }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - {name: tmp, emptyDir: {}}
         - name: chart
@@ -109,6 +130,14 @@ spec:
         - {name: scale, configMap: {name: {{ $name }}-scale}}
         {{- include "grey.tlsVolume" . | nindent 8 }}
         {{- with include "grey.accessVolume" . }}{{ nindent 8 . }}{{ end }}
+        {{- if eq $zoneSource "node" }}
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt}
+        {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
