@@ -5,9 +5,11 @@ import unittest
 import control_plane
 from control_plane import CHART
 from runtime import Container, scratch
+from values_test import ADDITIONS, BACKUP
 
 TEXT = 'a: "b"\n{{ .Release.Name }} #c'
 EVERYTHING = {
+    **ADDITIONS, **BACKUP, "zones": {"nodeLookup": True},
     "replicas": 7, "replicationFactor": 5, "shards": 64, "redis": {"enabled": True}, "antiAffinity": "preferred",
     "config": {"storage": {"engine": "lmdb"}, "plugins": {"options": {"http": {"max_connections": 1000000}}}},
     "service": {"type": "LoadBalancer", "annotations": {"note": TEXT}}, "podAnnotations": {"note": TEXT},

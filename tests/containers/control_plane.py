@@ -1,4 +1,4 @@
-"""etcd, kube-apiserver, kube-controller-manager and kube-scheduler on loopback."""
+"""etcd, kube-apiserver, kube-controller-manager and kube-scheduler in the tests' network namespace."""
 import functools
 import json
 import os
@@ -11,12 +11,13 @@ from pathlib import Path
 from typing import Any
 
 import image
-from runtime import scratch, sh, wait_for
+from runtime import SUBNET, scratch, sh, wait_for
 
 CHART = image.TREE / "packaging/helm/grey"
-SERVER = "https://127.0.0.1:6443"
+HOST, PORT = f"{SUBNET}.1", "6443"  # on the bridge, where pods reach it
+SERVER = f"https://{HOST}:{PORT}"
 CONTROLLERS = ("statefulset,job,endpointslice,disruption,garbagecollector,serviceaccount,persistentvolume-binder,"
-               "pvc-protection")
+               "pvc-protection,root-ca-cert-publisher")
 Object = dict[str, Any]
 
 
@@ -29,7 +30,7 @@ class ControlPlane:
         self._processes: list[subprocess.Popen[bytes]] = []
         key, certificate, kubeconfig = directory / "key", directory / "certificate", directory / "kubeconfig"
         sh("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", certificate,
-           "-subj", "/CN=apiserver", "-addext", "subjectAltName=IP:127.0.0.1")
+           "-subj", "/CN=apiserver", "-addext", f"subjectAltName=IP:{HOST}")
         self._tls = ssl.create_default_context(cafile=certificate)
         (directory / "tokens").write_text(f"{self._token},admin,admin,system:masters\n")
         kubeconfig.touch(0o600)
@@ -42,17 +43,18 @@ class ControlPlane:
 
         self._start("etcd", f"--data-dir={directory}/etcd", "--listen-client-urls=http://127.0.0.1:2379",
                     "--advertise-client-urls=http://127.0.0.1:2379", "--listen-peer-urls=http://127.0.0.1:2380")
-        self._start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1",
+        self._start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", f"--bind-address={HOST}",
                     "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
                     f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
                     f"--token-auth-file={directory}/tokens", "--authorization-mode=RBAC",
                     f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}",
                     f"--service-account-issuer={SERVER}", "--service-cluster-ip-range=10.78.0.0/24",
+                    "--feature-gates=PodTopologyLabelsAdmission=true",  # the default from Kubernetes 1.35
                     "--disable-admission-plugins=TaintNodesByCondition")
         wait_for("kube-apiserver", self._ready, 300)
         common = [f"--kubeconfig={kubeconfig}", "--leader-elect=false", "--secure-port=0"]
         self._start("kube-controller-manager", *common, f"--controllers={CONTROLLERS}",
-                    "--pvclaimbinder-sync-period=2s")
+                    "--pvclaimbinder-sync-period=2s", f"--root-ca-file={certificate}")
         self._start("kube-scheduler", *common)
 
     def _start(self, *command: str) -> None:

@@ -15,7 +15,7 @@ import urllib.error
 from datetime import datetime, timezone
 from pathlib import Path
 
-from control_plane import ControlPlane, Object
+from control_plane import HOST, PORT, ControlPlane, Object
 from runtime import Container, Hosts, Network, scratch, wait_for
 
 PROBE_SPEEDUP = 5
@@ -24,7 +24,7 @@ CONFIG_MAP_PERIOD_S = 8
 
 
 class Kubelet:
-    def __init__(self, plane: ControlPlane, namespace: str, machines: int) -> None:
+    def __init__(self, plane: ControlPlane, namespace: str, machines: int, storage_class: str = "") -> None:
         self.plane, self.namespace, self.api = plane, namespace, f"/api/v1/namespaces/{namespace}"
         self.hosts = Hosts()
         self.history: list[Pod] = []
@@ -40,7 +40,7 @@ class Kubelet:
                                                  "status": {"capacity": capacity, "allocatable": capacity}})
         for number in range(machines + 1):
             plane.call("POST", "/api/v1/persistentvolumes", {"metadata": {"name": f"{namespace}-{number}"}, "spec": {
-                "capacity": {"storage": "1Ti"}, "accessModes": ["ReadWriteOnce"],
+                "capacity": {"storage": "1Ti"}, "accessModes": ["ReadWriteOnce"], "storageClassName": storage_class,
                 "hostPath": {"path": str(scratch("volume"))}}})
         self._thread = threading.Thread(target=self._watch, daemon=True)
         self._thread.start()
@@ -117,7 +117,7 @@ class Pod(threading.Thread):
         self.deleted = threading.Event()
         self.network = Network()
         self._kubelet, self._plane, self._spec = kubelet, kubelet.plane, item["spec"]
-        self._annotations = item["metadata"].get("annotations", {})
+        self._item = item
         self._container, = self._spec["containers"]
         self._path = f"{kubelet.api}/pods/{self.pod_name}"
         self._reported: tuple[str, bool] | None = None
@@ -137,15 +137,14 @@ class Pod(threading.Thread):
 
     def _run_containers(self) -> None:
         volumes = {volume["name"]: self._volume(volume) for volume in self._spec["volumes"]}
-        mounts = {mount["mountPath"]: volumes[mount["name"]] for mount in self._container["volumeMounts"]}
-        mounts["/etc/hosts"] = self._kubelet.hosts.path
-        user = "{runAsUser}:{runAsGroup}".format(**self._spec["securityContext"])
+        for spec in self._spec.get("initContainers", []):
+            while not self.deleted.is_set():
+                if (container := self._start(spec, volumes)) and container.process.wait() == 0:
+                    break
+                self.deleted.wait(RESTART_DELAY_S)
         status = 1
         while not self.deleted.is_set():
-            if (environment := self._environment()) is not None:
-                container = Container(self.pod_name, self._container["command"], environment, mounts,
-                                      self.network, user)
-                self.containers.append(container)
+            if container := self._start(self._container, volumes):
                 self._report("Running", ready=False)
                 self._probe(container)
                 if "lifecycle" in self._container and not self._kubelet.stopping.is_set():
@@ -157,6 +156,15 @@ class Pod(threading.Thread):
                 self._report("Running", ready=False)
             self.deleted.wait(RESTART_DELAY_S)
         self._report("Succeeded" if status == 0 else "Failed", ready=False)
+
+    def _start(self, spec: Object, volumes: dict[str, Path]) -> Container | None:
+        if (environment := self._environment(spec)) is None:
+            return None
+        mounts = {mount["mountPath"]: volumes[mount["name"]] for mount in spec["volumeMounts"]}
+        mounts["/etc/hosts"] = self._kubelet.hosts.path
+        user = "{runAsUser}:{runAsGroup}".format(**self._spec["securityContext"])
+        self.containers.append(Container(self.pod_name, spec["command"], environment, mounts, self.network, user))
+        return self.containers[-1]
 
     def _probe(self, container: Container) -> None:
         """Returns when the container has exited or must be stopped."""
@@ -205,10 +213,23 @@ class Pod(threading.Thread):
             "phase": phase, "podIP": self.network.address, "podIPs": [{"ip": self.network.address}],
             "conditions": [{"type": "Ready", "status": str(ready), "lastTransitionTime": now}]}})
 
-    def _environment(self) -> dict[str, str] | None:
+    def _field(self, reference: Object) -> str:
+        path, _, key = reference["fieldPath"].removesuffix("']").partition("['")
+        section, field = path.split(".")
+        value = self._item[section][field]
+        return value.get(key, "") if key else value
+
+    def _projected_files(self, source: Object) -> dict[str, str]:
+        api = self._kubelet.api
+        if "configMap" in source:
+            return self._plane.call("GET", f"{api}/configmaps/{source['configMap']['name']}")["data"]
+        path = f"{api}/serviceaccounts/{self._spec['serviceAccountName']}/token"
+        return {source["serviceAccountToken"]["path"]: self._plane.call("POST", path, {"spec": {}})["status"]["token"]}
+
+    def _environment(self, spec: Object) -> dict[str, str] | None:
         """None while a required ConfigMap is missing."""
-        values = {}
-        for variable in self._container["env"]:
+        values = {"KUBERNETES_SERVICE_HOST": HOST, "KUBERNETES_SERVICE_PORT": PORT}
+        for variable in spec["env"]:
             if "value" in variable:
                 values[variable["name"]] = variable["value"]
             elif reference := variable["valueFrom"].get("configMapKeyRef"):
@@ -217,8 +238,7 @@ class Pod(threading.Thread):
                 elif not reference.get("optional"):
                     return None
             else:
-                assert variable["valueFrom"]["fieldRef"]["fieldPath"] == "metadata.name"
-                values[variable["name"]] = self.pod_name
+                values[variable["name"]] = self._field(variable["valueFrom"]["fieldRef"])
         return values
 
     def _volume(self, volume: Object) -> Path:
@@ -237,8 +257,10 @@ class Pod(threading.Thread):
                 (directory / name).chmod(source["defaultMode"])
                 os.chown(directory / name, 0, group)
         for item in volume.get("downwardAPI", {}).get("items", []):
-            annotation = item["fieldRef"]["fieldPath"].removeprefix("metadata.annotations['").removesuffix("']")
-            (directory / item["path"]).write_text(self._annotations[annotation])
+            (directory / item["path"]).write_text(self._field(item["fieldRef"]))
+        for item in volume.get("projected", {}).get("sources", []):
+            for name, text in self._projected_files(item).items():
+                (directory / name).write_text(text)
         if "configMap" in volume:
             self._kubelet.mounted_config_maps.append((volume["configMap"]["name"], directory))
         return directory

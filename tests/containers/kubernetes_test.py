@@ -65,10 +65,12 @@ class Client(threading.Thread):
 
 
 class Release(unittest.TestCase):
-    def prepare(self, namespace):
+    admin_pod = "grey-1"
+
+    def prepare(self, namespace, storage_class=""):
         self.plane, self.namespace = control_plane.shared(), namespace
         self.plane.create_namespace(namespace)
-        self.kubelet = Kubelet(self.plane, namespace, MACHINES)
+        self.kubelet = Kubelet(self.plane, namespace, MACHINES, storage_class)
         self.addCleanup(self.kubelet.close)
         self.values = {"image": "localhost/grey", "shards": 4, "config": {
             "runtime": {"loops": 1}, "plugins": {"options": {"kv": {"wiped_after": "5s"}}}}}
@@ -117,7 +119,7 @@ class Release(unittest.TestCase):
         return self.kubelet.pod(name).containers[-1]
 
     def greyctl(self, *arguments):
-        done = self.container("grey-1").exec("greyctl", *arguments, "-o", "json")
+        done = self.container(self.admin_pod).exec("greyctl", *arguments, "-o", "json")
         self.assertEqual(done.returncode, 0, done.stderr)
         return json.loads(done.stdout or "null")
 

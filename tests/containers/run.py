@@ -17,7 +17,8 @@ import runtime
 
 PROGRAMS = ["docker-compose", "etcd", "helm", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler"]
 CONDA_PACKAGES = ["docker-compose", "etcd", "kubernetes-helm", "kubernetes-client", "kubernetes-server"]
-SUITES = ["script_test", "probe_test", "template_test", "image_test", "compose_test", "chart_test", "kubernetes_test"]
+SUITES = ["script_test", "startup_test", "probe_test", "template_test", "values_test", "image_test", "compose_test",
+          "chart_test", "kubernetes_test", "deployments_test"]
 
 
 def install_tools() -> None:
@@ -31,14 +32,17 @@ def install_tools() -> None:
                         "--channel", "conda-forge", *CONDA_PACKAGES], check=True)
 
 
-def find_package(directory: Path | None) -> Path:
+def find_package(directory: Path | None, deb: bool) -> Path:
     if directory is None:
         directory = image.WORK / "packages"
         shutil.rmtree(directory, ignore_errors=True)
-        subprocess.run([image.TREE / "packaging/build-packages.sh", "--deb", "--output", directory], check=True)
-    found = list(directory.glob("grey-distributed_*.deb"))
+        build = ["packaging/build-packages.sh", "--deb"] if deb else ["packaging/build-release.sh"]
+        subprocess.run([*build, "--output", directory], cwd=image.TREE, check=True)
+    arch = runtime.sh("dpkg", "--print-architecture").strip()
+    archives = [] if deb else list(directory.glob(f"grey-distributed-[0-9]*-linux-{arch}.tar.gz"))
+    found = archives or list(directory.glob(f"grey-distributed_*_{arch}.deb"))
     if len(found) != 1:
-        sys.exit(f"run.py: {directory} must hold one grey-distributed_*.deb, but has {len(found)}")
+        sys.exit(f"run.py: {directory} must hold one release archive or .deb for {arch}, but has {len(found)}")
     return found[0].resolve()
 
 
@@ -52,11 +56,12 @@ def run_tests(names: list[str]) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("tests", nargs="*", default=SUITES, help=f"modules, classes or methods of {', '.join(SUITES)}")
-    parser.add_argument("--packages", type=Path, metavar="DIR", help="use the .deb in DIR instead of building one")
+    parser.add_argument("--packages", type=Path, metavar="DIR", help="use the release archive or .deb in DIR")
+    parser.add_argument("--deb", action="store_true", help="build the image from a .deb instead of the archive")
     parser.add_argument("--stage", choices=["build", "test"], help=argparse.SUPPRESS)
     options = parser.parse_args()
     if options.stage == "build":
-        image.build(find_package(options.packages))
+        image.build(options.packages)
         return 0
     if options.stage == "test":
         return run_tests(options.tests)
@@ -66,8 +71,8 @@ def main() -> int:
     os.umask(0o022)
     install_tools()
     itself = [sys.executable, str(Path(__file__).resolve()), "--stage"]
-    packages = find_package(options.packages).parent
-    subprocess.run(["unshare", "--mount", *itself, "build", "--packages", packages], check=True)
+    package = find_package(options.packages, options.deb)
+    subprocess.run(["unshare", "--mount", *itself, "build", "--packages", package], check=True)
     # The tests can reach no other network, and their processes and mounts end with these namespaces.
     with tempfile.TemporaryDirectory(prefix="grey-containers-") as scratch:
         environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}

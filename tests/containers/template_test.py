@@ -11,7 +11,9 @@ from pathlib import Path
 import yaml
 
 CHART = Path(__file__).resolve().parents[2] / "packaging/helm/grey"
-KINDS = {"v1": ["ConfigMap", "PersistentVolumeClaim", "Service"], "apps/v1": ["Deployment", "StatefulSet"],
+KINDS = {"v1": ["ConfigMap", "PersistentVolumeClaim", "Service", "ServiceAccount"],
+         "apps/v1": ["Deployment", "StatefulSet"], "monitoring.coreos.com/v1": ["ServiceMonitor"],
+         "rbac.authorization.k8s.io/v1": ["ClusterRole", "ClusterRoleBinding"],
          "batch/v1": ["Job"], "policy/v1": ["PodDisruptionBudget"]}
 DISCOVERY = {
     "/version": {"major": "1", "minor": "30", "gitVersion": "v1.30.0"},
@@ -45,7 +47,9 @@ def nested(key, value):
     return value
 
 
-class TemplateTest(unittest.TestCase):
+class TemplateCase(unittest.TestCase):
+    chart = CHART
+
     def setUp(self):
         self.server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), ApiServer))
         self.server.objects = {}
@@ -55,7 +59,7 @@ class TemplateTest(unittest.TestCase):
 
     def helm(self, values, *flags):
         return subprocess.run(
-            ["helm", "template", "grey", CHART, "--values=-", "--dry-run=server", "--disable-openapi-validation",
+            ["helm", "template", "grey", self.chart, "--values=-", "--dry-run=server", "--disable-openapi-validation",
              f"--kube-apiserver=http://127.0.0.1:{self.server.server_port}", *flags],
             input=json.dumps({"image": "localhost/grey", "scaleGuard": False, **values}),
             env={"PATH": os.environ["PATH"], "HOME": self.home}, capture_output=True, text=True, check=False)
@@ -70,6 +74,28 @@ class TemplateTest(unittest.TestCase):
         self.assertNotEqual(done.returncode, 0)
         return done.stderr
 
+    def deploy(self, values):
+        self.server.objects = {}
+        record = self.render(values)["ConfigMap", "grey"]
+        record["metadata"].setdefault("annotations", {}).update({
+            "meta.helm.sh/release-name": "grey", "meta.helm.sh/release-namespace": "default"})
+        self.server.objects = {f"{API}/configmaps/grey": record}
+        return record
+
+    def pod(self, values):
+        return self.render(values)["StatefulSet", "grey"]["spec"]["template"]
+
+    def config(self, values):
+        return yaml.safe_load(self.pod(values)["metadata"]["annotations"]["grey/config"])
+
+    def variable(self, name, values):
+        objects = self.render(values)
+        container, = objects["StatefulSet", "grey"]["spec"]["template"]["spec"]["containers"]
+        reference, = (item["valueFrom"]["configMapKeyRef"] for item in container["env"] if item["name"] == name)
+        return objects["ConfigMap", reference["name"]]["data"][reference["key"]]
+
+
+class TemplateTest(TemplateCase):
     def test_backup_agents_are_optional_and_restart_no_node(self):
         plain = self.render(TLS)
         self.assertNotIn(("Deployment", "grey-backup"), plain)
@@ -94,26 +120,6 @@ class TemplateTest(unittest.TestCase):
         objects = self.render({"backup": {"repository": "/backups/grey", "existingClaim": "nfs"}})
         self.assertIn({"name": "backups", "persistentVolumeClaim": {"claimName": "nfs"}},
                       objects["Deployment", "grey-backup"]["spec"]["template"]["spec"]["volumes"])
-
-    def deploy(self, values):
-        self.server.objects = {}
-        record = self.render(values)["ConfigMap", "grey"]
-        record["metadata"].setdefault("annotations", {}).update({
-            "meta.helm.sh/release-name": "grey", "meta.helm.sh/release-namespace": "default"})
-        self.server.objects = {f"{API}/configmaps/grey": record}
-        return record
-
-    def pod(self, values):
-        return self.render(values)["StatefulSet", "grey"]["spec"]["template"]
-
-    def config(self, values):
-        return yaml.safe_load(self.pod(values)["metadata"]["annotations"]["grey/config"])
-
-    def variable(self, name, values):
-        objects = self.render(values)
-        container, = objects["StatefulSet", "grey"]["spec"]["template"]["spec"]["containers"]
-        reference, = (item["valueFrom"]["configMapKeyRef"] for item in container["env"] if item["name"] == name)
-        return objects["ConfigMap", reference["name"]]["data"][reference["key"]]
 
     def test_pod_carries_its_configuration_and_script(self):
         pod = self.pod({"config": {"log": {"level": "debug"}}, "podAnnotations": {"grey/config": "other"}})
