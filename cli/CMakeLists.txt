@@ -74,7 +74,7 @@ target_include_directories(greyctl_core SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR})
 # The commands wait for the network, and -O1 compiles faster. The load generator and the parsers keep -O2.
 target_compile_options(greyctl_core PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 target_link_libraries(greyctl_core PUBLIC greyctl_chain greyctl_elf greyctl_parsers grey::common grey::credentials grey::backup Boost::json Boost::headers
-                                   PRIVATE grey_commit greyctl_bench ${CMAKE_DL_LIBS} OpenSSL::SSL Boost::program_options yaml-cpp
+                                   PRIVATE grey_commit greyctl_bench ${CMAKE_DL_LIBS} OpenSSL::SSL Boost::program_options $<IF:$<TARGET_EXISTS:yaml-cpp::yaml-cpp>,yaml-cpp::yaml-cpp,yaml-cpp>
                                            Threads::Threads)
 
 add_executable(greyctl main.cc)

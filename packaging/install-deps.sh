@@ -6,6 +6,7 @@
 #   packaging/install-deps.sh --full-tests    also for tests/run.sh --full (alias: --quick-tests)
 #   packaging/install-deps.sh --tests         also for all tests
 #   packaging/install-deps.sh --packages      also for building .deb and .rpm packages
+#   packaging/install-deps.sh --release       also for packaging/build-release.sh
 #   packaging/install-deps.sh --containers    also for the tests of the image and the Helm chart
 set -euo pipefail
 
@@ -39,6 +40,7 @@ other_tests=(
 containers=(buildah debootstrap dpkg-dev iproute2 jq openssl procps python3 python3-yaml)
 # The optional dependencies change the binaries, so reproducible packages require them.
 packages=(debhelper dpkg-dev fakeroot patchelf rpm debugedit elfutils "${optional[@]}")
+release=("${packages[@]}" binutils-aarch64-linux-gnu debian-archive-keyring jq make python3 qemu-user-static)
 
 # Fails on a system whose package names are unknown.
 boost_version() (
@@ -106,8 +108,9 @@ case "$*" in
   --full-tests | --quick-tests) extra=("${full_tests[@]}") ;;
   --tests) extra=("${full_tests[@]}" "${other_tests[@]}" "${packages[@]}") ;;
   --packages) extra=("${packages[@]}") ;;
+  --release) extra=("${release[@]}") ;;
   --containers) extra=("${containers[@]}") ;;
-  *) echo "usage: ${0##*/} [--core-tests | --full-tests | --tests | --packages | --containers]" >&2; exit 2 ;;
+  *) echo "usage: ${0##*/} [--core-tests | --full-tests | --tests | --packages | --release | --containers]" >&2; exit 2 ;;
 esac
 
 boost=$(boost_version) || { print_requirements "${extra[@]}"; exit 0; }

@@ -129,6 +129,23 @@ campaign_fuzzing() {
   tests/fuzz/campaign.py
 }
 
+campaign_rocksdb() {
+  python3 tests/rocksdb_versions/run.py
+}
+
+campaign_release() {
+  local -x GREY_DIST=$PWD/build/dist
+  rm -rf "$GREY_DIST"
+  for arch in amd64 arm64; do
+    packaging/build-release.sh --arch "$arch" --output "$GREY_DIST"
+  done
+  python3 tests/release/packages_test.py --dist "$GREY_DIST"
+  for class in Binaries Systems MixedBuilds; do
+    python3 tests/release/archive_test.py "$class"
+  done
+  tests/release/arm64_units.sh
+}
+
 campaign_debian13() {
   tests/portable/clean_root.sh trixie
 }

@@ -9,7 +9,7 @@
 #   tests/run.sh --list           print the names of the tests instead of running them
 #   tests/run.sh --soak MINUTES   --full, and simulate for this many minutes
 #   tests/run.sh --no-asan        leave out the sanitizer builds and fuzzing
-#   tests/run.sh --no-machines    leave out the packages, the guide, containers and Debian 13
+#   tests/run.sh --no-machines    leave out the packages, the guide, the release builds, containers and Debian 13
 #   tests/run.sh --no-skips       fail if a test is skipped
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -122,9 +122,9 @@ run_remaining() {
 }
 
 run_campaigns() {
-  local campaign campaigns=(lint aged applications etcd corruption disks simulation traffic combined splits overload soak)
+  local campaign campaigns=(lint aged applications etcd corruption rocksdb disks simulation traffic combined splits overload soak)
   [ "$asan" = 0 ] || campaigns+=(sanitizers fuzzing)
-  [ "$machines" = 0 ] || campaigns+=(reproducible guide containers debian13)
+  [ "$machines" = 0 ] || campaigns+=(reproducible guide release containers debian13)
   suite "extended tests" release -j "$cores" -L extended -LE "$excluded"
   for campaign in "${campaigns[@]}"; do
     stage "$campaign campaign" tests/long.sh "$campaign"

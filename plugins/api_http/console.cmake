@@ -1,5 +1,5 @@
 # Embeds the web console. Its files are served as they are written, without a build step.
-find_file(GREY_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js NO_DEFAULT_PATH
+find_file(GREY_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH
           DOC "chart.min.js of Chart.js 3, from the package libjs-chart.js" REQUIRED)
 set(console_dir ${CMAKE_CURRENT_LIST_DIR}/console)
 file(GLOB_RECURSE console_names CONFIGURE_DEPENDS RELATIVE ${console_dir}

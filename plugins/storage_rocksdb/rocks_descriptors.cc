@@ -20,7 +20,7 @@ using rocksdb::IOStatus;
 // RocksDB tells the system's error by its text alone. That of ENFILE begins with that of EMFILE.
 IOStatus passing(IOStatus status) {
   if (!status.IsIOError() || !status.getState()) return status;
-  if (!std::strstr(status.getState(), ::strerrordesc_np(EMFILE))) return status;
+  if (!std::strstr(status.getState(), std::strerror(EMFILE))) return status;
   return IOStatus::NoSpace(kNoDescriptor, status.getState());
 }
 

@@ -15,7 +15,7 @@ using rocksdb::IOStatus;
 // RocksDB keeps only the text of an errno.
 IOStatus translate_quota(IOStatus status) {
   if (!status.IsIOError() || !status.getState()) return status;
-  if (!std::strstr(status.getState(), ::strerrordesc_np(EDQUOT))) return status;
+  if (!std::strstr(status.getState(), std::strerror(EDQUOT))) return status;
   IOStatus full = IOStatus::NoSpace(status.getState());
   full.SetRetryable(true);  // as RocksDB does for ENOSPC
   return full;
