@@ -21,7 +21,8 @@ def main():
     hashes = set()
     for seed, nodes, target, *more in [(1, 3, "registers"), (2, 5, "registers"), (3, 3, "kv"),
                                        (4, 3, "kv", "--tls"), (7, 5, "registers", "--tls"),
-                                       (5, 3, "kv", "--clients", "combined")]:
+                                       (5, 3, "kv", "--clients", "combined"),
+                                       (1050, 3, "kv", "--clients", "combined")]:
         runs = [trace_hash(greysim, seed, nodes, target, more, where)
                 for where in ("static", "static", plugins)]
         hashes.add(runs[0])

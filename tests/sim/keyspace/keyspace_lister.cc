@@ -114,6 +114,9 @@ void KeyspaceLister::part_read(const KeyspaceResponse& response) {
   if (response.code == kv::kRevisionCompacted || response.code == kv::kFutureRevision) {
     return fail("a list is refused its revision " + std::to_string(revision_));
   }
+  if (response.code == KvCode::bad_request || response.code == KvCode::too_large) {
+    return fail("a list in parts is refused");
+  }
   if (response.code != KvCode::ok) return read_part();
   if (revision_ == 0) revision_ = response.status.revision;
   for (const auto& each : response.results.at(0).items) {

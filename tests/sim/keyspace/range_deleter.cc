@@ -64,6 +64,9 @@ void RangeDeleter::list(const std::string& from, uint64_t listed) {
       .key = from, .end = "e", .number = filled_.revision, .flags = kKvInParts};
   send({{}, {rest}, KvConsistency::stale}, [=, this](const KeyspaceResponse& response) {
     if (response.code == kv::kRevisionCompacted) return;
+    if (response.code == KvCode::bad_request || response.code == KvCode::too_large) {
+      return cluster_->fail("a list in parts is refused in the keyspace " + name_);
+    }
     if (response.code != KvCode::ok) return list(from, listed);
     const ModelKeys& part = response.results.at(0).items;
     const auto is_wrong = [&](const auto& each) {
