@@ -85,6 +85,7 @@ def needed_by(folder):
     with open(os.path.join(folder, "Packages"), encoding="utf-8") as file:
         text = file.read()
     own = set(re.findall(r"^Package: (\S+)", text, re.M))
+    own |= {name.split()[0] for line in re.findall(r"^Provides: (.*)", text, re.M) for name in line.split(",")}
     lists = re.findall(r"^(?:Pre-)?Depends: (.*)", text, re.M)
     # Of alternatives the first: `a (>= 1) | b, c`.
     return {need.split()[0] for line in lists for need in line.split(",")} - own
