@@ -123,7 +123,8 @@ replace_files() {
 install_or_upgrade() {
   local file upgrade=0
   check_requirements
-  [ ! -f "$unit" ] || upgrade=1
+  # The user is created last, so an interrupted first installation is repeated as one.
+  if [ -f "$unit" ] && id grey &>/dev/null; then upgrade=1; fi
   cd "$here"
   replace_files
   echo "Installed $("$prefix/bin/greyctl" --version | sed -n '1s/^greyctl/version/p') in $prefix."

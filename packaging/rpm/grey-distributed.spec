@@ -46,7 +46,6 @@ the manual, and examples for Prometheus, HAProxy and nginx.
 %package client
 Summary:        Command-line client for Grey Distributed
 Requires:       tar, gzip, %{loaded_library}
-Conflicts:      %{name}
 
 %description client
 greyctl reads and writes keys, manages a cluster, and makes backups.

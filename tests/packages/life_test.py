@@ -59,6 +59,8 @@ class Life(unittest.TestCase):
         self.assertEqual(self.property("UnitFileState"), "enabled")
         self.assertEqual(self.node.check("stat -c '%U:%G %a' /var/lib/grey /etc/grey/certs").split("\n"),
                          ["grey:grey 750", "root:grey 750", ""])
+        self.node.check(f"{APT} --reinstall grey-distributed-client={built.VERSION} && greyd --version")
+        self.node.check("dpkg --purge grey-distributed-client && greyctl --version")
 
     def test_2_a_wrong_configuration_is_not_tried_again(self):
         self.node.check("echo 'node: {identity: 7}' >/etc/grey/grey.yaml; systemctl start greyd; sleep 7")
