@@ -107,6 +107,7 @@ campaign_guide() {
 campaign_containers() {
   packaging/install-deps.sh --containers
   python3 tests/containers/run.py
+  python3 tests/containers/run.py --deb image_test
 }
 
 campaign_sanitizers() {

@@ -53,7 +53,7 @@ pause_for_maintenance() {
   exit 1
 }
 
-# Fails if the zone is unknown, because starting without it could move replicas into one zone.
+# Fails if the node cannot be read, because starting without its zone could move replicas into one zone.
 look_up_zone() {
   [ ! -s "$zone_file" ] || return 0  # init containers run again after a reboot
   local host=$KUBERNETES_SERVICE_HOST node
@@ -65,7 +65,7 @@ look_up_zone() {
       "and its service account needs permission to get nodes"
     exit 1
   fi
-  jq -r --arg key "$ZONE_LABEL" '.metadata.labels[$key] // ""' <<<"$node" >"$zone_file"
+  jq -j --arg key "$ZONE_LABEL" '.metadata.labels[$key] // ""' <<<"$node" >"$zone_file"
 }
 
 # greyd rejects an empty node.zone, so the shared configuration cannot refer to a variable.
@@ -74,7 +74,7 @@ configure_zone() {
   [ ! -e "$zone_file" ] || zone=$(<"$zone_file")
   if [ -z "$zone" ]; then
     log "starting without a zone, because the label $ZONE_LABEL was not found;" \
-      "if the Kubernetes node has it, set zones.nodeLookup"
+      "check zones.label, and if the Kubernetes node has that label, set zones.nodeLookup"
     return
   fi
   sed "s/^node:\$/&\n  zone: '$zone'/" "$GREY_CONFIG" >"$zoned_config"
