@@ -8,6 +8,7 @@ import socket
 import subprocess
 import sys
 from pathlib import Path
+from unittest import mock
 
 from roots import PREFIX, TREE, Root, isolate, run, unpack
 
@@ -83,9 +84,11 @@ class Binaries(ReleaseTest):
     def test_plugins_allocate_through_greyd(self):
         """Its operators return large blocks to the system, on which the memory limits depend."""
         prefix = unpack("amd64", self.directory / "amd64")
-        config = self.make_cluster(3).nodes[0].config_file
-        bindings = run("env", "LD_DEBUG=bindings", prefix / "bin/greyd", "--config", config, "--check")
-        owners = dict(re.findall(r"binding file \S+/plugins/(\S+) \[0\] to \S+/(\S+) .*`_ZdlPvm'", bindings))
+        node = self.make_cluster(3, greyd=prefix / "bin/greyd").nodes[0]
+        with mock.patch.dict(os.environ, LD_DEBUG="bindings"):
+            node.start()
+        wait_until(node.has_started, LIMIT_S, "the node starts")
+        owners = dict(re.findall(r"binding file \S+/plugins/(\S+) \[0\] to \S+/(\S+) .*`_ZdlPvm'", node.log()))
         self.assertIn("storage_rocksdb.so", owners)
         self.assertEqual(set(owners.values()), {"greyd"})
 
@@ -170,6 +173,7 @@ class Systems(ReleaseTest):
         self.greyctl(root, node, "kv", "import", file, "--prefix", "app/")
         self.assertEqual(check_kept(EXPECTED, [node], "app"), [])
         self.assertEqual(s3.problems, [])
+        shutil.copy(self.client.certificate, ca_store)  # the next CA has the same name
 
 
 class MixedBuilds(ReleaseTest):
