@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <set>
 
 #include "config/suggestion.h"
 #include "grey/transport.h"
@@ -18,6 +19,21 @@ std::string joined(const std::vector<std::string>& parts, const char* separator)
     text += part;
   }
   return text;
+}
+
+// An untrusted directory refuses all its files for one reason, which is reported once.
+std::string summarize_refusals(const std::vector<std::string>& refusals) {
+  std::set<std::string> reasons;
+  std::vector<std::string> shown;
+  for (const std::string& refusal : refusals) {
+    const size_t at = refusal.find(": its directory ");
+    if (at == std::string::npos || reasons.insert(refusal.substr(at)).second) {
+      shown.push_back(refusal);
+    }
+  }
+  const size_t omitted = refusals.size() - shown.size();
+  if (omitted != 0) shown.push_back(std::to_string(omitted) + " more for the same reason");
+  return joined(shown, "; ");
 }
 
 // Chooses one plugin for each request, and collects what is wrong.
@@ -90,7 +106,7 @@ class Composer {
       problem += "; \"" + request.name + "\" is a plugin of kind " + other->descriptor.kind;
     }
     if (!registry_.refusals().empty()) {
-      problem += "; refused: " + joined(registry_.refusals(), "; ");
+      problem += "; refused: " + summarize_refusals(registry_.refusals());
     }
     report(request.key, problem);
     result_.errors.back().suggestion = nearest(request.name, of_kind);

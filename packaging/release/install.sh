@@ -20,7 +20,7 @@ prefix=/usr/local client_only=0 action=install_or_upgrade
 while [ $# -gt 0 ]; do
   case $1 in
     --prefix) [[ ${2:--} != -* ]] || usage_error "--prefix needs a directory"; prefix=$2; shift ;;
-    --prefix=?*) prefix=${1#*=} ;;
+    --prefix=*) prefix=${1#*=}; [ -n "$prefix" ] || usage_error "--prefix needs a directory" ;;
     --client-only) client_only=1 ;;
     --uninstall) action=uninstall ;;
     -h | --help) sed -n '2,8p' "${BASH_SOURCE[0]}" | cut -c3-; exit 0 ;;
@@ -28,6 +28,7 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
+[[ $prefix/ != \~/* ]] || prefix=$HOME${prefix:1}  # shells do not expand --prefix=~/DIR
 prefix=$(realpath -ms -- "$prefix")
 manifest=$prefix/lib/grey/installed-files
 unit=/usr/local/lib/systemd/system/greyd.service
@@ -69,7 +70,7 @@ check_requirements() {
   if ((!client_only)) || [ "$prefix" = /usr/local ]; then refuse_packages; fi
   ((client_only)) || check_server_requirements
   { mkdir -p "$prefix/lib/grey" && [ -w "$prefix/lib/grey" ]; } ||
-    fail "cannot write to $prefix; run as root, or use --prefix"
+    fail "cannot write to $prefix; run as root, or give --prefix a writable directory"
 }
 
 selected_files() {
@@ -147,7 +148,7 @@ install_or_upgrade() {
 
 uninstall() {
   local files service server=0
-  [ -f "$manifest" ] || fail "install.sh has installed nothing in $prefix; check --prefix"
+  [ -f "$manifest" ] || fail "this script has installed nothing in $prefix; check --prefix"
   [ -w "$manifest" ] || fail "cannot write to $prefix; run as root"
   if has_server; then
     server=1

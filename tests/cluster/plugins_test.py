@@ -73,6 +73,14 @@ class PluginTest(ClusterTest):
         report(re.search(r"; refused: (.*)", output).group(1).replace(self.prefix, "PREFIX"))
 
 
+class UntrustedDirectory(PluginTest):
+    def test_its_refusal_is_not_repeated_for_each_file(self):
+        for name in "abc":
+            self.add(self.shipped_memory, f"{name}.so")
+        os.chmod(self.more, 0o775)
+        self.refused(self.more, r"refused: [^;]* run chmod go-w; 2 more for the same reason")
+
+
 class OtherCompiler(PluginTest):
     def test_clang_and_libcxx(self):
         if not CLANG or not glob.glob("/usr/lib/llvm-*/include/c++/v1"):
