@@ -190,11 +190,11 @@ class Checks:
         self._alert_wanted = True
 
     def _not_firing(self):
-        alerts = self._query("alerts")["alerts"]
-        firing = [each for each in alerts if each["state"] == "firing"]
-        if any(each["labels"]["alertname"] == ALERT for each in firing):
+        """Reads the history, because on a slow machine the alert resolves before the guide ends."""
+        fired = f'count_over_time(ALERTS{{alertname="{ALERT}",alertstate="firing"}}[1h])'
+        if self._query(f"query --data-urlencode 'query={fired}'")["result"]:
             return None
-        return f"alerts: {alerts}"
+        return f"alerts: {self._query('alerts')['alerts']}"
 
     def _restored(self, done):
         """With the other nodes restored from the same file a new cluster holds what the old one did."""
