@@ -27,7 +27,7 @@ struct Code {
 };
 Code codes[kMostPlugins];
 std::atomic<size_t> code_count{0};
-const char* reasons[NSIG];  // filled in advance, because strsignal() is not async-signal-safe
+const char* signal_texts[NSIG];  // filled in advance: strsignal() is not async-signal-safe
 
 iovec part(const char* text) {
   return {const_cast<char*>(text), std::strlen(text)};
@@ -35,7 +35,7 @@ iovec part(const char* text) {
 
 void on_fatal(int signal_number) {
   const char* plugin = plugin_on_stack();
-  const char* reason = reasons[signal_number];
+  const char* reason = signal_texts[signal_number];
   // Whoever reads along finds the whole sentence or nothing: it is written at once.
   iovec parts[] = {part("greyd: "),
                    part(plugin ? "the plugin " : "the process"),
@@ -96,7 +96,7 @@ void tell_fatal_signals() {
   action.sa_handler = on_fatal;
   action.sa_flags = static_cast<int>(SA_RESETHAND | SA_NODEFER);
   for (const int signal_number : kFatal) {
-    reasons[signal_number] = ::strsignal(signal_number);
+    signal_texts[signal_number] = ::strsignal(signal_number);
     ::sigaction(signal_number, &action, nullptr);
   }
 }

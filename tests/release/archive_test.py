@@ -201,8 +201,11 @@ class MixedBuilds(ReleaseTest):
         wait_until(lambda: not replica_differences([second, joiner], "app"), LIMIT_S, "equal replicas")
 
     def test_data_moves_between_the_builds(self):
-        roots = [self.make_root("glibc", arch).directory for arch in ("amd64", "arm64")]
-        run(sys.executable, TREE / "tests/rocksdb_versions/data_exchange_test.py", Settings.build_dir, *roots)
+        roots = [self.make_root("glibc", arch) for arch in ("amd64", "arm64")]
+        for root in roots:
+            root.share(str(TREE / "build"))
+        run(sys.executable, TREE / "tests/rocksdb_versions/data_exchange_test.py", Settings.build_dir,
+            *(root.directory for root in roots))
 
 
 if __name__ == "__main__":

@@ -59,8 +59,7 @@ class Root:
         else:
             self._mount_debian()
         for path in ("/dev", "/proc", "/sys", str(shared)):
-            self.outside(path).mkdir(parents=True, exist_ok=True)
-            run("mount", "--bind", path, self.outside(path))
+            self.share(path)
         self.outside("/etc/hosts").write_text("127.0.0.1 localhost s3.grey.test\n")
         self.outside("/etc/nsswitch.conf").write_text("hosts: files\n")
         unpack(arch, self.outside(PREFIX))
@@ -76,6 +75,10 @@ class Root:
 
     def close(self) -> None:
         run("umount", "--lazy", self._memory)
+
+    def share(self, path: str) -> None:
+        self.outside(path).mkdir(parents=True, exist_ok=True)
+        run("mount", "--bind", path, self.outside(path))
 
     def outside(self, path: str) -> Path:
         return self.path / path.lstrip("/")
