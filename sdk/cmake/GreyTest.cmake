@@ -1,7 +1,7 @@
 # grey_add_test(NAME  SOURCES a_test.cc ...  [LIBRARIES targets...]  [LABELS unit]  [TIMEOUT seconds])
 # A GoogleTest program, run by ctest as one test. Nothing is built when GREY_BUILD_TESTS is off.
 # Those labelled "asan" are also built by the target asan_tests, which is what the sanitizer build
-# builds. TIMEOUT, 300 unless said, is for a build without sanitizers: with one it is ten times that.
+# builds. TIMEOUT, 300 unless said, is for a build without sanitizers or an emulator: with one it is ten times that.
 if(GREY_BUILD_TESTS)
   find_package(GTest REQUIRED)
   add_custom_target(asan_tests)
@@ -84,7 +84,7 @@ function(grey_add_test name)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
   endif()
-  if(GREY_SANITIZE)
+  if(GREY_SANITIZE OR CMAKE_CROSSCOMPILING_EMULATOR)
     math(EXPR ARG_TIMEOUT "10 * ${ARG_TIMEOUT}")
   endif()
   if(NOT ARG_LABELS)
