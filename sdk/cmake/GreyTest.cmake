@@ -67,7 +67,7 @@ function(grey_label_tests label)
   if(label STREQUAL "serial")
     set_tests_properties(${ARGN} PROPERTIES RUN_SERIAL ON)
   elseif(label STREQUAL "compute")  # these get only idle CPU time
-    set_tests_properties(${ARGN} PROPERTIES TIMEOUT 1200)
+    set_tests_properties(${ARGN} PROPERTIES TIMEOUT 2400)
   endif()
 endfunction()
 
