@@ -65,8 +65,8 @@ endfunction()
 grey_install_component(backup format.h part.h reader.h slots.h staleness.h writer.h)
 grey_install_component(common accounted_connection.h base64.h client_identity.h client_memory.h host_load.h kv_batching.h
   kv_quotas.h kv_ranges.h kv_rights.h memory_budget.h memory_hold.h new_group.h pipelined_connection.h snapshot_throttle.h storage_throttle.h
-  striped_mutex.h text.h thread_priority.h control_characters.h kv_audit.h kv_latency.h kv_backup_chains.h kv_retries.h
-  keyspace_names.h kv_keyspace_probe.h kv_versioned.h reserved_keys.h)
+  striped_mutex.h text.h thread_priority.h control_characters.h kv_audit.h kv_backup_chains.h kv_retries.h
+  keyspace_names.h kv_versioned.h reserved_keys.h)
 grey_install_component(credentials certificate.h credentials.h node_names.h trust.h)
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(GreyDistributedConfigVersion.cmake COMPATIBILITY AnyNewerVersion)

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "grey/common/host_load.h"
+#include "grey/host_load.h"
 #include "host/borrowed.h"
 #include "host/system_clock.h"
 

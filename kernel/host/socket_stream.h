@@ -7,11 +7,11 @@
 #include <optional>
 #include <string>
 
-#include "grey/common/host_load.h"
 #include "grey/glue/loop_object.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
 #include "grey/host_extras.h"
+#include "grey/host_load.h"
 #include "grey/net.h"
 #include "host/connection_quota.h"
 #include "host/loop_thread.h"

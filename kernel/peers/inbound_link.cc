@@ -3,7 +3,7 @@
 #include <cstring>
 #include <utility>
 
-#include "grey/common/host_load.h"
+#include "grey/host_load.h"
 #include "peers/loop_links.h"
 
 namespace greyd {

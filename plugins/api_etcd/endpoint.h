@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/common/kv_versioned.h"
 #include "grey/host.h"
 #include "grey/kv_access.h"
+#include "grey/kv_versioned.h"
 
 namespace grey::etcd {
 

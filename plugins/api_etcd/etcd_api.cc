@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "grey/common/keyspace_names.h"
-#include "grey/common/kv_versioned.h"
 #include "grey/common/memory_budget.h"
+#include "grey/kv_versioned.h"
 #include "http/session.h"
 
 namespace grey::etcd {

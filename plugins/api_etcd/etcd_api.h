@@ -12,9 +12,9 @@
 #include "calls/shared_events.h"
 #include "endpoint.h"
 #include "grey/api.h"
-#include "grey/common/client_memory.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/server.h"
+#include "grey/memory_account.h"
 #include "member_directory.h"
 #include "ports/assigned_ports.h"
 

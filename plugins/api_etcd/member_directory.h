@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "grey/common/kv_keyspace_probe.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
+#include "grey/kv_keyspace_probe.h"
 #include "grey/peers.h"
 #include "members/address_file.h"
 #include "members/member_addresses.h"

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "backup_exchange.h"
-#include "grey/common/kv_backup_chains.h"
 #include "grey/glue/ref.h"
+#include "grey/kv_backup_chains.h"
 #include "grey/kv_stale_backup.h"
 #include "lease_id.h"
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "grey/common/client_identity.h"
-#include "grey/common/kv_quotas.h"
 #include "grey/common/memory_budget.h"
+#include "grey/kv_admission.h"
 
 namespace grey::http {
 namespace {
@@ -39,8 +39,10 @@ const std::shared_ptr<const ApiContext>& ConnectionIdentity::context_for(
   context->memory = Ref<MemoryAccount>::share(memory_);
   if (shared_->access) {
     context->owner = sign_in(shared_->access, stream, bearer_token(authorization));
-    charge_caller_to(context->owner.get(), memory_);
-    if (const auto code = query_interface<KvQuotaCode>(context->owner.get())) code->enable();
+    if (const auto admission = query_interface<KvAdmission>(context->owner.get())) {
+      admission->charge_to(memory_);
+      admission->enable_quota_code();
+    }
     // The interfaces share the caller's lifetime.
     context->caller = context->owner.get();
     context->kv = query_interface<KvService>(context->caller).get();

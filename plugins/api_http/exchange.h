@@ -11,17 +11,17 @@
 #include <vector>
 
 #include "event_source.h"
-#include "grey/common/client_memory.h"
-#include "grey/common/kv_latency.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
 #include "grey/kv.h"
 #include "grey/kv_access.h"
+#include "grey/kv_admission.h"
 #include "grey/kv_backup.h"
 #include "grey/kv_leases.h"
 #include "grey/kv_namespaces.h"
 #include "grey/kv_transactions.h"
 #include "grey/kv_watch.h"
+#include "grey/memory_account.h"
 #include "response.h"
 
 namespace grey::http {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
-#include "grey/common/kv_retries.h"
+#include "grey/kv_lease_sessions.h"
 #include "json_text.h"
 #include "lease_id.h"
 #include "session_headers.h"

@@ -6,7 +6,7 @@
 #include <span>
 
 #include "exchange.h"
-#include "grey/common/kv_ranges.h"
+#include "grey/kv_ranges.h"
 #include "range_parameters.h"
 
 namespace grey::http {

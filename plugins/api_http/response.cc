@@ -8,8 +8,8 @@
 
 #include "grey/common/client_identity.h"
 #include "grey/common/control_characters.h"
-#include "grey/common/kv_quotas.h"
 #include "grey/common/text.h"
+#include "grey/kv_admission.h"
 
 namespace grey::http {
 namespace {

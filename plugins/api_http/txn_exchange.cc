@@ -6,8 +6,8 @@
 #include <set>
 
 #include "grey/common/client_identity.h"
-#include "grey/common/kv_retries.h"
 #include "grey/common/text.h"
+#include "grey/kv_transactions.h"
 #include "json_body.h"
 #include "json_text.h"
 #include "target.h"
@@ -299,7 +299,7 @@ void TxnExchange::parse_and_submit() {
   request.else_count = static_cast<uint32_t>(otherwise.size());
   options_.struct_size = sizeof(options_);
   options_.abort_on_error = txn_.abort_on_error ? 1 : 0;
-  options_.reserved = kKvRecallResults;
+  options_.flags = kKvRecallResults;
   context_->txns->submit(loop_, &request, &options_, this);
 }
 

@@ -9,10 +9,10 @@
 #include <unordered_map>
 #include <utility>
 
-#include "grey/common/client_memory.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/ref.h"
 #include "grey/kv_watch.h"
+#include "grey/memory_account.h"
 
 namespace grey::http {
 

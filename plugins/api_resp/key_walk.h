@@ -11,7 +11,7 @@
 
 #include "context.h"
 #include "databases.h"
-#include "grey/common/kv_ranges.h"
+#include "grey/kv_ranges.h"
 
 namespace grey::resp {
 

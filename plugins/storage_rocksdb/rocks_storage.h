@@ -2,11 +2,11 @@
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_STORAGE_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_STORAGE_H_
 
-#include "grey/common/storage_throttle.h"
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
 #include "grey/storage_integrity.h"
 #include "grey/storage_sizes.h"
+#include "grey/storage_throttle.h"
 #include "rocks_cold_gets.h"
 #include "rocks_compactor.h"
 #include "rocks_engine.h"

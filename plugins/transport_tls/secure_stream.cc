@@ -4,9 +4,9 @@
 #include <cstring>
 #include <utility>
 
-#include "grey/common/host_load.h"
 #include "grey/glue/string_buffer.h"
 #include "grey/host_extras.h"
+#include "grey/host_load.h"
 #include "verified_streams.h"
 
 namespace grey::tls {

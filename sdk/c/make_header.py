@@ -24,6 +24,7 @@ SCALARS = re.compile(r"void|bool|char|double|float|int|u?int(8|16|32|64)_t")
 # What is translated by hand, in TAIL and _write_status_name(), or is valid C as it is.
 TRANSLATED = {"ok_status", "make_status", "status_name", "Status::ok", "GREY_PLUGIN_EXPORT", "GREY_RELEASE_VERSION",
               "grey_plugin_descriptor", "grey_plugin_create"}
+WITH_OLDER_NAMES = {"KvAccessCode", "KvIntegerCompare", "KvTxnFlag", "KvVersions", "KvWatchCode", "KvWatchFlag"}
 
 HEAD = """\
 /* The interfaces of Grey Distributed in C. Made by sdk/c/make_header.py; what each of them promises, on
@@ -166,11 +167,17 @@ class Header:
             elif isinstance(each, Interface):
                 self._write_interface(each, out)
             else:
-                members = "".join(f"  {self.declare(field.type, field.name)};\n" for field in each.fields)
-                out.write(f"struct grey_{snake(each.name)} {{\n{members}}};\n")
+                self._write_struct(each, out)
         self._write_older_names(out)
         self._write_status_name(out)
         out.write(TAIL)
+
+    def _write_struct(self, struct, out):
+        members = []
+        for field in struct.fields:
+            member = f"  {self.declare(field.type, field.name)};\n"
+            members.append(f"  union {{\n  {members.pop()}  {member}  }};\n" if field.new_name else member)
+        out.write(f"struct grey_{snake(struct.name)} {{\n{''.join(members)}}};\n")
 
     def _write_enum(self, enum, out):
         values = [f"  {enumerator_name(enum, each)} = {each.value}" for each in enum.enumerators]
@@ -179,7 +186,7 @@ class Header:
 
     def _write_older_names(self, out):
         values = [f"  {qualified_name(enum, each)} = {each.value}"
-                  for enum in self.all(Enum) if not enum.scoped for each in enum.enumerators]
+                  for enum in self.all(Enum) if enum.name in WITH_OLDER_NAMES for each in enum.enumerators]
         out.write("\n/* How the header spelled these flags and codes before SDK 1.1. */\n"
                   "enum {\n" + ",\n".join(values) + "\n};\n")
 

@@ -46,6 +46,7 @@ class Enum(Declaration):
 class Field(Declaration):
     type: str
     offset: int = 0
+    new_name: str = ""  # of a renamed field, which shares an anonymous union with its successor
 
 
 @dataclass(kw_only=True)
@@ -236,11 +237,22 @@ class _Reader:
         for each in members:
             if each["kind"] == "FieldDecl" and not each.get("isBitfield"):
                 struct.fields.append(Field(**self._place(each), type=_type(each)))
+            elif each.get("tagUsed") == "union" and "name" not in each:
+                struct.fields += self._renamed_field(each)
             elif each["kind"] == "CXXMethodDecl":
                 struct.helpers.append(self._function(each))
             else:
                 raise self.unsupported(each, "this member of a struct")
         return struct
+
+    def _renamed_field(self, union: Node) -> list[Field]:
+        members = _children(union)
+        plain = [each for each in members if each["kind"] == "FieldDecl" and not each.get("isBitfield")]
+        if len(members) != 2 or plain != members or _type(members[0]) != _type(members[1]):
+            raise self.unsupported(union, "a union that is not a field's new and old name")
+        new, old = (Field(**self._place(each), type=_type(each)) for each in members)
+        old.new_name = new.name
+        return [new, old]
 
     def _interface(self, node: Node, members: list[Node]) -> Interface:
         bases = node.get("bases", [])

@@ -9,8 +9,8 @@
 #include <cstdint>
 #include <map>
 
-#include "grey/common/host_load.h"
 #include "grey/glue/ref.h"
+#include "grey/host_load.h"
 #include "grey/loop.h"
 
 namespace grey {

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "grey/common/host_load.h"
 #include "grey/glue/plugin.h"
+#include "grey/host_load.h"
 
 namespace grey {
 

@@ -102,8 +102,10 @@ def _c_facts(header: Path) -> Iterator[Fact]:
             for each in members:
                 yield f"c-enumerator {each['name']}", each["inner"][0]["value"]
         elif node["kind"] == "RecordDecl" and name.startswith("grey_"):
-            for index, each in enumerate(members):
-                yield f"c-member {name}.{each['name']}", f"index {index}, {each['type']['qualType']}"
+            # An anonymous union is one member with two names.
+            for index, member in enumerate(each for each in members if not each.get("isImplicit")):
+                for each in member["inner"] if member["kind"] == "RecordDecl" else [member]:
+                    yield f"c-member {name}.{each['name']}", f"index {index}, {each['type']['qualType']}"
         elif name.startswith("grey_"):
             yield f"c-name {name}", node["type"]["qualType"]
 
@@ -138,8 +140,11 @@ def violations(released: Facts, sdk: Sdk) -> Iterator[str]:
             yield f"id {name}: {each.id} already identifies another interface"
         old_size = int(released.get(f"minimum-size {name}") or released.get(f"size {name}") or 0)
         # A field in what was padding would be uninitialized when an older build fills the struct.
-        for field in each.fields if isinstance(each, Struct) else []:
-            if f"field {name}::{field.name}" not in released and field.offset < old_size:
+        fields = each.fields if isinstance(each, Struct) else []
+        known = {alias for field in fields if f"field {name}::{field.name}" in released
+                 for alias in (field.name, field.new_name)}
+        for field in fields:
+            if field.name not in known and field.offset < old_size:
                 yield f"field {name}::{field.name}: is new at offset {field.offset}, inside the old {old_size} bytes"
 
 

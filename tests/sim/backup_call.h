@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "grey/common/kv_backup_chains.h"
+#include "grey/kv_backup_chains.h"
 #include "sim_cluster.h"
 
 namespace grey::sim {

@@ -4,9 +4,9 @@
 #include <cstring>
 #include <utility>
 
-#include "grey/common/kv_retries.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/plugin.h"
+#include "grey/kv_lease_sessions.h"
 #include "single_response.h"
 
 namespace grey::sim {

@@ -4,9 +4,9 @@
 #include <cstring>
 #include <utility>
 
-#include "grey/common/kv_retries.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/plugin.h"
+#include "grey/kv_transactions.h"
 
 namespace grey::sim {
 namespace {
@@ -41,7 +41,7 @@ class PendingCall final : private KvTransactionDone, private KvDone, private KvR
     KvTxnOptions options{};
     options.struct_size = sizeof(options);
     options.abort_on_error = call.abort_on_error ? 1 : 0;
-    options.reserved = kKvRecallResults;
+    options.flags = kKvRecallResults;
     set_session(call, &options);
     query_interface<KvTransactions>(service_)->submit(loop_, &request, &options, this);
   }

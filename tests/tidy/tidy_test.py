@@ -120,8 +120,8 @@ def check_includes(root, path, text):
             testkit = include.startswith("grey/testkit/")
             if testkit and not (is_test or path.startswith(("sdk/testkit/", "tests/"))):
                 yield where + f'"{include}": only tests stand on the testkit'
-            if top == "cli" and not re.match(r"grey/(plugin\.h|glue/(duration|wire)\.h|common/|credentials/|backup/)", include):
-                yield where + f'"{include}": the CLI speaks HTTP and knows no more of the SDK than plugin.h, durations, byte encoding and the internal libraries'
+            if top == "cli" and not re.match(r"grey/((plugin|kv_versioned)\.h|glue/(duration|wire)\.h|common/|credentials/|backup/)", include):
+                yield where + f'"{include}": the CLI speaks HTTP and knows no more of the SDK than plugin.h, keyspace limits, durations, byte encoding and the internal libraries'
         elif top == "sdk":
             if path.startswith("sdk/testkit/sim") or exists_beside(root, path, include):
                 continue
@@ -204,6 +204,16 @@ def check_calls(path, text):
                 yield f"{path}:{number}: use {instead} instead"
 
 
+def check_interface_ids(path, text):
+    """Only the headers that tests/abi freezes may define an interface between plugins."""
+    if os.path.dirname(path) == "sdk/include/grey" or path.endswith("_test.cc"):
+        return
+    for found in re.finditer(r'\bkInterfaceId(\[\w*\])?\s*(=(?!=| "")|\{)|(?<![=!])=\s*"grey\.[\w.]+/\d+"|'
+                             r'\b(query|expose|extension|interface_of)\(\s*"', text):
+        number = text.count("\n", 0, found.start()) + 1
+        yield f"{path}:{number}: an interface id outside sdk/include/grey; declare the interface there"
+
+
 def check_guard(path, text):
     if path.endswith(".h") and not re.search(r"^#ifndef (GREY|MY_PLUGIN)\w*_H_$", text, re.M):
         yield f"{path}: no include guard GREY..._H_"
@@ -227,7 +237,7 @@ def check(root):
             text = file.read()
         for rule in (lambda: check_includes(root, path, text), lambda: check_sizes(path, text),
                      lambda: check_order(root, path, text), lambda: check_layers(path, text),
-                     lambda: check_resp_layers(path, text),
+                     lambda: check_resp_layers(path, text), lambda: check_interface_ids(path, text),
                      lambda: check_calls(path, text), lambda: check_guard(path, text)):
             problems.extend(rule())
     for path in source_files(root, (*SCRIPTS, ".css", ".html", ".svg")):
@@ -256,6 +266,9 @@ PLANTED = {
     RESP + "pubsub/up.cc": ('#include "pubsub/subscriber.h"\n', "not in the layer node"),
     RESP + "pubsub/relative.cc": ('#include "subscriber.h"\n', "not in the layer node"),
     RESP + "unassigned.cc": ("int x;\n", "has no layer"),
+    "sdk/common/id.h": ('static constexpr char kInterfaceId[] =\n    "grey.x/1";\n', "an interface id outside"),
+    "sdk/include/grey/glue/id.h": ('constexpr auto kId = "grey.x/1";\n', "an interface id outside"),
+    "plugins/a/id.cc": ('auto* x = kv->query("private/1");\n', "an interface id outside"),
     "plugins/a/guard.h": ("int x;\n", "no include guard"),
     "plugins/a/function.cc": ("int f(\n    int x) {\n" + "  x;\n" * 80 + "}\n", "a function of"),
     "tests/long.mjs": ("/** Why. */\nf();\n" * 501, "501 lines"),

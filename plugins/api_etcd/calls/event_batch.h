@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/common/kv_versioned.h"
+#include "grey/kv_versioned.h"
 #include "wire/protobuf.h"
 
 namespace grey::etcd {

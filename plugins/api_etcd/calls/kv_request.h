@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "calls/rpc_status.h"
-#include "grey/common/kv_versioned.h"
+#include "grey/kv_versioned.h"
 #include "wire/schema.h"
 
 namespace grey::etcd {

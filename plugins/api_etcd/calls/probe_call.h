@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "calls/rpc_call.h"
-#include "grey/common/kv_keyspace_probe.h"
+#include "grey/kv_keyspace_probe.h"
 
 namespace grey::etcd {
 

@@ -11,10 +11,10 @@
 #include "calls/page.h"
 #include "calls/rpc_status.h"
 #include "endpoint.h"
-#include "grey/common/client_memory.h"
-#include "grey/common/kv_versioned.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/ref.h"
+#include "grey/kv_versioned.h"
+#include "grey/memory_account.h"
 #include "grey/net.h"
 #include "wire/protobuf.h"
 

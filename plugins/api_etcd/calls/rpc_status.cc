@@ -1,7 +1,7 @@
 #include "calls/rpc_status.h"
 
-#include "grey/common/kv_versioned.h"
 #include "grey/kv_access.h"
+#include "grey/kv_versioned.h"
 #include "grey/kv_watch.h"
 
 namespace grey::etcd {

@@ -44,7 +44,7 @@ RpcStatus deadline_exceeded();
 RpcStatus no_leader();
 RpcStatus server_stopping();
 
-// Of a code of grey/common/kv_versioned.h.
+// Of a code of grey/kv_versioned.h.
 RpcStatus status_of(KvCode code, const char* message, bool has_token);
 
 // For the JSON gateway.

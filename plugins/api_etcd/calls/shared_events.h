@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "grey/common/client_memory.h"
 #include "grey/glue/ref.h"
+#include "grey/memory_account.h"
 
 namespace grey::etcd {
 

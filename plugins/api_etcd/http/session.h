@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "grey/common/host_load.h"
 #include "grey/glue/server_session.h"
+#include "grey/host_load.h"
 #include "http/protocol.h"
 
 namespace grey::etcd {

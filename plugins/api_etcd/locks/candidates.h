@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "grey/common/kv_versioned.h"
+#include "grey/kv_versioned.h"
 
 namespace grey::etcd {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "calls/page.h"
-#include "grey/common/kv_keyspace_probe.h"
+#include "grey/kv_keyspace_probe.h"
 
 namespace grey::etcd {
 

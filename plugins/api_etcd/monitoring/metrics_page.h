@@ -4,7 +4,7 @@
 
 #include "calls/page.h"
 #include "endpoint.h"
-#include "grey/common/kv_keyspace_probe.h"
+#include "grey/kv_keyspace_probe.h"
 
 namespace grey::etcd {
 

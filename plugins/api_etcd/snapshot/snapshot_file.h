@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "grey/common/kv_versioned.h"
+#include "grey/kv_versioned.h"
 #include "snapshot/bolt_writer.h"
 
 namespace grey::etcd {

@@ -2,8 +2,8 @@
 #ifndef GREY_PLUGINS_API_ETCD_TESTING_SCRIPTED_PROBE_H_
 #define GREY_PLUGINS_API_ETCD_TESTING_SCRIPTED_PROBE_H_
 
-#include "grey/common/kv_keyspace_probe.h"
 #include "grey/glue/plugin.h"
+#include "grey/kv_keyspace_probe.h"
 #include "grey/testkit/service.h"
 
 namespace grey::etcd {

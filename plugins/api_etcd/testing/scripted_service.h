@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/common/kv_versioned.h"
 #include "grey/glue/ref.h"
 #include "grey/kv_access.h"
+#include "grey/kv_versioned.h"
 #include "grey/testkit/service.h"
 #include "testing/scripted_probe.h"
 

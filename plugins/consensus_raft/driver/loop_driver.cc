@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "driver/restoration.h"
-#include "grey/common/host_load.h"
 #include "grey/glue/mark.h"
+#include "grey/host_load.h"
 #include "log/names.h"
 
 namespace grey::raft {

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "driver/loop_driver.h"
-#include "grey/common/snapshot_throttle.h"
 #include "grey/glue/plugin.h"
 #include "grey/peers.h"
+#include "grey/snapshot_throttle.h"
 
 namespace grey::raft {
 

@@ -5,7 +5,7 @@
 
 #include "driver/membership_change.h"
 #include "driver/wire.h"
-#include "grey/common/new_group.h"
+#include "grey/consensus.h"
 #include "grey/glue/mark.h"
 #include "log/lost_lane.h"
 #include "log/names.h"
@@ -69,7 +69,7 @@ std::optional<GroupState> first_state(const GroupOptions& options) {
   if (options.replica_count == 0) return state;
   const auto target = target_of(options.replicas, options.replica_count);
   if (!target) return std::nullopt;
-  state.is_new = (options.reserved & kGroupIsNew) != 0;
+  state.is_new = (options.flags & kGroupIsNew) != 0;
   Configuration& first = state.boundary.configuration;
   first.voters = target->voters;
   first.learners = target->learners;

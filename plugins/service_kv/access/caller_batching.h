@@ -5,17 +5,19 @@
 #include <cstdint>
 
 #include "access/client_context.h"
-#include "grey/common/kv_batching.h"
 #include "grey/glue/plugin.h"
+#include "grey/kv_admission.h"
+#include "grey/kv_batching.h"
 #include "layout/slots.h"
 #include "txn/txn_draft.h"
 
 namespace grey::kv {
 
-// Its references are those of `owner`, which also owns `client`.
+// Its references are those of `admission`, whose caller also owns `client`.
 class CallerBatching final : public InterfaceOf<KvBatching> {
  public:
-  CallerBatching(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
+  CallerBatching(KvAdmission* admission, ClientContext* client)
+      : InterfaceOf(admission), admission_(admission), client_(client) {}
 
   // Keys of one slot share a shard, whatever the number of shards turns out to be.
   uint32_t shard_of(ByteView key) noexcept override {
@@ -25,14 +27,13 @@ class CallerBatching final : public InterfaceOf<KvBatching> {
   uint32_t has_watch_flags() noexcept override {
     return accepts_watch_flags(*client_->router()) ? 1 : 0;
   }
-  void refund(uint64_t requests) noexcept override { client_->authorizer.refund(requests); }
+  void refund(uint64_t requests) noexcept override { admission_->refund_requests(requests); }
   KvCode charge(uint64_t requests, const char** message) noexcept override {
-    if (client_->authorizer.within_rate(requests)) return KvCode::ok;
-    *message = client_->authorizer.denial().message.c_str();
-    return client_->authorizer.denial().code;
+    return admission_->count_requests(requests, message);
   }
 
  private:
+  KvAdmission* const admission_;
   ClientContext* const client_;
 };
 

@@ -51,7 +51,7 @@ struct ClientContext {
   bool knows_access_codes;          // false for the unbound interfaces of SDK 1.0
   uint64_t connection = 0;          // a hash of the remote address; 0 for the unbound interfaces
   Ref<MemoryAccount> account = {};  // null: it shares its loop's
-  KvCode quota_code = KvCode::no_space;  // see grey/common/kv_quotas.h
+  KvCode quota_code = KvCode::no_space;  // see grey/kv_admission.h
   // Separate, because each kind can be unavailable while the next one is served.
   struct KeyspaceWindows {
     CallWindow writes, reads, stale_reads;

@@ -4,11 +4,10 @@
 #include <cctype>
 #include <utility>
 
+#include "access/caller_admission.h"
 #include "access/caller_batching.h"
 #include "access/key_requests.h"
 #include "access/secrets.h"
-#include "grey/common/kv_quotas.h"
-#include "grey/common/kv_rights.h"
 #include "grey/glue/address.h"
 
 namespace grey::kv {
@@ -46,51 +45,6 @@ bool needs_confirmed_rules(KvPermission permission) {
          permission != KvPermission::cluster_read;
 }
 
-class CallerRights final : public InterfaceOf<KvRights> {
- public:
-  CallerRights(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
-
-  KvCode check_rules(const char** message) noexcept override {
-    Authorizer& authorizer = client_->authorizer;
-    authorizer.update();
-    if (authorizer.mode() != KvAccessMode::enforced) return KvCode::ok;
-    const KvCode refusal = client_->access->active.loaded ? KvCode::read_only : KvCode::starting;
-    if (authorizer.rules_suffice(false, refusal)) return KvCode::ok;
-    *message = authorizer.denial().message.c_str();
-    return refusal;
-  }
-
-  uint64_t generation() noexcept override {
-    client_->authorizer.update();
-    return client_->authorizer.generation();
-  }
-
- private:
-  ClientContext* const client_;
-};
-
-class CallerAccounting final : public InterfaceOf<KvAccounting> {
- public:
-  CallerAccounting(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
-
-  void charge_to(MemoryAccount* account) noexcept override {
-    client_->account = Ref<MemoryAccount>::share(account);
-  }
-
- private:
-  ClientContext* const client_;
-};
-
-class CallerQuotaCode final : public InterfaceOf<KvQuotaCode> {
- public:
-  CallerQuotaCode(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
-
-  void enable() noexcept override { client_->quota_code = kQuotaExceeded; }
-
- private:
-  ClientContext* const client_;
-};
-
 class CallerRanges final : public InterfaceOf<KvRanges> {
  public:
   CallerRanges(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
@@ -111,30 +65,15 @@ class CallerRanges final : public InterfaceOf<KvRanges> {
   ClientContext* const client_;
 };
 
-class CallerAudit final : public InterfaceOf<KvAudit> {
- public:
-  CallerAudit(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
-
-  void record(const KvBulkDelete* report) noexcept override {
-    client_->bulk_deletes->record(*report, client_->authorizer.presented()->address);
-  }
-
- private:
-  ClientContext* const client_;
-};
-
 class BoundCaller final : public Implements<KvCaller>, private ClientSource {
  public:
   explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
 
   Object* query(const char* interface_id) noexcept override {
     Object* found = interfaces_.find(interface_id);
-    if (std::strcmp(interface_id, KvRights::kInterfaceId) == 0) found = &rights_;
     if (std::strcmp(interface_id, KvBatching::kInterfaceId) == 0) found = &batching_;
-    if (std::strcmp(interface_id, KvAccounting::kInterfaceId) == 0) found = &accounting_;
-    if (std::strcmp(interface_id, KvQuotaCode::kInterfaceId) == 0) found = &quota_code_;
     if (std::strcmp(interface_id, KvRanges::kInterfaceId) == 0) found = &ranges_;
-    if (std::strcmp(interface_id, KvAudit::kInterfaceId) == 0) found = &audit_;
+    if (!found) found = admission_.find(interface_id);
     if (!found) return Implements::query(interface_id);
     retain();
     return found;
@@ -188,12 +127,9 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
 
   ClientContext client_;
   ServiceInterfaces interfaces_{this, this};
-  CallerRights rights_{this, &client_};
-  CallerBatching batching_{this, &client_};
-  CallerAccounting accounting_{this, &client_};
-  CallerQuotaCode quota_code_{this, &client_};
+  CallerAdmission admission_{this, &client_};
+  CallerBatching batching_{&admission_, &client_};
   CallerRanges ranges_{this, &client_};
-  CallerAudit audit_{this, &client_};
 };
 
 }  // namespace
@@ -202,6 +138,7 @@ Object* ClientGateway::find(const char* interface_id) {
   if (std::strcmp(interface_id, KvAccess::kInterfaceId) == 0) return &access_face_;
   if (std::strcmp(interface_id, KvLatency::kInterfaceId) == 0) return &latency_face_;
   if (std::strcmp(interface_id, KvNamespaces::kInterfaceId) == 0) return &namespaces_;
+  if (std::strcmp(interface_id, MemoryBudgets::kInterfaceId) == 0) return budgets_.get();
   return unbound_.find(interface_id);
 }
 
@@ -212,6 +149,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   bulk_deletes_ = std::make_unique<BulkDeleteLog>(access_.get());
   watch_shared_ = std::make_unique<WatchShared>(host, parts.shared->consensus);
   metrics_ = std::make_unique<RequestMetrics>(host);
+  budgets_ = std::make_unique<ConnectionBudgets>(plugin_, parts.shared->memory.get());
   samplers_.resize(host->loop_count());
   watch_keys_.reserve(host->loop_count());
   for (uint32_t i = 0; i < host->loop_count(); ++i) {

@@ -7,10 +7,11 @@
 #include <vector>
 
 #include "access/bulk_delete_log.h"
+#include "access/connection_budgets.h"
 #include "access/namespaces.h"
 #include "access/service_interfaces.h"
-#include "grey/common/kv_latency.h"
 #include "grey/kv_access.h"
+#include "grey/kv_admission.h"
 
 namespace grey::kv {
 
@@ -19,7 +20,7 @@ class ClientGateway final : private ClientSource {
  public:
   explicit ClientGateway(Object* plugin) : plugin_(plugin) {}
 
-  // The unbound interfaces, KvAccess, KvLatency and KvNamespaces. Not retained; null for other ids.
+  // The interfaces that belong to no caller. Not retained; null for other ids.
   Object* find(const char* interface_id);
 
   // Comes after the routers exist, and before any request and any of the following calls. `hurry`
@@ -64,6 +65,7 @@ class ClientGateway final : private ClientSource {
   std::unique_ptr<AccessShared> access_;
   std::unique_ptr<BulkDeleteLog> bulk_deletes_;
   std::unique_ptr<RequestMetrics> metrics_;
+  std::unique_ptr<ConnectionBudgets> budgets_;
   ServiceParts parts_;
   std::vector<std::unique_ptr<RuleWait>> waits_;  // by loop
   std::unique_ptr<WatchShared> watch_shared_;

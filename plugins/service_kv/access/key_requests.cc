@@ -7,7 +7,7 @@
 
 #include "access/admission.h"
 #include "access/lease_requests.h"
-#include "grey/common/kv_batching.h"
+#include "grey/kv_batching.h"
 #include "request/range.h"
 #include "request/range_count.h"
 #include "txn/txn_job.h"

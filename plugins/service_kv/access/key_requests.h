@@ -4,7 +4,7 @@
 #define GREY_SERVICE_KV_KEY_REQUESTS_H_
 
 #include "access/client_context.h"
-#include "grey/common/kv_ranges.h"
+#include "grey/kv_ranges.h"
 #include "grey/kv_transactions.h"
 
 namespace grey::kv {

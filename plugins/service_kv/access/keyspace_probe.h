@@ -1,9 +1,9 @@
-// Serves grey/common/kv_keyspace_probe.h.
+// Serves grey/kv_keyspace_probe.h.
 #ifndef GREY_SERVICE_KV_ACCESS_KEYSPACE_PROBE_H_
 #define GREY_SERVICE_KV_ACCESS_KEYSPACE_PROBE_H_
 
 #include "access/client_context.h"
-#include "grey/common/kv_keyspace_probe.h"
+#include "grey/kv_keyspace_probe.h"
 
 namespace grey::kv {
 

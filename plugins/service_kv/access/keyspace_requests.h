@@ -3,7 +3,7 @@
 #define GREY_SERVICE_KV_ACCESS_KEYSPACE_REQUESTS_H_
 
 #include "access/client_context.h"
-#include "grey/common/kv_versioned.h"
+#include "grey/kv_versioned.h"
 
 namespace grey::kv {
 

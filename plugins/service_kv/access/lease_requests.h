@@ -3,7 +3,7 @@
 #define GREY_SERVICE_KV_LEASE_REQUESTS_H_
 
 #include "access/client_context.h"
-#include "grey/common/kv_retries.h"
+#include "grey/kv_lease_sessions.h"
 #include "grey/kv_leases.h"
 #include "txn/lease_attach.h"
 

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "grey/common/kv_backup_chains.h"
+#include "grey/kv_backup_chains.h"
 
 namespace grey::kv {
 

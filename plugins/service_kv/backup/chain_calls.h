@@ -5,7 +5,7 @@
 #include <functional>
 #include <string>
 
-#include "grey/common/kv_backup_chains.h"
+#include "grey/kv_backup_chains.h"
 #include "request/router.h"
 #include "shard/journal_table.h"
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "control/membership.h"
-#include "grey/common/snapshot_throttle.h"
-#include "grey/glue/memory_share.h"
 #include "grey/glue/address.h"
+#include "grey/glue/memory_share.h"
 #include "grey/peer_directory.h"
+#include "grey/snapshot_throttle.h"
 #include "layout/access_rules.h"
 #include "layout/engine_owner.h"
 #include "layout/growth_marker.h"

@@ -1,5 +1,5 @@
 #include "layout/topology.h"
-#include "grey/common/new_group.h"
+#include "grey/consensus.h"
 
 #include <tuple>
 #include <utility>
@@ -20,7 +20,7 @@ GroupOptions Topology::options_of(uint32_t group, uint64_t replica_id, bool foun
   options.replica_id = replica_id;
   std::tie(options.write_quorum, options.read_quorum) = quorums_of(group);
   if (!founds) return options;
-  if (group >= first_new_group) options.reserved = kGroupIsNew;
+  if (group >= first_new_group) options.flags = kGroupIsNew;
   options.replicas = placement(group).data();
   options.replica_count = static_cast<uint32_t>(placement(group).size());
   const uint64_t begin_index = record.begin_index();

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/common/kv_retries.h"
+#include "grey/kv_lease_sessions.h"
 #include "grey/kv_leases.h"
 #include "txn/lease_attach.h"
 

@@ -1,5 +1,5 @@
 // Storage quotas as the SDK interfaces of whole nodes show them.
-#include "grey/common/kv_quotas.h"
+#include "grey/kv_superseded.h"
 #include "quota/quota_limits.h"
 #include "testing/txn_client.h"
 

@@ -18,8 +18,8 @@
 #include <functional>
 #include <utility>
 
-#include "grey/common/storage_throttle.h"
 #include "grey/glue/ref.h"
+#include "grey/storage_throttle.h"
 #include "request/internal_calls.h"
 #include "request/operation.h"
 #include "request/rewrite_budget.h"

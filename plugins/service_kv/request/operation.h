@@ -8,10 +8,10 @@
 #include <cstdint>
 #include <variant>
 
-#include "grey/common/kv_quotas.h"
 #include "grey/consensus.h"
 #include "grey/glue/bytes.h"
 #include "grey/kv.h"
+#include "grey/kv_admission.h"
 #include "request/operation_kind.h"
 #include "request/operation_progress.h"
 #include "request/result_memory.h"

@@ -7,7 +7,7 @@
 #ifndef GREY_SERVICE_KV_REQUEST_RANGE_COUNT_H_
 #define GREY_SERVICE_KV_REQUEST_RANGE_COUNT_H_
 
-#include "grey/common/kv_ranges.h"
+#include "grey/kv_ranges.h"
 #include "request/router.h"
 
 namespace grey::kv {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "grey/common/kv_ranges.h"
+#include "grey/kv_ranges.h"
 #include "request/operation.h"
 #include "request/router.h"
 

@@ -2,7 +2,7 @@
 
 #include <random>
 
-#include "grey/common/kv_quotas.h"
+#include "grey/kv_admission.h"
 #include "testing/state_machine_fixture.h"
 
 namespace grey::kv {

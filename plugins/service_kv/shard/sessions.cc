@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "grey/common/kv_quotas.h"
 #include "grey/glue/mark.h"
+#include "grey/kv_admission.h"
 #include "shard/session_names.h"
 
 namespace grey::kv {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "grey/common/kv_batching.h"
 #include "grey/glue/wire.h"
+#include "grey/kv_batching.h"
 #include "shard/command_type.h"
 
 namespace grey::kv {

@@ -5,7 +5,7 @@
 #include <cstring>
 #include <utility>
 
-#include "grey/common/kv_batching.h"
+#include "grey/kv_batching.h"
 
 namespace grey::kv {
 namespace {

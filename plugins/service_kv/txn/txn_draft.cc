@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "grey/common/kv_batching.h"
+#include "grey/kv_batching.h"
 #include "grey/kv_transactions.h"
 
 namespace grey::kv {

@@ -11,7 +11,7 @@
 
 namespace grey::kv {
 
-// Whether the feature level allows the kKvWatchFlags of grey/common/kv_batching.h.
+// Whether the feature level allows the kKvWatchFlags of grey/kv_batching.h.
 bool accepts_watch_flags(const Router& router);
 
 // It borrows the request's keys and values.

@@ -4,9 +4,9 @@
 #include <cstring>
 #include <utility>
 
-#include "grey/common/kv_retries.h"
 #include "grey/glue/crc32c.h"
 #include "grey/glue/mark.h"
+#include "grey/kv_transactions.h"
 #include "txn/atomic_read.h"
 #include "txn/level_wait.h"
 #include "txn/txn_draft.h"
@@ -107,7 +107,7 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
     settings.abort_on_error = options.abort_on_error != 0;
     if (options.has_session != 0) settings.session = session_for(draft->txn(), options, *shared);
     if (settings.session) settings.session->over_quota = over_quota;
-    settings.recalls_results = settings.session && (options.reserved & kKvRecallResults) != 0;
+    settings.recalls_results = settings.session && (options.flags & kKvRecallResults) != 0;
   }
   job->memory_.open(router->results(), account);
   job->run_with_memory();

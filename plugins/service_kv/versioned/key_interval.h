@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "grey/common/kv_versioned.h"
 #include "grey/glue/bytes.h"
+#include "grey/kv_versioned.h"
 
 namespace grey::kv {
 

@@ -1,5 +1,5 @@
 // What a node reports of a keyspace, and that its term never falls.
-#include "grey/common/kv_keyspace_probe.h"
+#include "grey/kv_keyspace_probe.h"
 
 #include "shard/versioned/keyspace_records.h"
 #include "testing/keyspace_fixture.h"

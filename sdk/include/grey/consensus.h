@@ -43,6 +43,10 @@ namespace grey {
 
 inline constexpr uint32_t kControlGroup = 0;  // shard s is group s + 1
 
+// A flag in GroupOptions::flags, which a plugin may ignore. The group was created after this
+// process had started, so a log that was corrupt before then never held a vote or an entry of it.
+inline constexpr uint32_t kGroupIsNew = 1;
+
 // Frozen despite `struct_size`, because LogRemains::begin_anew() takes an array of it. Borrowed,
 // like `replicas`, until open_group() returns.
 struct GroupOptions {
@@ -55,7 +59,10 @@ struct GroupOptions {
   uint32_t replica_count;
   uint32_t write_quorum;  // commit needs max(majority, min(write_quorum, voters))
   uint32_t read_quorum;   // likewise for the round that confirms a read
-  uint32_t reserved;
+  union {
+    uint32_t flags;     // 0 or kGroupIsNew; ignore unknown bits
+    uint32_t reserved;  // its name before SDK 1.2
+  };
   // The group begins with a state that its first replicas hold already, in place of an empty one:
   // as if it had been applied up to here. Zeros: it does not. Ignored where the replica has a log.
   uint64_t begin_index;

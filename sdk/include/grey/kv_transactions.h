@@ -27,6 +27,11 @@ enum KvVersions : uint32_t {
   kKvGetVersion = 256,
 };
 
+// A flag in KvTxnOptions::flags. From feature level 4, a `repeated` response then has the
+// results of the first attempt, if its branch had an add and at most 16 operations. They have no
+// TTLs, and a get of a key that existed reports `busy`.
+inline constexpr uint32_t kKvRecallResults = 1;
+
 // Grows at the end only.
 struct KvTxnOptions {
   uint32_t struct_size;
@@ -35,7 +40,10 @@ struct KvTxnOptions {
   uint32_t abort_on_error;
   // As in KvRequest. A transaction that only reads ignores its session and reads again.
   uint32_t has_session;
-  uint32_t reserved;
+  union {
+    uint32_t flags;     // 0 or kKvRecallResults
+    uint32_t reserved;  // its name before SDK 1.2
+  };
   uint8_t session_id[16];
   uint64_t serial;
   // How many client requests it combines; 0 counts as 1. Unless the identity's rate limit allows
@@ -52,7 +60,7 @@ struct KvTxnResponse {
   const char* message;
   uint32_t held;  // 1: all compares held
   // 1: the session's serial was seen before. `held` and `aborted` are those of the first attempt,
-  // and there are no results.
+  // and there are no results, except with kKvRecallResults.
   uint32_t repeated;
   // 1: abort_on_error applied and nothing was written. Unless `repeated`, the results show what
   // each operation would have done, and `failed_operation` is the index of the first that failed.

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "grey/common/kv_versioned.h"
 #include "grey/glue/bytes.h"
+#include "grey/kv_versioned.h"
 #include "grey/kv_watch.h"
 #include "shard/shard_clock.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "grey/common/kv_versioned.h"
+#include "grey/kv_versioned.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {

@@ -64,6 +64,11 @@ struct grey_client_api;
 struct grey_peer_certificate;
 struct grey_encrypted_stream;
 struct grey_renewal_handler;
+struct grey_memory_waiter;
+struct grey_memory_usage;
+struct grey_memory_reservation;
+struct grey_connection_memory;
+struct grey_memory_budgets;
 struct grey_stream_handler;
 struct grey_stream;
 struct grey_acceptor;
@@ -103,6 +108,8 @@ struct grey_identity;
 struct grey_host;
 struct grey_stream_endpoint;
 struct grey_stream_buffering;
+struct grey_loop_load;
+struct grey_stream_priority;
 struct grey_setting_visitor;
 struct grey_host_inspection;
 struct grey_kv_request;
@@ -117,26 +124,63 @@ struct grey_kv_credentials;
 struct grey_kv_check;
 struct grey_kv_caller;
 struct grey_kv_access;
+struct grey_kv_bulk_delete;
+struct grey_kv_admission;
+struct grey_kv_latency;
 struct grey_kv_backup_sink;
 struct grey_kv_backup;
 struct grey_kv_backups;
-struct grey_kv_keyspace_port;
-struct grey_kv_keyspace_listener;
-struct grey_kv_keyspace_port_observer;
-struct grey_kv_keyspace_ports;
-struct grey_kv_lease_request;
-struct grey_kv_lease_response;
-struct grey_kv_lease_done;
-struct grey_kv_leases;
-struct grey_kv_namespace_done;
-struct grey_kv_namespaces;
-struct grey_kv_stale_backups;
+struct grey_kv_chain_request;
+struct grey_kv_backup_chains;
 struct grey_kv_compare;
 struct grey_kv_txn_operation;
 struct grey_kv_txn_result;
 struct grey_kv_txn_request;
 struct grey_kv_txn_done;
 struct grey_kv_txns;
+struct grey_kv_batching;
+struct grey_kv_keyspace_port;
+struct grey_kv_keyspace_listener;
+struct grey_kv_keyspace_port_observer;
+struct grey_kv_keyspace_ports;
+struct grey_kv_versioned_operation;
+struct grey_kv_versioned_request;
+struct grey_kv_versioned_item;
+struct grey_kv_versioned_result;
+struct grey_kv_keyspace_status;
+struct grey_kv_versioned_response;
+struct grey_kv_versioned_done;
+struct grey_kv_versioned_event;
+struct grey_kv_versioned_watch_request;
+struct grey_kv_versioned_watcher;
+struct grey_kv_versioned_watch;
+struct grey_kv_versioned;
+struct grey_kv_probe_request;
+struct grey_kv_cluster_member;
+struct grey_kv_keyspace_report;
+struct grey_kv_probe_done;
+struct grey_kv_keyspace_probe;
+struct grey_kv_lease_request;
+struct grey_kv_lease_response;
+struct grey_kv_lease_done;
+struct grey_kv_leases;
+struct grey_kv_session;
+struct grey_kv_lease_sessions;
+struct grey_kv_namespace_done;
+struct grey_kv_namespaces;
+struct grey_kv_demand;
+struct grey_kv_count;
+struct grey_kv_count_done;
+struct grey_kv_ranges;
+struct grey_kv_stale_backups;
+struct grey_memory_claim;
+struct grey_connection_load;
+struct grey_memory_account;
+struct grey_client_memory;
+struct grey_kv_accounting;
+struct grey_kv_quota_code;
+struct grey_kv_rights;
+struct grey_kv_audit;
 struct grey_kv_txn_options;
 struct grey_kv_txn_response;
 struct grey_kv_transaction_done;
@@ -166,6 +210,7 @@ struct grey_secret_reader;
 struct grey_secrets_observer;
 struct grey_secrets;
 struct grey_service;
+struct grey_snapshot_throttle;
 struct grey_write_op;
 struct grey_write_batch;
 struct grey_partition_state;
@@ -183,6 +228,7 @@ struct grey_storage_integrity;
 struct grey_storage_key_counts;
 struct grey_storage_sizes;
 struct grey_storage_space;
+struct grey_storage_throttle;
 struct grey_transport;
 
 struct grey_object_functions {
@@ -582,6 +628,8 @@ struct grey_state_machine {
 
 #define GREY_CONTROL_GROUP 0
 
+#define GREY_GROUP_IS_NEW 1
+
 struct grey_group_options {
   uint32_t struct_size;
   uint32_t group;
@@ -590,7 +638,10 @@ struct grey_group_options {
   uint32_t replica_count;
   uint32_t write_quorum;
   uint32_t read_quorum;
-  uint32_t reserved;
+  union {
+    uint32_t flags;
+    uint32_t reserved;
+  };
   uint64_t begin_index;
   uint64_t begin_term;
 };
@@ -808,6 +859,75 @@ struct grey_renewal_handler_functions {
 };
 struct grey_renewal_handler {
   const struct grey_renewal_handler_functions *functions;
+};
+
+enum {
+  GREY_CLAIM_KIND_INDEPENDENT = 0,
+  GREY_CLAIM_KIND_ORDERED = 1,
+  GREY_CLAIM_KIND_SHARED = 2
+};
+typedef uint32_t grey_claim_kind;
+
+struct grey_memory_waiter_functions {
+  void (*memory_ready)(struct grey_memory_waiter *self, uint32_t granted);
+};
+struct grey_memory_waiter {
+  const struct grey_memory_waiter_functions *functions;
+};
+
+struct grey_memory_usage {
+  uint32_t struct_size;
+  uint32_t requests;
+  uint64_t bytes;
+  uint64_t response_bytes;
+  uint64_t retained_bytes;
+  uint32_t is_blocked;
+  uint32_t is_half_closed;
+};
+
+#define GREY_MEMORY_RESERVATION_ID "grey.memory_reservation/1"
+struct grey_memory_reservation_functions {
+  struct grey_object *(*query)(struct grey_memory_reservation *self, const char *interface_id);
+  void (*retain)(struct grey_memory_reservation *self);
+  void (*release)(struct grey_memory_reservation *self);
+  uint64_t (*bytes)(struct grey_memory_reservation *self);
+  uint32_t (*try_resize)(struct grey_memory_reservation *self, uint64_t bytes);
+  void (*wait)(struct grey_memory_reservation *self, uint64_t bytes, uint64_t timeout_ns, struct
+      grey_memory_waiter *waiter);
+};
+struct grey_memory_reservation {
+  const struct grey_memory_reservation_functions *functions;
+};
+
+#define GREY_CONNECTION_MEMORY_ID "grey.memory_account/2"
+struct grey_connection_memory_functions {
+  struct grey_object *(*query)(struct grey_connection_memory *self, const char *interface_id);
+  void (*retain)(struct grey_connection_memory *self);
+  void (*release)(struct grey_connection_memory *self);
+  uint64_t (*limit_bytes)(struct grey_connection_memory *self);
+  void (*report)(struct grey_connection_memory *self, const struct grey_memory_usage *usage);
+  struct grey_memory_reservation *(*reserve)(struct grey_connection_memory *self, uint32_t kind);
+  uint32_t (*may_start)(struct grey_connection_memory *self, uint32_t requests, struct grey_task
+      *turn);
+  uint32_t (*may_buffer)(struct grey_connection_memory *self);
+  uint32_t (*may_retain)(struct grey_connection_memory *self, uint64_t total_bytes);
+  uint32_t (*starves_others)(struct grey_connection_memory *self);
+};
+struct grey_connection_memory {
+  const struct grey_connection_memory_functions *functions;
+};
+
+#define GREY_MEMORY_BUDGETS_ID "grey.client_memory/2"
+struct grey_memory_budgets_functions {
+  struct grey_object *(*query)(struct grey_memory_budgets *self, const char *interface_id);
+  void (*retain)(struct grey_memory_budgets *self);
+  void (*release)(struct grey_memory_budgets *self);
+  void (*contribute)(struct grey_memory_budgets *self, uint64_t bytes);
+  struct grey_connection_memory *(*open_account)(struct grey_memory_budgets *self, struct grey_loop
+      *loop);
+};
+struct grey_memory_budgets {
+  const struct grey_memory_budgets_functions *functions;
 };
 
 struct grey_stream_handler_functions {
@@ -1353,6 +1473,30 @@ struct grey_stream_buffering {
   const struct grey_stream_buffering_functions *functions;
 };
 
+#define GREY_LOOP_LOAD_ID "grey.loop_load/1"
+struct grey_loop_load_functions {
+  struct grey_object *(*query)(struct grey_loop_load *self, const char *interface_id);
+  void (*retain)(struct grey_loop_load *self);
+  void (*release)(struct grey_loop_load *self);
+  uint64_t (*lag_ns)(struct grey_loop_load *self);
+  uint32_t (*busy_percent)(struct grey_loop_load *self);
+  uint32_t (*has_client_time)(struct grey_loop_load *self);
+};
+struct grey_loop_load {
+  const struct grey_loop_load_functions *functions;
+};
+
+#define GREY_STREAM_PRIORITY_ID "grey.stream_priority/1"
+struct grey_stream_priority_functions {
+  struct grey_object *(*query)(struct grey_stream_priority *self, const char *interface_id);
+  void (*retain)(struct grey_stream_priority *self);
+  void (*release)(struct grey_stream_priority *self);
+  void (*prioritize)(struct grey_stream_priority *self);
+};
+struct grey_stream_priority {
+  const struct grey_stream_priority_functions *functions;
+};
+
 struct grey_setting_visitor_functions {
   void (*setting)(struct grey_setting_visitor *self, const char *key, const char *value);
 };
@@ -1582,6 +1726,55 @@ struct grey_kv_access {
   const struct grey_kv_access_functions *functions;
 };
 
+#define GREY_QUOTA_EXCEEDED 81
+
+enum {
+  GREY_KV_BULK_OUTCOME_STARTED = 0,
+  GREY_KV_BULK_OUTCOME_COMPLETE = 1,
+  GREY_KV_BULK_OUTCOME_INCOMPLETE = 2,
+  GREY_KV_BULK_OUTCOME_UNKNOWN = 3
+};
+typedef uint32_t grey_kv_bulk_outcome;
+
+struct grey_kv_bulk_delete {
+  uint32_t struct_size;
+  uint32_t outcome;
+  const char *identity;
+  const char *operation;
+  struct grey_byte_view object;
+  uint64_t deleted;
+};
+
+#define GREY_KV_ADMISSION_ID "grey.kv_admission/1"
+struct grey_kv_admission_functions {
+  struct grey_object *(*query)(struct grey_kv_admission *self, const char *interface_id);
+  void (*retain)(struct grey_kv_admission *self);
+  void (*release)(struct grey_kv_admission *self);
+  void (*charge_to)(struct grey_kv_admission *self, struct grey_object *account);
+  void (*enable_quota_code)(struct grey_kv_admission *self);
+  uint32_t (*count_requests)(struct grey_kv_admission *self, uint64_t requests, const char
+      **message);
+  void (*refund_requests)(struct grey_kv_admission *self, uint64_t requests);
+  uint32_t (*check_rules)(struct grey_kv_admission *self, const char **message);
+  uint64_t (*rules_generation)(struct grey_kv_admission *self);
+  void (*record_bulk_delete)(struct grey_kv_admission *self, const struct grey_kv_bulk_delete
+      *report);
+};
+struct grey_kv_admission {
+  const struct grey_kv_admission_functions *functions;
+};
+
+#define GREY_KV_LATENCY_ID "grey.kv_latency/1"
+struct grey_kv_latency_functions {
+  struct grey_object *(*query)(struct grey_kv_latency *self, const char *interface_id);
+  void (*retain)(struct grey_kv_latency *self);
+  void (*release)(struct grey_kv_latency *self);
+  void (*record)(struct grey_kv_latency *self, struct grey_loop *loop, uint64_t latency_ns);
+};
+struct grey_kv_latency {
+  const struct grey_kv_latency_functions *functions;
+};
+
 struct grey_kv_backup_sink_functions {
   void *(*extension)(struct grey_kv_backup_sink *self, const char *interface_id);
   void (*piece)(struct grey_kv_backup_sink *self, const struct grey_buffer_ref *bytes);
@@ -1614,140 +1807,34 @@ struct grey_kv_backups {
   const struct grey_kv_backups_functions *functions;
 };
 
-struct grey_kv_keyspace_port {
-  const char *keyspace;
-  uint32_t port;
-  uint32_t reserved;
-};
-
-struct grey_kv_keyspace_listener {
-  const char *keyspace;
-  const char *address;
-  const char *error;
-  uint32_t is_configured;
-  uint32_t reserved;
-};
-
-struct grey_kv_keyspace_port_observer_functions {
-  void *(*extension)(struct grey_kv_keyspace_port_observer *self, const char *interface_id);
-  void (*ports_changed)(struct grey_kv_keyspace_port_observer *self, const struct
-      grey_kv_keyspace_port *ports, uint32_t count);
-};
-struct grey_kv_keyspace_port_observer {
-  const struct grey_kv_keyspace_port_observer_functions *functions;
-};
-
-#define GREY_KV_KEYSPACE_PORTS_ID "grey.kv_keyspace_ports/1"
-struct grey_kv_keyspace_ports_functions {
-  struct grey_object *(*query)(struct grey_kv_keyspace_ports *self, const char *interface_id);
-  void (*retain)(struct grey_kv_keyspace_ports *self);
-  void (*release)(struct grey_kv_keyspace_ports *self);
-  void (*set_observer)(struct grey_kv_keyspace_ports *self, struct grey_kv_keyspace_port_observer
-      *observer);
-  void (*report)(struct grey_kv_keyspace_ports *self, const struct grey_kv_keyspace_listener
-      *listeners, uint32_t count);
-};
-struct grey_kv_keyspace_ports {
-  const struct grey_kv_keyspace_ports_functions *functions;
-};
-
-#define GREY_MIN_LEASE_TTL_MS UINT64_C(1000)
-
-#define GREY_MAX_LEASE_TTL_MS UINT64_C(86400000)
-
 enum {
-  GREY_KV_LEASE_VERB_GRANT = 0,
-  GREY_KV_LEASE_VERB_KEEP_ALIVE = 1,
-  GREY_KV_LEASE_VERB_INSPECT = 2,
-  GREY_KV_LEASE_VERB_REVOKE = 3
+  GREY_KV_CHAIN_VERB_BASE = 0,
+  GREY_KV_CHAIN_VERB_START = 1,
+  GREY_KV_CHAIN_VERB_ADVANCE = 2,
+  GREY_KV_CHAIN_VERB_CLOSE = 3
 };
-typedef uint32_t grey_kv_lease_verb;
+typedef uint32_t grey_kv_chain_verb;
 
-struct grey_kv_lease_request {
+struct grey_kv_chain_request {
   uint32_t struct_size;
   uint32_t verb;
-  uint8_t lease[16];
-  uint64_t ttl_ms;
-  uint64_t deadline_ns;
-  struct grey_byte_view near_key;
+  uint8_t chain[16];
+  uint8_t after[16];
+  uint64_t max_pause_ms;
+  uint64_t limit_bytes;
+  uint64_t retention_ms;
 };
 
-struct grey_kv_lease_response {
-  uint32_t struct_size;
-  uint32_t code;
-  const char *message;
-  uint8_t lease[16];
-  uint64_t ttl_ms;
-  uint64_t remaining_ms;
-  struct grey_byte_view owner;
+#define GREY_KV_BACKUP_CHAINS_ID "grey.kv_backup_chains/1"
+struct grey_kv_backup_chains_functions {
+  struct grey_object *(*query)(struct grey_kv_backup_chains *self, const char *interface_id);
+  void (*retain)(struct grey_kv_backup_chains *self);
+  void (*release)(struct grey_kv_backup_chains *self);
+  struct grey_kv_backup *(*open)(struct grey_kv_backup_chains *self, struct grey_loop *loop, const
+      struct grey_kv_chain_request *request, struct grey_kv_backup_sink *sink);
 };
-
-struct grey_kv_lease_done_functions {
-  void *(*extension)(struct grey_kv_lease_done *self, const char *interface_id);
-  void (*done)(struct grey_kv_lease_done *self, const struct grey_kv_lease_response *response);
-};
-struct grey_kv_lease_done {
-  const struct grey_kv_lease_done_functions *functions;
-};
-
-#define GREY_KV_LEASES_ID "grey.kv_lease/1"
-struct grey_kv_leases_functions {
-  struct grey_object *(*query)(struct grey_kv_leases *self, const char *interface_id);
-  void (*retain)(struct grey_kv_leases *self);
-  void (*release)(struct grey_kv_leases *self);
-  void (*submit)(struct grey_kv_leases *self, struct grey_loop *loop, const struct
-      grey_kv_lease_request *request, struct grey_kv_lease_done *done);
-};
-struct grey_kv_leases {
-  const struct grey_kv_leases_functions *functions;
-};
-
-#define GREY_KV_NAMESPACE_MARKER "reserved"
-
-enum {
-  GREY_KV_NAMESPACE_STATE_UNRESERVED = 0,
-  GREY_KV_NAMESPACE_STATE_RESERVED = 1,
-  GREY_KV_NAMESPACE_STATE_OCCUPIED = 2
-};
-typedef uint32_t grey_kv_namespace_state;
-
-struct grey_kv_namespace_done_functions {
-  void *(*extension)(struct grey_kv_namespace_done *self, const char *interface_id);
-  void (*done)(struct grey_kv_namespace_done *self, uint32_t code, const char *message, uint32_t
-      state);
-};
-struct grey_kv_namespace_done {
-  const struct grey_kv_namespace_done_functions *functions;
-};
-
-#define GREY_KV_NAMESPACES_ID "grey.kv_namespaces/1"
-struct grey_kv_namespaces_functions {
-  struct grey_object *(*query)(struct grey_kv_namespaces *self, const char *interface_id);
-  void (*retain)(struct grey_kv_namespaces *self);
-  void (*release)(struct grey_kv_namespaces *self);
-  uint32_t (*feature_level)(struct grey_kv_namespaces *self, struct grey_loop *loop);
-  void (*inspect)(struct grey_kv_namespaces *self, struct grey_loop *loop, const char *name,
-      uint32_t consistency, struct grey_kv_namespace_done *done);
-  void (*reserve)(struct grey_kv_namespaces *self, struct grey_loop *loop, const char *name, struct
-      grey_kv_namespace_done *done);
-  void (*renew)(struct grey_kv_namespaces *self, struct grey_loop *loop, const char *name, struct
-      grey_kv_namespace_done *done);
-  uint32_t (*write_quorum)(struct grey_kv_namespaces *self, struct grey_loop *loop);
-};
-struct grey_kv_namespaces {
-  const struct grey_kv_namespaces_functions *functions;
-};
-
-#define GREY_KV_STALE_BACKUPS_ID "grey.kv_stale_backups/1"
-struct grey_kv_stale_backups_functions {
-  struct grey_object *(*query)(struct grey_kv_stale_backups *self, const char *interface_id);
-  void (*retain)(struct grey_kv_stale_backups *self);
-  void (*release)(struct grey_kv_stale_backups *self);
-  struct grey_kv_backup *(*open)(struct grey_kv_stale_backups *self, struct grey_loop *loop, struct
-      grey_kv_backup_sink *sink);
-};
-struct grey_kv_stale_backups {
-  const struct grey_kv_stale_backups_functions *functions;
+struct grey_kv_backup_chains {
+  const struct grey_kv_backup_chains_functions *functions;
 };
 
 #define GREY_MAX_TXN_PARTS 1024
@@ -1841,6 +1928,605 @@ struct grey_kv_txns {
   const struct grey_kv_txns_functions *functions;
 };
 
+#define GREY_KV_WITHOUT_LOCKS 65536
+
+#define GREY_KV_IF_UNWATCHED 131072
+
+#define GREY_KV_IN_ORDER 262144
+
+#define GREY_KV_WATCH_FLAGS 393216
+
+#define GREY_KV_ALREADY_COUNTED UINT64_C(18446744073709551615)
+
+#define GREY_KV_BATCHING_ID "grey.kv_batching/1"
+struct grey_kv_batching_functions {
+  struct grey_object *(*query)(struct grey_kv_batching *self, const char *interface_id);
+  void (*retain)(struct grey_kv_batching *self);
+  void (*release)(struct grey_kv_batching *self);
+  uint32_t (*shard_of)(struct grey_kv_batching *self, struct grey_byte_view key);
+  uint32_t (*has_watch_flags)(struct grey_kv_batching *self);
+  void (*refund)(struct grey_kv_batching *self, uint64_t requests);
+  uint32_t (*charge)(struct grey_kv_batching *self, uint64_t requests, const char **message);
+};
+struct grey_kv_batching {
+  const struct grey_kv_batching_functions *functions;
+};
+
+struct grey_kv_keyspace_port {
+  const char *keyspace;
+  uint32_t port;
+  uint32_t reserved;
+};
+
+struct grey_kv_keyspace_listener {
+  const char *keyspace;
+  const char *address;
+  const char *error;
+  uint32_t is_configured;
+  uint32_t reserved;
+};
+
+struct grey_kv_keyspace_port_observer_functions {
+  void *(*extension)(struct grey_kv_keyspace_port_observer *self, const char *interface_id);
+  void (*ports_changed)(struct grey_kv_keyspace_port_observer *self, const struct
+      grey_kv_keyspace_port *ports, uint32_t count);
+};
+struct grey_kv_keyspace_port_observer {
+  const struct grey_kv_keyspace_port_observer_functions *functions;
+};
+
+#define GREY_KV_KEYSPACE_PORTS_ID "grey.kv_keyspace_ports/1"
+struct grey_kv_keyspace_ports_functions {
+  struct grey_object *(*query)(struct grey_kv_keyspace_ports *self, const char *interface_id);
+  void (*retain)(struct grey_kv_keyspace_ports *self);
+  void (*release)(struct grey_kv_keyspace_ports *self);
+  void (*set_observer)(struct grey_kv_keyspace_ports *self, struct grey_kv_keyspace_port_observer
+      *observer);
+  void (*report)(struct grey_kv_keyspace_ports *self, const struct grey_kv_keyspace_listener
+      *listeners, uint32_t count);
+};
+struct grey_kv_keyspace_ports {
+  const struct grey_kv_keyspace_ports_functions *functions;
+};
+
+#define GREY_MAX_VERSIONED_OPERATIONS 4096
+
+#define GREY_MAX_VERSIONED_VALUE_BYTES UINT64_C(4194304)
+
+#define GREY_MAX_VERSIONED_LEASE_TTL_MS UINT64_C(4294967000)
+
+enum {
+  GREY_KV_FUTURE_REVISION = 17,
+  GREY_KV_NO_KEYSPACE = 18,
+  GREY_KV_NO_LEASE = 19,
+  GREY_KV_LEASE_EXISTS = 20
+};
+typedef uint32_t grey_kv_versioned_code;
+
+enum {
+  GREY_KV_VERSIONED_VERB_RANGE = 0,
+  GREY_KV_VERSIONED_VERB_PUT = 1,
+  GREY_KV_VERSIONED_VERB_ERASE = 2,
+  GREY_KV_VERSIONED_VERB_TXN = 3,
+  GREY_KV_VERSIONED_VERB_COMPARE = 4,
+  GREY_KV_VERSIONED_VERB_GRANT = 5,
+  GREY_KV_VERSIONED_VERB_KEEP_ALIVE = 6,
+  GREY_KV_VERSIONED_VERB_INSPECT_LEASE = 7,
+  GREY_KV_VERSIONED_VERB_REVOKE = 8,
+  GREY_KV_VERSIONED_VERB_LIST_LEASES = 9,
+  GREY_KV_VERSIONED_VERB_COMPACT = 10,
+  GREY_KV_VERSIONED_VERB_STATUS = 11
+};
+typedef uint32_t grey_kv_versioned_verb;
+
+enum {
+  GREY_KV_VERSIONED_FIELD_KEY = 0,
+  GREY_KV_VERSIONED_FIELD_VERSION = 1,
+  GREY_KV_VERSIONED_FIELD_CREATE_REVISION = 2,
+  GREY_KV_VERSIONED_FIELD_MOD_REVISION = 3,
+  GREY_KV_VERSIONED_FIELD_VALUE = 4,
+  GREY_KV_VERSIONED_FIELD_LEASE = 5
+};
+typedef uint32_t grey_kv_versioned_field;
+
+enum {
+  GREY_KV_RELATION_EQUAL = 0,
+  GREY_KV_RELATION_GREATER = 1,
+  GREY_KV_RELATION_LESS = 2,
+  GREY_KV_RELATION_NOT_EQUAL = 3
+};
+typedef uint32_t grey_kv_relation;
+
+#define GREY_KV_RELEASES_LOCK 65536
+
+#define GREY_KV_CONTINUES_READ 131072
+
+enum {
+  GREY_KV_WITH_ITEMS = 1,
+  GREY_KV_KEYS_ONLY = 2,
+  GREY_KV_COUNT_ONLY = 4,
+  GREY_KV_DESCENDING = 8,
+  GREY_KV_SORT_PAGE = 16,
+  GREY_KV_KEEP_VALUE = 32,
+  GREY_KV_KEEP_LEASE = 64,
+  GREY_KV_CREATE_KEYSPACE = 128,
+  GREY_KV_IN_PARTS = 32
+};
+typedef uint32_t grey_kv_versioned_flag;
+
+struct grey_kv_versioned_operation {
+  uint32_t verb;
+  uint32_t flags;
+  uint32_t field;
+  uint32_t relation;
+  struct grey_byte_view key;
+  struct grey_byte_view end;
+  struct grey_byte_view value;
+  int64_t number;
+  int64_t lease;
+  uint64_t limit;
+  int64_t min_mod_revision;
+  int64_t max_mod_revision;
+  int64_t min_create_revision;
+  int64_t max_create_revision;
+  uint32_t compare_count;
+  uint32_t then_count;
+  uint32_t else_count;
+  uint32_t reserved;
+};
+
+struct grey_kv_versioned_request {
+  uint32_t struct_size;
+  uint32_t flags;
+  struct grey_byte_view keyspace;
+  const struct grey_kv_versioned_operation *operations;
+  uint32_t operation_count;
+  uint32_t consistency;
+  uint64_t deadline_ns;
+};
+
+struct grey_kv_versioned_item {
+  struct grey_byte_view key;
+  struct grey_byte_view value;
+  int64_t create_revision;
+  int64_t mod_revision;
+  int64_t version;
+  int64_t lease;
+};
+
+struct grey_kv_versioned_result {
+  uint32_t operation;
+  uint32_t more;
+  int64_t revision;
+  uint64_t count;
+  int64_t lease;
+  uint64_t ttl_ms;
+  uint64_t remaining_ms;
+  const struct grey_kv_versioned_item *items;
+  uint64_t item_count;
+};
+
+struct grey_kv_keyspace_status {
+  int64_t revision;
+  int64_t compacted;
+  uint64_t term;
+  uint64_t keys;
+  uint64_t bytes;
+  uint64_t history_bytes;
+};
+
+struct grey_kv_versioned_response {
+  uint32_t struct_size;
+  uint32_t code;
+  const char *message;
+  struct grey_kv_keyspace_status status;
+  const struct grey_kv_versioned_result *results;
+  uint64_t result_count;
+  uint32_t leader;
+  uint32_t reserved;
+};
+
+struct grey_kv_versioned_done_functions {
+  void *(*extension)(struct grey_kv_versioned_done *self, const char *interface_id);
+  void (*done)(struct grey_kv_versioned_done *self, const struct grey_kv_versioned_response
+      *response);
+};
+struct grey_kv_versioned_done {
+  const struct grey_kv_versioned_done_functions *functions;
+};
+
+struct grey_kv_versioned_event {
+  struct grey_kv_versioned_item item;
+  struct grey_kv_versioned_item previous;
+};
+
+struct grey_kv_versioned_watch_request {
+  uint32_t struct_size;
+  uint32_t flags;
+  struct grey_byte_view keyspace;
+  struct grey_byte_view key;
+  struct grey_byte_view end;
+  int64_t start;
+  uint64_t deadline_ns;
+};
+
+struct grey_kv_versioned_watcher_functions {
+  void *(*extension)(struct grey_kv_versioned_watcher *self, const char *interface_id);
+  void (*opened)(struct grey_kv_versioned_watcher *self, const struct grey_kv_keyspace_status
+      *status);
+  bool (*events)(struct grey_kv_versioned_watcher *self, const struct grey_kv_versioned_event
+      *events, uint64_t count, const struct grey_kv_keyspace_status *status);
+  void (*ended)(struct grey_kv_versioned_watcher *self, uint32_t code, const char *message, const
+      struct grey_kv_keyspace_status *status);
+};
+struct grey_kv_versioned_watcher {
+  const struct grey_kv_versioned_watcher_functions *functions;
+};
+
+#define GREY_KV_VERSIONED_WATCH_ID "grey.kv_versioned_watch/1"
+struct grey_kv_versioned_watch_functions {
+  struct grey_object *(*query)(struct grey_kv_versioned_watch *self, const char *interface_id);
+  void (*retain)(struct grey_kv_versioned_watch *self);
+  void (*release)(struct grey_kv_versioned_watch *self);
+  void (*resume)(struct grey_kv_versioned_watch *self);
+  int64_t (*progress)(struct grey_kv_versioned_watch *self);
+  uint64_t (*silent_ms)(struct grey_kv_versioned_watch *self);
+};
+struct grey_kv_versioned_watch {
+  const struct grey_kv_versioned_watch_functions *functions;
+};
+
+#define GREY_KV_VERSIONED_ID "grey.kv_versioned/1"
+struct grey_kv_versioned_functions {
+  struct grey_object *(*query)(struct grey_kv_versioned *self, const char *interface_id);
+  void (*retain)(struct grey_kv_versioned *self);
+  void (*release)(struct grey_kv_versioned *self);
+  bool (*is_serving)(struct grey_kv_versioned *self, struct grey_loop *loop);
+  void (*submit)(struct grey_kv_versioned *self, struct grey_loop *loop, const struct
+      grey_kv_versioned_request *request, struct grey_kv_versioned_done *done);
+  struct grey_kv_versioned_watch *(*watch)(struct grey_kv_versioned *self, struct grey_loop *loop,
+      const struct grey_kv_versioned_watch_request *request, struct grey_kv_versioned_watcher
+      *watcher);
+};
+struct grey_kv_versioned {
+  const struct grey_kv_versioned_functions *functions;
+};
+
+enum {
+  GREY_KV_PROBE_AS_REQUEST = 1,
+  GREY_KV_PROBE_CREATES = 2
+};
+typedef uint32_t grey_kv_probe_flag;
+
+struct grey_kv_probe_request {
+  uint32_t struct_size;
+  uint32_t flags;
+  struct grey_byte_view keyspace;
+  uint64_t confirm_until_ns;
+  uint64_t deadline_ns;
+};
+
+struct grey_kv_cluster_member {
+  uint32_t number;
+  uint32_t reserved;
+  const char *node_id;
+  const char *raft_address;
+};
+
+enum {
+  GREY_KV_CONFIRMED = 1,
+  GREY_KV_UNSETTLED = 2,
+  GREY_KV_HAS_TOTALS = 4,
+  GREY_KV_HAS_REPLICA = 8,
+  GREY_KV_REPLICA_CORRUPT = 16,
+  GREY_KV_OUT_OF_SPACE = 32,
+  GREY_KV_RULES_LOADED = 64
+};
+typedef uint32_t grey_kv_keyspace_fact;
+
+struct grey_kv_keyspace_report {
+  uint32_t struct_size;
+  uint32_t code;
+  uint32_t read_code;
+  uint32_t facts;
+  const char *message;
+  struct grey_kv_keyspace_status status;
+  uint32_t leader;
+  uint32_t access_mode;
+  uint64_t access_generation;
+  uint64_t leader_changes;
+  uint64_t quota_bytes;
+  uint64_t quota_used_bytes;
+  const struct grey_kv_cluster_member *members;
+  uint64_t member_count;
+};
+
+struct grey_kv_probe_done_functions {
+  void *(*extension)(struct grey_kv_probe_done *self, const char *interface_id);
+  void (*done)(struct grey_kv_probe_done *self, const struct grey_kv_keyspace_report *report);
+};
+struct grey_kv_probe_done {
+  const struct grey_kv_probe_done_functions *functions;
+};
+
+#define GREY_KV_KEYSPACE_PROBE_ID "grey.kv_keyspace_probe/1"
+struct grey_kv_keyspace_probe_functions {
+  struct grey_object *(*query)(struct grey_kv_keyspace_probe *self, const char *interface_id);
+  void (*retain)(struct grey_kv_keyspace_probe *self);
+  void (*release)(struct grey_kv_keyspace_probe *self);
+  void (*probe)(struct grey_kv_keyspace_probe *self, struct grey_loop *loop, const struct
+      grey_kv_probe_request *request, struct grey_kv_probe_done *done);
+};
+struct grey_kv_keyspace_probe {
+  const struct grey_kv_keyspace_probe_functions *functions;
+};
+
+#define GREY_MIN_LEASE_TTL_MS UINT64_C(1000)
+
+#define GREY_MAX_LEASE_TTL_MS UINT64_C(86400000)
+
+enum {
+  GREY_KV_LEASE_VERB_GRANT = 0,
+  GREY_KV_LEASE_VERB_KEEP_ALIVE = 1,
+  GREY_KV_LEASE_VERB_INSPECT = 2,
+  GREY_KV_LEASE_VERB_REVOKE = 3
+};
+typedef uint32_t grey_kv_lease_verb;
+
+struct grey_kv_lease_request {
+  uint32_t struct_size;
+  uint32_t verb;
+  uint8_t lease[16];
+  uint64_t ttl_ms;
+  uint64_t deadline_ns;
+  struct grey_byte_view near_key;
+};
+
+struct grey_kv_lease_response {
+  uint32_t struct_size;
+  uint32_t code;
+  const char *message;
+  uint8_t lease[16];
+  uint64_t ttl_ms;
+  uint64_t remaining_ms;
+  struct grey_byte_view owner;
+};
+
+struct grey_kv_lease_done_functions {
+  void *(*extension)(struct grey_kv_lease_done *self, const char *interface_id);
+  void (*done)(struct grey_kv_lease_done *self, const struct grey_kv_lease_response *response);
+};
+struct grey_kv_lease_done {
+  const struct grey_kv_lease_done_functions *functions;
+};
+
+#define GREY_KV_LEASES_ID "grey.kv_lease/1"
+struct grey_kv_leases_functions {
+  struct grey_object *(*query)(struct grey_kv_leases *self, const char *interface_id);
+  void (*retain)(struct grey_kv_leases *self);
+  void (*release)(struct grey_kv_leases *self);
+  void (*submit)(struct grey_kv_leases *self, struct grey_loop *loop, const struct
+      grey_kv_lease_request *request, struct grey_kv_lease_done *done);
+};
+struct grey_kv_leases {
+  const struct grey_kv_leases_functions *functions;
+};
+
+struct grey_kv_session {
+  uint32_t has_session;
+  uint32_t reserved;
+  uint8_t session_id[16];
+  uint64_t serial;
+};
+
+#define GREY_KV_LEASE_SESSIONS_ID "grey.kv_lease_sessions/1"
+struct grey_kv_lease_sessions_functions {
+  struct grey_object *(*query)(struct grey_kv_lease_sessions *self, const char *interface_id);
+  void (*retain)(struct grey_kv_lease_sessions *self);
+  void (*release)(struct grey_kv_lease_sessions *self);
+  void (*submit)(struct grey_kv_lease_sessions *self, struct grey_loop *loop, const struct
+      grey_kv_lease_request *request, const struct grey_kv_session *session, struct
+      grey_kv_lease_done *done);
+};
+struct grey_kv_lease_sessions {
+  const struct grey_kv_lease_sessions_functions *functions;
+};
+
+#define GREY_KV_NAMESPACE_MARKER "reserved"
+
+enum {
+  GREY_KV_NAMESPACE_STATE_UNRESERVED = 0,
+  GREY_KV_NAMESPACE_STATE_RESERVED = 1,
+  GREY_KV_NAMESPACE_STATE_OCCUPIED = 2
+};
+typedef uint32_t grey_kv_namespace_state;
+
+struct grey_kv_namespace_done_functions {
+  void *(*extension)(struct grey_kv_namespace_done *self, const char *interface_id);
+  void (*done)(struct grey_kv_namespace_done *self, uint32_t code, const char *message, uint32_t
+      state);
+};
+struct grey_kv_namespace_done {
+  const struct grey_kv_namespace_done_functions *functions;
+};
+
+#define GREY_KV_NAMESPACES_ID "grey.kv_namespaces/1"
+struct grey_kv_namespaces_functions {
+  struct grey_object *(*query)(struct grey_kv_namespaces *self, const char *interface_id);
+  void (*retain)(struct grey_kv_namespaces *self);
+  void (*release)(struct grey_kv_namespaces *self);
+  uint32_t (*feature_level)(struct grey_kv_namespaces *self, struct grey_loop *loop);
+  void (*inspect)(struct grey_kv_namespaces *self, struct grey_loop *loop, const char *name,
+      uint32_t consistency, struct grey_kv_namespace_done *done);
+  void (*reserve)(struct grey_kv_namespaces *self, struct grey_loop *loop, const char *name, struct
+      grey_kv_namespace_done *done);
+  void (*renew)(struct grey_kv_namespaces *self, struct grey_loop *loop, const char *name, struct
+      grey_kv_namespace_done *done);
+  uint32_t (*write_quorum)(struct grey_kv_namespaces *self, struct grey_loop *loop);
+};
+struct grey_kv_namespaces {
+  const struct grey_kv_namespaces_functions *functions;
+};
+
+struct grey_kv_demand_functions {
+  uint32_t (*is_wanted)(struct grey_kv_demand *self);
+};
+struct grey_kv_demand {
+  const struct grey_kv_demand_functions *functions;
+};
+
+struct grey_kv_count {
+  uint32_t code;
+  const char *message;
+  uint64_t keys;
+  struct grey_byte_view last;
+  uint64_t age_ms;
+};
+
+struct grey_kv_count_done_functions {
+  void (*counted)(struct grey_kv_count_done *self, const struct grey_kv_count *count);
+};
+struct grey_kv_count_done {
+  const struct grey_kv_count_done_functions *functions;
+};
+
+#define GREY_KV_RANGES_ID "grey.kv_ranges/1"
+struct grey_kv_ranges_functions {
+  struct grey_object *(*query)(struct grey_kv_ranges *self, const char *interface_id);
+  void (*retain)(struct grey_kv_ranges *self);
+  void (*release)(struct grey_kv_ranges *self);
+  void (*list)(struct grey_kv_ranges *self, const struct grey_kv_range_request *request, struct
+      grey_kv_demand *demand, struct grey_kv_range_done *done);
+  void (*count)(struct grey_kv_ranges *self, const struct grey_kv_range_request *request, struct
+      grey_kv_demand *demand, struct grey_kv_count_done *done);
+  uint32_t (*delete_batch_size)(struct grey_kv_ranges *self);
+};
+struct grey_kv_ranges {
+  const struct grey_kv_ranges_functions *functions;
+};
+
+#define GREY_KV_STALE_BACKUPS_ID "grey.kv_stale_backups/1"
+struct grey_kv_stale_backups_functions {
+  struct grey_object *(*query)(struct grey_kv_stale_backups *self, const char *interface_id);
+  void (*retain)(struct grey_kv_stale_backups *self);
+  void (*release)(struct grey_kv_stale_backups *self);
+  struct grey_kv_backup *(*open)(struct grey_kv_stale_backups *self, struct grey_loop *loop, struct
+      grey_kv_backup_sink *sink);
+};
+struct grey_kv_stale_backups {
+  const struct grey_kv_stale_backups_functions *functions;
+};
+
+struct grey_memory_claim {
+  uint32_t kind;
+  uint64_t bytes;
+  struct grey_memory_waiter *waiter;
+  uint64_t wanted_bytes;
+  uint64_t expires_ns;
+  struct grey_memory_claim *previous;
+  struct grey_memory_claim *next;
+};
+
+struct grey_connection_load {
+  uint64_t bytes;
+  uint64_t response_bytes;
+  uint64_t retained_bytes;
+  uint32_t requests;
+  uint32_t is_blocked;
+  uint32_t is_half_closed;
+};
+
+#define GREY_MEMORY_ACCOUNT_ID "grey.memory_account/1"
+struct grey_memory_account_functions {
+  struct grey_object *(*query)(struct grey_memory_account *self, const char *interface_id);
+  void (*retain)(struct grey_memory_account *self);
+  void (*release)(struct grey_memory_account *self);
+  uint64_t (*limit_bytes)(struct grey_memory_account *self);
+  void (*report)(struct grey_memory_account *self, const struct grey_connection_load *load);
+  void (*disconnect)(struct grey_memory_account *self);
+  uint32_t (*is_paused)(struct grey_memory_account *self);
+  uint32_t (*has_space)(struct grey_memory_account *self);
+  uint32_t (*may_buffer)(struct grey_memory_account *self);
+  uint32_t (*may_pipeline)(struct grey_memory_account *self, uint32_t requests, struct grey_task
+      *waiter);
+  uint32_t (*is_overloaded)(struct grey_memory_account *self);
+  uint32_t (*may_keep)(struct grey_memory_account *self, uint64_t bytes);
+  uint32_t (*may_retain)(struct grey_memory_account *self, uint64_t total_bytes);
+  uint32_t (*starves_others)(struct grey_memory_account *self);
+  void (*open)(struct grey_memory_account *self, struct grey_memory_claim *claim);
+  void (*close)(struct grey_memory_account *self, struct grey_memory_claim *claim);
+  void (*resize)(struct grey_memory_account *self, struct grey_memory_claim *claim, uint64_t bytes);
+  uint32_t (*try_resize)(struct grey_memory_account *self, struct grey_memory_claim *claim, uint64_t
+      bytes);
+  uint32_t (*try_resize_first)(struct grey_memory_account *self, struct grey_memory_claim *claim,
+      uint64_t bytes);
+  void (*wait)(struct grey_memory_account *self, struct grey_memory_claim *claim, uint64_t bytes,
+      uint64_t timeout_ns, struct grey_memory_waiter *waiter);
+  uint64_t (*recent_result_bytes)(struct grey_memory_account *self);
+  void (*note_result)(struct grey_memory_account *self, uint64_t bytes);
+};
+struct grey_memory_account {
+  const struct grey_memory_account_functions *functions;
+};
+
+#define GREY_CLIENT_MEMORY_ID "grey.client_memory/1"
+struct grey_client_memory_functions {
+  struct grey_object *(*query)(struct grey_client_memory *self, const char *interface_id);
+  void (*retain)(struct grey_client_memory *self);
+  void (*release)(struct grey_client_memory *self);
+  void (*contribute)(struct grey_client_memory *self, uint64_t bytes);
+  struct grey_memory_account *(*open_account)(struct grey_client_memory *self, struct grey_loop
+      *loop);
+};
+struct grey_client_memory {
+  const struct grey_client_memory_functions *functions;
+};
+
+#define GREY_KV_ACCOUNTING_ID "grey.kv_accounting/1"
+struct grey_kv_accounting_functions {
+  struct grey_object *(*query)(struct grey_kv_accounting *self, const char *interface_id);
+  void (*retain)(struct grey_kv_accounting *self);
+  void (*release)(struct grey_kv_accounting *self);
+  void (*charge_to)(struct grey_kv_accounting *self, struct grey_memory_account *account);
+};
+struct grey_kv_accounting {
+  const struct grey_kv_accounting_functions *functions;
+};
+
+#define GREY_KV_QUOTA_CODE_ID "grey.kv_quota_code/1"
+struct grey_kv_quota_code_functions {
+  struct grey_object *(*query)(struct grey_kv_quota_code *self, const char *interface_id);
+  void (*retain)(struct grey_kv_quota_code *self);
+  void (*release)(struct grey_kv_quota_code *self);
+  void (*enable)(struct grey_kv_quota_code *self);
+};
+struct grey_kv_quota_code {
+  const struct grey_kv_quota_code_functions *functions;
+};
+
+#define GREY_KV_RIGHTS_ID "grey.kv_rights/1"
+struct grey_kv_rights_functions {
+  struct grey_object *(*query)(struct grey_kv_rights *self, const char *interface_id);
+  void (*retain)(struct grey_kv_rights *self);
+  void (*release)(struct grey_kv_rights *self);
+  uint32_t (*check_rules)(struct grey_kv_rights *self, const char **message);
+  uint64_t (*generation)(struct grey_kv_rights *self);
+};
+struct grey_kv_rights {
+  const struct grey_kv_rights_functions *functions;
+};
+
+#define GREY_KV_AUDIT_ID "grey.kv_audit/1"
+struct grey_kv_audit_functions {
+  struct grey_object *(*query)(struct grey_kv_audit *self, const char *interface_id);
+  void (*retain)(struct grey_kv_audit *self);
+  void (*release)(struct grey_kv_audit *self);
+  void (*record)(struct grey_kv_audit *self, const struct grey_kv_bulk_delete *report);
+};
+struct grey_kv_audit {
+  const struct grey_kv_audit_functions *functions;
+};
+
 enum {
   GREY_KV_AT_LEAST = 5,
   GREY_KV_AT_MOST = 6
@@ -1853,11 +2539,16 @@ enum {
 };
 typedef uint32_t grey_kv_versions;
 
+#define GREY_KV_RECALL_RESULTS 1
+
 struct grey_kv_txn_options {
   uint32_t struct_size;
   uint32_t abort_on_error;
   uint32_t has_session;
-  uint32_t reserved;
+  union {
+    uint32_t flags;
+    uint32_t reserved;
+  };
   uint8_t session_id[16];
   uint64_t serial;
   uint64_t request_count;
@@ -2181,6 +2872,18 @@ struct grey_service {
   const struct grey_service_functions *functions;
 };
 
+#define GREY_SNAPSHOT_THROTTLE_ID "grey.snapshot_throttle/1"
+struct grey_snapshot_throttle_functions {
+  struct grey_object *(*query)(struct grey_snapshot_throttle *self, const char *interface_id);
+  void (*retain)(struct grey_snapshot_throttle *self);
+  void (*release)(struct grey_snapshot_throttle *self);
+  void (*override_rate)(struct grey_snapshot_throttle *self, uint64_t bytes_per_second);
+  void (*set_extra_transfers)(struct grey_snapshot_throttle *self, uint32_t count);
+};
+struct grey_snapshot_throttle {
+  const struct grey_snapshot_throttle_functions *functions;
+};
+
 enum {
   GREY_WRITE_KIND_PUT = 0,
   GREY_WRITE_KIND_ERASE = 1,
@@ -2380,6 +3083,18 @@ struct grey_storage_space_functions {
 };
 struct grey_storage_space {
   const struct grey_storage_space_functions *functions;
+};
+
+#define GREY_STORAGE_THROTTLE_ID "grey.storage_throttle/1"
+struct grey_storage_throttle_functions {
+  struct grey_object *(*query)(struct grey_storage_throttle *self, const char *interface_id);
+  void (*retain)(struct grey_storage_throttle *self);
+  void (*release)(struct grey_storage_throttle *self);
+  uint32_t (*admit_large_write)(struct grey_storage_throttle *self, uint64_t bytes, uint64_t
+      now_ns);
+};
+struct grey_storage_throttle {
+  const struct grey_storage_throttle_functions *functions;
 };
 
 #define GREY_TRANSPORT_ID "grey.transport/1"

@@ -1,4 +1,4 @@
-// The names of versioned keyspaces (grey/common/kv_versioned.h), and the keys that are reserved for
+// The names of versioned keyspaces (grey/kv_versioned.h), and the keys that are reserved for
 // them.
 #ifndef GREY_COMMON_KEYSPACE_NAMES_H_
 #define GREY_COMMON_KEYSPACE_NAMES_H_

@@ -9,36 +9,9 @@
 #include "grey/glue/bytes.h"
 #include "grey/glue/ref.h"
 #include "grey/kv_access.h"
+#include "grey/kv_superseded.h"
 
 namespace grey {
-
-enum class KvBulkOutcome : uint32_t {
-  started = 0,  // another report follows, unless the node crashes
-  complete = 1,
-  incomplete = 2,  // keys may remain
-  unknown = 3,     // also, more keys than `deleted` may be gone
-};
-
-struct KvBulkDelete {
-  uint32_t struct_size;
-  KvBulkOutcome outcome;
-  const char* identity;  // the caller's when it began; its token may have been revoked since
-  const char* operation;
-  ByteView object;  // the prefix or database
-  uint64_t deleted;
-};
-
-// An optional interface of KvCaller, with the same lifetime and loop.
-class KvAudit : public Object {
- public:
-  static constexpr char kInterfaceId[] = "grey.kv_audit/1";
-
-  // The service may merge an identity's frequent reports into a summary.
-  virtual void record(const KvBulkDelete* report) noexcept = 0;
-
- protected:
-  ~KvAudit() = default;
-};
 
 // Follows one bulk delete. It reports nothing if the caller is null or lacks KvAudit.
 class BulkDeleteAudit {

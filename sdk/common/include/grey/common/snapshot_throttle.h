@@ -1,29 +1,7 @@
-// Lets the service change the limits of snapshot transfers while the node runs.
+// The include path before SDK 1.2.
 #ifndef GREY_COMMON_SNAPSHOT_THROTTLE_H_
 #define GREY_COMMON_SNAPSHOT_THROTTLE_H_
 
-#include <cstdint>
-
-#include "grey/object.h"
-
-namespace grey {
-
-// An optional interface of Consensus: query that object for it. Any thread, after the plugin has
-// started. Both limits are per node and direction, and last until the next call or a restart.
-class SnapshotThrottle : public Object {
- public:
-  static constexpr char kInterfaceId[] = "grey.snapshot_throttle/1";
-
-  // Replaces the configured rate, also for transfers in progress. 0 restores it.
-  virtual void override_rate(uint64_t bytes_per_second) noexcept = 0;
-
-  // Allows `count` more concurrent transfers than configured. Lowering it aborts none.
-  virtual void set_extra_transfers(uint32_t count) noexcept = 0;
-
- protected:
-  ~SnapshotThrottle() = default;
-};
-
-}  // namespace grey
+#include "grey/snapshot_throttle.h"
 
 #endif  // GREY_COMMON_SNAPSHOT_THROTTLE_H_

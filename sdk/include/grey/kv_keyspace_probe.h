@@ -1,12 +1,12 @@
 // The condition of a versioned keyspace as one node sees it, for health checks, metrics and lists
 // of members. Obtain the interface with query() on KvService or KvCaller.
-#ifndef GREY_COMMON_KV_KEYSPACE_PROBE_H_
-#define GREY_COMMON_KV_KEYSPACE_PROBE_H_
+#ifndef GREY_KV_KEYSPACE_PROBE_H_
+#define GREY_KV_KEYSPACE_PROBE_H_
 
 #include <cstdint>
 
-#include "grey/common/kv_versioned.h"
 #include "grey/kv_access.h"
+#include "grey/kv_versioned.h"
 
 namespace grey {
 
@@ -76,7 +76,8 @@ class KvKeyspaceProbe : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.kv_keyspace_probe/1";
 
-  // `loop` is the current one. It needs neither a quorum nor, by default, credentials.
+  // `loop` is the current one. It needs neither a quorum nor, by default, credentials. `done` is
+  // borrowed until it is called.
   virtual void probe(Loop* loop, const KvProbeRequest* request, KvProbeDone* done) noexcept = 0;
 
  protected:
@@ -85,4 +86,4 @@ class KvKeyspaceProbe : public Object {
 
 }  // namespace grey
 
-#endif  // GREY_COMMON_KV_KEYSPACE_PROBE_H_
+#endif  // GREY_KV_KEYSPACE_PROBE_H_
