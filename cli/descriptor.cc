@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "grey/common/elf_reader.h"
+#include "grey/common/option_syntax.h"
 #include "grey/plugin.h"
 
 namespace greyctl {
@@ -87,8 +88,9 @@ Found read_descriptor(std::string_view file) {
   }
   for (uint32_t i = 0; i < raw->option_count; ++i) {
     const grey::OptionDescriptor& option = raw->options[i];
-    result.options.push_back({text(option.name), text(option.type), text(option.default_text),
-                              text(option.allowed), text(option.documentation)});
+    result.options.push_back({text(option.name), grey::base_type(text(option.type)),
+                              text(option.default_text), grey::base_allowed(text(option.allowed)),
+                              text(option.documentation)});
   }
   if (text.broken()) return ElfError{"its descriptor has an unterminated string"};
   return result;

@@ -143,6 +143,15 @@ TEST(Descriptor, IsReadWhole) {
   EXPECT_EQ(descriptor.options[0].default_text, "64MiB");
 }
 
+TEST(Descriptor, ShowsOnlyTheBaseOfTypeAndAllowed) {
+  const auto raw = example();
+  set(raw->options[0].type, "list public");
+  set(raw->options[0].allowed, "NAME=HOST:PORT; chars=a-z; max=8");
+  const auto descriptor = std::get<Descriptor>(read_descriptor(make_elf(bytes_of(*raw))));
+  EXPECT_EQ(descriptor.options.at(0).type, "list");
+  EXPECT_EQ(descriptor.options.at(0).allowed, "NAME=HOST:PORT");
+}
+
 TEST(Descriptor, MayBeFollowedByMore) {
   const auto descriptor = example();
   descriptor->struct_size += 16;

@@ -11,6 +11,7 @@ add_library(greyd_config STATIC
   endpoint.cc
   environment.cc
   load_config.cc
+  name_rule.cc
   named_addresses.cc
   plugin_options.cc
   suggestion.cc

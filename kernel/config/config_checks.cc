@@ -5,6 +5,7 @@
 #include <initializer_list>
 #include <string_view>
 
+#include "config/config_keys.h"
 #include "grey/credentials/node_names.h"
 
 namespace greyd {
@@ -192,7 +193,7 @@ void Checker::check_security() {
   auto& mtls = config_.security.mtls;
   if (!given("security.mtls.verify_client")) mtls.verify_client = mtls.enabled;
   if (tls.wildcard_peers) tls.peer_names.emplace_back(grey::credentials::kWildcardPattern);
-  if (!given("plugins.transport")) config_.plugins.transport = tls.enabled ? "tls" : "tcp";
+  if (!given("plugins.transport")) config_.plugins.transport = default_transport(tls.enabled);
   if (!usable({"security.tls.enabled"})) return;
   const std::string plaintext = "without security.tls.enabled nothing is encrypted or verified";
   if (!tls.enabled) {
@@ -204,16 +205,8 @@ void Checker::check_security() {
       report("security.tls.metrics", plaintext, "\"require\"", needs);
     }
     if (mtls.enabled) report("security.mtls.enabled", plaintext, "true", needs);
-    if (config_.plugins.transport == "tls") {
-      report("plugins.transport", "the tls transport needs security.tls.enabled", "\"tls\"",
-             "tcp, or security.tls.enabled: true");
-    }
   } else {
     check_tls_files();
-    if (config_.plugins.transport == "tcp") {
-      report("plugins.transport", "tcp would send plaintext, but security.tls.enabled is true",
-             "\"tcp\"", "tls, or another transport that encrypts");
-    }
   }
   if (usable({"security.mtls.enabled"}) && mtls.verify_client && !mtls.enabled) {
     report("security.mtls.verify_client",

@@ -212,9 +212,6 @@ TEST(ConfigChecksTest, NeverASilentPlaintext) {
   EXPECT_THAT(security("tls: {cert_file: /c, key_file: /k}"),
               HasSubstr("security.tls.enabled is not set"));
   EXPECT_EQ(security("tls: {enabled: false, cert_file: /c, key_file: /k}"), "");
-  EXPECT_THAT(errors_of(kTls + "plugins: {transport: tcp}\n"), HasSubstr("would send plaintext"));
-  EXPECT_THAT(errors_of(kNode + "plugins: {transport: tls}\n"),
-              HasSubstr("3:22: plugins.transport: the tls transport needs security.tls.enabled"));
 }
 
 TEST(ConfigChecksTest, ABatchHoldsOneKeyAndOneValue) {

@@ -383,6 +383,14 @@ std::vector<std::string> names_in_section(std::string_view section) {
   return names;
 }
 
+std::string default_transport(bool tls_enabled) {
+  return tls_enabled ? "tls" : "tcp";
+}
+
+std::string service_plugin() {
+  return "kv";
+}
+
 std::string describe_allowed(const KeySpec& key) {
   const std::string one = describe_allowed(key.type, key.allowed);
   return key.is_list ? "a list, each " + one : one;

@@ -61,6 +61,12 @@ bool is_config_section(std::string_view dotted);
 // name is the top of the file.
 std::vector<std::string> names_in_section(std::string_view section);
 
+// The default of plugins.transport.
+std::string default_transport(bool tls_enabled);
+
+// The service plugin, which no key selects.
+std::string service_plugin();
+
 // What the key accepts, for people.
 std::string describe_allowed(const KeySpec& key);
 

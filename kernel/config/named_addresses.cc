@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "config/name_rule.h"
+
 namespace greyd {
 namespace {
 
@@ -39,13 +41,15 @@ std::optional<ConfigError> named_address_conflict(const PluginOption& option,
                                                   const OptionSpec& spec,
                                                   const PluginOptions& options,
                                                   std::span<const OptionSpec> specs) {
-  if (spec.allowed != "NAME=HOST:PORT" || !option.items) return std::nullopt;
+  const std::optional<NameRule> rule = parse_name_rule(spec.allowed);
+  if (!rule || !option.items) return std::nullopt;
   std::vector<NamedAddress> taken;
-  if (const auto first = std::ranges::find(specs, "address", &OptionSpec::name);
+  if (const auto first = std::ranges::find(specs, rule->also_option, &OptionSpec::name);
       first != specs.end()) {
     const PluginOption* given = options.find(first->name);
-    taken.push_back({"default", read_endpoint(given ? given->text : first->default_text).endpoint,
-                     "plugins.options." + options.plugin + ".address"});
+    taken.push_back({rule->also_name,
+                     read_endpoint(given ? given->text : first->default_text).endpoint,
+                     "plugins.options." + options.plugin + "." + first->name});
   }
   for (const std::string& item : *option.items) {
     const size_t equals = item.find('=');

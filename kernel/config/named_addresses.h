@@ -1,4 +1,4 @@
-// Checks a plugin's list of NAME=HOST:PORT as a whole: the addresses of keyspaces.
+// Checks a plugin's list of NAME=HOST:PORT as a whole.
 #ifndef GREY_KERNEL_CONFIG_NAMED_ADDRESSES_H_
 #define GREY_KERNEL_CONFIG_NAMED_ADDRESSES_H_
 
@@ -9,9 +9,8 @@
 
 namespace greyd {
 
-// The first item of `option` whose name or port is taken, by an earlier item or by the plugin's
-// option `address`, which has the name "default". Nothing for an option of another type. Each item
-// must be valid.
+// The first item of `option` whose name or port is taken, by an earlier item or by the option that
+// its name rule counts as an entry. Nothing for an option of another type. Each item must be valid.
 std::optional<ConfigError> named_address_conflict(const PluginOption& option,
                                                   const OptionSpec& spec,
                                                   const PluginOptions& options,

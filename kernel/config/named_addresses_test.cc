@@ -37,5 +37,40 @@ TEST(NamedAddresses, SeparateHostsCan) {
   EXPECT_EQ(keyspace_errors({"a=[::1]:2379"}), "");
 }
 
+std::string site_errors(const std::string& parameters, const std::string& item) {
+  const std::vector<OptionSpec> specs = {
+      {"address", ValueType::endpoint, "0.0.0.0:1", "", ""},
+      {"listen", ValueType::endpoint, "0.0.0.0:2", "", ""},
+      {"sites", ValueType::choice, "", "NAME=HOST:PORT" + parameters, "", true}};
+  const PluginOptions options{"acme", "grey.yaml", {}, {{"sites", "", {}, std::vector{item}}}};
+  return errors_text(check_plugin_options(options, specs));
+}
+
+TEST(NamedAddresses, WithoutParametersTheRuleOfSdk11Applies) {
+  EXPECT_EQ(site_errors("", std::string(58, 'z') + "09-_.=h:3"), "");
+  for (const std::string& name : {std::string(64, 'a'), std::string("A"), std::string()}) {
+    EXPECT_THAT(site_errors("", name + "=h:3"),
+                HasSubstr("must be 1 to 63 lower-case letters, digits, '-', '_' and '.'"));
+  }
+}
+
+TEST(NamedAddresses, TheDescriptorDefinesTheNames) {
+  const std::string rule = "; chars=A-Z +; max=3";
+  EXPECT_EQ(site_errors(rule, "A+Z=h:3"), "");
+  for (const char* item : {"ABCD=h:3", "a=h:3", "-=h:3"}) {
+    EXPECT_THAT(site_errors(rule, item), HasSubstr("must be 1 to 3 upper-case letters and '+'"));
+    EXPECT_THAT(site_errors(rule, item), HasSubstr("a list, each NAME=HOST:PORT\n"));
+  }
+}
+
+TEST(NamedAddresses, TheDescriptorChoosesTheOptionThatCountsAsAnEntry) {
+  EXPECT_EQ(site_errors("; chars=a-z; max=9", "default=h:1"), "");
+  const std::string rule = "; chars=a-z; max=9; also=main:listen";
+  EXPECT_EQ(site_errors(rule, "default=h:1"), "");
+  for (const char* item : {"main=h:3", "other=h:2"}) {
+    EXPECT_THAT(site_errors(rule, item), HasSubstr("already used by plugins.options.acme.listen"));
+  }
+}
+
 }  // namespace
 }  // namespace greyd

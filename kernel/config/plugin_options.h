@@ -39,7 +39,8 @@ struct OptionSpec {
   std::string default_text;  // as it would be written; a list as "[a, b]"
   std::string allowed;       // as in read_value(): "1..64", "8MiB..1TiB", "lz4|zstd|none"
   std::string doc;
-  bool is_list = false;  // of such values
+  bool is_list = false;    // of such values
+  bool is_public = false;  // diagnostics may show its value, whatever its type
 };
 
 // What a list holds that is written "[a, b]"; nothing if it is not written so.

@@ -6,9 +6,10 @@
 #include <limits>
 #include <span>
 
+#include "config/name_rule.h"
 #include "config/suggestion.h"
 #include "config/text_check.h"
-#include "grey/common/keyspace_names.h"
+#include "grey/common/option_syntax.h"
 #include "grey/glue/duration.h"
 
 namespace greyd {
@@ -142,17 +143,19 @@ ValueReading read_address(ValueType type, std::string_view text) {
   return {Value(std::move(reading.endpoint)), "", ""};
 }
 
-ValueReading read_named_address(std::string_view text) {
+ValueReading read_named_address(std::string_view allowed, std::string_view text) {
+  const std::optional<NameRule> rule = parse_name_rule(allowed);
+  if (!rule) return problem("the option's definition has a malformed name rule");
   const size_t equals = text.find('=');
   if (equals == std::string_view::npos) return problem("");
-  if (!grey::is_keyspace_name(text.substr(0, equals)))
-    return problem("the name must be 1 to 63 lower-case letters, digits, '-', '_' and '.'");
+  if (!rule->accepts(text.substr(0, equals)))
+    return problem("the name must be " + rule->describe());
   EndpointReading reading = read_endpoint(text.substr(equals + 1));
   return reading.problem.empty() ? accept_if(true, text) : problem(std::move(reading.problem));
 }
 
 ValueReading read_choice(std::string_view allowed, std::string_view text) {
-  if (allowed == "NAME=HOST:PORT") return read_named_address(text);
+  if (grey::allows_named_addresses(allowed)) return read_named_address(allowed, text);
   const auto choices = split_choices(allowed);
   if (std::find(choices.begin(), choices.end(), text) != choices.end()) {
     return accept_if(true, text);
@@ -237,7 +240,7 @@ std::string describe_allowed(ValueType type, std::string_view allowed) {
       return "a size" + range_words(type, allowed) + ", such as 512B, 32KiB, 64MiB, 1GiB";
     case ValueType::choice: {
       std::string all;
-      for (const std::string& name : split_choices(allowed)) {
+      for (const std::string& name : split_choices(grey::base_allowed(allowed))) {
         all += (all.empty() ? "" : ", ") + name;
       }
       return all;

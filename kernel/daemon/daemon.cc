@@ -48,7 +48,9 @@ Daemon::Daemon(const DaemonParts& parts)
       reserve_(SpaceReserve(parts.data_dir.path()), loops_.loop(0), &workers_, metrics_.meter()),
       services_(make_services()),
       lifecycle_(loops_.loop(0), &log_) {
-  notices_.observe("tls.reload", [this](const std::string& text) { secrets_.reloaded(text); });
+  const std::string transport = parts_.plugins.front().descriptor.name;
+  notices_.observe(transport + ".reload",
+                   [this](const std::string& text) { secrets_.reloaded(text); });
 }
 
 Daemon::~Daemon() = default;
@@ -95,8 +97,7 @@ SignalWatch::Calls Daemon::signal_calls() {
 
 void Daemon::reload(const ReloadDone& done) {
   if (stopping_ || exit_status_ != 0) return done("cannot reload: the node is stopping\n");
-  // The SDK does not require a transport to report its reloads. The bundled one does.
-  if (std::string_view(parts_.plugins.front().descriptor.name) != "tls") {
+  if ((effective_flags(parts_.plugins.front().descriptor) & grey::kReportsReloads) == 0) {
     secrets_.reload();
     return config_reload_.request(&workers_, done);
   }

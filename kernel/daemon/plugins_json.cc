@@ -1,5 +1,6 @@
 #include "daemon/plugins_json.h"
 
+#include "grey/common/option_syntax.h"
 #include "grey/common/text.h"
 #include "plugin/descriptor_check.h"
 
@@ -31,8 +32,9 @@ std::vector<std::string> quoted_all(std::vector<std::string> texts) {
 }
 
 std::string option_json(const grey::OptionDescriptor& option) {
-  return "{" + member("name", option.name) + "," + member("type", option.type) + "," +
-         member("default", option.default_text) + "," + member("allowed", option.allowed) + "," +
+  return "{" + member("name", option.name) + "," + member("type", grey::base_type(option.type)) +
+         "," + member("default", option.default_text) + "," +
+         member("allowed", grey::base_allowed(option.allowed)) + "," +
          member("documentation", option.documentation) + "}";
 }
 

@@ -31,5 +31,16 @@ TEST(PluginsJson, Document) {
       R"({"name":"n","type":"integer","default":"1","allowed":"1..2","documentation":"d"}]}]})");
 }
 
+TEST(PluginsJson, ShowsOnlyTheBaseOfTypeAndAllowed) {
+  const grey::PluginDescriptor descriptor = grey::make_descriptor(
+      {.options = {
+           {.name = "a", .type = "list public", .allowed = "NAME=HOST:PORT; chars=a; max=1"},
+           {.name = "b", .type = "enum", .allowed = ",|;"}}});
+  const std::string json = plugins_json({{"/p.so", descriptor}});
+  EXPECT_NE(json.find(R"("type":"list","default":"","allowed":"NAME=HOST:PORT")"),
+            std::string::npos);
+  EXPECT_NE(json.find(R"("allowed":",|;")"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace greyd

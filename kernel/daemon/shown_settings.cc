@@ -10,9 +10,6 @@
 namespace greyd {
 namespace {
 
-// Free text of the shipped plugins that is known to be harmless.
-constexpr std::array<std::string_view, 3> kPublicTextOptions = {"etcd.keyspaces", "http.hosts",
-                                                                "resp.notify_keyspace_events"};
 constexpr std::array<std::string_view, 11> kSecretWords = {
     "credential", "key",  "pass",   "passphrase", "passwd", "password",
     "pin",        "salt", "secret", "seed",       "token"};
@@ -26,8 +23,8 @@ bool has_secret_word(std::string_view name) {
   return false;
 }
 
-bool may_be_secret(const std::string& plugin, const OptionSpec& spec) {
-  if (std::ranges::count(kPublicTextOptions, plugin + "." + spec.name) != 0) return false;
+bool may_be_secret(const OptionSpec& spec) {
+  if (spec.is_public) return false;
   if (spec.type == ValueType::integer) return has_secret_word(spec.name);
   return spec.type != ValueType::boolean && spec.type != ValueType::duration &&
          spec.type != ValueType::size && spec.type != ValueType::choice &&
@@ -66,7 +63,7 @@ ShownSettings shown_settings(const std::string& plugin, const std::vector<Option
   ShownSettings shown;
   for (const OptionSpec& spec : specs) {
     const std::string text = canonical_text(values, spec.name);
-    const bool hidden = may_be_secret(plugin, spec) && text != canonical_text(defaults, spec.name);
+    const bool hidden = may_be_secret(spec) && text != canonical_text(defaults, spec.name);
     shown.emplace("plugins.options." + plugin + "." + spec.name, hidden ? "(hidden)" : text);
   }
   return shown;

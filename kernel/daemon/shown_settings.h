@@ -16,8 +16,8 @@ using ShownSettings = std::map<std::string, std::string>;  // by dotted key
 // All keys but the plugins' options. They name the files that hold secrets, never their contents.
 ShownSettings shown_settings(const Config& config);
 
-// `given` may be null. A descriptor cannot mark an option as secret, so any free text counts as
-// one, as does an integer with a name such as "unlock_pin". Defaults are public.
+// `given` may be null. Unless the descriptor marks an option as public, free text counts as a
+// secret, as does an integer with a name such as "unlock_pin". Defaults are public.
 ShownSettings shown_settings(const std::string& plugin, const std::vector<OptionSpec>& specs,
                              const PluginOptions* given);
 

@@ -29,7 +29,8 @@ TEST(ShownSettings, WhatCouldBeASecretIsHidden) {
 
 TEST(ShownSettings, DefaultsAndKnownTextArePublic) {
   EXPECT_EQ(shown({"prefix", ValueType::text, "grey", "", ""}, "grey"), "grey");
-  EXPECT_EQ(shown({"hosts", ValueType::text, "[]", "", "", true}, "db", "http"), "db");
+  EXPECT_EQ(shown({"hosts", ValueType::text, "[]", "", "", true, true}, "db"), "db");
+  EXPECT_EQ(shown({"hosts", ValueType::text, "[]", "", "", true}, "db", "http"), "(hidden)");
   const ShownSettings unset =
       shown_settings("acme", {{"dsn", ValueType::text, "", "", ""}}, nullptr);
   EXPECT_EQ(unset, (ShownSettings{{"plugins.options.acme.dsn", ""}}));

@@ -9,6 +9,7 @@
 #include <csignal>
 #include <filesystem>
 
+#include "config/config_keys.h"
 #include "daemon/small_file.h"
 #include "daemon/space_reserve.h"
 #include "grey/restorer.h"
@@ -58,14 +59,19 @@ uint32_t own_number(const Config& config) {
   return found;
 }
 
-bool exists(const DataDir& data_dir, const char* name) {
+bool exists(const DataDir& data_dir, const std::string& name) {
   return fs::exists(fs::symlink_status(data_dir.path() + "/" + name));
+}
+
+std::string service_directory() {
+  return "service_" + service_plugin();
 }
 
 // What greyd makes in a directory before its node belongs to a cluster, and a restore may remove.
 bool may_go(const OfflineJob& job, const std::string& name) {
+  const std::string service = service_directory();
   for (const char* own :
-       {kFormatName, kHalfRestoredName, kIdentityName, "service_kv", SpaceReserve::kName}) {
+       {kFormatName, kHalfRestoredName, kIdentityName, service.c_str(), SpaceReserve::kName}) {
     if (name == own || name == std::string(own) + ".tmp") return true;
   }
   const Registry installed = Registry::scan(job.config.plugins.path, ::geteuid());
@@ -83,15 +89,16 @@ bool stays(const std::string& name) {
 std::string refusal(const OfflineJob& job, const DataDir& data_dir) {
   const std::string place = "node.data_dir " + data_dir.path();
   const StoredIdentity owner = read_owner(data_dir);
+  const std::string service = service_directory();
   // Data that does not say whose it is may be all that is left of a member.
   const bool unknown = owner.node_id.empty() && data_dir.has_data() && !data_dir.is_half_restored();
-  if (unknown || owner.cluster_id != Uuid{} || exists(data_dir, "service_kv/genesis") ||
-      exists(data_dir, "service_kv/genesis.copy")) {
+  if (unknown || owner.cluster_id != Uuid{} || exists(data_dir, service + "/genesis") ||
+      exists(data_dir, service + "/genesis.copy")) {
     return place +
            " contains data: restore requires an empty directory; move the data away and keep it "
            "until the restored cluster works";
   }
-  if (exists(data_dir, "service_kv/restored") && !data_dir.is_half_restored()) {
+  if (exists(data_dir, service + "/restored") && !data_dir.is_half_restored()) {
     return place + " already contains a restored snapshot; empty it to restore another";
   }
   std::error_code error;

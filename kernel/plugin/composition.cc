@@ -4,6 +4,7 @@
 #include <cstring>
 #include <set>
 
+#include "config/config_keys.h"
 #include "config/suggestion.h"
 #include "grey/transport.h"
 #include "plugin/dependency_order.h"
@@ -53,8 +54,10 @@ class Composer {
   }
 
  private:
-  void report(const std::string& key, std::string problem, std::string found = "") {
-    result_.errors.push_back(config_.source.error_at(key, std::move(problem), std::move(found)));
+  void report(const std::string& key, std::string problem, std::string found = "",
+              std::string allowed = "") {
+    result_.errors.push_back(
+        config_.source.error_at(key, std::move(problem), std::move(found), std::move(allowed)));
   }
 
   void check_folders() {
@@ -84,7 +87,24 @@ class Composer {
                               grey::Transport::kInterfaceId + ": install another");
       return;
     }
+    if (request.kind == "transport") check_encryption(request, *found[0]);
     result_.plugins.push_back(*found[0]);
+  }
+
+  static bool has_flag(const PluginFile& plugin, uint32_t flag) {
+    return (effective_flags(plugin.descriptor) & flag) != 0;
+  }
+
+  void check_encryption(const PluginRequest& request, const PluginFile& transport) {
+    const bool tls_enabled = config_.security.tls.enabled;
+    if (tls_enabled && has_flag(transport, grey::kSendsPlaintext)) {
+      report(request.key, request.name + " would send plaintext, but security.tls.enabled is true",
+             in_quotes(request.name),
+             default_transport(true) + ", or another transport that encrypts");
+    } else if (!tls_enabled && has_flag(transport, grey::kRequiresTls)) {
+      report(request.key, "the " + request.name + " transport needs security.tls.enabled",
+             in_quotes(request.name), default_transport(false) + ", or security.tls.enabled: true");
+    }
   }
 
   static bool provides(const PluginFile& plugin, const char* interface_id) {
@@ -137,10 +157,16 @@ class Composer {
   }
 
   void check_apis() {
-    const auto& apis = config_.plugins.api;
-    if (std::find(apis.begin(), apis.end(), "http") != apis.end()) return;
+    std::vector<std::string> candidates;
+    for (const PluginFile& plugin : registry_.plugins()) {
+      if (!has_flag(plugin, grey::kServesAdminApi)) continue;
+      const std::string& name = candidates.emplace_back(plugin.descriptor.name);
+      if (std::ranges::count(config_.plugins.api, name) != 0) return;
+    }
     result_.warnings.push_back(
-        "plugins.api does not include http: greyctl and load balancer health checks will not work");
+        "plugins.api does not include " +
+        (candidates.empty() ? "an administration API" : joined(candidates, " or ")) +
+        ": greyctl and load balancer health checks will not work");
   }
 
   void report_unknown_plugin(const PluginOptions& options) {
@@ -202,7 +228,7 @@ std::vector<PluginRequest> requested_plugins(const Config& config) {
   for (const std::string& name : config.plugins.metrics) {
     requests.push_back({"metrics", name, "plugins.metrics"});
   }
-  requests.push_back({"service", "kv", "plugins.path"});
+  requests.push_back({"service", service_plugin(), "plugins.path"});
   for (const std::string& name : config.plugins.api) {
     requests.push_back({"api", name, "plugins.api"});
   }

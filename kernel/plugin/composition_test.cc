@@ -81,6 +81,42 @@ TEST(Composition, NeverReplacesTlsByPlainText) {
               HasSubstr("security.tls.enabled: the transport plugin \"tls\""));
 }
 
+std::string transport_errors(const std::string& name, uint32_t flags, bool tls_enabled) {
+  std::vector<PluginFile> plugins = node();
+  plugins.back() = plugin("transport", name.c_str(), "grey.transport/1");
+  plugins.back().descriptor.flags = flags;
+  std::string text = "plugins: {transport: " + name + "}\n";
+  if (tls_enabled) text += "security: {tls: {enabled: true, cert_file: /c, key_file: /k}}\n";
+  return errors_text(compose(config(text), Registry(plugins)).errors);
+}
+
+TEST(Composition, ATransportsFlagsMustMatchTheTlsSetting) {
+  EXPECT_THAT(transport_errors("acme", grey::kSendsPlaintext, true),
+              HasSubstr("2:22: plugins.transport: acme would send plaintext"));
+  EXPECT_THAT(transport_errors("acme", grey::kRequiresTls, false),
+              HasSubstr("the acme transport needs security.tls.enabled"));
+  EXPECT_EQ(transport_errors("acme", grey::kSendsPlaintext, false), "");
+  EXPECT_EQ(transport_errors("acme", grey::kRequiresTls, true), "");
+  EXPECT_EQ(transport_errors("acme", 0, false), "");
+  EXPECT_EQ(transport_errors("acme", 0, true), "");
+}
+
+TEST(Composition, DefaultTransportsOfOlderSdksAreCheckedToo) {
+  EXPECT_THAT(transport_errors("tcp", 0, true), HasSubstr("would send plaintext"));
+  EXPECT_THAT(transport_errors("tls", 0, false),
+              HasSubstr("2:22: plugins.transport: the tls transport needs security.tls.enabled"));
+}
+
+TEST(Composition, AnyPluginCanServeTheAdministrationApi) {
+  std::vector<PluginFile> plugins = node();
+  plugins.front() = plugin("api", "acme", "grey.api/1");
+  const Config with_acme = config("plugins: {api: [acme]}\n");
+  EXPECT_THAT(compose(with_acme, Registry(plugins)).warnings,
+              ElementsAre(HasSubstr("does not include an administration API")));
+  plugins.front().descriptor.flags = grey::kServesAdminApi;
+  EXPECT_THAT(compose(with_acme, Registry(plugins)).warnings, IsEmpty());
+}
+
 TEST(Composition, ReportsAllThatIsMissingAtOnce) {
   const Composition result = compose(config(), Registry(std::vector<PluginFile>{}));
   EXPECT_EQ(result.errors.size(), 7u);

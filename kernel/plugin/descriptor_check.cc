@@ -5,12 +5,18 @@
 #include <optional>
 #include <set>
 
+#include "config/config_keys.h"
+#include "config/name_rule.h"
+#include "grey/common/option_syntax.h"
 #include "plugin/preflight.h"
 
 namespace greyd {
 namespace {
 
 constexpr std::string_view kListType = "list";
+constexpr uint32_t kTransportFlags =
+    grey::kSendsPlaintext | grey::kRequiresTls | grey::kReportsReloads;
+constexpr uint32_t kRoleFlags = kTransportFlags | grey::kServesAdminApi;
 
 template <size_t N>
 bool printable_text(const char (&text)[N]) {
@@ -29,7 +35,7 @@ bool good_name(std::string_view name) {
 
 // The type of a list is that of what it holds.
 std::optional<ValueType> option_type(const grey::OptionDescriptor& option) {
-  const std::string_view type = option.type;
+  const std::string type = grey::base_type(option.type);
   if (type == "text") return ValueType::text;
   if (type == "integer") return ValueType::integer;
   if (type == "boolean") return ValueType::boolean;
@@ -48,7 +54,8 @@ OptionSpec spec_of(const grey::OptionDescriptor& option, ValueType type) {
           .default_text = option.default_text,
           .allowed = option.allowed,
           .doc = option.documentation,
-          .is_list = option.type == kListType};
+          .is_list = grey::base_type(option.type) == kListType,
+          .is_public = grey::is_public_type(option.type)};
 }
 
 // Whether the default may stand in the configuration, too.
@@ -80,6 +87,41 @@ std::string text_problem(const grey::PluginDescriptor& d) {
     if (!printable_text(o.name) || !printable_text(o.type) || !printable_text(o.default_text) ||
         !printable_text(o.allowed) || !printable_text(o.documentation)) {
       return bad("list of options");
+    }
+  }
+  return {};
+}
+
+std::string flags_problem(uint32_t flags, std::string_view kind) {
+  if ((flags & ~(grey::kOwnsThreads | grey::kOwnsIo | kRoleFlags)) != 0) {
+    return "has a plugin descriptor with unknown flags";
+  }
+  if ((flags & kTransportFlags) != 0 && kind != "transport") {
+    return "sets kSendsPlaintext, kRequiresTls or kReportsReloads, but is not a transport";
+  }
+  if ((flags & grey::kServesAdminApi) != 0 && kind != "api") {
+    return "sets kServesAdminApi, but is not an API plugin";
+  }
+  if ((flags & grey::kSendsPlaintext) != 0 && (flags & grey::kRequiresTls) != 0) {
+    return "sets both kSendsPlaintext and kRequiresTls";
+  }
+  return {};
+}
+
+std::string name_rules_problem(const std::vector<OptionSpec>& specs) {
+  for (const OptionSpec& spec : specs) {
+    const bool has_parameters = grey::base_allowed(spec.allowed) != spec.allowed;
+    if (spec.type != ValueType::choice || !has_parameters) continue;
+    const std::optional<NameRule> rule = parse_name_rule(spec.allowed);
+    if (!rule) {
+      return "has an option " + spec.name +
+             " with a malformed name rule; a valid one is \"NAME=HOST:PORT; chars=a-z _; max=20\"";
+    }
+    if (rule->also_option.empty()) continue;
+    const auto other = std::ranges::find(specs, rule->also_option, &OptionSpec::name);
+    if (other == specs.end() || other->type != ValueType::endpoint) {
+      return "has an option " + spec.name + " that refers to " + rule->also_option +
+             ", which is not an address option";
     }
   }
   return {};
@@ -118,8 +160,8 @@ std::string descriptor_problem(const grey::PluginDescriptor& descriptor) {
     return std::string("is a plugin of the unknown kind \"") + descriptor.kind + "\"";
   }
   if (descriptor.version[0] == '\0') return "has a plugin descriptor without a version";
-  if ((descriptor.flags & ~(grey::kOwnsThreads | grey::kOwnsIo)) != 0) {
-    return "has a plugin descriptor with unknown flags";
+  if (std::string problem = flags_problem(descriptor.flags, descriptor.kind); !problem.empty()) {
+    return problem;
   }
   if (descriptor.option_count > grey::kMaxOptions) {
     return "has a plugin descriptor with " + std::to_string(descriptor.option_count) +
@@ -133,7 +175,7 @@ std::string descriptor_problem(const grey::PluginDescriptor& descriptor) {
       return std::string("declares the option ") + option.name + " twice";
     }
   }
-  return {};
+  return name_rules_problem(option_specs(descriptor));
 }
 
 std::vector<OptionSpec> option_specs(const grey::PluginDescriptor& descriptor) {
@@ -143,6 +185,20 @@ std::vector<OptionSpec> option_specs(const grey::PluginDescriptor& descriptor) {
     specs.push_back(spec_of(option, *option_type(option)));
   }
   return specs;
+}
+
+uint32_t effective_flags(const grey::PluginDescriptor& descriptor) {
+  const uint32_t flags = descriptor.flags;
+  if ((flags & kRoleFlags) != 0) return flags;
+  const std::string_view kind = descriptor.kind;
+  const std::string name = descriptor.name;
+  if (kind == "transport" && name == default_transport(false)) return flags | grey::kSendsPlaintext;
+  if (kind == "transport" && name == default_transport(true)) {
+    return flags | grey::kRequiresTls | grey::kReportsReloads;
+  }
+  const auto apis = split_list(find_config_key("plugins.api")->default_text);
+  if (kind == "api" && apis && name == apis->front()) return flags | grey::kServesAdminApi;
+  return flags;
 }
 
 std::vector<std::string> provides_of(const grey::PluginDescriptor& descriptor) {

@@ -83,5 +83,52 @@ TEST(DescriptorCheck, RefusesADefaultThatIsNotAllowed) {
   EXPECT_THAT(descriptor_problem(d), HasSubstr("cache whose default 0MiB is not an allowed value"));
 }
 
+TEST(DescriptorCheck, FlagsMustFitTheKindAndEachOther) {
+  auto d = good();
+  d.flags = grey::kReportsReloads;
+  EXPECT_THAT(descriptor_problem(d), HasSubstr("is not a transport"));
+  d.flags = grey::kServesAdminApi;
+  EXPECT_THAT(descriptor_problem(d), HasSubstr("is not an API plugin"));
+  d = grey::make_descriptor({.name = "mine", .version = "1", .kind = "transport"});
+  d.flags = grey::kRequiresTls | grey::kReportsReloads;
+  EXPECT_EQ(descriptor_problem(d), "");
+  d.flags |= grey::kSendsPlaintext;
+  EXPECT_THAT(descriptor_problem(d), HasSubstr("sets both"));
+}
+
+TEST(DescriptorCheck, ATypeCanBePublic) {
+  auto d = good();
+  EXPECT_FALSE(option_specs(d)[0].is_public);
+  d.options[0] = grey::OptionDescriptor{.name = "hosts", .type = "list public"};
+  ASSERT_EQ(descriptor_problem(d), "");
+  EXPECT_TRUE(option_specs(d)[0].is_public);
+  EXPECT_TRUE(option_specs(d)[0].is_list);
+  d.options[0] = grey::OptionDescriptor{.name = "hosts", .type = "list open"};
+  EXPECT_THAT(descriptor_problem(d), HasSubstr("unknown type"));
+}
+
+TEST(DescriptorCheck, ChecksNameRules) {
+  const auto problem_of = [](const std::string& parameters) {
+    auto d = grey::make_descriptor(
+        {.name = "mine",
+         .version = "1",
+         .kind = "api",
+         .options = {{.name = "sites", .type = "list"}, {.name = "listen", .type = "address"}}});
+    ("NAME=HOST:PORT" + parameters).copy(d.options[0].allowed, sizeof(d.options[0].allowed) - 1);
+    return descriptor_problem(d);
+  };
+  EXPECT_EQ(problem_of(""), "");
+  EXPECT_EQ(problem_of(";max=5;chars=a-z -;also=main:listen"), "");
+  for (const char* bad :
+       {";", "; max=5", "; chars=a", "; chars=z-a; max=5", "; chars=ab; max=5", "; chars=a; max=0",
+        "; chars=a; max=5x", "; chars=a; max=5; max=6", "; chars=a; max=5; min=1",
+        "; chars=a; max=5; also=listen", "; chars=a; max=99999999999999999999"}) {
+    EXPECT_THAT(problem_of(bad), HasSubstr("malformed name rule")) << bad;
+  }
+  for (const char* bad : {"; chars=a; max=5; also=a:sites", "; chars=a; max=5; also=a:absent"}) {
+    EXPECT_THAT(problem_of(bad), HasSubstr("not an address option")) << bad;
+  }
+}
+
 }  // namespace
 }  // namespace greyd

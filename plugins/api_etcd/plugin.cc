@@ -17,7 +17,7 @@ GREY_PLUGIN_DESCRIPTOR(
               "Listen address of the keyspace default, which is created on first use."},
          {.name = "keyspaces",
           .type = "list",
-          .allowed = "NAME=HOST:PORT",
+          .allowed = "NAME=HOST:PORT; chars=a-z 0-9 - _ .; max=63; also=default:address",
           .documentation = "Listen addresses of further keyspaces, each as NAME=HOST:PORT. greyctl "
                            "etcd keyspace create --port needs no entry here, and no restart."},
          {.name = "max_connections",

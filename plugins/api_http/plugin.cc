@@ -2,7 +2,8 @@
 #include "http_api.h"
 
 GREY_PLUGIN_DESCRIPTOR(
-    {.name = "http",
+    {.flags = grey::kServesAdminApi,
+     .name = "http",
      .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "The HTTP/1.1 API for clients and for greyctl",
@@ -41,7 +42,7 @@ GREY_PLUGIN_DESCRIPTOR(
           .allowed = "1s..24h",
           .documentation = "How long an idle connection stays open."},
          {.name = "hosts",
-          .type = "list",
+          .type = "list public",
           .documentation =
               "Allowed host names of this node or its load balancer; others get 421. Same-origin "
               "web pages on these hosts may use the API. IP addresses and localhost are always "

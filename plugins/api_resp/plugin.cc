@@ -53,7 +53,7 @@ GREY_PLUGIN_DESCRIPTOR(
           .allowed = "64KiB..1TiB",
           .documentation = "Unread messages at which a subscriber is disconnected."},
          {.name = "notify_keyspace_events",
-          .type = "text",
+          .type = "text public",
           .documentation =
               "Keyspace notifications to send, as Redis flags: K (keyspace channels) or E "
               "(keyevent channels), with $ (set), g (del), x (expired) or A (all three). For "

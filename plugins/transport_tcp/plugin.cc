@@ -1,7 +1,8 @@
 #include "grey/version.h"
 #include "tcp_transport.h"
 
-GREY_PLUGIN_DESCRIPTOR({.name = "tcp",
+GREY_PLUGIN_DESCRIPTOR({.flags = grey::kSendsPlaintext,
+                        .name = "tcp",
                         .version = GREY_RELEASE_VERSION,
                         .license = "Apache-2.0",
                         .summary = "Plain TCP streams between nodes and from clients",

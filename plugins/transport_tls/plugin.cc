@@ -2,7 +2,8 @@
 #include "tls_transport.h"
 
 GREY_PLUGIN_DESCRIPTOR(
-    {.name = "tls",
+    {.flags = grey::kRequiresTls | grey::kReportsReloads,
+     .name = "tls",
      .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "TLS for peer and client connections, configured in security.tls",

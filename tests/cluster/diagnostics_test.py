@@ -222,6 +222,19 @@ class Health(AccessTest):
         self.assertIsNone(complete(node, DIAGNOSTICS)["last_backup_ms"])
         self.assertIn("ignoring service_kv/last-backup", node.log())
 
+    def test_text_options_are_shown_if_their_plugin_declares_them_public(self):
+        def configure(_, sections):
+            options = sections["plugins"]["options"]
+            options.setdefault("http", {})["hosts"] = ["localhost"]
+            options["resp"]["notify_keyspace_events"] = "KEA"
+
+        cluster = AccessCluster(1, SHARDS, configure=configure)
+        self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
+        wait_until_finalized(cluster.start())
+        config = complete(cluster.nodes[0], DIAGNOSTICS)["nodes"][0]["config"]
+        self.assertEqual(config["plugins.options.http.hosts"], "localhost")
+        self.assertEqual(config["plugins.options.resp.notify_keyspace_events"], "KEA")
+
     def test_certificates_and_names_are_shown_but_no_secret(self):
         cluster = AccessCluster(1, SHARDS)
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))

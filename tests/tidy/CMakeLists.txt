@@ -2,10 +2,12 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME tidy COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py)
 add_test(NAME tidy_self_test
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py --self-test)
-set_tests_properties(tidy tidy_self_test PROPERTIES LABELS tidy)
+add_test(NAME tidy_plugin_names
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugin_names_test.py)
+set_tests_properties(tidy tidy_self_test tidy_plugin_names PROPERTIES LABELS tidy)
 add_test(NAME headers_test
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/headers_test.py
                  ${CMAKE_CXX_COMPILER})
 set_tests_properties(headers_test PROPERTIES LABELS tidy)
 grey_label_tests(compute headers_test)
-grey_label_tests(quick tidy)
+grey_label_tests(quick tidy tidy_plugin_names)

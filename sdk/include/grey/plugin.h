@@ -26,13 +26,45 @@ inline constexpr uint16_t kSdkMinor = 1;
 inline constexpr char kDescriptorSection[] = ".grey.plugin";
 inline constexpr char kDescriptorMagic[8] = {'G', 'R', 'E', 'Y', 'P', 'L', 'U', 'G'};
 
-// Flags of a descriptor: how far the plugin leaves the kernel's threads and files. A plugin with a
-// flag set cannot run in the simulator.
+// Flags of a descriptor: how far the plugin leaves the kernel's threads and files. A plugin with
+// either flag cannot run in the simulator.
 inline constexpr uint32_t kOwnsThreads = 1;  // has threads of its own; stop() joins them
 inline constexpr uint32_t kOwnsIo = 2;       // opens files or sockets of its own
 
+// Descriptor flag of a transport that does not encrypt. The kernel refuses to use it if
+// security.tls.enabled is true. Since SDK 1.2.
+inline constexpr uint32_t kSendsPlaintext = 4;
+
+// Descriptor flag of a transport that encrypts as security.tls specifies. The kernel refuses to use
+// it unless security.tls.enabled is true. It excludes kSendsPlaintext; a transport with neither
+// flag is accepted with either setting. Since SDK 1.2.
+inline constexpr uint32_t kRequiresTls = 8;
+
+// Descriptor flag of a transport that reports the result of SecretsObserver::on_secrets_changed(),
+// so that an operator's reload command waits for it. After each reload, the plugin calls
+// Notices::set() with the topic "NAME.reload", where NAME is its name, and with the error, or ""
+// on success. It must merge all requests that arrive during a reload into one further reload.
+// Since SDK 1.2.
+inline constexpr uint32_t kReportsReloads = 16;
+
+// Descriptor flag of an API plugin that serves greyctl and the health checks. The kernel warns if
+// no enabled plugin has it. Since SDK 1.2.
+inline constexpr uint32_t kServesAdminApi = 32;
+
 // One option that plugins.options.NAME may hold. All text is terminated. Frozen: it stands in an
 // array.
+//
+// Diagnostics hide values that could be secrets: text, paths, lists of text, and integers with
+// names such as "unlock_pin". Since SDK 1.2, the word `public` after the type, as in "text public",
+// declares that the value may be shown.
+//
+// A list whose `allowed` is "NAME=HOST:PORT" holds named listen addresses, which must not share a
+// name or overlap. Since SDK 1.2, parameters may follow, each after a semicolon. `chars` (required)
+// lists the ASCII characters and ranges of a name, separated by spaces. `max` (required) is a
+// name's maximum length. `also=NAME:OPTION` counts the address option OPTION as an entry named
+// NAME. The form without parameters means
+// `NAME=HOST:PORT; chars=a-z 0-9 - _ .; max=63; also=default:address`, except that the option
+// `address` need not exist.
 struct OptionDescriptor {
   char name[40] = {};
   char type[16] = {};          // "text", "integer", "boolean", "duration", "size", "enum",

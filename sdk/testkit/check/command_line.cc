@@ -11,6 +11,7 @@
 
 #include "checks.h"
 #include "grey/common/elf_reader.h"
+#include "grey/common/option_syntax.h"
 #include "grey/glue/duration.h"
 #include "units.h"
 
@@ -83,7 +84,7 @@ bool has_unit(const char* text, const Unit (&units)[kCount]) {
 
 // greyd checks ranges, too.
 bool fits(const OptionDescriptor& option, const std::string& value) {
-  const std::string type = option.type;
+  const std::string type = base_type(option.type);
   char* end = nullptr;
   const long long number = std::strtoll(value.c_str(), &end, 10);
   const bool is_number = end != value.c_str();
@@ -134,8 +135,8 @@ std::string option_problem(const PluginDescriptor& descriptor, const std::string
     const OptionDescriptor& option = descriptor.options[i];
     if (option.name != name) continue;
     if (fits(option, value)) return {};
-    const std::string allowed = option.allowed;
-    return "\"" + value + "\" is not a valid " + option.type + " for option " + name +
+    const std::string allowed = base_allowed(option.allowed);
+    return "\"" + value + "\" is not a valid " + base_type(option.type) + " for option " + name +
            (allowed.empty() ? "" : " (allowed: " + allowed + ")");
   }
   return "the plugin has no option \"" + name + "\"; " + names_of_options(descriptor);
