@@ -19,6 +19,7 @@ string(REPLACE "-DNDEBUG" "" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_R
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor)
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(-Wno-subobject-linkage)  # it mistakes the batched sources for headers
+  add_compile_options(--param=ggc-min-heapsize=393216)  # KiB; fewer garbage collections in the compiler
 endif()
 
 option(GREY_BUILD_TESTS "Build the unit tests, the simulator and the test tools" ON)
@@ -57,6 +58,12 @@ endif()
 
 if(POLICY CMP0167)  # use Boost's own package files; CMake 3.30 warns about FindBoost
   cmake_policy(SET CMP0167 NEW)
+endif()
+
+# The tests use the system's Python, for which install-deps.sh installs modules. A version manager's
+# build, which would come first in PATH, also tends to be much slower.
+if(GREY_BUILD_TESTS AND EXISTS /etc/debian_version AND EXISTS /usr/bin/python3)
+  set(Python3_EXECUTABLE /usr/bin/python3 CACHE FILEPATH "The interpreter of the tests")
 endif()
 
 include(GNUInstallDirs)

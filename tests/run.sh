@@ -110,8 +110,9 @@ run_selected() {
 run_remaining() {
   local sanitize=$((system && asan))
   required_stage "full build" packaging/build.sh all
-  on_idle_cores stage "lint" tests/lint/lint.py
-  [ "$sanitize" = 0 ] || on_idle_cores stage "sanitizer build" packaging/build.sh --preset asan asan_tests
+  # These tests are short, so optimizing them would take longer than it saves.
+  [ "$sanitize" = 0 ] || on_idle_cores stage "sanitizer build" \
+    packaging/build.sh --preset asan -DCMAKE_CXX_FLAGS_RELWITHDEBINFO="-O0 -g1" asan_tests
   suite "parallel tests" release -j "$slots" -LE "$excluded|quick|serial|compute|extended"
   # These have time limits, so they start only now, when there is idle time.
   on_idle_cores suite "compute tests" release -j "$cores" -L compute -LE "$excluded|quick|extended"
@@ -125,6 +126,7 @@ run_campaigns() {
   local campaign campaigns=(lint aged applications etcd corruption rocksdb disks simulation traffic combined splits overload soak)
   [ "$asan" = 0 ] || campaigns+=(sanitizers fuzzing)
   [ "$machines" = 0 ] || campaigns+=(reproducible guide release containers debian13)
+  required_stage "extended build" build_for -L extended -LE "$excluded"
   suite "extended tests" release -j "$cores" -L extended -LE "$excluded"
   for campaign in "${campaigns[@]}"; do
     stage "$campaign campaign" tests/long.sh "$campaign"
@@ -153,6 +155,7 @@ require_a_match
 if [ -n "$only" ]; then
   run_selected selected "${filter[@]}" -LE "$excluded"
 else
+  [ "$full" = 0 ] || on_idle_cores stage "lint" env GLIBC_TUNABLES=glibc.malloc.hugetlb=1 tests/lint/lint.py
   run_selected quick -L quick
   [ "$full" = 0 ] || run_remaining
   [ "$long" = 0 ] || run_campaigns

@@ -29,7 +29,9 @@ def remember(unit: Unit, mode: str) -> None:
 
 
 def check_single(unit: Unit) -> bool:
-    passed = passes(clang_tidy(unit.path, [unit], unit.flags) if unit.linted
+    """After a pass in a batch, it only remains to compile the file alone, which is five times faster."""
+    needs_tidy = unit.linted and not pass_cache.contains(unit.key + BATCHED)
+    passed = passes(clang_tidy(unit.path, [unit], unit.flags) if needs_tidy
                     else [unit.compiler, *unit.flags, "-fsyntax-only", "-w", unit.path])
     if passed:
         remember(unit, SINGLE)
@@ -69,16 +71,17 @@ def responsible_for(header: str, batch: list[Unit]) -> list[Unit]:
 
 
 def check(units: list[Unit], singly: set[str]) -> list[bool]:
-    """Returns one result for each unit, in no particular order. The paths in `singly` are never batched."""
+    """Returns one result for each unit, in no particular order. The paths in `singly` must also compile alone."""
     with tempfile.TemporaryDirectory() as scratch:
         scan(units, Path(scratch))
     pending = [unit for unit in units if not pass_cache.contains(unit.key + SINGLE)
                and (unit.path in singly or not pass_cache.contains(unit.key + BATCHED))]
-    batched = [unit for unit in pending if unit.path not in singly and cpp_batches.can_batch(unit)]
-    singles = [unit for unit in pending if unit not in batched]
+    batched = [unit for unit in pending
+               if unit.linted and cpp_batches.can_batch(unit) and not pass_cache.contains(unit.key + BATCHED)]
+    singles = [unit for unit in pending if unit not in batched or unit.path in singly]
     with ThreadPoolExecutor(CORES) as pool:
         for suspects in pool.map(check_batch, cpp_batches.group(batched)):
-            singles += suspects
+            singles += [unit for unit in suspects if unit not in singles]
         results = list(pool.map(check_single, singles))
     pass_cache.trim()
     print(f"lint: C++: {len(units) - len(pending)} cached, {len(pending) - len(singles)} batched, "

@@ -55,6 +55,9 @@ grey_add_test(greysim_checkers_test
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(GREY_SIM_PLUGIN_FILES $<TARGET_FILE_DIR:consensus_raft>)
+# Nearly every seed finds these. The others can take hundreds, and run only with --long.
+set(GREY_SIM_SAMPLE_MUTANTS commits_without_quorum reads_what_is_applied forgets_sessions
+  read_old_at_once sweep_without_event token_too_high journal_omits_touches)
 include(mutants.cmake)
 
 function(grey_add_sim_test name program)
@@ -66,16 +69,15 @@ function(grey_add_sim_test name program)
   endif()
 endfunction()
 
-# Nearly every seed finds these. The others can take hundreds, and run only with --long.
-set(GREY_SIM_SAMPLE_MUTANTS commits_without_quorum reads_what_is_applied forgets_sessions
-  read_old_at_once sweep_without_event token_too_high journal_omits_touches)
 # Splits would only make most searches slower. A later --splits overrides this one.
 function(grey_add_mutant_test name)
-  grey_add_sim_test(sim_finds_${name} greysim_mutants --splits never ${ARGN})
-  set_tests_properties(sim_finds_${name} PROPERTIES ENVIRONMENT GREY_SIM_MUTANT=${name})
-  if(NOT name IN_LIST GREY_SIM_SAMPLE_MUTANTS)
+  if(name IN_LIST GREY_SIM_SAMPLE_MUTANTS)
+    grey_add_sim_test(sim_finds_${name} greysim_sample_mutants --splits never ${ARGN})
+  else()
+    grey_add_sim_test(sim_finds_${name} greysim_mutants --splits never ${ARGN})
     grey_label_tests(extended sim_finds_${name})
   endif()
+  set_tests_properties(sim_finds_${name} PROPERTIES ENVIRONMENT GREY_SIM_MUTANT=${name})
 endfunction()
 
 grey_add_sim_test(sim_smoke greysim --seeds 1..8 --nodes both)
@@ -155,7 +157,10 @@ grey_add_txn_mutant_test(no_forgotten_floor 5 outages "not serializable")
 grey_add_txn_mutant_test(id_without_nonce both general "prepared twice")
 grey_add_txn_mutant_test(resend_prepare both general "prepared twice")
 # With no bug selected, so that it also shows that the executable fails only because of its bugs.
-grey_add_sim_test(sim_smoke_txn greysim_mutants --seeds 1..12 --nodes both --target kv --clients txn)
+grey_add_sim_test(sim_smoke_txn greysim_sample_mutants --seeds 1..12 --nodes both --target kv --clients txn)
+grey_add_sim_test(sim_smoke_mutants greysim_mutants --seeds 1..12 --nodes both --target kv --clients combined)
+grey_test_needs(sim_smoke_mutants api_resp)
+grey_label_tests(extended sim_smoke_mutants)
 
 function(grey_add_watch_mutant_test name expected)
   grey_add_mutant_test(${name}
@@ -172,7 +177,7 @@ foreach(mutant sweep_ignores_expiry sweep_ignores_lease)
   grey_add_watch_mutant_test(${mutant} "swept without a lease")
 endforeach()
 grey_add_watch_mutant_test(guard_accepts_missing_key "fenced writes interleave")
-grey_add_sim_test(sim_smoke_watch greysim_mutants --seeds 1..30 --nodes both --target kv --clients watch
+grey_add_sim_test(sim_smoke_watch greysim --seeds 1..30 --nodes both --target kv --clients watch
   --require-mark "sim: watch:" --require-mark "watch:" --require-mark "lease: a lease expires"
   --require-mark "lease: a shard learns" --require-mark "lease: a key of an ended lease")
 
@@ -240,7 +245,7 @@ grey_add_sim_test(sim_smoke_splits greysim --seeds 21..32 --nodes both --target 
   --splits always --require-mark "split: sim: a child" --require-mark "split: sim: a write")
 grey_test_needs(sim_smoke_splits api_resp)
 
-# The same seed gives the same run to the last byte, twice, and with the plugins as shipped.
+# The same seed gives the same run to the last byte, also with the plugins as shipped.
 grey_add_sim_test(sim_determinism ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/determinism_test.py $<TARGET_FILE:greysim> ${GREY_SIM_PLUGIN_FILES})
 grey_test_needs(sim_determinism ${GREY_SIM_PLUGINS} api_resp)

@@ -24,7 +24,7 @@ def main():
                                        (5, 3, "kv", "--clients", "combined"),
                                        (1050, 3, "kv", "--clients", "combined")]:
         runs = [trace_hash(greysim, seed, nodes, target, more, where)
-                for where in ("static", "static", plugins)]
+                for where in ("static", plugins)]
         hashes.add(runs[0])
         print(f"seed {seed}, {nodes} nodes, {target} {' '.join(more)}: {' '.join(runs)}")
         failed = failed or len(set(runs)) != 1

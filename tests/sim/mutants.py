@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Injects switchable bugs into the product's sources, for greysim_mutants.
 
-    mutants.py --list             print the mutated files as a CMake list
+    mutants.py --list [NAME...]   print the files of these or all mutants as a CMake list
     mutants.py OUTPUT SOURCE...   concatenate the sources, with their bugs; paths are relative to the tree
 
 The environment variable GREY_SIM_MUTANT selects one bug at run time, so that all of them share one
@@ -214,8 +214,8 @@ def mutate(source: str) -> str:
 
 
 def main() -> None:
-    if sys.argv[1:] == ["--list"]:
-        print(";".join(sorted({file for file, _, _ in MUTANTS.values()})))
+    if sys.argv[1] == "--list":
+        print(";".join(sorted({MUTANTS[name][0] for name in sys.argv[2:] or MUTANTS})))
         return
     output = pathlib.Path(sys.argv[1])
     text = PROLOGUE + "".join(map(mutate, sys.argv[2:]))

@@ -7,7 +7,10 @@ add_test(NAME tidy_plugin_names
 set_tests_properties(tidy tidy_self_test tidy_plugin_names PROPERTIES LABELS tidy)
 add_test(NAME headers_test
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/headers_test.py
-                 ${CMAKE_CXX_COMPILER})
-set_tests_properties(headers_test PROPERTIES LABELS tidy)
-grey_label_tests(compute headers_test)
+                 ${CMAKE_CXX_COMPILER} 20)
+add_test(NAME all_headers_test
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/headers_test.py ${CMAKE_CXX_COMPILER})
+set_tests_properties(headers_test all_headers_test PROPERTIES LABELS tidy)
+grey_label_tests(compute headers_test all_headers_test)
+grey_label_tests(extended all_headers_test)
 grey_label_tests(quick tidy tidy_plugin_names)

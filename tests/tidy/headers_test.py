@@ -2,7 +2,7 @@
 """Each header that is not some source file's first include compiles alone. (The others do: the file
 that includes them first is compiled alone by tests/lint/lint.py.)
 
-    headers_test.py COMPILER
+    headers_test.py COMPILER [COUNT]    with COUNT, only the most recently changed headers
 """
 
 import concurrent.futures
@@ -52,14 +52,24 @@ def compiled(compiler, path):
     return "" if done.returncode == 0 else f"{path} does not compile alone:\n{done.stderr[:2000]}"
 
 
+def newest_first(headers):
+    commands = (["ls-files", "--others", "--exclude-standard"], ["diff", "--name-only", "HEAD"],
+                ["log", "--max-count=200", "--format=", "--name-only"])
+    changed = [path for command in commands
+               for path in subprocess.check_output(["git", *command], cwd=ROOT, text=True).splitlines()]
+    return [path for path in dict.fromkeys(changed + headers) if path in headers]
+
+
 def main():
-    (compiler,) = sys.argv[1:]
+    compiler, *count = sys.argv[1:]
     seen_first = set()
     for path, include in first_includes():
         seen_first |= {os.path.relpath(os.path.join(folder, include), ROOT)
                        for folder in [*folders_of(path), os.path.join(ROOT, os.path.dirname(path))]}
     headers = [path for path in source_files(ROOT)
                if path.endswith(".h") and path not in seen_first]
+    if count:  # every build compiles the SDK's headers alone (tests/sdk)
+        headers = newest_first([path for path in headers if not path.startswith("sdk/include/")])[:int(count[0])]
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         problems = [problem for problem in pool.map(
             lambda path: compiled(compiler, path), headers) if problem]
