@@ -1,5 +1,5 @@
 # Code shared by the kernel, the bundled plugins and greyctl.
-# All headers but elf_reader.h are installed and must stay source-compatible.
+# All headers but elf_reader.h and option_syntax.h are installed and must stay source-compatible.
 find_package(Boost 1.81 REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 add_library(grey_common STATIC accounted_connection.cc base64.cc client_identity.cc elf_reader.cc

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Plugin sources of release d95aa9c (SDK 0.3) compile against the current headers, and run. The headers of
-release c485336 (SDK 1.0) still declare what they did."""
+release c485336 (SDK 1.0) still declare what they did, and so do those of grey/common in b81b5d11 (SDK 1.1)."""
 import pathlib
 import re
 import shutil
@@ -64,6 +64,34 @@ class ReleasedHeaders(ReleasedTree):
             with self.subTest(source):
                 path = self.tree / "plugins" / source
                 subprocess.run([*COMPILE, f"-I{path.parent}", "-fsyntax-only", path], check=True)
+
+
+class ReleasedCommonHeaders(ReleasedTree):
+    release = "b81b5d11"
+    compile = [*COMPILE, f"-I{SOURCE_DIR}/sdk/common/include", "-fsyntax-only", "-x", "c++", "-"]
+
+    def test_each_header_alone_declares_what_it_did(self):
+        headers = {str(path.relative_to(self.tree / root)): path
+                   for root in ("sdk/include", "sdk/common/include") for path in (self.tree / root).rglob("*.h")}
+        self.assertIn("grey::KvAccounting", declared_names(headers, "grey/common/memory_hold.h"))
+        for path in sorted(path for path in headers if path.startswith("grey/common/")):
+            with self.subTest(path):
+                uses = "".join(f"using {name};\n" for name in sorted(declared_names(headers, path)))
+                subprocess.run(self.compile, input=f"#include <{path}>\nnamespace used {{\n{uses}}}\n", text=True,
+                               check=True)
+
+    def test_the_flag_fields_keep_their_old_names_and_positions(self):
+        source = """#include <grey/common/kv_retries.h>
+                    #include <grey/common/new_group.h>
+                    constexpr grey::GroupOptions named{.struct_size = 1, .reserved = grey::kGroupIsNew};
+                    constexpr grey::KvTxnOptions ordered{1, 0, 0, grey::kKvRecallResults, {2}, 3};
+                    static_assert(named.reserved == 1 && ordered.session_id[0] == 2 && ordered.serial == 3);"""
+        for compiler in ("g++", "clang++"):
+            subprocess.run([compiler, *self.compile[1:]], input=source, text=True, check=True)
+
+    def test_the_templates_compile(self):
+        for kind in ("api", "consensus"):
+            subprocess.run([*COMPILE, "-fsyntax-only", self.tree / "sdk/template" / kind / "plugin.cc"], check=True)
 
 
 class ReleasedPlugins(ReleasedTree):

@@ -13,3 +13,12 @@ target_link_libraries(headers_compile_alone PRIVATE grey::sdk)
 set_target_properties(headers_compile_alone PROPERTIES UNITY_BUILD OFF)
 
 grey_add_test(sdk_glue_test SOURCES glue_test.cc LIBRARIES grey::sdk LABELS unit asan)
+
+set(command ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/installed_sdk_test.py ${CMAKE_BINARY_DIR})
+add_test(NAME installed_sdk_test COMMAND ${command})
+add_test(NAME installed_sdk_0_3_0_plugins_test COMMAND ${command} b81b5d11)
+grey_label_tests(extended installed_sdk_0_3_0_plugins_test)
+foreach(test installed_sdk_test installed_sdk_0_3_0_plugins_test)
+  grey_label_tests(compute ${test})
+  grey_test_needs(${test} greyd-plugin-check)
+endforeach()

@@ -1,4 +1,7 @@
 // Lets an API plugin run independent commands as one transaction, where clients cannot tell.
+//
+// A service that offers KvBatching accepts the flags below on the `then` operations of a
+// transaction without an `else` branch. A declined transaction ends as if a compare had failed.
 #ifndef GREY_KV_BATCHING_H_
 #define GREY_KV_BATCHING_H_
 
@@ -7,9 +10,6 @@
 #include "grey/kv_txn.h"
 
 namespace grey {
-
-// Further flags of the `then` operations of a transaction without an `else` branch. A service that
-// offers KvBatching accepts them. A transaction that is *declined* ends as if a compare had failed.
 
 // Of the first operation: decline the transaction instead of locking keys.
 inline constexpr uint32_t kKvWithoutLocks = 1U << 16;

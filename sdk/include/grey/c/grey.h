@@ -301,7 +301,7 @@ struct grey_error_text {
 
 #define GREY_SDK_MAJOR 1
 
-#define GREY_SDK_MINOR 1
+#define GREY_SDK_MINOR 2
 
 #define GREY_DESCRIPTOR_SECTION ".grey.plugin"
 
@@ -310,6 +310,14 @@ struct grey_error_text {
 #define GREY_OWNS_THREADS 1
 
 #define GREY_OWNS_IO 2
+
+#define GREY_SENDS_PLAINTEXT 4
+
+#define GREY_REQUIRES_TLS 8
+
+#define GREY_REPORTS_RELOADS 16
+
+#define GREY_SERVES_ADMIN_API 32
 
 struct grey_option_descriptor {
   char name[40];
