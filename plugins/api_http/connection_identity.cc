@@ -6,7 +6,7 @@
 
 #include "grey/common/client_identity.h"
 #include "grey/common/memory_budget.h"
-#include "grey/kv_admission.h"
+#include "grey/kv_superseded.h"
 
 namespace grey::http {
 namespace {
@@ -39,10 +39,8 @@ const std::shared_ptr<const ApiContext>& ConnectionIdentity::context_for(
   context->memory = Ref<MemoryAccount>::share(memory_);
   if (shared_->access) {
     context->owner = sign_in(shared_->access, stream, bearer_token(authorization));
-    if (const auto admission = query_interface<KvAdmission>(context->owner.get())) {
-      admission->charge_to(memory_);
-      admission->enable_quota_code();
-    }
+    charge_caller_to(context->owner.get(), memory_);
+    if (const auto code = query_interface<KvQuotaCode>(context->owner.get())) code->enable();
     // The interfaces share the caller's lifetime.
     context->caller = context->owner.get();
     context->kv = query_interface<KvService>(context->caller).get();

@@ -31,7 +31,7 @@ Login Authentication::login_with(const std::optional<Token>& token) const {
           query_interface<KvService>(caller.get()).get(),
           query_interface<KvTransactions>(caller.get()).get(),
           query_interface<KvBatching>(caller.get()).get(),
-          query_interface<KvAdmission>(caller.get()).get(),
+          query_interface<KvRights>(caller.get()).get(),
           memory_};
 }
 

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "grey/common/client_identity.h"
-#include "grey/kv_admission.h"
 #include "grey/kv_batching.h"
+#include "grey/kv_superseded.h"
 #include "grey/kv_transactions.h"
 #include "grey/memory_account.h"
 
@@ -19,9 +19,9 @@ struct Login {
   Ref<KvCaller> caller;  // owns the interfaces; null if the service has no access control
   KvService* kv = nullptr;
   KvTransactions* txns = nullptr;
-  KvBatching* batching = nullptr;    // null: commands never share a transaction
-  KvAdmission* admission = nullptr;  // optional
-  MemoryAccount* memory = nullptr;   // of its connection, if it has one
+  KvBatching* batching = nullptr;   // null: commands never share a transaction
+  KvRights* rights = nullptr;       // optional
+  MemoryAccount* memory = nullptr;  // of its connection, if it has one
 
   std::string identity() const { return caller ? caller->identity() : ""; }
 
@@ -40,7 +40,7 @@ struct Login {
   // A denial if the node has been cut off for longer than access_grace.
   std::optional<Denial> check_rules() const {
     const char* message = "";
-    const KvCode code = admission ? admission->check_rules(&message) : KvCode::ok;
+    const KvCode code = rights ? rights->check_rules(&message) : KvCode::ok;
     return code == KvCode::ok ? std::nullopt : std::optional(Denial{code, message});
   }
 

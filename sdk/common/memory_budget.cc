@@ -156,7 +156,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
     const bool is_crowded = budget_->traffic_.small() > crowded_bytes && !paused_since_ns_;
     claim->waiter = waiter;
     claim->wanted_bytes = bytes;
-    claim->expires_ns = clock_ns() + (is_crowded ? 0 : timeout_ns);
+    claim->expires_ns = clock_ns() + (is_crowded ? 0 : std::min(timeout_ns, UINT64_MAX / 2));
     if (claim->kind != ClaimKind::ordered) unordered_.push_back(claim);
     if (waiting_claims_++ == 0) place_ = budget_->waiting_.insert(budget_->waiting_.end(), this);
     budget_->wake();

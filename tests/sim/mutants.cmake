@@ -58,6 +58,7 @@ function(grey_mutate_library library)
       list(APPEND outputs ${output})
       set(object mutated_${library}_${number})
       add_library(${object} OBJECT EXCLUDE_FROM_ALL ${output})
+      add_dependencies(${object} mutated_${library})
       target_include_directories(${object} PRIVATE ${PROJECT_SOURCE_DIR}/${directory}
                                  $<TARGET_PROPERTY:${library},INCLUDE_DIRECTORIES>)
       target_compile_definitions(${object} PRIVATE $<TARGET_PROPERTY:${library},COMPILE_DEFINITIONS>)

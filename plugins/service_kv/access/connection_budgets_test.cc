@@ -56,7 +56,7 @@ TEST_F(ConnectionBudgetsTest, AReservationWaitsUntilAnotherIsReleased) {
   const auto reservation = reserve(account);
   Outcome outcome;
   EXPECT_EQ(reservation->try_resize(4 << 20), 0U);
-  reservation->wait(4 << 20, kSecondNs, &outcome);
+  reservation->wait(4 << 20, UINT64_MAX, &outcome);
   world.run_for(100);
   EXPECT_EQ(outcome.succeeded, std::nullopt);
   all = {};

@@ -16,8 +16,10 @@ enum class ClaimKind : uint32_t {
   independent,
   // Its response is sent after those of the account's earlier claims of this kind. Only the oldest
   // may use the last of the budget, because the others cannot release anything before it has ended.
+  // It times out only once it is the oldest.
   ordered,
-  // Other clients wait for its request, so the account is not paused while it is open.
+  // Other clients wait for its request, so the account is not paused while it is open. It
+  // ignores a half-closed connection, and can be granted after the client has gone.
   shared,
 };
 
@@ -39,7 +41,7 @@ struct MemoryUsage {
   uint64_t response_bytes;  // the part of `bytes` in responses that wait for an earlier one
   uint64_t retained_bytes;  // kept between requests, such as subscriptions; not part of `bytes`
   // 1: the client does not read its responses. That pauses the account: its reservations cannot
-  // grow, and their timeouts stop.
+  // grow beyond 512 bytes, and their timeouts stop.
   uint32_t is_blocked;
   // 1: the client has closed its side, so its reservations fail instead of queueing behind others.
   uint32_t is_half_closed;
@@ -75,11 +77,13 @@ class ConnectionMemory : public Object {
   virtual uint64_t limit_bytes() noexcept = 0;
   // Replaces the previous report. It is copied, and accepted even if it exceeds the budget.
   virtual void report(const MemoryUsage* usage) noexcept = 0;
-  // Returns an empty reservation with one reference. It may outlive the account.
+  // Returns an empty reservation with one reference. It may outlive the account, but not the
+  // plugin's stop().
   virtual MemoryReservation* reserve(ClaimKind kind) noexcept = 0;
   // Whether a connection with `requests` in flight may start another. If not, ask again when one
   // ends and when `turn` runs. `turn` is borrowed until it runs or the account is released. If it
-  // is null, a connection without requests may always start one.
+  // is null, a connection without requests may always start one. An account queues one task at a
+  // time, which null or a later yes may cancel, so always pass the same one.
   virtual uint32_t may_start(uint32_t requests, Task* turn) noexcept = 0;
   // Whether the connection may buffer data that cannot wait, such as a published message. If not,
   // disconnect the client.
@@ -100,7 +104,8 @@ class MemoryBudgets : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.client_memory/2";
 
-  // Enlarges the budgets by `bytes` in total, until the node stops. Any thread.
+  // Adds `bytes` until the node stops. Each loop's budget is its share of all contributions, but at
+  // least four of the largest requests. Any thread.
   virtual void contribute(uint64_t bytes) noexcept = 0;
   // Returns a new account with one reference. `loop` is the current one.
   virtual ConnectionMemory* open_account(Loop* loop) noexcept = 0;

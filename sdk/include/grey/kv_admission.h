@@ -31,7 +31,8 @@ struct KvBulkDelete {
 };
 
 // Obtain it with query() on a KvCaller, whose reference count and loop it shares. A method that
-// fails sets `message`, which stays valid until the next call to any interface of the caller.
+// fails sets `message`, which stays valid until the next call to any interface of the caller. That
+// argument must not be null.
 class KvAdmission : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.kv_admission/1";
@@ -45,7 +46,7 @@ class KvAdmission : public Object {
   virtual void enable_quota_code() noexcept = 0;
 
   // Counts requests that the plugin serves itself against the identity's rate limit. Returns `ok`,
-  // or `busy` if they exceed it.
+  // or `busy` if they exceed it, as more than a second's allowance always does; none counts then.
   virtual KvCode count_requests(uint64_t requests, const char** message) noexcept = 0;
   // Cancels the count of requests that will be submitted again.
   virtual void refund_requests(uint64_t requests) noexcept = 0;

@@ -1,5 +1,6 @@
 // Four interfaces of KvCaller that KvAdmission combines. They keep working, but new code should use
-// KvAdmission. Each is obtained with query(), and shares the caller's reference count and loop.
+// KvAdmission, unless it must run with the service of release 0.3.0. Each is obtained with query(),
+// and shares the caller's reference count and loop.
 #ifndef GREY_KV_SUPERSEDED_H_
 #define GREY_KV_SUPERSEDED_H_
 

@@ -110,7 +110,7 @@ struct KvVersionedOperation {
 // Grows at the end only. It is copied.
 struct KvVersionedRequest {
   uint32_t struct_size;
-  uint32_t flags;                          // KvVersionedFlag
+  uint32_t flags;                          // kKvCreateKeyspace, kKvReleasesLock, kKvContinuesRead
   ByteView keyspace;                       // 1 to 63 lower-case letters, digits, `-`, `_` and `.`
   const KvVersionedOperation* operations;  // the first one contains all others
   uint32_t operation_count;
@@ -156,7 +156,8 @@ struct KvKeyspaceStatus {
 // Grows at the end only. Everything is borrowed until done() returns.
 struct KvVersionedResponse {
   uint32_t struct_size;
-  // Unless it is `ok` or unknown_outcome, nothing was changed. no_space: also for a quota.
+  // Unless it is `ok` or unknown_outcome, nothing was changed. no_space: also for a quota,
+  // unless kQuotaExceeded is enabled.
   // too_large: also for a transaction or result that exceeds the limits in docs/limits.md.
   KvCode code;
   const char* message;

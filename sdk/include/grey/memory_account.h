@@ -55,7 +55,8 @@ class MemoryAccount : public Object {
   virtual uint32_t may_buffer() noexcept = 0;
   // Whether a connection with so many requests in flight may start another. If not, it asks again
   // when one ends and when `waiter` runs, which is its turn. The waiter is borrowed until then, or
-  // until disconnect(). Without one, a connection that has no request may always start one.
+  // until disconnect(). Without one, a connection that has no request may always start one. Always
+  // pass the same waiter, and call disconnect() before the last release.
   virtual uint32_t may_pipeline(uint32_t requests, Task* waiter) noexcept = 0;
   // Whether requests that have waited long in a pipeline should be refused.
   virtual uint32_t is_overloaded() noexcept = 0;
@@ -67,7 +68,8 @@ class MemoryAccount : public Object {
   // Whether it holds memory for which another client has waited long or was just refused.
   virtual uint32_t starves_others() noexcept = 0;
 
-  // A claim must be closed, and must not move before that. Closing cancels its wait silently.
+  // A claim must be closed, and must not move before that. Closing cancels its wait silently. Keep
+  // a reference to the account while a claim is open.
   virtual void open(MemoryClaim* claim) noexcept = 0;
   virtual void close(MemoryClaim* claim) noexcept = 0;
   // Sets the size unconditionally: for memory that is held already, or is bounded by other means.
