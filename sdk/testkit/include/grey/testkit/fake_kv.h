@@ -11,12 +11,13 @@
 #include "grey/glue/plugin.h"
 #include "grey/kv.h"
 #include "grey/kv_txn.h"
+#include "grey/testkit/extensible.h"
 #include "grey/testkit/fake_host.h"
 
 namespace grey::testkit {
 
 // Answers with what the test set, and keeps what it was asked.
-class FakeKv final : public Service<KvService> {
+class FakeKv final : public Extensible<KvService> {
  public:
   void submit(Loop* loop, const KvRequest* request, KvDone* done) noexcept override {
     requests.push_back(*request);

@@ -8,13 +8,14 @@
 
 #include "grey/glue/bytes.h"
 #include "grey/glue/status.h"
+#include "grey/testkit/extensible.h"
 #include "grey/testkit/fake_host.h"
 #include "grey/transport.h"
 
 namespace grey::testkit {
 
 // A client that takes what is sent when the test says so.
-class FakeStream final : public Service<Stream> {
+class FakeStream final : public Extensible<Stream> {
  public:
   explicit FakeStream(Loop* loop) : loop_(loop) {}
   Loop* loop() noexcept override { return loop_; }
