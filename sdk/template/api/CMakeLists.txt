@@ -5,5 +5,8 @@ enable_testing()
 
 grey_add_plugin(my_plugin ENTRY plugin.cc)
 
+# Malformed input, access control, rate limits, quotas, metrics and memory accounting.
+add_test(NAME conformance COMMAND greyctl plugin test $<TARGET_FILE:my_plugin>)
+
 # Three nodes: what is written through one by this protocol is read through another by HTTP.
 add_test(NAME cluster COMMAND ${CMAKE_SOURCE_DIR}/cluster.sh ${CMAKE_SOURCE_DIR}/test.sh)

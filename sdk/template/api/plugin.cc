@@ -2,133 +2,78 @@
 //   GET key          VALUE bytes, or NONE
 //   SET key bytes    OK
 //   DELETE key       OK, or NONE
+//   AUTH token       OK
 // What goes wrong is answered with ERROR and a sentence. Try it with: nc 127.0.0.1 7070
-#include <algorithm>
+//
+// grey::ApiSession adds memory accounting, access control, rate limits, quotas and metrics.
 #include <string>
+#include <string_view>
+#include <utility>
 
-#include "grey/api.h"
-#include "grey/glue/kv_calls.h"
-#include "grey/glue/server.h"
+#include "grey/glue/api_plugin.h"
 
 namespace {
 
 using grey::KvCode;
 using grey::KvResponse;
 
-constexpr size_t kLongestLine = 1 << 20;
+constexpr size_t kLongestLine = 1 << 20;  // without its newline
 
-class Client final : public grey::ServerSession {
+std::pair<std::string_view, std::string_view> split_at_space(std::string_view text) {
+  const size_t space = text.find(' ');
+  if (space == std::string_view::npos) return {text, ""};
+  return {text.substr(0, space), text.substr(space + 1)};
+}
+
+std::string error_line(const std::string& message) {
+  return "ERROR " + message + "\n";
+}
+
+std::string result_line(const KvResponse& response, bool reads) {
+  if (response.code == KvCode::not_found) return "NONE\n";
+  if (response.code != KvCode::ok) return error_line(response.message);
+  return reads ? "VALUE " + std::string(grey::text_of(response.value)) + "\n" : "OK\n";
+}
+
+class Client final : public grey::ApiSession {
  public:
-  Client(grey::Stream* stream, grey::KvCalls* calls) : ServerSession(stream), calls_(calls) {}
-
-  void received(grey::ByteView bytes) override {
-    unread_.append(grey::text_of(bytes));
-    // Who asks faster than it is answered waits, or it could fill this node's memory.
-    if (unread_.size() > kLongestLine) stream()->pause_reading();
-    answer_next();
-  }
-  void writable() override {
-    busy_ = false;
-    answer_next();
-  }
-  void drain() override {
-    draining_ = true;
-    answer_next();
-  }
+  Client(grey::Stream* stream, grey::ApiContext* context)
+      : ApiSession(stream, context, kLongestLine + 1) {}
 
  private:
-  // One after the other, so that answers come in the order of the questions.
-  void answer_next() {
-    size_t begin = 0;
-    while (!busy_ && stream()) {
-      const size_t end = unread_.find('\n', begin);
-      if (end == std::string::npos) break;
-      const size_t size = end - begin - (end > begin && unread_[end - 1] == '\r' ? 1 : 0);
-      carry_out(unread_.substr(begin, size));
-      begin = end + 1;
-    }
-    unread_.erase(0, begin);
-    if (busy_ || !stream()) return;
-    if (draining_) return close();
-    if (unread_.size() <= kLongestLine) return stream()->resume_reading();
-    say("ERROR line exceeds 1 MiB");
-    close();
+  size_t request_size(std::string_view input, size_t searched) override {
+    const size_t end = input.find('\n', searched);
+    return end == std::string_view::npos ? 0 : end + 1;
   }
 
-  void carry_out(const std::string& line) {
-    const size_t space = std::min(line.find(' '), line.size());
-    const std::string verb = line.substr(0, space);
-    const std::string rest = space < line.size() ? line.substr(space + 1) : "";
-    const size_t behind_key = std::min(rest.find(' '), rest.size());
-    const std::string key = rest.substr(0, behind_key);
-    // The client may have gone when the answer comes.
-    const auto answer = [weak = weak_from_this(),
-                         reads = verb == "GET"](const KvResponse& response) {
-      if (const auto self = weak.lock()) static_cast<Client&>(*self).told(response, reads);
+  void handle(std::string_view line) override {
+    line.remove_suffix(line.ends_with("\r\n") ? 2 : 1);
+    const auto [verb, arguments] = split_at_space(line);
+    const auto [key, value] = split_at_space(arguments);
+    const auto done = [this, reads = verb == "GET"](const KvResponse& response) {
+      respond(result_line(response, reads));
     };
-    busy_ = true;
-    if (verb == "GET") return calls_->get(loop(), key, answer);
-    if (verb == "DELETE") return calls_->erase(loop(), key, answer);
-    if (verb == "SET" && behind_key < rest.size()) {
-      return calls_->put(loop(), key, rest.substr(behind_key + 1), answer);
+    if (verb == "GET") return get(key, done);
+    if (verb == "DELETE") return erase(key, done);
+    if (verb == "SET" && key.size() < arguments.size()) return put(key, value, done);
+    if (verb == "AUTH") {
+      const auto error = login().authenticate(arguments);
+      return respond(error ? error_line(error->message) : "OK\n");
     }
-    say("ERROR expected GET key, SET key value or DELETE key");
+    respond(error_line("expected GET key, SET key value or DELETE key"));
   }
 
-  void told(const KvResponse& response, bool reads) {
-    if (response.code == KvCode::not_found) {
-      say("NONE");
-    } else if (response.code != KvCode::ok) {
-      say(std::string("ERROR ") + response.message);
-    } else {
-      say(reads ? "VALUE " + std::string(grey::text_of(response.value)) : "OK");
-    }
-    answer_next();
+  std::string refusal(const grey::ApiError& error) override {
+    return error_line(error.code == KvCode::too_large ? "line exceeds 1 MiB" : error.message);
   }
-
-  // A client that does not take its answers is asked for nothing more until it does.
-  void say(const std::string& line) { busy_ = write(line + "\n").code == grey::StatusCode::busy; }
-
-  grey::KvCalls* calls_;
-  std::string unread_;
-  bool busy_ = false;  // waits for an answer, or for the client to take one
-  bool draining_ = false;
-};
-
-class ApiPlugin final : public grey::PluginBase {
- public:
-  explicit ApiPlugin(grey::Host* host) : PluginBase(host), face_(this) {
-    expose(grey::ClientApi::kInterfaceId, &face_);
-  }
-
-  grey::Status start(grey::ErrorText* error) noexcept override {
-    auto* kv = static_cast<grey::KvService*>(host()->interface_of(grey::KvService::kInterfaceId));
-    calls_ = std::make_unique<grey::KvCalls>(host(), kv);
-    server_ = std::make_unique<grey::Server>(host(), [calls = calls_.get()](grey::Stream* stream) {
-      return std::make_shared<Client>(stream, calls);
-    });
-    face_.text = host()->config()->text("address");
-    return server_->listen("api", face_.text, error);
-  }
-  void drain(grey::Completion* done) noexcept override { server_->drain(done); }
-  void stop(grey::Completion* done) noexcept override {
-    if (!server_) return done->complete(grey::ok_status());
-    server_->stop(grey::completion([this, done](grey::Status) { calls_->end(done); }));
-  }
-
- private:
-  struct Face final : grey::InterfaceOf<grey::ClientApi> {
-    using InterfaceOf::InterfaceOf;
-    const char* address() noexcept override { return text.c_str(); }
-    std::string text;
-  };
-
-  Face face_;
-  std::unique_ptr<grey::KvCalls> calls_;
-  std::unique_ptr<grey::Server> server_;
 };
 
 }  // namespace
+
+// `greyctl plugin test` sends these. Update them when you change the protocol.
+GREY_API_SAMPLES({.read = "GET {key}\n",
+                  .write = "SET {key} {value}\n",
+                  .login = "AUTH {token}\n"});
 
 GREY_PLUGIN_DESCRIPTOR({.name = "my_plugin",
                         .version = "1.0.0",
@@ -140,8 +85,10 @@ GREY_PLUGIN_DESCRIPTOR({.name = "my_plugin",
                         .options = {{.name = "address",
                                      .type = "address",
                                      .default_text = "127.0.0.1:7070",
-                                     .documentation = "Listen address."}}});
+                                     .documentation = "Listen address."},
+                                    grey::kMaxConnectionsOption,
+                                    grey::kBufferLimitOption}});
 
 grey::Plugin* grey_plugin_create(grey::Host* host, grey::ErrorText*) {
-  return new ApiPlugin(host);
+  return new grey::ApiPluginOf<Client>(host, grey_plugin_descriptor.name);
 }

@@ -14,3 +14,4 @@ ask "GET greeting" "VALUE hello, world"
 [ "$(greyctl kv get greeting)" = "hello, world" ]
 ask "DELETE greeting" "OK"
 ask "SING" "ERROR expected GET key, SET key value or DELETE key"
+ask "AUTH wrong" "ERROR the token is not valid"
