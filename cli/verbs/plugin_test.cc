@@ -15,7 +15,8 @@ int plugin_test(Context& context) {
                   std::string(kProgram) + " not found: install the package grey-distributed-dev");
   }
   std::vector<std::string> words;
-  for (const char* flag : {"only", "seed", "times", "patience", "folder", "say"}) {
+  for (const char* flag : {"only", "seed", "times", "patience", "folder", "say", "say-read",
+                           "say-write", "say-login"}) {
     for (const std::string& value : context.all(flag)) {
       words.insert(words.end(), {std::string("--") + flag, value});
     }
@@ -45,7 +46,13 @@ Command plugin_test_command() {
           "metrics plugins in a separate greyd. A check that needs more replicas than a\n"
           "consensus plugin supports is skipped, with the reason. Exits 1 if a check fails,\n"
           "2 if the arguments or the plugin file are invalid, and 0 otherwise. Requires the\n"
-          "package grey-distributed-dev.",
+          "package grey-distributed-dev.\n"
+          "\n"
+          "An API plugin's access control, rate limits, quotas, metrics and memory\n"
+          "accounting are checked with the sample requests that it embeds, or with those of\n"
+          "the --say-* flags. {key}, {value}, {token} and sizes such as {value_size} are\n"
+          "replaced in them. For a plugin built with SDK 1.0 or 1.1, a missing protection\n"
+          "is a note and not a failure.",
       .flags =
           {{.name = "only", .value = "NAME", .help = "run only this check", .repeatable = true},
            {.name = "list", .value = "", .help = "list the checks"},
@@ -57,6 +64,13 @@ Command plugin_test_command() {
            {.name = "say",
             .value = "TEXT",
             .help = "sample request for an API plugin; \\n is a newline"},
+           {.name = "say-read", .value = "TEXT", .help = "sample read, such as 'GET {key}\\n'"},
+           {.name = "say-write",
+            .value = "TEXT",
+            .help = "sample write, such as 'SET {key} {value}\\n'"},
+           {.name = "say-login",
+            .value = "TEXT",
+            .help = "sample login, such as 'AUTH {token}\\n'"},
            {.name = "patience", .value = "S", .help = "response timeout in seconds (default: 60)"},
            {.name = "folder",
             .value = "DIR",

@@ -18,7 +18,8 @@ grey_add_test(testkit_sim_test
   SOURCES sim/sim_clock_test.cc sim/sim_disk_test.cc sim/sim_loop_test.cc sim/sim_net_test.cc
   LIBRARIES grey::testkit_sim)
 
-grey_add_test(glue_server_test SOURCES glue_server_test.cc LIBRARIES grey::testkit LABELS "unit;asan")
+grey_add_test(glue_server_test SOURCES glue_server_test.cc glue_api_test.cc fakes_test.cc
+  LIBRARIES grey::testkit LABELS "unit;asan")
 grey_add_test(fake_host_test SOURCES fake_host_test.cc ../template/api/plugin.cc
   LIBRARIES grey::testkit LABELS "unit;asan")
 
@@ -31,6 +32,8 @@ if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
     check/lent.cc check/lives.cc check/main.cc check/meeting.cc check/memberships.cc check/model.cc check/notes.cc
     check/report.cc check/servers.cc check/stage.cc check/starts.cc check/stream_end.cc check/sync_watch.cc check/transports.cc
     check/atomicity.cc check/failed_batch.cc check/syscall_hook.cc check/write_fault.cc
+    check/api/admission_checks.cc check/api/connection.cc check/api/memory_checks.cc
+    check/api/observed_node.cc check/api/samples.cc
     check/trial.cc check/trial_import.cc
     check/consensus/call_checks.cc check/consensus/calls.cc check/consensus/cluster.cc
     check/consensus/disk_checks.cc check/consensus/history.cc check/consensus/membership_checks.cc
@@ -38,7 +41,8 @@ if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
     check/consensus/peer_links.cc check/consensus/random_check.cc check/consensus/replica.cc
     check/consensus/replication_checks.cc check/consensus/rules.cc)
   find_package(Boost 1.81 REQUIRED COMPONENTS json)
-  target_link_libraries(greyd-plugin-check PRIVATE grey::testkit grey::testkit_sim
+  find_package(OpenSSL 3.0 REQUIRED)
+  target_link_libraries(greyd-plugin-check PRIVATE grey::testkit grey::testkit_sim OpenSSL::SSL
                                                    grey_credentials_testing grey::common Boost::json)
   target_include_directories(greyd-plugin-check PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   # greyctl plugin test runs it.

@@ -10,7 +10,7 @@
 namespace grey::testkit {
 
 struct Ending {
-  enum class Kind { fine, wrong, skipped, killed } kind;
+  enum class Kind { fine, wrong, skipped, killed, note } kind;
   std::string text;  // why it is wrong, or skipped
 };
 

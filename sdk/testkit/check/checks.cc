@@ -1,5 +1,6 @@
 #include "checks.h"
 
+#include "api/protections.h"
 #include "consensus/suite.h"
 #include "memberships.h"
 #include "servers.h"
@@ -99,6 +100,26 @@ std::vector<Check> server_checks() {
   };
 }
 
+std::vector<Check> api_checks() {
+  constexpr uint16_t kSince = 2;
+  const std::vector<Check> protections = {
+      {"metrics", "requests appear in the node's metrics", api::check_metrics, kSince},
+      {"access", "anonymous requests are denied and audited", api::check_access, kSince},
+      {"tokens", "a token identifies its client and no other", api::check_tokens, kSince},
+      {"certs", "a TLS certificate identifies its client", api::check_certificates, kSince},
+      {"rates", "the client's rate limit applies", api::check_rates, kSince},
+      {"quotas", "a write beyond a quota fails", api::check_quotas, kSince},
+      {"requests", "unfinished requests are charged and bounded", api::check_request_memory,
+       kSince},
+      {"responses", "unread responses are charged and bounded", api::check_response_memory, kSince},
+      {"eviction", "a stalled client yields its memory to others", api::check_eviction, kSince},
+      {"connections", "max_connections is enforced", api::check_connection_limit, kSince},
+  };
+  std::vector<Check> checks = server_checks();
+  checks.insert(checks.end(), protections.begin(), protections.end());
+  return checks;
+}
+
 }  // namespace
 
 const std::vector<Suite>& all_suites() {
@@ -107,7 +128,7 @@ const std::vector<Suite>& all_suites() {
       {"transport", true, transport_checks()},
       {"membership", true, membership_checks()},
       {"consensus", true, consensus_checks()},
-      {"api", false, server_checks()},
+      {"api", false, api_checks()},
       {"metrics", false, server_checks(),
        "GET /metrics HTTP/1.1\r\nHost: check\r\nConnection: close\r\n\r\n"}};
   return suites;

@@ -15,6 +15,8 @@ struct Check {
   const char* name;
   const char* promise;
   void (*run)(const Job& job);
+  // For a plugin built with an earlier SDK, a failure is only a note.
+  uint16_t since_sdk_minor = 0;
 };
 
 struct Suite {

@@ -63,6 +63,12 @@ std::string read_flag(const std::string& flag, const std::string& value, Wish* w
     wish->job.request = without_escapes(value);
     return {};
   }
+  if (flag.starts_with("--say-")) {
+    if (flag == "--say-read") wish->given_samples.read = without_escapes(value);
+    if (flag == "--say-write") wish->given_samples.write = without_escapes(value);
+    if (flag == "--say-login") wish->given_samples.login = without_escapes(value);
+    return {};
+  }
   if (flag == "--folder") {
     wish->job.folder = value;
     return std::filesystem::is_directory(value) ? "" : "--folder: no such directory: " + value;
@@ -145,8 +151,9 @@ std::string option_problem(const PluginDescriptor& descriptor, const std::string
 }  // namespace
 
 std::string read_words(int argc, char** argv, Wish* wish) {
-  constexpr const char* kWithValue[] = {"--seed",     "--times",  "--only",
-                                        "--patience", "--folder", "--say"};
+  constexpr const char* kWithValue[] = {"--seed",     "--times",     "--only",
+                                        "--patience", "--folder",    "--say",
+                                        "--say-read", "--say-write", "--say-login"};
   wish->job.seed = std::random_device()() % 1'000'000 + 1;
   std::error_code none;
   wish->job.folder = std::filesystem::temp_directory_path(none);
@@ -194,6 +201,10 @@ std::string load(Wish* wish) {
     return wish->job.file + " has plugin kind \"" + descriptor.kind +
            "\"; testable kinds: " + names_of_kinds();
   }
+  wish->job.samples = wish->given_samples;
+  error = api::complete_samples(wish->job.file, &wish->job.samples);
+  if (!error.empty()) return error;
+  if (wish->job.request.empty()) wish->job.request = api::expand(wish->job.samples.read);
   if (wish->job.request.empty()) wish->job.request = wish->suite->usual_request;
   for (const std::string& name : wish->only) {
     const std::string problem = find_check(*wish->suite, name);

@@ -13,6 +13,7 @@ struct Wish {
   Job job;
   const Suite* suite = nullptr;
   std::vector<std::string> only;
+  api::Samples given_samples;  // by flags; the job also has the embedded ones
   bool list = false;
   bool json = false;
 };

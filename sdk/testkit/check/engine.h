@@ -10,6 +10,7 @@
 #include <string>
 
 #include "answers.h"
+#include "api/samples.h"
 #include "grey/testkit/fake_host.h"
 #include "grey/testkit/sim_plugin.h"
 #include "notes.h"
@@ -27,6 +28,7 @@ struct Job {
   uint64_t patience_ms = 60'000;  // for one answer
   std::string folder;             // exists and is empty
   std::string request;            // what a client of the plugin says, if that is known
+  api::Samples samples;
   Notes* notes = nullptr;
 };
 

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstring>
@@ -23,21 +24,21 @@ namespace {
 
 using std::chrono::steady_clock;
 
-bool wait_until(const std::function<bool()>& done, uint64_t limit_ms) {
+bool wait_until(const std::function<bool()>& done, uint64_t limit_ms, uint64_t interval_ms = 10) {
   const auto end = steady_clock::now() + std::chrono::milliseconds(limit_ms);
   while (!done()) {
     if (steady_clock::now() > end) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    std::this_thread::sleep_for(std::chrono::milliseconds(interval_ms));
   }
   return true;
 }
 
-std::string find_greyd() {
+std::string find_program(const std::string& name) {
   const auto own = std::filesystem::read_symlink("/proc/self/exe").parent_path();
   for (const auto& folder : {own, own / "../../bin"}) {
-    if (std::filesystem::exists(folder / "greyd")) return folder / "greyd";
+    if (std::filesystem::exists(folder / name)) return folder / name;
   }
-  return "greyd";
+  return name;
 }
 
 // Distinct loopback addresses to listen on: each probe stays bound until all are chosen. Another
@@ -53,7 +54,7 @@ std::vector<std::string> free_addresses(size_t count) {
     socklen_t size = sizeof(own);
     (void)::bind(fd, reinterpret_cast<sockaddr*>(&own), size);
     (void)::getsockname(fd, reinterpret_cast<sockaddr*>(&own), &size);
-    addresses.push_back("\"127.0.0.1:" + std::to_string(ntohs(own.sin_port)) + "\"");
+    addresses.push_back("127.0.0.1:" + std::to_string(ntohs(own.sin_port)));
   }
   for (const int fd : probes) ::close(fd);
   return addresses;
@@ -67,11 +68,39 @@ std::string quoted(const std::string& text) {
 
 }  // namespace
 
-GreydRun::GreydRun(const Job& job) : job_(job), log_file_(job.folder + "/greyd.log") {
+bool has_option(const Job& job, std::string_view name, std::string_view type) {
+  const PluginDescriptor& descriptor = *job.plugin.descriptor;
+  return std::any_of(descriptor.options, descriptor.options + descriptor.option_count,
+                     [&](const OptionDescriptor& option) {
+                       return option.name == name &&
+                              std::string_view(option.type).starts_with(type);
+                     });
+}
+
+std::string create_tls_config(const Job& job, const std::string& client) {
+  const std::string program = find_program("greyctl");
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::dup2(::open("/dev/null", O_WRONLY), STDOUT_FILENO);
+    ::execlp(program.c_str(), "greyctl", "certs", "create", "check,127.0.0.1", "--client",
+             client.c_str(), "--output", job.folder.c_str(), nullptr);
+    ::_exit(127);
+  }
+  int status = 0;
+  if (child < 0 || ::waitpid(child, &status, 0) != child || status != 0) {
+    job.notes->skip("greyctl certs create failed");
+  }
+  const auto file = [&](const char* name) { return quoted(job.folder + "/" + name); };
+  return "security: {tls: {enabled: true, plaintext: accept, client_auth: request, cert_file: " +
+         file("check.crt") + ", key_file: " + file("check.key") + ", ca_file: " + file("ca.crt") +
+         "}}\n";
+}
+
+GreydRun::GreydRun(const Job& job, GreydSetup setup)
+    : job_(job), setup_(std::move(setup)), log_file_(job.folder + "/greyd.log") {
   job_.notes->asks("starting greyd with the plugin");
   std::filesystem::remove(log_file_);  // of the run before
   start(write_config());
-  const std::string kind = job_.plugin.descriptor->kind;
   const bool ready = wait_until(
       [this] {
         expect_alive();
@@ -79,9 +108,24 @@ GreydRun::GreydRun(const Job& job) : job_(job), log_file_(job.folder + "/greyd.l
       },
       job_.patience_ms);
   if (!ready) job_.notes->wrong("greyd did not become ready; last log line: " + last_words());
+  address_ = find_address();
+}
+
+bool GreydRun::adds_http() const {
+  return setup_.with_http && std::string_view(job_.plugin.descriptor->name) != "http";
+}
+
+std::string GreydRun::find_address() const {
+  const std::string kind = job_.plugin.descriptor->kind;
   const std::string words = kind == "api" ? "clients are served on " : "metrics are served on ";
-  const std::string line = said(words);
-  if (line.size() > words.size()) address_ = line.substr(words.size());
+  std::istringstream lines(log());
+  std::string address;
+  for (std::string line; std::getline(lines, line);) {
+    const size_t at = line.find(words);
+    if (at == std::string::npos || (adds_http() && line.ends_with(http_address_))) continue;
+    address = line.substr(at + words.size());
+  }
+  return address;
 }
 
 GreydRun::~GreydRun() {
@@ -96,7 +140,7 @@ std::string GreydRun::copy_plugin() {
   namespace fs = std::filesystem;
   const fs::path file = job_.file;
   std::error_code ignored;
-  const fs::path shipped = fs::path(find_greyd()).parent_path() / "../lib/grey/plugins";
+  const fs::path shipped = fs::path(find_program("greyd")).parent_path() / "../lib/grey/plugins";
   if (fs::equivalent(file.parent_path(), shipped, ignored)) return {};
   const fs::path folder = job_.folder + "/plugins";
   fs::create_directory(folder);
@@ -110,27 +154,38 @@ std::string GreydRun::copy_plugin() {
 std::string GreydRun::write_config() {
   const PluginDescriptor& descriptor = *job_.plugin.descriptor;
   const std::string copied = copy_plugin();
-  const std::vector<std::string> addresses = free_addresses(4);
-  const std::string& raft = addresses[0];
+  const std::vector<std::string> addresses = free_addresses(5);
+  const std::string raft = quoted(addresses[0]);
+  http_address_ = addresses[1];
+  metrics_address_ = addresses[3];
+  auto settings = job_.settings;
+  // The default port may be in use. The checks of earlier releases keep it unless there are
+  // samples.
+  const bool picks_port = !setup_.config.empty() || !job_.samples.write.empty();
+  if (picks_port && has_option(job_, "address", "address"))
+    settings.emplace("address", addresses[4]);
   std::string config = job_.folder + "/greyd.yaml";
   std::ofstream out(config);
-  out << "node: {id: check, data_dir: " << quoted(job_.folder + "/data") << "}\n"
-      << "network: {api_addr: " << addresses[1] << ", raft_addr: " << raft
-      << ", gossip_addr: " << addresses[2] << ", metrics_addr: " << addresses[3] << "}\n"
+  out << setup_.config << "node: {id: check, data_dir: " << quoted(job_.folder + "/data") << "}\n"
+      << "network: {api_addr: " << quoted(addresses[1]) << ", raft_addr: " << raft
+      << ", gossip_addr: " << quoted(addresses[2]) << ", metrics_addr: " << quoted(addresses[3])
+      << "}\n"
       << "cluster: {bootstrap_peers: [" << raft << "]}\n"
       << "plugins:\n  path: [" << (copied.empty() ? "" : quoted(copied)) << "]\n  "
-      << descriptor.kind << ": [" << descriptor.name << "]\n  options:\n    " << descriptor.name
-      << ":\n      {";
+      << descriptor.kind << (adds_http() ? ": [http, " : ": [") << descriptor.name
+      << "]\n  options:\n    " << descriptor.name << ":\n      {";
   const char* between = "";
-  for (const auto& [name, value] : job_.settings) {
+  for (const auto& [name, value] : settings) {
     out << std::exchange(between, ", ") << name << ": " << quoted(value);
   }
   out << "}\n";
+  // No other node exists that this one would have to wait for.
+  if (std::string_view(descriptor.name) != "kv") out << "    kv: {bootstrap_wait: 0s}\n";
   return config;
 }
 
 void GreydRun::start(const std::string& config) {
-  const std::string program = find_greyd();
+  const std::string program = find_program("greyd");
   process_ = ::fork();
   if (process_ != 0) return;
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -176,7 +231,20 @@ void GreydRun::expect_alive() {
   if (!blamed.empty() && blamed.find(" has held ") == std::string::npos) {
     job_.notes->wrong("greyd logged: " + blamed);
   }
+  if (ended && adds_http() && address_.empty() && !said("listen on " + http_address_).empty()) {
+    job_.notes->skip(
+        "this check needs the HTTP API, but network.api_addr is in use; give the plugin an address "
+        "of its own");
+  }
   if (ended) job_.notes->wrong("greyd exited; last log line: " + last_words());
+}
+
+bool GreydRun::poll_until(const std::function<bool()>& done, uint64_t limit_ms) {
+  const auto is_done = [&] {
+    expect_alive();
+    return done();
+  };
+  return wait_until(is_done, limit_ms, 100);
 }
 
 void GreydRun::end() {

@@ -31,12 +31,18 @@ void judge(const Wish& wish, const Check& check, const std::string& folder, Repo
   job.folder = folder + "/" + check.name;
   std::filesystem::create_directories(job.folder);
   const auto began = Clock::now();
-  const Ending ending = run_apart(
+  Ending ending = run_apart(
       notes, [&] { check.run(job); }, kHourMs * job.times, false,
       [&] {
         report.progress(check, notes.progress());
         return interrupted == 0;
       });
+  if (ending.kind == Ending::Kind::wrong &&
+      job.plugin.descriptor->sdk_minor < check.since_sdk_minor) {
+    ending.kind = Ending::Kind::note;
+    ending.text += " (a failure for plugins built with SDK 1." +
+                   std::to_string(check.since_sdk_minor) + " or later)";
+  }
   const std::chrono::duration<double> seconds = Clock::now() - began;
   std::error_code ignored;
   std::filesystem::remove_all(job.folder, ignored);

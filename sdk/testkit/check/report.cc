@@ -13,6 +13,7 @@ namespace {
 constexpr size_t kColumns = 96;
 
 const char* word_for(Ending::Kind kind) {
+  if (kind == Ending::Kind::note) return "note";
   return kind == Ending::Kind::wrong ? "WRONG" : kind == Ending::Kind::skipped ? "skipped" : "ok";
 }
 
@@ -89,9 +90,13 @@ std::string Report::command_again(const Check& check) const {
                         std::to_string(job.seed);
   if (job.times != 1) command += " --times " + std::to_string(job.times);
   if (!job.keeps) command += " --volatile";
-  if (job.request != wish_.suite->usual_request) {
+  if (job.request != wish_.suite->usual_request && job.request != api::expand(job.samples.read)) {
     command += " --say '" + with_escapes(job.request) + "'";
   }
+  const api::Samples& given = wish_.given_samples;
+  if (!given.read.empty()) command += " --say-read '" + with_escapes(given.read) + "'";
+  if (!given.write.empty()) command += " --say-write '" + with_escapes(given.write) + "'";
+  if (!given.login.empty()) command += " --say-login '" + with_escapes(given.login) + "'";
   command += " " + wish_.job.file;
   for (const auto& [name, value] : job.settings) command += " " + name + "=" + value;
   return command;
@@ -107,7 +112,10 @@ int Report::finish() {
     std::cout << json() << std::endl;
   } else {
     std::cout << lines_.size() << (lines_.size() == 1 ? " check, " : " checks, ") << wrong
-              << " wrong, " << count(Ending::Kind::skipped) << " skipped" << std::endl;
+              << " wrong, " << count(Ending::Kind::skipped) << " skipped";
+    const auto notes = count(Ending::Kind::note);
+    if (notes != 0) std::cout << ", " << notes << (notes == 1 ? " note" : " notes");
+    std::cout << std::endl;
   }
   return wrong == 0 ? 0 : 1;
 }
