@@ -48,7 +48,8 @@ struct MemoryUsage {
 };
 
 // The memory of one request. Use and release it on its account's loop. Releasing it returns the
-// memory, and cancels a wait without calling the waiter.
+// memory, and cancels a wait without calling the waiter. Reserve three times the size of a write:
+// the node holds it as received, as a log entry and while it is applied.
 class MemoryReservation : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.memory_reservation/1";

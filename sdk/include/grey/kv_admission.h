@@ -40,6 +40,7 @@ class KvAdmission : public Object {
   // Charges the results of later requests to `account`, a ConnectionMemory or MemoryAccount of the
   // caller's loop. The plugin may release it at any time. The time for which it is paused does not
   // count against deadlines. By default, and with null, callers share one account per loop.
+  // So they do with an object that the service did not create, unless it forwards query().
   virtual void charge_to(Object* account) noexcept = 0;
 
   // Makes later writes that exceed a quota fail with kQuotaExceeded.
