@@ -1,0 +1,45 @@
+// Log entries, in the form that the log file and the messages share.
+#ifndef CONSENSUS_LIBRAFT_ENTRY_H_
+#define CONSENSUS_LIBRAFT_ENTRY_H_
+
+#include "grey/glue/wire.h"
+#include "grey/status.h"
+
+namespace libraft {
+
+using grey::Status;
+using grey::StatusCode;
+
+struct Position {
+  uint64_t index = 0;
+  uint64_t term = 0;
+  uint64_t timestamp_ms = 0;
+};
+
+struct Entry {
+  Position at;
+  grey::Buffer payload;  // empty in the first entry of a term
+
+  uint64_t bytes() const { return sizeof(Position) + payload.size(); }
+};
+
+inline void put_position(const Position& at, grey::WireWriter<>* out) {
+  for (const uint64_t number : {at.index, at.term, at.timestamp_ms}) out->number(number);
+}
+
+inline Position get_position(grey::WireReader* in) {
+  return {in->number<uint64_t>(), in->number<uint64_t>(), in->number<uint64_t>()};
+}
+
+inline void put_entry(const Entry& entry, grey::WireWriter<>* out) {
+  put_position(entry.at, out);
+  out->bytes(entry.payload.view());
+}
+
+inline Entry get_entry(grey::WireReader* in) {
+  return {get_position(in), grey::Buffer::copy_of(in->bytes())};
+}
+
+}  // namespace libraft
+
+#endif  // CONSENSUS_LIBRAFT_ENTRY_H_
