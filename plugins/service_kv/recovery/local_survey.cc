@@ -39,7 +39,7 @@ void inspect_split_state(const KvMachine& machine, AppliedState applied, Surveye
 void inspect_open_replica(Router* router, const ShardReplica& local, SurveyedReplica* out) {
   const auto recovery = query_interface<GroupRecovery>(local.group());
   if (!recovery) {
-    out->problem = "the consensus plugin does not support recovery";
+    out->problem = kRecoveryUnsupported;
     return;
   }
   GroupStatus status{};

@@ -253,6 +253,12 @@ Objection check_members_known(const Topology& topology, const Survivors& survivo
 
 Objection make_recovery_plan(const Topology& own, const Survey& survey,
                              const std::vector<std::string>& lost_ids, RecoveryPlan* out) {
+  for (const auto& [number, node] : survey.nodes) {
+    for (const SurveyedReplica& replica : node.replicas) {
+      if (replica.problem != kRecoveryUnsupported) continue;
+      return {replica.problem + "; " + kRestoreInstead};
+    }
+  }
   if (Objection unknown = resolve_lost(*own.control, survey, lost_ids, &out->lost)) {
     return unknown;
   }

@@ -20,6 +20,9 @@ namespace grey::kv {
 // The feature level from which a node reports that it has stored the discarding of a replica.
 inline constexpr uint32_t kDurableDiscardLevel = 4;
 
+// The problem of a replica without GroupRecovery.
+inline constexpr char kRecoveryUnsupported[] = "the consensus plugin does not support recovery";
+
 // The last entry of a log, ordered as in a Raft election.
 struct LogEnd {
   uint64_t term = 0;
