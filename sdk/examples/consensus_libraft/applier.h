@@ -1,6 +1,6 @@
 // Takes proposals into the log, applies committed entries and resolves the proposals.
-#ifndef CONSENSUS_LIBRAFT_APPLIER_H_
-#define CONSENSUS_LIBRAFT_APPLIER_H_
+#ifndef GREY_LIBRAFT_APPLIER_H_
+#define GREY_LIBRAFT_APPLIER_H_
 
 #include "server.h"
 
@@ -21,8 +21,8 @@ class Applier {
 
   bool busy() const { return !batch_.empty(); }
   uint64_t index() const { return index_; }
-  // False if the engine has lost entries that the log no longer has.
-  bool has_state() const { return index_ >= log_->base().index; }
+  // False if the replica is empty, or its engine lacks entries that were compacted.
+  bool has_state() const { return context_->self != 0 && index_ >= log_->base().index; }
 
  private:
   struct Pending {
@@ -46,4 +46,4 @@ class Applier {
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_APPLIER_H_
+#endif  // GREY_LIBRAFT_APPLIER_H_

@@ -1,6 +1,6 @@
 // What the parts of one replica share. They all run on the group's loop.
-#ifndef CONSENSUS_LIBRAFT_CONTEXT_H_
-#define CONSENSUS_LIBRAFT_CONTEXT_H_
+#ifndef GREY_LIBRAFT_CONTEXT_H_
+#define GREY_LIBRAFT_CONTEXT_H_
 
 #include <algorithm>
 #include <functional>
@@ -30,7 +30,7 @@ struct Context {
   uint64_t heartbeat_ns =
       host->config()->duration_ns("consensus.heartbeat_interval", 150 * kNsPerMs);
   // Membership is fixed, so a node number identifies a replica.
-  uint32_t self = 0;
+  uint32_t self = 0;  // 0: an empty replica
   std::vector<uint32_t> peers{};
   std::map<uint32_t, uint64_t> heard_ns{};
 
@@ -55,4 +55,4 @@ struct Context {
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_CONTEXT_H_
+#endif  // GREY_LIBRAFT_CONTEXT_H_

@@ -1,9 +1,11 @@
-// Log entries, in the form that the log file and the messages share.
-#ifndef CONSENSUS_LIBRAFT_ENTRY_H_
-#define CONSENSUS_LIBRAFT_ENTRY_H_
+// Log entries and member lists, in the form that the log file and the messages share.
+#ifndef GREY_LIBRAFT_ENTRY_H_
+#define GREY_LIBRAFT_ENTRY_H_
+
+#include <vector>
 
 #include "grey/glue/wire.h"
-#include "grey/status.h"
+#include "grey/group.h"
 
 namespace libraft {
 
@@ -40,6 +42,24 @@ inline Entry get_entry(grey::WireReader* in) {
   return {get_position(in), grey::Buffer::copy_of(in->bytes())};
 }
 
+using Members = std::vector<grey::ReplicaPlacement>;  // voters, by replica id
+
+inline void put_members(const Members& members, grey::WireWriter<>* out) {
+  out->number(static_cast<uint32_t>(members.size()));
+  for (const grey::ReplicaPlacement& member : members) {
+    out->number(member.replica_id);
+    out->number(member.node_number);
+  }
+}
+
+inline Members get_members(grey::WireReader* in) {
+  Members members;
+  for (auto count = in->number<uint32_t>(); count != 0 && in->ok(); --count) {
+    members.push_back({in->number<uint64_t>(), in->number<uint32_t>(), grey::ReplicaRole::voter});
+  }
+  return members;
+}
+
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_ENTRY_H_
+#endif  // GREY_LIBRAFT_ENTRY_H_

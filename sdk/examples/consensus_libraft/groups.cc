@@ -1,13 +1,13 @@
 #include "groups.h"
 
-#include <memory>
 #include <set>
 
 namespace libraft {
 namespace {
 
+using grey::ReplicaLog;
+
 Status check_members(const LogState& state) {
-  if (state.members.empty()) return make_status(StatusCode::unsupported, kFixedMembership);
   std::set<uint64_t> ids;
   std::set<uint32_t> nodes;
   for (const auto& [id, node, role] : state.members) {
@@ -18,7 +18,7 @@ Status check_members(const LogState& state) {
       return make_status(StatusCode::invalid_argument, "each replica needs its own id and node");
     }
   }
-  if (ids.contains(state.replica_id)) return grey::ok_status();
+  if (ids.empty() || ids.contains(state.replica_id)) return grey::ok_status();
   return make_status(StatusCode::invalid_argument, "the configuration omits this replica");
 }
 
@@ -34,7 +34,9 @@ Status Groups::start(grey::ErrorText* error) {
     return status;
   }
   for (const auto& [group, log] : stored_.groups) {
-    if (log.status.ok()) replica_ids_[group] = log.state.replica_id;
+    if (!log.status.ok()) continue;
+    known_[group] = {log.state.replica_id,
+                     log.state.dropped ? ReplicaLog::dropped : ReplicaLog::kept};
   }
   host_->peers()->set_handler(grey::kChannelConsensus, this);
   return status;
@@ -43,41 +45,46 @@ Status Groups::start(grey::ErrorText* error) {
 void Groups::stop(grey::Completion* done) {
   host_->peers()->set_handler(grey::kChannelConsensus, nullptr);
   const std::lock_guard lock(mutex_);
-  stopping_ = true;
-  const auto remaining = std::make_shared<size_t>(open_.size() + host_->loop_count());
-  const auto count_one = [loop = host_->loop(0), remaining, done](Status /*status*/) {
-    grey::post(loop, [remaining, done] {
-      if (--*remaining == 0) done->complete(grey::ok_status());
+  stop_done_ = done;
+  const std::shared_ptr<void> running = std::exchange(running_, {});
+  for (const auto& [group, known] : known_) {
+    if (!known.replica) continue;
+    grey::post(host_->loop(loop_of(group)), [replica = known.replica, running] {
+      replica->stop(grey::completion([running](Status /*status*/) {}));
     });
-  };
-  for (const auto& [group, replica] : open_) {
-    grey::post(host_->loop(loop_of(group)),
-               [each = replica.get(), count_one] { each->stop(grey::completion(count_one)); });
   }
   // on_message() may still be running on any loop.
-  for (uint32_t index = 0; index < host_->loop_count(); ++index) {
-    grey::post(host_->loop(index), [count_one] { count_one(grey::ok_status()); });
-  }
+  for (uint32_t i = 0; i < host_->loop_count(); ++i) grey::post(host_->loop(i), [running] {});
 }
 
-uint64_t Groups::replica_of(uint32_t group, grey::ReplicaLog* left) noexcept {
+void Groups::finish_stop() {
+  if (!stop_done_) return;  // an offline tool destroys the plugin without starting it
+  grey::post(host_->loop(0), [done = stop_done_] { done->complete(grey::ok_status()); });
+}
+
+uint64_t Groups::replica_of(uint32_t group, ReplicaLog* left) noexcept {
   const std::lock_guard lock(mutex_);
-  const auto found = replica_ids_.find(group);
-  const bool known = found != replica_ids_.end();
-  if (left) *left = known ? grey::ReplicaLog::kept : grey::ReplicaLog::none;
-  return known ? found->second : 0;
+  const auto found = known_.find(group);
+  if (left) *left = found != known_.end() ? found->second.left : ReplicaLog::none;
+  return found != known_.end() ? found->second.replica_id : 0;
 }
 
 StoredLog Groups::log_for(const grey::GroupOptions& options) const {
   StoredLog log{LogFile(host_->files(), options.group)};
-  if (stopping_ || open_.contains(options.group)) {
+  const Known known = known_.contains(options.group) ? known_.at(options.group) : Known{};
+  const bool exists = known.replica_id != 0;
+  const bool replaces =
+      exists && options.replica_id > known.replica_id && options.replica_count == 0;
+  if (!running_ || known.dropping || (known.replica && !(replaces && known.replica->stopped()))) {
     log.status = make_status(StatusCode::failed_precondition,
                              "the replica is open or has stopped; restart the node to reopen it");
+  } else if (replaces) {
+    log.state = {.replica_id = options.replica_id, .term = 1};  // its first write replaces the file
+  } else if (exists && (known.replica_id != options.replica_id || known.left != ReplicaLog::kept)) {
+    log.status = make_status(StatusCode::failed_precondition,
+                             "the replica was dropped, or another one owns the log");
   } else if (stored_.groups.contains(options.group)) {
     log = stored_.groups.at(options.group);
-    if (log.status.ok() && log.state.replica_id != options.replica_id) {
-      log.status = make_status(StatusCode::failed_precondition, "another replica owns the log");
-    }
   } else if (!stored_.complete) {
     log.status = make_status(StatusCode::corruption, "the file and the list of logs are missing");
   } else {
@@ -107,39 +114,62 @@ Status Groups::open_group(const grey::GroupOptions* options, grey::StateMachine*
     status = replica->start();
   }
   if (status.code == StatusCode::corruption) {
-    set_error(error, path + ": " + status.text +
-                         "; the libraft plugin cannot repair this replica, so restore a backup "
-                         "into a new cluster");
+    set_error(error,
+              "the libraft plugin cannot repair " + path + "; restore a backup into a new cluster");
   } else if (!status.ok()) {
-    set_error(error, path + ": " + describe(status));
+    set_error(error, path + ": " + status.text);
   } else {
     stored_.groups.erase(group);
-    replica_ids_[group] = options->replica_id;
-    open_[group] = replica;
+    known_[group] = {.replica_id = options->replica_id, .replica = replica};
     *out = replica.detach();
   }
   return status;
 }
 
-// Only a replica that is empty or was removed may be dropped, and this plugin has neither.
-void Groups::drop_group(uint32_t group, uint64_t replica_id, grey::Completion* done) noexcept {
-  Status status = make_status(StatusCode::not_found);
-  if (replica_id != 0 && replica_id == replica_of(group, nullptr)) {
-    status = make_status(StatusCode::failed_precondition, "the replica is a member of its group");
-  }
+// Returns `would_block` if `done` will be completed.
+Status Groups::begin_drop(uint32_t group, uint64_t replica_id, grey::Completion* done) {
   const std::lock_guard lock(mutex_);
-  if (stored_.groups.contains(group) && !stored_.groups.at(group).status.ok()) {
-    status = make_status(StatusCode::failed, "the log cannot be read");
+  if (!running_) return make_status(StatusCode::cancelled);
+  if (!known_.contains(group)) {
+    return stored_.groups.contains(group)
+               ? make_status(StatusCode::failed, "the log cannot be read")
+               : make_status(StatusCode::not_found);
   }
+  Known& known = known_.at(group);
+  if (replica_id == 0 || replica_id > known.replica_id) return make_status(StatusCode::not_found);
+  if (replica_id < known.replica_id || known.left == ReplicaLog::dropped) return grey::ok_status();
+  // Groups never remove a member here, so only an empty replica can be dropped.
+  const bool unused = known.replica ? known.replica->stopped() && known.replica->empty()
+                                    : stored_.groups.at(group).state.members.empty();
+  if (!unused || known.dropping) {
+    return make_status(StatusCode::failed_precondition, "the replica is in use");
+  }
+  known.dropping = grey::submit(host_->workers(), [=, this, running = running_]() mutable {
+    const Status status =
+        LogFile(host_->files(), group).rewrite({.replica_id = replica_id, .dropped = true}, {});
+    grey::post(host_->loop(loop_of(group)), [this, group, done, status, held = std::move(running)] {
+      std::unique_lock again(mutex_);
+      known_.at(group).dropping = false;
+      if (status.ok()) known_.at(group).left = ReplicaLog::dropped;
+      again.unlock();
+      done->complete(status.ok() ? status : make_status(StatusCode::unknown_outcome, status.text));
+    });
+  });
+  return make_status(known.dropping ? StatusCode::would_block : StatusCode::failed);
+}
+
+void Groups::drop_group(uint32_t group, uint64_t replica_id, grey::Completion* done) noexcept {
+  const Status status = begin_drop(group, replica_id, done);
+  if (status.code == StatusCode::would_block) return;
   grey::post(host_->loop(loop_of(group)), [done, status] { done->complete(status); });
 }
 
 void Groups::on_message(uint32_t from, uint32_t route, const grey::BufferRef* payload,
                         const grey::PeerInfo* /*info*/) noexcept {
   std::unique_lock lock(mutex_);
-  const auto found = open_.find(route);
-  if (found == open_.end()) return;
-  Replica* replica = found->second.get();
+  const auto found = known_.find(route);
+  if (found == known_.end() || !found->second.replica) return;
+  const grey::Ref<Replica> replica = found->second.replica;
   lock.unlock();
   if (auto message = decode(grey::view_of(*payload))) replica->receive(from, std::move(*message));
 }

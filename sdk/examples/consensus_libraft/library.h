@@ -1,6 +1,6 @@
 // libraft's header, and conversions to its types. libraft frees whatever it is given.
-#ifndef CONSENSUS_LIBRAFT_LIBRARY_H_
-#define CONSENSUS_LIBRAFT_LIBRARY_H_
+#ifndef GREY_LIBRAFT_LIBRARY_H_
+#define GREY_LIBRAFT_LIBRARY_H_
 
 extern "C" {
 #include <raft.h>
@@ -34,4 +34,4 @@ raft_snapshot* to_snapshot(const LogState& state);
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_LIBRARY_H_
+#endif  // GREY_LIBRAFT_LIBRARY_H_

@@ -11,6 +11,12 @@ Log::Log(Context* context, StoredLog stored)
   for (const Entry& each : entries_) bytes_ += each.bytes();
 }
 
+void Log::set_members(Members members) {
+  state_.members = std::move(members);
+  rewrite_ = true;
+  ++version_;
+}
+
 void Log::set_vote(uint64_t term, uint32_t vote) {
   assert(term > state_.term || (term == state_.term && (state_.vote == 0 || state_.vote == vote)));
   state_.term = term;

@@ -1,7 +1,7 @@
 // A replica's term, vote and entries. A change takes effect in memory at once, and a worker then
 // writes it. Each change raises version(), and is durable when synced_version() has reached that.
-#ifndef CONSENSUS_LIBRAFT_LOG_H_
-#define CONSENSUS_LIBRAFT_LOG_H_
+#ifndef GREY_LIBRAFT_LOG_H_
+#define GREY_LIBRAFT_LOG_H_
 
 #include <optional>
 
@@ -27,6 +27,7 @@ class Log {
   }
   uint64_t bytes() const { return bytes_; }
 
+  void set_members(Members members);
   void set_vote(uint64_t term, uint32_t vote);
   void append(uint64_t term, uint64_t timestamp_ms, grey::Buffer payload);
   // An append must follow before the next write().
@@ -73,4 +74,4 @@ class Log {
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_LOG_H_
+#endif  // GREY_LIBRAFT_LOG_H_

@@ -91,6 +91,7 @@ std::string LogFile::header(const LogState& state, uint64_t size) const {
     for (const uint64_t number : {size, state.replica_id, state.term}) out->number(number);
     out->number(state.vote);
     put_position(state.base, out);
+    out->number(static_cast<uint8_t>(state.dropped));
   });
   bytes.resize(kHeaderBytes);
   return bytes;
@@ -114,14 +115,12 @@ Status LogFile::load(LogState* state, std::deque<Entry>* entries) {
   }
   state->vote = head.number<uint32_t>();
   state->base = get_position(&head);
+  state->dropped = head.number<uint8_t>() != 0;
   if (size_ < kHeaderBytes || size_ > bytes.size()) return corrupt("the file is truncated");
 
   in = grey::WireReader({grey::view_of(bytes).data + kHeaderBytes, size_ - kHeaderBytes});
   grey::WireReader members = get_record(&in);
-  while (members.remaining() != 0) {
-    state->members.push_back(
-        {members.number<uint64_t>(), members.number<uint32_t>(), grey::ReplicaRole::voter});
-  }
+  state->members = get_members(&members);
   if (!members.ok()) return corrupt("the member list is corrupt");
   while (in.remaining() != 0) {
     grey::WireReader body = get_record(&in);
@@ -147,12 +146,7 @@ Status LogFile::append(const LogState& state, const std::vector<Entry>& entries)
 
 Status LogFile::rewrite(const LogState& state, const std::vector<Entry>& entries) {
   std::string bytes(kHeaderBytes, '\0');
-  put_record(&bytes, [&](auto* out) {
-    for (const grey::ReplicaPlacement& member : state.members) {
-      out->number(member.replica_id);
-      out->number(member.node_number);
-    }
-  });
+  put_record(&bytes, [&](auto* out) { put_members(state.members, out); });
   put_entries(entries, &bytes);
   bytes.replace(0, kHeaderBytes, header(state, bytes.size()));
 

@@ -6,8 +6,8 @@
 //
 // A replica that lost its log must not vote as a new one, so the file `groups` lists the logs.
 // Everything here blocks.
-#ifndef CONSENSUS_LIBRAFT_LOG_FILE_H_
-#define CONSENSUS_LIBRAFT_LOG_FILE_H_
+#ifndef GREY_LIBRAFT_LOG_FILE_H_
+#define GREY_LIBRAFT_LOG_FILE_H_
 
 #include <deque>
 #include <map>
@@ -16,7 +16,6 @@
 
 #include "entry.h"
 #include "grey/files.h"
-#include "grey/group.h"
 
 namespace libraft {
 
@@ -24,8 +23,9 @@ struct LogState {
   uint64_t replica_id = 0;
   uint64_t term = 0;
   uint32_t vote = 0;
-  Position base;                                // the last entry that was compacted
-  std::vector<grey::ReplicaPlacement> members;  // by replica id
+  Position base{};    // the last entry that was compacted
+  Members members{};  // none: an empty replica
+  bool dropped = false;
 };
 
 // A write that fails with `no_space` may be repeated. Any other failure is final.
@@ -67,4 +67,4 @@ Status load_logs(grey::Files* files, bool new_node, StoredLogs* logs);
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_LOG_FILE_H_
+#endif  // GREY_LIBRAFT_LOG_FILE_H_

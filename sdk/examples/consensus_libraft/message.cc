@@ -13,6 +13,7 @@ std::string encode(const Message& message) {
   put_position(message.at, &out);
   out.number(static_cast<uint8_t>(message.flag));
   out.bytes(message.data.view());
+  put_members(message.members, &out);
   for (const Entry& entry : message.entries) put_entry(entry, &out);
   return bytes;
 }
@@ -26,7 +27,8 @@ std::optional<Message> decode(grey::ByteView bytes) {
                   .number = in.number<uint64_t>(),
                   .at = get_position(&in),
                   .flag = in.number<uint8_t>() != 0,
-                  .data = grey::Buffer::copy_of(in.bytes())};
+                  .data = grey::Buffer::copy_of(in.bytes()),
+                  .members = get_members(&in)};
   while (in.remaining() != 0) message.entries.push_back(get_entry(&in));
   if (!in.ok() || message.kind > Kind::chunk) return std::nullopt;
   return message;

@@ -1,6 +1,6 @@
 // The messages between replicas. They travel on kChannelConsensus, with the group as the route.
-#ifndef CONSENSUS_LIBRAFT_MESSAGE_H_
-#define CONSENSUS_LIBRAFT_MESSAGE_H_
+#ifndef GREY_LIBRAFT_MESSAGE_H_
+#define GREY_LIBRAFT_MESSAGE_H_
 
 #include <optional>
 #include <string>
@@ -24,6 +24,8 @@ enum class Kind : uint8_t {
   read_result,  // id; at: the read index
   confirm,      // id: a round in which the leader confirms its term
   confirmed,    // id
+  empty,        // the sender does not know the members
+  members,      // members; at: the base of the sender's log
   fetch,        // id: a snapshot transfer; number: the chunk that is wanted
   chunk,        // id; number; at: the snapshot's position; flag: the last chunk; data
 };
@@ -37,6 +39,7 @@ struct Message {
   bool flag = false;
   std::vector<Entry> entries{};
   grey::Buffer data{};
+  Members members{};
 };
 
 std::string encode(const Message& message);
@@ -44,4 +47,4 @@ std::optional<Message> decode(grey::ByteView bytes);
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_MESSAGE_H_
+#endif  // GREY_LIBRAFT_MESSAGE_H_

@@ -1,7 +1,7 @@
 // Holds each message until every earlier change of the log is synced. No other node can therefore
 // observe a term, vote or entry that a power failure would undo.
-#ifndef CONSENSUS_LIBRAFT_OUTBOX_H_
-#define CONSENSUS_LIBRAFT_OUTBOX_H_
+#ifndef GREY_LIBRAFT_OUTBOX_H_
+#define GREY_LIBRAFT_OUTBOX_H_
 
 #include "grey/peers.h"
 #include "log.h"
@@ -55,4 +55,4 @@ class Outbox {
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_OUTBOX_H_
+#endif  // GREY_LIBRAFT_OUTBOX_H_

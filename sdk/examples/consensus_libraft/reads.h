@@ -2,8 +2,8 @@
 // its commit index, and the leader responds once a read quorum has confirmed its term.
 //
 // Requests and rounds are numbered, and a response also covers all earlier ones.
-#ifndef CONSENSUS_LIBRAFT_READS_H_
-#define CONSENSUS_LIBRAFT_READS_H_
+#ifndef GREY_LIBRAFT_READS_H_
+#define GREY_LIBRAFT_READS_H_
 
 #include "server.h"
 
@@ -59,4 +59,4 @@ class Reads {
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_READS_H_
+#endif  // GREY_LIBRAFT_READS_H_

@@ -12,15 +12,7 @@ Replica::Replica(grey::Host* host, grey::Loop* loop, const grey::GroupOptions& o
                .read_quorum = options.read_quorum,
                .wake = [this] { wake(); },
                .fail = [this](const char* what, Status status) { fail(what, status); }},
-      log_(&context_, std::move(stored)) {
-  for (const grey::ReplicaPlacement& member : log_.state().members) {
-    if (member.replica_id == options.replica_id) {
-      context_.self = member.node_number;
-    } else {
-      context_.peers.push_back(member.node_number);
-    }
-  }
-}
+      log_(&context_, std::move(stored)) {}
 
 Status Replica::start() {
   const grey::AppliedState applied = context_.machine->applied();
@@ -32,22 +24,50 @@ Status Replica::start() {
   if (applied.index > log_.base().index && !log_.has(applied.index, applied.term)) {
     return make_status(StatusCode::corruption, "the log lacks entries that the engine has applied");
   }
-  if (!applier_.has_state() && context_.peers.empty()) {
+  if (applied.index < log_.base().index && log_.state().members.size() == 1) {
     return make_status(StatusCode::corruption, "the engine lacks entries that were compacted");
   }
   timer_ = grey::Ref<grey::Timer>::adopt(context_.loop->make_timer(&wake_task_));
-  server_.start(applied.index);
+  if (!empty()) start_server();
   wake();
   return grey::ok_status();
+}
+
+void Replica::start_server() {
+  for (const grey::ReplicaPlacement& member : log_.state().members) {
+    if (member.replica_id == log_.state().replica_id) {
+      context_.self = member.node_number;
+    } else {
+      context_.peers.push_back(member.node_number);
+    }
+  }
+  server_.start(applier_.index());
+}
+
+// One of a group's first replicas can be opened empty, if its node was down during a split.
+void Replica::join(uint32_t from, const Message& message) {
+  if (message.kind == Kind::empty) return;
+  if (message.kind != Kind::members) return outbox_.send(from, {.kind = Kind::empty});
+  const auto is_self = [&](const auto& each) { return each.replica_id == log_.state().replica_id; };
+  if (std::none_of(message.members.begin(), message.members.end(), is_self)) return;
+  log_.set_members(message.members);
+  log_.set_vote(message.term, 0);
+  log_.compact(message.at);
+  start_server();
+  context_.machine->group_changed();
 }
 
 void Replica::receive(uint32_t from, Message message) {
   // A replica whose disk is stuck goes silent, so that its memory stays bounded.
   if (!running() || log_.disk_full() || outbox_.full()) return;
+  wake();
+  if (empty()) return join(from, message);
   if (std::count(context_.peers.begin(), context_.peers.end(), from) == 0) return;
   context_.heard_ns[from] = context_.now_ns();
-  wake();
   switch (message.kind) {
+    case Kind::empty:
+      return outbox_.send(
+          from, {.kind = Kind::members, .at = log_.base(), .members = log_.state().members});
     case Kind::read:
     case Kind::read_result:
     case Kind::confirm:
@@ -90,7 +110,9 @@ void Replica::step() {
     tick_ns_ = now_ns + context_.heartbeat_ns / 3;
     if (applier_.has_state()) server_.tick();  // otherwise it must not campaign
   }
-  if (context_.active(server_.leader()) || context_.reaches_quorum(0)) contact_ns_ = now_ns;
+  if (!empty() && (context_.active(server_.leader()) || context_.reaches_quorum(0))) {
+    contact_ns_ = now_ns;
+  }
   applier_.append();
   server_.advance_commit();
   step_snapshots();

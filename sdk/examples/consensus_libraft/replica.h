@@ -1,7 +1,7 @@
 // One replica of a group. The methods of Group (replica_calls.cc) only record a request, so no
 // callback runs inside them. step() then drives the parts at the end of the loop iteration.
-#ifndef CONSENSUS_LIBRAFT_REPLICA_H_
-#define CONSENSUS_LIBRAFT_REPLICA_H_
+#ifndef GREY_LIBRAFT_REPLICA_H_
+#define GREY_LIBRAFT_REPLICA_H_
 
 #include <tuple>
 
@@ -11,9 +11,6 @@
 
 namespace libraft {
 
-inline constexpr char kFixedMembership[] =
-    "the libraft plugin does not support membership changes; restore a backup into a new cluster";
-
 class Replica final : public grey::Implements<grey::Group> {
  public:
   Replica(grey::Host* host, grey::Loop* loop, const grey::GroupOptions& options,
@@ -22,6 +19,8 @@ class Replica final : public grey::Implements<grey::Group> {
   // Fails, and stores nothing, if the log and the state machine disagree.
   Status start();
   void receive(uint32_t from, Message message);
+  bool empty() const { return log_.state().members.empty(); }
+  bool stopped() const { return stopping_ && stops_.empty(); }
 
   uint32_t loop_index() noexcept override { return context_.loop->index(); }
   void propose(const grey::BufferRef* payload, grey::Proposal* proposal) noexcept override;
@@ -42,6 +41,8 @@ class Replica final : public grey::Implements<grey::Group> {
   uint32_t best_successor() const;
   void complete_later(grey::Completion* done, Status status);
 
+  void start_server();
+  void join(uint32_t from, const Message& message);
   void wake();
   void step();
   void step_snapshots();
@@ -79,4 +80,4 @@ class Replica final : public grey::Implements<grey::Group> {
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_REPLICA_H_
+#endif  // GREY_LIBRAFT_REPLICA_H_

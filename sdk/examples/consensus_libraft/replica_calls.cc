@@ -4,6 +4,9 @@
 
 namespace libraft {
 
+constexpr char kFixedMembership[] =
+    "the libraft plugin does not support membership changes; restore a backup into a new cluster";
+
 void Replica::propose(const grey::BufferRef* payload, grey::Proposal* proposal) noexcept {
   applier_.propose(grey::Buffer(*payload), proposal);
   wake();
@@ -16,10 +19,10 @@ void Replica::read_index(uint64_t timeout_ns, grey::ReadDone* done) noexcept {
 
 grey::GroupStatus Replica::current_status() const {
   grey::GroupStatus status{};
-  status.role = !problem_.empty()   ? grey::GroupRole::failed
-                : leads()           ? grey::GroupRole::leader
-                : server_.follows() ? grey::GroupRole::follower
-                                    : grey::GroupRole::candidate;
+  status.role = !problem_.empty()              ? grey::GroupRole::failed
+                : leads()                      ? grey::GroupRole::leader
+                : server_.follows() || empty() ? grey::GroupRole::follower
+                                               : grey::GroupRole::candidate;
   status.term = server_.term();
   status.leader = running() ? server_.leader() : 0;
   status.quorum_reachable =

@@ -5,8 +5,8 @@
 // Its state machine is synchronous too and does nothing; the Applier follows commit_index().
 //
 // server_io.cc has the callbacks, and server_messages.cc translates the messages.
-#ifndef CONSENSUS_LIBRAFT_SERVER_H_
-#define CONSENSUS_LIBRAFT_SERVER_H_
+#ifndef GREY_LIBRAFT_SERVER_H_
+#define GREY_LIBRAFT_SERVER_H_
 
 #include "library.h"
 #include "outbox.h"
@@ -77,4 +77,4 @@ class Server {
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_SERVER_H_
+#endif  // GREY_LIBRAFT_SERVER_H_

@@ -1,6 +1,6 @@
 // Fetches a snapshot from the leader and installs it. An interrupted transfer starts again.
-#ifndef CONSENSUS_LIBRAFT_SNAPSHOT_RECEIVER_H_
-#define CONSENSUS_LIBRAFT_SNAPSHOT_RECEIVER_H_
+#ifndef GREY_LIBRAFT_SNAPSHOT_RECEIVER_H_
+#define GREY_LIBRAFT_SNAPSHOT_RECEIVER_H_
 
 #include "applier.h"
 
@@ -55,4 +55,4 @@ class SnapshotReceiver {
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_SNAPSHOT_RECEIVER_H_
+#endif  // GREY_LIBRAFT_SNAPSHOT_RECEIVER_H_

@@ -1,6 +1,6 @@
 // Serves snapshots, one chunk per request. libraft would send the whole state as one message.
-#ifndef CONSENSUS_LIBRAFT_SNAPSHOT_SENDER_H_
-#define CONSENSUS_LIBRAFT_SNAPSHOT_SENDER_H_
+#ifndef GREY_LIBRAFT_SNAPSHOT_SENDER_H_
+#define GREY_LIBRAFT_SNAPSHOT_SENDER_H_
 
 #include "applier.h"
 
@@ -41,4 +41,4 @@ class SnapshotSender {
 
 }  // namespace libraft
 
-#endif  // CONSENSUS_LIBRAFT_SNAPSHOT_SENDER_H_
+#endif  // GREY_LIBRAFT_SNAPSHOT_SENDER_H_
