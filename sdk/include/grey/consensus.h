@@ -16,9 +16,16 @@
 // - Corruption. A plugin may discard a torn write that it never acknowledged. If it has lost
 //   anything else, or if StateMachine::applied() is beyond the end of the log or before its
 //   beginning, the replica must not serve or vote until other replicas have repaired it.
+//   A power failure can cause this if an entry is applied before the local log has synced it. It is
+//   not corruption right after an install: see StateMachine::installed_label().
 // - Files. A plugin keeps them in the directory that has its name, below the data directory.
 // - Configurations. A plugin may support only some, such as a single replica. It refuses the others
 //   with `unsupported`, in open_group() and Group::reconfigure().
+// - Splits. Even with fixed membership, a shard split needs empty replicas. A node that was down
+//   may open one of a new group's first replicas without `replicas`; it must learn the
+//   configuration from its group, and no reconfigure() adds it. To delete the old group, each node
+//   stops its replica, opens an empty one in its place, stops that and calls drop_group().
+// - Timing. The election timeout in these headers is the setting `consensus.election_timeout`.
 //
 // These interfaces are optional:
 //
@@ -95,7 +102,8 @@ class Consensus : public Object {
   // never (`failed_precondition`). But another may be opened in its place at once, with a greater
   // id, no `replicas` and a state machine that holds nothing: the earlier one's log is dropped for
   // good before the new one says anything. Do so only when the earlier one was removed, by its own
-  // status or by a change that completed.
+  // status or by a change that completed, or when its whole group has ended. The plugin cannot
+  // verify that, and must trust the caller.
   //
   // Must not block. Of `machine` it may call only applied(), durable_index() and installed_label():
   // replay begins after it has returned. `unsupported`: the plugin cannot run the first

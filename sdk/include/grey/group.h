@@ -40,7 +40,8 @@ class Proposal {
   // `not_leader`, `busy`, `no_space`, `too_large`, `failed`... The service reports `busy`,
   // `no_space` and `too_large` to its client and retries the others. `index` is the entry's if it
   // was committed. A command that may be in a log is never `not_proposed`: a failed write or sync
-  // makes it `unknown`.
+  // makes it `unknown`. It is `lost` only once no leader can commit it any more. Truncating the
+  // local log does not prove that, because another replica may still have the entry.
   virtual void resolved(ProposalOutcome outcome, Status why, uint64_t index) noexcept = 0;
 
  protected:
@@ -72,7 +73,8 @@ enum class ReplicaProgress : uint32_t { replicate = 0, probe = 1, snapshot = 2, 
 // - It routes by `leader`, which on a leader is the node's own number, and by `quorum_reachable`.
 // - It changes no membership unless `configuration_committed` is 1.
 // - Stale reads and watches take their age from `current_at_ns`. It must keep advancing on an idle
-//   replica that is current, unless `asleep` is 1.
+//   replica that is current, unless `asleep` is 1. The time at which the last successful
+//   read_index() began is a valid value, so a plugin can derive it from periodic reads.
 // - `term`, `commit_index`, `applied_index`, `last_index` and `replica_count` must be accurate.
 //   From open_group() on, `last_index` covers every entry that is yet to be replayed.
 // - `problem` is never null. It is borrowed until the caller returns to its loop.
@@ -174,6 +176,9 @@ class Group : public Object {
   // waits for one. How far a learner must be before it votes is the caller's to judge
   // (ReplicaStatus::match_index). `unsupported`: the plugin cannot run this configuration, and
   // nothing happened. The status text is shown to the operator.
+  //
+  // The service also calls this with the current members, in any order. A plugin with fixed
+  // membership completes that with ok, and may ignore the order.
   //
   // Every configuration counts from when it stands in a log. A change goes on under the next leader
   // or is undone with its entry. A leader that leaves hands over once its going is committed, and

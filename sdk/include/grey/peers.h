@@ -22,7 +22,8 @@ namespace grey {
 
 // Channels are numbers fixed for ever, since they stand in frames: 1 consensus, 2 consensus
 // snapshots, 3 service, 4 membership, 5 relayed links, 6 disk reports, 7 the Redis API; 64 and
-// above for third parties.
+// above for third parties. Channels 1 and 2 belong to whichever consensus plugin is loaded. A
+// misconfigured peer may run another one, so a plugin must recognize its own messages.
 inline constexpr uint32_t kChannelConsensus = 1;
 inline constexpr uint32_t kChannelSnapshot = 2;
 inline constexpr uint32_t kChannelService = 3;

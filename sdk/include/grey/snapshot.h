@@ -42,7 +42,8 @@ class SnapshotReader : public Object {
   static constexpr char kInterfaceId[] = "grey.snapshot_reader/1";
 
   virtual AppliedState state() noexcept = 0;
-  // The next chunk, about `max_bytes`. One at a time.
+  // The next chunk, about `max_bytes`. One at a time. A chunk holds whole items, so a large value
+  // can make it much larger.
   virtual void read_next(uint64_t max_bytes, SnapshotChunkDone* done) noexcept = 0;
   // The next chunk is the one behind `cursor`, which the writer of an earlier transfer from this
   // view gave (empty: the first). Not during read_next. `unsupported`: only the first.
@@ -54,6 +55,7 @@ class SnapshotReader : public Object {
 
 // Takes a snapshot in. Until `commit` completes the old state stays in force. What was written may
 // outlive a release without commit, and the process, for a writer with the same state and label.
+// A plugin that cannot resume from progress() must use a new label for each attempt.
 class SnapshotWriter : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.snapshot_writer/1";
@@ -63,7 +65,8 @@ class SnapshotWriter : public Object {
   virtual void progress(SnapshotProgress* out) noexcept = 0;
   // One chunk, in order; one at a time. Bytes are borrowed until `done`. `checksum`: CRC-32C of the
   // stream up to the chunk's end, for a later progress(). `busy`: nothing was done; the same chunk
-  // is written again later.
+  // is written again later. Pass each chunk exactly as the reader produced it: chunks cannot be
+  // split or joined.
   virtual void write(ByteView chunk, uint32_t checksum, Completion* done) noexcept = 0;
   // Switches to the new state in one atomic step and makes it durable (with its applied index and
   // label) before completion. `busy`: nothing was done, and the writer is spent; any other failure:

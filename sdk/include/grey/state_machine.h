@@ -61,7 +61,9 @@ class StateMachine : public Handler {
   virtual Status begin_install(AppliedState state, ByteView label,
                                SnapshotWriter** out) noexcept = 0;
   // The label of the snapshot that was installed last; empty when none was. Borrowed until the next
-  // install.
+  // install. After a crash between SnapshotWriter::commit() and the plugin's next write, applied()
+  // is ahead of the log. The label must therefore hold all that the log needs to continue from
+  // there, such as the position, its timestamp and the configuration.
   virtual ByteView installed_label() noexcept = 0;
 
   // The replica's term, leader or condition changed (see Group::status). Due after every change of
