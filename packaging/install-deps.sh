@@ -25,7 +25,7 @@ core_tests=(libgtest-dev libgmock-dev libsqlite3-dev python3 openssl xz-utils)
 full_tests=(
   "${core_tests[@]}" git make abigail-tools e2fsprogs jq
   clang libc++-dev libc++abi-dev redis-tools python3-redis "${servers[@]}"
-  clang-format clang-tidy flake8 mypy shellcheck python3-pip python3-setuptools python3-wheel
+  clang-format clang-tidy flake8 mypy shellcheck python3-pip python3-setuptools python3-wheel golang-go
 )
 # Node.js often comes from another source, with its own npm, which Debian's packages would replace.
 command -v node >/dev/null || full_tests+=(nodejs)
@@ -33,6 +33,8 @@ command -v npm >/dev/null || full_tests+=(npm)
 # Ubuntu has Chromium only as a snap, so the web console's tests are skipped there.
 [[ $(cat "$root/etc/os-release" 2>/dev/null) == *noble* ]] ||
   full_tests+=(chromium chromium-driver python3-selenium fonts-dejavu-core)
+# The example consensus plugin needs Debian 12's version of libraft.
+[[ $(cat "$root/etc/os-release" 2>/dev/null) != *bookworm* ]] || full_tests+=(libraft-dev)
 other_tests=(
   iproute2 iptables libnetfilter-queue-dev btrfs-progs libclang-rt-dev llvm
   debootstrap dpkg-dev lintian rpmlint systemd-container python3-jsonschema python3-yaml

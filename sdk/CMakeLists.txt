@@ -8,6 +8,7 @@ add_subdirectory(backup)
 add_subdirectory(common)
 add_subdirectory(credentials)
 add_subdirectory(testkit)
+add_subdirectory(examples)
 
 if(GREY_BUILD_TESTS)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
