@@ -8,6 +8,7 @@
 #include "grey/common/client_identity.h"
 #include "help.h"
 #include "import/redis_url.h"
+#include "local_path.h"
 #include "verbs/verbs.h"
 #include "version.h"
 
@@ -36,6 +37,7 @@ int run_or_throw(const std::vector<std::string>& words, const Environment& envir
     print_help(arguments, environment.err);
     return kUsage;
   }
+  refuse_remote_paths(arguments);
   Context context(arguments, environment);
   return arguments.command->run(context);
 }
