@@ -90,6 +90,7 @@ void Agent::load_schedule() {
   for (const Full& full : history.fulls) {
     if (is_in_future(full.stamp.time_ms)) break;
     newest_ms_ = std::max(newest_ms_, full.stamp.time_ms);
+    if (full.origin() == Origin::manual) continue;
     if (full.anchor.has_value() == is_continuous()) newest_full_ = full;
   }
   if (!newest_full_) return;
@@ -215,8 +216,10 @@ Agent::Outcome Agent::take_full(const std::optional<Anchor>& anchor, uint64_t fl
                           hooks_.check_leadership();
                         });
     upload.stamp_after(floor_ms);
+    upload.set_origin(Origin::scheduled);
     source_.read_full(anchor.has_value(), upload);
     const StoredFull stored = upload.commit_full(anchor);
+    if (anchor) chain_.base_stored(anchor->chain);
     outcome.stored = stored.full;
     log_.stored(stored, repository_.location());
     hooks_.check_leadership();

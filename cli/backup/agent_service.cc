@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api_failure.h"
+#include "backup/cluster_identity.h"
 #include "backup/leadership.h"
 #include "backup/repository_flags.h"
 #include "backup/status_reporter.h"
@@ -29,13 +30,6 @@ uint64_t feature_level_of(Api& api) {
   if (level == nullptr) return 1;  // Version 0.1.0 does not report it.
   if (level->is_null()) throw Failure(kFailed, "the node does not know its feature level yet");
   return count_field(version, "feature_level");
-}
-
-std::string cluster_id_of(Api& api) {
-  std::string id = field(parse_document(api.get("/v1/cluster/status")), "cluster_id");
-  std::erase(id, '-');
-  if (!is_hex(id, 32)) throw Failure(kFailed, "the node has not joined a cluster yet");
-  return id;
 }
 
 // How old the newest restore point may be before the cluster reports it.

@@ -26,6 +26,10 @@ std::string ChainCheck::find_damage(const Full& base, const Anchor& tip) {
   }
   try {
     piece_counts_[base_] = repository_.manifest(object_name(base)).pieces;
+    constexpr std::chrono::hours kLongestLead{1};
+    const auto now = std::chrono::steady_clock::now();
+    if (std::exchange(tip_id_, tip.id) != tip.id || covered_at_ < now) covered_at_ = now;
+    if (covered_at_ > now + kLongestLead) return "";
     read_increments(base.cluster, anchor.chain, increments);
     read_piece(base.cluster);
   } catch (const CorruptObject& corrupt) {
@@ -34,16 +38,21 @@ std::string ChainCheck::find_damage(const Full& base, const Anchor& tip) {
   return "";
 }
 
+void ChainCheck::count_download(size_t bytes) {
+  covered_at_ += std::chrono::milliseconds(bytes * kDayMs / kIdleCheckBytesPerDay);
+}
+
 void ChainCheck::read_increments(const std::string& cluster, uint64_t chain,
                                  const Records& increments) {
   const size_t first = next_increment_ < increments.size() ? next_increment_ : 0;
   const size_t count = std::min(kIncrementsPerCheck, increments.size() - first);
   const auto load = [&](size_t i) {
     const ChainRecord entry{cluster, chain, increments[first + i]};
-    return repository_.manifest(object_name(entry)).pieces;
+    return repository_.manifest(object_name(entry));
   };
-  load_in_order(count, kSmallRequests, load, [&](size_t i, uint64_t pieces) {
-    if (pieces != 0) piece_counts_[increments[first + i].stamp] = pieces;
+  load_in_order(count, kSmallRequests, load, [&](size_t i, const Manifest& manifest) {
+    count_download(manifest.tail.size());
+    if (manifest.pieces != 0) piece_counts_[increments[first + i].stamp] = manifest.pieces;
   });
   // A growing chain must not keep the rotation at its end.
   next_increment_ = first + count < increments.size() ? first + count : 0;
@@ -53,7 +62,7 @@ void ChainCheck::read_piece(const std::string& cluster) {
   uint64_t number = next_piece_++;
   for (const auto& [stamp, count] : piece_counts_) {
     if (number < count) {
-      repository_.get(object_name(Piece{cluster, stamp, number}));
+      count_download(repository_.get(object_name(Piece{cluster, stamp, number})).size());
       return;
     }
     number -= count;

@@ -77,6 +77,8 @@ void ChainWriter::start() {
     throw Failure(kFailed, "the endpoints belong to different clusters");
   }
   const uint64_t chain = random_id();
+  chain_without_base_ = chain;
+  upload.set_awaits_base(true);
   move_to({chain, upload.commit_increment(chain, 0, 0), upload.heading().point});
 }
 
@@ -87,6 +89,7 @@ Advance ChainWriter::advance() {
     Advance result = source_.advance(tip_->point, upload);
     if (result.kind == Advance::Kind::increment) {
       note_unchanged();  // Tells an idle period from a gap.
+      upload.set_awaits_base(awaits_base());
       // The tip moves only after the commit, because the next request acknowledges it.
       const Record record =
           upload.commit_increment(tip_->chain, tip_->record.sequence + 1, tip_->record.stamp.id);
@@ -136,8 +139,8 @@ Record ChainWriter::put_note(Record::Kind kind, uint64_t time_ms, const std::str
 
 void ChainWriter::note_unchanged() {
   if (unchanged_ms_ <= newest_ms_) return;
-  const auto older =
-      std::exchange(unchanged_note_, put_note(Record::Kind::unchanged, unchanged_ms_, ""));
+  const auto older = std::exchange(unchanged_note_, put_note(Record::Kind::unchanged, unchanged_ms_,
+                                                             awaits_base() ? kAwaitsBaseNote : ""));
   newest_ms_ = unchanged_ms_;
   if (!older) return;
   try {

@@ -3,6 +3,7 @@
 #define GREY_CLI_BACKUP_CHAIN_WRITER_H_
 
 #include <algorithm>
+#include <atomic>
 #include <optional>
 #include <string>
 
@@ -14,6 +15,8 @@ namespace greyctl::backups {
 
 // An idle cluster costs one note in this time.
 inline constexpr uint64_t kUnchangedNoteMs = 60'000;
+// The text of such a note until the chain has a base.
+inline constexpr char kAwaitsBaseNote[] = "awaits_base";
 
 // Not thread-safe. After an exception, the same call may be repeated.
 class ChainWriter {
@@ -25,6 +28,9 @@ class ChainWriter {
   void resume(const Anchor& anchor);
   // Starts a new chain, which has no restore points until a base follows.
   void start();
+  // Until this call, the records of a new chain say that it has no base yet. That tells an
+  // interrupted upload from a lost base. Any thread may call it.
+  void base_stored(uint64_t chain) { chain_without_base_.compare_exchange_strong(chain, 0); }
   // Stores the next increment, if there is one. Requires a tip. After `ended` there is none.
   Advance advance();
   // Notes why the chain ends. Requires a tip, and leaves none.
@@ -46,6 +52,7 @@ class ChainWriter {
     std::string point;  // The cluster's id for it.
   };
 
+  bool awaits_base() const { return chain_without_base_ == tip_->chain; }
   void move_to(Tip tip);
   bool load_tip(uint64_t chain, const Record& record);
   std::string name_of(uint64_t chain, const Record& record) const;
@@ -58,6 +65,7 @@ class ChainWriter {
   const std::string cluster_;
   const uint64_t interval_ms_;
   std::optional<Tip> tip_;
+  std::atomic<uint64_t> chain_without_base_ = 0;
   std::optional<Record> unchanged_note_;  // About the tip.
   uint64_t newest_ms_ = 0;
   uint64_t unchanged_ms_ = 0;  // When the tip was last found current; may lack a note.

@@ -198,6 +198,23 @@ TEST_F(ChainWriterTest, ChecksFindEveryDamagedObjectInRotation) {
   EXPECT_EQ(ChainCheck(repository_).find_damage(point.full, writer_.tip().value()), "");
 }
 
+TEST_F(ChainWriterTest, ChecksOfAnIdleChainLimitTheirDownloads) {
+  const Full base = newest_point().full;
+  const std::string piece = object_name(Piece{kChainCluster, base.stamp, 0});
+  repository_.put(piece, std::string(kPieceBytes, 'x'));
+  ChainCheck check(repository_);
+  const auto two_checks = [&] {
+    const std::string first = check.find_damage(base, writer_.tip().value());
+    return first + check.find_damage(base, writer_.tip().value());
+  };
+  EXPECT_EQ(two_checks(), "");
+  store_->objects[piece].back() ^= 1;
+  EXPECT_EQ(two_checks(), "");
+  source_.changes += "x";
+  writer_.advance();
+  EXPECT_NE(two_checks(), "");
+}
+
 TEST_F(ChainWriterTest, RecordsTheEndOfAChain) {
   source_.overflow();
   EXPECT_EQ(writer_.advance().kind, Advance::Kind::ended);

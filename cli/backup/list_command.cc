@@ -54,6 +54,8 @@ boost::json::object backup_json(const ListedBackup& row) {
                            {"bytes", nullptr},
                            {"chain_ended", or_null(row.chain_end)},
                            {"problem", or_null(row.problem)}};
+  item["manual"] = nullptr;
+  if (row.full.origin() != Origin::unknown) item["manual"] = row.full.origin() == Origin::manual;
   if (row.manifest) {
     item["keys"] = row.manifest->keys;
     item["bytes"] = row.manifest->bytes;
@@ -64,13 +66,14 @@ boost::json::object backup_json(const ListedBackup& row) {
 void print_backup_table(Context& context, const std::vector<ListedBackup>& rows) {
   Table table({"TAKEN", "KIND", "KEYS", "SIZE", "POINTS", "UNTIL", "NOTE"});
   for (const ListedBackup& row : rows) {
-    const std::string ended = row.chain_end.empty() ? "" : "chain ended: " + row.chain_end;
+    std::string note = row.full.origin() == Origin::manual ? "manual" : "";
+    if (!row.chain_end.empty()) note = "chain ended: " + row.chain_end;
     table.add_row({utc_text(row.full.stamp.time_ms), kind_text(row.full),
                    row.manifest ? std::to_string(row.manifest->keys) : "",
                    row.manifest ? size_text(row.manifest->bytes) : "",
                    std::to_string(row.range.points),
                    row.full.anchor ? utc_text(row.range.until_ms) : "",
-                   row.problem.empty() ? ended : row.problem});
+                   row.problem.empty() ? note : row.problem});
   }
   context.out() << "Cluster " << cluster_text(rows.front().full.cluster) << '\n';
   table.print(context.out(), context.colour());

@@ -3,6 +3,7 @@
 #include <malloc.h>
 
 #include "encoding.h"
+#include "local_path.h"
 #include "repository/digest.h"
 #include "repository/directory_store.h"
 #include "repository/s3_store.h"
@@ -10,17 +11,42 @@
 namespace greyctl::backups {
 namespace {
 
+ServerEncryption server_encryption(const Context& context) {
+  const auto key = context.flag("sse-kms-key-id");
+  if (!key && !context.has("sse")) return {};
+  const std::string algorithm = context.flag("sse").value_or("aws:kms");
+  if (algorithm != "AES256" && algorithm != "aws:kms" && algorithm != "aws:kms:dsse") {
+    throw Failure(kUsage, "--sse must be AES256, aws:kms or aws:kms:dsse, not '" +
+                              escape_for_display(algorithm) + "'");
+  }
+  if (key && algorithm == "AES256")
+    throw Failure(kUsage, "--sse-kms-key-id cannot be combined with --sse AES256");
+  if (key && (key->empty() || key->find_first_of(" \t\r\n") != std::string::npos)) {
+    throw Failure(kUsage, "--sse-kms-key-id must be the id, alias or ARN of a KMS key");
+  }
+  return {algorithm, key.value_or("")};
+}
+
 std::shared_ptr<ObjectStore> open_store(const Context& context, const std::string& flag,
                                         const std::stop_token& stop) {
   const std::string location = context.flag(flag).value_or("");
+  const ServerEncryption encryption = server_encryption(context);
   if (location.starts_with("s3://")) {
     const auto variable = [&context](const char* name) { return context.variable(name); };
-    return std::make_shared<S3Store>(parse_s3_url(location), variable, stop);
+    return std::make_shared<S3Store>(parse_s3_url(location), encryption, variable, stop);
   }
   // A mistyped URL must not become a local directory.
-  if (location.empty() || location.starts_with("s3:") || location.find("://") != location.npos) {
-    throw Failure(kUsage, "specify --" + flag + " DIRECTORY or --" + flag +
-                              " s3://BUCKET/PREFIX; AWS_ENDPOINT_URL selects an S3 server");
+  const std::string usage = "specify --" + flag + " DIRECTORY or --" + flag +
+                            " s3://BUCKET/PREFIX; AWS_ENDPOINT_URL selects an S3 server";
+  if (location.empty()) throw Failure(kUsage, usage);
+  const bool has_scheme = location.starts_with("s3:") || location.find("://") != location.npos;
+  if (looks_remote(location) || (has_scheme && !location.starts_with("./"))) {
+    throw Failure(kUsage, remote_path_text(location) + ". Otherwise " + usage);
+  }
+  if (!encryption.algorithm.empty()) {
+    throw Failure(
+        kUsage,
+        "server-side encryption needs an S3 repository; use --encryption-key-file for a directory");
   }
   return std::make_shared<DirectoryStore>(location);
 }

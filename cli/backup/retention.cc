@@ -104,9 +104,18 @@ void remove_partial_files(ObjectStore& store, uint64_t abandoned_ms) {
   for (const std::string& name : names) store.remove(name);
 }
 
-}  // namespace
+// The part of the history that a manual backup's retention governs.
+History manual_history(const History& history, const Retention& retention) {
+  const bool has_agent = retention.may_have_agent ||
+                         std::ranges::count(history.fulls, Origin::scheduled, &Full::origin) != 0;
+  History manual{history.cluster, history.fulls, {}};
+  if (has_agent) {
+    std::erase_if(manual.fulls, [](const Full& full) { return full.origin() != Origin::manual; });
+  }
+  return manual;
+}
 
-Expired find_expired(const History& history, const Full& verified, const Retention& retention) {
+Expired expired_in(const History& history, const Full& verified, const Retention& retention) {
   const uint64_t cutoff_ms = oldest_kept_ms(history, verified, retention);
   // Every point from then on stays restorable. A plain backup says nothing about whether an agent
   // is still extending a chain, so it only expires chains that are long past.
@@ -139,6 +148,17 @@ Expired find_expired(const History& history, const Full& verified, const Retenti
     }
   }
   return expired;
+}
+
+}  // namespace
+
+Expired find_expired(const History& history, const Full& verified, const Retention& retention) {
+  if (verified.origin() == Origin::manual) {
+    return expired_in(manual_history(history, retention), verified, retention);
+  }
+  History scheduled = history;
+  std::erase_if(scheduled.fulls, [](const Full& full) { return full.origin() == Origin::manual; });
+  return expired_in(scheduled, verified, retention);
 }
 
 size_t prune(ObjectStore& store, const Full& verified, const Retention& retention) {

@@ -14,6 +14,7 @@ namespace greyctl::backups {
 struct Retention {
   uint64_t keep = 0;                   // Full backups of the verified one's kind; 0 keeps all.
   std::chrono::milliseconds every{0};  // The schedule. Extra backups do not shorten the history.
+  bool may_have_agent = true;          // Otherwise backups of unknown origin are manual ones.
 };
 
 struct Expired {
@@ -22,7 +23,8 @@ struct Expired {
 };
 
 // `verified` is a backup of the history's cluster that has just been read back. Neither it nor
-// anything newer expires, so a stale listing or a paused agent does no harm.
+// anything newer expires, so a stale listing or a paused agent does no harm. Manual and
+// scheduled backups neither count nor expire each other.
 Expired find_expired(const History& history, const Full& verified, const Retention& retention);
 
 // Deletes what has expired, manifests first, and uploads that were abandoned. Touches only objects

@@ -28,6 +28,12 @@ class HistoryTest : public testing::Test {
     return full;
   }
 
+  Full add_full(uint64_t time_ms, Origin origin) {
+    Full full{cluster_, {kEpochMs + time_ms, new_stamp_id(origin)}, std::nullopt};
+    store_.put(object_name(full), "");
+    return full;
+  }
+
   Anchor add_record(uint64_t chain, const Record& record) {
     last_name_ = object_name(ChainRecord{cluster_, chain, record});
     store_.put(last_name_, "");
@@ -158,6 +164,24 @@ TEST_F(HistoryTest, PrunesOnlyOlderBackupsOfTheSameCluster) {
   EXPECT_EQ(prune(store_, verified, {.keep = 2}), 1U);
   EXPECT_THAT(full_times(), ElementsAre(20, 30, 40));
   EXPECT_EQ(store_.objects.size(), 2 * 4U);
+}
+
+TEST_F(HistoryTest, ManualAndScheduledBackupsExpireSeparately) {
+  add_full(1, Origin::unknown);
+  add_full(2, Origin::manual);
+  add_full(3, Origin::scheduled);
+  add_full(5, start_chain(4));
+  prune(store_, add_full(30 * kDayMs, Origin::manual), {.keep = 1, .may_have_agent = false});
+  EXPECT_THAT(full_times(), ElementsAre(1, 3, 5, 30 * kDayMs));
+  prune(store_, add_full(31 * kDayMs, Origin::scheduled), {.keep = 1});
+  EXPECT_THAT(full_times(), ElementsAre(30 * kDayMs, 31 * kDayMs));
+}
+
+TEST_F(HistoryTest, BackupsOfUnknownOriginAreManualOnlyWithoutAnAgent) {
+  add_full(1, Origin::unknown);
+  const Full manual = add_full(2, Origin::manual);
+  EXPECT_EQ(prune(store_, manual, {.keep = 1}), 0U);
+  EXPECT_EQ(prune(store_, manual, {.keep = 1, .may_have_agent = false}), 1U);
 }
 
 TEST_F(HistoryTest, ExtraBackupsDoNotShortenTheHistory) {

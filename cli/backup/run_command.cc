@@ -1,3 +1,4 @@
+#include "api_failure.h"
 #include "backup/agent_service.h"
 #include "backup/leadership.h"
 #include "backup/repository_flags.h"
@@ -7,6 +8,7 @@
 #include "duration.h"
 #include "encoding.h"
 #include "progress_line.h"
+#include "repository/pause.h"
 #include "snapshot_view.h"
 #include "verbs/verbs.h"
 
@@ -50,7 +52,6 @@ ServiceOptions service_options(const Context& context, bool is_scheduled) {
   ServiceOptions options;
   options.chain = chain_options(context);
   if (context.has("continuous")) options.agent.interval = options.chain.interval;
-  // A single backup must not apply a default to a repository whose agent keeps more.
   options.agent.retention.keep = context.number("keep", is_scheduled ? 14 : 0, 1, 100'000);
   if (is_scheduled) {
     options.agent.retention.every = duration_flag(context, "every", 24h, 1s, 366 * 24h);
@@ -61,20 +62,38 @@ ServiceOptions service_options(const Context& context, bool is_scheduled) {
   return options;
 }
 
-void back_up_once(Context& context, const Retention& retention, AgentLog& log,
+// Starts again if the cluster fails briefly. The store retries its own requests.
+StoredFull store_manual_backup(Context& context, const Repository& repository, BackupSource& source,
+                               AgentLog& log, const std::stop_token& stop) {
+  constexpr int kAttempts = 3;
+  for (int attempt = 1;; ++attempt) {
+    try {
+      ProgressLine progress(context);
+      StreamUpload upload(repository, 0, [&](const char* phase, uint64_t bytes) {
+        if (stop.stop_requested()) throw Cancelled();
+        progress.show(std::string(phase) + " the backup, " + size_text(bytes), -1);
+      });
+      upload.set_origin(Origin::manual);
+      source.read_full(false, upload);
+      return upload.commit_full(std::nullopt);
+    } catch (const Failure& failure) {
+      const bool may_pass =
+          is_transient(failure) || dynamic_cast<const InterruptedResponse*>(&failure) != nullptr;
+      if (!may_pass || failure.exit_code() == kUnreachable || attempt == kAttempts) throw;
+      log.warning(std::string(failure.what()) + "; retrying");
+    }
+    pause_for(attempt * 1s, stop);
+  }
+}
+
+void back_up_once(Context& context, Retention retention, AgentLog& log,
                   const std::stop_token& stop) {
   const Repository repository = open_repository(context, "to", Repository::IfAbsent::create, stop);
   ClusterSource source(context.api(), repository.id(), {}, stop);
   StatusReporter reporter(context.api(), {repository.id(), repository.location()}, stop);
   StoredFull stored;
   try {
-    ProgressLine progress(context);
-    StreamUpload upload(repository, 0, [&](const char* phase, uint64_t bytes) {
-      if (stop.stop_requested()) throw Cancelled();
-      progress.show(std::string(phase) + " the backup, " + size_text(bytes), -1);
-    });
-    source.read_full(false, upload);
-    stored = upload.commit_full(std::nullopt);
+    stored = store_manual_backup(context, repository, source, log, stop);
   } catch (const Failure& failure) {
     if (failure.exit_code() != kUnreachable) reporter.report(0, failure.what());
     throw;
@@ -82,7 +101,9 @@ void back_up_once(Context& context, const Retention& retention, AgentLog& log,
   log.stored(stored, repository.location());
   const std::string problem = reporter.report(stored.full.stamp.time_ms, "");
   if (!problem.empty()) log.warning(problem);
-  if (retention.keep != 0) log.pruned(prune(repository.store(), stored.full, retention));
+  if (retention.keep == 0) return;
+  retention.may_have_agent = may_have_agent(context.api(), repository.id());
+  log.pruned(prune(repository.store(), stored.full, retention));
 }
 
 void refuse_other_modes(const Context& context, const std::string& mode) {
@@ -142,8 +163,8 @@ std::vector<Flag> backup_run_flags() {
       {"to", "REPOSITORY", "a directory, or s3://BUCKET/PREFIX; created if it is new"},
       {"every", "TIME", "take a full backup this often (with --continuous: 24h)"},
       {"keep", "N",
-       "full backups to keep, including those of other runs\n(default: 14; for a single backup, "
-       "all)"},
+       "full backups to keep; scheduled and manual ones count\n"
+       "separately (default: 14 for an agent, otherwise all)"},
       {"continuous", "", "also store the changes between full backups"},
       {"interval", "TIME", "time between restore points (default: 10s)"},
       {"max-pause", "TIME",
@@ -152,6 +173,9 @@ std::vector<Flag> backup_run_flags() {
        "unstored changes per shard at which the chain ends\n(default: 1GiB)"},
       {"ttl", "TIME", "how long other agents wait after a crash (default: 30s)"},
       key_file_flag(),
+      {"sse", "KIND",
+       "S3 server-side encryption: AES256, aws:kms or\naws:kms:dsse (default: the bucket's)"},
+      {"sse-kms-key-id", "ID", "KMS key for --sse, which then defaults to aws:kms"},
       {"new-chain", "",
        "take no backup; make the continuous agent start a new\nchain with a new base"},
       {"retire", "", "take no backup; stop the cluster's journal and alerts\nfor this repository"}};

@@ -4,6 +4,7 @@
 
 #include "encoding.h"
 #include "failure.h"
+#include "json_view.h"
 
 namespace greyctl::backups {
 namespace {
@@ -50,6 +51,18 @@ std::string StatusReporter::report(uint64_t newest_ms, const std::string& error)
   }
   api_->fail_over(std::chrono::milliseconds(0));  // The connection would not last until the next.
   return problem;
+}
+
+bool may_have_agent(Api& api, const std::string& id) {
+  try {
+    const boost::json::value document = parse_document(api.get(kReportsPath));
+    for (const boost::json::value& report : array_field(document, "backups")) {
+      if (field(report, "name") == report_name(id, true)) return true;
+    }
+  } catch (const Failure&) {
+    return true;
+  }
+  return false;
 }
 
 void forget_repository(Api& api, const std::string& id) {

@@ -32,6 +32,9 @@ class StatusReporter {
 // Removes the repository from the cluster's status.
 void forget_repository(Api& api, const std::string& id);
 
+// False only if the cluster confirms that no agent has reported on the repository.
+bool may_have_agent(Api& api, const std::string& id);
+
 }  // namespace greyctl::backups
 
 #endif  // GREY_CLI_BACKUP_STATUS_REPORTER_H_

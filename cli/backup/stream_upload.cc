@@ -13,7 +13,7 @@ void StreamUpload::begin(const StreamHeading& heading) {
   heading_ = heading;
   heading_.taken_ms = std::max(heading.taken_ms, earliest_ms_);
   manifest_.point = heading.point;
-  upload_.emplace(repository_, heading.cluster, heading_.taken_ms);
+  upload_.emplace(repository_, heading.cluster, heading_.taken_ms, origin_);
 }
 
 void StreamUpload::write(std::string_view bytes) {

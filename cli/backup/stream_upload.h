@@ -26,6 +26,8 @@ class StreamUpload final : public StreamSink {
 
   // Raises the time of the stream that begins next, in case its node's clock is behind.
   void stamp_after(uint64_t time_ms) { earliest_ms_ = time_ms + 1; }
+  void set_origin(Origin origin) { origin_ = origin; }
+  void set_awaits_base(bool awaits_base) { manifest_.awaits_base = awaits_base; }
 
   void begin(const StreamHeading& heading) override;
   void write(std::string_view bytes) override;
@@ -44,6 +46,7 @@ class StreamUpload final : public StreamSink {
   StreamHeading heading_;
   Manifest manifest_;
   std::optional<Upload> upload_;
+  Origin origin_ = Origin::unknown;
   uint64_t earliest_ms_ = 0;
   uint64_t progress_bytes_ = 0;
 };

@@ -88,7 +88,10 @@ class RepositoryCheck {
     const auto name_at = [&](size_t i) {
       return object_name(ChainRecord{history.cluster, chain, records[i]});
     };
+    const bool has_base = history.has_base(chain);
+    bool had_base = has_base;
     const auto use = [&](size_t i, const Loaded& loaded) {
+      had_base = had_base || !precedes_base(records[i], loaded.payload);
       if (records[i].is_increment()) {
         increments_ += check_stream(history.cluster, records[i].stamp, name_at(i), loaded) ? 1 : 0;
       } else if (!loaded.problem.empty()) {
@@ -99,9 +102,10 @@ class RepositoryCheck {
         records.size(), kSmallRequests, [&](size_t i) { return load(name_at(i)); }, use);
     has_chains_ = true;
     // A chain's first increment is empty, and all that a crash during the start may leave.
-    if (history.has_base(chain) || (records.size() == 1 && records.front().sequence == 0)) return;
+    if (has_base || (records.size() == 1 && records.front().sequence == 0)) return;
     const std::string problem = no_base_text(records.front(), records.back());
-    if (!may_get_base(history, records)) {
+    const bool is_recent = may_get_base(history, records);
+    if (had_base && !is_recent) {
       return add_problem(
           name_at(0),
           problem +
@@ -109,7 +113,17 @@ class RepositoryCheck {
               chain_directory(history.cluster, chain));
     }
     progress_.clear();
-    context_.err() << "greyctl: warning: " << problem << "; it may still be uploading\n";
+    context_.err() << "greyctl: warning: " << problem
+                   << (is_recent ? "; it may still be uploading\n"
+                                 : "; its upload was interrupted, so no restore point was lost\n");
+  }
+
+  static bool precedes_base(const Record& record, const std::string& payload) {
+    if (record.kind == Record::Kind::unchanged) return payload == kAwaitsBaseNote;
+    // An agent that finds its base missing ends the chain with the name of the manifest.
+    if (record.kind == Record::Kind::ended) return payload.find(" full/") == std::string::npos;
+    const auto manifest = parse_manifest(payload);
+    return manifest && manifest->awaits_base;
   }
 
   // An agent that uploads a chain's first base keeps extending that chain, and no other.

@@ -31,6 +31,7 @@ class BackupKeyspaceReader {
                       " was being imported or deleted; use an earlier or later backup");
     }
     summary_.taken_ms = notes.taken_ms;
+    summary_.cluster = notes.cluster;
     summary_.warnings = std::move(notes.warnings);
     return std::move(summary_);
   }

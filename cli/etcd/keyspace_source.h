@@ -28,6 +28,7 @@ struct KeyspaceSummary {
   std::map<int64_t, int64_t> leases;  // their TTLs in seconds, by id; each item's is among them
   uint64_t expired_keys = 0;          // that were left out
   uint64_t taken_ms = 0;              // Unix time; 0 if it is unknown
+  std::string cluster;                // of a Grey backup, as 32 hexadecimal digits
   std::vector<std::string> warnings;
 };
 

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "api_failure.h"
+#include "backup/cluster_identity.h"
 #include "etcd/keyspace_api.h"
 #include "etcd/keyspace_import.h"
 #include "etcd/quota_forecast.h"
@@ -29,6 +30,9 @@ class KeyspaceRestore {
     const uint64_t max_batch_bytes = require_fit(staged, quotas);
     for (const std::string& warning : staged.summary().warnings)
       context_.err() << "greyctl: warning: " << warning << '\n';
+    const std::string other =
+        backups::other_cluster_warning(context_.api(), staged.summary().cluster);
+    if (!other.empty()) context_.err() << "greyctl: warning: " << other << '\n';
     read_keyspace();
     if (context_.has("dry-run")) return report(staged, std::nullopt);
     confirm(staged);

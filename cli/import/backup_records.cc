@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "backup/stream_check.h"
 #include "grey/backup/part.h"
 #include "grey/backup/reader.h"
 #include "grey/backup/staleness.h"
@@ -28,6 +29,7 @@ class BackupRecordReader final : private grey::backup::ReaderHandler {
  private:
   bool heading(const grey::backup::Heading& heading) override {
     notes_.taken_ms = heading.taken_ms;
+    notes_.cluster = backups::id_text(heading.cluster_id);
     keyspaces_ = grey::BackupKeyspaces(heading.version);
     if (!heading.stale) return true;
     notes_.warnings = grey::backup::stale_warnings(*heading.stale);

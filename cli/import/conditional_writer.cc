@@ -35,6 +35,17 @@ bool is_worth_splitting(int status) {
   return status == 400 || status == 403 || status == 409 || status == 413 || status == 501;
 }
 
+// Throws if the caller may not write the key. The conditions contradict each other, so nothing is
+// written.
+void check_write_permission(Api& api, const std::string& key) {
+  const std::string subject = R"({"key_base64":")" + grey::to_base64(key) + '"';
+  api.call_with_retries({.method = "POST",
+                         .target = "/v1/txn?" + api.timeout_parameter(),
+                         .headers = {{"Content-Type", "application/json"}},
+                         .body = R"({"if":[)" + subject + R"(,"exists":true},)" + subject +
+                                 R"(,"exists":false}],"then":[{"delete":)" + subject + "}}]}"});
+}
+
 }  // namespace
 
 void ConditionalWriter::put(ImportRecord record) {
@@ -143,6 +154,8 @@ void ConditionalWriter::write(Changes changes) {
   Outcome outcome = Outcome::applied;
   try {
     if (!options_.dry_run) api_.retry([&] { outcome = attempt(changes); });
+    if (options_.dry_run && options_.is_restore)
+      check_write_permission(api_, changes[0]->record.key);
   } catch (const Failure& failure) {
     if (changes.size() > 1) throw;
     throw Failure(failure.exit_code(), record_text(changes[0]->record) + ": " + failure.what());

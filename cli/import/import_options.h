@@ -20,6 +20,8 @@ struct ImportOptions {
   bool rename_reserved;
   bool dry_run;
   bool needs_staging;  // A flag requires a staged import, whatever the input's format.
+  // For backup restore, which asks before any write and refuses a prefix without keys.
+  bool is_restore = false;
 };
 
 // For messages: "the prefix 'a/'".

@@ -29,10 +29,11 @@ ImportSource::ImportSource(const Context& context) {
     throw Failure(is_directory ? kFailed : kUsage,
                   shown + (is_directory ? " is a directory" : " is not a file") +
                       "; if it is a backup repository, run 'greyctl backup fetch --from " + shown +
-                      " --output FILE' and import FILE");
+                      " --output FILE' and import FILE, or use 'greyctl backup restore'");
   }
-  if (source.find("://") == std::string::npos) {
+  if (source.starts_with("./") || source.find("://") == std::string::npos) {
     file_.emplace(context, source);
+    name_ = file_->name();
     bytes_ = [this](char* into, size_t size) { return file_->read(into, size); };
     const std::string head = peek_bytes(&bytes_, kFileHeadBytes);
     is_empty_ = head.empty();
@@ -41,15 +42,19 @@ ImportSource::ImportSource(const Context& context) {
   }
   if (format != "auto") throw Failure(kUsage, "a Redis URL has no input format");
   redis_ = parse_redis_url(source);
+  name_ = redis_.name();
   const char* password = context.variable("REDISCLI_AUTH");
   if (redis_.password.empty() && password != nullptr) redis_.password = password;
 }
+
+ImportSource::ImportSource(std::string name, ByteSource backup)
+    : name_(std::move(name)), is_backup_(true), bytes_(std::move(backup)) {}
 
 ImportNotes ImportSource::read(const ImportOptions& options, ImportReport& report,
                                const RecordSink& sink) {
   const InvalidRecordSink skip = report.invalid_record_sink();
   try {
-    if (!file_) return read_redis_records(redis_, options.prefix, sink, skip);
+    if (!bytes_) return read_redis_records(redis_, options.prefix, sink, skip);
     if (is_empty_ && options.needs_staging) {
       throw FileError("is empty; did the command that wrote it fail?");
     }

@@ -19,8 +19,10 @@ class ImportSource {
  public:
   // Reads the beginning of a file to detect a backup. Throws Failure.
   explicit ImportSource(const Context& context);
+  // A backup that is not in a named file.
+  ImportSource(std::string name, ByteSource backup);
 
-  std::string name() const { return file_ ? file_->name() : redis_.name(); }
+  std::string name() const { return name_; }
   double part() const { return file_ ? file_->part() : -1; }
   bool is_backup() const { return is_backup_; }
 
@@ -28,11 +30,12 @@ class ImportSource {
   ImportNotes read(const ImportOptions& options, ImportReport& report, const RecordSink& sink);
 
  private:
+  std::string name_;
   ImportFormat format_ = ImportFormat::detect;
   bool is_backup_ = false;
   bool is_empty_ = false;
   std::optional<InputFile> file_;
-  ByteSource bytes_;  // Of `file_`.
+  ByteSource bytes_;  // Empty for a Redis server.
   RedisUrl redis_;
 };
 

@@ -54,6 +54,7 @@ struct ImportNotes {
   std::vector<std::string> warnings;
   std::string gap;        // Why the records may lack keys of the source; empty if they do not.
   uint64_t taken_ms = 0;  // The Unix time at which the TTLs were measured; 0 if unknown.
+  std::string cluster;    // The id of a backup's cluster, as 32 hexadecimal digits.
 };
 
 // The source is malformed or has failed. The records before the error are valid.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api_failure.h"
+#include "backup/cluster_identity.h"
 #include "encoding.h"
 #include "grey/common/keyspace_names.h"
 #include "import/namespaces.h"
@@ -36,9 +37,16 @@ class StagedImport {
   void prepare(ImportSource& source, RecordFilter& filter) {
     const ImportNotes notes = stage(source, filter);
     taken_ms_ = notes.taken_ms;
+    const std::string other = backups::other_cluster_warning(context_.api(), notes.cluster);
+    if (!other.empty()) report_.warn(other);
     const std::string no_keys = "has no keys with " + import_prefix_text(options_.prefix);
     if (options_.replace && !notes.gap.empty()) {
       throw Failure(kFailed, "--replace needs complete input, but " + notes.gap);
+    }
+    if (options_.is_restore && staged_ == 0) {
+      filter.finish();
+      throw Failure(kFailed, source.name() + " " + no_keys +
+                                 "; check --prefix, and pass a time before the mistake as --at");
     }
     if (options_.replace && staged_ == 0) {
       throw Failure(kFailed, source.name() + " " + no_keys +
@@ -48,9 +56,10 @@ class StagedImport {
     report_.add(notes);
     if (staged_ == 0 && !options_.prefix.empty()) report_.warn("the input " + no_keys);
     if (staged_ > 0 && !options_.skip_invalid) check_longest_key();
-    if (!options_.replace) return;
-    find_extra_keys();
-    if (extra_ > 0 && !options_.dry_run && !context_.has("yes")) confirm_deletion();
+    if (options_.replace) find_extra_keys();
+    if (options_.dry_run || context_.has("yes")) return;
+    if (options_.is_restore && context_.in_is_terminal()) return confirm_restore(source);
+    if (extra_ > 0) confirm_deletion();
   }
 
   ImportCounts apply() {
@@ -125,7 +134,18 @@ class StagedImport {
     if (!context_.in_is_terminal()) {
       return report_.warn("deleting " + keys + "; --yes hides this warning");
     }
-    context_.err() << "Import, and delete " << keys << "? [y/N] " << std::flush;
+    ask("Import, and delete " + keys);
+  }
+
+  void confirm_restore(const ImportSource& source) {
+    report_.end_phase();
+    ask("Restore " + keys_text(staged_) + " with " + import_prefix_text(options_.destination) +
+        " from " + source.name() + (options_.if_absent ? "" : ", overwriting newer values") +
+        (extra_ == 0 ? "" : ", and delete up to " + keys_text(extra_)));
+  }
+
+  void ask(const std::string& question) {
+    context_.err() << question << "? [y/N] " << std::flush;
     std::string reply;
     std::getline(context_.in(), reply);
     if (reply != "y" && reply != "Y" && reply != "yes") throw Failure(kFailed, "cancelled");

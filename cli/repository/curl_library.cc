@@ -9,7 +9,7 @@
 namespace greyctl::backups {
 namespace {
 
-// The oldest version whose S3 signatures have been tested.
+// The oldest version that has been tested.
 constexpr unsigned kOldestCurl = 0x075800;
 
 Failure curl_unavailable(const std::string& reason) {

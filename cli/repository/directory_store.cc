@@ -86,7 +86,7 @@ std::optional<std::string> DirectoryStore::get(const std::string& name) {
   FileText file = read_file(root_ / name, std::min<uintmax_t>(size, kMaxObjectBytes));
   if (file.is_missing) return std::nullopt;
   if (file.error.empty()) return std::move(file.text);
-  throw Failure(kFailed, "cannot " + action_on("read", root_ / name) + ": " + file.error);
+  throw UnreadableObject("cannot " + action_on("read", root_ / name) + ": " + file.error);
 }
 
 void DirectoryStore::remove(const std::string& name) {

@@ -7,6 +7,7 @@
 #include "encoding.h"
 #include "read_file.h"
 #include "repository/digest.h"
+#include "repository/key_file.h"
 
 namespace greyctl::backups {
 namespace {
@@ -71,18 +72,28 @@ std::string object_checksum(std::string_view name, std::string_view payload) {
 }  // namespace
 
 Envelope Envelope::from_key_file(const std::string& path) {
-  FileText file = read_file(path, 4096);
+  const FileText file = read_file(path, 4096);
   const std::string subject = "the encryption key file '" + escape_for_display(path) + "'";
   if (!file.error.empty()) throw Failure(kUsage, "cannot read " + subject + ": " + file.error);
-  const size_t size = file.text.size();
-  // Editors and secret stores add or drop a final line break.
-  file.text.erase(file.text.find_last_not_of("\r\n") + 1);
-  if (size < kKeyBytes || file.text.size() < kKeyBytes / 2) {
+  std::vector<std::string> secrets = secrets_in_key_file(file.text);
+  if (secrets.empty()) {
     throw Failure(kUsage, subject +
                               " must have at least 32 random bytes; create one with "
                               "'openssl rand -hex 32'");
   }
-  return Envelope(std::move(file.text));
+  Envelope envelope(secrets.front());
+  envelope.candidates_ = std::move(secrets);
+  return envelope;
+}
+
+bool Envelope::select_secret(const std::function<bool(const Envelope&)>& fits) {
+  if (fits(*this)) return true;
+  for (const std::string& candidate : candidates_) {
+    if (!fits(Envelope(candidate))) continue;
+    secret_ = candidate;
+    return true;
+  }
+  return false;
 }
 
 std::string Envelope::key_check(std::string_view repository_id) const {

@@ -2,18 +2,20 @@
 #ifndef GREY_CLI_REPOSITORY_ENVELOPE_H_
 #define GREY_CLI_REPOSITORY_ENVELOPE_H_
 
+#include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "failure.h"
+#include "repository/object_store.h"
 
 namespace greyctl::backups {
 
 // An object is missing, or is not what was stored. Retrying does not help.
-class CorruptObject : public Failure {
+class CorruptObject : public UnreadableObject {
  public:
   CorruptObject(const std::string& name, const std::string& problem)
-      : Failure(kFailed, "the backup object " + name + " " + problem) {}
+      : UnreadableObject("the backup object " + name + " " + problem) {}
 };
 
 // Both forms cover the object's name, so a renamed object is corrupt. Thread-safe.
@@ -23,6 +25,9 @@ class Envelope {
   explicit Envelope(std::string secret = {}) : secret_(std::move(secret)) {}
   // Throws Failure(kUsage) if the file is unreadable or too short for a key.
   static Envelope from_key_file(const std::string& path);
+
+  // Switches to the first reading of the key file that fits, if there is one. Not thread-safe.
+  bool select_secret(const std::function<bool(const Envelope&)>& fits);
 
   bool encrypts() const { return !secret_.empty(); }
   // Hexadecimal digits that identify the key without revealing it. Requires encrypts().
@@ -34,6 +39,7 @@ class Envelope {
 
  private:
   std::string secret_;
+  std::vector<std::string> candidates_;
 };
 
 }  // namespace greyctl::backups

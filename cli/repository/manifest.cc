@@ -48,10 +48,10 @@ std::string encode(const Descriptor& descriptor) {
 }
 
 std::string encode(const Manifest& manifest) {
-  const boost::json::object document{
-      {"point", manifest.point},   {"keys", manifest.keys},
-      {"bytes", manifest.bytes},   {"pieces", manifest.pieces},
-      {"sha256", manifest.sha256}, {"interval_ms", manifest.interval_ms}};
+  boost::json::object document{{"point", manifest.point},   {"keys", manifest.keys},
+                               {"bytes", manifest.bytes},   {"pieces", manifest.pieces},
+                               {"sha256", manifest.sha256}, {"interval_ms", manifest.interval_ms}};
+  if (manifest.awaits_base) document["awaits_base"] = true;
   return boost::json::serialize(document) + "\n" + manifest.tail;
 }
 
@@ -77,7 +77,8 @@ std::optional<Manifest> parse_manifest(std::string_view payload) {
                     .pieces = fields.number("pieces"),
                     .sha256 = fields.hex("sha256", 2 * kSha256Bytes),
                     .interval_ms = fields.number("interval_ms"),
-                    .tail = std::string(payload.substr(line_end + 1))};
+                    .tail = std::string(payload.substr(line_end + 1)),
+                    .awaits_base = fields.has("awaits_base")};
   if (!fields.ok() || manifest.tail.size() > manifest.bytes) return std::nullopt;
   const uint64_t in_pieces = manifest.bytes - manifest.tail.size();
   if (manifest.pieces != (in_pieces + kPieceBytes - 1) / kPieceBytes) return std::nullopt;

@@ -27,6 +27,7 @@ struct Manifest {
   std::string sha256;        // Of the whole stream, in hexadecimal.
   uint64_t interval_ms = 0;  // Between the chain's points; 0 outside a chain.
   std::string tail;
+  bool awaits_base = false;  // An increment that was stored before its chain had a base.
 
   bool operator==(const Manifest&) const = default;
 };

@@ -11,6 +11,10 @@
 namespace greyctl::backups {
 namespace {
 
+constexpr int kOriginShift = 32;
+constexpr uint64_t kManualTag = 1;
+constexpr uint64_t kScheduledTag = 2;
+
 std::string counter_text(uint64_t number) {
   char text[24];
   std::snprintf(text, sizeof text, "%012" PRIu64, number);
@@ -66,6 +70,18 @@ std::optional<Parsed> if_canonical(Parsed parsed, std::string_view name) {
 }
 
 }  // namespace
+
+uint64_t new_stamp_id(Origin origin) {
+  if (origin == Origin::unknown) return random_id();
+  const uint64_t tag = origin == Origin::manual ? kManualTag : kScheduledTag;
+  return tag << kOriginShift | random_id() >> kOriginShift;
+}
+
+Origin Full::origin() const {
+  const uint64_t tag = stamp.id >> kOriginShift;
+  if (anchor || tag == kScheduledTag) return Origin::scheduled;
+  return tag == kManualTag ? Origin::manual : Origin::unknown;
+}
 
 std::string id_text(uint64_t id) {
   char text[24];

@@ -27,11 +27,20 @@ struct Anchor {
   uint64_t id = 0;  // Of its stamp.
 };
 
+// Who took a full backup. Release 0.3.0 did not record it.
+enum class Origin : uint8_t { unknown, manual, scheduled };
+
+// A random id for a stamp. Its upper half records a known origin, in a name that release 0.3.0
+// still accepts.
+uint64_t new_stamp_id(Origin origin);
+
 // A full backup.
 struct Full {
   std::string cluster;
   Stamp stamp;
   std::optional<Anchor> anchor;  // Set for a base: the increment that it follows.
+
+  Origin origin() const;
 };
 
 // An entry of a chain. The order is that of the chain, with notes behind their increment.

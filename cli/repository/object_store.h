@@ -7,11 +7,19 @@
 #include <string>
 #include <string_view>
 
+#include "failure.h"
+
 namespace greyctl::backups {
 
 // Streams are stored in pieces of this size, which avoids multipart uploads and bounds memory.
 inline constexpr size_t kPieceBytes = size_t{8} << 20;
 inline constexpr size_t kMaxObjectBytes = kPieceBytes + 4096;
+
+// One object cannot be read, although others may be.
+class UnreadableObject : public Failure {
+ public:
+  explicit UnreadableObject(const std::string& message) : Failure(kFailed, message) {}
+};
 
 // Thread-safe. Names are relative paths. Methods throw Failure, or Cancelled after a stop request.
 class ObjectStore {

@@ -29,13 +29,18 @@ Repository::Repository(std::shared_ptr<ObjectStore> store, Envelope envelope, If
                                kDescriptorName);
   }
   if (descriptor) {
+    envelope_.select_secret([&descriptor](const Envelope& candidate) {
+      return candidate.encrypts() && candidate.key_check(descriptor->id) == descriptor->key_check;
+    });
     const std::string mismatch = key_mismatch(*descriptor);
     if (mismatch.empty()) {
       id_ = descriptor->id;
       return;
     }
     // The descriptor has no checksum, but a key that opens a backup is the right one.
-    if (!opens_a_backup()) throw Failure(kFailed, mismatch);
+    if (!select_key_of_backups()) throw Failure(kFailed, mismatch);
+  } else if (is_encrypted()) {
+    select_key_of_backups();
   }
   problem_ = std::string("the repository's ") + kDescriptorName +
              (text ? " is corrupt; delete it, and" : " is missing;") +
@@ -54,21 +59,27 @@ std::vector<std::string> Repository::newest_backups() const {
   return names;
 }
 
-bool Repository::opens_a_backup() const {
-  return std::ranges::any_of(newest_backups(), [this](const std::string& name) {
-    try {
-      get(name);
-    } catch (const CorruptObject&) {
-      return false;
-    }
-    return true;
-  });
+// False if no reading of the key file opens a backup.
+bool Repository::select_key_of_backups() {
+  for (const std::string& name : newest_backups()) {
+    const std::string object = store_->get(name).value_or("");
+    const auto opens = [&](const Envelope& envelope) {
+      try {
+        envelope.unwrap(name, object);
+      } catch (const CorruptObject&) {
+        return false;
+      }
+      return true;
+    };
+    if (envelope_.select_secret(opens)) return true;
+  }
+  return false;
 }
 
-void Repository::create() const {
+void Repository::create() {
   // If only the descriptor was lost, the new one must match the key of the existing backups.
   const std::vector<std::string> existing = newest_backups();
-  if (!existing.empty() && !opens_a_backup()) get(existing.front());
+  if (!existing.empty() && !select_key_of_backups()) get(existing.front());
   Descriptor descriptor;
   descriptor.id = hex_of(random_bytes(16));
   if (is_encrypted()) descriptor.key_check = envelope_.key_check(descriptor.id);

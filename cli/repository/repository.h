@@ -44,9 +44,9 @@ class Repository {
                    const StreamWriter& write) const;
 
  private:
-  void create() const;
+  void create();
   std::vector<std::string> newest_backups() const;
-  bool opens_a_backup() const;
+  bool select_key_of_backups();
   std::string key_mismatch(const Descriptor& descriptor) const;
 
   std::shared_ptr<ObjectStore> store_;

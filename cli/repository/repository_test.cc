@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "repository/key_file.h"
 #include "repository/memory_store.h"
 #include "repository/upload.h"
 #include "repository/utc_time.h"
@@ -72,6 +73,14 @@ TEST(Envelope, NeverMixesKeysOrForms) {
   EXPECT_THROW(Envelope(kSecret + "x").unwrap("name", object), CorruptObject);
   EXPECT_THROW(Envelope().unwrap("name", object), CorruptObject);
   EXPECT_THROW(envelope.unwrap("name", Envelope().wrap("name", "payload")), CorruptObject);
+}
+
+TEST(KeyFile, TrimsTextButNotBinaryKeys) {
+  EXPECT_EQ(secrets_in_key_file("\xEF\xBB\xBF \"" + kSecret + "\"\xC2\xA0\r\n").at(0), kSecret);
+  EXPECT_EQ(secrets_in_key_file(kSecret + " \r\nb\r\n").at(0), kSecret + "\nb");
+  for (const std::string& binary : {" \x80" + kSecret + " ", "\xFF\xFE" + kSecret}) {
+    EXPECT_THAT(secrets_in_key_file(binary), testing::ElementsAre(binary));
+  }
 }
 
 class RepositoryTest : public testing::Test {

@@ -3,8 +3,12 @@
 #include <algorithm>
 #include <boost/property_tree/ptree.hpp>
 #include <boost/property_tree/xml_parser.hpp>
-#include <charconv>
 #include <sstream>
+
+#include "encoding.h"
+#include "repository/saved_text.h"
+#include "repository/utc_time.h"
+#include "repository/web_url.h"
 
 namespace greyctl::backups {
 namespace {
@@ -52,23 +56,6 @@ std::string xml_text(const XmlTree& tree, const char* name) {
   return child == tree.not_found() ? "" : child->second.data();
 }
 
-// S3 encodes keys like form values, with a plus sign for a space.
-std::string decode_key(std::string_view text) {
-  std::string key;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char* digits = text.data() + i + 1;
-    unsigned char byte = 0;
-    if (text[i] == '%' && i + 2 < text.size() &&
-        std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-      key += static_cast<char>(byte);
-      i += 2;
-    } else {
-      key += text[i] == '+' ? ' ' : text[i];
-    }
-  }
-  return key;
-}
-
 }  // namespace
 
 std::optional<S3Page> parse_s3_page(std::string_view body) {
@@ -82,23 +69,74 @@ std::optional<S3Page> parse_s3_page(std::string_view body) {
     if (name != "Contents") continue;
     const std::string key = xml_text(element, "Key");
     if (key.empty()) return std::nullopt;
-    page.keys.push_back(is_encoded ? decode_key(key) : key);
+    // S3 encodes keys like form values.
+    page.keys.push_back(is_encoded ? decode_percents(key, ' ') : key);
   }
   return page;
 }
 
 S3Error parse_s3_error(std::string_view body) {
-  const XmlTree root = xml_root(body, "Error");
+  const bool is_of_sts = body.find("<ErrorResponse") != std::string_view::npos;
+  const XmlTree root = xml_root(body, is_of_sts ? "ErrorResponse.Error" : "Error");
   return {xml_text(root, "Code"), xml_text(root, "Message"), xml_text(root, "Region")};
 }
 
-bool is_retryable(long status, const S3Error& error) {
-  // Credentials are read again for each attempt, so an expired token may have been replaced.
-  for (const char* code : {"RequestTimeout", "OperationAborted", "ExpiredToken", "BadDigest",
-                           "IncompleteBody", "XAmzContentSHA256Mismatch", "TemporaryRedirect"}) {
+std::string response_problem(const WebResponse& response, const S3Error& error) {
+  constexpr size_t kLongestQuote = 400;
+  if (response.status == 0) return escape_for_display(response.transport_error);
+  std::string text = "HTTP " + std::to_string(response.status);
+  if (!error.code.empty()) text += " " + error.code;
+  if (!error.message.empty()) text += " (" + error.message + ")";
+  return escape_for_display(text.substr(0, kLongestQuote));
+}
+
+AwsCredentials parse_sts_credentials(std::string_view body, const std::string& action) {
+  const XmlTree root =
+      xml_root(body, (action + "Response." + action + "Result.Credentials").c_str());
+  const auto text = [&root](const char* name) {
+    return std::string(visible_part(xml_text(root, name)));
+  };
+  return {text("AccessKeyId"), text("SecretAccessKey"), text("SessionToken"),
+          parse_rfc3339(text("Expiration")).value_or(0)};
+}
+
+bool rejects_credentials(const S3Error& error) {
+  for (const char* code : {"ExpiredToken", "TokenRefreshRequired", "InvalidToken", "InvalidTokenId",
+                           "InvalidAccessKeyId", "SignatureDoesNotMatch"}) {
     if (error.code == code) return true;
   }
-  return status == 408 || status == 429 || status == 500 || (status >= 502 && status <= 504);
+  return false;
+}
+
+bool is_retryable(long status, const S3Error& error) {
+  // Parts of codes, because services vary them: ThrottlingException, KMS.ThrottlingException,
+  // RequestThrottled. An expired token may have been replaced by the next attempt.
+  for (const char* part : {"Throttl",
+                           "SlowDown",
+                           "TooManyRequests",
+                           "RequestLimitExceeded",
+                           "BandwidthLimitExceeded",
+                           "LimitExceededException",
+                           "ThroughputExceeded",
+                           "RequestTimeout",
+                           "PriorRequestNotComplete",
+                           "TransactionInProgress",
+                           "OperationAborted",
+                           "ConditionalRequestConflict",
+                           "InternalError",
+                           "ServiceUnavailable",
+                           "IDPCommunicationError",
+                           "ExpiredToken",
+                           "TokenRefreshRequired",
+                           "BadDigest",
+                           "IncompleteBody",
+                           "XAmzContentSHA256Mismatch",
+                           "TemporaryRedirect"}) {
+    if (error.code.find(part) != std::string::npos) return true;
+  }
+  // 509 is a bandwidth limit, and 520 to 524 are the gateway errors of Cloudflare.
+  return status == 408 || status == 429 || status == 500 || (status >= 502 && status <= 504) ||
+         status == 509 || (status >= 520 && status <= 524);
 }
 
 }  // namespace greyctl::backups

@@ -1,4 +1,4 @@
-// The XML bodies of S3 responses.
+// The XML bodies of S3 and STS responses.
 #ifndef GREY_CLI_REPOSITORY_S3_REPLIES_H_
 #define GREY_CLI_REPOSITORY_S3_REPLIES_H_
 
@@ -6,6 +6,9 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "repository/credential_source.h"
+#include "repository/web_connection.h"
 
 namespace greyctl::backups {
 
@@ -24,8 +27,17 @@ struct S3Error {
   std::string region;  // The bucket's, if the request was signed for another.
 };
 
-// All fields are empty if `body` is not an S3 error, such as a proxy's page.
+// All fields are empty if `body` is not an S3 or STS error, such as a proxy's page.
 S3Error parse_s3_error(std::string_view body);
+
+// "HTTP 403 AccessDenied (MESSAGE)", or why there was no response. Safe to print.
+std::string response_problem(const WebResponse& response, const S3Error& error);
+
+// Not usable unless `body` is a complete response to `action`.
+AwsCredentials parse_sts_credentials(std::string_view body, const std::string& action);
+
+// Whether newer credentials may resolve the error.
+bool rejects_credentials(const S3Error& error);
 
 // Whether the same request may succeed after a pause.
 bool is_retryable(long status, const S3Error& error);

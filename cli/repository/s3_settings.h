@@ -2,11 +2,12 @@
 #ifndef GREY_CLI_REPOSITORY_S3_SETTINGS_H_
 #define GREY_CLI_REPOSITORY_S3_SETTINGS_H_
 
-#include <map>
 #include <string>
 #include <string_view>
 
 #include "endpoint.h"
+#include "repository/credential_source.h"
+#include "repository/web_url.h"
 
 namespace greyctl::backups {
 
@@ -19,11 +20,12 @@ struct S3Location {
 S3Location parse_s3_url(std::string_view url);
 
 struct S3Settings {
-  std::string access_key;
-  std::string secret_key;
-  std::string session_token;
+  CredentialSource credentials;
   std::string region;
   std::string endpoint;  // Empty for Amazon S3.
+  std::string sts_url;
+  bool uses_fips = false;
+  bool uses_dual_stack = false;
   std::string ca_bundle;
   std::string addressing_style;  // "path", "virtual", or anything else for the default.
   int max_attempts = 0;
@@ -32,14 +34,13 @@ struct S3Settings {
 // Reads the AWS_* variables, then the credentials and config files. Throws Failure(kUsage).
 S3Settings load_s3_settings(const EnvironmentLookup& variable);
 
-// The settings in one section of such a file. A nested setting is named "PARENT.NAME".
-std::map<std::string, std::string> parse_aws_section(std::string_view text,
-                                                     std::string_view section);
-
 bool is_region_name(std::string_view text);
 
 // The URL of the bucket, without a final slash.
 std::string bucket_url(const S3Settings& settings, const std::string& bucket);
+
+// Null if the redirect would drop TLS, or send the request to an unrelated host.
+std::optional<WebUrl> redirect_target(const WebUrl& from, const std::string& location);
 
 }  // namespace greyctl::backups
 

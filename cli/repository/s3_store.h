@@ -2,20 +2,29 @@
 #ifndef GREY_CLI_REPOSITORY_S3_STORE_H_
 #define GREY_CLI_REPOSITORY_S3_STORE_H_
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <stop_token>
 #include <vector>
 
+#include "repository/credential_cache.h"
 #include "repository/object_store.h"
-#include "repository/s3_connection.h"
+#include "repository/web_connection.h"
 
 namespace greyctl::backups {
+
+// How the server is asked to encrypt new objects. Empty fields leave it to the bucket.
+struct ServerEncryption {
+  std::string algorithm;
+  std::string kms_key_id;
+};
 
 // Reads its settings for each request, so credentials can rotate. Retries with backoff.
 class S3Store final : public ObjectStore {
  public:
-  S3Store(S3Location location, EnvironmentLookup variable, std::stop_token stop);
+  S3Store(S3Location location, ServerEncryption encryption, EnvironmentLookup variable,
+          std::stop_token stop);
 
   std::string location() const override;
   void put(const std::string& name, std::string_view bytes) override;
@@ -26,18 +35,36 @@ class S3Store final : public ObjectStore {
  private:
   using BodyCheck = std::function<bool(std::string_view)>;
 
+  struct Request {
+    std::string method;
+    std::string target;  // The percent-encoded path and query below the bucket.
+    std::string_view body = {};
+  };
+
+  struct Access {
+    S3Settings settings;
+    AwsCredentials credentials;
+  };
+
   std::string target_of(const std::string& name) const;
   // The body of a successful response, or null for a key that does not exist. A body that fails
   // `is_valid` is requested again. `action` and `name` are for error messages.
-  std::optional<std::string> send(const S3Request& request, const char* action,
+  std::optional<std::string> send(const Request& request, const char* action,
                                   const std::string& name, const BodyCheck& is_valid = {});
-  S3Response attempt(S3Settings& settings, const S3Request& request);
+  Access load_access();
+  WebResponse attempt(const Access& access, const Request& request);
+  WebResponse exchange(const Access& access, WebRequest request);
 
   const S3Location location_;
+  const ServerEncryption encryption_;
   const EnvironmentLookup variable_;
   const std::stop_token stop_;
+  CredentialCache credentials_;
+  std::atomic<int> max_attempts_ = 0;  // Of the settings that were read last.
+  std::atomic<bool> had_access_ = false;
+  std::atomic<bool> had_endpoint_ = false;
   std::mutex mutex_;
-  std::vector<std::unique_ptr<S3Connection>> idle_;  // Guarded by mutex_.
+  std::vector<std::unique_ptr<WebConnection>> idle_;  // Guarded by mutex_.
   std::string bucket_region_;  // Guarded by mutex_. Set if the server corrected the region.
 };
 

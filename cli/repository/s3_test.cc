@@ -51,8 +51,53 @@ TEST(S3Settings, ReadsOneSectionWithNestedSettings) {
   EXPECT_THAT(
       parse_aws_section("[default]\nregion=a\n[ profile p ]\r\n# c\nRegion = b\r\ns3 =\n"
                         "  addressing_style = path\ntoken = x==\n[other]\nz=1",
-                        "profile p"),
+                        "profile p")
+          .value(),
       ElementsAre(Pair("region", "b"), Pair("s3.addressing_style", "path"), Pair("token", "x==")));
+}
+
+TEST(S3Settings, ReadsProfilesAsPeopleWriteThem) {
+  for (const char* text : {"\xEF\xBB\xBF[profile \"a b\"]\rurl: http://h:1\r",
+                           " [profile   'a b'] # c\n  unset =\n  url = \"http://h:1\" ; c"}) {
+    EXPECT_THAT(parse_aws_section(text, "profile a b").value(),
+                ElementsAre(Pair("url", "http://h:1")));
+  }
+  EXPECT_FALSE(parse_aws_section("[a]", "b"));
+  EXPECT_THROW(settings_from({{"AWS_PROFILE", "misspelt"}}), Failure);
+}
+
+// This and the next two tests only build strings, too.
+TEST(S3Settings, KnowsAmazonsEndpoints) {
+  EXPECT_EQ(bucket_url(settings_from({{"AWS_REGION", "eusc-de-east-1"}}), "b"),
+            "https://b.s3.eusc-de-east-1.amazonaws.eu");
+  EXPECT_EQ(settings_from({{"AWS_REGION", "us-isob-east-1"}}).sts_url,
+            "https://sts.us-isob-east-1.sc2s.sgov.gov");
+  const S3Settings both =
+      settings_from({{"AWS_USE_FIPS_ENDPOINT", "True"}, {"AWS_USE_DUALSTACK_ENDPOINT", "true"}});
+  EXPECT_EQ(bucket_url(both, "b"), "https://b.s3-fips.dualstack.us-east-1.amazonaws.com");
+  EXPECT_EQ(both.sts_url, "https://sts-fips.us-east-1.api.aws");
+}
+
+TEST(S3Settings, AcceptsOnlyLocalContainerEndpointsWithoutTls) {
+  const auto with_url = [](const char* url) {
+    return settings_from({{"AWS_ACCESS_KEY_ID", ""}, {"AWS_CONTAINER_CREDENTIALS_FULL_URI", url}});
+  };
+  for (const char* url : {"http://127.0.0.2:1/a", "http://[::1]:1", "https://a.invalid/"}) {
+    EXPECT_EQ(with_url(url).credentials.url, url);
+  }
+  for (const char* url : {"http://a.invalid/", "http://127.0.0.1.invalid/",
+                          "http://127.0.0.1:1@a.invalid/", "127.0.0.1"}) {
+    EXPECT_THROW(with_url(url), Failure) << url;
+  }
+}
+
+TEST(S3Settings, RedirectsKeepTlsAndTheDomain) {
+  const WebUrl from = parse_web_url("https://s3.invalid/b").value();
+  EXPECT_EQ(redirect_target(from, "https://EU.s3.invalid:443/a+b%7e?z=%2b&a").value().text(),
+            "https://eu.s3.invalid/a%2Bb~?a=&z=%2B");
+  for (const char* location : {"", "http://s3.invalid/b", "https://xs3.invalid/b", "//a.invalid"}) {
+    EXPECT_FALSE(redirect_target(from, location)) << location;
+  }
 }
 
 TEST(S3Replies, DecodesKeysOnlyIfTheServerEncodedThem) {
@@ -89,7 +134,9 @@ TEST(S3Replies, ClassifiesErrors) {
   const S3Error error = parse_s3_error("<Error><Code>SlowDown</Code><Region>r</Region></Error>");
   EXPECT_EQ(error.region, "r");
   EXPECT_TRUE(is_retryable(503, error));
-  EXPECT_TRUE(is_retryable(400, {"RequestTimeout", "", ""}));
+  for (const char* code : {"RequestTimeout", "KMS.ThrottlingException", "TokenRefreshRequired"}) {
+    EXPECT_TRUE(is_retryable(400, {code, "", ""})) << code;
+  }
   EXPECT_FALSE(is_retryable(403, {"AccessDenied", "", ""}));
   EXPECT_FALSE(is_retryable(507, {}));
 }

@@ -4,8 +4,10 @@
 
 namespace greyctl::backups {
 
-Upload::Upload(const Repository& repository, std::string cluster, uint64_t time_ms)
-    : repository_(repository), cluster_(std::move(cluster)), stamp_{time_ms, random_id()} {}
+Upload::Upload(const Repository& repository, std::string cluster, uint64_t time_ms, Origin origin)
+    : repository_(repository),
+      cluster_(std::move(cluster)),
+      stamp_{time_ms, new_stamp_id(origin)} {}
 
 Upload::~Upload() {
   if (may_have_manifest_) return;

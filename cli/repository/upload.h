@@ -17,7 +17,8 @@ inline constexpr uint64_t kAbandonedAfterMs = 7 * kDayMs;
 // Not thread-safe. Methods throw as Repository's.
 class Upload {
  public:
-  Upload(const Repository& repository, std::string cluster, uint64_t time_ms);
+  Upload(const Repository& repository, std::string cluster, uint64_t time_ms,
+         Origin origin = Origin::unknown);
   // Without a commit, tries to delete the pieces, so that failed attempts do not fill the store.
   ~Upload();
   Upload(const Upload&) = delete;

@@ -73,6 +73,7 @@ const std::vector<Command>& all_commands() {
       backup_list_command(),
       backup_verify_command(),
       backup_fetch_command(),
+      backup_restore_command(),
       recover_plan_command(),
       recover_apply_command(),
       recover_acknowledge_command(),

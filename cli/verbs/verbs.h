@@ -71,6 +71,7 @@ Command backup_run_command();
 Command backup_list_command();
 Command backup_verify_command();
 Command backup_fetch_command();
+Command backup_restore_command();
 Command recover_plan_command();
 Command recover_apply_command();
 Command recover_acknowledge_command();

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Scheduled and continuous backups: the manual's walk-through, takeover, and chains that end."""
 import json
+import subprocess
 import sys
 import time
 from pathlib import Path
 
 from backup_fixture import BackupTest, files_below, flip_bit, rfc3339
-from harness import PATIENCE_S, main, wait_until
+from harness import PATIENCE_S, Settings, main, wait_until
 
 TREE = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TREE / "tests/docs"))
@@ -54,10 +55,22 @@ class AgentTest(BackupTest):
         agent.wait_for("backup")
         wait_until(lambda: self.back_up() and len(agent.events("backup")) > 1, PATIENCE_S, agent.output, interval_s=0.3)
 
+    def test_manual_and_scheduled_backups_expire_separately(self):
+        self.back_up()
+        agent = self.start_agent("--every", "1s", "--keep", 1)
+        agent.wait_for("pruned")
+        self.assertEqual(agent.stop(), 0)
+        manual, *scheduled = self.backups()
+        self.assertEqual((manual["manual"], scheduled[0]["manual"]), (True, False))
+        self.back_up("--keep", 1)
+        self.assertEqual(self.backups()[:-1], scheduled)
+
     def test_warns_of_a_gap_and_of_a_lost_last_increment(self):
         for key, gap_s in (("a", 0), ("b", 5.1)):
             time.sleep(gap_s)
             gap_ms = time.time_ns() // 1_000_000
+            if gap_s:
+                self.assertIn("has nothing from", self.fetch("--at", rfc3339(gap_ms)).stderr)
             self.put(key)
             agent = self.start_agent(*CONTINUOUS)
             self.wait_until_stored()
@@ -79,11 +92,24 @@ class AgentTest(BackupTest):
             self.wait_until_stored()
             moments.append(time.time_ns() // 1_000_000)
             time.sleep(0.002)
+        self.client.put("outside", "an increment follows the last moment")
+        wait_until(lambda: any(each["taken_at_ms"] > moments[-1] for each in agent.events("point")), PATIENCE_S,
+                   agent.output)
         self.assertEqual(agent.stop(), 0)
         for number, moment in enumerate(moments, 1):
             self.fetch("--at", rfc3339(moment))
             self.assertEqual(self.differences(), len(moments) - number)
         self.read("verify")
+
+        # The oldest base leads to the same data.
+        for piece in files_below(self.repository / "data")[1:]:
+            flip_bit(piece)
+        flip_bit(files_below(self.repository / "full")[1])
+        self.assertIn("using the full backup of", self.fetch().stderr)
+        piped = subprocess.run([Settings.greyctl(), "backup", "fetch", "--from", self.repository, "--output", "-"],
+                               env=self.environment, capture_output=True, check=True)
+        self.assertEqual(piped.stdout, self.output.read_bytes())
+        self.assertEqual(self.restore()["unchanged"], len(moments) + 1)
 
     def test_a_missing_increment_is_an_error_and_not_older_data(self):
         agent = self.start_agent(*CONTINUOUS)
@@ -208,6 +234,8 @@ class AgentTest(BackupTest):
         self.wait_until_stored()
         self.assertEqual(agent.stop(), 0)
         self.assertNotIn("warning", agent.output())
+        preview = self.restore("--into", "copy/", "--dry-run", "--token-file", tokens["reader"], status=1)
+        self.assertIn("403", preview["error"]["message"])
         self.assertEqual(len(json.loads(self.greyctl("cluster", "status", "-o", "json").stdout)["backups"]), 1)
         agent = self.start_agent(*CONTINUOUS, "--token-file", tokens["backup"])
         agent.wait_for("leader")

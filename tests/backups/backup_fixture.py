@@ -100,7 +100,8 @@ class BackupTest(ClusterTest):
 
     def greyctl(self, *arguments: object, status: int | None = 0, **variables: str) -> Done:
         done = subprocess.run([Settings.greyctl(), *map(str, arguments)], env={**self.environment, **variables},
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300, check=False)
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300, check=False,
+                              cwd=self.directory)
         if status is not None:
             self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done
@@ -113,6 +114,9 @@ class BackupTest(ClusterTest):
 
     def fetch(self, *flags: object, **named: Any) -> Done:
         return self.read("fetch", "--output", self.output, *flags, **named)
+
+    def restore(self, *flags: object, **named: Any) -> Any:
+        return json.loads(self.read("restore", "--prefix", "app/", "-o", "json", *flags, **named).stdout)
 
     def backups(self, *flags: object) -> Any:
         return json.loads(self.read("list", "-o", "json", *flags).stdout)["backups"]

@@ -59,14 +59,14 @@ class NodeLossTest(BackupTest):
 
 
 class RefusalTest(BackupTest):
-    def start_proxy(self, status, headers, body=b""):
-        """Forwards to the node, but answers requests for increments itself. Returns flags for it."""
+    def start_proxy(self, status, headers, body=b"", matches=lambda path: "/chains/" in path and "after=" in path):
+        """Forwards to the node, but answers matching requests itself. Returns flags for it."""
         test = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def respond(self):
                 sent = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                if "/chains/" in self.path and "after=" in self.path:
+                if matches(self.path):
                     test.requests.append(self.path)
                     reply = status, headers, body
                 else:
@@ -108,6 +108,10 @@ class RefusalTest(BackupTest):
         error = {"code": "no_quorum", "message": "cannot make a restore point", "retryable": True}
         refusal = 503, {}, json.dumps({"error": error}).encode()
         self.assert_one_attempt(error["message"], *self.start_proxy(*refusal), *self.start_proxy(*refusal))
+
+    def test_a_manual_backup_outlasts_a_brief_failure(self):
+        proxy = self.start_proxy(502, {}, matches=lambda path: path == "/v1/snapshot" and not self.requests)
+        self.assertIn("retrying", self.back_up(*proxy).stderr)
 
     def test_a_time_in_the_future_is_not_stored(self):
         tomorrow_ms = int(time.time() + 86_400) * 1000

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Single backups in a directory: corruption, encryption, and the choice of a restore point."""
+import hmac
 import json
 import os
 import resource
@@ -9,6 +10,11 @@ import subprocess
 
 from backup_fixture import NO_WAIT, ONE_NODE, BackupTest, files_below, flip_bit, rfc3339
 from harness import Settings, main
+
+
+def key_check(secret, repository_id):
+    extracted = hmac.digest(repository_id.encode(), secret, "sha256")
+    return hmac.digest(extracted, b"grey backup key check\1", "sha256").hex()
 
 
 class RepositoryTest(BackupTest):
@@ -115,12 +121,86 @@ class RepositoryTest(BackupTest):
         other.wait_healthy()
         self.back_up()
         self.back_up("--keep", 1, "--endpoint", f"http://127.0.0.1:{other.nodes[0].api_port}")
-        own, _ = (each["cluster_id"] for each in self.backups())
+        own, foreign = (each["cluster_id"] for each in self.backups())
         self.assertEqual(own, self.node.document("/v1/cluster/status")["cluster_id"])
         self.assertIn("backups of 2 clusters", self.fetch().stderr)
+        self.assertEqual(self.fetched()["cluster_id"], own, "although the other's is newer")
+        self.assertEqual(self.restore()["cluster_id"], own)
+        self.assertIn("no restore point", self.fetch("--cluster-id", foreign, "--at", "1h", status=1).stderr)
+        elsewhere = "--endpoint", f"http://127.0.0.1:{other.nodes[0].api_port}"
+        self.assertRegex(self.greyctl("kv", "import", self.output, *elsewhere).stderr, f"{own}.*{foreign}")
+        self.assertRegex(self.restore("--cluster-id", own, *elsewhere)["warnings"][0], f"{own}.*{foreign}")
+        other.nodes[0].kill()
+        self.assertRegex(self.fetch(*elsewhere, status=1).stderr, f"(?s)select one with --cluster-id.*{own}.*{foreign}")
+        self.assertEqual(self.fetched("--cluster-id", own, *elsewhere)["keys"], 1)
+
+    def test_restore_previews_asks_and_can_be_repeated(self):
+        def counts(*flags):
+            result = self.restore(*flags)
+            return [result[name] for name in ("changed", "added", "updated", "deleted")]
+
+        self.put("lost")
         self.back_up()
-        self.assertIn("select one with --cluster-id", self.fetch(status=1).stderr)
-        self.assertEqual(self.fetched("--cluster-id", own)["keys"], 1)
+        self.client.delete("app/lost")
+        self.put("first", "wrong")
+        self.put("extra")
+        self.assertEqual(counts("--replace", "--dry-run"), [False, 1, 1, 1])
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"n\n")
+        command = [Settings.greyctl(), "backup", "restore", "--from", self.repository, "--prefix", "app/"]
+        options = {"env": self.environment, "stdin": terminal, "capture_output": True, "text": True, "timeout": 300}
+        self.assertRegex(subprocess.run(command, check=False, **options).stderr, "Restore 2 keys.*cancelled")
+        self.assertIn("Added 1 key, changed 1", subprocess.run([*command, "--yes"], check=True, **options).stdout)
+        self.assertEqual(self.client.get("app/first").body, b"a secret value")
+        self.assertEqual(counts("--replace"), [True, 0, 0, 1])
+        self.assertEqual(counts("--replace"), [False, 0, 0, 0])
+        self.assertEqual(counts("--into", "copy/"), [True, 2, 0, 0])
+        self.assertIn("left 2 unchanged", self.read("restore", "--prefix", "").stdout)
+        self.assertIn("--prefix", self.read("restore", status=2).stderr)
+        self.assertIn("has no keys", self.read("restore", "--prefix", "typo/", status=1).stderr)
+        self.assertIn("no restore point", self.restore("--at", "1h", "--dry-run", status=1)["error"]["message"])
+
+    def test_a_damaged_backup_names_the_previous_one(self):
+        self.back_up()
+        self.put("second")
+        self.back_up()
+        flip_bit(files_below(self.repository / "data")[-1])
+        self.assertEqual(self.fetched("--at", self.fetch(status=1).stderr.split()[-1])["keys"], 1)
+
+    def test_invisible_characters_are_not_part_of_a_key(self):
+        digits, flags = os.urandom(32).hex(), self.key_flags("key")
+        forms = [f"\ufeff{digits} \r\n".encode(), f"{digits}\r\n".encode("utf-16"), digits.encode()]
+        for form in forms:
+            flags[1].write_bytes(form)
+            self.back_up(*flags)
+        descriptor = json.loads((self.repository / "grey-repository.json").read_text())
+        self.assertEqual(descriptor["key_check"], key_check(digits.encode(), descriptor["id"]))
+
+        for number, form in enumerate(forms[:2]):  # Release 0.3.0 dropped only final line breaks.
+            self.repository = self.directory / f"released-{number}"
+            self.repository.mkdir()
+            descriptor["key_check"] = key_check(form.rstrip(b"\r\n"), descriptor["id"])
+            (self.repository / "grey-repository.json").write_text(json.dumps(descriptor))
+            flags[1].write_bytes(form)
+            self.back_up(*flags)
+            flags[1].write_text(digits)
+            self.read("verify", *flags)
+            (self.repository / "grey-repository.json").unlink()
+            self.fetch(*flags)
+            self.back_up(*flags)
+            self.read("verify", *flags)
+
+    def test_no_url_becomes_a_local_path(self):
+        for command in ("snapshot create --output", "kv export --output", "doctor --bundle", "snapshot inspect",
+                        "backup fetch --from x --output", "backup run --to", "certs create a --output"):
+            for path in ("gs://bucket/x", "me@nas:/x"):
+                self.assertIn("put ./ before it", self.greyctl(*command.split(), path, status=2).stderr)
+        self.assertEqual(list(self.directory.glob("*:*")), [])
+        for path in ("./s3://x", "grey-2026-03-01T14:05:00.snap"):
+            self.greyctl("snapshot", "create", "--output", path)
+            self.greyctl("kv", "import", path)
 
     def test_bad_flags_create_nothing(self):
         (self.directory / "short").write_text("password\n")
@@ -128,6 +208,7 @@ class RepositoryTest(BackupTest):
                                (["--new-chain", "--retire"], "cannot be combined"),
                                (["--interval", "1s"], "requires --continuous"),
                                (["--continuous", "--max-pause", "1m"], "10ms to 5s"),
+                               (["--sse", "AES256"], "needs an S3 repository"), (["--sse", "yes"], "--sse must be"),
                                (self.key_flags("short"), "at least 32")):
             self.assertIn(message, self.back_up(*flags, status=2).stderr)
         self.assertIn("with a zone", self.fetch("--at", "2026-03-01T14:05:00", status=2).stderr)

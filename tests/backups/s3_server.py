@@ -37,7 +37,7 @@ def error_reply(status: int, code: str, extra: str = "", headers: dict[str, str]
     return status, headers or {}, body.encode()
 
 
-def signature_problem(request: Request) -> str | None:
+def signature_problem(request: Any, secret_key: str = SECRET_KEY) -> str | None:
     """Follows Amazon's description of Signature Version 4, which is stricter than rclone."""
     def encode(text: str) -> str:
         return urllib.parse.quote(urllib.parse.unquote(text), safe="")
@@ -56,7 +56,7 @@ def signature_problem(request: Request) -> str | None:
         request.command, "/".join(map(encode, path.split("/"))), "&".join(map("=".join, parameters)),
         "".join(f"{name}:{request.headers[name]}\n" for name in sorted(signed.split(";"))), signed,
         request.headers["x-amz-content-sha256"]])
-    key = f"AWS4{SECRET_KEY}".encode()
+    key = f"AWS4{secret_key}".encode()
     for part in [*scope.split("/"), "\n".join(["AWS4-HMAC-SHA256", request.headers["x-amz-date"], scope,
                                                hashlib.sha256(canonical.encode()).hexdigest()])]:
         key = hmac.digest(key, part.encode(), "sha256")

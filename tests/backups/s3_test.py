@@ -154,7 +154,7 @@ class S3Test(BackupTest):
         wait_until(lambda: not self.reports()[0]["error"], PATIENCE_S, self.reports)
         self.assertEqual(len(self.backups()), 1, "the chain continues")
 
-    def test_finds_the_region_but_follows_no_redirect(self):
+    def test_finds_the_region_but_follows_no_permanent_redirect(self):
         for reply in (error_reply(400, "AuthorizationHeaderMalformed", "<Region>eu-west-1</Region>"),
                       error_reply(301, "PermanentRedirect", headers={"x-amz-bucket-region": "eu-west-1"})):
             self.s3.handle = lambda request, reply=reply: (
@@ -194,6 +194,26 @@ class S3Test(BackupTest):
         self.assertIn("has no backups", self.fetch(status=1).stderr)
         done.set()
         self.wait_until_stored()
+
+    def test_an_interrupted_first_base_is_no_damage(self):
+        done = threading.Event()
+        self.addCleanup(done.set)
+
+        def handle(request):
+            if request.command != "PUT" or "/data/" not in request.path:
+                return request.forward()
+            done.wait(PATIENCE_S)
+            return None
+
+        self.s3.handle = handle
+        agent = self.start_agent("--continuous", "--interval", "100ms")
+        agent.wait_for("chain_started")
+        self.put("second")
+        agent.wait_for("point")
+        self.assertEqual(agent.stop(), 0)
+        self.s3.handle = Request.forward
+        self.start_agent("--continuous").wait_for("backup")
+        self.assertIn("no restore point was lost", self.read("verify").stderr)
 
     def test_names_a_missing_bucket_or_repository(self):
         self.assertIn("is not a backup repository", self.read("list", status=1).stderr)
