@@ -15,7 +15,7 @@ function restorePoint({ newest_ms: newest, age_ms: age }) {
 /** @param {Backup} backup */
 function condition({ overdue, error, continuous }) {
   if (overdue) return badge("bad", "overdue");
-  return error ? badge("warn", "error") : badge("neutral", continuous ? "continuous" : "periodic");
+  return error ? badge("warn", "error") : badge("neutral", continuous ? "continuous" : "full only");
 }
 
 /**
