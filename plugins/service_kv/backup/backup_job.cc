@@ -138,6 +138,7 @@ void BackupJob::cut_made(const CutResult& cut) {
     nodes.insert(nodes.end(), target.former.begin(), target.former.end());
   }
   backup::Heading heading;
+  heading.taken_ms = host_->clock()->wall_ms();  // listing the locks can take seconds
   heading.highest_index = cut.highest_index;
   heading.held_us = held_before_us_ + cut.held_us;
   if (request_.chain) {
@@ -239,7 +240,7 @@ void BackupJob::begin_file(backup::Heading heading) {
   const ClusterSettings& settings = topology_->record.settings;
   heading.id = fence_;
   heading.cluster_id = topology_->record.cluster_id;
-  heading.taken_ms = host_->clock()->wall_ms();
+  if (heading.stale) heading.taken_ms = host_->clock()->wall_ms();
   heading.highest_index = revision_bound(*topology_, heading, !heading.stale);
   heading.version = identity.version;
   heading.shards = static_cast<uint32_t>(shards_.size());
