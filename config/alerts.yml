@@ -94,6 +94,24 @@ groups:
           summary: "TLS reload failed; the previous certificate and key remain active"
           runbook: "docs/runbook.md#greycertificatenotused"
 
+      - alert: GreyConfigReloadFailed
+        expr: grey_config_reload_failed == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Configuration reload failed; the node cannot restart until its file is corrected"
+          runbook: "docs/runbook.md#greyconfigreloadfailed"
+
+      - alert: GreyConfigRestartPending
+        expr: grey_config_restart_pending == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Changed settings need a restart; greyctl cluster status names them"
+          runbook: "docs/runbook.md#greyconfigrestartpending"
+
       - alert: GreyNodeDown
         # Change the job name here if your scrape configuration uses another.
         expr: up{job="grey"} == 0

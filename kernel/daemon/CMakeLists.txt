@@ -1,5 +1,6 @@
 add_library(greyd_daemon STATIC
   config_reload.cc
+  config_status.cc
   config_values.cc
   credential_check.cc
   daemon.cc

@@ -1,13 +1,17 @@
 #include "daemon/config_reload.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "config/config_keys.h"
+#include "daemon/credential_check.h"
+#include "daemon/data_engines.h"
 #include "daemon/shown_settings.h"
 #include "grey/glue/plugin.h"
+#include "host/system_clock.h"
 
 namespace greyd {
 namespace {
@@ -54,6 +58,19 @@ KeyNames changed_plugin_options(const Config& before, const Config& after) {
   return names;
 }
 
+// Why a start would refuse the `pending` settings. The transport reports on the TLS files in use.
+std::vector<ConfigError> restart_errors(const Config& config, const KeyNames& pending) {
+  if (pending.empty()) return {};
+  if (pending.contains("node.id") && !pending.contains("node.data_dir")) {
+    return {config.source.error_at(
+        "node.id", "the data directory belongs to the running node's id: revert this setting")};
+  }
+  std::vector<ConfigError> errors = data_conflicts(config);
+  const auto is_security = [](const std::string& key) { return key.starts_with("security."); };
+  if (!errors.empty() || std::ranges::none_of(pending, is_security)) return errors;
+  return check_credentials(config, SystemClock().wall_ms()).errors;
+}
+
 std::string key_list(const KeyNames& names) {
   std::string list;
   for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
@@ -62,13 +79,15 @@ std::string key_list(const KeyNames& names) {
 
 }  // namespace
 
-ConfigReload::ConfigReload(const ConfigFile* file, LogSink* log, ProcessInspection* inspection)
+ConfigReload::ConfigReload(const ConfigFile* file, LogSink* log, ProcessInspection* inspection,
+                           ConfigStatus* status)
     : file_(file),
       log_(log),
       inspection_(inspection),
+      status_(status),
       running_(file ? file->started_with : Config()) {}
 
-void ConfigReload::request(grey::Workers* workers, ReloadDone done) {
+void ConfigReload::request(grey::Workers* workers, ReloadReply done) {
   {
     const std::lock_guard lock(mutex_);
     requests_.push_back(std::move(done));
@@ -76,54 +95,67 @@ void ConfigReload::request(grey::Workers* workers, ReloadDone done) {
   }
   if (grey::submit(workers, [this] { serve_requests([this] { return reload(); }); })) return;
   serve_requests([this] {
-    return report_problem("configuration not reloaded: the node is too busy; try again");
+    return ReloadResult{
+        false, report_problem("configuration not reloaded: the node is too busy; try again")};
   });
 }
 
-void ConfigReload::serve_requests(const std::function<std::string()>& serve) {
+void ConfigReload::serve_requests(const std::function<ReloadResult()>& serve) {
   std::unique_lock lock(mutex_);
   while (!requests_.empty()) {
-    const std::vector<ReloadDone> batch = std::exchange(requests_, {});
+    const std::vector<ReloadReply> batch = std::exchange(requests_, {});
     lock.unlock();
-    const std::string problems = serve();
-    for (const ReloadDone& done : batch) {
-      if (done) done(problems);
+    const ReloadResult result = serve();
+    for (const ReloadReply& done : batch) {
+      if (done) done(result);
     }
     lock.lock();
   }
   serving_ = false;
 }
 
-std::string ConfigReload::reload() {
+ReloadResult ConfigReload::reload() {
   if (!file_) {
     report(grey::LogLevel::info, "nothing to reload: --dev has no configuration file");
-    return {};
+    return {true, ""};
   }
   const ConfigResult loaded = file_->load();
-  if (!loaded.config) {
-    std::string problems;
-    for (const ConfigError& error : loaded.errors) problems += report_problem(error.text());
-    return problems + report_problem(
-                          "configuration not reloaded: no setting was changed; correct the file, "
-                          "because the node cannot restart with it");
-  }
+  if (!loaded.config) return reject(loaded.errors);
   const Config& config = *loaded.config;
-  const KeyNames applied = changed_keys(running_, config, TakesEffect::reload);
-  apply(config);
-  // Only names are logged, because a plugin's option may be a secret.
+  // Only names are reported, because a plugin's option may be a secret.
   KeyNames pending = changed_keys(running_, config, TakesEffect::restart);
   pending.merge(changed_plugin_options(running_, config));
-  if (!pending.empty()) {
-    report(grey::LogLevel::warning, "these changed settings need a restart: " + key_list(pending));
-  }
+  if (const auto errors = restart_errors(config, pending); !errors.empty()) return reject(errors);
+  const KeyNames applied = changed_keys(running_, config, TakesEffect::reload);
+  apply(config);
+  const std::string restart =
+      pending.empty() ? "" : "these changed settings need a restart: " + key_list(pending);
+  status_->set_loaded(restart);
+  std::string warnings = restart.empty() ? "" : report_warning(restart);
   const KeyNames ignored = changed_keys(running_, config, TakesEffect::bootstrap);
   if (!ignored.empty()) {
-    report(grey::LogLevel::warning, "these changed settings are read only at bootstrap: " +
-                                        key_list(ignored) + "; see greyctl cluster set --help");
+    warnings +=
+        report_warning("these changed settings are read only at bootstrap: " + key_list(ignored) +
+                       "; see greyctl cluster set --help");
   }
   report(grey::LogLevel::info, "configuration reloaded from " + config.source.file + ": applied " +
                                    (applied.empty() ? "no changes" : key_list(applied)));
-  return {};
+  return {true, warnings};
+}
+
+ReloadResult ConfigReload::reject(const std::vector<ConfigError>& errors) {
+  status_->set_failed(errors);
+  std::string problems;
+  for (const ConfigError& error : errors) problems += report_problem(error.text());
+  problems += report_problem(
+      "configuration not reloaded: no setting was changed; correct the file, "
+      "because the node cannot restart with it");
+  return {false, problems};
+}
+
+std::string ConfigReload::report_warning(const std::string& text) {
+  report(grey::LogLevel::warning, text);
+  return text + "\n";
 }
 
 std::string ConfigReload::report_problem(const std::string& text) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/load_config.h"
+#include "daemon/config_status.h"
 #include "daemon/process_inspection.h"
 #include "daemon/reload_done.h"
 #include "grey/loop.h"
@@ -24,26 +25,31 @@ struct ConfigFile {
 class ConfigReload {
  public:
   // `file` is null for a node without a configuration file.
-  ConfigReload(const ConfigFile* file, LogSink* log, ProcessInspection* inspection);
+  ConfigReload(const ConfigFile* file, LogSink* log, ProcessInspection* inspection,
+               ConfigStatus* status);
 
   // Reloads on a worker, because the disk may be slow, and logs the result at any log level.
   // Requests that arrive during a reload cause one more. Any thread.
-  void request(grey::Workers* workers, ReloadDone done = nullptr);
+  void request(grey::Workers* workers, ReloadReply done = nullptr);
 
  private:
-  void serve_requests(const std::function<std::string()>& serve);
-  std::string reload();  // returns the problems
+  void serve_requests(const std::function<ReloadResult()>& serve);
+  ReloadResult reload();
+  ReloadResult reject(const std::vector<ConfigError>& errors);
+  // Both log `text` and return it as a line of the result.
   std::string report_problem(const std::string& text);
+  std::string report_warning(const std::string& text);
   void apply(const Config& config);
   void report(grey::LogLevel level, const std::string& text);
 
   const ConfigFile* const file_;
   LogSink* const log_;
   ProcessInspection* const inspection_;
+  ConfigStatus* const status_;
   std::mutex mutex_;
-  std::vector<ReloadDone> requests_;  // not yet served; guarded by mutex_
-  bool serving_ = false;              // guarded by mutex_
-  Config running_;                    // used only by the one reload in progress
+  std::vector<ReloadReply> requests_;  // not yet served; guarded by mutex_
+  bool serving_ = false;               // guarded by mutex_
+  Config running_;                     // used only by the one reload in progress
 };
 
 }  // namespace greyd

@@ -59,7 +59,7 @@ int Daemon::run() {
   grey::post(loops_.loop(0), [this] { start(); });
   signals_.set_calls(signal_calls());
   {
-    const ReloadSocket reloads([this](const ReloadDone& done) {
+    const ReloadSocket reloads([this](const ReloadReply& done) {
       grey::post(loops_.loop(0), [this, done] { reload(done); });
     });
     if (!reloads.error().empty()) {
@@ -95,15 +95,15 @@ SignalWatch::Calls Daemon::signal_calls() {
   return calls;
 }
 
-void Daemon::reload(const ReloadDone& done) {
-  if (stopping_ || exit_status_ != 0) return done("cannot reload: the node is stopping\n");
+void Daemon::reload(const ReloadReply& done) {
+  if (stopping_ || exit_status_ != 0) return done({false, "cannot reload: the node is stopping\n"});
   if ((effective_flags(parts_.plugins.front().descriptor) & grey::kReportsReloads) == 0) {
     secrets_.reload();
     return config_reload_.request(&workers_, done);
   }
   secrets_.reload([this, done](const std::string& tls_problems) {
-    config_reload_.request(&workers_, [done, tls_problems](const std::string& config_problems) {
-      done(tls_problems + config_problems);
+    config_reload_.request(&workers_, [done, tls_problems](const ReloadResult& config) {
+      done({tls_problems.empty() && config.ok, tls_problems + config.message});
     });
   });
 }

@@ -91,7 +91,7 @@ class Daemon {
   void notify_systemd();
   void own_entry_found(const std::string& host);
 
-  void reload(const ReloadDone& done);  // loop 0
+  void reload(const ReloadReply& done);  // loop 0
 
   // Loop 0; the first call counts.
   void begin_stop();
@@ -111,16 +111,18 @@ class Daemon {
   SystemClock clock_;
   SystemRandom random_;
   MetricRegistry metrics_;
+  NoticeBoard notices_;
+  ConfigStatus config_status_{&notices_, metrics_.meter()};
   ProcessInspection inspection_;  // before the workers and the resolver, which call it
   SecretFiles secrets_;  // before the workers, who look at the files
-  ConfigReload config_reload_{parts_.config_file, &parts_.log_sink, &inspection_};  // likewise
+  ConfigReload config_reload_{parts_.config_file, &parts_.log_sink, &inspection_,
+                              &config_status_};  // likewise
   WorkerPool workers_;
   LocalFiles files_;
   const std::shared_ptr<ConnectionQuota> connections_;
   SocketNet net_;
   HostMetrics host_metrics_;
   SpaceReserveKeeper reserve_;
-  NoticeBoard notices_;
   NodeServices services_;
   ReadyWatch ready_watch_{loops_.loop(0), parts_.on_ready};
   std::vector<std::unique_ptr<PluginHost>> hosts_;

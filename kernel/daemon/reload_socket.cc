@@ -52,7 +52,7 @@ ReloadResult reload_by_signal(pid_t pid) {
 
 }  // namespace
 
-ReloadSocket::ReloadSocket(std::function<void(ReloadDone)> reload)
+ReloadSocket::ReloadSocket(std::function<void(ReloadReply)> reload)
     : reload_(std::move(reload)),
       listener_(UnixSocket::open(SOCK_SEQPACKET | SOCK_NONBLOCK)),
       stop_fd_(::eventfd(0, EFD_CLOEXEC)) {
@@ -87,14 +87,14 @@ bool ReloadSocket::accept_request() {
   const int fd = ::accept4(listener_.fd(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
   if (fd < 0) return false;
   const auto client = std::make_shared<UnixSocket>(fd);
-  const auto respond = [client](const std::string& problems) {
-    client->send(problems.empty() ? kReloadOk : kReloadFailed + problems);
+  const auto respond = [client](const ReloadResult& result) {
+    client->send((result.ok ? kReloadOk : kReloadFailed) + result.message);
   };
   const auto peer = client->peer();
   if (peer && (peer->uid == 0 || peer->uid == ::geteuid())) {
     reload_(respond);
   } else {
-    respond("only root and the node's user may reload it\n");
+    respond({false, "only root and the node's user may reload it\n"});
   }
   return true;
 }

@@ -2,7 +2,7 @@
 //
 // The node listens on an abstract Unix socket named after its process id, so the client needs
 // neither a valid configuration file nor a runtime directory. Connecting is the request; the node
-// reads nothing. It responds with "ok\n", or with "failed\n" and the problems. After a package
+// reads nothing. It responds with "ok\n" or "failed\n", followed by any message. After a package
 // upgrade, the two ends are different releases.
 #ifndef GREY_KERNEL_DAEMON_RELOAD_SOCKET_H_
 #define GREY_KERNEL_DAEMON_RELOAD_SOCKET_H_
@@ -23,7 +23,7 @@ namespace greyd {
 class ReloadSocket {
  public:
   // Calls `reload` on the socket's own thread until the destructor returns. It must not block.
-  explicit ReloadSocket(std::function<void(ReloadDone)> reload);
+  explicit ReloadSocket(std::function<void(ReloadReply)> reload);
   ~ReloadSocket();
 
   // Why the socket does not listen, or an empty string.
@@ -33,16 +33,11 @@ class ReloadSocket {
   void serve();
   bool accept_request();
 
-  const std::function<void(ReloadDone)> reload_;
+  const std::function<void(ReloadReply)> reload_;
   const UnixSocket listener_;
   const int stop_fd_;
   std::string error_;
   std::thread thread_;
-};
-
-struct ReloadResult {
-  bool ok = false;
-  std::string message;  // for the operator; may be empty or have several lines
 };
 
 // Reloads the node with this process id and waits for the result. A process without the socket,

@@ -14,28 +14,30 @@ ReloadResult reload_self() {
 }
 
 TEST(ReloadSocket, ALongProblemIsTruncatedAndStillFails) {
-  const ReloadSocket node([](const ReloadDone& done) { done(std::string(1 << 20, 'x')); });
+  const ReloadSocket node([](const ReloadReply& done) {
+    done({false, std::string(1 << 20, 'x')});
+  });
   const ReloadResult result = reload_self();
   EXPECT_FALSE(result.ok);
   EXPECT_THAT(result.message, testing::StartsWith("xxx"));
 }
 
 TEST(ReloadSocket, ADroppedRequestFails) {
-  const ReloadSocket node([](const ReloadDone&) {});
+  const ReloadSocket node([](const ReloadReply&) {});
   const ReloadResult result = reload_self();
   EXPECT_FALSE(result.ok);
   EXPECT_THAT(result.message, HasSubstr("the node is stopping"));
 }
 
 TEST(ReloadSocket, TheClientTimesOutAndALateResponseIsHarmless) {
-  ReloadDone first;
-  const ReloadSocket node([&](const ReloadDone& done) {
+  ReloadReply first;
+  const ReloadSocket node([&](const ReloadReply& done) {
     if (!first) {
       first = done;
       return;
     }
-    first("");
-    done("");
+    first({true, ""});
+    done({true, ""});
   });
   const ReloadResult result = request_reload(::getpid(), std::chrono::milliseconds(20));
   EXPECT_FALSE(result.ok);

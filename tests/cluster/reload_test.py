@@ -2,10 +2,11 @@
 """SIGHUP applies the log settings and names other changes; invisible spaces in the file are named."""
 import json
 import signal
+import subprocess
 from pathlib import Path
 
 from access_fixture import PATIENCE_S, AccessCluster, AccessTest
-from harness import main, run_greyd, wait_until
+from harness import Settings, main, run_greyd, wait_until
 
 
 class Reload(AccessTest):
@@ -59,6 +60,64 @@ class Reload(AccessTest):
             self.assertIn(reason, log)
             self.assertIn("configuration not reloaded", log)
             self.assertTrue(self.logs_info(f"marker{index}"))
+
+
+class State(AccessTest):
+    def setUp(self):
+        self.observer, self.node, _ = self.start_cluster(3).nodes
+        self.original = Path(self.node.config_file).read_text("utf-8")
+
+    def reload(self, text):
+        Path(self.node.config_file).write_text(text, "utf-8")
+        return run_greyd("--reload", str(self.node.process.pid))
+
+    def expect(self, state, cause=""):
+        """Checks the node's gauges, and that another node reports only config.`state`, if any."""
+        def findings():
+            return [(each["id"], each["nodes"], cause in each["cause"])
+                    for each in self.observer.document("/v1/cluster/status")["findings"]
+                    if each["id"].startswith("config.")]
+
+        for name in ("reload_failed", "restart_pending"):
+            self.assertIn(f"\ngrey_config_{name} {int(name == state)}\n", self.node.metrics())
+        expected = [(f"config.{state}", [self.node.id], True)] if state else []
+        wait_until(lambda: findings() == expected, PATIENCE_S,
+                   lambda: f"{cause!r} in {self.observer.document('/v1/cluster/status')['findings']}")
+        for path in ("/v1/cluster/status", "/v1/cluster/diagnostics"):
+            self.assertNotIn("hunter2", json.dumps(self.observer.document(path)))
+
+    def expect_in_doctor(self, status_id):
+        wait_until(lambda: status_id in subprocess.run(
+            [Settings.greyctl(), "doctor", "-o", "json"], env=self.observer.environment(), capture_output=True,
+            text=True, timeout=PATIENCE_S, check=False).stdout, PATIENCE_S, f"doctor reports {status_id}")
+
+    def test_the_last_reload_is_reported_without_secrets_until_it_is_resolved(self):
+        self.expect(None)
+        changed = self.original + "limits: {key: 1KiB}\n"
+        pending = "these changed settings need a restart: limits.key"
+        self.assertEqual(self.reload(changed), (0, f"greyd: {pending}\n"))
+        self.expect("restart_pending", pending)
+        self.expect_in_doctor("config.restart_pending")
+
+        line = self.original.count("\n") + 1
+        for text, cause in (
+                (self.original + "log: {level: hunter2}\n", f"unusable value in log.level at line {line}"),
+                (self.original + "log: {password:hunter2}\n", f"unknown key in log at line {line}"),
+                (self.original + "log: *hunter2\n", "invalid YAML"),
+                (self.original.replace('"resp": {', '"resp": {"hunter2": 1, '), "unknown key in plugins.options"),
+                (self.original.replace(f"id: {self.node.id}", "id: hunter2"), "unusable value in node.id"),
+                (self.original.replace("engine: rocksdb", "engine: lmdb"), "unusable value in storage.engine"),
+                (self.original + "security: {tls: {enabled: true, cert_file: /hunter2, key_file: /hunter2, "
+                 "ca_file: /hunter2}}\n", "unusable value in security.tls.cert_file")):
+            self.assertEqual(self.reload(text)[0], 1, cause)
+            self.expect("reload_failed", cause)
+        self.expect_in_doctor("config.reload_failed")
+        self.node.cluster.wait_healthy(PATIENCE_S)
+
+        self.reload(changed)
+        self.expect("restart_pending", pending)
+        self.assertEqual(self.reload(self.original), (0, ""))
+        self.expect(None)
 
 
 class Spaces(AccessTest):

@@ -121,6 +121,50 @@ tests:
               runbook: "docs/runbook.md#greycertificatenotused"
 
   - interval: 15s
+    name: a failed reload that lasts and is then resolved
+    input_series:
+      - series: grey_config_reload_failed{instance="edited"}
+        values: 1x40 0x10
+      - series: grey_config_reload_failed{instance="unchanged"}
+        values: 0x50
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: GreyConfigReloadFailed
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: GreyConfigReloadFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: edited}
+            exp_annotations:
+              summary: "Configuration reload failed; the node cannot restart until its file is corrected"
+              runbook: "docs/runbook.md#greyconfigreloadfailed"
+      - eval_time: 11m
+        alertname: GreyConfigReloadFailed
+        exp_alerts: []
+
+  - interval: 15s
+    name: a pending restart that lasts and is then resolved
+    input_series:
+      - series: grey_config_restart_pending{instance="edited"}
+        values: 1x260 0x10
+      - series: grey_config_restart_pending{instance="unchanged"}
+        values: 0x270
+    alert_rule_test:
+      - eval_time: 59m
+        alertname: GreyConfigRestartPending
+        exp_alerts: []
+      - eval_time: 61m
+        alertname: GreyConfigRestartPending
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: edited}
+            exp_annotations:
+              summary: "Changed settings need a restart; greyctl cluster status names them"
+              runbook: "docs/runbook.md#greyconfigrestartpending"
+      - eval_time: 66m
+        alertname: GreyConfigRestartPending
+        exp_alerts: []
+
+  - interval: 15s
     name: stuck locks, brief and lasting
     input_series:
       - series: grey_txn_stuck_locks{instance="brief"}
