@@ -35,7 +35,7 @@ class Findings(AccessTest):
         page = pathlib.Path(SOURCE_DIR, "docs/troubleshooting.md").read_text()
         section = page.split("## Status findings")[1].split("\n## ")[0]
         self.assertEqual(re.findall(r"(?m)^\| `(\S+)` .* (\w+) \|$", section),
-                         re.findall(r'\{[\w:]+,\s+"(\S+)",\s+k(\w+)', TABLE.lower()))
+                         re.findall(r'\{problemcode::\w+,\s+"(\S+)",\s+k(\w+)', TABLE.lower()))
 
     def test_remedies_name_real_commands(self):
         commands = set(re.findall(r'"(greyctl [^"]+)"[};]', TABLE))

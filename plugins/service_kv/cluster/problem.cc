@@ -13,14 +13,6 @@ constexpr auto kOnNode = ProblemKind::RunOn::node;
 constexpr char kJournalCommand[] = "journalctl -u greyd -n 50 --no-pager";
 constexpr char kRepairPreviewCommand[] = "greyctl repair --data-dir /var/lib/grey --dry-run";
 
-// Codes that only a notice's topic selects. No other file names them, so they follow the enum's.
-constexpr ProblemCode topic_code(int index) {
-  return static_cast<ProblemCode>(static_cast<int>(ProblemCode::count) + index);
-}
-constexpr ProblemCode kConfigReloadFailed = topic_code(0);
-constexpr ProblemCode kConfigRestartPending = topic_code(1);
-constexpr ProblemCode kEndOfProblemCodes = topic_code(2);
-
 constexpr ProblemKind kProblemKinds[] = {
     {ProblemCode::starting, "node.starting", kWarning, "The node is starting. Wait for it.",
      kOnClient, "greyctl cluster wait"},
@@ -148,11 +140,11 @@ constexpr ProblemKind kProblemKinds[] = {
     {ProblemCode::quota_exceeded, "quotas.exceeded", kWarning,
      "Delete keys under the prefix, or raise the limit with greyctl quota set.", kOnClient,
      "greyctl quota list"},
-    {kConfigReloadFailed, "config.reload_failed", kWarning,
+    {ProblemCode::config_reload, "config.reload_failed", kWarning,
      "The node still uses its previous settings; do not restart it. Its log has the errors. "
      "Correct the file, then run systemctl reload greyd.",
      kOnNode, kJournalCommand},
-    {kConfigRestartPending, "config.restart_pending", kWarning,
+    {ProblemCode::config_restart, "config.restart_pending", kWarning,
      "Restart the named nodes one at a time, and wait for a healthy cluster in between. To keep "
      "the running settings, revert the file and reload.",
      kOnNode, "systemctl restart greyd"},
@@ -162,7 +154,7 @@ constexpr bool has_every_code_in_order() {
   for (size_t i = 0; i < std::size(kProblemKinds); ++i) {
     if (static_cast<size_t>(kProblemKinds[i].code) != i) return false;
   }
-  return std::size(kProblemKinds) == static_cast<size_t>(kEndOfProblemCodes);
+  return std::size(kProblemKinds) == static_cast<size_t>(ProblemCode::count);
 }
 static_assert(has_every_code_in_order());
 
@@ -173,8 +165,8 @@ constexpr std::pair<std::string_view, ProblemCode> kProblemTopics[] = {
     {"cluster.foreign_member", ProblemCode::split_brain},
     {"cluster.unknown_member", ProblemCode::members_outdated},
     {"cluster.wiped", ProblemCode::rejoin_blocked},
-    {"config.reload", kConfigReloadFailed},
-    {"config.restart", kConfigRestartPending},
+    {"config.reload", ProblemCode::config_reload},
+    {"config.restart", ProblemCode::config_restart},
     {kInterruptedImportTopic, ProblemCode::import_interrupted},
     {kKeyspacePortTopic, ProblemCode::keyspace_port},
     {"peers.relay.", ProblemCode::relayed},

@@ -51,6 +51,8 @@ enum class ProblemCode {
   keyspace_port,
   import_interrupted,
   quota_exceeded,
+  config_reload,
+  config_restart,
   count,
 };
 
