@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """Clusters of real processes on the libraft example. Needs tests/cluster in PYTHONPATH."""
 import pathlib
+import re
 import shutil
 
 from access_fixture import AccessNode
 from assembled_node_test import offline
 from bank_fixture import Bank, HttpTeller, Snapshot
 from bank_test import read_bank
-from harness import PATIENCE_S, ClusterTest, Node, Settings, main, report, shard_tags, wait_until
+from harness import PATIENCE_S, ClusterTest, Node, Settings, Unanswered, main, report, shard_tags, wait_until
 from members_test import greyctl, members_of
 from watch_follower import Follower, current_token
 from workload import InsertLoad, RegisterLoad, check_kept, replica_differences
@@ -20,9 +21,26 @@ def log_of(node, shard):
     return pathlib.Path(node.data_dir, "libraft", f"{shard + 1}.log")
 
 
+def when_served(read, *arguments):
+    """Repeats a read that an election or a snapshot interrupts. Its result is never a reason to repeat it."""
+    failures = []
+
+    def attempt():
+        try:
+            return [read(*arguments)]
+        except (AssertionError, Unanswered) as error:
+            if isinstance(error, AssertionError) and not re.search("<50[34] |does not answer a read", str(error)):
+                raise
+            failures.append(error)
+            return None
+
+    return wait_until(attempt, PATIENCE_S, lambda: failures[-1], 0.5)[0]
+
+
 class Libraft(ClusterTest):
-    def configure(self, count=3, options=""):
+    def configure(self, count=3, options="", election_timeout="1s"):
         cluster = self.make_cluster(0, {"shards: 32": f"shards: {SHARDS}",
+                                        "election_timeout: 1000ms": f"election_timeout: {election_timeout}",
                                         "consensus:": "consensus:\n  engine: libraft"})
         shutil.copyfile(f"{Settings.build_dir}/sdk/examples/consensus_libraft.so", f"{cluster.directory}/libraft.so")
         cluster.more = f"\nplugins:\n  path: [{cluster.directory}]\n  {options}\n"
@@ -61,8 +79,10 @@ class Libraft(ClusterTest):
 
     def wait_equal(self, cluster):
         cluster.wait_healthy()
-        wait_until(lambda: not replica_differences(cluster.nodes), PATIENCE_S,
+        wait_until(lambda: not when_served(replica_differences, cluster.nodes), PATIENCE_S,
                    lambda: replica_differences(cluster.nodes), 0.5)
+        # A node forwards stale reads if its replica is behind, so they alone prove too little.
+        self.eventually(cluster.nodes[0], "cluster", "verify")
 
     def test_puts_transactions_and_watches_through_killed_leaders(self):
         cluster = self.start()
@@ -102,8 +122,8 @@ class Libraft(ClusterTest):
         for node in nodes:
             node.kill()
         self.wait_equal(cluster.start())
-        self.assertEqual(check_kept(inserts.expected(), nodes, inserts.prefix), [])
-        registers.read_everywhere(nodes)
+        self.assertEqual(when_served(check_kept, inserts.expected(), nodes, inserts.prefix), [])
+        when_served(registers.read_everywhere, nodes)
         self.assertIsNone(registers.check())
         finals = [Snapshot(node.id, read_bank(node), bank.acknowledged()) for node in nodes]
         for snapshot in auditor.snapshots + finals:
@@ -131,8 +151,8 @@ class Libraft(ClusterTest):
         self.eventually(node, "cluster", "split", "0")
         late.start()
         self.wait_equal(cluster)
-        self.assertIn("installed a snapshot", late.log())
-        self.assertEqual(check_kept(written, [late], "data", "stale"), [])
+        wait_until(lambda: "installed a snapshot" in late.log(), PATIENCE_S, late.log)
+        self.assertEqual(when_served(check_kept, written, [late], "data", "stale"), [])
         wait_until(lambda: all("was removed from this node" in each.log() for each in cluster.nodes), PATIENCE_S,
                    "the deletion of the old shard", 0.5)
 
@@ -140,6 +160,25 @@ class Libraft(ClusterTest):
         shutil.rmtree(f"{late.data_dir}/rocksdb")
         late.start()
         self.wait_equal(cluster)
+
+    def test_a_rolled_back_follower_stops(self):
+        cluster = self.start(election_timeout="3s")  # at least one group has to keep its leader
+        self.fill(cluster.nodes[0], "before")
+        leaders = cluster.shard_leaders(cluster.nodes[0])
+        follower = min(cluster.nodes, key=lambda each: leaders.count(each.id))
+        old = f"{cluster.directory}/old"
+        follower.kill()
+        shutil.copytree(follower.data_dir, old, ignore=shutil.ignore_patterns("*.sock"))
+        follower.start()
+        written = self.fill(follower, "data")
+        self.wait_equal(cluster)
+        follower.kill()
+        shutil.rmtree(follower.data_dir)
+        shutil.move(old, follower.data_dir)
+        follower.start()
+        wait_until(lambda: "the log was rolled back" in follower.log(), PATIENCE_S, follower.log)
+        wait_until(lambda: all(each.state() == "degraded" for each in cluster.nodes), PATIENCE_S, "a degraded state")
+        self.assertEqual(when_served(check_kept, written, cluster.nodes, "data"), [])
 
     def test_membership_changes_are_refused(self):
         cluster = self.start(4)
@@ -161,6 +200,7 @@ class Libraft(ClusterTest):
         self.eventually(node, "cluster", "finalize")
         self.assertIn("unknown: disk_latency", greyctl(node, "doctor")[1])
 
+        self.wait_equal(cluster)
         self.assertEqual(third.stop(), 0)
         content = bytearray(log_of(third, 0).read_bytes())
         content[-1] ^= 1
@@ -183,7 +223,7 @@ class Libraft(ClusterTest):
             self.assertEqual(status, 0, output)
         restored.start().wait_healthy()
         self.fill(restored.nodes[0], "after")
-        self.assertEqual(check_kept(written, restored.nodes, "data"), [])
+        self.assertEqual(when_served(check_kept, written, restored.nodes, "data"), [])
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ grey_add_plugin(consensus_libraft ENTRY plugin.cc LIBRARIES PkgConfig::LIBRAFT
           server.cc server_io.cc server_messages.cc snapshot_receiver.cc snapshot_sender.cc)
 
 enable_testing()
-add_test(NAME conformance COMMAND greyctl plugin test $<TARGET_FILE:consensus_libraft>)
+find_program(GREYCTL greyctl HINTS ${GreyDistributed_DIR}/../../../bin)
+add_test(NAME conformance COMMAND ${GREYCTL} plugin test $<TARGET_FILE:consensus_libraft>)
 # With a small log, the checks also exercise compaction and snapshots.
-add_test(NAME conformance_small_log COMMAND greyctl plugin test $<TARGET_FILE:consensus_libraft> log_size=4KiB)
+add_test(NAME conformance_small_log COMMAND ${GREYCTL} plugin test $<TARGET_FILE:consensus_libraft> log_size=4KiB)

@@ -12,7 +12,7 @@ namespace libraft {
 
 enum class Kind : uint8_t {
   // libraft's messages.
-  append,         // at: the preceding entry; number: the commit index; entries
+  append,         // at: the preceding entry; number: the commit index; id: the last match; entries
   append_result,  // at.index: the last match, or a hint; number: the rejected index, or 0
   vote,           // at: the last entry; flag: the leader asked for this election
   vote_result,    // flag: granted

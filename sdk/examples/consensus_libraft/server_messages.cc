@@ -43,6 +43,11 @@ void Server::deliver(uint32_t from, raft_message message) {
 // may remain. Only the range that this message covers is known to match.
 void Server::receive_append(uint32_t from, Message message) {
   if (message.term < term()) return outbox_->send(from, {.kind = Kind::append_result});
+  if (message.id > log_->last().index) {
+    // libraft never resends acknowledged entries, so this replica would stall and look healthy.
+    return context_->fail("the log was rolled back",
+                          make_status(StatusCode::corruption, "acknowledged entries are missing"));
+  }
   if (message.at.index < log_->base().index) {
     // Compacted entries are committed and so they match, but libraft would reject them.
     message.at = log_->base();
@@ -131,7 +136,10 @@ void Server::send_append(uint32_t to, const raft_append_entries& request) {
   if (previous < log_->base().index) {
     return outbox_->send(to, {.kind = Kind::offer, .at = log_->base()});
   }
-  Message message{.kind = Kind::append, .number = commit_index_, .at = log_->position(previous)};
+  Message message{.kind = Kind::append,
+                  .id = match_index(to),
+                  .number = commit_index_,
+                  .at = log_->position(previous)};
   const uint64_t limit = context_->active(to) ? kMaxAppendBytes : 0;
   for (uint64_t i = 1, bytes = 0; i <= request.n_entries && bytes < limit; ++i) {
     bytes += message.entries.emplace_back(log_->entry(previous + i)).bytes();
