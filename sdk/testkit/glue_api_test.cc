@@ -223,6 +223,26 @@ TEST_F(ApiSessionTest, AStalledReaderDoesNotDelayShutdown) {
   EXPECT_TRUE(stream_.aborted);
 }
 
+TEST_F(ApiSessionTest, ALongPipelineDoesNotDelayShutdown) {
+  node_.kv.hold = true;
+  ask("ga;gb;gc;");
+  base().drain();
+  std::exchange(node_.kv.held, {}).front()();
+  pass_seconds(2);
+  EXPECT_FALSE(stream_.closed);
+  std::exchange(node_.kv.held, {}).front()();
+  EXPECT_EQ(stream_.sent, "bytesbytes");
+  EXPECT_TRUE(stream_.closed && node_.kv.held.empty());
+}
+
+TEST_F(ApiSessionTest, AWaitForMemoryDoesNotDelayShutdown) {
+  account().state.is_full = true;
+  ask("#");
+  base().drain();
+  pass_seconds(2);
+  EXPECT_TRUE(stream_.closed && account().claims.empty());
+}
+
 TEST_F(ApiSessionTest, AHalfClosedClientGetsItsResponses) {
   stream_.receive("ga;gb;g");
   EXPECT_TRUE(stream_.end());

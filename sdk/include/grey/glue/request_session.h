@@ -13,6 +13,7 @@
 #include "grey/glue/request_buffer.h"
 #include "grey/glue/server_session.h"
 #include "grey/glue/session_memory.h"
+#include "grey/glue/transfer_pace.h"
 #include "grey/host_load.h"
 
 namespace grey {
@@ -25,6 +26,8 @@ class RequestSession : public ServerSession {
   // No request starts while more than this is unsent.
   static constexpr uint64_t kMaxUnsentBytes = 64 << 10;
   static constexpr uint32_t kRequestsPerIteration = 64;
+  // At shutdown, the requests that have not started after this time are discarded.
+  static constexpr uint64_t kDrainNs = 1'000'000'000;
 
   RequestSession(Stream* client, ApiContext* context, size_t max_request_bytes)
       : ServerSession(client),
@@ -38,7 +41,8 @@ class RequestSession : public ServerSession {
 
  protected:
   // Returns the size of the first request in `input`, or 0 if it is not known yet. The size may
-  // exceed that of `input`. An earlier call has returned 0 for the first `searched` bytes.
+  // exceed that of `input`. An earlier call has returned 0 for the first `searched` bytes. For
+  // input that cannot be framed, return its size, and call respond_and_close() in handle().
   virtual size_t request_size(std::string_view input, size_t searched) = 0;
   // Runs a request, which is borrowed until the call returns. Call respond() once, now or later.
   virtual void handle(std::string_view request) = 0;
@@ -72,19 +76,18 @@ class RequestSession : public ServerSession {
 
   static constexpr size_t kReadBytes = 64 << 10;
   static constexpr uint64_t kNegligibleBytes = 4 << 10;
-  static constexpr uint64_t kSlowByteNs = 4000;  // 250 kB/s
-  static constexpr uint32_t kSlowChecks = 3;
   static constexpr uint64_t kMaxPollNs = 250'000'000;
 
   void received(ByteView bytes) final {
     if (is_closing_) return;
     input_.append(text_of(bytes));
-    traffic_bytes_ += bytes.size;
+    pace_.add(bytes.size);
     advance();
   }
   void writable() final { advance(); }
   void drain() final {
     is_draining_ = true;
+    drain_ends_ns_ = loop()->now_ns() + kDrainNs;
     advance();
   }
   bool half_closed() final {
@@ -107,17 +110,21 @@ class RequestSession : public ServerSession {
     context_->metrics.connections->add(-1);
   }
 
-  // Evicts a slow client if other clients wait for its memory, or if it delays a shutdown.
   void check_time(uint64_t now_ns) final {
+    evict_if_slow(now_ns);
+    if (!is_draining_ || now_ns < drain_ends_ns_) return;
+    is_closing_ = true;
+    advance();
+  }
+
+  // Evicts a slow client if other clients wait for its memory, or if it delays a shutdown.
+  void evict_if_slow(uint64_t now_ns) {
     const uint64_t unsent = stream()->unsent_bytes();
-    const uint64_t transferred = traffic_bytes_ - std::min(unsent, traffic_bytes_);
-    const uint64_t expected = std::exchange(checked_bytes_, transferred) +
-                              (now_ns - std::exchange(checked_ns_, now_ns)) / kSlowByteNs;
     const bool awaits_client = current_bytes_ == 0 && !memory_.is_waiting() &&
                                (unsent != 0 || (!input_.empty() && !is_paused_));
-    slow_checks_ = awaits_client && transferred < expected ? slow_checks_ + 1 : 0;
+    pace_.check(now_ns, unsent, awaits_client);
     report();
-    if (slow_checks_ < kSlowChecks || !(is_draining_ || memory_.starves_others())) return;
+    if (!pace_.is_slow() || !(is_draining_ || memory_.starves_others())) return;
     context_->metrics.too_slow->add(1);
     give_up();
   }
@@ -130,8 +137,8 @@ class RequestSession : public ServerSession {
     is_advancing_ = false;
     if (!stream()) return;
     if (input_.empty()) streak_ = 0;
-    if (is_closing_ || (needs_input && (is_draining_ || is_half_closed_))) {
-      is_closing_ = true;
+    if (needs_input && (is_draining_ || is_half_closed_)) is_closing_ = true;
+    if (is_closing_ && current_bytes_ == 0) {
       input_.consume(input_.size());
       memory_.release();
       if (!std::exchange(has_closed_, true)) close();
@@ -203,7 +210,7 @@ class RequestSession : public ServerSession {
     is_closing_ = true;
   }
   void send(std::string_view bytes) {
-    traffic_bytes_ += bytes.size();
+    pace_.add(bytes.size());
     written_ns_ = loop()->now_ns();
     (void)write(bytes);  // is_blocked() applies a lower limit than `busy`
   }
@@ -245,11 +252,8 @@ class RequestSession : public ServerSession {
   size_t next_bytes_ = 0;     // of the first request in input_; 0: unknown
   size_t current_bytes_ = 0;  // of the request in flight; 0: there is none
   uint32_t streak_ = 0;       // requests since the session last yielded the loop
-  uint64_t started_ns_ = 0, written_ns_ = 0;
-
-  uint64_t traffic_bytes_ = 0;  // received and written
-  uint64_t checked_bytes_ = 0, checked_ns_ = loop()->now_ns();
-  uint32_t slow_checks_ = 0;  // consecutive
+  uint64_t started_ns_ = 0, written_ns_ = 0, drain_ends_ns_ = 0;
+  TransferPace pace_{loop()->now_ns()};
 
   bool is_advancing_ = false, is_paused_ = false;
   bool is_draining_ = false, is_half_closed_ = false;
