@@ -21,10 +21,11 @@ set_tests_properties(wrong_plugins_test PROPERTIES TIMEOUT 600 LABELS unit)
 add_dependencies(wrong_api product)  # its check runs in greyd
 
 add_wrong_plugin(template_api ${PROJECT_SOURCE_DIR}/sdk/template/api/plugin.cc)
+add_wrong_plugin(binary_api binary_api.cc)
 add_wrong_plugin(unprotected_api unprotected_api.cc)
 set(api_protections ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/api_protections_test.py
     $<TARGET_FILE:greyd-plugin-check> $<TARGET_FILE:template_api> $<TARGET_FILE:unprotected_api>
-    $<TARGET_FILE:wrong_api> $<TARGET_FILE:api_http>)
+    $<TARGET_FILE:wrong_api> $<TARGET_FILE:api_http> $<TARGET_FILE:binary_api>)
 add_test(NAME api_protections_test COMMAND ${api_protections} Quick)
 add_test(NAME api_protections_extended_test COMMAND ${api_protections} Extended)
 set_tests_properties(api_protections_test api_protections_extended_test PROPERTIES TIMEOUT 600 LABELS unit)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """greyctl plugin test finds the protections of an API plugin, and names those that it lacks:
-api_protections_test.py CHECK TEMPLATE UNPROTECTED WRONG_API HTTP [TEST...]"""
+api_protections_test.py CHECK TEMPLATE UNPROTECTED WRONG_API HTTP BINARY [TEST...]"""
 import json
 import platform
 import subprocess
@@ -78,6 +78,17 @@ class Quick(Case):
             self.assertEqual(done.returncode, 2)
             self.assertIn("must contain {", done.stderr)
 
+    def test_samples_can_be_binary(self):
+        self.check(0, "ok", "--only=metrics", "--only=tokens", BINARY)
+
+    def test_a_size_needs_a_format_that_can_hold_it(self):
+        for size in ("{key_size:be24}", "{rest_size+}", "{key_size+255:u8}"):
+            done = subprocess.run([CHECK, "--say-read", size, BINARY], capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(f"cannot encode {size}", done.stderr)
+        found = self.check(0, "skipped", "--only=requests", "--say-write", "{value_size:be16}{value}", BINARY)
+        self.assertIn("cannot encode a value of 512 KiB", found["requests"]["text"])
+
 
 class Extended(Case):
     def for_each(self, expect, names):
@@ -92,6 +103,9 @@ class Extended(Case):
     @only_x86
     def test_the_old_template_gets_notes(self):
         self.for_each(self.expect_note, ("tokens", "certs", "rates", "requests", "responses", "eviction"))
+
+    def test_a_binary_protocol_passes(self):
+        self.check(0, "ok", BINARY)
 
     def test_http_passes(self):
         head, body = r" /v1/kv/{key} HTTP/1.1\r\nHost: a\r\n", r"Content-Length: {value_size}\r\n\r\n{value}"
@@ -108,5 +122,5 @@ class Extended(Case):
 
 
 if __name__ == "__main__":
-    CHECK, TEMPLATE, UNPROTECTED, WRONG_API, HTTP = sys.argv[1:6]
-    unittest.main(argv=sys.argv[:1] + sys.argv[6:])
+    CHECK, TEMPLATE, UNPROTECTED, WRONG_API, HTTP, BINARY = sys.argv[1:7]
+    unittest.main(argv=sys.argv[:1] + sys.argv[7:])

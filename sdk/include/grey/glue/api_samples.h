@@ -7,8 +7,8 @@ namespace grey {
 inline constexpr char kApiSamplesSection[] = ".grey.samples";
 
 // Each is the first thing that a client sends on a connection, or empty. The checks replace {key},
-// {value} and {token}; {key_size}, {value_size} and {token_size} in decimal, or as four bytes with
-// `:be32` or `:le32` after the name; and {nul} with a zero byte. Grows at the end only.
+// {value}, {token} and sizes such as {value_size:be32}; see "Testing an API plugin" in the manual.
+// Zero bytes at the end must be written as {nul}. Grows at the end only.
 struct ApiSamples {
   char read[512] = {};   // reads {key}; it is also sent repeatedly
   char write[512] = {};  // stores {value} under {key}

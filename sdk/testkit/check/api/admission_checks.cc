@@ -26,7 +26,8 @@ Connection& expect_served(ObservedNode& node, const std::string& sample) {
 }
 
 std::string write_as(const Job& job, ObservedNode& node, const std::string& role) {
-  return expand(job.samples.login + job.samples.write, node.create_token(role));
+  const std::string token = node.create_token(role);
+  return expand(job.samples.login, token) + expand(job.samples.write, token);
 }
 
 }  // namespace

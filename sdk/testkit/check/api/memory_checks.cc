@@ -14,7 +14,7 @@ constexpr uint64_t kNoticeableBytes = 32 << 10;
 constexpr uint64_t kToleratedBudgets = 4;
 constexpr uint64_t kOfferedBudgets = 6;
 constexpr uint64_t kLargestBudgetBytes = 64 << 20;
-constexpr uint64_t kSettleMs = 1000;
+constexpr int kSettlePolls = 10;
 
 Job with_default_limits(Job job) {
   job.settings.erase("buffer_limit");
@@ -34,6 +34,9 @@ class MemoryTrial {
       notes_->skip("a memory budget of " + size_text(budget_bytes_) +
                    " is too large to exhaust; derive the plugin's share from runtime.memory");
     }
+    if (unfinished_.empty()) {
+      notes_->skip("the sample write cannot encode a value of " + size_text(kValueBytes));
+    }
     const uint64_t served = node.results("ok");
     node.connect().send(unfinished_);
     if (!node.within(job.patience_ms, [&] { return node.results("ok") > served; })) {
@@ -47,6 +50,20 @@ class MemoryTrial {
   uint64_t excessive_values() const { return kOfferedBudgets * budget_bytes_ / kValueBytes; }
 
   uint64_t used_bytes() { return node.metric("grey_client_memory_bytes"); }
+
+  // Whether `condition` comes to hold soon. This counts round trips through greyd's event loop
+  // instead of time, so that a node that gets no CPU is not mistaken for one that has settled.
+  bool happens_soon(const Condition& condition) {
+    int polls = 0;
+    bool holds = false;
+    const auto is_decided = [&] {
+      node.administer("/readyz");
+      holds = condition();
+      return holds || ++polls > kSettlePolls;
+    };
+    while (!node.within(1000, is_decided)) continue;
+    return holds;
+  }
 
   void expect_bounded(const std::string& what, const std::string& advice) {
     const uint64_t used = used_bytes();
@@ -103,7 +120,7 @@ void check_request_memory(const Job& job) {
     const uint64_t before = std::exchange(peak, std::max(peak, trial.used_bytes()));
     return peak > before;
   };
-  while (trial.node.within(kSettleMs, grows)) continue;
+  while (trial.happens_soon(grows)) continue;
   trial.expect_release();
   trial.node.end();
 }
@@ -119,7 +136,7 @@ void check_response_memory(const Job& job) {
   // The service charges a result while it is in flight, so only a steady figure is the plugin's.
   const auto is_charged = [&] {
     const uint64_t served = trial.node.results("ok");
-    const bool changes = trial.node.within(kSettleMs, [&] {
+    const bool changes = trial.happens_soon([&] {
       trial.expect_bounded("one client's unread responses", "start no request while it is blocked");
       return trial.used_bytes() < kNoticeableBytes || trial.node.results("ok") != served;
     });

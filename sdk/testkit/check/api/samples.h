@@ -14,7 +14,8 @@ struct Samples {
 // Fills the empty samples with those that the plugin file embeds. Returns an error, or "".
 std::string complete_samples(const std::string& file, Samples* samples);
 
-// Replaces the placeholders. The key and the value are also valid base64.
+// Replaces the placeholders, or returns "" if a size does not fit its format. The key and the value
+// are also valid base64.
 std::string expand(std::string sample, const std::string& token = "", size_t value_bytes = 8);
 
 }  // namespace grey::testkit::api
