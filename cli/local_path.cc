@@ -22,6 +22,7 @@ bool is_in_time_of_day(std::string_view name, size_t colon) {
 }  // namespace
 
 bool looks_remote(std::string_view path) {
+  if (path.starts_with("s3//")) return true;  // The colon was forgotten.
   const std::string_view first = path.substr(0, path.find('/'));
   const size_t colon = first.find(':');
   if (colon == std::string_view::npos || colon == 0) return false;
@@ -35,11 +36,14 @@ bool looks_remote(std::string_view path) {
 
 std::string remote_path_text(const std::string& path) {
   // A URL may have a password before its host, or a signature in its query.
-  std::string shown = path.substr(0, path.find('?'));
+  std::string shown = path;
   const size_t colon = shown.find(':');
   const size_t at = shown.rfind('@');
-  if (at != std::string::npos && colon < at) shown.replace(colon + 1, at - colon - 1, "...");
-  return "'" + escape_for_display(shown) +
+  if (at != std::string::npos && colon < at) {
+    // After a question mark, the @ may end a password or be part of a query.
+    shown.replace(colon + 1, shown.find('?') < at ? std::string::npos : at - colon - 1, "...");
+  }
+  return "'" + escape_for_display(shown.substr(0, shown.find('?'))) +
          "' looks like a URL or HOST:PATH; if it is a local path, put ./ before it";
 }
 

@@ -8,7 +8,7 @@ namespace {
 TEST(LocalPath, TellsRemoteLocationsFromFileNames) {
   for (const char* path : {"s3://b/k", "S3://b", "s3:/b", "s3:b", " gs://b", "git+ssh://h/x",
                            "file:///x", "nas:", "nas:x", "me@nas.example:/x", "nas1:2026.snap",
-                           "10.0.0.14:22/x", "me@[::1]:x", "C:\\x"}) {
+                           "10.0.0.14:22/x", "me@[::1]:x", "C:\\x", "s3//b"}) {
     EXPECT_TRUE(looks_remote(path)) << path;
   }
   for (const char* path :
@@ -19,8 +19,10 @@ TEST(LocalPath, TellsRemoteLocationsFromFileNames) {
 }
 
 TEST(LocalPath, QuotesNoSecret) {
-  EXPECT_EQ(remote_path_text("https://me:secret@host/x?signature=secret").find("secret"),
-            std::string::npos);
+  for (const char* url : {"https://me:secret@host/x?signature=secret", "s3://me:secret?@b",
+                          "https://host/x?user=a@b&signature=secret"}) {
+    EXPECT_EQ(remote_path_text(url).find("secret"), std::string::npos) << url;
+  }
 }
 
 }  // namespace

@@ -18,7 +18,8 @@ std::string other_cluster_warning(Api& api, const std::string& backup_cluster) {
   if (backup_cluster.empty()) return "";
   const std::string origin = "the backup is of the cluster " + cluster_text(backup_cluster);
   try {
-    const std::string own = cluster_id_of(api);
+    std::string own;
+    api.retry([&] { own = cluster_id_of(api); });
     if (own == backup_cluster) return "";
     return origin + ", but the endpoint belongs to the cluster " + cluster_text(own);
   } catch (const Failure& failure) {

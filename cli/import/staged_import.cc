@@ -5,6 +5,7 @@
 
 #include "api_failure.h"
 #include "backup/cluster_identity.h"
+#include "backup/wording.h"
 #include "encoding.h"
 #include "grey/common/keyspace_names.h"
 #include "import/namespaces.h"
@@ -37,8 +38,8 @@ class StagedImport {
   void prepare(ImportSource& source, RecordFilter& filter) {
     const ImportNotes notes = stage(source, filter);
     taken_ms_ = notes.taken_ms;
-    const std::string other = backups::other_cluster_warning(context_.api(), notes.cluster);
-    if (!other.empty()) report_.warn(other);
+    source_name_ = source.name();
+    check_cluster(notes.cluster);
     const std::string no_keys = "has no keys with " + import_prefix_text(options_.prefix);
     if (options_.replace && !notes.gap.empty()) {
       throw Failure(kFailed, "--replace needs complete input, but " + notes.gap);
@@ -93,6 +94,17 @@ class StagedImport {
       }
       if (record.key.size() > longest_key_.size()) longest_key_ = std::move(record.key);
     });
+  }
+
+  // With --replace, a wrong repository or endpoint would delete keys that no backup there holds.
+  void check_cluster(const std::string& cluster) {
+    const std::string other = backups::other_cluster_warning(context_.api(), cluster);
+    if (other.empty()) return;
+    if (options_.is_restore && options_.replace && !context_.has("cluster-id")) {
+      throw Failure(kFailed, other + "; to use --replace anyway, pass --cluster-id " +
+                                 backups::cluster_text(cluster));
+    }
+    report_.warn(other);
   }
 
   // --into can lengthen a key beyond limits.key, which only the cluster knows.
@@ -177,10 +189,13 @@ class StagedImport {
     if (options_.dry_run || (!has_written && !writer.is_uncertain())) {
       return {failure.exit_code(), without_no_change_claim(failure) + ". Nothing was imported"};
     }
+    // By then, the same age or the newest point would be other data.
+    const std::string remedy = options_.is_restore ? "repeat it with " + source_name_ + " as --at"
+                                                   : "run the import again";
     return {kFailed, without_no_change_claim(failure) + ". " + import_counts_text(counts, false) +
                          " before this error" +
                          (writer.is_uncertain() ? ", and possibly more" : "") +
-                         "; once its cause is resolved, run the import again to finish it"};
+                         "; once its cause is resolved, " + remedy + " to finish it"};
   }
 
   // A client API refuses to reserve a namespace that already has keys.
@@ -207,6 +222,7 @@ class StagedImport {
   uint64_t staged_ = 0;
   uint64_t extra_ = 0;
   uint64_t taken_ms_ = 0;
+  std::string source_name_;
   std::string longest_key_;
   bool has_marker_ = false;  // The input reserves the destination's namespace.
 };

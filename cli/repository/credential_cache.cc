@@ -28,36 +28,12 @@ std::string identity_token(const CredentialSource& source) {
                              "': " + (file.error.empty() ? "it is empty" : file.error));
 }
 
-// `origin` names the source in messages, which must not quote the document.
-AwsCredentials parse_json_credentials(const std::string& text, const char* token_field,
-                                      const std::string& origin) {
-  boost::json::error_code error;
-  const boost::json::value document = boost::json::parse(visible_part(text), error);
-  const auto string_at = [&document](const char* name) {
-    const boost::json::value* value = member(document, name);
-    return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
-  };
-  const std::string expiration = field(document, "Expiration");
-  AwsCredentials credentials{string_at("AccessKeyId"), string_at("SecretAccessKey"),
-                             string_at(token_field), parse_rfc3339(expiration).value_or(0)};
-  if (!credentials.is_usable()) {
-    throw Failure(kFailed,
-                  origin + " did not return JSON with a valid AccessKeyId and SecretAccessKey");
-  }
-  if (const std::string version = field(document, "Version"); !version.empty() && version != "1") {
-    throw Failure(kFailed, origin + " returned a Version other than 1");
-  }
-  if (!expiration.empty() && credentials.expires_ms == 0) {
-    throw Failure(kFailed, origin + " returned an Expiration that is not an RFC 3339 time");
-  }
-  return credentials;
-}
-
 std::string request_credentials(const WebRequest& request, const std::string& action,
-                                const S3Settings& settings, const std::stop_token& stop) {
+                                const std::string& token, const S3Settings& settings,
+                                const std::stop_token& stop) {
   WebResponse response = WebConnection().exchange(request, settings.ca_bundle, stop);
   if (response.status == 200) return std::move(response.body);
-  const S3Error error = parse_s3_error(response.body);
+  const S3Error error = without_token(parse_s3_error(response.body), token);
   const std::string message = "cannot " + action + ": " + response_problem(response, error);
   if (response.status == 0 ? response.is_permanent : !is_retryable(response.status, error)) {
     throw Failure(kFailed, message);
@@ -74,7 +50,7 @@ AwsCredentials container_credentials(const S3Settings& settings, const std::stop
   }
   if (!token.empty()) request.headers["authorization"] = token;
   return parse_json_credentials(
-      request_credentials(request, "get container credentials", settings, stop), "Token",
+      request_credentials(request, "get container credentials", token, settings, stop), "Token",
       "the container credential endpoint");
 }
 
@@ -90,17 +66,18 @@ AwsCredentials assume_role(const AwsRole& role, const std::optional<AwsCredentia
   add("RoleSessionName",
       role.session_name.empty() ? "greyctl-" + std::to_string(now_ms()) : role.session_name);
   add("DurationSeconds", role.duration_seconds);
+  const std::string token = caller ? caller->session_token : identity_token(settings.credentials);
   if (caller) {
     add("ExternalId", role.external_id);
   } else {
-    add("WebIdentityToken", identity_token(settings.credentials));
+    add("WebIdentityToken", token);
   }
   WebRequest request{"POST", settings.sts_url, form};
   request.headers["content-type"] = "application/x-www-form-urlencoded";
   if (caller) sign_request(request, *caller, settings.region, "sts");
   const std::string task = "assume the role " + escape_for_display(role.arn);
   AwsCredentials credentials =
-      parse_sts_credentials(request_credentials(request, task, settings, stop), action);
+      parse_sts_credentials(request_credentials(request, task, token, settings, stop), action);
   if (credentials.is_usable()) return credentials;
   throw Failure(kFailed,
                 "cannot " + task + ": the response has no credentials; check AWS_ENDPOINT_URL_STS")
@@ -138,6 +115,30 @@ uint64_t renewal_time_ms(uint64_t expires_ms) {
 }
 
 }  // namespace
+
+AwsCredentials parse_json_credentials(const std::string& text, const char* token_field,
+                                      const std::string& origin) {
+  boost::json::error_code error;
+  const boost::json::value document = boost::json::parse(visible_part(text), error);
+  const auto string_at = [&document](const char* name) {
+    const boost::json::value* value = member(document, name);
+    return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
+  };
+  const std::string expiration = field(document, "Expiration");
+  AwsCredentials credentials{string_at("AccessKeyId"), string_at("SecretAccessKey"),
+                             string_at(token_field), parse_rfc3339(expiration).value_or(0)};
+  if (!credentials.is_usable()) {
+    throw Failure(kFailed,
+                  origin + " did not return JSON with a valid AccessKeyId and SecretAccessKey");
+  }
+  if (const std::string version = field(document, "Version"); !version.empty() && version != "1") {
+    throw Failure(kFailed, origin + " returned a Version other than 1");
+  }
+  if (!expiration.empty() && credentials.expires_ms == 0) {
+    throw Failure(kFailed, origin + " returned an Expiration that is not an RFC 3339 time");
+  }
+  return credentials;
+}
 
 AwsCredentials CredentialCache::get(const S3Settings& settings, const std::stop_token& stop) {
   if (settings.credentials.is_static()) return settings.credentials.keys;

@@ -9,6 +9,11 @@
 
 namespace greyctl::backups {
 
+// The output of a credential_process or a container endpoint. Throws a Failure that names `origin`,
+// and never quotes the text.
+AwsCredentials parse_json_credentials(const std::string& text, const char* token_field,
+                                      const std::string& origin);
+
 // Thread-safe.
 class CredentialCache {
  public:

@@ -56,6 +56,7 @@ std::vector<std::string> secrets_in_key_file(const std::string& bytes) {
   std::string text = visible_secret(bytes, "\n");
   if (text.size() < kShortestSecret) return {verbatim};
   std::vector<std::string> secrets{text, verbatim, visible_secret(bytes, "\r\n")};
+  std::erase(secrets, "");  // An empty secret would accept unencrypted objects.
   add_saved_forms(text, secrets);
   add_saved_forms('"' + text + '"', secrets);
   if (text.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos) {

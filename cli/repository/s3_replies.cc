@@ -81,6 +81,16 @@ S3Error parse_s3_error(std::string_view body) {
   return {xml_text(root, "Code"), xml_text(root, "Message"), xml_text(root, "Region")};
 }
 
+S3Error without_token(S3Error error, const std::string& token) {
+  constexpr std::string_view kMask = "[token]";
+  if (token.empty()) return error;
+  for (size_t at = error.message.find(token); at != std::string::npos;
+       at = error.message.find(token, at + kMask.size())) {
+    error.message.replace(at, token.size(), kMask);
+  }
+  return error;
+}
+
 std::string response_problem(const WebResponse& response, const S3Error& error) {
   constexpr size_t kLongestQuote = 400;
   if (response.status == 0) return escape_for_display(response.transport_error);

@@ -30,6 +30,9 @@ struct S3Error {
 // All fields are empty if `body` is not an S3 or STS error, such as a proxy's page.
 S3Error parse_s3_error(std::string_view body);
 
+// A server may quote the request's token, and errors reach logs and the cluster's status.
+S3Error without_token(S3Error error, const std::string& token);
+
 // "HTTP 403 AccessDenied (MESSAGE)", or why there was no response. Safe to print.
 std::string response_problem(const WebResponse& response, const S3Error& error);
 

@@ -42,6 +42,20 @@ std::string amazon_sts_url(const S3Settings& settings) {
          (settings.uses_dual_stack ? partition.dual_stack_domain : partition.domain);
 }
 
+// [BUCKET.]s3[-VARIANT][.dualstack][.REGION]DOMAIN. Customers' machines, load balancers and API
+// gateways have names in the same domain.
+bool is_amazon_s3_host(std::string_view host, std::string_view domain) {
+  if (!host.ends_with(domain)) return false;
+  host.remove_suffix(domain.size());
+  const std::vector<std::string_view> labels = split_at(host, ".");
+  for (auto label = labels.rbegin(); label != labels.rend(); ++label) {
+    if (*label == "s3" || label->starts_with("s3-")) return true;
+    const bool is_region = label == labels.rbegin() && std::ranges::count(*label, '-') >= 2;
+    if (!is_region && *label != "dualstack") break;
+  }
+  return false;
+}
+
 void check_aws_endpoint(const std::string& service, const std::string& url) {
   if (url.empty() || (parse_web_url(url) && url.find_first_of("@?#") == std::string::npos)) return;
   throw Failure(kUsage,
@@ -130,7 +144,7 @@ std::optional<WebUrl> redirect_target(const WebUrl& from, const std::string& loc
   const auto to = parse_web_url(is_path ? from.origin() + location : location);
   if (!to || (from.is_https && !to->is_https)) return std::nullopt;
   const auto has_both = [&](const AwsPartition& partition) {
-    return from.host.ends_with(partition.domain) && to->host.ends_with(partition.domain);
+    return from.host.ends_with(partition.domain) && is_amazon_s3_host(to->host, partition.domain);
   };
   const bool is_related =
       ("." + to->host).ends_with("." + from.host) || std::ranges::any_of(kAwsPartitions, has_both);

@@ -154,7 +154,8 @@ std::optional<std::string> S3Store::send(const Request& request, const char* act
     WebResponse response = attempt(access, request);
     const bool is_success = is_s3_success(request.method, response);
     if (is_success && (!is_valid || is_valid(response.body))) return std::move(response.body);
-    const S3Error error = parse_s3_error(response.body);
+    const S3Error error =
+        without_token(parse_s3_error(response.body), access.credentials.session_token);
     if (error.code == "NoSuchKey" && request.method != "PUT" && !is_valid) return std::nullopt;
     const std::string& region = error.region.empty() ? response.bucket_region : error.region;
     const bool is_misdirected = response.status / 100 == 3 || response.status == 400;

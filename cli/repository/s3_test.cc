@@ -100,6 +100,20 @@ TEST(S3Settings, RedirectsKeepTlsAndTheDomain) {
   }
 }
 
+// Only compares strings.
+TEST(S3Settings, RedirectsWithinAmazonStayOnS3) {
+  const auto follows = [](const std::string& name) {
+    const WebUrl from = parse_web_url("https://b.s3.us-east-1.amazonaws.com").value();
+    return redirect_target(from, "https://" + name + ".amazonaws.com/k").has_value();
+  };
+  for (const char* name : {"s3", "b.s3-eu-west-1", "b.s3-fips.dualstack.us-west-2"}) {
+    EXPECT_TRUE(follows(name)) << name;
+  }
+  for (const char* name : {"a.execute-api.us-east-1", "s3-a.us-east-1.elb", "s3-a.elb.us-east-1"}) {
+    EXPECT_FALSE(follows(name)) << name;
+  }
+}
+
 TEST(S3Replies, DecodesKeysOnlyIfTheServerEncodedThem) {
   const std::string head = R"(<?xml version="1.0"?><ListBucketResult xmlns="urn:s3">)";
   const std::string rest =

@@ -75,6 +75,22 @@ class AwsTest(BackupTest):
         self.assertEqual(self.aws.issued[-1]["WebIdentityToken"], "second")
         self.assertNotIn("failed", agent.output())
 
+    def test_errors_quote_no_token(self):
+        self.environment.update(AWS_ROLE_ARN=ROLE, AWS_WEB_IDENTITY_TOKEN_FILE=str(self.token))
+        for method, token in (("POST", b"first+token"), ("GET", b"token+temporary-1=")):
+            self.fail_next(method, (400, {}, b"<Error><Code>Bad</Code><Message>not %s</Message></Error>" % token))
+            self.assertIn("(not [token])", self.read("list", status=1).stderr)
+
+    def test_an_agent_outlasts_an_outage_of_the_issuer(self):
+        self.environment.update(AWS_ROLE_ARN=ROLE, AWS_WEB_IDENTITY_TOKEN_FILE=str(self.token), AWS_MAX_ATTEMPTS="1")
+        self.aws.lifetime_s = 1
+        agent = self.start_agent("--every", "1s")
+        agent.wait_for("backup")
+        self.aws.intercept = lambda request: request.command == "POST" and (503, {}, b"")
+        agent.wait_for_text(f"{ROLE}: HTTP 503")
+        self.aws.intercept = lambda request: None
+        agent.wait_for("backup", len(agent.events("backup")) + 1)
+
     def test_container_credentials(self):
         self.environment.update(AWS_CONTAINER_CREDENTIALS_FULL_URI=f"{self.aws.url}/credentials",
                                 AWS_CONTAINER_AUTHORIZATION_TOKEN="Basic abc")

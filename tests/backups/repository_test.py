@@ -120,16 +120,20 @@ class RepositoryTest(BackupTest):
         other = self.make_cluster(1, replace=ONE_NODE, more=NO_WAIT).start()
         other.wait_healthy()
         self.back_up()
-        self.back_up("--keep", 1, "--endpoint", f"http://127.0.0.1:{other.nodes[0].api_port}")
+        elsewhere = "--endpoint", f"http://127.0.0.1:{other.nodes[0].api_port}"
+        self.greyctl("kv", "put", "app/only-there", "x", *elsewhere)
+        refused = self.read("restore", "--prefix", "app/", "--replace", "--yes", *elsewhere, status=1)
+        self.assertIn("pass --cluster-id", refused.stderr)
+        self.back_up("--keep", 1, *elsewhere)
         own, foreign = (each["cluster_id"] for each in self.backups())
         self.assertEqual(own, self.node.document("/v1/cluster/status")["cluster_id"])
         self.assertIn("backups of 2 clusters", self.fetch().stderr)
         self.assertEqual(self.fetched()["cluster_id"], own, "although the other's is newer")
         self.assertEqual(self.restore()["cluster_id"], own)
         self.assertIn("no restore point", self.fetch("--cluster-id", foreign, "--at", "1h", status=1).stderr)
-        elsewhere = "--endpoint", f"http://127.0.0.1:{other.nodes[0].api_port}"
         self.assertRegex(self.greyctl("kv", "import", self.output, *elsewhere).stderr, f"{own}.*{foreign}")
         self.assertRegex(self.restore("--cluster-id", own, *elsewhere)["warnings"][0], f"{own}.*{foreign}")
+        self.assertEqual(self.restore("--cluster-id", own, "--replace", *elsewhere)["deleted"], 1)
         other.nodes[0].kill()
         self.assertRegex(self.fetch(*elsewhere, status=1).stderr, f"(?s)select one with --cluster-id.*{own}.*{foreign}")
         self.assertEqual(self.fetched("--cluster-id", own, *elsewhere)["keys"], 1)
@@ -195,7 +199,7 @@ class RepositoryTest(BackupTest):
     def test_no_url_becomes_a_local_path(self):
         for command in ("snapshot create --output", "kv export --output", "doctor --bundle", "snapshot inspect",
                         "backup fetch --from x --output", "backup run --to", "certs create a --output"):
-            for path in ("gs://bucket/x", "me@nas:/x"):
+            for path in ("gs://bucket/x", "me@nas:/x", "s3//bucket/x"):
                 self.assertIn("put ./ before it", self.greyctl(*command.split(), path, status=2).stderr)
         self.assertEqual(list(self.directory.glob("*:*")), [])
         for path in ("./s3://x", "grey-2026-03-01T14:05:00.snap"):

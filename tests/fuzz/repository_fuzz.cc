@@ -1,15 +1,19 @@
-// What greyctl reads from a backup repository: names, manifests, envelopes and S3 replies. The
-// input is parsed as it is, and also used to mutate valid documents.
+// What greyctl reads from a backup repository: names, manifests, envelopes and S3 replies, and
+// the URLs, credentials and key files that open it. The input is parsed as it is, and also used to
+// mutate valid documents.
 #include <cstdlib>
 #include <string>
 #include <vector>
 
+#include "repository/credential_cache.h"
 #include "repository/envelope.h"
+#include "repository/key_file.h"
 #include "repository/manifest.h"
 #include "repository/object_names.h"
 #include "repository/s3_replies.h"
 #include "repository/s3_settings.h"
 #include "repository/utc_time.h"
+#include "repository/web_url.h"
 
 namespace {
 
@@ -29,6 +33,11 @@ std::vector<std::string> valid_documents() {
           object_name(Piece{id, stamp, 1}),
           Envelope().wrap("name", "payload"),
           "2026-03-01T14:05:09.25+01:00",
+          "https://a.s3.invalid:443/b/a+%2B/?z=%2b&a",
+          "\xEF\xBB\xBF'" + id + "' \r\n",
+          R"({"Version":1,"AccessKeyId":"a","SecretAccessKey":"b","Token":"c"})",
+          ("<AResponse><AResult><Credentials><AccessKeyId>a</AccessKeyId><Expiration>"
+           "2026-03-01T14:05:09Z</Expiration></Credentials></AResult></AResponse>"),
           "[default]\nregion = a\ns3 =\n  addressing_style = path\n",
           "<Error><Code>SlowDown</Code><Message>a &amp; &#98;</Message><Region>r</Region></Error>",
           ("<?xml version=\"1.0\"?><ListBucketResult><EncodingType>url</EncodingType>"
@@ -36,7 +45,30 @@ std::vector<std::string> valid_documents() {
            "<Contents><Key>a+%2F</Key></Contents></ListBucketResult>")};
 }
 
+void check_urls(const std::string& input) {
+  // A server canonicalizes what was signed again.
+  if (const auto url = parse_web_url(input)) {
+    require(parse_web_url(url->text()).value().text() == url->text());
+  }
+  static const WebUrl from = parse_web_url("https://s3.invalid/b").value();
+  if (const auto to = redirect_target(from, input)) {
+    require(to->is_https && ("." + to->host).ends_with(".s3.invalid"));
+  }
+}
+
+void check_secrets(const std::string& input) {
+  for (const std::string& secret : secrets_in_key_file(input)) require(!secret.empty());
+  parse_sts_credentials(input, "A");
+  try {
+    require(parse_json_credentials(input, "Token", "the input").is_usable());
+  } catch (const greyctl::Failure&) {
+    return;
+  }
+}
+
 void check(const std::string& input) {
+  check_urls(input);
+  check_secrets(input);
   if (const auto manifest = parse_manifest(input)) {
     require(parse_manifest(encode(*manifest)) == manifest);
   }
