@@ -1,7 +1,9 @@
 // The retry policy: failover, backoff, and telling "not applied" from "unknown".
+import { checkOptions, checkPositive } from "./data.js";
 import { errorFor, GreyError, Unavailable, UnknownOutcome } from "./errors.js";
+import { Pool, type Route } from "./pool.js";
 import { Sessions } from "./sessions.js";
-import type { Endpoint, Settings } from "./settings.js";
+import type { Settings } from "./settings.js";
 import { backoff, now, sleep, Slots } from "./timing.js";
 import { Failure, type Request, type Response, Transport } from "./transport.js";
 
@@ -13,6 +15,9 @@ const SHORTEST_CALL_MS = 2500;
 const MAX_CONCURRENT_CALLS = 64;
 // A rotated token may reach its file a moment after the old one has ended.
 const TOKEN_GRACE_MS = 3000;
+// An endpoint may lead to other nodes, whose certificates are valid.
+const TLS_GRACE_MS = 1000;
+const SLOW_RESPONSE_MS = 50;
 const TRANSIENT_STATUSES = [0, 408, 429, 500, 502, 503, 504];
 // These also settle earlier attempts: the session recorded them, or every attempt gets them.
 const CONCLUSIVE_CODES = [
@@ -24,9 +29,21 @@ const CONCLUSIVE_CODES = [
   "not_implemented",
 ];
 
-export interface CallOptions {
-  signal?: AbortSignal;
+export interface Limits {
+  /** Replaces the client's timeout for this call. */
   timeoutMs?: number;
+  /** Cancels the call. A cancelled write may still be applied. */
+  signal?: AbortSignal;
+}
+
+/** Checks the options of a call, which may have `names` besides the limits. */
+export function limitsOf(options: Limits, ...names: string[]): Limits {
+  checkOptions(options, ...names, "timeoutMs", "signal");
+  checkPositive("timeoutMs", options.timeoutMs);
+  return { timeoutMs: options.timeoutMs, signal: options.signal };
+}
+
+export interface CallOptions extends Limits {
   attemptMs?: number;
   /** Shortens the client's timeout. Such a call does not queue. */
   deadline?: number;
@@ -53,7 +70,8 @@ export class Api {
   readonly #sessions = new Sessions();
   readonly #slots = new Slots(MAX_CONCURRENT_CALLS);
   readonly #resources = new Set<Resource>();
-  #preferred: Endpoint;
+  readonly #pools: Pool[];
+  #preferred: Pool;
   #isClosed = false;
 
   constructor(
@@ -62,18 +80,32 @@ export class Api {
   ) {
     if (!(timeoutMs > 0)) throw new RangeError("timeoutMs must be positive");
     this.#transport = new Transport(settings);
-    this.#preferred = settings.endpoints[0];
+    this.#pools = settings.endpoints.map((endpoint) => new Pool(endpoint, settings.tls));
+    this.#preferred = this.#pools[0];
   }
 
-  call(request: Request, options: CallOptions = {}): Promise<Response> {
-    const run = () => this.#callInSession(request, options);
-    return request.isUrgent || request.isStream || options.deadline ? run() : this.#slots.run(run);
+  async call(request: Request, options: CallOptions = {}): Promise<Response> {
+    if (request.isUrgent || request.isStream || options.deadline) {
+      return this.#callInSession(request, options);
+    }
+    // A call's own timeout includes its wait for a slot.
+    const deadline = now() + (options.timeoutMs ?? Infinity);
+    if (!(await this.#slots.acquire(deadline, options.signal))) {
+      options.signal?.throwIfAborted();
+      throw new Unavailable("the call timed out while it waited for this client's other calls");
+    }
+    try {
+      const timeoutMs = options.timeoutMs && deadline - now();
+      return await this.#callInSession(request, { ...options, timeoutMs });
+    } finally {
+      this.#slots.release();
+    }
   }
 
-  failOver(failed: Endpoint): void {
-    const { endpoints } = this.settings;
-    if (this.#preferred !== failed) return;
-    this.#preferred = endpoints[(endpoints.indexOf(failed) + 1) % endpoints.length];
+  failOver({ pool, address }: Route): void {
+    pool.avoid(address);
+    if (this.#preferred !== pool) return;
+    this.#preferred = this.#pools[(this.#pools.indexOf(pool) + 1) % this.#pools.length];
   }
 
   /** Makes close() close the resource too, until it is disowned. */
@@ -93,12 +125,13 @@ export class Api {
     this.#isClosed = true;
     await Promise.all([...this.#resources].map((resource) => resource.close()));
     this.#transport.close();
+    for (const pool of this.#pools) pool.retireConnections();
   }
 
   async #callInSession(request: Request, options: CallOptions): Promise<Response> {
     const allowedMs = Math.max((options.deadline ?? Infinity) - now(), SHORTEST_CALL_MS);
     const deadline = now() + (options.timeoutMs ?? Math.min(this.timeoutMs, allowedMs));
-    if (!request.isWrite) return this.#retry(request, deadline, options);
+    if (!request.isWrite || request.resend) return this.#retry(request, deadline, options);
     for (;;) {
       try {
         return await this.#sessions.run((session) => {
@@ -115,10 +148,10 @@ export class Api {
 
   async #retry(request: Request, deadline: number, options: CallOptions): Promise<Response> {
     const { signal, attemptMs = FIRST_ATTEMPT_MS } = options;
-    const { endpoints, tokenFile } = this.settings;
+    const { tokenFile } = this.settings;
     const began = now();
     const nextPause = backoff(Math.min(1000, attemptMs / 2));
-    const rejecting = new Set<Endpoint>();
+    const rejectedAt = new Map<Pool, number>();
     let mayHaveApplied = false;
     let slowAttempts = 0;
     let refusal: Failure | undefined; // it explains more than a later connection error
@@ -127,25 +160,35 @@ export class Api {
       if (this.#isClosed && !request.isUrgent) {
         throw finalError(closedError(), mayHaveApplied, false);
       }
-      const [endpoint, sentAt] = [this.#preferred, now()];
-      // Every endpoint gets a short attempt before any gets a longer one.
-      const wantedMs = attemptMs * 2 ** Math.floor(slowAttempts / endpoints.length);
+      const [route, sentAt] = [{ pool: this.#preferred, address: "" }, now()];
+      // Every address gets a short attempt before any gets a longer one.
+      const addresses = this.#pools.reduce((sum, pool) => sum + pool.addressCount, 0);
+      const wantedMs = attemptMs * 2 ** Math.floor(slowAttempts / addresses);
       const allowedMs = Math.min(wantedMs, deadline - sentAt, LONGEST_ATTEMPT_MS);
       const timeoutMs = Math.max(allowedMs, SHORTEST_ATTEMPT_MS);
       try {
-        return await this.#transport.send(endpoint, request, timeoutMs, signal);
+        return await this.#transport.send(route, request, timeoutMs, signal);
       } catch (failure) {
-        if (!(failure instanceof Failure)) throw failure;
+        if (!(failure instanceof Failure)) {
+          // A caller whose signal aborts before an attempt ends must not stay with a node that hangs.
+          if (now() - sentAt >= SLOW_RESPONSE_MS) this.failOver(route);
+          throw failure;
+        }
         const { status, code } = failure;
         mayHaveApplied ||= Boolean(request.isWrite) && failure.mayHaveApplied;
         if (now() - sentAt >= 0.75 * timeoutMs) slowAttempts++;
         if (status) refusal = failure;
-        if (code === "tls") rejecting.add(endpoint);
+        let isHopeless = mayHaveApplied && request.resend === "never";
+        if (code === "tls" && !refusal) {
+          const firstAt = rejectedAt.get(route.pool) ?? now();
+          rejectedAt.set(route.pool, firstAt);
+          isHopeless ||= now() - firstAt > TLS_GRACE_MS && rejectedAt.size === this.#pools.length;
+        }
         const isTransient = TRANSIENT_STATUSES.includes(status) || code === "no_space";
         const awaitsToken = status === 401 && tokenFile && now() - began < TOKEN_GRACE_MS;
-        if (isTransient) this.failOver(endpoint);
+        if (isTransient) this.failOver(route);
         const pause = Math.max(nextPause(), failure.retryAfterMs);
-        const isHopeless = rejecting.size === endpoints.length || now() + pause >= deadline;
+        isHopeless ||= now() + pause >= deadline;
         if (isHopeless || !(isTransient || awaitsToken)) {
           const error = finalError(refusal ?? failure, mayHaveApplied, isTransient);
           error.retryAfterMs = failure.retryAfterMs;

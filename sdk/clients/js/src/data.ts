@@ -13,6 +13,9 @@ export interface Fields {
 
 /** A stored key. If it is not UTF-8, `key` has U+DC80 to U+DCFF for the bytes above 127. */
 export class Item {
+  /** After a stale read: at most how far the replica was behind; Infinity if that is unknown. */
+  declare readonly ageMs?: number;
+
   constructor(
     readonly key: string,
     readonly value: Buffer,
@@ -99,6 +102,11 @@ export function checkOptions(options: object, ...names: string[]): void {
   }
   const unknown = Object.keys(options).find((name) => !names.includes(name));
   if (unknown) throw new TypeError(`unknown option '${unknown}'; the options are ${expected}`);
+}
+
+export function checkPositive(name: string, ms?: number): void {
+  if (ms === undefined || (typeof ms === "number" && ms > 0)) return;
+  throw new RangeError(`${name} must be a positive number of milliseconds, not ${ms}`);
 }
 
 function leaseId(lease: { id: string } | string): string {

@@ -1,5 +1,5 @@
 // Requests for single keys and ranges.
-import type { Api, CallOptions } from "./api.js";
+import type { Api, CallOptions, Limits } from "./api.js";
 import {
   type Data,
   decodeItem,
@@ -9,10 +9,16 @@ import {
   percentEncode,
   toBytes,
 } from "./data.js";
-import { ignore, NotFound } from "./errors.js";
+import { ignore, NotFound, Unavailable, UnknownOutcome } from "./errors.js";
+import { now, sleep } from "./timing.js";
 import type { Request } from "./transport.js";
 
-export interface ScanOptions {
+export interface ReadOptions extends Limits {
+  /** Any replica may respond, even without a quorum. The items have `ageMs`. */
+  stale?: boolean;
+}
+
+export interface ScanOptions extends ReadOptions {
   /** Inclusive. */
   start?: Data;
   /** Exclusive. */
@@ -40,24 +46,62 @@ export function writeRequest(method: string, key: Data, ifRevision?: number): Re
   return { method, path: keyPath(key), headers, isWrite: true };
 }
 
-export async function get(api: Api, key: Data, signal?: AbortSignal): Promise<Item | undefined> {
-  const request = { method: "GET", path: keyPath(key) };
-  const response = await api.call(request, { signal }).catch(ignore(NotFound));
-  return response && new Item(keyText(key), response.body, response.revision());
+export async function get(
+  api: Api,
+  key: Data,
+  limits: Limits,
+  stale = false,
+): Promise<Item | undefined> {
+  const query = stale ? { consistency: "stale" } : undefined;
+  const request = { method: "GET", path: keyPath(key), query };
+  const response = await api.call(request, limits).catch(ignore(NotFound));
+  if (!response) return undefined;
+  const item = new Item(keyText(key), response.body, response.revision());
+  return stale ? Object.assign(item, { ageMs: response.ageMs() }) : item;
+}
+
+export async function deletePrefix(api: Api, prefix: Data, limits: Limits): Promise<number> {
+  if (toBytes(prefix).length === 0) {
+    throw new TypeError("the prefix must not be empty: that would delete every key");
+  }
+  const request: Request = {
+    method: "DELETE",
+    path: "/v1/kv",
+    query: { prefix },
+    isWrite: true,
+    resend: "freely",
+  };
+  let [deleted, progressAt] = [0, now()];
+  try {
+    do {
+      const step = (await api.call(request, limits)).json<{ deleted: number; more: boolean }>();
+      deleted += step.deleted;
+      if (!step.more) return deleted;
+      if (step.deleted > 0) progressAt = now();
+      else await sleep(100, limits.signal);
+    } while (now() - progressAt < (limits.timeoutMs ?? api.timeoutMs));
+    throw new Unavailable("the prefix delete made no progress");
+  } catch (error) {
+    if (!(error instanceof Unavailable) || deleted === 0) throw error;
+    const message = `${deleted} keys were deleted, and more may remain: ${error.message}`;
+    throw new UnknownOutcome(message, error.code);
+  }
 }
 
 export async function* scan(
   api: Api,
   prefix: Data,
-  { start = "", end = "", reverse }: ScanOptions,
+  { start = "", end = "", reverse, stale }: ScanOptions,
   limits?: CallOptions,
 ): AsyncGenerator<Item, void> {
   const parameters = Object.entries({ prefix, start, end, reverse: reverse ? "true" : "" });
   const query = Object.fromEntries(parameters.filter(([, value]) => toBytes(value).length > 0));
+  if (stale) query.consistency = "stale";
   for (;;) {
     const response = await api.call({ method: "GET", path: "/v1/kv", query }, limits);
     const page = response.json<{ items: Fields[]; next?: string }>();
-    yield* page.items.map(decodeItem);
+    const age = stale ? { ageMs: response.ageMs() } : {};
+    yield* page.items.map((fields) => Object.assign(decodeItem(fields), age));
     if (page.next === undefined) return;
     query.cursor = page.next;
   }

@@ -50,7 +50,8 @@ async function watchForChange(api: Api, ticket: Item, signal: AbortSignal): Prom
 /** Polls while no watch can be opened: a waiter that misses its turn blocks the whole queue. */
 async function waitUntilChanged(api: Api, ticket: Item, signal: AbortSignal): Promise<void> {
   const nextPause = backoff();
-  const differs = async () => (await get(api, ticket.key, signal))?.revision !== ticket.revision;
+  const differs = async () =>
+    (await get(api, ticket.key, { signal }))?.revision !== ticket.revision;
   while (!(await watchForChange(api, ticket, signal).catch(ignore(GreyError)))) {
     await sleep(nextPause(), signal);
     if (await differs().catch(ignore(Unavailable))) return;

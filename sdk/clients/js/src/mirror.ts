@@ -1,8 +1,18 @@
 // A local copy of the keys under a prefix.
 import type { Api } from "./api.js";
-import { type Data, keyText } from "./data.js";
-import { type AccessDenied, GreyError } from "./errors.js";
-import { follow, type Line } from "./watch.js";
+import { checkOptions, checkPositive, type Data, keyText, type WatchEvent } from "./data.js";
+import { AccessDenied, GreyError, Unavailable } from "./errors.js";
+import { now } from "./timing.js";
+import { follow, type Line, TOLERANCE_MS } from "./watch.js";
+
+export interface MirrorOptions {
+  /** Called, and awaited, for each change after the first listing, once it has been applied. */
+  onChange?: (event: WatchEvent) => unknown;
+  /** While `ageMs` exceeds this, reading the mirror throws Unavailable. */
+  maxAgeMs?: number;
+  /** Limits the wait for the first listing. */
+  timeoutMs?: number;
+}
 
 /**
  * Maps whole keys to values, and keeps the last state during an outage.
@@ -11,24 +21,53 @@ import { follow, type Line } from "./watch.js";
 export class Mirror {
   readonly #values = new Map<string, Buffer>();
   readonly #stop = new AbortController();
-  #denied: AccessDenied | null = null;
+  #outage: GreyError | null = null;
+  #asOf = -Infinity;
+  #asOfDate = -Infinity; // the monotonic clock stops while the machine is suspended
 
-  private constructor(private readonly api: Api) {}
+  private constructor(
+    private readonly api: Api,
+    private readonly maxAgeMs = Infinity,
+  ) {}
 
   /** @internal */
-  static async open(api: Api, prefix: Data): Promise<Mirror> {
-    const mirror = new Mirror(api);
-    const onDenied = (error: AccessDenied) => (mirror.#denied = error);
-    const lines = follow(api, { prefix }, true, mirror.#stop.signal, true, onDenied);
+  static async open(api: Api, prefix: Data, options: MirrorOptions): Promise<Mirror> {
+    checkOptions(options, "onChange", "maxAgeMs", "timeoutMs");
+    const { onChange, maxAgeMs, timeoutMs } = options;
+    checkPositive("maxAgeMs", maxAgeMs);
+    checkPositive("timeoutMs", timeoutMs);
+    if (onChange && typeof onChange !== "function")
+      throw new TypeError("the option 'onChange' must be a function");
+    const mirror = new Mirror(api, maxAgeMs);
+    const onOutage = (error: GreyError) => (mirror.#outage = error);
+    const start = { initial: true, timeoutMs };
+    const lines = follow(api, { prefix }, start, mirror.#stop.signal, onOutage);
     while (!mirror.#apply((await lines.next()).value));
-    mirror.#follow(lines).catch((error) => mirror.#end(error));
+    mirror.#follow(lines, onChange).catch((error) => mirror.#end(error));
     api.adopt(mirror);
     return mirror;
   }
 
+  /** The copy has every change that was made longer ago than this. Up to 5 s on a healthy cluster. */
+  get ageMs(): number {
+    return Math.max(now() - this.#asOf, Date.now() - this.#asOfDate);
+  }
+
+  /** Whether the mirror is disconnected, catching up, closed or more than 6 s behind. */
+  get stale(): boolean {
+    return this.error !== null;
+  }
+
+  /** Why the mirror is stale. */
+  get error(): Error | null {
+    if (this.#stop.signal.aborted) return this.#stop.signal.reason;
+    if (this.#outage || this.ageMs <= TOLERANCE_MS) return this.#outage;
+    return new Unavailable("the node, a shard or this process has fallen behind");
+  }
+
   /** The error, while the token file's token is rejected. The mirror keeps its state and retries. */
   get denied(): AccessDenied | null {
-    return this.#denied;
+    return this.#outage instanceof AccessDenied ? this.#outage : null;
   }
 
   get size(): number {
@@ -59,7 +98,9 @@ export class Mirror {
 
   #current(): Map<string, Buffer> {
     this.#stop.signal.throwIfAborted();
-    return this.#values;
+    if (this.ageMs <= this.maxAgeMs) return this.#values;
+    const message = `the mirror may be ${Math.round(this.ageMs)} ms behind, which exceeds maxAgeMs`;
+    throw Object.assign(new Unavailable(message, "stale"), { cause: this.error });
   }
 
   #end(reason: unknown): void {
@@ -67,13 +108,29 @@ export class Mirror {
     this.api.disown(this);
   }
 
-  async #follow(lines: AsyncIterable<Line>): Promise<void> {
-    for await (const line of lines) this.#apply(line);
+  async #follow(lines: AsyncIterable<Line>, onChange: MirrorOptions["onChange"]): Promise<void> {
+    for await (const line of lines) {
+      this.#apply(line);
+      if (!onChange) continue;
+      for (const event of line.events) {
+        this.#stop.signal.throwIfAborted();
+        try {
+          await onChange(event);
+        } catch (error) {
+          process.emitWarning(`a mirror's onChange failed for '${event.key}': ${error}`);
+        }
+      }
+    }
   }
 
   /** Returns whether the line completes the listing. */
   #apply(line: Line): boolean {
-    this.#denied = null;
+    if (line.asOf > this.#asOf) {
+      this.#asOf = line.asOf;
+      this.#asOfDate = Date.now() - (now() - line.asOf);
+    }
+    if (line.asOf > -Infinity) this.#outage = null;
+    this.#outage &&= new Unavailable("the mirror has reconnected and is catching up");
     for (const { type, key, value } of line.events) {
       if (type === "put") this.#values.set(key, value);
       else this.#values.delete(key);

@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 
+import { TlsFiles } from "./tls.js";
+
 export type Endpoints = string | readonly string[];
 
 export interface Credentials {
@@ -42,18 +44,16 @@ function checkedToken(text: string): string {
 
 export class Settings {
   readonly endpoints: Endpoint[];
-  readonly tls: { ca?: Buffer; cert?: Buffer; key?: Buffer };
+  readonly tls?: TlsFiles;
   readonly tokenFile?: string;
   #token?: string;
 
   constructor(endpoints: Endpoints | undefined, credentials: Credentials) {
     const { env } = process;
-    const read = (file?: string) => (file ? readFileSync(file) : undefined);
-    const ca = read(credentials.caFile ?? env.GREY_CACERT);
-    const cert = read(credentials.certFile ?? env.GREY_CERT);
-    const key = read(credentials.keyFile ?? (credentials.certFile ? "" : env.GREY_KEY));
+    const ca = credentials.caFile ?? env.GREY_CACERT;
+    const cert = credentials.certFile ?? env.GREY_CERT;
+    const key = credentials.keyFile ?? (credentials.certFile ? "" : env.GREY_KEY);
     if (key && !cert) throw new TypeError("keyFile requires certFile");
-    this.tls = { ca, cert, key: key ?? cert };
 
     if (![endpoints ?? ""].flat().every((each) => typeof each === "string")) {
       throw new TypeError(
@@ -66,7 +66,9 @@ export class Settings {
     if (texts.length === 0) throw new TypeError("the list of endpoints is empty");
     // The variables may be meant for another cluster.
     const wantsTls = credentials.caFile || credentials.certFile || credentials.keyFile;
-    if (wantsTls && !this.endpoints.some((endpoint) => endpoint.isTls)) {
+    if (this.endpoints.some((endpoint) => endpoint.isTls)) {
+      this.tls = new TlsFiles(ca, cert, key);
+    } else if (wantsTls) {
       throw new TypeError(
         "caFile, certFile and keyFile require TLS, but every endpoint is http://; use https://",
       );

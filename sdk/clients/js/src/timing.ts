@@ -10,6 +10,29 @@ export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   await setTimeout(Math.max(ms, 0), undefined, { signal }).catch(() => signal?.throwIfAborted());
 }
 
+const TIMEOUT_STEPS = 8;
+
+/**
+ * A timeout for I/O; returns the function that cancels it. A blocked event loop can neither send
+ * nor read, so a block of any length counts as one step, and sockets are read once more at the end.
+ */
+export function ioTimeout(ms: number, expire: () => void): () => void {
+  let steps = 0;
+  let last: NodeJS.Immediate | undefined;
+  const timer = setInterval(
+    () => {
+      if (++steps < TIMEOUT_STEPS) return;
+      clearInterval(timer);
+      last = setImmediate(expire);
+    },
+    Math.max(ms / TIMEOUT_STEPS, 1),
+  );
+  return () => {
+    clearInterval(timer);
+    clearImmediate(last);
+  };
+}
+
 /** Returns a source of exponentially growing pauses with jitter. */
 export function backoff(longestMs = 1000): () => number {
   let pause = 10;
@@ -45,15 +68,32 @@ export class Slots {
 
   constructor(private free: number) {}
 
-  async run<T>(task: () => Promise<T>): Promise<T> {
-    if (this.free > 0) this.free--;
-    else await new Promise<void>((resolve) => this.#waiting.add(resolve));
-    try {
-      return await task();
-    } finally {
-      const [next] = this.#waiting;
-      if (this.#waiting.delete(next)) next();
-      else this.free++;
+  /** False if the deadline passes or the signal aborts first. Otherwise, call release() later. */
+  async acquire(deadline: number, signal?: AbortSignal): Promise<boolean> {
+    if (this.free > 0) {
+      this.free--;
+      return true;
     }
+    let isGranted = false;
+    const wait = (stop?: AbortSignal) =>
+      new Promise<void>((resolve) => {
+        const grant = () => {
+          isGranted = true;
+          resolve();
+        };
+        this.#waiting.add(grant);
+        stop?.addEventListener("abort", () => {
+          this.#waiting.delete(grant);
+          resolve();
+        });
+      });
+    await (signal || deadline < Infinity ? until(deadline, [signal], wait) : wait());
+    return isGranted;
+  }
+
+  release(): void {
+    const [next] = this.#waiting;
+    if (this.#waiting.delete(next)) next();
+    else this.free++;
   }
 }

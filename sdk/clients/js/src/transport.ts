@@ -1,12 +1,12 @@
 // One attempt of a request, on a pooled connection.
 import * as http from "node:http";
 import * as https from "node:https";
-import { createSecureContext } from "node:tls";
 
 import { type Data, duration, percentEncode } from "./data.js";
 import { GreyError } from "./errors.js";
+import type { Route } from "./pool.js";
 import type { Endpoint, Settings } from "./settings.js";
-import { now } from "./timing.js";
+import { ioTimeout, now } from "./timing.js";
 
 const TLS_REJECTION = /CERT|UNKNOWN_CA|UNABLE_TO_|WRONG_VERSION|EPROTO/;
 
@@ -16,8 +16,9 @@ export interface Request {
   query?: Record<string, Data>;
   headers?: Record<string, string>;
   body?: Buffer;
-  /** It must be applied only once, and so needs a session. */
   isWrite?: boolean;
+  /** For a write without a session: whether to send it again if it may have been applied. */
+  resend?: "freely" | "never";
   isStream?: boolean;
   /** It keeps or releases a lease: it never queues, and is sent even while the client closes. */
   isUrgent?: boolean;
@@ -26,16 +27,26 @@ export interface Request {
 /** A failed attempt. The status is 0 if there was no complete response. */
 export class Failure extends GreyError {
   mayHaveApplied = false;
+  /** No TCP connection was made. */
+  isUnreachable = false;
 }
 
 export class Response {
   body = Buffer.alloc(0);
 
   constructor(
-    readonly endpoint: Endpoint,
+    readonly route: Route,
     readonly sentAt: number,
     readonly message: http.IncomingMessage,
   ) {}
+
+  get endpoint(): Endpoint {
+    return this.route.pool.endpoint;
+  }
+
+  ageMs(): number {
+    return Number(this.message.headers["grey-age-ms"] ?? Infinity);
+  }
 
   json<T>(): T {
     try {
@@ -56,15 +67,15 @@ export class Response {
   /** The body as it arrives. The time that the consumer takes does not count as silence. */
   async *chunks(silenceMs: number): AsyncGenerator<Buffer> {
     const expire = () => this.message.destroy(new Error("timed out"));
-    let timer = setTimeout(expire, silenceMs);
+    let cancel = ioTimeout(silenceMs, expire);
     try {
       for await (const chunk of this.message) {
-        clearTimeout(timer);
+        cancel();
         yield chunk;
-        timer = setTimeout(expire, silenceMs);
+        cancel = ioTimeout(silenceMs, expire);
       }
     } finally {
-      clearTimeout(timer);
+      cancel();
     }
   }
 
@@ -85,18 +96,24 @@ export class Response {
   }
 }
 
+interface ErrorFields {
+  error: { code: string; message: string };
+  deleted?: number;
+}
+
 function refusal(response: Response): Failure {
   const { statusCode: status = 0, statusMessage, headers } = response.message;
   let failure: Failure;
   try {
-    const { error } = response.json<{ error: { code: string; message: string } }>();
+    const { error, deleted } = response.json<ErrorFields>();
     failure = new Failure(error.message, error.code, status);
+    failure.mayHaveApplied = Boolean(deleted);
   } catch {
     const message = `${response.endpoint.name} responded with ${status} ${statusMessage}`;
     failure = new Failure(message, "", status);
   }
   // A proxy can fail after it has forwarded the request.
-  failure.mayHaveApplied = failure.code
+  failure.mayHaveApplied ||= failure.code
     ? ["unknown_outcome", "internal"].includes(failure.code)
     : status >= 500;
   failure.retryAfterMs = 1000 * Number(headers["retry-after"]) || 0;
@@ -104,54 +121,84 @@ function refusal(response: Response): Failure {
 }
 
 export class Transport {
-  readonly #agents = new Map<Endpoint, http.Agent>();
+  readonly #inFlight = new Set<http.ClientRequest>();
+  #isClosed = false;
 
-  constructor(private readonly settings: Settings) {
-    const usesTls = settings.endpoints.some((endpoint) => endpoint.isTls);
-    const secureContext = usesTls ? createSecureContext(settings.tls) : undefined;
-    const options = { keepAlive: true, maxFreeSockets: 64, secureContext };
-    for (const endpoint of settings.endpoints) {
-      this.#agents.set(endpoint, new (endpoint.isTls ? https : http).Agent(options));
-    }
-  }
+  constructor(private readonly settings: Settings) {}
 
-  /** Returns a 2xx response, or throws a Failure. `signal` also ends a stream. */
+  /** Returns a 2xx response, or throws a Failure. Sets the route's address. `signal` ends streams. */
   async send(
-    endpoint: Endpoint,
+    route: Route,
     request: Request,
     timeoutMs: number,
     signal?: AbortSignal,
   ): Promise<Response> {
+    const { pool } = route;
+    const addresses = await pool.addresses(timeoutMs, signal).catch((error: Error) => {
+      signal?.throwIfAborted();
+      throw new Failure(`${pool.endpoint.name}: ${error.message}`);
+    });
+    for (let index = 0; ; index++) {
+      signal?.throwIfAborted();
+      if (this.#isClosed && !request.isUrgent) throw new Failure("the client is closed", "closed");
+      route.address = addresses[index];
+      const [began, isLast] = [now(), index === addresses.length - 1];
+      const connectMs = isLast ? timeoutMs : timeoutMs / 2;
+      try {
+        return await this.#exchange(route, request, connectMs, timeoutMs, signal);
+      } catch (error) {
+        if (isLast || !(error instanceof Failure && error.isUnreachable)) throw error;
+        pool.avoid(route.address);
+        timeoutMs -= Math.min(now() - began, connectMs);
+      }
+    }
+  }
+
+  async #exchange(
+    route: Route,
+    request: Request,
+    connectMs: number,
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): Promise<Response> {
+    const { endpoint } = route.pool;
     const sentAt = now();
-    const outgoing = this.#start(endpoint, request, timeoutMs);
+    const outgoing = this.#start(route, request, timeoutMs);
     const abort = () => outgoing.destroy();
     signal?.addEventListener("abort", abort);
-    outgoing.once("close", () => signal?.removeEventListener("abort", abort));
-    let isConnected = false;
-    outgoing.once("socket", (socket) => {
-      if (outgoing.reusedSocket) isConnected = true;
-      else socket.once(endpoint.isTls ? "secureConnect" : "connect", () => (isConnected = true));
+    this.#inFlight.add(outgoing);
+    outgoing.once("close", () => {
+      signal?.removeEventListener("abort", abort);
+      this.#inFlight.delete(outgoing);
     });
-    const timer = setTimeout(() => outgoing.destroy(new Error("timed out")), timeoutMs);
+    let isReached = outgoing.reusedSocket;
+    let isConnected = outgoing.reusedSocket;
+    const expire = () => outgoing.destroy(new Error("timed out"));
+    const timeouts = [ioTimeout(timeoutMs, expire)];
+    if (!outgoing.reusedSocket) {
+      timeouts.push(ioTimeout(connectMs, () => isReached || expire()));
+      outgoing.once("socket", (socket) => {
+        socket.once("connect", () => (isReached = true));
+        socket.once(endpoint.isTls ? "secureConnect" : "connect", () => (isConnected = true));
+      });
+    }
     let response: Response;
     try {
       const message = await new Promise<http.IncomingMessage>((resolve, reject) => {
         outgoing.on("response", resolve).on("error", reject).end(request.body);
-      }).finally(() => clearTimeout(timer));
-      response = new Response(endpoint, sentAt, message);
+      }).finally(() => timeouts.forEach((cancel) => cancel()));
+      response = new Response(route, sentAt, message);
       if (request.isStream && message.statusCode === 200) return response;
       const chunks = [];
       for await (const chunk of response.chunks(timeoutMs)) chunks.push(chunk);
       response.body = Buffer.concat(chunks);
     } catch (error) {
       signal?.throwIfAborted();
-      // The idle connections may be dead too, and each would cost an attempt.
-      const idle = Object.values(this.#agents.get(endpoint)?.freeSockets ?? {}).flat();
-      for (const socket of idle) socket?.destroy();
       const { code = "", message } = error as NodeJS.ErrnoException;
       const isRejected = TLS_REJECTION.test(code);
       const failure = new Failure(`${endpoint.name}: ${message || code}`, isRejected ? "tls" : "");
       failure.mayHaveApplied = isConnected && !isRejected;
+      failure.isUnreachable = !isReached;
       throw failure;
     }
     if (Number(response.message.statusCode) >= 300) throw refusal(response);
@@ -159,21 +206,32 @@ export class Transport {
   }
 
   close(): void {
-    for (const agent of this.#agents.values()) agent.destroy();
+    this.#isClosed = true;
+    for (const outgoing of this.#inFlight) outgoing.destroy();
   }
 
-  #start(endpoint: Endpoint, request: Request, timeoutMs: number): http.ClientRequest {
+  #start({ pool, address }: Route, request: Request, timeoutMs: number): http.ClientRequest {
     // The node gives up first, so that its reason arrives.
-    const query = Object.entries({ ...request.query, timeout: duration(timeoutMs * 0.8) });
+    const query = Object.entries({
+      ...request.query,
+      timeout: duration(Math.max(timeoutMs * 0.8, 1)),
+    });
     const encoded = query.map(([name, value]) => `${name}=${percentEncode(value)}`);
     const token = this.settings.token();
-    return (endpoint.isTls ? https : http).request({
-      agent: this.#agents.get(endpoint),
-      host: endpoint.host,
-      port: endpoint.port,
+    const { isTls, host, port } = pool.endpoint;
+    // The agent also takes the name that the certificate must have from this header.
+    const authority = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+    return (isTls ? https : http).request({
+      agent: pool.agent(),
+      host: address,
+      port,
       method: request.method,
       path: `${request.path}?${encoded.join("&")}`,
-      headers: { ...request.headers, ...(token && { Authorization: `Bearer ${token}` }) },
+      headers: {
+        Host: authority,
+        ...request.headers,
+        ...(token && { Authorization: `Bearer ${token}` }),
+      },
     });
   }
 }

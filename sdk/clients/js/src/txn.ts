@@ -1,5 +1,5 @@
 // Transactions: their conditions, operations and results.
-import type { Api } from "./api.js";
+import type { Api, Limits } from "./api.js";
 import {
   checkOptions,
   type Data,
@@ -57,7 +57,7 @@ export class If {
   }
 }
 
-/** An operation of a transaction. */
+/** An operation of a transaction or a batch. */
 export class Op {
   private constructor(readonly operation: object) {}
 
@@ -146,6 +146,7 @@ export async function runTxn(
   when: If[],
   then: Op[],
   otherwise: Op[],
+  limits: Limits,
 ): Promise<TxnResult> {
   checkList("when", when, "condition");
   checkList("then", then, "operation");
@@ -156,13 +157,14 @@ export async function runTxn(
     then: then.map((each) => each.operation),
     else: otherwise.map((each) => each.operation),
   };
-  const response = await api.call({
+  const request = {
     method: "POST",
     path: "/v1/txn",
     headers: { "Content-Type": "application/json" },
     body: Buffer.from(JSON.stringify(document)),
     isWrite: [...document.then, ...document.else].some((operation) => !("get" in operation)),
-  });
+  };
+  const response = await api.call(request, limits);
   const { succeeded, results } = response.json<{ succeeded: boolean; results?: ResultFields[] }>();
   return new TxnResult(succeeded, results);
 }

@@ -2,6 +2,7 @@
 import { type Api, FIRST_ATTEMPT_MS } from "./api.js";
 import {
   checkOptions,
+  checkPositive,
   type Data,
   decodeItem,
   duration,
@@ -14,12 +15,22 @@ import { backoff, now, sleep } from "./timing.js";
 import type { Request } from "./transport.js";
 
 const PROGRESS_MS = 2000;
-const TOLERANCE_MS = 6000; // how long a connection may be silent, and how far its node may lag
+const LONGEST_PROGRESS_GAP_MS = 1.1 * PROGRESS_MS;
+/** How long a connection may be silent, and how far its node may lag. */
+export const TOLERANCE_MS = 6000;
 
 type Subject = { key: Data } | { prefix: Data };
 
-/** With `initial`, the existing keys come first. */
-export type WatchOptions = Subject & { initial?: boolean };
+interface Start {
+  /** The existing keys come first. */
+  initial?: boolean;
+  /** Continues after this `position` of an earlier watch. */
+  since?: string | null;
+  /** Limits the wait for the watch to start. */
+  timeoutMs?: number;
+}
+
+export type WatchOptions = Subject & Start;
 
 interface LineFields {
   events?: (Fields & { type: WatchEvent["type"] })[];
@@ -35,6 +46,8 @@ export interface Line {
   token?: string;
   /** The initial listing is complete. */
   isSynced: boolean;
+  /** Every change before this time has been reported. -Infinity if the line does not say. */
+  asOf: number;
 }
 
 function watchRequest(query: Record<string, Data>): Request {
@@ -56,28 +69,38 @@ export async function* readConnection(
   position: Record<string, string>,
   signal: AbortSignal,
   timeoutMs?: number,
+  isMirror = false,
 ): AsyncGenerator<Line, void> {
   const response = await api.call(watchRequest({ ...subject, ...position }), { signal, timeoutMs });
-  let currentAt = now();
+  let [currentAt, writtenAt] = [now(), now()];
   for await (const text of response.lines(TOLERANCE_MS)) {
     const line: LineFields = JSON.parse(text);
     if (line.error?.code === "compacted") throw new Compacted(line.error.message, line.error.code);
     if (line.error) break; // if the error is permanent, the next connection is refused with it
     const events = (line.events ?? []).map((each) => new WatchEvent(decodeItem(each), each.type));
-    yield { events, token: line.token, isSynced: Boolean(line.synced) };
+    let asOf = -Infinity;
+    if (line.initial) writtenAt = now();
+    if (!line.events) {
+      // After a pause or a slow callback, a line may come from a buffer. Its schedule dates it.
+      writtenAt = Math.min(now(), isMirror ? writtenAt + LONGEST_PROGRESS_GAP_MS : Infinity);
+      asOf = writtenAt - (line.behind_ms ?? Infinity);
+      if (line.synced) asOf = Math.max(asOf, response.sentAt);
+    }
+    const { token, synced: isSynced = false } = line;
+    yield { events, token, isSynced, asOf: token ? asOf : -Infinity };
     if (line.initial) currentAt = now();
     if (line.events) continue;
-    currentAt = Math.max(currentAt, now() - (line.behind_ms ?? Infinity));
+    currentAt = Math.max(currentAt, asOf);
     if (now() - currentAt > TOLERANCE_MS) {
       // The node may be cut off. But if a shard has no quorum, all nodes lag and none opens a new
       // watch, while this one still delivers the events of the other shards.
-      api.failOver(response.endpoint);
+      api.failOver(response.route);
       if (await canWatch(api, subject, signal)) return;
       currentAt = now();
     }
   }
   signal.throwIfAborted();
-  api.failOver(response.endpoint);
+  api.failOver(response.route);
 }
 
 /** Reduces a repeated listing to its differences from what was already reported. */
@@ -107,37 +130,40 @@ class KnownKeys {
 
 /**
  * The lines of successive connections. The time limit ends with the first line or listing.
- * With `onDenied`, a rejected token from a file is reported and retried: the file may be replaced.
+ * A mirror passes `onOutage`. For it, a rejected token from a file is retried: the file may change.
  */
 export async function* follow(
   api: Api,
   subject: Subject,
-  initial: boolean,
+  { initial, since, timeoutMs: startWithinMs = api.timeoutMs }: Start,
   signal: AbortSignal,
-  needsListing = false,
-  onDenied?: (error: AccessDenied) => void,
+  onOutage?: (error: GreyError) => void,
 ): AsyncGenerator<Line, never> {
   const known = new KnownKeys();
-  const deadline = now() + api.timeoutMs;
+  const [deadline, isMirror] = [now() + startWithinMs, Boolean(onOutage)];
   const start: Record<string, string> = initial ? { initial: "true" } : {};
-  let [position, hasStarted, nextPause] = [start, false, backoff()];
+  let [position, hasStarted, nextPause] = [since ? { since } : start, false, backoff()];
   for (;;) {
     const began = now();
     const timeoutMs = hasStarted ? undefined : deadline - began;
     if (position === start) known.beginListing();
+    let outage = new Unavailable("the connection has ended, or its node has fallen behind");
     try {
-      for await (const line of readConnection(api, subject, position, signal, timeoutMs)) {
+      const lines = readConnection(api, subject, position, signal, timeoutMs, isMirror);
+      for await (const line of lines) {
         if (line.token) position = { since: line.token };
-        hasStarted ||= line.isSynced || !needsListing;
+        hasStarted ||= line.isSynced || !isMirror;
         if (!hasStarted && line.events.length === 0 && now() > deadline) break;
         yield initial ? { ...line, events: known.changes(line) } : line;
       }
     } catch (error) {
       const isRejected = error instanceof AccessDenied && error.status === 401;
+      const awaitsToken = isRejected && isMirror && api.settings.tokenFile;
       if (error instanceof Compacted && initial) position = start;
-      else if (isRejected && onDenied && hasStarted && api.settings.tokenFile) onDenied(error);
-      else if (!(error instanceof Unavailable && hasStarted)) throw error;
+      else if (!(hasStarted && (awaitsToken || error instanceof Unavailable))) throw error;
+      outage = error as GreyError;
     }
+    onOutage?.(outage);
     if (!hasStarted && now() > deadline) {
       throw new Unavailable("every connection ended or stalled before the watch had started");
     }
@@ -150,41 +176,61 @@ export async function* follow(
 export class Watch implements AsyncIterableIterator<WatchEvent> {
   readonly #stop = new AbortController();
   #events!: AsyncGenerator<WatchEvent, void>;
+  #position: string | null = null;
+  #failure?: unknown;
 
   private constructor(private readonly api: Api) {}
 
   /** @internal */
   static async open(api: Api, options: WatchOptions): Promise<Watch> {
-    checkOptions(options, "key", "prefix", "initial");
-    const {
-      key,
-      prefix,
-      initial = false,
-    }: { key?: Data; prefix?: Data; initial?: boolean } = options;
+    checkOptions(options, "key", "prefix", "initial", "since", "timeoutMs");
+    checkPositive("timeoutMs", options.timeoutMs);
+    const { key, prefix, initial, since }: { key?: Data; prefix?: Data } & Start = options;
+    if (since != null && typeof since !== "string")
+      throw new TypeError("the option 'since' must be the position of a watch");
+    if (since && initial) throw new TypeError("pass either since or initial");
     const subject = key !== undefined ? { key } : prefix !== undefined ? { prefix } : undefined;
     if (!subject || (key !== undefined && prefix !== undefined)) {
       throw new TypeError("pass either { key } or { prefix }");
     }
     const watch = new Watch(api);
-    const lines = follow(api, subject, initial, watch.#stop.signal);
-    watch.#events = watch.#flatten((await lines.next()).value, lines);
+    const lines = follow(api, subject, options, watch.#stop.signal);
+    const first = (await lines.next()).value;
+    watch.#position = (first.events.length > 0 ? since : first.token) ?? null;
+    watch.#events = watch.#flatten(first, lines);
     api.adopt(watch);
     return watch;
   }
 
+  /**
+   * Pass it as `since` to continue after the events returned so far. Null during the initial listing.
+   * Events that arrived together are all repeated unless the last of them has been returned.
+   */
+  get position(): string | null {
+    return this.#position;
+  }
+
+  *#deliver({ events, token }: Line): Generator<WatchEvent, void> {
+    yield* events.slice(0, -1);
+    this.#position = token ?? this.#position;
+    yield* events.slice(-1);
+  }
+
   async *#flatten(first: Line, lines: AsyncIterable<Line>): AsyncGenerator<WatchEvent, void> {
     try {
-      yield* first.events;
-      for await (const line of lines) yield* line.events;
+      yield* this.#deliver(first);
+      for await (const line of lines) yield* this.#deliver(line);
     } catch (error) {
-      if (!this.#stop.signal.aborted) throw error;
+      if (!this.#stop.signal.aborted) this.#failure = error;
     } finally {
       this.close();
     }
   }
 
-  next(): Promise<IteratorResult<WatchEvent, void>> {
-    return this.#stop.signal.aborted ? this.return() : this.#events.next();
+  async next(): Promise<IteratorResult<WatchEvent, void>> {
+    const result = await (this.#stop.signal.aborted ? this.return() : this.#events.next());
+    if (result.done && this.#failure) throw this.#failure; // no reader may mistake it for close()
+    return result;
   }
 
   return(): Promise<IteratorResult<WatchEvent, void>> {

@@ -4,9 +4,8 @@ from __future__ import annotations
 import asyncio
 import inspect
 import os
-import weakref
-from collections import deque
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable
+from concurrent import futures
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from functools import cached_property, partial
@@ -14,13 +13,15 @@ from typing import Any, TypeVar, overload
 
 from . import keys
 from .client import Client
-from .data import Data, Event, HasId, Item, Ttl, to_bytes
+from .data import Data, Duration, Event, HasId, Item, Ttl, to_bytes
+from .errors import Unavailable
 from .lease import Lease
 from .lock import Lock
 from .mirror import Mirror
-from .scope import Scope, spawn
-from .settings import Endpoints, File
-from .txn import If, Op, TxnResult, conflict_pauses, swap
+from .scope import Scope, now, spawn, time_left
+from .settings import Endpoints
+from .tls import File
+from .txn import If, Op, OpResult, TxnResult, conflict_pauses, swap
 from .watch import Watch
 
 T = TypeVar("T")
@@ -30,13 +31,19 @@ MAX_CONCURRENT_CALLS = 64
 
 
 async def in_thread(work: Callable[[], T], submit: Callable[[Callable[[], T]], Future[T]] = spawn,
-                    discard: Callable[[Future[T]], object] | None = None) -> T:
+                    discard: Callable[[Future[T]], object] | None = None, start_within: float | None = None) -> T:
     """If the task is cancelled, `discard` receives the future once it is done."""
     scope = Scope()
     future = submit(lambda: scope.run(work))
+    result = asyncio.wrap_future(future)
     try:
-        return await asyncio.wrap_future(future)
+        if start_within is not None:
+            await asyncio.wait([result], timeout=start_within)
+            if future.cancel():
+                raise Unavailable("the call timed out while it waited for this client's other calls")
+        return await result
     except asyncio.CancelledError:
+        result.cancel()
         scope.cancel()
         if discard:
             future.add_done_callback(discard)
@@ -109,36 +116,82 @@ def when_done(future: Future[Any]) -> asyncio.Event:
     return done
 
 
+def in_loop(callback: Callable[[Event], object]) -> Callable[[Event], None]:
+    """A function for other threads, which runs the callback in the current event loop and waits for it."""
+    if not callable(callback):
+        raise TypeError(f"on_change must be callable, not {callback!r}")
+    loop = asyncio.get_running_loop()
+
+    async def run(event: Event) -> None:
+        if inspect.isawaitable(result := callback(event)):
+            await result
+
+    def call(event: Event) -> None:
+        future = asyncio.run_coroutine_threadsafe(run(event), loop)
+        while not future.done() and not loop.is_closed():
+            futures.wait([future], 1)
+        if future.done() and not future.cancelled():
+            future.result()
+
+    return call
+
+
+class AsyncScan(AsyncGenerator[Item, None]):
+    """See Scan. It continues after a cancelled wait too."""
+
+    def __init__(self, scan: keys.Scan, fetch: Callable[[], Awaitable[Any]]) -> None:
+        self._scan = scan
+        self._fetch = fetch
+        self._fetching = asyncio.Lock()
+
+    async def asend(self, _: None) -> Item:
+        async with self._fetching:
+            while not self._scan.items:
+                if self._scan.cursor is None:
+                    raise StopAsyncIteration
+                self._scan.items, self._scan.cursor = await self._fetch()
+            return self._scan.items.popleft()
+
+    async def athrow(self, error: Any, value: Any = None, traceback: Any = None) -> Item:
+        self._scan.items.clear()
+        self._scan.cursor = None
+        raise error if value is None else value
+
+
 class AsyncWatch(AsyncResource):
     """See Watch. Each event goes to one task. Cancelling a wait, as asyncio.wait_for() does, loses none."""
 
     def __init__(self, watch: Watch) -> None:
         super().__init__(watch)
         self._watch = watch
-        self._pending: deque[Event] = deque()
-        self._reading: Future[list[Event]] | None = None
-        self._close = weakref.finalize(self, watch.close)
+        self._waiting: Future[bool] | None = None
+
+    @property
+    def position(self) -> str | None:
+        return self._watch.position
 
     async def close(self) -> None:
-        self._pending.clear()
-        self._close()
+        self._watch.close()
 
     def __aiter__(self) -> AsyncWatch:
         return self
 
     async def __anext__(self) -> Event:
-        while not self._pending:
-            if not self._reading:
-                self._reading = spawn(self._watch.next_events)
-                self._has_read = when_done(self._reading)
-            reading = self._reading
-            await self._has_read.wait()
-            if not reading.result():
-                raise StopAsyncIteration
-            if reading is self._reading:  # otherwise, another task has queued these events
-                self._pending.extend(reading.result())
-                self._reading = None
-        return self._pending.popleft()
+        feed = self._watch._feed
+        feed.check_process()
+        while not feed.scope.is_cancelled:
+            # The waiting thread must see the event before a task takes it, or it would wait on.
+            if feed.pending and not self._waiting:
+                return feed.pending.popleft()[0]
+            if not self._waiting:
+                self._waiting = spawn(feed.wait)
+                self._has_waited = when_done(self._waiting)
+            waiting = self._waiting
+            await self._has_waited.wait()
+            waiting.result()
+            if waiting is self._waiting:  # otherwise, another task has started the next wait
+                self._waiting = None
+        raise StopAsyncIteration
 
 
 class AsyncLease(AsyncResource):
@@ -153,7 +206,7 @@ class AsyncLease(AsyncResource):
     def lost(self) -> bool:
         return self._lease.lost
 
-    async def wait_lost(self, timeout: float | None = None) -> bool:
+    async def wait_lost(self, timeout: Duration | None = None) -> bool:
         return await in_thread(lambda: self._lease.wait_lost(timeout))
 
     async def close(self) -> None:
@@ -178,7 +231,7 @@ class AsyncLock(AsyncResource):
     def check(self) -> None:
         self._lock.check()
 
-    async def wait_lost(self, timeout: float | None = None) -> bool:
+    async def wait_lost(self, timeout: Duration | None = None) -> bool:
         return await in_thread(lambda: self._lock.wait_lost(timeout))
 
     async def release(self) -> None:
@@ -190,78 +243,95 @@ class AsyncClient:
 
     A cancelled write may or may not be applied. A cancelled wait for a lock leaves the queue."""
 
-    def __init__(self, endpoints: Endpoints | None = None, *, timeout: float = 30, token: str | None = None,
+    def __init__(self, endpoints: Endpoints | None = None, *, timeout: Duration = 30, token: str | None = None,
                  token_file: File | None = None, ca_file: File | None = None, cert_file: File | None = None,
                  key_file: File | None = None) -> None:
         self._client = Client(endpoints, timeout=timeout, token=token, token_file=token_file, ca_file=ca_file,
                               cert_file=cert_file, key_file=key_file)
         self._workers: dict[int, ThreadPoolExecutor] = {}  # by process id: threads do not survive a fork
 
-    async def _call(self, work: Callable[[], T]) -> T:
+    async def _call(self, timeout: Duration | None, method: Callable[..., T], *arguments: Any, **options: Any) -> T:
+        """A call's own timeout includes its wait for a worker."""
+        deadline = None if timeout is None else now() + self._client._api.limit(timeout)
         if os.getpid() not in self._workers:
             self._workers[os.getpid()] = ThreadPoolExecutor(MAX_CONCURRENT_CALLS, "grey-client")
-        return await in_thread(work, self._workers[os.getpid()].submit)
+        return await in_thread(lambda: method(*arguments, **options, timeout=time_left(deadline)),
+                               self._workers[os.getpid()].submit, start_within=time_left(deadline))
 
-    async def get(self, key: Data) -> Item | None:
-        return await self._call(lambda: self._client.get(key))
+    async def get(self, key: Data, *, stale: bool = False, timeout: Duration | None = None) -> Item | None:
+        return await self._call(timeout, self._client.get, key, stale=stale)
 
     @overload
-    async def put(self, key: Data, value: Data, *, ttl: Ttl | None = None, if_revision: int | None = None) -> int:
+    async def put(self, key: Data, value: Data, *, ttl: Ttl | None = None, if_revision: int | None = None,
+                  timeout: Duration | None = None) -> int:
         ...
 
     @overload
-    async def put(self, key: Data, value: Data, *, lease: HasId | str, if_revision: int | None = None) -> None:
+    async def put(self, key: Data, value: Data, *, lease: HasId | str, if_revision: int | None = None,
+                  timeout: Duration | None = None) -> None:
         ...
 
     async def put(self, key: Data, value: Data, **options: Any) -> int | None:
         put: Callable[..., int | None] = self._client.put
-        return await self._call(lambda: put(key, value, **options))
+        return await self._call(options.pop("timeout", None), put, key, value, **options)
 
-    async def delete(self, key: Data, *, if_revision: int | None = None) -> bool:
-        return await self._call(lambda: self._client.delete(key, if_revision=if_revision))
+    async def delete(self, key: Data, *, if_revision: int | None = None, timeout: Duration | None = None) -> bool:
+        return await self._call(timeout, self._client.delete, key, if_revision=if_revision)
 
-    async def scan(self, prefix: Data = "", *, start: Data = "", end: Data = "",
-                   reverse: bool = False) -> AsyncIterator[Item]:
-        pages = keys.pages(self._client._api, prefix, start, end, reverse)
-        while (page := await self._call(lambda: next(pages, None))) is not None:
-            for item in page:
-                yield item
+    async def delete_prefix(self, prefix: Data, *, timeout: Duration | None = None) -> int:
+        return await self._call(timeout, self._client.delete_prefix, prefix)
 
-    async def incr(self, key: Data, by: int = 1, *, ttl: Ttl | None = None) -> int:
-        return await self._call(lambda: self._client.incr(key, by, ttl=ttl))
+    async def batch(self, ops: Iterable[Op], *, timeout: Duration | None = None) -> list[OpResult | None]:
+        return await self._call(timeout, self._client.batch, ops)
 
-    async def txn(self, when: Iterable[If] = (), then: Iterable[Op] = (), otherwise: Iterable[Op] = ()) -> TxnResult:
-        return await self._call(lambda: self._client.txn(when, then, otherwise))
+    def scan(self, prefix: Data = "", *, start: Data = "", end: Data = "", reverse: bool = False, stale: bool = False,
+             timeout: Duration | None = None) -> AsyncIterator[Item]:
+        scan = keys.Scan(self._client._api, prefix, start, end, reverse, stale)
+        return AsyncScan(scan, lambda: self._call(timeout, scan.fetch))
 
-    async def update(self, key: Data, change: Callable[[bytes | None], Data | Awaitable[Data]]) -> bytes:
+    async def incr(self, key: Data, by: int = 1, *, ttl: Ttl | None = None, timeout: Duration | None = None) -> int:
+        return await self._call(timeout, self._client.incr, key, by, ttl=ttl)
+
+    async def txn(self, when: Iterable[If] = (), then: Iterable[Op] = (), otherwise: Iterable[Op] = (), *,
+                  timeout: Duration | None = None) -> TxnResult:
+        return await self._call(timeout, self._client.txn, when, then, otherwise)
+
+    async def update(self, key: Data, change: Callable[[bytes | None], Data | Awaitable[Data]], *,
+                     timeout: Duration | None = None) -> bytes:
         """`change` runs in the event loop, and may be a coroutine function."""
-        pauses = conflict_pauses(key, self._client._api.timeout)
+        limit = self._client._api.limit(timeout)
+        pauses, deadline = conflict_pauses(key, limit), None if timeout is None else now() + limit
         while True:
             await asyncio.sleep(next(pauses))
-            item = await self.get(key)
+            item = await self.get(key, timeout=time_left(deadline))
             changed: Any = change(item.value if item else None)
             value = to_bytes(await changed if inspect.isawaitable(changed) else changed)
-            if await self.txn(*swap(key, item, value)):
+            if await self.txn(*swap(key, item, value), timeout=time_left(deadline)):
                 return value
 
-    def watch(self, key: Data | None = None, *, prefix: Data | None = None, initial: bool = False) -> OpeningWatch:
-        return OpeningWatch(lambda: self._client.watch(key, prefix=prefix, initial=initial), AsyncWatch)
+    def watch(self, key: Data | None = None, *, prefix: Data | None = None, initial: bool = False,
+              since: str | None = None, timeout: Duration | None = None) -> OpeningWatch:
+        return OpeningWatch(
+            lambda: self._client.watch(key, prefix=prefix, initial=initial, since=since, timeout=timeout), AsyncWatch)
 
-    def mirror(self, prefix: Data) -> Opening[Mirror]:
-        """Reading and closing a Mirror do not block."""
-        return Opening(lambda: self._client.mirror(prefix), lambda mirror: mirror)
+    def mirror(self, prefix: Data, *, on_change: Callable[[Event], object] | None = None,
+               max_age: Duration | None = None, timeout: Duration | None = None) -> Opening[Mirror]:
+        """Reading and closing a Mirror do not block. `on_change` runs in the event loop, and may be async."""
+        report = None if on_change is None else in_loop(on_change)
+        return Opening(lambda: self._client.mirror(prefix, on_change=report, max_age=max_age, timeout=timeout),
+                       lambda mirror: mirror)
 
-    def lease(self, ttl: Ttl = 15) -> Opening[AsyncLease]:
-        return Opening(lambda: self._client.lease(ttl), AsyncLease)
+    def lease(self, ttl: Ttl = 15, *, timeout: Duration | None = None) -> Opening[AsyncLease]:
+        return Opening(lambda: self._client.lease(ttl, timeout=timeout), AsyncLease)
 
-    def lock(self, name: str, *, ttl: Ttl = 15, wait: float | None = None) -> Opening[AsyncLock]:
+    def lock(self, name: str, *, ttl: Ttl = 15, wait: Duration | None = None) -> Opening[AsyncLock]:
         return Opening(lambda: self._client.lock(name, ttl=ttl, wait=wait), AsyncLock)
 
-    def elect(self, name: str, value: Data, *, ttl: Ttl = 15, wait: float | None = None) -> Opening[AsyncLock]:
+    def elect(self, name: str, value: Data, *, ttl: Ttl = 15, wait: Duration | None = None) -> Opening[AsyncLock]:
         return Opening(lambda: self._client.elect(name, value, ttl=ttl, wait=wait), AsyncLock)
 
-    async def leader(self, name: str) -> Item | None:
-        return await self._call(lambda: self._client.leader(name))
+    async def leader(self, name: str, *, timeout: Duration | None = None) -> Item | None:
+        return await self._call(timeout, self._client.leader, name)
 
     async def close(self) -> None:
         await in_thread(self._client.close)

@@ -4,17 +4,21 @@ import weakref
 from dataclasses import replace
 from typing import Protocol
 
+from .data import Duration, positive_seconds
 from .errors import Error, Unavailable, UnknownOutcome, error_for
+from .pool import Pool, Route
 from .scope import Scope, backoff, current_scope, now
 from .sessions import Sessions
-from .settings import Endpoint, Settings
-from .transport import Failure, Request, Response, Transport
+from .settings import Settings
+from .transport import Failure, Request, Response, send
 
 FIRST_ATTEMPT_TIMEOUT = 2.0
 SHORTEST_ATTEMPT_TIMEOUT = 0.25
 LONGEST_ATTEMPT_TIMEOUT = 30.0
 SHORTEST_CALL_TIMEOUT = 2.5  # past a scope's deadline, a call can still get past one node that hangs
+SLOW_RESPONSE = 0.05
 TOKEN_GRACE = 3.0  # a rotated token may reach its file a moment after the old one has ended
+TLS_GRACE = 1.0  # an endpoint may lead to other nodes, whose certificates are valid
 TRANSIENT_STATUSES = (0, 408, 429, 500, 502, 503, 504)
 # These responses also settle earlier attempts: the session recorded them, or every attempt gets them.
 CONCLUSIVE_CODES = ("not_found", "condition_failed", "txn_aborted", "bad_request", "too_large", "not_implemented")
@@ -26,24 +30,25 @@ class Resource(Protocol):
 
 
 class Api:
-    def __init__(self, settings: Settings, timeout: float) -> None:
-        if not timeout > 0:
-            raise ValueError("timeout must be positive")
-        self.timeout = timeout
+    def __init__(self, settings: Settings, timeout: Duration) -> None:
+        self.timeout = positive_seconds("timeout", timeout)
         self.settings = settings
-        self._transport = Transport(settings)
-        self._endpoints = list(dict.fromkeys(settings.endpoints))
-        self._preferred = self._endpoints[0]
+        self._pools = [Pool(endpoint, settings.tls) for endpoint in dict.fromkeys(settings.endpoints)]
+        self._preferred = self._pools[0]
         self._is_closed = False
         self._sessions = Sessions()
         self._resources: list[weakref.ref[Resource]] = []
         _instances.add(self)
 
+    def limit(self, timeout: Duration | None) -> float:
+        """The seconds that a call with this `timeout` argument may take."""
+        return self.timeout if timeout is None else positive_seconds("timeout", timeout)
+
     def call(self, request: Request, scope: Scope | None = None, timeout: float | None = None,
              attempt_timeout: float = FIRST_ATTEMPT_TIMEOUT) -> Response:
         scope = scope or current_scope()
         deadline = now() + (timeout or min(self.timeout, max(scope.deadline - now(), SHORTEST_CALL_TIMEOUT)))
-        if not request.is_write:
+        if not request.is_write or request.resend != "in session":
             return self._retry(request, scope, deadline, attempt_timeout)
         while True:
             try:
@@ -55,9 +60,10 @@ class Api:
                 if error.code != "session_expired" or isinstance(error, UnknownOutcome) or now() > deadline:
                     raise
 
-    def fail_over(self, failed: Endpoint) -> None:
-        if self._preferred == failed:
-            self._preferred = self._endpoints[(self._endpoints.index(failed) + 1) % len(self._endpoints)]
+    def fail_over(self, failed: Route) -> None:
+        failed.pool.avoid(failed.address)
+        if self._preferred is failed.pool:
+            self._preferred = self._pools[(self._pools.index(failed.pool) + 1) % len(self._pools)]
 
     def adopt(self, resource: Resource) -> None:
         """Makes close() close the resource too."""
@@ -71,45 +77,54 @@ class Api:
         for reference in self._resources.copy():
             if (resource := reference()) is not None:
                 resource.close()
-        self._transport.close_idle()
+        for pool in self._pools:
+            pool.retire_connections()
 
     def reset_after_fork(self) -> None:
         """Sharing a client id with the parent would make the cluster drop writes as duplicates."""
         self._sessions = Sessions()
         self._resources = []
-        self._transport.close_idle()
+        for pool in self._pools:
+            pool.reset_after_fork()
 
     def _retry(self, request: Request, scope: Scope, deadline: float, attempt_timeout: float) -> Response:
         began, pauses = now(), backoff(min(1.0, attempt_timeout / 2))
         may_have_applied, slow_attempts = False, 0
-        rejecting: set[Endpoint] = set()
+        rejected_at: dict[Pool, float] = {}
         refusal: Failure | None = None  # it explains more than a later connection error
         while True:
             scope.check()
             if self._is_closed and not request.is_cleanup:
                 raise final_error(Failure("the client is closed", "closed"), may_have_applied, is_transient=False)
-            endpoint, sent_at = self._preferred, now()
-            # Every endpoint gets a short attempt before any gets a longer one.
-            timeout = attempt_timeout * 2 ** min(slow_attempts // len(self._endpoints), 8)
+            route, sent_at = Route(self._preferred), now()
+            # Every address gets a short attempt before any gets a longer one.
+            timeout = attempt_timeout * 2 ** min(slow_attempts // sum(pool.address_count for pool in self._pools), 8)
             timeout = max(min(timeout, deadline - sent_at, LONGEST_ATTEMPT_TIMEOUT), SHORTEST_ATTEMPT_TIMEOUT)
             try:
-                return self._transport.send(endpoint, request, timeout, scope)
+                return send(route, request, self.settings.token(), timeout, scope)
             except Failure as failure:
                 may_have_applied |= request.is_write and failure.may_have_applied
                 slow_attempts += now() - sent_at >= 0.75 * timeout
                 refusal = failure if failure.status else refusal
-                if failure.code == "tls":
-                    rejecting.add(endpoint)
+                is_hopeless = may_have_applied and request.resend == "never"
+                if failure.code == "tls" and not refusal:
+                    has_lasted = now() - rejected_at.setdefault(route.pool, now()) > TLS_GRACE
+                    is_hopeless |= has_lasted and len(rejected_at) == len(self._pools)
                 is_transient = failure.status in TRANSIENT_STATUSES or failure.code == "no_space"
                 awaits_token = failure.status == 401 and self.settings.token_file and now() - began < TOKEN_GRACE
                 if is_transient:
-                    self.fail_over(endpoint)
+                    self.fail_over(route)
                 pause = max(next(pauses), failure.retry_after)
-                is_hopeless = len(rejecting) == len(self._endpoints) or now() + pause >= deadline
+                is_hopeless |= now() + pause >= deadline
                 if is_hopeless or not (is_transient or awaits_token):
                     error = final_error(refusal or failure, may_have_applied, is_transient)
                     error.retry_after = failure.retry_after
                     raise error from failure.__cause__
+            except BaseException:
+                # A caller whose own time limit is shorter than an attempt must not stay with a node that hangs.
+                if now() - sent_at >= SLOW_RESPONSE:
+                    self.fail_over(route)
+                raise
             scope.sleep(pause)
 
 

@@ -1,13 +1,14 @@
 """Keys and values, and their representation in the HTTP API."""
 import base64
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Any, Literal, Protocol
 
 Data = str | bytes
 Json = dict[str, Any]
-Ttl = float | timedelta
+Duration = float | timedelta
+Ttl = Duration
 
 
 class HasId(Protocol):
@@ -23,6 +24,8 @@ class Item:
     key: str
     value: bytes
     revision: int
+    # After a stale read: at most how many seconds the replica was behind; infinite if that is unknown.
+    age: float | None = field(default=None, kw_only=True, compare=False, repr=False)
 
     @property
     def text(self) -> str:
@@ -58,19 +61,34 @@ def decode_field(document: Json, name: str) -> bytes | None:
     return to_bytes(document[name]) if name in document else None
 
 
-def decode_item(document: Json) -> Item:
+def decode_item(document: Json, age: float | None = None) -> Item:
     key, value = decode_field(document, "key"), decode_field(document, "value")
-    return Item(key_text(key or b""), value or b"", int(document["revision"]))
+    return Item(key_text(key or b""), value or b"", int(document["revision"]), age=age)
 
 
 def duration(seconds: float) -> str:
     return f"{round(seconds * 1000)}ms"
 
 
-def ttl_seconds(ttl: Ttl) -> float:
-    seconds = ttl.total_seconds() if isinstance(ttl, timedelta) else ttl
+def to_seconds(name: str, value: Duration) -> float:
+    seconds = value.total_seconds() if isinstance(value, timedelta) else value
     if isinstance(seconds, bool) or not isinstance(seconds, (int, float)):
-        raise TypeError(f"ttl must be a number of seconds or a timedelta, not {ttl!r}")
+        raise TypeError(f"{name} must be a number of seconds or a timedelta, not {value!r}")
+    return seconds
+
+
+def wait_seconds(wait: Duration | None) -> float:
+    return math.inf if wait is None else wait.total_seconds() if isinstance(wait, timedelta) else wait
+
+
+def positive_seconds(name: str, value: Duration) -> float:
+    if not (seconds := to_seconds(name, value)) > 0:
+        raise ValueError(f"{name} must be positive")
+    return seconds
+
+
+def ttl_seconds(ttl: Ttl) -> float:
+    seconds = to_seconds("ttl", ttl)
     if not 0.001 <= seconds < math.inf:
         raise ValueError(f"ttl must be finite and at least 0.001 seconds, not {ttl!r}")
     return seconds

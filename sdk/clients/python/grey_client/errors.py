@@ -1,4 +1,10 @@
 """The exceptions of this package."""
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from .txn import OpResult
 
 
 class Error(Exception):
@@ -30,6 +36,12 @@ class ConditionFailed(Error):
 
 class TxnAborted(Error):
     """An operation of the transaction failed. Nothing was written."""
+
+
+class BatchFailed(Error):
+    """Some operations of a batch failed. `results` has the result or the error of each operation."""
+
+    results: list[OpResult | Error | None]
 
 
 class AccessDenied(Error):

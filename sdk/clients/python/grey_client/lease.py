@@ -6,7 +6,7 @@ import threading
 from contextlib import suppress
 
 from .api import FIRST_ATTEMPT_TIMEOUT, Api
-from .data import Data, Ttl, duration, ttl_seconds
+from .data import Data, Duration, Ttl, duration, ttl_seconds, wait_seconds
 from .errors import Error, NotFound, Unavailable
 from .keys import key_path
 from .scope import Cancelled, Scope, current_scope, now, spawn
@@ -15,16 +15,16 @@ from .transport import Request
 LONGEST_SLEEP = 1.0  # a sleep does not count the time for which the machine is suspended
 
 
-def grant(api: Api, ttl: float, near_key: Data | None) -> str:
+def grant(api: Api, ttl: float, near_key: Data | None, timeout: float | None) -> str:
     query: dict[str, Data] = {"ttl": duration(ttl), **({"key": near_key} if near_key else {})}
     # A session would tie the grant to one shard. A duplicate has no keys and expires.
-    return str(api.call(Request("POST", "/v1/leases", query)).json()["lease"])
+    return str(api.call(Request("POST", "/v1/leases", query), timeout=timeout).json()["lease"])
 
 
 class LeaseKeeper:
     """Renews a lease until it ends. `lock_prefix` is given for the lease of a lock."""
 
-    def __init__(self, api: Api, ttl: Ttl, lock_prefix: str | None = None) -> None:
+    def __init__(self, api: Api, ttl: Ttl, lock_prefix: str | None = None, timeout: float | None = None) -> None:
         self._api = api
         self._lock_prefix = lock_prefix
         self._renewed_at = now()  # when the last successful request was sent
@@ -35,7 +35,7 @@ class LeaseKeeper:
         self._reason = ""
         self.scope = Scope()  # cancelled when the lease ends
         self.ttl = ttl_seconds(ttl)
-        self.id = grant(api, self.ttl, lock_prefix)
+        self.id = grant(api, self.ttl, lock_prefix, timeout)
         api.adopt(self)
         spawn(self._keep_alive)
 
@@ -59,8 +59,8 @@ class LeaseKeeper:
             self._is_strict = not self._reason and now() < self._renewed_at + self.ttl / 2
             return self._is_strict
 
-    def wait_ended(self, timeout: float | None) -> bool:
-        until, caller, wakeup = now() + (math.inf if timeout is None else timeout), current_scope(), Scope()
+    def wait_ended(self, timeout: Duration | None) -> bool:
+        until, caller, wakeup = now() + wait_seconds(timeout), current_scope(), Scope()
         with suppress(Cancelled), caller.on_cancel(wakeup.cancel), self.scope.on_cancel(wakeup.cancel):
             while not self.end_reason() and now() < until:
                 wakeup.sleep(min(until - now(), self._deadline() - now(), LONGEST_SLEEP))
@@ -127,7 +127,7 @@ class Lease:
         """True once the lease is known to have ended. Renewals continue during an outage."""
         return bool(self._keeper.end_reason())
 
-    def wait_lost(self, timeout: float | None = None) -> bool:
+    def wait_lost(self, timeout: Duration | None = None) -> bool:
         """Waits until `lost` is true or the timeout passes, and returns `lost`."""
         return self._keeper.wait_ended(timeout)
 

@@ -8,7 +8,7 @@ from contextlib import closing, suppress
 
 from . import keys
 from .api import FIRST_ATTEMPT_TIMEOUT, Api
-from .data import Data, Item, Ttl
+from .data import Data, Duration, Item, Ttl, wait_seconds
 from .errors import ConditionFailed, Error, LockBusy, LockLost, Unavailable
 from .lease import LeaseKeeper
 from .scope import Cancelled, Scope, backoff, current_scope, now, spawn
@@ -24,9 +24,9 @@ def lock_prefix(name: str) -> str:
     return f"lock/{{{name}}}/"
 
 
-def read_queue(api: Api, name: str) -> list[Item]:
+def read_queue(api: Api, name: str, timeout: float | None = None) -> list[Item]:
     """The keys of the contenders, holder first."""
-    tickets = [ticket for page in keys.pages(api, lock_prefix(name)) for ticket in page]
+    tickets = keys.Scan(api, lock_prefix(name), timeout=timeout)
     return sorted(tickets, key=lambda ticket: (ticket.revision, ticket.key))
 
 
@@ -78,14 +78,14 @@ def wait_for_turn(api: Api, name: str, keeper: LeaseKeeper, deadline: float) -> 
             timer.start()
         try:
             with suppress(Cancelled), caller.on_cancel(waiting.cancel), keeper.scope.on_cancel(waiting.cancel):
-                waiting.run(lambda: wait_until_changed(api, predecessor))
+                waiting.open(lambda: waiting.run(lambda: wait_until_changed(api, predecessor)))
         finally:
             timer.cancel()
     return None
 
 
-def acquire(api: Api, name: str, value: Data, ttl: Ttl, wait: float | None) -> Lock:
-    scope = Scope(now() + (math.inf if wait is None else wait))
+def acquire(api: Api, name: str, value: Data, ttl: Ttl, wait: Duration | None) -> Lock:
+    scope = Scope(now() + wait_seconds(wait))
     with current_scope().on_cancel(scope.cancel):
         return scope.run(lambda: contend(api, name, value, ttl, scope.deadline))
 
@@ -126,7 +126,7 @@ class Lock:
         if reason := self._keeper.end_reason():
             raise LockLost(f"lock {self.name!r} is no longer held: {reason}")
 
-    def wait_lost(self, timeout: float | None = None) -> bool:
+    def wait_lost(self, timeout: Duration | None = None) -> bool:
         """Waits until `lost` is true or the timeout passes, and returns `lost`."""
         return self._keeper.wait_ended(timeout)
 

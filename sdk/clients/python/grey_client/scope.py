@@ -6,8 +6,9 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
+from queue import Empty, SimpleQueue
 from typing import TypeVar
 
 T = TypeVar("T")
@@ -16,6 +17,11 @@ T = TypeVar("T")
 def now() -> float:
     """A monotonic clock that, on Linux, also runs while the machine is suspended."""
     return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
+
+
+def time_left(deadline: float | None) -> float | None:
+    """As a timeout, which must be positive."""
+    return None if deadline is None else max(deadline - now(), 0.001)
 
 
 def backoff(longest: float = 1.0) -> Iterator[float]:
@@ -41,6 +47,21 @@ def spawn(work: Callable[[], T]) -> Future[T]:
     return future
 
 
+class Wakeup:
+    """Wakes one thread. Unlike threading.Event, it is safe in and around signal handlers and finalizers."""
+
+    def __init__(self) -> None:
+        self._queue: SimpleQueue[None] = SimpleQueue()
+
+    def notify(self) -> None:
+        if self._queue.empty():
+            self._queue.put(None)
+
+    def wait(self, seconds: float | None = None) -> None:
+        with suppress(Empty):
+            self._queue.get(timeout=None if seconds is None else max(seconds, 0))
+
+
 class Cancelled(Exception):
     """Ends the blocking calls of a cancelled Scope. It never reaches the application."""
 
@@ -49,13 +70,9 @@ class Scope:
     def __init__(self, deadline: float = math.inf) -> None:
         self.deadline = deadline  # it shortens the client's timeout
         self._pid = os.getpid()
-        self._cancelled = threading.Event()
+        self.is_cancelled = False
         self._mutex = threading.RLock()
         self._callbacks: list[Callable[[], None]] = []
-
-    @property
-    def is_cancelled(self) -> bool:
-        return self._cancelled.is_set()
 
     @property
     def is_inherited(self) -> bool:
@@ -66,7 +83,7 @@ class Scope:
         if self.is_inherited:
             return
         with self._mutex:
-            self._cancelled.set()
+            self.is_cancelled = True
             for callback in list(self._callbacks):
                 callback()
 
@@ -75,7 +92,9 @@ class Scope:
             raise Cancelled
 
     def sleep(self, seconds: float) -> None:
-        self._cancelled.wait(seconds)
+        wakeup = Wakeup()
+        with self.on_cancel(wakeup.notify):
+            wakeup.wait(seconds)
         self.check()
 
     @contextmanager
@@ -89,6 +108,15 @@ class Scope:
         finally:
             with self._mutex:
                 self._callbacks.remove(callback)
+
+    def open(self, work: Callable[[], T]) -> T:
+        """Waits for `work` in another thread. If it fails or the caller is interrupted, cancels this scope."""
+        try:
+            with current_scope().on_cancel(self.cancel):
+                return spawn(work).result()
+        except BaseException:
+            self.cancel()
+            raise
 
     def run(self, work: Callable[[], T]) -> T:
         """Makes this the current scope of the calls in `work`."""

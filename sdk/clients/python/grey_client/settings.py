@@ -1,15 +1,15 @@
 """Endpoints and credentials, from arguments or from the environment variables that greyctl reads."""
 import os
 import re
-import ssl
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from .tls import File, TlsFiles
+
 Endpoints = str | Sequence[str]
-File = str | os.PathLike[str]
 DEFAULT_PORT = 8080
 
 
@@ -54,11 +54,9 @@ class Settings:
         if not self.endpoints:
             raise ValueError("the list of endpoints is empty")
 
-        self.tls: ssl.SSLContext | None = None
+        self.tls: TlsFiles | None = None
         if any(endpoint.is_tls for endpoint in self.endpoints):
-            self.tls = ssl.create_default_context(cafile=ca_file)
-            if cert_file:
-                self.tls.load_cert_chain(cert_file, key_file)
+            self.tls = TlsFiles(ca_file, cert_file, key_file)
         elif wants_tls:
             raise ValueError("ca_file, cert_file and key_file require TLS, but every endpoint is http://; use https://")
 

@@ -48,7 +48,7 @@ class If:
 
 @dataclass(frozen=True)
 class Op:
-    """An operation of a transaction."""
+    """An operation of a transaction or a batch."""
 
     document: Json
 
@@ -123,13 +123,13 @@ def documents(name: str, items: Iterable[If | Op], kind: type[If] | type[Op]) ->
     raise TypeError(f"in txn(when, then, otherwise), '{name}' must be a list of {kind.__name__}")
 
 
-def run_txn(api: Api, when: Iterable[If], then: Iterable[Op], otherwise: Iterable[Op]) -> TxnResult:
+def run_txn(api: Api, when: Iterable[If], then: Iterable[Op], otherwise: Iterable[Op], timeout: float) -> TxnResult:
     conditions = documents("when", when, If)
     branches = {"then": documents("then", then, Op), "else": documents("otherwise", otherwise, Op)}
     body = json.dumps({"on_error": "abort", "if": conditions, **branches})
     is_write = any("get" not in op for branch in branches.values() for op in branch)
     request = Request("POST", "/v1/txn", {}, {"Content-Type": "application/json"}, body.encode(), is_write)
-    return TxnResult(api.call(request).json())
+    return TxnResult(api.call(request, timeout=timeout).json())
 
 
 def swap(key: Data, read: Item | None, value: Data) -> tuple[list[If], list[Op]]:

@@ -2,18 +2,20 @@
 from __future__ import annotations
 
 import threading
+import weakref
 from collections import deque
 from collections.abc import Callable, Generator, Mapping
-from contextlib import closing, suppress
+from contextlib import closing
 from dataclasses import dataclass, replace
 
 from .api import FIRST_ATTEMPT_TIMEOUT, Api
 from .data import Data, Event, Json, decode_item, duration
 from .errors import AccessDenied, Compacted, Error, Unavailable
-from .scope import Cancelled, Scope, backoff, current_scope, now
+from .scope import Scope, Wakeup, backoff, now, spawn
 from .transport import Request
 
 PROGRESS_INTERVAL = 2.0
+LONGEST_PROGRESS_GAP = 1.1 * PROGRESS_INTERVAL
 TOLERANCE = 6.0  # how long a connection may be silent, and how far its node may lag
 
 
@@ -22,6 +24,7 @@ class Line:
     events: list[Event]
     token: str | None
     is_synced: bool  # the initial listing is complete
+    as_of: float | None  # every change before this time has been reported
 
 
 def decode_event(document: Json) -> Event:
@@ -43,32 +46,41 @@ def can_watch(api: Api, subject: Mapping[str, Data], scope: Scope) -> bool:
 
 
 def read_connection(api: Api, subject: Mapping[str, Data], token: str | None, initial: bool, scope: Scope,
-                    timeout: float | None = None) -> Generator[Line, None, None]:
+                    timeout: float | None = None, is_mirror: bool = False) -> Generator[Line, None, None]:
     """The lines of one connection, until it fails. Raises if none can be opened within `timeout`."""
     position = {"since": token} if token else {"initial": "true"} if initial else {}
     response = api.call(watch_request({**subject, **position}), scope, timeout)
-    current_at = now()
+    current_at = written_at = now()
     with closing(response.lines(scope, TOLERANCE)) as lines:
         for line in lines:
             if error := line.get("error"):
                 if error["code"] == "compacted":
                     raise Compacted(error["message"], error["code"])
                 break  # if the error is permanent, the next connection is refused with it
-            yield Line([decode_event(event) for event in line.get("events", ())], line.get("token"), "synced" in line)
+            as_of = None
+            if "initial" in line:
+                current_at = written_at = now()
+            elif "events" not in line:
+                # After a pause or a slow callback, a line may have waited in a buffer. Its schedule dates it.
+                written_at = min(now(), written_at + LONGEST_PROGRESS_GAP) if is_mirror else now()
+                if line.get("behind_ms") is not None:
+                    as_of = written_at - line["behind_ms"] / 1000
+                    current_at = max(current_at, as_of)
+                if "synced" in line:
+                    as_of = max(as_of or response.sent_at, response.sent_at)
+            events = [decode_event(event) for event in line.get("events", ())]
+            yield Line(events, line.get("token"), "synced" in line, as_of if "token" in line else None)
             if "events" in line:
-                current_at = now() if "initial" in line else current_at
                 continue
-            if line.get("behind_ms") is not None:
-                current_at = max(current_at, now() - line["behind_ms"] / 1000)
             if now() - current_at > TOLERANCE:
                 # The node may be cut off. But if a shard has no quorum, all nodes lag and none opens
                 # a new watch, while this one still delivers the events of the other shards.
-                api.fail_over(response.endpoint)
+                api.fail_over(response.route)
                 if can_watch(api, subject, scope):
                     return
                 current_at = now()
     scope.check()
-    api.fail_over(response.endpoint)
+    api.fail_over(response.route)
 
 
 class KnownKeys:
@@ -98,36 +110,40 @@ class KnownKeys:
         return not is_known
 
 
-def follow(api: Api, subject: Mapping[str, Data], initial: bool, scope: Scope, needs_listing: bool = False,
-           on_denied: Callable[[AccessDenied], None] | None = None) -> Generator[Line, None, None]:
-    """The lines of successive connections. The time limit ends with the first line, or the first listing.
+def follow(api: Api, subject: Mapping[str, Data], token: str | None, initial: bool, scope: Scope, start_within: float,
+           on_outage: Callable[[Error], None] | None = None) -> Generator[Line, None, None]:
+    """The lines of successive connections. A watch has started with its first line, a mirror with its listing.
 
-    With `on_denied`, a rejected token from a file is reported and retried, since the file may be replaced."""
-    token, has_started, known, pauses = None, False, KnownKeys(), backoff()
-    deadline = now() + api.timeout
+    A mirror passes `on_outage`. For it, a rejected token from a file is retried, since the file may be replaced."""
+    has_started, known, pauses = False, KnownKeys(), backoff()
+    deadline, is_mirror = now() + start_within, on_outage is not None
     while True:
         began = now()
         timeout = None if has_started else max(deadline - began, 0.1)
         if token is None:
             known.begin_listing()
         try:
-            for line in read_connection(api, subject, token, initial, scope, timeout):
+            for line in read_connection(api, subject, token, initial, scope, timeout, is_mirror):
                 token = line.token or token
-                has_started = has_started or line.is_synced or not needs_listing
+                has_started = has_started or line.is_synced or not is_mirror
                 if not has_started and not line.events and now() > deadline:
                     break
                 yield replace(line, events=known.changes(line)) if initial else line
-        except Compacted:
+            outage: Error = Unavailable("the connection has ended, or its node has fallen behind")
+        except Compacted as error:
             if not initial:
                 raise
-            token = None
+            token, outage = None, error
         except AccessDenied as error:
-            if not (on_denied and has_started and error.status == 401 and api.settings.token_file):
+            if not (is_mirror and has_started and error.status == 401 and api.settings.token_file):
                 raise
-            on_denied(error)
-        except Unavailable:
+            outage = error
+        except Unavailable as error:
             if not has_started:
                 raise
+            outage = error
+        if on_outage:
+            on_outage(outage)
         if not has_started and now() > deadline:
             raise Unavailable("every connection ended or stalled before the watch had started")
         if now() - began > TOLERANCE:
@@ -135,64 +151,112 @@ def follow(api: Api, subject: Mapping[str, Data], initial: bool, scope: Scope, n
         scope.sleep(next(pauses))
 
 
-class Watch:
-    """An endless iterator of events. close() ends it, also from another thread. Each event goes to one thread."""
+class Feed:
+    """Reads a watch in a thread, where no signal handler's exception can break the stream's state."""
 
-    def __init__(self, api: Api, key: Data | None, prefix: Data | None, initial: bool) -> None:
+    def __init__(self, position: str | None) -> None:
+        self.scope = Scope()
+        self.pending: deque[tuple[Event, str | None]] = deque()  # each with the position before its line
+        self.position = position  # after the pending events
+        self.adding = threading.RLock()
+        self._failure: Exception | None = None
+        self._arrived = Wakeup()
+        self._wanted = Wakeup()
+
+    def add(self, line: Line) -> None:
+        with self.adding:
+            self.pending.extend([(event, self.position) for event in line.events])
+            self.position = line.token or self.position
+        self._arrived.notify()
+
+    def run(self, lines: Generator[Line, None, None]) -> None:
+        try:
+            with closing(lines), self.scope.on_cancel(self._wanted.notify), self.scope.on_cancel(self._arrived.notify):
+                for line in lines:
+                    self.add(line)
+                    while len(self.pending) > len(line.events) > 0:  # read only one line ahead
+                        self.scope.check()
+                        self._wanted.wait(PROGRESS_INTERVAL)
+        except Exception as error:
+            self._failure = error
+            self._arrived.notify()
+
+    def check_process(self) -> None:
+        if self.scope.is_inherited:
+            raise Error("a watch cannot be used after a fork; open another one")
+
+    def wait(self) -> bool:
+        """Waits for a pending event, in one thread at a time. False once closed."""
+        while not (self.pending or self._failure or self.scope.is_cancelled):
+            self._wanted.notify()
+            self._arrived.wait()
+        if self._failure and not self.pending and not self.scope.is_cancelled:
+            raise self._failure.with_traceback(None)
+        return not self.scope.is_cancelled
+
+
+class Watch:
+    """An endless iterator of events. close() ends it, also from another thread. Each event goes to one thread.
+
+    After an exception such as KeyboardInterrupt has interrupted a wait, the iteration can continue."""
+
+    def __init__(self, api: Api, key: Data | None, prefix: Data | None, initial: bool, since: str | None,
+                 timeout: float) -> None:
         subject = {name: value for name, value in (("key", key), ("prefix", prefix)) if value is not None}
         if len(subject) != 1:
             raise ValueError("pass either a key or a prefix")
-        self._scope = Scope()
-        self._reading = threading.Lock()
+        if since and initial:
+            raise ValueError("pass either since or initial")
         self._taking = threading.Lock()
-        self._failure: Error | None = None
-        self._lines = follow(api, subject, initial, self._scope)
-        with current_scope().on_cancel(self._scope.cancel):
-            self._pending = deque(self._next_line().events)
+        self._feed = feed = Feed(since)
+        weakref.finalize(self, feed.scope.cancel).atexit = False
+        lines = follow(api, subject, since, initial, feed.scope, timeout)
+        feed.add(feed.scope.open(lambda: next(lines)))
+        spawn(lambda: feed.run(lines))
         api.adopt(self)
+
+    @property
+    def position(self) -> str | None:
+        """Pass it as `since` to continue after the events returned so far. None during the initial listing.
+
+        Events that arrived together are all repeated unless the last of them has been returned."""
+        self._feed.check_process()
+        with self._feed.adding:
+            try:
+                return self._feed.pending[0][1]
+            except IndexError:
+                return self._feed.position
 
     def next_events(self) -> list[Event]:
         """Waits for at least one event, and returns all that arrived with it. Empty once closed."""
-        self._check_process()
-        events = list(self._pending)
-        self._pending.clear()
-        with suppress(Cancelled):
-            while not events:
-                events = self._next_line().events
-        return [] if self._scope.is_cancelled else events
+        return self._take(everything=True)
 
-    def _check_process(self) -> None:
-        if self._scope.is_inherited:
-            raise Error("a watch cannot be used after a fork; open another one")
-
-    def _next_line(self) -> Line:
-        with self._reading:
-            try:
-                if line := next(self._lines, None):
-                    return line
-            except Error as error:
-                self._failure = error  # other threads must not mistake it for close()
-        if self._failure and not self._scope.is_cancelled:
-            raise self._failure
-        raise Cancelled
+    def _take(self, everything: bool) -> list[Event]:
+        self._feed.check_process()
+        pending = self._feed.pending
+        taken: list[tuple[Event, str | None]] = []
+        try:
+            with self._taking:
+                if self._feed.wait():
+                    for _ in range(len(pending) if everything else 1):
+                        taken += [pending[0]]  # no calls here: a signal handler can run after one
+                        del pending[0]
+            events = [event for event, _ in taken]
+        except BaseException:
+            pending.extendleft(reversed(taken))
+            raise
+        return events
 
     def close(self) -> None:
-        self._scope.cancel()
-        if not self._scope.is_inherited and self._reading.acquire(blocking=False):
-            self._lines.close()
-            self._reading.release()
+        self._feed.scope.cancel()
 
     def __iter__(self) -> Watch:
         return self
 
     def __next__(self) -> Event:
-        self._check_process()
-        with self._taking:
-            if not self._pending:
-                self._pending.extend(self.next_events())
-            if not self._pending or self._scope.is_cancelled:
-                raise StopIteration
-            return self._pending.popleft()
+        if events := self._take(everything=False):
+            return events[0]
+        raise StopIteration
 
     def __enter__(self) -> Watch:
         return self

@@ -1,0 +1,94 @@
+// The addresses and connections of one endpoint, which may lead to several nodes.
+import { lookup } from "node:dns";
+import * as http from "node:http";
+import * as https from "node:https";
+import { isIP } from "node:net";
+import type { SecureContext } from "node:tls";
+
+import type { Endpoint } from "./settings.js";
+import { ioTimeout, now } from "./timing.js";
+import type { TlsFiles } from "./tls.js";
+
+const LOOKUP_INTERVAL_MS = 30_000;
+
+/** Where an attempt went. The address is empty until one has been chosen. */
+export interface Route {
+  pool: Pool;
+  address: string;
+}
+
+export class Pool {
+  #agent?: http.Agent;
+  #context?: SecureContext;
+  #failedAt = new Map<string, number>(); // for each known address; 0 if it has not failed
+  #lookup?: Promise<void>;
+  #lookupError?: Error;
+  #lookupDueAt = 0;
+
+  constructor(
+    readonly endpoint: Endpoint,
+    private readonly tls?: TlsFiles,
+  ) {}
+
+  get addressCount(): number {
+    return this.#failedAt.size || 1;
+  }
+
+  agent(): http.Agent {
+    const { isTls } = this.endpoint;
+    const secureContext = isTls ? this.tls?.context() : undefined;
+    if (secureContext !== this.#context) this.retireConnections();
+    this.#context = secureContext;
+    const options = { keepAlive: true, maxFreeSockets: 64, secureContext };
+    return (this.#agent ??= new (isTls ? https : http).Agent(options));
+  }
+
+  /** The one that failed last comes last. While the name server fails, the known ones are used. */
+  async addresses(timeoutMs: number, signal?: AbortSignal): Promise<string[]> {
+    if (isIP(this.endpoint.host)) return [this.endpoint.host];
+    if (now() >= this.#lookupDueAt || this.#failedAt.size === 0) {
+      this.#lookup ??= this.#resolve().finally(() => (this.#lookup = undefined));
+      await new Promise<void>((resolve) => {
+        const finish = () => {
+          cancel();
+          signal?.removeEventListener("abort", finish);
+          resolve();
+        };
+        const cancel = ioTimeout(this.#failedAt.size > 0 ? timeoutMs / 4 : timeoutMs, finish);
+        signal?.addEventListener("abort", finish);
+        this.#lookup?.then(finish, finish);
+      });
+      this.#lookupDueAt = now() + LOOKUP_INTERVAL_MS;
+    }
+    if (this.#failedAt.size === 0)
+      throw this.#lookupError ?? new Error("the name lookup timed out");
+    return [...this.#failedAt].sort((a, b) => a[1] - b[1]).map(([address]) => address);
+  }
+
+  /** Tries the address last. Behind a balancer, any connection may lead to the same node. */
+  avoid(address: string): void {
+    if (this.#failedAt.has(address)) this.#failedAt.set(address, now());
+    this.#lookupDueAt = 0;
+    this.retireConnections();
+  }
+
+  /** Closes the idle connections, and the others when their requests end. */
+  retireConnections(): void {
+    if (!this.#agent) return;
+    this.#agent.maxFreeSockets = 0;
+    for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
+    this.#agent = undefined;
+  }
+
+  #resolve(): Promise<void> {
+    return new Promise((resolve) => {
+      lookup(this.endpoint.host, { all: true }, (error, found) => {
+        const known = this.#failedAt;
+        if (error) this.#lookupError = error;
+        else
+          this.#failedAt = new Map(found.map(({ address }) => [address, known.get(address) ?? 0]));
+        resolve();
+      });
+    });
+  }
+}
