@@ -1,0 +1,100 @@
+// Package grey is a client for the Grey Distributed key-value store. It fails over between nodes,
+// applies each retried write once, resumes watches, and renews leases and locks.
+//
+// A call retries until its context's deadline or, without one, for Config.Timeout. As with
+// net.Dialer, the context bounds only the call: a Watch, Mirror, Lease or Lock that it returns
+// lasts until that or the client is closed.
+//
+// Keys are strings of any bytes. All types except Scanner are safe for concurrent use.
+package grey
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const maxConcurrentCalls = 64
+
+// Client is a client of one cluster. Share one per process.
+type Client struct {
+	timeout   time.Duration
+	token     *tokenSource
+	pools     []*pool
+	preferred atomic.Pointer[pool]
+	sessions  sessions
+	slots     chan struct{}
+	life      context.Context // ends with Close
+	endLife   context.CancelFunc
+
+	mu     sync.Mutex
+	leases map[*Lease]struct{}
+}
+
+// New checks the configuration and reads its files. It does not connect.
+func New(config Config) (*Client, error) {
+	wantsTLS := config.hasTLSFiles() // the environment's files may be meant for another cluster
+	config, err := config.withDefaults()
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{
+		timeout: config.Timeout,
+		slots:   make(chan struct{}, maxConcurrentCalls),
+		leases:  map[*Lease]struct{}{},
+	}
+	if c.pools, err = config.newPools(wantsTLS); err != nil {
+		return nil, err
+	}
+	if c.token, err = newTokenSource(config.Token, config.TokenFile); err != nil {
+		return nil, err
+	}
+	c.preferred.Store(c.pools[0])
+	c.life, c.endLife = context.WithCancel(context.Background())
+	return c, nil
+}
+
+// Close ends the calls, watches and mirrors, revokes the leases and releases the locks.
+// After an error, the client is closed all the same, and its leases expire.
+func (c *Client) Close(ctx context.Context) error {
+	c.mu.Lock()
+	c.endLife()
+	results := make(chan error, len(c.leases))
+	for lease := range c.leases {
+		go func(lease *Lease) { results <- lease.Close(ctx) }(lease)
+	}
+	c.mu.Unlock()
+	var first error
+	for i := 0; i < cap(results); i++ {
+		if err := <-results; first == nil {
+			first = err
+		}
+	}
+	for _, pool := range c.pools {
+		pool.avoid("")
+	}
+	return first
+}
+
+// adopt makes Close close the lease too. It returns false if it is too late.
+func (c *Client) adopt(lease *Lease) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.leases[lease] = struct{}{}
+	return c.life.Err() == nil
+}
+
+func (c *Client) disown(lease *Lease) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.leases, lease)
+}
+
+// deadline returns when a call that starts now stops retrying.
+func (c *Client) deadline(ctx context.Context) time.Time {
+	if deadline, ok := ctx.Deadline(); ok {
+		return deadline
+	}
+	return time.Now().Add(c.timeout)
+}

@@ -1,0 +1,123 @@
+package grey
+
+import (
+	"context"
+	"net"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Config describes a cluster and the credentials for it. Empty fields come from the environment
+// variables that greyctl reads. Files are read again when they change.
+type Config struct {
+	// Endpoints (GREY_ENDPOINTS) have the form [http[s]://]HOST[:PORT], and are tried in order.
+	// Each is a node, a load balancer, or a name with several addresses. The default port is 8080.
+	Endpoints []string
+
+	// Timeout is how long a call retries if its context has no deadline. The default is 30 s.
+	Timeout time.Duration
+
+	// Token (GREY_TOKEN) or TokenFile (GREY_TOKEN_FILE) gives the access token.
+	Token, TokenFile string
+
+	// CAFile (GREY_CACERT), CertFile (GREY_CERT) and KeyFile (GREY_KEY) are PEM files with the CA
+	// bundle and the client certificate. They make HTTPS the default scheme.
+	CAFile, CertFile, KeyFile string
+
+	// LookupHost returns the addresses of a name. The default is net.DefaultResolver.LookupHost.
+	LookupHost func(ctx context.Context, host string) ([]string, error)
+}
+
+func orDefault[T comparable](value, fallback T) T {
+	var zero T
+	if value == zero {
+		return fallback
+	}
+	return value
+}
+
+func (c Config) hasTLSFiles() bool {
+	return c.CAFile != "" || c.CertFile != "" || c.KeyFile != ""
+}
+
+func (c Config) withDefaults() (Config, error) {
+	c.Timeout = orDefault(c.Timeout, 30*time.Second)
+	c.CAFile = orDefault(c.CAFile, os.Getenv("GREY_CACERT"))
+	if c.CertFile == "" {
+		c.CertFile, c.KeyFile = os.Getenv("GREY_CERT"), orDefault(c.KeyFile, os.Getenv("GREY_KEY"))
+	}
+	if c.Endpoints == nil {
+		c.Endpoints = []string{orDefault(os.Getenv("GREY_ENDPOINTS"), "127.0.0.1")}
+	}
+	c.Endpoints = strings.Fields(strings.ReplaceAll(strings.Join(c.Endpoints, " "), ",", " "))
+	if c.LookupHost == nil {
+		c.LookupHost = net.DefaultResolver.LookupHost
+	}
+	switch {
+	case len(c.Endpoints) == 0:
+		return c, invalid("the list of endpoints is empty")
+	case c.Timeout < 0:
+		return c, invalid("Timeout must be positive")
+	case c.KeyFile != "" && c.CertFile == "":
+		return c, invalid("KeyFile requires CertFile")
+	case c.Token != "" && c.TokenFile != "":
+		return c, invalid("set either Token or TokenFile")
+	}
+	if c.Token == "" && c.TokenFile == "" {
+		c.Token, c.TokenFile = os.Getenv("GREY_TOKEN"), os.Getenv("GREY_TOKEN_FILE")
+	}
+	return c, nil
+}
+
+func (c Config) newPools(wantsTLS bool) ([]*pool, error) {
+	var pools []*pool
+	var files *tlsFiles
+	for _, text := range c.Endpoints {
+		endpoint, err := parseEndpoint(text, c.hasTLSFiles())
+		if err != nil {
+			return nil, err
+		}
+		p := &pool{endpoint: endpoint, lookupHost: c.LookupHost}
+		if endpoint.scheme == "https" {
+			if files == nil {
+				if files, err = newTLSFiles(c.CAFile, c.CertFile, c.KeyFile); err != nil {
+					return nil, err
+				}
+			}
+			p.files = files
+		}
+		pools = append(pools, p)
+	}
+	if wantsTLS && files == nil {
+		return nil, invalid("CAFile, CertFile and KeyFile require TLS, " +
+			"but every endpoint is http://; use https://")
+	}
+	return pools, nil
+}
+
+type endpoint struct{ scheme, host, port string }
+
+func (e endpoint) String() string { return net.JoinHostPort(e.host, e.port) }
+
+func parseEndpoint(text string, prefersTLS bool) (endpoint, error) {
+	scheme := "http://"
+	if strings.Contains(text, "://") {
+		scheme = ""
+	} else if prefersTLS {
+		scheme = "https://"
+	}
+	if u, err := url.Parse(scheme + text); err == nil {
+		e := endpoint{u.Scheme, u.Hostname(), orDefault(u.Port(), "8080")}
+		port, err := strconv.ParseUint(e.port, 10, 16)
+		hasHost := e.host != "" && strings.Contains(e.host, ":") == strings.HasPrefix(u.Host, "[")
+		isBare := u.User == nil && strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment == ""
+		isHTTP := e.scheme == "http" || e.scheme == "https"
+		if err == nil && port > 0 && hasHost && isBare && isHTTP {
+			return e, nil
+		}
+	}
+	return endpoint{}, invalid("endpoint %q must have the form [http[s]://]HOST[:PORT]", text)
+}
