@@ -3,13 +3,14 @@
 
 C++: clang-format and clang-tidy. Python: flake8, and mypy unless it is a *_test.py. Shell: shellcheck.
 JavaScript and TypeScript: Prettier and ESLint, and tsc for the web console and the client.
-CSS and HTML: Prettier.
+CSS and HTML: Prettier. Go: gofmt, and go vet for files in a module.
 Recently changed C++ sources, old or new, must also compile alone, which a unity build does not prove.
 Exit status: 0 clean, 1 findings, 2 the check could not run.
 """
 import argparse
 import os
 import re
+import shutil
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -104,6 +105,27 @@ def web_commands(files: list[str], rewrite: bool) -> list[Command]:
     return commands
 
 
+def go_passes(name: str, arguments: list[str], directory: Path) -> bool:
+    """Any standard output is a finding, because gofmt reports differences with status 0."""
+    command = name.split() + arguments
+    if not shutil.which(command[0]):
+        raise LintError(f"{command[0]} is not installed: run packaging/install-deps.sh --full-tests")
+    done = subprocess.run(command, cwd=directory, env=os.environ | {"GOPROXY": "off", "GOWORK": "off"},
+                          capture_output=True, text=True, check=False)
+    if done.returncode != 0 or done.stdout:
+        print(f"{name} failed in {directory}:\n{done.stdout}{done.stderr}", flush=True)
+        return False
+    return True
+
+
+def check_go(files: list[str]) -> list[bool]:
+    sources = [path for path in files if path.endswith(".go")]
+    # The programs without a module need etcd's libraries, which only their own tests install.
+    packages = {path.parent for path in map(Path, sources) if any((each / "go.mod").exists() for each in path.parents)}
+    results = [go_passes("gofmt", ["-d", *sources], Path())] if sources else []
+    return results + [go_passes("go vet", ["."], package) for package in sorted(packages)]
+
+
 def check_cpp(files: list[str], selected: set[str], options: argparse.Namespace) -> list[bool]:
     new = [path for path in files if path.endswith(CPP)]
     candidates = git("ls-files", "-z") if options.each else changed_files(options.since)
@@ -156,6 +178,8 @@ def main() -> int:
         commands = web_commands(files, rewrite=True) if options.format else lint_commands(files)
         with ThreadPoolExecutor(CORES) as pool:
             results = list(pool.map(passes, commands))
+        if not options.format:
+            results += check_go(files)
         if not options.fast and not options.format:
             results += check_cpp(files, selected, options)
     except (LintError, npm_tools.InstallError) as error:

@@ -16,7 +16,8 @@ import pass_cache
 HERE = Path(__file__).resolve().parent
 CONSOLE = "plugins/api_http/console"
 SETTINGS = (".clang-format", ".clang-tidy", ".gitignore", ".prettierrc.json", "tests/lint/console_globals.d.ts",
-            "tests/lint/eslint.config.mjs", "tests/lint/tsconfig.json", "sdk/clients/js/tsconfig.json")
+            "tests/lint/eslint.config.mjs", "tests/lint/tsconfig.json", "sdk/clients/js/tsconfig.json",
+            "sdk/clients/go/go.mod")
 FAULTS = {
     "layout.cc": ("clang-format", "int   misaligned;\n"),
     "pointer.cc": ("clang-tidy", "int* pointer = 0;\n"),
@@ -24,6 +25,8 @@ FAULTS = {
     "unused_test.py": ("flake8", "import os\n"),
     "untyped.py": ("mypy", "def identity(value):\n    return value\n"),
     "script": ("shellcheck", "#!/bin/sh\nls $1\n"),
+    "layout.go": ("gofmt", "package   main\n"),
+    "sdk/clients/go/assign.go": ("go vet", "package grey\n\nfunc assign(x int) { x = x }\n"),
     "layout.css": ("prettier", "p{margin:0}\n"),
     "layout.html": ("prettier", "<p   >text</p>\n"),
     "layout.mjs": ("prettier", "export const   one = 1;\n"),
