@@ -1,4 +1,5 @@
 // Serves remote.py's requests with the installed TypeScript client.
+import dns from "node:dns";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 
@@ -7,10 +8,18 @@ import * as grey from "grey-client";
 const objects = [undefined];
 const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
 
+const hosts = new Map();
+const systemLookup = dns.lookup;
+dns.lookup = (host, options, done) => {
+  const found = hosts.get(host)?.map((address) => ({ address, family: 4 }));
+  if (found) done(found.length > 0 ? null : new Error("no name server"), found);
+  else systemLookup(host, options, done);
+};
+
 function translate(options) {
   const entries = Object.entries(options).map(([name, value]) =>
-    ["ttl", "wait", "timeout"].includes(name)
-      ? [`${name}Ms`, 1000 * value]
+    ["ttl", "wait", "timeout", "max_age"].includes(name)
+      ? [`${camelCase(name)}Ms`, 1000 * value]
       : [camelCase(name), value],
   );
   return entries.length > 0 ? [Object.fromEntries(entries)] : [];
@@ -29,7 +38,7 @@ function encode(value) {
   if (value == null || typeof value !== "object") return value ?? null;
   if (Buffer.isBuffer(value)) return { hex: value.toString("hex") };
   if (Array.isArray(value) || value instanceof Map) return [...value].map(encode);
-  if ("revision" in value) return { ...value, value: encode(value.value) };
+  if ("revision" in value) return { ...value, value: encode(value.value), age: value.ageMs / 1000 };
   return { handle: objects.push(value) - 1 };
 }
 
@@ -43,7 +52,17 @@ const adapters = {
   connect: (_, ...args) => new grey.Client(...args),
   next: async (watch) => (await watch.next()).value,
   wait_lost: waitLost,
-  append_by_update: (client, key, suffix) => client.update(key, (old) => `${old ?? ""}${suffix}`),
+  append_by_update: (client, key, suffix, options) =>
+    client.update(key, (old) => `${old ?? ""}${suffix}`, options),
+  set_addresses: (_, name, addresses) => void hosts.set(name, addresses),
+  age: (mirror) => mirror.ageMs / 1000,
+  error_code: (mirror) => mirror.error?.code,
+  failed_batch: (client, ops) =>
+    client.batch(ops).catch((error) => error.results.map((each) => each?.name ?? each)),
+  log_changes: (client, prefix, log) =>
+    client.mirror(prefix, {
+      onChange: (event) => client.txn([], [grey.Op.append(log, event.type + event.text)]),
+    }),
   hold_until_lost: (client, name, options) => client.withLock(name, waitLost, options),
   async scan(client, ...args) {
     const items = [];

@@ -4,6 +4,7 @@ import dataclasses
 import inspect
 import itertools
 import json
+import socket
 import sys
 import threading
 from collections.abc import AsyncGenerator, Iterator
@@ -16,6 +17,14 @@ LOOP = asyncio.new_event_loop()
 OUTPUT = threading.Lock()
 HANDLES = itertools.count(1)
 OBJECTS: dict[int, Any] = {0: None}
+HOSTS: dict[str, list[str]] = {}
+SYSTEM_LOOKUP = socket.getaddrinfo
+
+
+def look_up(host: Any, *arguments: Any, **options: Any) -> list[Any]:
+    if HOSTS.get(host) == []:
+        raise socket.gaierror(socket.EAI_AGAIN, "no name server")
+    return [entry for each in HOSTS.get(host, [host]) for entry in SYSTEM_LOOKUP(each, *arguments, **options)]
 
 
 def decode(document: dict[str, Any]) -> Any:
@@ -56,7 +65,13 @@ ADAPTERS: dict[str, Any] = {
         (grey_client.AsyncClient if IS_ASYNC else grey_client.Client)(*arguments, **options),
     "next": (lambda watch: anext(watch, None)) if IS_ASYNC else next_event,
     "snapshot": lambda mirror: list(mirror.snapshot().items()),
-    "append_by_update": lambda client, key, suffix: client.update(key, lambda old: (old or b"") + suffix),
+    "append_by_update": lambda client, key, suffix, **options:
+        client.update(key, lambda old: (old or b"") + suffix, **options),
+    "set_addresses": lambda _, name, addresses: HOSTS.update({name: addresses}),
+    "error_code": lambda mirror: getattr(mirror.error, "code", None),
+    "failed_batch": lambda client, ops: client.batch(ops),
+    "log_changes": lambda client, prefix, log: client.mirror(prefix, on_change=lambda event: client.txn(
+        then=[grey_client.Op.append(log, event.type + event.text)])),
     "hold_until_lost": hold_async if IS_ASYNC else hold,
 }
 
@@ -85,10 +100,14 @@ def serve(request: dict[str, Any]) -> None:
         response = {"result": [call() for _ in range(request["repeat"])] if request["repeat"] else call()}
     except Exception as error:
         response = {"error": [type(error).__name__, getattr(error, "code", ""), str(error)]}
+        if request["member"] == "failed_batch" and isinstance(error, grey_client.BatchFailed):
+            response = {"result": [type(each).__name__ if isinstance(each, Exception) else each
+                                   for each in error.results]}
     with OUTPUT:
         print(json.dumps({"id": request["id"], **response}, default=encode), flush=True)
 
 
+setattr(socket, "getaddrinfo", look_up)
 threading.Thread(target=LOOP.run_forever, daemon=True).start()
 for line in sys.stdin:
     threading.Thread(target=serve, args=(json.loads(line, object_hook=decode),), daemon=True).start()

@@ -5,7 +5,7 @@ import sys
 import unittest
 
 from fixture import ClientTest, address, installed
-from packages import ROOT, run
+from packages import ROOT, go, run
 
 MANUAL = "docs/applications.md"
 
@@ -66,6 +66,14 @@ class Examples(ClientTest):
         for file, code in zip(files, examples):
             output = self.execute("node", file.with_suffix(".js"))
             self.assertEqual(output, re.findall(r"console\.log\(.*; // (.*)", code), code)
+
+    def test_go(self):
+        examples = blocks(MANUAL, "go") + blocks("sdk/clients/go/README.md", "go")
+        self.assertGreater(len(examples), 1)
+        for code in examples:
+            go(installed().go_application, "build", "-ldflags=-w", self.write("go/example.go", code))
+            output = self.execute(installed().go_application / "example")
+            self.assertEqual(output, re.findall(r"fmt\.Print.* // (.*)", code), code)
 
     def test_four_common_tasks_take_at_most_twenty_lines(self):
         for language in ("python", "typescript"):

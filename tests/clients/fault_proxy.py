@@ -21,6 +21,7 @@ class Seen:
 
     head: str
     at: float
+    connection: socket.socket
 
     def matches(self, pattern: str) -> bool:
         return re.match(pattern, self.head) is not None
@@ -31,14 +32,15 @@ class Seen:
         return (found[1], int(found[2])) if found else None
 
 
-def respond(status: int, document: object, *headers: str) -> Responder:
+def respond(status: int, document: object, *headers: str, keep_alive: bool = False) -> Responder:
     body = json.dumps(document)
-    lines = [f"HTTP/1.1 {status} Injected", "Connection: close", f"Content-Length: {len(body)}", *headers, "", body]
+    headers += () if keep_alive else ("Connection: close",)
+    lines = [f"HTTP/1.1 {status} Injected", f"Content-Length: {len(body)}", *headers, "", body]
     return lambda client: client.sendall("\r\n".join(lines).encode())
 
 
-def refuse(status: int, code: str, *headers: str) -> Responder:
-    return respond(status, {"error": {"code": code, "message": f"injected {code}"}}, *headers)
+def refuse(status: int, code: str, *headers: str, keep_alive: bool = False) -> Responder:
+    return respond(status, {"error": {"code": code, "message": f"injected {code}"}}, *headers, keep_alive=keep_alive)
 
 
 def disconnect(*sockets: socket.socket) -> None:
@@ -50,7 +52,7 @@ def disconnect(*sockets: socket.socket) -> None:
 class FaultProxy:
     """`rule` chooses the action for each request. While `is_silent`, nothing is forwarded."""
 
-    def __init__(self, node_port: int) -> None:
+    def __init__(self, node_port: int, host: str = "127.0.0.1", port: int = 0) -> None:
         self.rule: Callable[[Seen], Action] = lambda _: FORWARD
         self.is_silent = False
         self.seen: list[Seen] = []
@@ -58,8 +60,9 @@ class FaultProxy:
         self._node_port = node_port
         self._clients: set[socket.socket] = set()
         self._frozen: set[socket.socket] = set()
-        self._listener = socket.create_server(("127.0.0.1", 0), backlog=512)
-        self.endpoint = f"127.0.0.1:{self._listener.getsockname()[1]}"
+        self._listener = socket.create_server((host, port), backlog=512)
+        self.port = self._listener.getsockname()[1]
+        self.endpoint = f"{host}:{self.port}"
         threading.Thread(target=self._accept, daemon=True).start()
 
     def script(self, pattern: str, *actions: Action, then: Action = FORWARD) -> None:
@@ -109,7 +112,7 @@ class FaultProxy:
         action: Action = FORWARD
         while data := client.recv(1 << 16):
             if re.match(rb"[A-Z]+ /v1/", data):
-                self.seen.append(seen := Seen(data.partition(b"\r\n\r\n")[0].decode(), monotonic()))
+                self.seen.append(seen := Seen(data.partition(b"\r\n\r\n")[0].decode(), monotonic(), client))
                 action = self.rule(seen)
                 if action == DROP_RESPONSE:
                     drops.set()

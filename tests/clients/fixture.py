@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import atexit
 import functools
+import os
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
@@ -18,7 +19,7 @@ sys.path.insert(0, str(ROOT / "tests/cluster"))
 from access_fixture import AccessTest  # noqa: E402
 from harness import on_each  # noqa: E402
 
-CLIENTS = ("sync", "asyncio", "typescript")
+CLIENTS = os.getenv("GREY_TEST_CLIENTS", "sync,asyncio,typescript,go").split(",")
 
 
 @functools.cache
@@ -26,7 +27,8 @@ def installed() -> Packages:
     directory = tempfile.TemporaryDirectory(prefix="grey-clients-")
     atexit.register(directory.cleanup)
     packages = Packages(Path(directory.name))
-    on_each([packages.install_wheel, packages.install_tarball], lambda install: install())
+    installers = {"typescript": packages.install_tarball, "go": packages.build_go_driver}
+    on_each(list({installers.get(name, packages.install_wheel) for name in CLIENTS}), lambda install: install())
     return packages
 
 

@@ -73,3 +73,35 @@ class JavaScriptOnly(ClientTest):
             assert.deepEqual([...mirror], [["iterated/a", Buffer.from("1")]]);
             assert.deepEqual([mirror.has("iterated/a"), mirror.has("iterated/b")], [true, false]);
             """)
+
+    def test_a_busy_event_loop_loses_no_response(self):
+        self.check("""
+            // The block begins after the request was sent, or before its connection is ready.
+            for (const taker of [client, new Client()]) {
+              await client.put("job", "payload");
+              const taking = taker.txn([], [Op.get("job"), Op.delete("job")]);
+              await new Promise((resolve) => setImmediate(resolve));
+              Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2500);
+              assert.equal(String((await taking).result(0).value), "payload");
+            }
+            """)
+
+    def test_an_aborted_call_leaves_a_node_that_hangs(self):
+        proxy = FaultProxy(self.cluster.nodes[0].api_port)
+        self.addCleanup(proxy.close)
+        proxy.is_silent = True
+        self.check("""
+            await assert.rejects(client.get("k", { signal: AbortSignal.timeout(1000) }), /TimeoutError/);
+            await client.put("aborted", "");
+            """, f"{proxy.endpoint},{address(self.cluster.nodes[0])}")
+        self.assertEqual(proxy.requests("PUT"), [])
+
+    def test_a_mirror_outlasts_a_failing_callback(self):
+        self.check("""
+            await client.mirror("failing", { onChange: (event) => assert.fail(event.text) });
+            for (const value of ["first", "second"]) {
+              const warning = new Promise((resolve) => process.once("warning", resolve));
+              await client.put("failing", value);
+              assert.ok((await warning).message.endsWith(value));
+            }
+            """)

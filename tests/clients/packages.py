@@ -19,13 +19,19 @@ def run(directory: Path, *command: object, **variables: str) -> str:
     return done.stdout
 
 
+def go(directory: Path, *arguments: object) -> str:
+    return run(directory, "go", *arguments, GOPROXY="off", GOWORK="off", GO111MODULE="on")
+
+
 class Packages:
-    """An application directory: `site` has the wheel, and `node_modules` the npm package."""
+    """An application directory: `site` has the wheel, `node_modules` the npm package, and `go` a module."""
 
     def __init__(self, directory: Path) -> None:
         self.checkout = directory / "checkout"
         self.application = directory / "application"
         self.site = self.application / "site"
+        self.go_module = self.checkout / "sdk/clients/go"
+        self.go_application = self.application / "go"
         self.application.mkdir()
         outputs = shutil.ignore_patterns("build", "dist", "node_modules", "__pycache__", "*.egg-info", "*.tgz")
         shutil.copytree(ROOT / "sdk/clients", self.checkout / "sdk/clients", ignore=outputs)
@@ -45,6 +51,13 @@ class Packages:
         (self.application / "package.json").write_text('{"private": true, "type": "module"}')
         tarball = run(self.application, "npm", "pack", "--silent", self.checkout / "sdk/clients/js").strip()
         run(self.application, "npm", "install", "--offline", "--no-audit", "--no-fund", tarball)
+
+    def build_go_driver(self) -> None:
+        """Adds the client to a new module as the manual does."""
+        shutil.copytree(ROOT / "tests/clients/go_driver", self.go_application, ignore=shutil.ignore_patterns("go.mod"))
+        go(self.go_application, "mod", "init", "driver")
+        go(self.go_application, "mod", "edit", "-require=grey@v0.0.0", f"-replace=grey={self.go_module}")
+        go(self.go_application, "build", "-buildvcs=false", ".")
 
     def compile_typescript(self, *files: Path) -> None:
         """Type-checks the files against the installed package, and writes JavaScript beside them."""

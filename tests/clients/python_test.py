@@ -1,4 +1,4 @@
-"""What only the Python clients have: forks, and asyncio's cancellation."""
+"""What only the Python clients have: forks, signals, and asyncio's cancellation."""
 import asyncio
 import gc
 import importlib
@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from unittest import mock
 
-from fault_proxy import FaultProxy
+from fault_proxy import FaultProxy, refuse
 from fixture import ClientTest, address, installed
 from packages import run
 from remote import PATIENCE_S
@@ -66,8 +66,9 @@ class PythonOnly(ClientTest):
                     (lambda: grey.Client({"endpoints": "a"}), "first argument")):
                 self.assertRaisesRegex((TypeError, ValueError), message, call)
             self.assertEqual(grey.Op.touch("k", timedelta(minutes=1)), grey.Op.touch("k", 60))
-            with client.lock("timedelta", ttl=timedelta(minutes=1)) as held:
-                self.assertFalse(held.lost)
+            with client.lock("timedelta", ttl=timedelta(minutes=1), wait=timedelta(minutes=1)) as held:
+                self.assertFalse(held.wait_lost(timedelta(0)))
+                self.assertIsNone(client.get("wrong", timeout=timedelta(minutes=1)))
 
     def test_threads_share_a_watch(self):
         with ThreadPoolExecutor(4) as pool, self.grey.Client(address(self.node)) as client:
@@ -167,3 +168,66 @@ class PythonOnly(ClientTest):
                 self.assertEqual((await asyncio.wait_for(anext(watch), PATIENCE_S)).text, "1")
 
         asyncio.run(main())
+
+    def proxy(self):
+        proxy = FaultProxy(self.node.api_port)
+        self.addCleanup(proxy.close)
+        return proxy
+
+    def test_exceptions_from_signal_handlers(self):
+        program = textwrap.dedent("""
+            import signal, sys
+            from grey_client import Client
+
+            def interrupt(call):
+                def handler(*_):
+                    raise kind
+
+                signal.signal(signal.SIGALRM, handler)
+                try:
+                    signal.setitimer(signal.ITIMER_REAL, 0.2)
+                    sys.exit(f"the call returned {call()}")
+                except kind:
+                    pass
+
+            with Client() as client, client.watch("signal") as watch, client.lock("signal"):
+                for kind in (KeyboardInterrupt, TimeoutError):
+                    interrupt(lambda: next(watch))
+                    interrupt(lambda: client.lock("signal"))
+                    client.put("signal", kind.__name__)
+                    scan = Client(sys.argv[1:]).scan("signal")
+                    interrupt(lambda: next(scan))
+                    print(next(watch).text, len(list(scan)))
+            """)
+        proxy, direct = self.proxy(), address(self.node)
+        proxy.is_silent = True
+        output = run(installed().site, sys.executable, "-c", program, proxy.endpoint, direct, GREY_ENDPOINTS=direct)
+        self.assertEqual(output, "KeyboardInterrupt 1\nTimeoutError 1\n")
+
+    def test_a_scan_continues_after_a_timed_out_wait(self):
+        async def main():
+            async with self.grey.AsyncClient(proxy.endpoint) as client:
+                await client.batch(self.grey.Op.put(f"scanned/{value}", value) for value in "12")
+                proxy.script("", then=refuse(503, "starting"))
+                scan = client.scan("scanned/")
+                with self.assertRaises(TimeoutError):
+                    await asyncio.wait_for(anext(scan), 0.1)
+                proxy.script("")
+                self.assertEqual((await anext(scan)).text, "1")
+                await scan.aclose()
+                self.assertIsNone(await anext(scan, None))
+
+        proxy = self.proxy()
+        asyncio.run(main())
+
+    def test_dropped_watches_and_mirrors_end_unless_they_have_a_callback(self):
+        proxy = self.proxy()
+        with self.grey.Client(proxy.endpoint) as client, self.assertLogs("grey_client") as logs:
+            client.mirror("dropped")
+            client.watch("dropped")
+            wait_until(lambda: proxy.connections == 0, PATIENCE_S, "their connections close")
+            client.mirror("dropped", on_change=lambda event: int(event.text))
+            gc.collect()
+            for value in "ab":
+                client.put("dropped", value)
+            wait_until(lambda: len(logs.records) == 2, PATIENCE_S, "both failures of the callback")

@@ -1,7 +1,7 @@
 """Calls a client in another process, so that one scenario can drive every language.
 
 A request is a JSON line with `id`, `target`, `member`, `arguments`, `options` and `repeat`, in the names
-of the Python client. driver.py and driver.mjs respond with `id` and `result` or `error`."""
+of the Python client. driver.py, driver.mjs and go_driver respond with `id` and `result` or `error`."""
 from __future__ import annotations
 
 import itertools
@@ -62,13 +62,15 @@ class Remote:
 
 
 class Driver:
-    """`name` is "sync", "asyncio" or "typescript"."""
+    """`name` is "sync", "asyncio", "typescript" or "go"."""
 
     def __init__(self, name: str, packages: Packages) -> None:
         self.name = name
         command = [sys.executable, "-B", str(HERE / "driver.py"), name]
         if name == "typescript":
             command = ["node", str(shutil.copy(HERE / "driver.mjs", packages.application))]
+        elif name == "go":
+            command = [str(packages.go_application / "driver")]
         environment = {key: value for key, value in os.environ.items() if not key.startswith("GREY_")}
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=1, text=True,
                                         cwd=packages.application, env=environment | {"PYTHONPATH": str(packages.site)})

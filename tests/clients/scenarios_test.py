@@ -25,6 +25,19 @@ def take(watch, count):
     return [(event.type, event.key, event.value) for event in watch.next(repeat=count)]
 
 
+def open_connections(run, client, count):
+    def hold_back(_):
+        if run.proxy.connections >= count:
+            together.set()
+        together.wait(PATIENCE_S)
+        return FORWARD
+
+    together = threading.Event()
+    run.proxy.rule = hold_back
+    for read in [client.start("get", run.name) for _ in range(count)]:
+        read.result(PATIENCE_S)
+
+
 class Keys(ClientTest):
     @scenario
     def test_any_bytes(self, run):
@@ -53,7 +66,8 @@ class Keys(ClientTest):
                      lambda: run.connect(f"http://{run.proxy.endpoint}", ca_file=os.devnull)):
             with self.raises("ValueError"):
                 call()
-        for value, options in ((5, {}), ("", {"expires": 10}), ("", {"lease": 5}), ("", {"lease": ""})):
+        wrong_types = (5, {}), ("", {"expires": 10}), ("", {"lease": 5}), ("", {"lease": ""})
+        for value, options in () if run.driver.name == "go" else wrong_types:  # Go has a compiler and unit tests
             with self.raises("TypeError"):
                 client.put(run.name, value, **options)
         self.assertEqual(run.proxy.seen, [])
@@ -76,6 +90,17 @@ class Keys(ClientTest):
             with self.raises("ConditionFailed"):
                 client.delete(key, if_revision=stale)
         self.assertTrue(client.delete(key, if_revision=second))
+
+    @scenario
+    def test_stale_reads(self, run):
+        client = run.connect()
+        client.put(run.name, "1")
+        run.proxy.script("(?!.*consistency=stale)", then=refuse(503, "no_quorum"))
+        for item in (eventually(lambda: client.get(run.name, stale=True)), client.scan(run.name, stale=True)[0]):
+            self.assertEqual(item.value, b"1")
+            self.assertLess(item.age, 3600)
+        run.proxy.script("", respond(200, 1, 'ETag: "1"', "Grey-Age-Ms: 1500"))
+        self.assertEqual(client.get(run.name, stale=True).age, 1.5)
 
     @scenario
     def test_paging(self, run):
@@ -123,17 +148,8 @@ class Retries(ClientTest):
 
     @scenario
     def test_dead_idle_connections(self, run):
-        client, together = run.connect(timeout=20), threading.Event()
-
-        def hold_back(_):
-            if run.proxy.connections >= 8:
-                together.set()
-            together.wait(PATIENCE_S)
-            return FORWARD
-
-        run.proxy.rule = hold_back
-        for read in [client.start("get", run.name) for _ in range(8)]:
-            read.result(PATIENCE_S)
+        client = run.connect(timeout=20)
+        open_connections(run, client, 8)
         run.proxy.freeze()
         self.assertEqual(client.incr(run.name), 1)
 
@@ -244,6 +260,24 @@ class Watches(ClientTest):
         eventually(lambda: run.proxy.connections == 0)
 
     @scenario
+    def test_a_saved_position(self, run):
+        client, prefix = run.connect(), f"{{{run.name}}}/"
+        watch = client.watch(prefix=prefix)
+        positions = [watch.position()]
+        client.txn([], [Op.put(prefix + "a", "1"), Op.put(prefix + "b", "2")])
+        for _ in range(2):
+            watch.next()
+            positions.append(watch.position())
+        client.put(prefix + "c", "3")
+        for position, values in zip(positions, (b"123", b"123", b"3")):
+            events = run.connect().watch(prefix=prefix, since=position).next(repeat=len(values))
+            self.assertEqual(b"".join(event.value for event in events), values)
+        with self.raises("ValueError"):
+            client.watch(prefix=prefix, since=positions[0], initial=True)
+        with self.raises("Error", "bad_request"):
+            client.watch(prefix=prefix, since="wrong")
+
+    @scenario
     def test_an_outage_during_a_mirrors_first_listing(self, run):
         def begin_listing(connection):
             line = {"events": [{"type": "put", "key": "a", "value": "", "revision": "1"}], "initial": True}
@@ -290,8 +324,7 @@ class Compaction(ClientTest):
         self.assertEqual(len(mirror.snapshot()), 3)
         take(listing, 3)
         waiting = listing.start("next", repeat=2)
-        # Reconnecting proves that the first listing was complete.
-        eventually(lambda: run.proxy.cut() or time.sleep(0.5) or len(run.proxy.requests(".*since=")) >= 2)
+        eventually(listing.position)  # the first listing is complete
         run.proxy.script("", then=STARTING)
         run.proxy.cut()
         writer.delete(prefix + "deleted")
@@ -301,8 +334,9 @@ class Compaction(ClientTest):
         changes = [(event.type, event.key, event.value) for event in waiting.result(PATIENCE_S)]
         self.assertEqual(changes, [("put", prefix + "changed", b"2"), ("delete", prefix + "deleted", b"")])
         eventually(lambda: dict(mirror.snapshot()) == {prefix + "changed": b"2", prefix + "kept": b"1"})
-        with self.raises("Compacted"):
-            plain.next()
+        for _ in range(2):
+            with self.raises("Compacted"):
+                plain.next()
         mirror.close()
         with self.raises("Error"):
             mirror.snapshot()
