@@ -23,6 +23,8 @@ class Load:
 
     def __init__(self, run, pool):
         self.run = run
+        # To save time, Go takes the full load only when it runs alone, as in go_race_test.py.
+        self.total = min(INCREMENTS, 2000) if run.driver.name == "go" and len(drivers()) > 1 else INCREMENTS
         self.client = run.connect(timeout=PATIENCE_S)
         self.mirror = self.client.mirror("mirrored/")
         self.is_stopping = threading.Event()
@@ -33,7 +35,7 @@ class Load:
             proxy.rule = lambda _: DROP_RESPONSE if random.random() < 0.02 else FORWARD
 
     def start_increments(self):
-        repeat = INCREMENTS // PHASES // CALLERS
+        repeat = self.total // PHASES // CALLERS
         self.increments += [self.client.start("incr", self.run.name, repeat=repeat) for _ in range(CALLERS)]
 
     def finish_increments(self):
@@ -101,8 +103,8 @@ class Faults(ClientTest):
         mirrored = {key: value for key, value in stored.items() if key.startswith("mirrored/")}
         for load in loads:
             with self.subTest(load.run.driver.name):
-                self.assertTrue(load.finish_increments() == list(range(1, INCREMENTS + 1)), "wrong sums")
-                self.assertEqual(stored[load.run.name], b"%d" % INCREMENTS)
+                self.assertTrue(load.finish_increments() == list(range(1, load.total + 1)), "wrong sums")
+                self.assertEqual(stored[load.run.name], b"%d" % load.total)
                 wait_until(lambda: dict(load.mirror.snapshot()) == mirrored, PATIENCE_S, "the mirror equals the store")
                 dropped = sum(proxy.dropped for proxy in load.run.proxies)
                 self.assertGreater(dropped, 0)

@@ -72,7 +72,7 @@ func (c *Client) Close(ctx context.Context) error {
 		}
 	}
 	for _, pool := range c.pools {
-		pool.avoid("")
+		pool.disconnect()
 	}
 	return first
 }

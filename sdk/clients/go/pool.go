@@ -68,8 +68,7 @@ func (p *pool) connections() *http.Transport {
 	return p.transport
 }
 
-// avoid tries the address last from now on. It also retires all connections, because behind a
-// balancer any of them may lead to the same node.
+// avoid tries the address last from now on.
 func (p *pool) avoid(address string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -77,6 +76,11 @@ func (p *pool) avoid(address string) {
 		p.failedAt[address] = time.Now()
 	}
 	p.lookupDue = time.Time{}
+}
+
+func (p *pool) disconnect() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.retireConnections()
 }
 

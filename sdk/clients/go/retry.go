@@ -109,8 +109,11 @@ func (c *Client) retry(ctx context.Context, r *request) (*response, error) {
 			}
 			continue
 		}
-		past.add(failure, a.route.pool, time.Since(sentAt) >= timeout*3/4)
-		if isTransient(failure) {
+		wasSlow, isFirst := time.Since(sentAt) >= timeout*3/4, past.reason == nil
+		past.add(failure, a.route.pool, wasSlow)
+		if isFirst && !wasSlow && failure.Status == 0 {
+			c.preferNext(a.route) // one broken connection does not justify replacing the others
+		} else if isTransient(failure) {
 			c.failOver(a.route)
 		} else if failure.Status != 401 || c.token.file == "" || time.Since(began) > tokenGrace {
 			return nil, past.verdict(nil)
@@ -140,7 +143,14 @@ func (c *Client) attemptTimeout(r *request, slowAttempts int) time.Duration {
 	return longer(shorter(timeout, time.Until(r.deadline)), shortestAttempt)
 }
 
+// failOver also retires the endpoint's connections: behind a balancer, any of them may lead to the
+// same node.
 func (c *Client) failOver(failed route) {
+	failed.pool.disconnect()
+	c.preferNext(failed)
+}
+
+func (c *Client) preferNext(failed route) {
 	failed.pool.avoid(failed.address)
 	for i, pool := range c.pools {
 		if pool == failed.pool {

@@ -65,19 +65,23 @@ export class Pool {
     return [...this.#failedAt].sort((a, b) => a[1] - b[1]).map(([address]) => address);
   }
 
-  /** Tries the address last. Behind a balancer, any connection may lead to the same node. */
+  /** Tries the address last. Behind a balancer, any idle connection may lead to the same node. */
   avoid(address: string): void {
     if (this.#failedAt.has(address)) this.#failedAt.set(address, now());
     this.#lookupDueAt = 0;
-    this.retireConnections();
+    this.#closeIdle();
   }
 
   /** Closes the idle connections, and the others when their requests end. */
   retireConnections(): void {
     if (!this.#agent) return;
     this.#agent.maxFreeSockets = 0;
-    for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
+    this.#closeIdle();
     this.#agent = undefined;
+  }
+
+  #closeIdle(): void {
+    for (const socket of Object.values(this.#agent?.freeSockets ?? {}).flat()) socket?.destroy();
   }
 
   #resolve(): Promise<void> {

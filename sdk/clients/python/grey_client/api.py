@@ -78,7 +78,7 @@ class Api:
             if (resource := reference()) is not None:
                 resource.close()
         for pool in self._pools:
-            pool.retire_connections()
+            pool.close_idle()
 
     def reset_after_fork(self) -> None:
         """Sharing a client id with the parent would make the cluster drop writes as duplicates."""

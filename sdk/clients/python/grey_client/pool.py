@@ -35,7 +35,6 @@ class Connection:
     def __init__(self, route: Route, connected: socket.socket, tls: ssl.SSLContext | None) -> None:
         endpoint = route.pool.endpoint
         self.address = route.address
-        self.generation = route.pool.generation
         self.tls = tls
         try:
             connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -67,7 +66,6 @@ class Connection:
 class Pool:
     def __init__(self, endpoint: Endpoint, tls: TlsFiles | None) -> None:
         self.endpoint = endpoint
-        self.generation = 0
         self._tls = tls if endpoint.is_tls else None
         self._idle: deque[Connection] = deque()
         self._failed_at: dict[str, float] = {}  # for each known address; 0 if it has not failed
@@ -90,27 +88,25 @@ class Pool:
         return Connection(route, connected, tls)
 
     def give_back(self, connection: Connection) -> None:
-        if connection.generation == self.generation and len(self._idle) < MAX_IDLE_CONNECTIONS:
+        if len(self._idle) < MAX_IDLE_CONNECTIONS:
             self._idle.append(connection)
         else:
             connection.close()
 
     def avoid(self, address: str) -> None:
-        """Tries the address last from now on. Behind a balancer, any connection may lead to the same node."""
+        """Tries the address last. Behind a balancer, any idle connection may lead to the same node."""
         if address in self._failed_at:
             self._failed_at[address] = now()
-        self.retire_connections()
+        self.close_idle()
 
-    def retire_connections(self) -> None:
-        """Closes the idle connections, and the others when their requests end."""
-        self.generation += 1
+    def close_idle(self) -> None:
         with suppress(IndexError):
             while True:
                 self._idle.pop().close()
 
     def reset_after_fork(self) -> None:
         self._lookup = None
-        self.retire_connections()
+        self.close_idle()
 
     def _connect(self, timeout: float) -> tuple[str, socket.socket]:
         deadline, addresses = now() + timeout, self._addresses(timeout)
