@@ -25,7 +25,8 @@ core_tests=(libgtest-dev libgmock-dev libsqlite3-dev python3 openssl xz-utils)
 full_tests=(
   "${core_tests[@]}" git make abigail-tools e2fsprogs jq
   clang libc++-dev libc++abi-dev redis-tools python3-redis "${servers[@]}"
-  clang-format clang-tidy flake8 mypy shellcheck python3-pip python3-setuptools python3-wheel golang-go
+  clang-format clang-tidy flake8 mypy shellcheck python3-pip python3-setuptools python3-wheel
+  golang-go zsh fish
 )
 # Node.js often comes from another source, with its own npm, which Debian's packages would replace.
 command -v node >/dev/null || full_tests+=(nodejs)
