@@ -20,7 +20,8 @@ def run(directory: Path, *command: object, **variables: str) -> str:
 
 
 def go(directory: Path, *arguments: object) -> str:
-    return run(directory, "go", *arguments, GOPROXY="off", GOWORK="off", GO111MODULE="on")
+    home = os.getenv("HOME") or str(ROOT / "build/go-home")  # Go needs one for its caches
+    return run(directory, "go", *arguments, GOPROXY="off", GOWORK="off", GO111MODULE="on", HOME=home)
 
 
 class Packages:

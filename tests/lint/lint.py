@@ -110,7 +110,8 @@ def go_passes(name: str, arguments: list[str], directory: Path) -> bool:
     command = name.split() + arguments
     if not shutil.which(command[0]):
         raise LintError(f"{command[0]} is not installed: run packaging/install-deps.sh --full-tests")
-    done = subprocess.run(command, cwd=directory, env=os.environ | {"GOPROXY": "off", "GOWORK": "off"},
+    home = os.getenv("HOME") or str(Path("build/go-home").resolve())  # Go needs one for its caches
+    done = subprocess.run(command, cwd=directory, env=os.environ | {"GOPROXY": "off", "GOWORK": "off", "HOME": home},
                           capture_output=True, text=True, check=False)
     if done.returncode != 0 or done.stdout:
         print(f"{name} failed in {directory}:\n{done.stdout}{done.stderr}", flush=True)
