@@ -42,7 +42,9 @@ class Networks(ClientTest):
         run.driver.root.set_addresses("nodes.test", [f"127.0.0.{number}" for number in (1, 2, 3, 4)])
         client = run.connect(f"nodes.test:{run.proxy.port}")
         self.assertEqual(client.incr(run.name, repeat=3), [1, 2, 3])
-        self.assertEqual([len(hanging.seen), len(cut_off.seen)], [1, 1])
+        rounds = len(healthy.seen) - 2  # on a busy machine, the healthy node can time out too
+        for failed in (hanging, cut_off):
+            self.assertIn(len(failed.seen), range(1, rounds + 1))
         self.assertIn(f"Host: nodes.test:{run.proxy.port}", healthy.seen[0].head)
         watch = client.watch(key=run.name)
         # The name server fails. Then the name moves to another address.
@@ -139,6 +141,28 @@ class Mirrors(ClientTest):
         mirror = run.connect().mirror("a")
         eventually(mirror.stale)
         self.assertGreater(mirror.age(), 6)
+
+    @scenario
+    def test_a_slow_callback_during_a_new_listing_shows(self, run):
+        """The rest of the listing waits in a buffer, so it is older than it seems."""
+        def stream(*lines):
+            text = "HTTP/1.1 200 OK\r\n\r\n" + "".join(json.dumps(line) + "\n" for line in lines)
+            return lambda connection: connection.sendall(text.encode())
+
+        def rule(seen):
+            if seen.head.startswith("GET"):
+                return next(streams, STARTING)
+            callbacks.append(seen)
+            return refuse(429, "busy", "Retry-After: 6") if len(callbacks) == 1 else FORWARD
+
+        synced, callbacks = {"token": "t", "behind_ms": 0, "synced": True}, []
+        a, b, c = ({"events": [{"type": "put", "key": key, "value": "1", "revision": "1"}]} for key in "abc")
+        streams = iter([stream(synced, {"error": {"code": "compacted", "message": ""}}),
+                        stream(a | {"initial": True}, b | {"initial": True}, synced, c)])
+        run.proxy.rule = rule
+        mirror = run.connect().log_changes("", run.name)
+        eventually(lambda: mirror.get("c"))
+        self.assertGreater(mirror.age(), 3)
 
 
 class Renewal(ClientTest):

@@ -184,11 +184,45 @@ func TestAWatchOutlastsItsContexts(t *testing.T) {
 
 func TestOnlyTimelyProgressMakesAMirrorCurrent(t *testing.T) {
 	start, behind := time.Now(), int64(0)
-	clock := lineClock{start, start, start, true}
+	clock := lineClock{start, start, start, 0, true}
 	want(t, clock.date(wireLine{BehindMS: &behind}, start).IsZero(), true)
 	want(t, clock.date(wireLine{Token: "t"}, start).IsZero(), true)
+	clock.waited = time.Hour // the process was paused during a read
 	buffered := clock.date(wireLine{Token: "t", BehindMS: &behind}, start.Add(time.Hour))
-	want(t, buffered.Sub(start), longestProgressGap)
+	want(t, buffered.Sub(start), progressInterval+progressSlack)
+}
+
+func TestAMirrorThatSlowlyFallsBehindAges(t *testing.T) {
+	now, behind := time.Now(), int64(0)
+	clock := lineClock{now, now, now, 0, true}
+	for lag := progressSlack / 2; lag < time.Minute; lag += progressSlack / 2 {
+		now = now.Add(progressInterval + progressSlack/2)
+		want(t, now.Sub(clock.date(wireLine{Token: "t", BehindMS: &behind}, now)), lag)
+	}
+}
+
+func TestReleaseDoesNotHideALostLock(t *testing.T) {
+	c := connect(t, func(w http.ResponseWriter, _ *http.Request) {
+		// This grants the lease, lists the queue, and tells the watch that the key is gone.
+		fmt.Fprint(w, `{"lease":"1","items":[{"key":"lock/{a}/1"}],"synced":true}`)
+	})
+	wantErr(t, c.WithLock(background, "a", func(ctx context.Context, held *Lock) error {
+		<-ctx.Done()
+		return held.Release(background)
+	}), ErrLockLost)
+}
+
+func TestTheClientForgetsAnExpiredLease(t *testing.T) {
+	c := connect(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/v1/leases" {
+			w.WriteHeader(404)
+		}
+		fmt.Fprint(w, `{"lease":"1","error":{"code":"not_found"}}`)
+	})
+	lease, err := c.Lease(background, time.Second)
+	wantErr(t, err, nil)
+	<-lease.Done()
+	want(t, len(c.leases), 0)
 }
 
 func TestCloseEndsEveryGoroutine(t *testing.T) {

@@ -157,6 +157,9 @@ func (l *Lease) renew(ctx context.Context, deadline time.Time) error {
 	// Short attempts get past a node that hangs while there is still time.
 	r.attempt = shorter(longer(l.ttl/8, shortestAttempt), firstAttempt)
 	result, err := l.client.call(ctx, r)
+	if errors.Is(err, ErrNotFound) && l.lockPrefix == "" {
+		l.client.disown(l) // nothing is left to revoke, and the application may never close it
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if errors.Is(err, ErrNotFound) {

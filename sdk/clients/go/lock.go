@@ -45,7 +45,9 @@ func (l *Lock) Err() error { return l.lease.Err() }
 // Release releases the lock. If the context ends first, that continues in the background.
 // If it fails, the lock expires.
 func (l *Lock) Release(ctx context.Context) error {
-	l.isReleased.Store(true)
+	if l.Err() == nil { // WithLock must still report an earlier loss
+		l.isReleased.Store(true)
+	}
 	return l.lease.Close(ctx)
 }
 

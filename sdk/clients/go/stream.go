@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	progressInterval   = 2 * time.Second
-	longestProgressGap = progressInterval * 11 / 10
+	progressInterval = 2 * time.Second
+	// How much later than scheduled a progress line may be dated.
+	progressSlack = progressInterval / 10
 	// How long a connection may be silent, and how far its node may lag.
 	tolerance = 6 * time.Second
 )
@@ -69,12 +70,14 @@ func (s *stream) readConnection(ctx context.Context, by time.Time, deliver func(
 		return err
 	}
 	defer result.stream.Close()
-	clock := lineClock{result.sentAt, time.Now(), time.Now(), s.isMirror}
+	clock := lineClock{result.sentAt, time.Now(), time.Now(), 0, s.isMirror}
 	for decoder := json.NewDecoder(result.stream); ; {
 		var wire wireLine
+		began := time.Now()
 		if decoder.Decode(&wire) != nil {
 			break
 		}
+		clock.waited += time.Since(began)
 		if wire.Error != nil {
 			if wire.Error.Code == "compacted" {
 				return wire.Error.decode()
@@ -189,24 +192,26 @@ func (s *stream) start(ctx, life context.Context, to receiver) error {
 // lineClock dates the lines of one connection.
 type lineClock struct {
 	requestedAt time.Time
-	writtenAt   time.Time // of the last progress line
-	currentAt   time.Time // when the node was last known to keep up
+	writtenAt   time.Time     // of the last progress line
+	currentAt   time.Time     // when the node was last known to keep up
+	waited      time.Duration // for the node, since writtenAt was set
 	isMirror    bool
 }
 
 // date returns the asOf of a line that is read now.
 func (c *lineClock) date(wire wireLine, now time.Time) (asOf time.Time) {
 	if wire.Initial {
-		c.writtenAt, c.currentAt = now, now
+		c.writtenAt, c.currentAt, c.waited = earlier(now, c.writtenAt.Add(c.waited)), now, 0
 	}
 	if wire.Events != nil {
 		return time.Time{}
 	}
 	if c.isMirror {
-		// After a pause or a slow callback, a line may come from a buffer. Its schedule dates it.
-		now = earlier(now, c.writtenAt.Add(longestProgressGap))
+		// After a pause or a slow callback, a line may come from a buffer. Its schedule dates it,
+		// and only time spent waiting for the node can make it later than that.
+		now = earlier(now, c.writtenAt.Add(progressInterval+shorter(c.waited, progressSlack)))
 	}
-	c.writtenAt = now
+	c.writtenAt, c.waited = now, 0
 	if wire.BehindMS != nil {
 		asOf = now.Add(-time.Duration(*wire.BehindMS) * time.Millisecond)
 	}

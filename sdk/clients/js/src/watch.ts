@@ -15,7 +15,8 @@ import { backoff, now, sleep } from "./timing.js";
 import type { Request } from "./transport.js";
 
 const PROGRESS_MS = 2000;
-const LONGEST_PROGRESS_GAP_MS = 1.1 * PROGRESS_MS;
+/** How much later than scheduled a progress line may be dated. */
+const PROGRESS_SLACK_MS = 200;
 /** How long a connection may be silent, and how far its node may lag. */
 export const TOLERANCE_MS = 6000;
 
@@ -72,22 +73,30 @@ export async function* readConnection(
   isMirror = false,
 ): AsyncGenerator<Line, void> {
   const response = await api.call(watchRequest({ ...subject, ...position }), { signal, timeoutMs });
-  let [currentAt, writtenAt] = [now(), now()];
+  let [currentAt, writtenAt, datedAt] = [now(), now(), now()];
+  let busyMs = 0; // the time that the consumer has taken since datedAt
   for await (const text of response.lines(TOLERANCE_MS)) {
     const line: LineFields = JSON.parse(text);
     if (line.error?.code === "compacted") throw new Compacted(line.error.message, line.error.code);
     if (line.error) break; // if the error is permanent, the next connection is refused with it
     const events = (line.events ?? []).map((each) => new WatchEvent(decodeItem(each), each.type));
     let asOf = -Infinity;
-    if (line.initial) writtenAt = now();
+    if (line.initial || !line.events) {
+      // After a pause or a slow callback, a line may come from a buffer. Its schedule dates it,
+      // and only time spent waiting for the node can make it later than that.
+      const waitedMs = now() - datedAt - busyMs;
+      const gapMs = line.initial ? waitedMs : PROGRESS_MS + Math.min(waitedMs, PROGRESS_SLACK_MS);
+      writtenAt = Math.min(now(), isMirror ? writtenAt + gapMs : Infinity);
+      [datedAt, busyMs] = [now(), 0];
+    }
     if (!line.events) {
-      // After a pause or a slow callback, a line may come from a buffer. Its schedule dates it.
-      writtenAt = Math.min(now(), isMirror ? writtenAt + LONGEST_PROGRESS_GAP_MS : Infinity);
       asOf = writtenAt - (line.behind_ms ?? Infinity);
       if (line.synced) asOf = Math.max(asOf, response.sentAt);
     }
     const { token, synced: isSynced = false } = line;
+    const yieldedAt = now();
     yield { events, token, isSynced, asOf: token ? asOf : -Infinity };
+    busyMs += now() - yieldedAt;
     if (line.initial) currentAt = now();
     if (line.events) continue;
     currentAt = Math.max(currentAt, asOf);

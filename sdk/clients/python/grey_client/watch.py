@@ -15,7 +15,7 @@ from .scope import Scope, Wakeup, backoff, now, spawn
 from .transport import Request
 
 PROGRESS_INTERVAL = 2.0
-LONGEST_PROGRESS_GAP = 1.1 * PROGRESS_INTERVAL
+PROGRESS_SLACK = 0.2  # how much later than scheduled a progress line may be dated
 TOLERANCE = 6.0  # how long a connection may be silent, and how far its node may lag
 
 
@@ -50,7 +50,8 @@ def read_connection(api: Api, subject: Mapping[str, Data], token: str | None, in
     """The lines of one connection, until it fails. Raises if none can be opened within `timeout`."""
     position = {"since": token} if token else {"initial": "true"} if initial else {}
     response = api.call(watch_request({**subject, **position}), scope, timeout)
-    current_at = written_at = now()
+    current_at = written_at = dated_at = now()
+    busy = 0.0  # the time that the consumer has taken since dated_at
     with closing(response.lines(scope, TOLERANCE)) as lines:
         for line in lines:
             if error := line.get("error"):
@@ -58,18 +59,24 @@ def read_connection(api: Api, subject: Mapping[str, Data], token: str | None, in
                     raise Compacted(error["message"], error["code"])
                 break  # if the error is permanent, the next connection is refused with it
             as_of = None
+            if "initial" in line or "events" not in line:
+                # After a pause or a slow callback, a line may have waited in a buffer. Its schedule dates it,
+                # and only time spent waiting for the node can make it later than that.
+                waited, dated_at, busy = now() - dated_at - busy, now(), 0.0
+                gap = waited if "initial" in line else PROGRESS_INTERVAL + min(waited, PROGRESS_SLACK)
+                written_at = min(now(), written_at + gap) if is_mirror else now()
             if "initial" in line:
-                current_at = written_at = now()
+                current_at = now()
             elif "events" not in line:
-                # After a pause or a slow callback, a line may have waited in a buffer. Its schedule dates it.
-                written_at = min(now(), written_at + LONGEST_PROGRESS_GAP) if is_mirror else now()
                 if line.get("behind_ms") is not None:
                     as_of = written_at - line["behind_ms"] / 1000
                     current_at = max(current_at, as_of)
                 if "synced" in line:
                     as_of = max(as_of or response.sent_at, response.sent_at)
             events = [decode_event(event) for event in line.get("events", ())]
+            yielded_at = now()
             yield Line(events, line.get("token"), "synced" in line, as_of if "token" in line else None)
+            busy += now() - yielded_at
             if "events" in line:
                 continue
             if now() - current_at > TOLERANCE:
