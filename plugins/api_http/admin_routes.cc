@@ -75,6 +75,13 @@ ExchangePtr act_on_name(Call& call) {
   return act_with(call, {{"name", to_utf8(std::string(call.path_parameter))}});
 }
 
+ExchangePtr preview_action(Call& call) {
+  const std::string name = "preview/" + to_utf8(std::string(call.path_parameter));
+  Call preview = call;
+  preview.operation = name.c_str();
+  return act_on_body(preview);
+}
+
 ExchangePtr act_on_job(Call& call) {
   const auto id = parse_number(call.path_parameter);
   return id ? act_with(call, {{"job", *id}}) : bad_request("the path must end with a job number");

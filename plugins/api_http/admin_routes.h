@@ -21,6 +21,7 @@ ExchangePtr get_document(Call& call);
 ExchangePtr act_on_body(Call& call);
 ExchangePtr act_without_arguments(Call& call);
 ExchangePtr act_on_name(Call& call);
+ExchangePtr preview_action(Call& call);
 ExchangePtr act_on_job(Call& call);
 ExchangePtr remove_member(Call& call);
 ExchangePtr revoke_grant(Call& call);

@@ -11,10 +11,10 @@ class DocumentExchange final : public Exchange, private KvDocumentDone {
   // A read of the document `name`, or with `arguments` the action `name`.
   DocumentExchange(const ApiContext* context, Loop* loop, const char* name)
       : context_(context), loop_(loop), name_(name) {}
-  DocumentExchange(const ApiContext* context, Loop* loop, const char* name, std::string arguments)
+  DocumentExchange(const ApiContext* context, Loop* loop, std::string name, std::string arguments)
       : context_(context),
         loop_(loop),
-        name_(name),
+        name_(std::move(name)),
         arguments_(std::move(arguments)),
         acts_(true) {}
 
@@ -26,7 +26,7 @@ class DocumentExchange final : public Exchange, private KvDocumentDone {
 
   const ApiContext* context_;
   Loop* loop_;
-  const char* name_;
+  std::string name_;
   std::string arguments_;
   bool acts_ = false;
 };

@@ -82,6 +82,8 @@ constexpr Route kRoutes[] = {
      "jobs/get"},
     {Method::erase, "/v1/cluster/jobs/{id}", Needs::cluster_write, "timeout", Body::none,
      act_on_job, "jobs/cancel"},
+    {Method::post, "/v1/cluster/previews/{action}", Needs::cluster_write, "timeout", Body::plan,
+     preview_action, "preview"},
     {Method::post, "/v1/cluster/finalize", Needs::cluster_write, "timeout", Body::action,
      act_on_body, "finalize"},
     {Method::post, "/v1/cluster/rotate-gossip-key", Needs::cluster_write, "timeout", Body::action,

@@ -43,7 +43,9 @@ std::string body_refusal(const Route& route, const Call& call) {
            " is larger than " + std::to_string(call.context->max_batch_bytes) +
            " bytes (limits.batch)";
   }
-  const size_t limit = route.body == BodySchema::plan ? kMaxRecoveryPlanBytes : kMaxActionBytes;
+  // A preview has the limit of its action.
+  const bool has_plan = route.body == BodySchema::plan && call.target->path.ends_with("/apply");
+  const size_t limit = has_plan ? kMaxRecoveryPlanBytes : kMaxActionBytes;
   if ((route.body != BodySchema::action && route.body != BodySchema::plan) || size <= limit)
     return "";
   return "the request body exceeds this route's limit of " + std::to_string(limit) + " bytes";

@@ -7,6 +7,7 @@
 
 #include "access/rule_documents.h"
 #include "access/secrets.h"
+#include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 
 namespace grey::kv {
@@ -62,7 +63,9 @@ struct AccessAdmin::Change {
   Respond respond;
   RuleEdit edit;
   std::string secret;  // of a new or rotated token
+  bool previews = false;
   // Of the latest attempt.
+  bool differs = false;
   std::optional<EditError> error;
   bool too_early = false;  // the cluster is still raising its feature level
   AccessRules result;
@@ -96,6 +99,7 @@ void AccessAdmin::add_actions(AdminTable* actions) {
                            "access/roles/delete", "access/tokens/create", "access/tokens/rotate",
                            "access/tokens/revoke", "access/grants/add", "access/grants/revoke"}) {
     actions->insert({name, {KvPermission::admin, AdminKind::change, change}});
+    add_preview(actions, name);
   }
   add_reports(actions);
 }
@@ -136,14 +140,18 @@ void AccessAdmin::begin(const VerbRequest& request, const Respond& respond) {
   auto change = std::make_shared<Change>();
   change->request = request;
   change->respond = respond;
-  if (request.name == kCreateToken || request.name == kRotateToken) {
+  change->previews = is_preview(request);
+  const std::string_view name = action_name(request.name);
+  change->request.name = name;
+  const bool has_own_secret = !text_at(fields_of(request.body), "secret_sha256").empty();
+  if ((name == kCreateToken && !has_own_secret) || name == kRotateToken) {
     change->secret = make_secret();
     if (change->secret.empty()) {
       return respond(error_document(500, "internal", "no random bytes are available", false));
     }
   }
   try {
-    change->edit = parse_rule_edit(request.name, request.body, {sha256(change->secret), now_ms()});
+    change->edit = parse_rule_edit(name, request.body, {sha256(change->secret), now_ms()});
   } catch (const EditError& error) {
     return respond(edit_error_document(error));
   }
@@ -189,6 +197,8 @@ bool AccessAdmin::edit(Change* change, ControlState* state) const {
       throw EditError{
           413, "the access rules would exceed 512 KiB; revoke unused tokens or delete roles"};
     }
+    change->differs = true;
+    if (change->previews) return false;
     state->others[kAccessRecordKey] = std::move(record);
     return change->proposed = true;
   } catch (const EditError& error) {
@@ -216,6 +226,7 @@ void AccessAdmin::written(const std::shared_ptr<Change>& change, KvCode code) {
         error_document(504, "unknown_outcome", unconfirmed_message(change->request.name), false));
   }
   if (change->error) return change->respond(edit_error_document(*change->error));
+  if (change->previews) return change->respond(result_of(*change, *topology_, {}));
   refreshes_.start(*topology_, "", std::min(change->request.deadline_ns, now_ns + kRefreshNs),
                    [this, change, topology = topology_](const Broadcasts::Replies& replies) {
                      change->respond(result_of(*change, *topology, replies));
@@ -237,11 +248,13 @@ Document AccessAdmin::result_of(const Change& change, const Topology& topology,
   } else if (name == "access/roles/set") {
     warnings =
         role_warnings(change.result.roles.at(text_at(fields_of(change.request.body), "name")));
-  } else if (!change.secret.empty()) {
+  } else if (name == kCreateToken || name == kRotateToken) {
     const std::string token = text_at(fields_of(change.request.body), "name");
     out = token_json(token, change.result.tokens.at(token), now_ms());
-    out["secret"] = change.secret;
+    if (!change.secret.empty()) out["secret"] = change.secret;
   }
+  if (change.previews) return preview_document(change.differs, warnings);
+  out["changed"] = change.proposed;
   for (const Member* member : topology.members) {
     const auto reply = replies.find(member->number);
     if (reply != replies.end() && reply->second == std::string{kRulesStored}) continue;

@@ -7,6 +7,7 @@
 #include "access/lease_requests.h"
 #include "access/repository_access.h"
 #include "cluster/body_syntax.h"
+#include "cluster/previews.h"
 
 namespace grey::kv {
 namespace {
@@ -62,7 +63,7 @@ void run_operation(ClientContext* client, const AdminOperation& operation,
   post(client->access->host->loop(0),
        [stopping = client->service->stopping, &operation, request, plain, respond] {
          if (*stopping) return plain(not_started());
-         if (auto refusal = check_body_syntax(request.name, request.body))
+         if (auto refusal = check_body_syntax(action_name(request.name), request.body))
            return respond(std::move(*refusal));
          operation.run(request, respond);
        });

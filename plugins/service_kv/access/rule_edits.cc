@@ -189,14 +189,42 @@ uint64_t overlap_at(const json::object& fields) {
   return *overlap_ms;
 }
 
+// The hash of a secret that the client has chosen, or else `otherwise`.
+TokenHash secret_hash_at(const json::object& fields, const TokenHash& otherwise) {
+  if (!field_at(fields, "secret_sha256")) return otherwise;
+  const std::string text = string_at(fields, "secret_sha256");
+  TokenHash hash{};
+  if (text.size() != 2 * hash.size() || text.find_first_not_of(kSecretDigits) != text.npos) {
+    reject("\"secret_sha256\" must be 64 lowercase hexadecimal digits");
+  }
+  for (size_t i = 0; i < hash.size(); ++i) {
+    hash[i] = static_cast<uint8_t>(16 * kSecretDigits.find(text[2 * i]) +
+                                   kSecretDigits.find(text[2 * i + 1]));
+  }
+  if (hash == sha256("")) reject("\"secret_sha256\" is the hash of an empty secret");
+  return hash;
+}
+
 RuleEdit parse_create_token(const json::object& fields, const NewToken& fresh) {
-  expect_fields(fields, {"name", "roles", "ttl"});
-  const TokenRecord token{fresh.hash, roles_at(fields), fresh.now_ms,
+  expect_fields(fields, {"name", "roles", "ttl", "secret_sha256"});
+  const TokenRecord token{secret_hash_at(fields, fresh.hash), roles_at(fields), fresh.now_ms,
                           expiry_at(fields, fresh.now_ms)};
-  return [name = name_at(fields), token](AccessRules* rules) {
+  return [name = name_at(fields), token, is_chosen = token.hash != fresh.hash](AccessRules* rules) {
     require_roles(*rules, token.roles);
-    if (rules->tokens.try_emplace(name, token).first->second.hash == token.hash) return;
-    throw EditError{409, "a token named " + name + " exists; revoke it or choose another name"};
+    for (const auto& [other, record] : rules->tokens) {
+      if (is_chosen && other != name &&
+          (record.hash == token.hash || record.replaced.contains(token.hash))) {
+        throw EditError{409, "the token " + other + " has this secret; use a new secret"};
+      }
+    }
+    const TokenRecord& stored = rules->tokens.try_emplace(name, token).first->second;
+    const auto refuse = [&name](const char* how) {
+      throw EditError{
+          409, "a token named " + name + " exists" + how + "; revoke it or choose another name"};
+    };
+    if (stored.hash != token.hash) refuse(is_chosen ? " with another secret" : "");
+    if (stored.roles != token.roles) refuse(" with other roles");
+    if (stored.expired(token.created_ms)) refuse(" and has expired");
   };
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/backup_status.h"
+#include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 
 namespace grey::kv {
@@ -118,6 +119,21 @@ void BackupRegistry::add_actions(AdminTable* actions) {
        {KvPermission::read_all, AdminKind::report, change(false), reported_repository}},
       {"backups/forget", {KvPermission::cluster_write, AdminKind::change, change(true)}},
   });
+  add_preview(
+      actions, "backups/forget", [this](const VerbRequest& request, const Respond& respond) {
+        if (!serving_) return respond(registry_unavailable());
+        auto trial = std::make_shared<Change>();
+        const std::string problem = parse_repository_name(fields_of(request.body), &trial->name);
+        if (!problem.empty()) return respond(error_document(400, "bad_request", problem, false));
+        const auto check = [trial](ControlState* state) {
+          trial->edit(0, state);
+          return false;
+        };
+        control_->writer()->change(check, request.deadline_ns, [trial, respond](KvCode code) {
+          if (code != KvCode::ok || trial->too_early) return respond(trial->failure());
+          respond(trial->proposed ? preview_document(true) : trial->response);
+        });
+      });
 }
 
 void BackupRegistry::set_topology(const std::shared_ptr<const Topology>& topology) {

@@ -1,6 +1,7 @@
 #include "cluster/cluster_operations.h"
 
 #include "cluster/node_readiness.h"
+#include "cluster/previews.h"
 
 namespace grey::kv {
 namespace {
@@ -69,6 +70,15 @@ void add_cluster_actions(ClusterVerbs* verbs, Transfers* transfers, ReplicaCheck
       {"transfer", {KvPermission::cluster_write, AdminKind::change, transfer}},
       {"verify", {KvPermission::cluster_write, AdminKind::change, verify}},
   });
+  for (const char* name : {"jobs/cancel", "members/add", "members/remove", "settings", "finalize",
+                           "rotate-gossip-key"}) {
+    add_preview(actions, name);
+  }
+  add_preview(actions, "transfer", [transfers](const VerbRequest& request, const Respond& respond) {
+    transfers->preview(view_of(request.body), respond);
+  });
+  add_preview(actions, "verify",
+              [](const VerbRequest&, const Respond& respond) { respond(preview_document(true)); });
 }
 
 }  // namespace grey::kv

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 
 namespace grey::kv {
@@ -37,6 +38,13 @@ void ClusterVerbs::request(VerbRequest request, Done done) {
   route(request, [this, request, done = std::move(done)](Document response) {
     if (request.name == "settings" && response.http_status == 200 && timer_) {
       return catch_up(request.deadline_ns, [done, response] { done(response); });
+    }
+    // A leader of an older release responds to an unknown action with its jobs.
+    if (is_preview(request) && fields_of(response.json).contains("jobs")) {
+      return done(error_document(
+          501, "not_implemented",
+          "previews need version 0.4.0 or later on the control group leader; nothing was changed",
+          false));
     }
     const bool cut_off = !expelled_.empty() && response.http_status >= 500;
     std::optional<Document> own = cut_off ? describe_own_removal(request) : std::nullopt;
@@ -92,30 +100,34 @@ void ClusterVerbs::ask_later(const VerbRequest& request, Done done) {
 
 void ClusterVerbs::carry_out(const VerbRequest& request, Done done) {
   if (!state()) return ask_later(request, std::move(done));
-  if (request.name == "members/add") return add(request, std::move(done));
-  if (request.name == "members/remove") return remove(request, std::move(done));
-  if (request.name == "settings") return set(request, std::move(done));
-  if (request.name == "finalize") return finalize(request, std::move(done));
+  const std::string_view name = action_name(request.name);
+  if (name == "members/add") return add(request, std::move(done));
+  if (name == "members/remove") return remove(request, std::move(done));
+  if (name == "settings") return set(request, std::move(done));
+  if (name == "finalize") return finalize(request, std::move(done));
   if (request.name == "reserved-keys/rename") return rename_keys(request, std::move(done));
-  if (request.name == "rotate-gossip-key") return rotate_key(request, std::move(done));
+  if (name == "rotate-gossip-key") return rotate_key(request, std::move(done));
   if (request.name == "split") return split(request, std::move(done));
-  if (request.name == "jobs/cancel") return cancel(request, std::move(done));
+  if (name == "jobs/cancel") return cancel(request, std::move(done));
   if (request.name == "jobs/get") return get_job(request, std::move(done));
   list_jobs(std::move(done));
 }
 
-void ClusterVerbs::begin(const std::string& subject, JobEdit edit, uint64_t deadline_ns, Done done,
-                         JobWait wait) {
+void ClusterVerbs::begin(const std::string& subject, JobEdit edit, const VerbRequest& request,
+                         Done done, JobWait wait) {
+  const uint64_t deadline_ns = request.deadline_ns;
+  const bool previews = is_preview(request);
   auto job = std::make_shared<uint64_t>(0);
   auto refusal = std::make_shared<std::string>();
-  const auto begun = [job, refusal, edit = std::move(edit)](ControlState* state) {
+  const auto begun = [job, refusal, previews, edit = std::move(edit)](ControlState* state) {
     const uint64_t next = state->cluster.next_job;
     refusal->clear();
     *job = edit(state, refusal.get());
-    return refusal->empty() && state->cluster.next_job != next;  // a new one
+    return !previews && refusal->empty() && state->cluster.next_job != next;  // a new one
   };
-  const auto changed = [this, job, refusal, subject, deadline_ns, wait, done](KvCode) {
+  const auto changed = [this, job, refusal, subject, deadline_ns, wait, previews, done](KvCode) {
     if (!refusal->empty()) return done(unsafe(*refusal));
+    if (previews) return done(preview_document(*job != 0));
     const uint64_t soon_ns = std::min(deadline_ns, loop_->now_ns() + 3 * kAskAgainNs);
     wait_for(*job, subject, wait == JobWait::until_begun ? soon_ns : deadline_ns, done);
   };
@@ -175,6 +187,13 @@ void ClusterVerbs::look() {
 Document ClusterVerbs::describe(const Job& job) const {
   return {200, boost::json::serialize(describe_job(job, *state(), scheduler_->latest(),
                                                    shared_->host->clock()->wall_ms()))};
+}
+
+Document ClusterVerbs::describe_repeat(const VerbRequest& request, const Job& job) const {
+  if (is_preview(request)) return preview_document(false);
+  boost::json::object out = fields_of(describe(job).json);
+  out["changed"] = false;
+  return {200, boost::json::serialize(out)};
 }
 
 void ClusterVerbs::set_topology(const std::shared_ptr<const Topology>& topology) {

@@ -59,7 +59,7 @@ class ClusterVerbs final : public Component, private Task {
   // changed.
   using JobEdit = std::function<uint64_t(ControlState* state, std::string* refusal)>;
   enum class JobWait { until_ended, until_begun };
-  void begin(const std::string& subject, JobEdit edit, uint64_t deadline_ns, Done done,
+  void begin(const std::string& subject, JobEdit edit, const VerbRequest& request, Done done,
              JobWait wait = JobWait::until_ended);
   void list_jobs(Done done);
   void confirm_balance();
@@ -70,7 +70,7 @@ class ClusterVerbs final : public Component, private Task {
   void cancel(const VerbRequest& request, Done done);
   void set(const VerbRequest& request, Done done);
   void finalize(const VerbRequest& request, Done done);
-  void raise_level(uint32_t level, uint64_t deadline_ns, Done done);
+  void raise_level(uint32_t level, const VerbRequest& request, Done done);
   void rename_keys(const VerbRequest& request, Done done);
   // Calls `proceed` with the level that all members support if none is older or down, or else
   // `failed`.
@@ -86,6 +86,8 @@ class ClusterVerbs final : public Component, private Task {
   void look();
   const ControlState* state() const;
   Document describe(const Job& job) const;
+  // The response to a request whose work `job` has already done.
+  Document describe_repeat(const VerbRequest& request, const Job& job) const;
   Document plan_of(const std::string& why_not, uint64_t replicas, bool force,
                    uint32_t number) const;
 

@@ -3,6 +3,7 @@
 
 #include "cluster/cluster_verbs.h"
 #include "cluster/document_values.h"
+#include "cluster/previews.h"
 #include "cluster/reserved_key_actions.h"
 #include "cluster/verb_fields.h"
 #include "control/gossip_keys.h"
@@ -45,6 +46,10 @@ std::string take_back(ControlState* state, Job* job, uint64_t now_ms) {
   }
   end_job(job, JobState::cancelled, "", now_ms);
   return "";
+}
+
+Document no_such_job() {
+  return error_document(404, "not_found", "no such job", false);
 }
 
 // The job that is asked about; 0: none.
@@ -198,29 +203,46 @@ Document ClusterVerbs::job_list(bool current) const {
   return {200, json::serialize(out)};
 }
 
+// This node's copy of the control state may lack a job that has just begun, so only a linearizable
+// read shows that there is none.
 void ClusterVerbs::get_job(const VerbRequest& request, Done done) {
   const uint64_t id = job_at(fields_of(request.body));
-  if (!state()->jobs.contains(id)) {
-    return done(error_document(404, "not_found", "no such job", false));
-  }
-  wait_for(id, "", request.deadline_ns, std::move(done));
+  if (state()->jobs.contains(id)) return wait_for(id, "", request.deadline_ns, std::move(done));
+  auto exists = std::make_shared<bool>(false);
+  const auto read = [id, exists](ControlState* state) {
+    *exists = state->jobs.contains(id);
+    return false;
+  };
+  const auto respond = [this, id, exists, done, deadline_ns = request.deadline_ns](KvCode code) {
+    if (!timer_ || code != KvCode::ok) {
+      return done(nobody_leads("the control group did not confirm its jobs in time"));
+    }
+    *exists ? wait_for(id, "", deadline_ns, done) : done(no_such_job());
+  };
+  control_->writer()->change(read, request.deadline_ns, respond);
 }
 
 void ClusterVerbs::cancel(const VerbRequest& request, Done done) {
   const uint64_t id = job_at(fields_of(request.body));
-  if (!state()->jobs.contains(id)) {
-    return done(error_document(404, "not_found", "no such job", false));
+  const auto known = state()->jobs.find(id);
+  if (known != state()->jobs.end() && known->second.state == JobState::cancelled) {
+    return done(describe_repeat(request, known->second));
   }
-  auto refusal = std::make_shared<std::string>();
-  const auto edit = [refusal, id, now_ms = shared_->host->clock()->wall_ms()](ControlState* state) {
+  auto refusal = std::make_shared<std::optional<Document>>();
+  const auto edit = [refusal, id, previews = is_preview(request),
+                     now_ms = shared_->host->clock()->wall_ms()](ControlState* state) {
+    refusal->reset();
     const auto job = state->jobs.find(id);
+    if (job == state->jobs.end()) *refusal = no_such_job();
     if (job == state->jobs.end() || job->second.state == JobState::cancelled) return false;
-    *refusal = take_back(state, &job->second, now_ms);
-    return refusal->empty();
+    const std::string why = take_back(state, &job->second, now_ms);
+    if (!why.empty()) *refusal = unsafe(why);
+    return why.empty() && !previews;
   };
-  const auto changed = [this, id, refusal, done, deadline_ns = request.deadline_ns](KvCode) {
-    if (!refusal->empty()) return done(unsafe(*refusal));
-    wait_for(id, "", deadline_ns, done);
+  const auto changed = [this, id, refusal, done, request](KvCode) {
+    if (*refusal) return done(**refusal);
+    if (is_preview(request)) return done(preview_document(true));
+    wait_for(id, "", request.deadline_ns, done);
   };
   change(edit, request.deadline_ns, changed, done);
 }
@@ -237,20 +259,19 @@ void ClusterVerbs::with_all_upgraded(Done failed, std::function<void(uint32_t)> 
 }
 
 void ClusterVerbs::finalize(const VerbRequest& request, Done done) {
-  with_all_upgraded(done, [this, deadline_ns = request.deadline_ns, done](uint32_t level) {
+  with_all_upgraded(done, [this, request, done](uint32_t level) {
     if (level < kKeyspaceLevel || topology_->hides_keyspace_keys()) {
-      return raise_level(level, deadline_ns, done);
+      return raise_level(level, request, done);
     }
-    check_reserved_prefix(shared_->routers[0].get(), deadline_ns,
-                          [this, level, deadline_ns, done](std::optional<Document> refusal) {
+    check_reserved_prefix(shared_->routers[0].get(), request.deadline_ns,
+                          [this, level, request, done](std::optional<Document> refusal) {
                             if (!timer_) return done(nobody_leads("this node is shutting down"));
-                            refusal ? done(std::move(*refusal))
-                                    : raise_level(level, deadline_ns, done);
+                            refusal ? done(std::move(*refusal)) : raise_level(level, request, done);
                           });
   });
 }
 
-void ClusterVerbs::raise_level(uint32_t level, uint64_t deadline_ns, Done done) {
+void ClusterVerbs::raise_level(uint32_t level, const VerbRequest& request, Done done) {
   const std::string subject = "level " + std::to_string(level);
   const auto raise = [=, now_ms = shared_->host->clock()->wall_ms()](ControlState* state,
                                                                      std::string*) {
@@ -259,7 +280,7 @@ void ClusterVerbs::raise_level(uint32_t level, uint64_t deadline_ns, Done done) 
     state->cluster.next_level = level;
     return begin_job(state, JobKind::finalize, subject, now_ms).id;
   };
-  begin(subject, raise, deadline_ns, std::move(done));
+  begin(subject, raise, request, std::move(done));
 }
 
 // Version 0.3.0 leaves these keys out of the watch history, so its replicas would differ.
@@ -285,7 +306,7 @@ void ClusterVerbs::rotate_key(const VerbRequest& request, Done done) {
                           ControlState* state, std::string*) {
     return rotate_gossip_key(state, fresh, now_ms);
   };
-  begin("the key of gossip", rotate, request.deadline_ns, std::move(done));
+  begin("the key of gossip", rotate, request, std::move(done));
 }
 
 void ClusterVerbs::get_settings(uint64_t deadline_ns, const Done& done) {
@@ -305,7 +326,7 @@ void ClusterVerbs::get_settings(uint64_t deadline_ns, const Done& done) {
 void ClusterVerbs::set(const VerbRequest& request, Done done) {
   const json::object fields = fields_of(request.body);
   auto response = std::make_shared<Document>();
-  const auto edit = [fields, response](ControlState* state) {
+  const auto edit = [fields, response, previews = is_preview(request)](ControlState* state) {
     const auto members = static_cast<uint32_t>(
         std::count_if(state->members.begin(), state->members.end(), [](const auto& each) {
           return each.second.belongs() && each.second.state != MemberPhase::draining;
@@ -324,6 +345,10 @@ void ClusterVerbs::set(const VerbRequest& request, Done done) {
       return false;
     }
     const bool differs = cluster != state->cluster || settings != state->settings;
+    if (previews) {
+      *response = preview_document(differs);
+      return false;
+    }
     state->cluster = cluster;
     state->settings = std::move(settings);
     *response = {200, json::serialize(settings_of(*state))};

@@ -115,7 +115,7 @@ void ClusterVerbs::add(const VerbRequest& request, Done done) {
     }
     return begin_job(state, JobKind::add, address, now_ms).id;
   };
-  begin(address, invite, request.deadline_ns, std::move(done));
+  begin(address, invite, request, std::move(done));
 }
 
 // The new node may have name and address of the one that it replaces, so whether all is done
@@ -131,7 +131,7 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
   const bool same_request = !predecessor || predecessor->node_id == replaced;
   const bool is_done = latest && latest->state == JobState::done && same_request && successor &&
                        successor->belongs() && (!old || (old == successor && heard));
-  if (is_done) return done(describe(*latest));
+  if (is_done) return done(describe_repeat(request, *latest));
   const bool runs = latest && latest->state == JobState::running;
   if (!old && !runs) {
     return done(error_document(404, "not_found", "no such member: " + replaced, false));
@@ -164,7 +164,7 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
     job.replaces = number;
     return job.id;
   };
-  begin(address, invite, request.deadline_ns, std::move(done));
+  begin(address, invite, request, std::move(done));
 }
 
 // What is known may be seconds old, and a node may have come or gone since.
@@ -192,7 +192,7 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
     // It may be gone by an earlier try of the same request, or in the other way.
     for (const JobKind how : {kind, JobKind::remove, JobKind::give_up}) {
       const Job* job = latest_job(*state(), how, id);
-      if (job && !flag_at(fields, "plan")) return done(describe(*job));
+      if (job && !flag_at(fields, "plan")) return done(describe_repeat(request, *job));
     }
     return done(error_document(404, "not_found", "no such member: " + id, false));
   }
@@ -221,7 +221,7 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
     leaving.enter(MemberPhase::draining, now_ms);
     return job.id;
   };
-  begin(id, leave, request.deadline_ns, std::move(done));
+  begin(id, leave, request, std::move(done));
 }
 
 // The members refuse a node as soon as it is removed, so it may never receive the entry that ends

@@ -84,8 +84,8 @@ void ClusterVerbs::split_as_seen(const VerbRequest& request, Done done) {
                         "/v1/cluster/jobs first, because a retry may split all shards twice",
                         false));
   };
-  begin(subject == kAllShards ? "all shards" : shard_list({subject}), start, request.deadline_ns,
-        respond, JobWait::until_begun);
+  begin(subject == kAllShards ? "all shards" : shard_list({subject}), start, request, respond,
+        JobWait::until_begun);
 }
 
 }  // namespace grey::kv

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include "cluster/previews.h"
 
 namespace grey::kv {
 namespace {
@@ -71,6 +72,24 @@ void Transfers::request(ByteView body, uint64_t deadline_ns, Done done) {
   job.deadline_ns = deadline_ns;
   job.done = std::move(done);
   look(id);
+}
+
+void Transfers::preview(ByteView body, const Done& done) {
+  const Document unavailable =
+      error_document(503, "starting", "this node is not serving as a member", true);
+  if (!topology_ || stopped_) return done(unavailable);
+  TransferWish wish;
+  if (auto refusal = read_transfer_wish(body, *topology_, &wish)) return done(std::move(*refusal));
+  gatherer_->gather([this, wish, unavailable, done](const ClusterView& view) {
+    if (stopped_) return done(unavailable);
+    const TransferPlan plan = plan_transfer(view, wish, {});
+    if (plan.done) return done(preview_document(false));
+    if (plan.refusal) return done(*plan.refusal);
+    if (plan.orders.empty() && plan.keeps.empty()) {
+      return done(error_document(503, plan.code, plan.waits_for, true));
+    }
+    done(preview_document(!plan.orders.empty()));
+  });
 }
 
 void Transfers::look(uint64_t id) {

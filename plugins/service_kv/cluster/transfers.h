@@ -30,6 +30,8 @@ class Transfers final : public Component, private Task {
   // `body` as in read_transfer_wish. Calls back once, at `deadline_ns` of the loop's clock at the
   // latest, but perhaps before it returns.
   void request(ByteView body, uint64_t deadline_ns, Done done);
+  // Responds whether request() would move a leader now.
+  void preview(ByteView body, const Done& done);
 
   void listen(PeerRpc* rpc) override;
 
@@ -49,11 +51,11 @@ class Transfers final : public Component, private Task {
     std::map<uint32_t, uint32_t> first_leaders;  // by group, as they were first seen
     std::map<uint32_t, Ordered> ordered;         // by group: not known to have done nothing
     KeptGroups kept;
-    bool moved = false;              // some group has another leader than at first
+    bool moved = false;                // some group has another leader than at first
     std::vector<PeerRpc::Call> calls;  // of orders
-    uint32_t missing = 0;            // results of orders
-    uint64_t wake_ns = 0;            // 0: the view is being gathered
-    const char* code = "no_quorum";  // why it is not done yet
+    uint32_t missing = 0;              // results of orders
+    uint64_t wake_ns = 0;              // 0: the view is being gathered
+    const char* code = "no_quorum";    // why it is not done yet
     std::string waits_for;
   };
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
 #include "grey/common/text.h"
@@ -61,10 +62,12 @@ struct QuotaAdmin::Change {
   AdminOperation::Respond respond;
   uint64_t deadline_ns = 0;
   std::string prefix;
-  uint64_t bytes = 0;     // 0: the quota is deleted
+  uint64_t bytes = 0;  // 0: the quota is deleted
+  bool previews = false;
   bool proposed = false;  // in any attempt
   // Of the latest attempt.
   std::optional<Document> error;
+  bool differs = false;
   bool too_early = false;  // the cluster is still raising its feature level
 };
 
@@ -106,7 +109,8 @@ bool QuotaAdmin::Change::edit(ControlState* state) {
         "a cluster may have at most " + std::to_string(kMaxQuotas) + " quotas; delete one first",
         false);
   }
-  if (error || bytes == (exists ? current->second : 0)) return false;
+  differs = bytes != (exists ? current->second : 0);
+  if (error || !differs || previews) return false;
   if (bytes == 0) {
     state->others.erase(quota_record_key(prefix));
   } else {
@@ -137,12 +141,15 @@ void QuotaAdmin::add_actions(AdminTable* actions) {
       {"quotas/set", {KvPermission::admin, AdminKind::change, change(false)}},
       {"quotas/delete", {KvPermission::admin, AdminKind::change, change(true)}},
   });
+  add_preview(actions, "quotas/set");
+  add_preview(actions, "quotas/delete");
 }
 
 void QuotaAdmin::begin(const VerbRequest& request, const AdminOperation::Respond& respond,
                        bool deletes) {
   auto change = std::make_shared<Change>();
   change->respond = respond;
+  change->previews = is_preview(request);
   change->deadline_ns = request.deadline_ns;
   const std::string problem = change->parse(fields_of(request.body), deletes);
   problem.empty() ? write(change) : respond(error_document(400, "bad_request", problem, false));
@@ -177,10 +184,12 @@ void QuotaAdmin::written(const std::shared_ptr<Change>& change, KvCode code) {
 
 // Reads the control state first, so that this node lists and enforces the change when it responds.
 void QuotaAdmin::acknowledge(const std::shared_ptr<Change>& change) {
+  if (change->previews) return change->respond(preview_document(change->differs));
   const auto respond = [change](KvCode /*code*/) {
-    const bool deleted = change->bytes == 0;
-    change->respond(
-        {200, deleted ? "{}" : boost::json::serialize(quota_json(change->prefix, change->bytes))});
+    if (change->bytes == 0) return change->respond({200, "{}"});
+    boost::json::object out = quota_json(change->prefix, change->bytes);
+    out["changed"] = change->proposed;
+    change->respond({200, boost::json::serialize(out)});
   };
   if (!is_serving()) return respond(KvCode::ok);
   const auto adopt = [this](ControlState* state) {

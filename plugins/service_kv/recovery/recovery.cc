@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 #include "layout/recovery_reports.h"
 #include "recovery/apply_step.h"
@@ -65,6 +66,8 @@ void Recovery::add_actions(AdminTable* actions) {
       {"recover/apply", {KvPermission::cluster_write, AdminKind::recovery, run}},
       {"recover/acknowledge", {KvPermission::cluster_write, AdminKind::recovery, run}},
   });
+  add_preview(actions, "recover/apply");
+  add_preview(actions, "recover/acknowledge");
 }
 
 void Recovery::set_topology(const std::shared_ptr<const Topology>& topology) {
@@ -83,7 +86,10 @@ void Recovery::request(const VerbRequest& request, Done done) {
     return done(unsafe(level.message));
   }
   if (request.name == "recover/plan") return start_plan(request, std::move(done));
-  if (request.name == "recover/apply") return start_apply(request, std::move(done));
+  if (action_name(request.name) == "recover/apply") return start_apply(request, std::move(done));
+  if (is_preview(request)) {
+    return done(preview_document(!unacknowledged_recoveries(*topology_->control).empty()));
+  }
   acknowledge(request, std::move(done));
 }
 
@@ -113,17 +119,20 @@ void Recovery::start_apply(const VerbRequest& request, Done done) {
         unsafe("--confirm does not match the plan; pass the digest that greyctl recover "
                "plan printed for it"));
   }
-  auto evaluate = [this, plan = std::move(*plan), accept_empty = flag_at(fields, "accept_empty")](
-                      const Survey& survey) { return apply(survey, plan, accept_empty); };
+  auto evaluate = [this, plan = std::move(*plan), accept_empty = flag_at(fields, "accept_empty"),
+                   previews = is_preview(request)](const Survey& survey) {
+    return apply(survey, plan, accept_empty, previews);
+  };
   enqueue(std::move(evaluate), request.deadline_ns, std::move(done));
 }
 
 Recovery::Response Recovery::apply(const Survey& survey, const RecoveryPlan& plan,
-                                   bool accept_empty) {
+                                   bool accept_empty, bool previews) {
   const std::string doubt = unknown_->doubt(shared_->routers[0].get());
   if (!doubt.empty()) return {unsafe(doubt)};
   ApplyStep step = next_apply_step(*topology_, survey, plan, accept_empty);
   if (step.objection) return {unsafe(step.objection.message), !step.objection.transient};
+  if (previews) return {preview_document(!step.blockers.empty()), true};
   orders_.merge(step.orders);
   if (step.edit && !std::exchange(editing_, true)) {
     control_->writer()->change(step.edit, loop_->now_ns() + kRecoveryEditNs,

@@ -49,7 +49,7 @@ class Recovery final : public Component, private Task {
   void start_plan(const VerbRequest& request, Done done);
   void start_apply(const VerbRequest& request, Done done);
   void acknowledge(const VerbRequest& request, Done done);
-  Response apply(const Survey& survey, const RecoveryPlan& plan, bool accept_empty);
+  Response apply(const Survey& survey, const RecoveryPlan& plan, bool accept_empty, bool previews);
   void enqueue(Evaluate evaluate, uint64_t deadline_ns, Done done);
   void run() noexcept override;
   void surveyed(const Survey& survey);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/document_values.h"
+#include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 #include "grey/common/keyspace_names.h"
 
@@ -41,6 +42,25 @@ std::optional<Document> port_refusal(const ControlState& state, const std::strin
                         "at most " + std::to_string(kMaxKeyspacePorts) +
                             " keyspaces may have a port; delete one first",
                         false);
+}
+
+Document preview_keyspace_change(const VerbRequest& request, const Document& listing,
+                                 uint16_t current_port) {
+  boost::json::object fields = fields_of(request.body);
+  const std::string name = text_at(fields, "name");
+  if (!is_keyspace_name(name)) return error_document(400, "bad_request", kKeyspaceNameRule, false);
+  const boost::json::object listed = fields_of(listing.json);
+  std::string state;
+  for (const boost::json::value& each : listed.at("keyspaces").as_array()) {
+    if (text_at(each.as_object(), "name") == name) state = text_at(each.as_object(), "state");
+  }
+  if (action_name(request.name) == "keyspaces/delete") {
+    if (!state.empty() || current_port != 0) return preview_document(true);
+    return error_document(404, "not_found", "no such keyspace: " + name, false);
+  }
+  if (state == "deleting") return unsafe("the keyspace " + name + " is being deleted");
+  const boost::json::value& port = fields["port"];
+  return preview_document(state.empty() || (!port.is_null() && port != current_port));
 }
 
 }  // namespace
@@ -83,9 +103,33 @@ void PortAdmin::extend_actions(AdminTable* actions) {
           Action{base, request, respond, text_at(fields_of(request.body), "name")}));
     };
   };
+  add_previews(actions);
   extend("keyspaces/list", &PortAdmin::list);
   extend("keyspaces/create", &PortAdmin::create);
   extend("keyspaces/delete", &PortAdmin::erase);
+}
+
+void PortAdmin::add_previews(AdminTable* actions) {
+  using Respond = AdminOperation::Respond;
+  const auto check = [this, list = actions->at("keyspaces/list").run](const VerbRequest& request,
+                                                                      const Respond& respond) {
+    list(request, [this, request, respond](const Document& listing) {
+      if (listing.http_status != 200) return respond(listing);
+      const auto port = ports_.find(text_at(fields_of(request.body), "name"));
+      respond(preview_keyspace_change(request, listing, port == ports_.end() ? 0 : port->second));
+    });
+  };
+  add_preview(actions, "keyspaces/delete", check);
+  add_preview(actions, "keyspaces/create",
+              [this, check](const VerbRequest& request, const Respond& respond) {
+                // Responds in place of the first step that writes, after the checks of the port.
+                const auto finish = [check, respond](const VerbRequest& same,
+                                                     const Respond& /*next*/) {
+                  check(same, respond);
+                };
+                create(std::make_shared<Action>(
+                    Action{finish, request, respond, text_at(fields_of(request.body), "name")}));
+              });
 }
 
 void PortAdmin::set_topology(const std::shared_ptr<const Topology>& topology) {

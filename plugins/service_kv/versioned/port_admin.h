@@ -33,6 +33,7 @@ class PortAdmin final : public Component, private Task {
   // Null if the node has stopped serving.
   using Surveyed = std::function<void(const ListenerSurvey*)>;
 
+  void add_previews(AdminTable* actions);
   void list(const ActionPtr& action);
   void create(const ActionPtr& action);
   void check_port(const ActionPtr& action);
