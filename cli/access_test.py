@@ -242,7 +242,7 @@ class StateTest(AccessTest):
         self.assertEqual(self.sent_body(), {"audit_only": False, "allow_plaintext": True})
 
     def test_json_is_verbatim_and_warnings_still_go_to_stderr(self):
-        text = b'{ "mode":"off",  "warnings": ["w"] }\n'
+        text = b'{ "mode":"off",  "warnings": ["w"], "changed": false }\n'
         self.node.answers["POST", "/v1/access/disable"] = (200, {}, text)
         result = run("access", "disable", "-o", "json", "--endpoint", self.node.url)
         self.assertEqual((result.returncode, result.stdout, result.stderr), (0, text, b"greyctl: warning: w\n"))

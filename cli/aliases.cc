@@ -45,8 +45,11 @@ class AliasExpander {
   void add_plain(const std::string& word) {
     if (plain_.empty() && (word == "help" || word == "version")) {
       flags_.push_back("--" + word);
-    } else if (typed_ == "snapshot save") {
+    } else if (typed_ == "snapshot save" || typed_ == "snapshot create" ||
+               typed_ == "backup fetch") {
       flags_.insert(flags_.end(), {"--output", word});
+    } else if (typed_ == "snapshot restore") {
+      flags_.insert(flags_.end(), {"--input", word});
     } else {
       plain_.push_back(word);
       typed_ += (plain_.size() == 1 ? "" : " ") + word;
@@ -71,10 +74,12 @@ class AliasExpander {
 
   // Returns false, and adds nothing, if `name` with this value is not an alias.
   bool add_flag_alias(const std::string& name, const std::string& value) {
-    if (name == "--endpoints") {
+    if (name == "--endpoints" || (name == "--endpoint" && value.find(',') != value.npos)) {
       std::vector<std::string> endpoints = split_list(value);
       if (endpoints.empty()) endpoints.push_back(value);  // rejected later, not defaulted
       for (const std::string& each : endpoints) flags_.insert(flags_.end(), {"--endpoint", each});
+    } else if (name == "--input" && typed_ == "snapshot inspect") {
+      plain_.push_back(value);
     } else if (name == "-w" || name == "--write-out") {
       flags_.insert(flags_.end(), {"--format", value == "simple" ? "table" : value});
     } else if (name == "--format" && is_kv("import") && value != "table" && value != "json") {

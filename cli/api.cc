@@ -77,6 +77,7 @@ Api::Api(std::vector<Endpoint> endpoints, std::shared_ptr<const TlsIdentity> ide
 std::unique_ptr<Api> Api::clone(std::chrono::milliseconds timeout, std::stop_token stop) const {
   auto api = std::make_unique<Api>(client_.endpoints(), client_.identity(), timeout, token_,
                                    std::move(stop));
+  api->forbids_changes_ = forbids_changes_;
   api->has_responded_ = has_responded_;
   api->is_token_in_use_ = is_token_in_use_;
   return api;
@@ -111,6 +112,9 @@ HttpOutcome Api::exchange_with_token(const HttpRequest& request) {
 }
 
 HttpResponse Api::call(const HttpRequest& request, Missing on_404) {
+  if (forbids_changes_ && request.method != "GET" && !request.is_preview) {
+    throw Failure(kFailed, "this form of the command has no dry run; nothing was changed");
+  }
   HttpOutcome outcome = exchange_with_token(request);
   switch (outcome.kind) {
     case HttpOutcome::Kind::unreachable:

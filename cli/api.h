@@ -48,8 +48,12 @@ class Api {
   // `attempt` must be idempotent.
   void persist(const std::function<void()>& attempt);
 
+  // From now on, call() throws for a request that could change something. Clones inherit it.
+  void forbid_changes() { forbids_changes_ = true; }
+
   // As HttpClient's.
   void fail_over(std::chrono::milliseconds pause) { client_.fail_over(pause); }
+  void disconnect() { client_.disconnect(); }
   // Sleeps, unless it is cancelled.
   void wait(std::chrono::milliseconds pause) const;
 
@@ -74,6 +78,7 @@ class Api {
   BearerToken token_;
   bool is_token_in_use_ = false;  // It was sent before, and not rejected.
   bool has_responded_ = false;
+  bool forbids_changes_ = false;
 };
 
 // Api::call() that ignores 404 and 501, which earlier releases and feature levels return.

@@ -233,6 +233,23 @@ std::vector<std::string> take_program(const Command& command, std::vector<std::s
 
 }  // namespace
 
+bool asks_for_json(const std::vector<Command>& commands, const std::vector<std::string>& words) {
+  const std::vector<Flag> flags = flags_of_all(commands, words);
+  const bool deletes = std::ranges::any_of(words, [](const std::string& word) {
+    return word == "del" || word == "delete" || word == "rm";
+  });
+  for (size_t i = 0; i < words.size() && words[i] != "--"; ++i) {
+    const std::string& word = words[i];
+    for (const std::string name : {"-o", "--format", "-w", "--write-out"}) {
+      if (word == name && i + 1 < words.size() && words[i + 1] == "json") return true;
+      if (word == name + "=json" || word == "-ojson") return true;
+    }
+    const bool is_switch = word == "--if-none-match" || (deletes && word == "--prefix");
+    if (!is_switch && takes_next_word(flags, word)) ++i;
+  }
+  return false;
+}
+
 Arguments parse_arguments(const std::vector<Command>& commands,
                           const std::vector<std::string>& words) {
   const std::vector<Flag> all_flags = flags_of_all(commands, words);

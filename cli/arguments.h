@@ -29,6 +29,9 @@ struct Arguments {
 Arguments parse_arguments(const std::vector<Command>& commands,
                           const std::vector<std::string>& words);
 
+// Whether the words select JSON output, even if they do not parse.
+bool asks_for_json(const std::vector<Command>& commands, const std::vector<std::string>& words);
+
 }  // namespace greyctl
 
 #endif  // GREY_CLI_ARGUMENTS_H_

@@ -101,7 +101,7 @@ int run_program(const std::string& program, const std::vector<std::string>& argu
 }
 
 int run_program(const std::string& program, const std::vector<std::string>& arguments, int input,
-                const std::function<void(const std::string& line)>& on_line) {
+                const std::function<void(const std::string& line)>& on_line, bool with_stderr) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) throw Failure(kFailed, "cannot create a pipe");
   const std::unique_ptr<FILE, int (*)(FILE*)> lines(fdopen(ends[0], "r"), fclose);
@@ -112,6 +112,7 @@ int run_program(const std::string& program, const std::vector<std::string>& argu
     streams.close_input();
   }
   streams.lead(STDOUT_FILENO, ends[1]);
+  if (with_stderr) streams.lead(STDERR_FILENO, ends[1]);
   pid_t pid = 0;
   try {
     pid = start(program, arguments, streams);

@@ -22,7 +22,8 @@ int run_program(const std::string& program, const std::vector<std::string>& argu
 // The same, but `on_line` gets what it prints, line by line, and it reads `input`; nothing where
 // that is -1. An exception of on_line's ends it, too.
 int run_program(const std::string& program, const std::vector<std::string>& arguments, int input,
-                const std::function<void(const std::string& line)>& on_line);
+                const std::function<void(const std::string& line)>& on_line,
+                bool with_stderr = false);
 
 }  // namespace greyctl
 

@@ -24,6 +24,21 @@ struct Example {
   std::string meaning;
 };
 
+// The most that any form of a command does.
+enum class Effect {
+  reads,
+  writes_files,  // Only on this machine.
+  changes,       // Changes the cluster, so it takes --dry-run and --yes.
+  irreversible,  // Also asks for confirmation on a terminal.
+};
+
+enum Trait : unsigned {
+  kStartsJob = 1,   // Takes --no-wait and --wait.
+  kRemoves = 2,     // Takes --if-exists.
+  kStreams = 4,     // With -o json, prints one line per event.
+  kPrintsText = 8,  // With -o json, its text becomes the field "output".
+};
+
 struct Command {
   std::vector<std::string> words;  // {"fsck"}, {"kv", "get"} or {"access", "role", "set"}.
   std::string arguments;           // "KEY [VALUE]", for help.
@@ -39,6 +54,16 @@ struct Command {
   ExitCode usage_exit_code = kUsage;
   // Returns the exit code; throws Failure to end with a sentence.
   int (*run)(Context&) = nullptr;
+
+  // From the command table in verbs/verbs.cc.
+  std::string task = {};  // Its heading in the help.
+  Effect effect = Effect::reads;
+  unsigned traits = 0;
+  // It declares --dry-run itself. Any other command's Api refuses to write during a dry run.
+  bool has_own_dry_run = false;
+
+  bool changes_cluster() const { return effect >= Effect::changes; }
+  bool has(Trait trait) const { return (traits & trait) != 0; }
 };
 
 // "kv get"

@@ -43,7 +43,9 @@ Context::Context(const Arguments& arguments, const Environment& environment)
   const ExitCode usage = arguments.command->usage_exit_code;
   const std::string format = flag("format").value_or("table");
   if (format != "table" && format != "json") {
-    throw Failure(usage, "-o must be table or json, not '" + escape_for_display(format) + "'");
+    const bool writes_file = std::ranges::count(command().flags, "output", &Flag::name) != 0;
+    throw Failure(usage, "-o must be table or json, not '" + escape_for_display(format) + "'" +
+                             (writes_file ? "; give a path with --output" : ""));
   }
   json_ = format == "json";
   const char* no_colour = environment.variable("NO_COLOR");
@@ -104,6 +106,12 @@ Api& Context::api() {
     const TlsFlags tls = tls_files(*this);
     endpoints_ = choose_endpoints(all("endpoint"), environment_.variable, config,
                                   tls.cacert || tls.cert || tls.key);
+    // Of the nodes in GREY_ENDPOINTS, only this machine's accepts its token.
+    if (has("local-token") && !has("endpoint") && endpoints_.size() > 1) {
+      if (const auto own = endpoint_from_config(config, environment_.variable)) {
+        endpoints_.insert(endpoints_.begin(), *own);
+      }
+    }
     refuse_idle_certificates(endpoints_);
     if (std::any_of(endpoints_.begin(), endpoints_.end(),
                     [](const Endpoint& e) { return e.tls; })) {
@@ -112,6 +120,7 @@ Api& Context::api() {
     token_ = choose_token({.file = flag("token-file"), .local = has("local-token")},
                           environment_.variable);
     api_ = std::make_unique<Api>(endpoints_, identity_, timeout_, token_);
+    if (is_dry_run() && !command().has_own_dry_run) api_->forbid_changes();
   }
   return *api_;
 }

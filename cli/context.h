@@ -46,6 +46,12 @@ class Context {
   // Of the node on this machine.
   std::string config_path() const { return greyctl::config_path(environment_.variable); }
 
+  const Command& command() const { return *arguments_.command; }
+  bool is_dry_run() const { return has("dry-run"); }
+  // The field "changed" of the JSON result; unset if the command only reads.
+  std::optional<bool> changed() const { return changed_; }
+  void set_changed(bool changed) { changed_ = changed; }
+
   const std::vector<std::string>& values() const { return arguments_.values; }
   const std::vector<std::string>& program() const { return arguments_.program; }
   bool has(const std::string& flag) const { return arguments_.flags.contains(flag); }
@@ -79,6 +85,7 @@ class Context {
   const Environment& environment_;
   bool json_ = false;
   bool colour_ = false;
+  std::optional<bool> changed_;
   TerminalJsonBuffer terminal_json_buffer_{environment_.out};
   mutable std::ostream terminal_json_{&terminal_json_buffer_};
   std::chrono::milliseconds timeout_{5000};

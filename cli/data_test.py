@@ -126,7 +126,7 @@ class TransactionTest(ScriptedTest):
         for words in (("txn", "--if", "a > 1"), ("txn", "--if", "a >= 1.5"), ("txn", "--then", "put a"),
                       ("txn", "--then", "del a b"), ("txn", "--then", "get"), ("txn", "--then", "get", "a"),
                       ("incr", "a", "1", "--by", "2"), ("incr", "a", str(2**63)), ("ttl", "a", "0s"),
-                      ("ttl", "a", "1s", "--remove"), ("del",), ("del", "a", "--dry-run"), ("del", "--prefix", "a"),
+                      ("ttl", "a", "1s", "--remove"), ("del",), ("del", "--prefix", "a"),
                       ("del", "--prefix", "", "--yes"), ("del", "--prefix", "--yes"), ("del", "a", "--all", "--yes"),
                       ("del", "--prefix", "a", "--yes", "--if-match", "1"), ("count", "a", "--prefix", "b"),
                       ("import", "--format", "csv"), ("import", "--replace"), ("import", "--replace", "--prefix", ""),
@@ -152,7 +152,8 @@ class BulkTest(ScriptedTest):
         self.script("DELETE", "/v1/kv", failed_step(504, "unknown_outcome", 5), ok(deleted=2, more=False))
         self.assertEqual(self.run_ok(*words), b"Deleted at least 7 keys\n")
         self.script("DELETE", "/v1/kv", LOST, ok(deleted=2, more=False))
-        self.assertEqual(json.loads(self.run_ok(*words, "-o", "json")), {"deleted": 2, "lower_bound": True})
+        self.assertEqual(json.loads(self.run_ok(*words, "-o", "json")),
+                         {"deleted": 2, "lower_bound": True, "changed": True})
 
     def test_a_failed_delete_reports_what_it_deleted(self):
         words = ("kv", "del", "--prefix", "a", "--yes", "--timeout", "300ms")

@@ -273,6 +273,13 @@ class ClusterTest(NodeTest):
             asked = [request[0] for request in self.node.requests[-3:]]
             self.assertEqual(asked, ["DELETE", "GET", "GET"], "it would begin again after a cancel")
 
+    def test_a_job_is_followed_although_an_old_leader_does_not_know_it_yet(self):
+        self.node.answers["POST", "/v1/cluster/split"] = (200, {}, b'{"job":7,"phase":"waiting","done":false}')
+        polls = [error(404, "not_found", "no such job"), (200, {}, b'{"job":7,"phase":"done","done":true,"note":"ok"}')]
+        self.node.answers["GET", "/v1/cluster/jobs/7"] = lambda _: polls.pop(0)
+        self.assertEqual(self.run_ok("cluster", "split", "all"), b"ok\n")
+        self.assertEqual([request[0] for request in self.node.requests], ["POST", "GET", "GET"])
+
     def test_transfer_leader_sends_what_was_asked_for(self):
         self.node.answers["POST", "/v1/cluster/transfer"] = (
             200, {}, b'{"done":true,"leader":"node-2","term":8,"moved":[]}')
@@ -302,7 +309,7 @@ class ClusterTest(NodeTest):
             "Moved:   control group from node-1 to node-2",
             "Moved:   shard 3 from node-1 to node-3",
         ])
-        self.assertEqual(self.run_ok("-o", "json", "cluster", "transfer-leader"), text + b"\n")
+        self.assertEqual(self.run_ok("-o", "json", "cluster", "transfer-leader"), text[:-1] + b',"changed":true}\n')
         self.node.answers["POST", "/v1/cluster/transfer"] = (
             200, {}, b'{"done":true,"leader":"node-2","term":8,"moved":[]}')
         self.assertIn(b"Moved:   nothing (no transfer needed)\n",
@@ -544,7 +551,8 @@ class ReachabilityTest(NodeTest):
         for text in (b"\x1b]0;title\x07", b'{"leader":"\x1b[2J"}', b'{"leader":"\xff"}'):
             self.node.answers["GET", "/v1/cluster/leader"] = (200, {}, text)
             result = run("cluster", "leader", "-o", "json", "--endpoint", self.node.url)
-            self.assertEqual((result.returncode, result.stdout), (1, b""))
+            self.assertEqual((result.returncode, list(json.loads(result.stdout))), (1, ["error"]))
+            self.assertTrue(result.stdout.decode("ascii").strip().isprintable())
             self.assertIn(b"not valid JSON", result.stderr)
         self.node.answers["GET", "/v1/kv/k"] = (200, {"ETag": '"\xff"'}, b"value")
         json.loads(self.run_ok("kv", "get", "k", "-o", "json").decode())

@@ -58,8 +58,8 @@ const std::vector<Flag>& common_flags() {
   static const std::vector<Flag> flags = {
       {.name = "endpoint",
        .value = "URL",
-       .help = "node API URL, http://host:port or https://host:port; repeatable,\n"
-               "tried in order (default: comma-separated GREY_ENDPOINTS, then\n"
+       .help = "node API URL, http://host:port or https://host:port; repeatable or\n"
+               "comma-separated, tried in order (default: GREY_ENDPOINTS, then\n"
                "network.api_addr in GREY_CONFIG or /etc/grey/grey.yaml, then\n"
                "http://127.0.0.1:8080). A bare host:port uses https if\n"
                "--cacert, --cert or their variables are set",
@@ -90,7 +90,7 @@ const std::vector<Flag>& common_flags() {
        .help = "timeout per endpoint, such as 500ms (default: 5s)"},
       {.name = "format",
        .value = "FORMAT",
-       .help = "table (default), or json for the API response",
+       .help = "table (default), or json for results and errors",
        .letter = 'o'},
       {.name = "help", .value = "", .help = "print this help", .letter = 'h'},
       {.name = "version", .value = "", .help = "print the version"},
@@ -100,11 +100,14 @@ const std::vector<Flag>& common_flags() {
 
 void print_overview(std::ostream& out, const std::vector<Command>& commands) {
   out << "greyctl: command-line client for Grey Distributed\n\n"
-         "Usage: greyctl COMMAND [ARGUMENTS] [FLAGS]\n\n"
-         "Commands:\n";
-  std::vector<const Command*> all;
-  for (const Command& command : commands) all.push_back(&command);
-  print_summaries(out, all);
+         "Usage: greyctl COMMAND [ARGUMENTS] [FLAGS]\n";
+  for (auto next = commands.begin(); next != commands.end();) {
+    const std::string& task = next->task;
+    std::vector<const Command*> members;
+    for (; next != commands.end() && next->task == task; ++next) members.push_back(&*next);
+    out << '\n' << task << ":\n";
+    print_summaries(out, members);
+  }
   print_flags(out, "Global flags (before or after the command)", common_flags());
   print_examples(out, {{"greyctl cluster status", "check cluster health"},
                        {"greyctl kv put --help", "show help for a command"}});

@@ -274,6 +274,10 @@ HttpOutcome HttpClient::exchange(const HttpRequest& request) {
   return outcome;
 }
 
+void HttpClient::disconnect() {
+  connection_.reset();
+}
+
 void HttpClient::fail_over(std::chrono::milliseconds pause) {
   connection_.reset();
   current_ = (current_ + 1) % endpoints_.size();

@@ -30,6 +30,8 @@ struct HttpRequest {
   std::optional<std::chrono::milliseconds> patience = {};
   // A 503 is not repeated on the next endpoint, because each attempt is costly for the cluster.
   bool is_refusal_final = false;
+  // No release changes anything for it, whatever its method.
+  bool is_preview = false;
 };
 
 struct HttpResponse {
@@ -72,6 +74,8 @@ class HttpClient {
 
   // Closes the connection and waits for `pause`. The next exchange starts at the next endpoint.
   void fail_over(std::chrono::milliseconds pause);
+  // The next exchange opens a new connection to the same endpoint.
+  void disconnect();
   void wait(std::chrono::milliseconds pause) const;
 
   // The endpoints in the order in which the next exchange tries them.

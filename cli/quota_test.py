@@ -40,13 +40,14 @@ class QuotaCommandsTest(NodeTest):
         self.assertEqual(self.run_ok("quota", "set", b"\xff\x1b", "--bytes", "1KiB"),
                          b"Set the quota of \\xFF\\x1B to 1.0 KiB.\n")
         self.assertEqual(json.loads(self.node.requests[-1][3]), {"prefix_base64": "/xs=", "bytes": 1024})
-        self.assertEqual(json.loads(self.run_ok("quota", "delete", "a+b&c/", "-o", "json")), {"ok": True})
+        self.assertEqual(json.loads(self.run_ok("quota", "delete", "a+b&c/", "-o", "json")),
+                         {"ok": True, "changed": True})
         self.assertEqual(query_of(self.node.requests[-1])["prefix"], ["a+b&c/"])
 
     def test_set_warns_of_a_prefix_that_matches_no_keyspace(self):
         def warning(prefix):
             result = run("quota", "set", prefix, "--bytes", "1", "-o", "json", "--endpoint", self.node.url)
-            self.assertEqual((result.returncode, json.loads(result.stdout)), (0, {"ok": True}))
+            self.assertEqual((result.returncode, json.loads(result.stdout)), (0, {"ok": True, "changed": True}))
             return result.stderr.decode()
 
         self.assertIn("cannot check", warning("__keyspace__/{app}/"))

@@ -24,7 +24,7 @@ add_executable(grey-manual manual/main.cc manual/roff.cc manual/greyd_pages.cc m
 target_compile_definitions(grey-manual PRIVATE GREY_VERSION="${PROJECT_VERSION}")
 target_link_libraries(grey-manual PRIVATE greyd_command_line greyd_config greyctl_core)
 set(pages greyd.8 greyctl.8 grey.yaml.5)
-add_custom_command(OUTPUT ${pages} greyctl COMMAND grey-manual ${CMAKE_CURRENT_BINARY_DIR}
+add_custom_command(OUTPUT ${pages} greyctl _greyctl greyctl.fish COMMAND grey-manual ${CMAKE_CURRENT_BINARY_DIR}
                    DEPENDS grey-manual VERBATIM)
 add_custom_target(manual ALL DEPENDS ${pages} greyctl doc/README.md)
 foreach(page ${pages})
@@ -32,8 +32,16 @@ foreach(page ${pages})
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section}
           COMPONENT runtime)
 endforeach()
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/greyctl
-        DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT runtime)
+function(install_completions)
+  set(from ${CMAKE_CURRENT_BINARY_DIR})
+  set(to ${CMAKE_INSTALL_DATADIR})
+  install(FILES ${from}/greyctl DESTINATION ${to}/bash-completion/completions ${ARGN})
+  install(FILES ${from}/greyctl.fish DESTINATION ${to}/fish/vendor_completions.d ${ARGN})
+  # Below /usr, Debian's zsh reads only the second directory, and other systems only the first.
+  install(FILES ${from}/_greyctl DESTINATION ${to}/zsh/site-functions ${ARGN})
+  install(FILES ${from}/_greyctl DESTINATION ${to}/zsh/vendor-completions ${ARGN})
+endfunction()
+install_completions(COMPONENT runtime)
 
 # The Markdown manual keeps the source tree's layout, because alerts and messages cite its paths.
 file(GLOB_RECURSE documents CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
@@ -50,8 +58,7 @@ install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/doc/ DESTINATION ${CMAKE_INSTALL_D
 set(client COMPONENT client EXCLUDE_FROM_ALL)
 install(TARGETS greyctl RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} ${client})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/greyctl.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8 ${client})
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/greyctl
-        DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions ${client})
+install_completions(${client})
 
 if(GREY_BUILD_TESTS)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)

@@ -79,6 +79,14 @@ Repository open_repository(const Context& context, const std::string& flag,
   return repository;
 }
 
+void check_repository(const Context& context, const std::string& flag) {
+  if (open_store(context, flag, {})->get(kDescriptorName)) {
+    open_repository(context, flag, Repository::IfAbsent::fail);
+  } else if (const auto key_file = context.flag("encryption-key-file")) {
+    Envelope::from_key_file(*key_file);
+  }
+}
+
 std::vector<History> selected_histories(const Context& context, const Repository& repository) {
   const auto given = context.flag("cluster-id");
   std::string cluster = given.value_or("");

@@ -21,6 +21,9 @@ std::vector<Flag> reader_flags();
 Repository open_repository(const Context& context, const std::string& flag,
                            Repository::IfAbsent if_absent, const std::stop_token& stop = {});
 
+// Checks what open_repository() would, without creating anything.
+void check_repository(const Context& context, const std::string& flag);
+
 // The full backups of the clusters that --cluster-id selects, without their chains.
 std::vector<History> selected_histories(const Context& context, const Repository& repository);
 

@@ -4,7 +4,6 @@
 #include "backup/point_fetch.h"
 #include "backup/wording.h"
 #include "chain/scratch.h"
-#include "grey/common/client_identity.h"
 #include "import/staged_import.h"
 #include "verbs/verbs.h"
 
@@ -49,7 +48,7 @@ void print_restore_result(Context& context, const FetchedPoint& fetched, const I
   context.out() << boost::json::serialize(document) << '\n';
 }
 
-void restore_prefix(Context& context) {
+int backup_restore(Context& context) {
   if (!context.has("prefix")) {
     throw Failure(kUsage,
                   "specify the keys to restore with --prefix TEXT, or all with --prefix ''");
@@ -79,21 +78,8 @@ void restore_prefix(Context& context) {
                                keys_text(counts.contended) + ". " +
                                import_counts_text(counts, options.dry_run));
   }
+  context.set_changed(counts.added + counts.changed + counts.deleted > 0);
   print_restore_result(context, fetched, counts, report);
-}
-
-int backup_restore(Context& context) {
-  try {
-    restore_prefix(context);
-  } catch (const Failure& failure) {
-    if (!context.json()) throw;
-    boost::json::object document;
-    document["error"] = {
-        {"message", escape_controls(grey::redact_secrets(failure.what(), SIZE_MAX))},
-        {"exit_code", static_cast<int>(failure.exit_code())}};
-    context.out() << boost::json::serialize(document) << '\n';
-    throw;
-  }
   return kDone;
 }
 

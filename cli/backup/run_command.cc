@@ -5,6 +5,7 @@
 #include "backup/status_reporter.h"
 #include "backup/stop_on_signal.h"
 #include "byte_size.h"
+#include "change.h"
 #include "duration.h"
 #include "encoding.h"
 #include "progress_line.h"
@@ -113,9 +114,20 @@ void refuse_other_modes(const Context& context, const std::string& mode) {
   }
 }
 
+// Backups need permission to read every key.
+bool approve_backup_step(Context& context, const std::string& description) {
+  return approve(context, description, [&] {
+    check_repository(context, "to");
+    context.api().get("/v1/kv?limit=1&keys_only=true&" + context.api().timeout_parameter());
+    return true;
+  });
+}
+
 int request_new_chain(Context& context, AgentLog& log) {
   refuse_other_modes(context, "new-chain");
-  close_chain(context.api(), open_repository(context, "to", Repository::IfAbsent::fail).id());
+  const Repository repository = open_repository(context, "to", Repository::IfAbsent::fail);
+  if (!approve_backup_step(context, "end the chain")) return kDone;
+  close_chain(context.api(), repository.id());
   log.event("chain_closed", "Ended the chain; a continuous agent starts a new one with a new base");
   return kDone;
 }
@@ -130,6 +142,7 @@ int retire_repository(Context& context, AgentLog& log) {
     throw Failure(kFailed, "an agent for this repository is running on " +
                                escape_for_display(agents.front().value) + "; stop it first");
   }
+  if (!approve_backup_step(context, "retire the repository")) return kDone;
   forget_repository(api, repository.id());  // First, because it needs more permission.
   close_chain(api, repository.id());
   log.event("retired", "The cluster no longer expects backups to " +
@@ -144,6 +157,7 @@ int backup_run(Context& context) {
   context.api();  // Reports bad connection flags before a repository is created.
   if (context.has("retire")) return retire_repository(context, log);
   if (context.has("new-chain")) return request_new_chain(context, log);
+  if (!approve_backup_step(context, "back up the cluster")) return kDone;
   std::signal(SIGPIPE, SIG_IGN);
   const StopOnSignal signals;
   if (is_scheduled) {

@@ -1,5 +1,6 @@
 #include <boost/json.hpp>
 
+#include "change.h"
 #include "etcd/keyspace_api.h"
 #include "etcd/keyspace_ports.h"
 #include "json_view.h"
@@ -15,9 +16,11 @@ int keyspace_create(Context& context) {
   const uint64_t port = context.number("port", 0, 1, UINT16_MAX);
   boost::json::object body{{"name", name}};
   if (port != 0) body["port"] = port;
+  if (!approve(context, {"create the keyspace " + name, "keyspaces/create", body})) return kDone;
   const std::string text =
       context.api().call_with_retries(keyspace_request(context, "POST", "keyspaces", body)).body;
   const boost::json::value keyspace = parse_document(text);
+  context.set_changed(is_true(keyspace, "created") || is_true(keyspace, "changed"));
   if (port != 0) require_port_support(keyspace);
   if (context.json()) {
     context.print_verbatim(text);
@@ -68,7 +71,10 @@ void confirm_keyspace_deletion(Context& context, const std::string& name) {
 
 int keyspace_delete(Context& context) {
   const std::string& name = checked_keyspace_name(context.values()[0]);
+  const AdminChange change{"delete the keyspace " + name, "keyspaces/delete", {{"name", name}}};
+  if (context.is_dry_run() && !approve(context, change)) return kDone;
   confirm_keyspace_deletion(context, name);
+  context.set_changed(true);
   delete_keyspace(context, name);
   context.out() << (context.json() ? R"({"done":true})" : "Deleted the keyspace " + name + ".")
                 << '\n';

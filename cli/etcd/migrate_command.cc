@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "api_failure.h"
+#include "change.h"
 #include "etcd/etcd_source.h"
 #include "etcd/keyspace_api.h"
 #include "etcd/keyspace_import.h"
@@ -61,6 +62,12 @@ int etcd_migrate(Context& context) {
   EtcdSource source(context);
   const EtcdSource::Summary summary = source.summary();
   require_empty_keyspace(context, name);
+  const std::string description = "copy " + keys_text(summary.keys) + " into the keyspace " + name;
+  const auto check = [&] {
+    preview(context, {description, "keyspaces/create", {{"name", name}}});  // for the permission
+    return true;
+  };
+  if (!approve(context, description, check)) return kDone;
   KeyspaceImport target(context, name);
   target.begin();
   CopiedKeyspace copied;

@@ -201,6 +201,7 @@ int keyspace_restore(Context& context) {
                   "etcd keyspace restore needs --input FILE, a Grey backup or an etcd snapshot");
   }
   KeyspaceRestore(context, target).run(*path, name);
+  context.set_changed(true);
   return kDone;
 }
 

@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "change.h"
 #include "encoding.h"
 #include "failure.h"
 #include "grey/common/base64.h"
@@ -47,6 +48,7 @@ int call_access_api(Context& context, const AccessRequest& request, const Access
   }
   const std::string text = api.call(http, request.on_404).body;
   const json::value response = parse_document(text);
+  if (request.method != "GET") note_change(context, response);
   if (context.json()) {
     context.print_verbatim(text);
   } else {
@@ -69,6 +71,17 @@ std::string checked_rule_text(const std::string& text, const std::string& what) 
   if (text.empty()) throw Failure(kUsage, what + " must not be empty");
   if (!grey::is_utf8(text)) throw Failure(kUsage, what + " must be valid UTF-8");
   return text;
+}
+
+json::array required_roles(const Context& context) {
+  json::array roles;
+  for (const std::string& role : context.all("role")) {
+    roles.emplace_back(checked_rule_text(role, "--role"));
+  }
+  if (roles.empty()) {
+    throw Failure(kUsage, "--role is required; 'greyctl access role list' shows the roles");
+  }
+  return roles;
 }
 
 std::string role_names_text(const json::value& object) {

@@ -33,6 +33,9 @@ void print_token_secret(Context& context, const boost::json::value& response);
 // rejects only what would change the meaning of a URL or make the JSON body invalid.
 std::string checked_rule_text(const std::string& text, const std::string& what);
 
+// The values of --role. Throws Failure(kUsage) if there are none.
+boost::json::array required_roles(const Context& context);
+
 // The member "roles", separated by commas.
 std::string role_names_text(const boost::json::value& object);
 

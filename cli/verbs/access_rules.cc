@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 #include <cstdint>
 
+#include "change.h"
 #include "context.h"
 #include "coordination/lock_queue.h"
 #include "encoding.h"
@@ -25,20 +26,9 @@ std::string rule_argument(const Context& context, const std::string& what) {
   return checked_rule_text(context.values()[0], what);
 }
 
-json::array required_roles(const Context& context) {
-  json::array roles;
-  for (const std::string& role : context.all("role")) {
-    roles.emplace_back(checked_rule_text(role, "--role"));
-  }
-  if (roles.empty()) {
-    throw Failure(kUsage, "--role is required; 'greyctl access role list' shows the roles");
-  }
-  return roles;
-}
-
 AccessPrinter confirm_rule_change(const std::string& message) {
   return [line = escape_for_display(message)](Context& context, const json::value&) {
-    context.out() << line << '\n';
+    context.out() << line << unchanged_suffix(context) << '\n';
   };
 }
 
@@ -73,6 +63,7 @@ int access_role_set(Context& context) {
   add_role_prefixes(context, "write", role);
   role["cluster"] = cluster;
   role["rate"] = context.number("rate", 0, 0, kMaxRoleRate);
+  if (!approve(context, {"save the role " + name, "access/roles/set", role})) return kDone;
   return call_access_api(context, {.method = "POST", .path = "roles", .body = std::move(role)},
                          confirm_rule_change("Role " + name + " saved"));
 }
@@ -93,21 +84,12 @@ int access_role_list(Context& context) {
 
 int access_role_delete(Context& context) {
   const std::string name = rule_argument(context, "the role name");
+  if (!approve(context, {"delete the role " + name, "access/roles/delete", {{"name", name}}}))
+    return kDone;
   return call_access_api(
       context,
       {.method = "DELETE", .path = "roles/" + percent_encode(name), .on_404 = Missing::thing},
       confirm_rule_change("Role " + name + " deleted"));
-}
-
-int access_token_create(Context& context) {
-  json::object token;
-  token["name"] = rule_argument(context, "the token name");
-  token["roles"] = required_roles(context);
-  if (const auto ttl = context.flag("ttl")) token["ttl"] = checked_rule_text(*ttl, "--ttl");
-  return call_access_api(
-      context,
-      {.method = "POST", .path = "tokens", .body = std::move(token), .on_404 = Missing::thing},
-      print_token_secret);
 }
 
 void print_access_tokens(Context& context, const json::value& response) {
@@ -138,6 +120,8 @@ int access_token_list(Context& context) {
 
 int access_token_revoke(Context& context) {
   const std::string name = rule_argument(context, "the token name");
+  if (!approve(context, {"revoke the token " + name, "access/tokens/revoke", {{"name", name}}}))
+    return kDone;
   return call_access_api(
       context,
       {.method = "DELETE", .path = "tokens/" + percent_encode(name), .on_404 = Missing::thing},
@@ -150,6 +134,8 @@ int access_grant(Context& context) {
   grant["identity"] = identity;
   grant["roles"] = required_roles(context);
   const std::string roles = role_names_text(grant);
+  if (!approve(context, {"grant " + roles + " to " + identity, "access/grants/add", grant}))
+    return kDone;
   return call_access_api(
       context,
       {.method = "POST", .path = "grants", .body = std::move(grant), .on_404 = Missing::thing},
@@ -173,6 +159,11 @@ int access_revoke(Context& context) {
   const std::optional<std::string> role = context.flag("role");
   const std::string query =
       role ? "role=" + percent_encode(checked_rule_text(*role, "--role")) : "";
+  json::object arguments{{"identity", identity}};
+  if (role) arguments["role"] = *role;
+  if (!approve(context, {"revoke " + role.value_or("all roles") + " from " + identity,
+                         "access/grants/revoke", arguments}))
+    return kDone;
   return call_access_api(
       context,
       {.method = "DELETE",
@@ -246,30 +237,6 @@ Command access_role_delete_command() {
           .flags = {},
           .examples = {{"greyctl access role delete shop", "delete the role shop"}},
           .run = access_role_delete};
-}
-
-Command access_token_create_command() {
-  return {.words = {"access", "token", "create"},
-          .arguments = "NAME --role ROLE",
-          .min_arguments = 1,
-          .max_arguments = 1,
-          .summary = "Create a token and print its secret",
-          .details =
-              "Prints only the secret. The cluster stores a hash, so the secret cannot be shown\n"
-              "again. HTTP clients send 'Authorization: Bearer SECRET' and Redis clients send\n"
-              "'AUTH SECRET'. greyctl reads it from --token-file, GREY_TOKEN or GREY_TOKEN_FILE.",
-          .flags = {{.name = "role",
-                     .value = "ROLE",
-                     .help = "role of the token; required, repeatable",
-                     .repeatable = true},
-                    {.name = "ttl",
-                     .value = "TIME",
-                     .help = "expire the token after TIME, such as 90d (default: never)"}},
-          .examples = {{"greyctl access token create shop-1 --role shop --ttl 90d",
-                        "create a token for an application"},
-                       {"greyctl access token create ops --role admin > ops.token",
-                        "save an admin token (run umask 077 first)"}},
-          .run = access_token_create};
 }
 
 Command access_token_list_command() {

@@ -1,6 +1,7 @@
 // The commands that switch access control on and off and report on it.
 #include <boost/json.hpp>
 
+#include "change.h"
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
@@ -39,11 +40,13 @@ int access_enable(Context& context) {
   json::object settings;
   settings["audit_only"] = context.has("audit-only");
   settings["allow_plaintext"] = context.has("allow-plaintext");
+  if (!approve(context, {"enable access control", "access/enable", settings})) return kDone;
   return call_access_api(context, {.method = "POST", .path = "enable", .body = std::move(settings)},
                          print_access_status);
 }
 
 int access_disable(Context& context) {
+  if (!approve(context, {"disable access control", "access/disable"})) return kDone;
   return call_access_api(context, {.method = "POST", .path = "disable", .body = json::object()},
                          print_access_status);
 }

@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "change.h"
 #include "context.h"
 #include "json_view.h"
 #include "verbs/access_api.h"
@@ -28,6 +29,9 @@ int access_token_rotate(Context& context) {
   for (const std::string flag : {"overlap", "ttl"}) {
     if (const auto text = context.flag(flag)) body[flag] = checked_rule_text(*text, "--" + flag);
   }
+  if (!approve(context, {"replace the secret of the token " + context.values()[0],
+                         "access/tokens/rotate", body}))
+    return kDone;
   return call_access_api(
       context,
       {.method = "POST", .path = "rotate-token", .body = std::move(body), .on_404 = Missing::thing},

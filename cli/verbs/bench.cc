@@ -9,6 +9,7 @@
 
 #include "bench/report.h"
 #include "bench/workload.h"
+#include "change.h"
 #include "context.h"
 #include "duration.h"
 #include "encoding.h"
@@ -18,6 +19,7 @@
 #include "table.h"
 #include "termination.h"
 #include "tls/session.h"
+#include "verbs/key_preview.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
@@ -183,6 +185,12 @@ int bench(Context& context) {
   const std::vector<Operation> chosen = operations(context);
   const Targets targets(context);
   const grey::bench::Options options = options_of(context, targets);
+  const auto check = [&] {
+    rehearse_operation(context, "put", grey::bench::key_of(0, kKeyPrefix),
+                       {{"value", std::string(options.value_size, '-')}});
+    return true;
+  };
+  if (!approve(context, "write benchmark keys", check)) return kDone;
   write_first_key(context, options);
   on_termination(interrupt);
   std::signal(SIGPIPE, SIG_IGN);  // a connection that breaks, of which TLS does not keep the signal

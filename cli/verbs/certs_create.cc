@@ -133,7 +133,11 @@ void print(const Context& context, const std::vector<Made>& all) {
       object["key_file"] = made.path + ".key";
       certificates.push_back(std::move(object));
     }
-    context.out() << json::object{{"created", certificates}} << '\n';
+    context.out() << json::object{{"created", certificates}, {"changed", !all.empty()}} << '\n';
+    return;
+  }
+  if (all.empty()) {
+    context.out() << "The certificates exist; nothing was changed.\n";
     return;
   }
   Table table({"CERTIFICATE", "KEY", "FOR", "EXPIRES"});
@@ -146,11 +150,25 @@ void print(const Context& context, const std::vector<Made>& all) {
   table.print(context.out(), context.colour());
 }
 
+// Half a pair counts as missing, so that refuse_existing() reports it.
+bool has_pair(const std::filesystem::path& directory, const std::string& name) {
+  return std::filesystem::exists(directory / (name + ".crt")) &&
+         std::filesystem::exists(directory / (name + ".key"));
+}
+
 int certs_create(Context& context) {
   const std::filesystem::path directory = context.flag("output").value_or(".");
-  const std::map<std::string, Subject> subjects = subjects_of(context);
+  std::map<std::string, Subject> subjects = subjects_of(context);
   const std::optional<uint64_t> wanted_days = days_of(context);
   const uint64_t now = now_ms();
+  // Without ca.crt, existing certificates belong to another CA. ca.key may have been moved away.
+  if (context.has("if-absent") && std::filesystem::exists(directory / "ca.crt")) {
+    std::erase_if(subjects, [&](const auto& each) { return has_pair(directory, each.first); });
+    if (subjects.empty()) {
+      print(context, {});
+      return kDone;
+    }
+  }
   PemPair authority = existing_authority(directory);
   const bool is_new = authority.certificate.empty();
   if (!is_new && subjects.empty()) {
@@ -216,6 +234,7 @@ Command certs_create_command() {
                      .value = "N",
                      .help = "validity in days (default: 365, or until the CA\n"
                              "expires if that is sooner)"},
+                    {"if-absent", "", "skip certificates whose files exist, without reading them"},
                     {.name = "output", .value = "DIR", .help = "output directory (default: .)"}},
           .examples = {{"greyctl certs create node-1.grey.internal node-2.grey.internal "
                         "node-3.grey.internal",

@@ -26,6 +26,8 @@ void advise_on_replication_factor(Context& context) {
 int cluster_add_member(Context& context) {
   const std::string& address = context.values()[0];
   const boost::json::value body = {{"address", address}};
+  if (!approve(context, {"add the node at " + address, "members/add", body.as_object()}))
+    return kDone;
   const int status =
       follow_job(context,
                  {.method = "POST",
@@ -33,7 +35,7 @@ int cluster_add_member(Context& context) {
                   .headers = {{"Content-Type", "application/json"}},
                   .body = boost::json::serialize(body)},
                  "the node at " + address + " is a member; shards are being moved to it");
-  if (!context.json()) advise_on_replication_factor(context);
+  if (!context.json() && !context.has("no-wait")) advise_on_replication_factor(context);
   return status;
 }
 

@@ -6,6 +6,7 @@ namespace greyctl {
 namespace {
 
 int cluster_finalize(Context& context) {
+  if (!approve(context, {"finalize the upgrade", "finalize"})) return kDone;
   return follow_job(context,
                     {.method = "POST",
                      .target = "/v1/cluster/finalize?" + context.api().timeout_parameter(),

@@ -13,6 +13,13 @@ namespace {
 namespace json = boost::json;
 
 int cancel(Context& context, const std::string& id) {
+  const std::string description = "cancel job " + id;
+  const auto check = [&] {
+    return preview(
+        context,
+        {description, "jobs/cancel", {{"job", context.number("cancel", 0, 0, INT64_MAX)}}});
+  };
+  if (!approve(context, description, check)) return kDone;
   const std::string text =
       context.api()
           .call({.method = "DELETE",
@@ -30,6 +37,14 @@ int cancel(Context& context, const std::string& id) {
 }
 
 int cluster_jobs(Context& context) {
+  if (const auto id = context.flag("follow")) {
+    if (context.has("cancel"))
+      throw Failure(kUsage, "--follow and --cancel are mutually exclusive");
+    context.number("follow", 0, 0, INT64_MAX);
+    return follow_job(context, job_request(context, *id), "job " + *id + " is done",
+                      Missing::thing);
+  }
+  if (context.has("wait")) throw Failure(kUsage, "--wait requires --follow");
   if (const auto id = context.flag("cancel")) return cancel(context, *id);
   const std::string text = context.api().get("/v1/cluster/jobs");
   if (context.json()) {
@@ -58,12 +73,14 @@ int cluster_jobs(Context& context) {
 Command cluster_jobs_command() {
   return {.words = {"cluster", "jobs"},
           .arguments = "",
-          .summary = "List or cancel cluster jobs",
+          .summary = "List, follow or cancel cluster jobs",
           .details =
               "Lists jobs such as adding or removing a member, newest first, with what blocks\n"
               "each. If a removal is cancelled, the node stays a member and replicas move back\n"
               "automatically. Cancelling a split job does not undo its completed splits.",
-          .flags = {{.name = "cancel", .value = "JOB", .help = "cancel the job with this number"}},
+          .flags = {{.name = "cancel", .value = "JOB", .help = "cancel the job with this number"},
+                    {"follow", "JOB", "wait for this job; exit 1 if it fails or is cancelled"},
+                    {"wait", "TIME", "with --follow, exit 1 after TIME (default: no limit)"}},
           .examples = {{"greyctl cluster jobs", "list jobs"},
                        {"greyctl cluster jobs --cancel 12", "keep the member that job 12 removes"}},
           .run = cluster_jobs};

@@ -14,10 +14,14 @@ int cluster_remove_member(Context& context) {
   request.method = "DELETE";
   request.target = "/v1/cluster/members/" + percent_encode(id) + "?" +
                    context.api().timeout_parameter() + (context.has("force") ? "&force=true" : "");
-  if (context.has("plan")) {
+  const AdminChange change{"remove the member " + id,
+                           "members/remove",
+                           {{"member", id}, {"force", context.has("force")}}};
+  if (context.has("plan") || context.is_dry_run()) {
     request.target += "&plan=true";
-    return show_plan(context, request);
+    return show_plan(context, request, change);
   }
+  if (!approve(context, change)) return kDone;
   return follow_job(context, request,
                     context.has("force")
                         ? id + " is force-removed; its replicas are being rebuilt on other members"
@@ -43,7 +47,7 @@ Command cluster_remove_member_command() {
                 plan_flag()},
       .examples = {{"greyctl cluster remove-member node-4", "move its data away, then remove it"},
                    {"greyctl cluster remove-member node-4 --force", "remove a lost node"},
-                   {"greyctl cluster remove-member node-4 --plan", "preview the removal"}},
+                   {"greyctl cluster remove-member node-4 --dry-run", "preview the removal"}},
       .run = cluster_remove_member};
 }
 

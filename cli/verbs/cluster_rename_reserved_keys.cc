@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "api_failure.h"
+#include "change.h"
 #include "context.h"
 #include "encoding.h"
 #include "etcd/keyspace_api.h"
@@ -76,15 +77,10 @@ std::string renaming_text(uint64_t keys) {
 }
 
 void confirm_renaming(Context& context) {
-  if (context.has("yes") || !context.in_is_terminal() || !context.err_is_terminal()) return;
+  if (!may_ask(context)) return;
   const uint64_t found = visit_reserved_keys(context, true).found;
   if (found == 0) return;
-  context.err() << "Rename " << renaming_text(found) << "? [y/N] " << std::flush;
-  std::string reply;
-  std::getline(context.in(), reply);
-  if (reply != "y" && reply != "Y" && reply != "yes") {
-    throw Failure(kFailed, "cancelled; nothing was changed");
-  }
+  ask_to_confirm(context, "Rename " + renaming_text(found) + "?");
 }
 
 int cluster_rename_reserved_keys(Context& context) {
@@ -98,6 +94,7 @@ int cluster_rename_reserved_keys(Context& context) {
     throw Failure(failure.exit_code(),
                   without_no_change_claim(failure) + ". Run the command again to finish");
   }
+  context.set_changed(tally.found != 0);
   if (context.json()) {
     context.out() << boost::json::serialize(boost::json::object{{"found", tally.found},
                                                                 {"renamed", tally.renamed},

@@ -11,13 +11,20 @@ int cluster_replace_member(Context& context) {
   const std::string& old = context.values()[0];
   const std::string& address = context.values()[1];
   boost::json::object body = {{"address", address}, {"replaces", old}};
-  if (context.has("plan")) {
+  const AdminChange change{"replace " + old + " with the node at " + address, "members/add", body,
+                           Missing::path};
+  // Without a member to replace, release 0.2.0 would ignore "plan" and add the node.
+  if (old.empty() && context.is_dry_run()) throw Failure(kUsage, "the id of the member is empty");
+  if (context.has("plan") || context.is_dry_run()) {
     body["plan"] = true;
-    return show_plan(context, {.method = "POST",
-                               .target = "/v1/cluster/members?" + context.api().timeout_parameter(),
-                               .headers = {{"Content-Type", "application/json"}},
-                               .body = boost::json::serialize(body)});
+    return show_plan(context,
+                     {.method = "POST",
+                      .target = "/v1/cluster/members?" + context.api().timeout_parameter(),
+                      .headers = {{"Content-Type", "application/json"}},
+                      .body = boost::json::serialize(body)},
+                     change);
   }
+  if (!approve(context, change)) return kDone;
   return follow_job(context,
                     {.method = "POST",
                      .target = "/v1/cluster/members?" + context.api().timeout_parameter(),

@@ -6,6 +6,7 @@ namespace greyctl {
 namespace {
 
 int cluster_rotate_gossip_key(Context& context) {
+  if (!approve(context, {"rotate the gossip key", "rotate-gossip-key"})) return kDone;
   return follow_job(context,
                     {.method = "POST",
                      .target = "/v1/cluster/rotate-gossip-key?" + context.api().timeout_parameter(),

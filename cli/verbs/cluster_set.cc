@@ -3,6 +3,7 @@
 
 #include "api_failure.h"
 #include "byte_size.h"
+#include "change.h"
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
@@ -131,19 +132,15 @@ void confirm_tolerance_loss(Context& context, const json::object& changes) {
   const std::string loss = tolerance_loss(parse_document(fetch_settings(context.api())), changes);
   if (loss.empty()) return;
   context.err() << "warning: " << loss << '\n';
-  if (!context.in_is_terminal() || !context.err_is_terminal()) return;
-  context.err() << "Continue? [y/N] " << std::flush;
-  std::string reply;
-  std::getline(context.in(), reply);
-  if (reply != "y" && reply != "Y" && reply != "yes") {
-    throw Failure(kFailed, "cancelled; nothing was changed");
-  }
+  if (may_ask(context) && !context.is_dry_run()) ask_to_confirm(context, "Continue?");
 }
 
 int forget_repository(Context& context, const std::string& name) {
   if (name.empty() || !context.values().empty()) {
     throw Failure(kUsage, "--forget-repository needs a name, and takes no settings");
   }
+  if (!approve(context, {"forget the repository " + name, "backups/forget", {{"name", name}}}))
+    return kDone;
   Api& api = context.api();
   const std::string target =
       "/v1/cluster/backups/" + percent_encode(name) + "?" + api.timeout_parameter();
@@ -171,8 +168,13 @@ int cluster_set(Context& context) {
   if (const auto name = context.flag("forget-repository")) return forget_repository(context, *name);
   const json::object changes = settings_of(context);
   confirm_tolerance_loss(context, changes);
+  if (!changes.empty() && !approve(context, {"change the settings", "settings", changes}))
+    return kDone;
+  const bool compares = context.json() && !changes.empty();
+  const std::string before = compares ? fetch_settings(context.api()) : "";
   const std::string text =
       changes.empty() ? fetch_settings(context.api()) : patch_settings(context.api(), changes);
+  if (compares) context.set_changed(parse_document(before) != parse_document(text));
   if (context.json()) {
     context.print_verbatim(text);
     return kDone;

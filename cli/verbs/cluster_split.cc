@@ -2,6 +2,7 @@
 #include <charconv>
 #include <random>
 
+#include <algorithm>
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
@@ -33,13 +34,28 @@ std::string planned_size(const json::value& shard, const char* name) {
   return bytes && bytes->is_int64() ? size_text(static_cast<uint64_t>(bytes->get_int64())) : "";
 }
 
-int show_split_plan(Context& context, const HttpRequest& request) {
-  const std::string text = context.api().call(request, Missing::thing).body;
+// The cluster starts one job for all requests with the same `request_id`.
+HttpRequest split_request(Context& context, const json::value& shard, int64_t request_id) {
+  return {.method = "POST",
+          .target = "/v1/cluster/split?" + context.api().timeout_parameter(),
+          .headers = {{"Content-Type", "application/json"}},
+          .body = json::serialize(json::object{{"shard", shard}, {"request_id", request_id}})};
+}
+
+json::value fetch_split_plan(Context& context, const json::value& shard) {
+  HttpRequest request = split_request(context, shard, 0);
+  request.body = json::serialize(json::object{{"shard", shard}, {"dry_run", true}});
+  json::value plan;
+  context.api().retry(
+      [&] { plan = parse_document(context.api().call(request, Missing::thing).body); });
+  return plan;
+}
+
+int show_split_plan(Context& context, const json::value& plan) {
   if (context.json()) {
-    context.print_verbatim(text);
-    return kDone;
+    print_plan_json(context, json::serialize(plan));
+    return plan_verdict(context, plan);
   }
-  const json::value plan = parse_document(text);
   Table table({"SHARD", "SLOTS", "SIZE", "NODES", "DISK NEEDED PER NODE", "OBSTACLE"});
   for (const json::value& shard : array_field(plan, "shards")) {
     std::string nodes;
@@ -56,24 +72,120 @@ int show_split_plan(Context& context, const HttpRequest& request) {
                   << field(plan, "shards_after") << " shards. Nothing was changed.\n";
   } else {
     context.out() << "The split would be refused: " << field(plan, "reason") << '\n';
+    if (context.is_dry_run()) return kFailed;
+  }
+  return kDone;
+}
+
+void require_allowed_split(const json::value& plan) {
+  if (!is_true(plan, "allowed")) throw Failure(kFailed, field(plan, "reason"));
+}
+
+struct SplitJobs {
+  uint64_t newest = 0;
+  std::string running;  // The id of one, or empty.
+
+  bool operator==(const SplitJobs&) const = default;
+};
+
+SplitJobs read_split_jobs(Api& api) {
+  json::value document;
+  api.retry([&] { document = parse_document(api.get("/v1/cluster/jobs")); });
+  SplitJobs jobs;
+  for (const json::value& job : array_field(document, "jobs")) {
+    if (field(job, "kind") != "split") continue;
+    jobs.newest = std::max(jobs.newest, count_field(job, "job"));
+    if (!is_true(job, "done")) jobs.running = field(job, "job");
+  }
+  return jobs;
+}
+
+// All shards if that does not exceed the target, or else the one with the most hash slots.
+json::value next_split(const json::value& plan, uint64_t target) {
+  const json::value* widest = nullptr;
+  bool has_obstacle = false;
+  for (const json::value& shard : array_field(plan, "shards")) {
+    if (!field(shard, "reason").empty()) {
+      has_obstacle = true;
+    } else if (!widest || count_field(shard, "slots") > count_field(*widest, "slots")) {
+      widest = &shard;
+    }
+  }
+  if (!widest) throw Failure(kFailed, "no shard can be split: " + field(plan, "reason"));
+  if (!has_obstacle && count_field(plan, "shards_after") <= target) return "all";
+  return count_field(*widest, "shard");
+}
+
+bool approve_target(Context& context, const json::value& plan, uint64_t target) {
+  const uint64_t count = count_field(plan, "shards_before");
+  if (count >= target && !context.is_dry_run()) return true;
+  if (count < target) require_allowed_split(plan);
+  if (context.has("no-wait") && target > count + 1 &&
+      (target != 2 * count || next_split(plan, target) != "all")) {
+    throw Failure(kFailed,
+                  "this takes several jobs, so --no-wait is not possible; nothing was changed");
+  }
+  return approve(context,
+                 "split " + std::to_string(count) + " shards into " + std::to_string(target),
+                 [&] { return count < target; });
+}
+
+int split_to_target(Context& context) {
+  constexpr uint64_t kHashSlots = 16384;
+  const uint64_t target = context.number("to", 0, 1, kHashSlots);
+  const auto deadline = wait_deadline(context);
+  SplitJobs jobs = read_split_jobs(context.api());
+  json::value plan = fetch_split_plan(context, "all");
+  if (!approve_target(context, plan, target)) return kDone;
+  const uint64_t before = count_field(plan, "shards_before");
+  uint64_t count = before;
+  while (count < target) {
+    // The plan is valid only if no split has begun or ended around it.
+    if (jobs == read_split_jobs(context.api())) {
+      // Concurrent runs that see the same state share one job, instead of each doubling the shards.
+      const auto request_id = static_cast<int64_t>(jobs.newest * kHashSlots + count);
+      const HttpRequest request = jobs.running.empty()
+                                      ? split_request(context, next_split(plan, target), request_id)
+                                      : job_request(context, jobs.running);
+      const std::string job = await_job(context, request, Missing::thing, deadline);
+      if (context.has("no-wait") || field(parse_document(job), "phase") != "done")
+        return report_job(context, job, "");
+    }
+    jobs = read_split_jobs(context.api());
+    plan = fetch_split_plan(context, "all");
+    count = count_field(plan, "shards_before");
+  }
+  context.set_changed(count != before);
+  if (context.json()) {
+    context.out() << json::object{{"shards_before", before}, {"shards_after", count}} << '\n';
+  } else {
+    context.out() << "the cluster has " << count << " shards" << unchanged_suffix(context) << '\n';
   }
   return kDone;
 }
 
 int cluster_split(Context& context) {
-  json::object body{{"shard", shard_to_split(context.values()[0])}};
-  const bool is_dry_run = context.has("dry-run") || context.has("plan");
-  if (is_dry_run) body["dry_run"] = true;
-  // Lets the cluster recognize a request that is sent again after a lost response.
+  if (context.has("to") != context.values().empty()) {
+    throw Failure(kUsage, "specify one of a shard number, 'all' and --to N");
+  }
+  if (context.has("to") && context.has("plan")) throw Failure(kUsage, "use --dry-run with --to");
+  if (context.has("to")) return split_to_target(context);
+  const json::value shard = shard_to_split(context.values()[0]);
+  if (context.is_dry_run() || context.has("plan"))
+    return show_split_plan(context, fetch_split_plan(context, shard));
+  const auto check = [&] {
+    const bool may_be_running = !read_split_jobs(context.api()).running.empty();
+    if (!may_be_running) require_allowed_split(fetch_split_plan(context, shard));
+    return true;
+  };
+  if (!approve(context,
+               shard == "all" ? "split every shard in two" : "split shard " + display(shard),
+               check))
+    return kDone;
   std::random_device entropy;
-  body["request_id"] = std::uniform_int_distribution<int64_t>(1, kLargestExactInteger)(entropy);
-  const HttpRequest request{.method = "POST",
-                            .target = "/v1/cluster/split?" + context.api().timeout_parameter(),
-                            .headers = {{"Content-Type", "application/json"}},
-                            .body = json::serialize(body)};
-  if (is_dry_run) return show_split_plan(context, request);
-  if (context.has("no-wait")) return start_job(context, request, Missing::thing);
-  return follow_job(context, request, "", Missing::thing);
+  const int64_t request_id =
+      std::uniform_int_distribution<int64_t>(1, kLargestExactInteger)(entropy);
+  return follow_job(context, split_request(context, shard, request_id), "", Missing::thing);
 }
 
 }  // namespace
@@ -81,8 +193,7 @@ int cluster_split(Context& context) {
 Command cluster_split_command() {
   return {
       .words = {"cluster", "split"},
-      .arguments = "SHARD|all",
-      .min_arguments = 1,
+      .arguments = "[SHARD|all]",
       .max_arguments = 1,
       .summary = "Split a shard, or every shard, in two while the cluster serves",
       .details =
@@ -90,14 +201,16 @@ Command cluster_split_command() {
           "the old one. Clients notice a short delay. Each node splits one shard at a time\n"
           "and needs disk space for a second copy of it. Shards cannot be merged again.\n"
           "\n"
-          "The job continues if the command is interrupted. Repeat the command while the job\n"
-          "runs to see its progress, or stop it with greyctl cluster jobs --cancel JOB.\n"
+          "The job continues if the command is interrupted. Follow or stop it with\n"
+          "greyctl cluster jobs --follow JOB or --cancel JOB. --to may run several jobs in\n"
+          "turn; repeat it after an interruption.\n"
           "For automatic splits, see split_size in greyctl cluster set.",
       .flags = {{.name = "dry-run", .value = "", .help = "show the plan without splitting"},
-                {.name = "plan", .value = "", .help = "same as --dry-run"},
-                {.name = "no-wait", .value = "", .help = "start the job and return"}},
+                plan_flag(),
+                {"to", "N", "split until there are at least N shards; safe to repeat"}},
       .examples = {{"greyctl cluster split all --dry-run", "show the sizes and disk space needed"},
                    {"greyctl cluster split all", "double the number of shards"},
+                   {"greyctl cluster split --to 64", "grow to 64 shards"},
                    {"greyctl cluster split 7 --no-wait", "split shard 7 in the background"}},
       .run = cluster_split};
 }

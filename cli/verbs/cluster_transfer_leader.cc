@@ -2,6 +2,7 @@
 #include <boost/json.hpp>
 #include <charconv>
 
+#include "change.h"
 #include "context.h"
 #include "failure.h"
 #include "json_view.h"
@@ -25,7 +26,7 @@ json::value shard_of(const std::string& text) {
   return number;
 }
 
-std::string request_body(const Context& context) {
+json::object request_body(const Context& context) {
   json::object body;
   if (!context.values().empty()) body["to"] = context.values()[0];
   if (const auto from = context.flag("from")) body["from"] = *from;
@@ -33,7 +34,7 @@ std::string request_body(const Context& context) {
   if (context.flag("shard") == "all" && !context.has("from")) {
     throw Failure(kUsage, "--shard all needs --from");
   }
-  return json::serialize(body);
+  return body;
 }
 
 void print(const std::string& text, const Context& context) {
@@ -52,11 +53,14 @@ void print(const std::string& text, const Context& context) {
 }
 
 int cluster_transfer_leader(Context& context) {
+  const json::object body = request_body(context);
+  if (!approve(context, {"transfer leadership", "transfer", body, Missing::path})) return kDone;
   const HttpResponse response =
       context.api().call({.method = "POST",
                           .target = "/v1/cluster/transfer?" + context.api().timeout_parameter(),
                           .headers = {{"Content-Type", "application/json"}},
-                          .body = request_body(context)});
+                          .body = json::serialize(body)});
+  context.set_changed(field(parse_document(response.body), "moved") != "[]");
   if (context.json()) {
     context.print_verbatim(response.body);
   } else {

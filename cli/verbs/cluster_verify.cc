@@ -2,6 +2,8 @@
 #include <chrono>
 #include <thread>
 
+#include <algorithm>
+#include "change.h"
 #include "context.h"
 #include "encoding.h"
 #include "json_view.h"
@@ -48,9 +50,12 @@ std::string watch(Context& context) {
 }
 
 int cluster_verify(Context& context) {
+  if (!approve(context, {"compare the replicas and rebuild corrupt ones", "verify"})) return kDone;
   const std::string text = watch(context);
   const json::value document = parse_document(text);
   const json::array& findings = array_field(document, "findings");
+  context.set_changed(std::ranges::any_of(
+      findings, [](const json::value& finding) { return field(finding, "result") != "unknown"; }));
   if (context.json()) {
     context.print_verbatim(text);
     return findings.empty() ? kDone : kFailed;

@@ -61,8 +61,9 @@ std::string missing(Context& context) {
 }
 
 int cluster_wait(Context& context) {
-  const auto limit = parse_duration(context.flag("limit").value_or("10m"));
-  if (!limit) throw Failure(kUsage, "--limit must be a duration, such as 10m");
+  const std::string flag = context.has("wait") ? "wait" : "limit";
+  const auto limit = parse_duration(context.flag(flag).value_or("10m"));
+  if (!limit) throw Failure(kUsage, "--" + flag + " must be a duration, such as 10m");
   const auto until = steady_clock::now() + *limit;
   ProgressLine progress(context);
   bool told = false;
@@ -74,7 +75,12 @@ int cluster_wait(Context& context) {
       if (!failure.passes()) throw;
       why = failure.what();
     }
+    if (why.empty() && context.json()) context.out() << "{\"healthy\":true}\n";
     if (why.empty()) return kDone;
+    if (!told && context.has("timeout") && !context.has(flag)) {
+      context.err() << "greyctl: warning: --timeout limits each request; to wait less than 10m, "
+                       "use --wait TIME\n";
+    }
     if (steady_clock::now() >= until) throw Failure(kFailed, "timed out: " + why);
     // Where there is no terminal, so much at least.
     if (!std::exchange(told, true) && !progress.shows())
@@ -98,9 +104,10 @@ Command cluster_wait_command() {
                 {.name = "running",
                  .value = "VERSION",
                  .help = "also wait until all members run VERSION"},
-                {.name = "limit", .value = "TIME", .help = "maximum wait (default: 10m)"}},
+                {.name = "wait", .value = "TIME", .help = "maximum wait (default: 10m)"},
+                {.name = "limit", .value = "TIME", .help = "same as --wait"}},
       .examples = {{"greyctl cluster wait", "between the nodes of a rolling upgrade"},
-                   {"greyctl cluster wait --balanced --limit 1h", "after adding nodes"}},
+                   {"greyctl cluster wait --balanced --wait 1h", "after adding nodes"}},
       .run = cluster_wait};
 }
 

@@ -1,6 +1,10 @@
+#include <unistd.h>
+#include <boost/json.hpp>
 #include "child_process.h"
 #include "context.h"
+#include "encoding.h"
 #include "failure.h"
+#include "json_output.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
@@ -12,7 +16,22 @@ int config_check(Context& context) {
   if (!greyd) {
     throw Failure(kFailed, "cannot find greyd next to greyctl or in PATH");
   }
-  return run_program(*greyd, {"--config", file, "--check"}) == 0 ? kDone : kFailed;
+  const std::vector<std::string> words = {"--config", file, "--check"};
+  if (!context.json()) return run_program(*greyd, words) == 0 ? kDone : kFailed;
+  boost::json::array messages;
+  std::string text;
+  const auto collect = [&](const std::string& line) {
+    messages.emplace_back(escape_for_display(line));
+    text += (text.empty() ? "" : "\n") + escape_for_display(line);
+  };
+  const bool is_valid =
+      run_program(*greyd, words, STDIN_FILENO, collect, /*with_stderr=*/true) == 0;
+  boost::json::object result{
+      {"file", escape_for_display(file)}, {"valid", is_valid}, {"messages", messages}};
+  if (!is_valid) result["error"] = error_json(Failure(kFailed, text), text);
+  context.out() << result << '\n';
+  if (!is_valid) context.err() << text << '\n';
+  return is_valid ? kDone : kFailed;
 }
 
 }  // namespace

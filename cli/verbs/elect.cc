@@ -7,6 +7,7 @@
 #include "coordination/lock_session.h"
 #include "encoding.h"
 #include "json_view.h"
+#include "verbs/key_preview.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
@@ -75,6 +76,7 @@ int campaign(Context& context) {
   if (context.values().size() < 2 || context.values()[1].empty()) {
     throw Failure(kUsage, "pass a non-empty VALUE to campaign, or --show or --observe");
   }
+  if (context.is_dry_run()) return preview_lock(context);
   return hold_lock(context, context.values()[1], [&](const Ticket& ticket) {
     if (context.json()) {
       print_election_leader(context, ticket);

@@ -5,6 +5,7 @@
 #include <set>
 #include <thread>
 
+#include "duration.h"
 #include "encoding.h"
 #include "failure.h"
 #include "json_view.h"
@@ -30,7 +31,8 @@ std::string ask(Context& context, const HttpRequest& request, Missing missing, b
       return context.api().call(request, missing).body;
     } catch (const Failure& failure) {
       const bool again = failure.passes() && (begun || failure.exit_code() != kUnreachable);
-      if (!again) throw;
+      // A leader of release 0.3.0 may not know a job that it has just begun.
+      if (!again && !(begun && http_status_of(failure) == 404)) throw;
       if (steady_clock::now() >= until) {
         if (!begun) throw;
         // The failure would claim that nothing was changed, which is true only of the poll.
@@ -78,66 +80,104 @@ void show(const json::value& job, ProgressLine* progress) {
 
 }  // namespace
 
-int follow_job(Context& context, HttpRequest request, const std::string& success, Missing missing) {
+steady_clock::time_point wait_deadline(const Context& context) {
+  const auto text = context.flag("wait");
+  if (!text) return steady_clock::time_point::max();
+  if (context.has("no-wait")) throw Failure(kUsage, "--wait and --no-wait are mutually exclusive");
+  const auto limit = parse_duration(*text == "0" ? "0s" : *text);
+  if (!limit) throw Failure(kUsage, "--wait must be a duration, such as 10m");
+  return steady_clock::now() + *limit;
+}
+
+HttpRequest job_request(Context& context, const std::string& id) {
+  HttpRequest request;
+  request.target = "/v1/cluster/jobs/" + percent_encode(id) + "?" +
+                   (context.has("wait") ? "timeout=500ms" : context.api().timeout_parameter());
+  return request;
+}
+
+std::string await_job(Context& context, HttpRequest request, Missing missing,
+                      steady_clock::time_point deadline) {
   ProgressLine progress(context);
   std::set<std::string> told;
-  bool begun = false;
-  while (true) {
-    const std::string text = ask(context, request, missing, begun);
+  for (bool begun = false;; begun = true) {
+    std::string text = ask(context, request, missing, begun);
     const json::value job = parse_document(text);
-    // A split responds before its first step, so it has nothing to report yet.
-    const bool is_fresh_split = !begun && field(job, "kind") == "split";
-    if (!begun) {
-      // Asked for anew it would begin again if somebody has taken it back meanwhile.
-      request = {.method = "GET",
-                 .target = "/v1/cluster/jobs/" + field(job, "job") + "?" +
-                           context.api().timeout_parameter(),
-                 .headers = {},
-                 .body = ""};
-      begun = true;
+    const std::string id = field(job, "job");
+    if (!begun && request.method != "GET") {
+      context.set_changed(!id.empty() && field(job, "changed") != "false");
     }
+    // Repeating the first request would start the job again if it has been cancelled meanwhile.
+    if (!begun) request = job_request(context, id);
     tell_once(context, member(job, "warnings"), "warning: ", &told, &progress);
-    if (field(job, "done") == "true") {
-      progress.clear();
-      const std::string phase = field(job, "phase");
-      const bool good = phase == "done";
-      if (context.json()) {
-        context.print_verbatim(text);
-      } else if (good) {
-        context.out() << (success.empty() ? field(job, "note") : success) << '\n';
-      }
-      if (good) return kDone;
-      const std::string note = field(job, "note");
-      throw Failure(kFailed, note.empty() ? "the job was " + phase : note);
+    if (is_true(job, "done") || context.has("no-wait")) return text;
+    if (steady_clock::now() >= deadline) {
+      if (context.json()) context.print_verbatim(text);
+      throw Failure(kFailed,
+                    "timed out, but the job continues; see greyctl cluster jobs --follow " + id);
     }
     show(job, &progress);
+    // A split responds before its first step, so it has nothing to report yet.
+    const bool is_fresh_split = !begun && field(job, "kind") == "split";
     if (!is_fresh_split) tell_once(context, member(job, "blockers"), "", &told, &progress);
     std::this_thread::sleep_for(kJobPause);
   }
 }
 
-int start_job(Context& context, const HttpRequest& request, Missing missing) {
-  const std::string text = ask(context, request, missing, false);
-  if (context.json()) {
-    context.print_verbatim(text);
+int report_job(Context& context, const std::string& text, const std::string& success) {
+  const json::value job = parse_document(text);
+  const std::string id = field(job, "job");
+  const std::string phase = field(job, "phase");
+  const std::string note = field(job, "note");
+  if (context.json()) context.print_verbatim(text);
+  if (is_true(job, "done") && phase != "done") {
+    throw Failure(kFailed, note.empty() ? "the job was " + phase : note);
+  }
+  if (context.json()) return kDone;
+  if (context.has("no-wait") && context.changed().value_or(true)) {
+    context.out() << "job " << id << " has started; see greyctl cluster jobs\n";
   } else {
-    context.out() << "job " << field(parse_document(text), "job")
-                  << " has started; see greyctl cluster jobs\n";
+    context.out() << (success.empty() ? note : success) << '\n';
   }
   return kDone;
 }
 
-Flag plan_flag() {
-  return {.name = "plan", .value = "", .help = "preview the change without applying it"};
+int follow_job(Context& context, HttpRequest request, const std::string& success, Missing missing) {
+  return report_job(
+      context, await_job(context, std::move(request), missing, wait_deadline(context)), success);
 }
 
-int show_plan(Context& context, const HttpRequest& request) {
-  const std::string text = context.api().call(request, Missing::thing).body;
-  if (context.json()) {
-    context.print_verbatim(text);
+Flag plan_flag() {
+  return {
+      .name = "plan", .value = "", .help = "like --dry-run, but exit 0 even if it is not allowed"};
+}
+
+void print_plan_json(Context& context, const std::string& text) {
+  if (!context.is_dry_run()) return context.print_verbatim(text);
+  json::value plan = parse_document(text);
+  plan.as_object().emplace("would_change", is_true(plan, "allowed"));
+  context.out() << plan << '\n';
+}
+
+int plan_verdict(const Context& context, const json::value& plan) {
+  if (!context.is_dry_run() || is_true(plan, "allowed")) return kDone;
+  throw Failure(kFailed, "the change would be refused: " + field(plan, "reason"));
+}
+
+int show_plan(Context& context, HttpRequest request, const AdminChange& change) {
+  request.is_preview = true;
+  const bool is_needed = !context.is_dry_run() || preview(context, change).value_or(true);
+  const std::string text = is_needed ? context.api().call(request, Missing::thing).body : "{}";
+  const json::value plan = parse_document(text);
+  // For a replacement that is done, the response is its job.
+  if (!is_needed || (context.is_dry_run() && is_true(plan, "done"))) {
+    print_dry_run(context, change.description, false);
     return kDone;
   }
-  const boost::json::value plan = parse_document(text);
+  if (context.json()) {
+    print_plan_json(context, text);
+    return plan_verdict(context, plan);
+  }
   FieldList list;
   const bool allowed = field(plan, "allowed") == "true";
   list.add("Allowed", allowed ? "yes" : "no: " + field(plan, "reason"));
@@ -145,7 +185,7 @@ int show_plan(Context& context, const HttpRequest& request) {
   list.add("Shards that would be unavailable", field(plan, "would_stop"));
   list.add("Shards left without fault tolerance", field(plan, "would_tolerate_nothing"));
   list.print(context.out(), context.colour());
-  return kDone;
+  return plan_verdict(context, plan);
 }
 
 }  // namespace greyctl

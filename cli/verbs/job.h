@@ -4,24 +4,40 @@
 
 #include <string>
 
+#include <chrono>
+#include "change.h"
 #include "context.h"
 
 namespace greyctl {
 
-// Sends the request, and asks for the job that it began, or found, until that has ended; each
-// answer tells how far it is. On a terminal a line shows it; what it waits for is told on stderr
-// once. Prints the last answer with `-o json`, else `success` or, if that is empty, the job's note.
-// The job goes on if greyctl is ended. Returns the command's exit code. `missing`: what 404 says.
+// When --wait ends, counted from now. Throws Failure(kUsage) for invalid flags.
+std::chrono::steady_clock::time_point wait_deadline(const Context& context);
+
+// Sends the request, and polls the job that it began or found until that has ended; with
+// --no-wait it does not poll. Shows the progress on a terminal, and each blocker once on stderr.
+// Returns the last response. Throws Failure at the deadline. The job continues if greyctl ends.
+std::string await_job(Context& context, HttpRequest request, Missing missing,
+                      std::chrono::steady_clock::time_point deadline);
+
+// Prints a response of await_job() with `-o json`, else `success` or, if that is empty, the job's
+// note. Throws Failure if the job has failed or was cancelled.
+int report_job(Context& context, const std::string& text, const std::string& success);
+
+// await_job() and report_job(). `missing`: what 404 says.
 int follow_job(Context& context, HttpRequest request, const std::string& success,
                Missing missing = Missing::path);
 
-// Like follow_job(), but returns as soon as the job exists.
-int start_job(Context& context, const HttpRequest& request, Missing missing);
+// The request for the progress of a job.
+HttpRequest job_request(Context& context, const std::string& id);
 
 // With this flag a verb that moves or gives up data only tells what would happen.
 Flag plan_flag();
-// Sends the request, which asks for the plan, and prints it.
-int show_plan(Context& context, const HttpRequest& request);
+// Serves --plan and --dry-run: sends the request, which asks for the plan, and prints it.
+int show_plan(Context& context, HttpRequest request, const AdminChange& change);
+// Prints a plan as JSON. A dry run adds "would_change".
+void print_plan_json(Context& context, const std::string& text);
+// The exit code after a plan. Only a dry run fails for a plan that is not allowed.
+int plan_verdict(const Context& context, const boost::json::value& plan);
 
 }  // namespace greyctl
 

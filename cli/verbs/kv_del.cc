@@ -1,11 +1,13 @@
 #include <boost/json/parse.hpp>
 
 #include "api_failure.h"
+#include "change.h"
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
 #include "json_view.h"
 #include "key_progress.h"
+#include "verbs/key_preview.h"
 #include "verbs/kv_conditions.h"
 #include "verbs/kv_range.h"
 #include "verbs/verbs.h"
@@ -17,9 +19,15 @@ int delete_key(Context& context) {
   if (context.values().empty()) {
     throw Failure(kUsage, "an argument is missing; pass a KEY or --prefix TEXT");
   }
-  if (context.has("dry-run")) throw Failure(kUsage, "--dry-run requires --prefix or --all");
   const std::string target = kv_target(context.values()[0]);
   const auto headers = condition_headers(context);
+  if (context.is_dry_run()) {
+    rehearse_operation(context, "delete", context.values()[0]);
+    check_key_conditions(context, context.values()[0], true);
+    print_dry_run(context, "delete '" + context.values()[0] + "'", true);
+    return kDone;
+  }
+  context.set_changed(true);
   Api& api = context.api();
   api.call({.method = "DELETE",
             .target = target + "?" + api.timeout_parameter(),
@@ -117,6 +125,7 @@ int delete_prefix(Context& context) {
   } else if (context.has("yes") || confirm_deletion(context, prefix)) {
     tally = delete_in_steps(context, prefix);
   }
+  context.set_changed(tally.keys != 0 || tally.is_lower_bound);
   if (context.json()) {
     context.out() << (is_dry_run ? "{\"would_delete\":" : "{\"deleted\":") << tally.keys
                   << (tally.is_lower_bound ? ",\"lower_bound\":true}\n" : "}\n");
@@ -151,7 +160,9 @@ Command kv_del_command() {
                 {.name = "prefix", .value = "TEXT", .help = "delete all keys with this prefix"},
                 {.name = "recurse", .value = "", .help = "treat KEY as a prefix"},
                 {.name = "all", .value = "", .help = "delete every key (the empty prefix)"},
-                {.name = "dry-run", .value = "", .help = "only count the keys to be deleted"},
+                {.name = "dry-run",
+                 .value = "",
+                 .help = "only check the key, or count the keys to be deleted"},
                 {.name = "yes", .value = "", .help = "do not ask for confirmation", .letter = 'y'}},
       .examples = {{"greyctl kv del config/limits", "delete a key"},
                    {"greyctl kv del config/limits --if-match 42",

@@ -111,6 +111,7 @@ int kv_import(Context& context) {
   const uint64_t keys = counts ? counts->added + counts->changed
                                : run_streaming_import(context, options, source, filter, report);
   report.end_phase();
+  context.set_changed(keys != 0 || (counts && counts->deleted != 0));
   print_import_result(context, report, keys, counts);
   if (counts && counts->contended > 0) {
     throw Failure(kFailed, "the import is incomplete, because other clients kept writing " +

@@ -1,8 +1,10 @@
 #include <boost/json/serialize.hpp>
 
+#include "change.h"
 #include "context.h"
 #include "failure.h"
 #include "json_view.h"
+#include "verbs/key_preview.h"
 #include "verbs/kv_conditions.h"
 #include "verbs/kv_transaction.h"
 #include "verbs/verbs.h"
@@ -25,6 +27,11 @@ int kv_incr(Context& context) {
   if (const auto ttl = context.flag("ttl")) fields["ttl"] = checked_ttl(*ttl, "--ttl");
   json::object txn = {{"on_error", "abort"}};
   txn["then"].emplace_array().push_back(txn_operation("add", context.values()[0], fields));
+  const auto check = [&] {
+    rehearse_operations(context, txn["then"].as_array());
+    return true;
+  };
+  if (!approve(context, "increment '" + context.values()[0] + "'", check)) return kDone;
   const json::value response = run_transaction(context, json::serialize(txn));
   if (member(response, "results") == nullptr) {
     // Reading the key now could return another client's number.

@@ -1,9 +1,12 @@
 #include <boost/json.hpp>
 
+#include "change.h"
 #include "context.h"
 #include "coordination/lease.h"
 #include "failure.h"
 #include "input_file.h"
+#include "json_view.h"
+#include "verbs/key_preview.h"
 #include "verbs/kv_conditions.h"
 #include "verbs/verbs.h"
 
@@ -25,9 +28,28 @@ std::string value_of(const Context& context) {
   return InputFile(context, source).read_all(kLargestValueMiB, "limits.value");
 }
 
+bool rehearse_put(Context& context, const std::string& value, bool is_conditional) {
+  const std::string& key = context.values()[0];
+  boost::json::object fields;
+  set_bytes_field(fields, "value", value);
+  for (const char* name : {"ttl", "lease"}) {
+    if (const auto text = context.flag(name)) fields[name] = *text;
+  }
+  rehearse_operation(context, "put", key, fields);
+  const bool exists = is_conditional && check_key_conditions(context, key, false);
+  return !(exists && context.has("if-absent"));
+}
+
 int kv_put(Context& context) {
   const std::string target = kv_target(context.values()[0]);
   auto headers = condition_headers(context);
+  if (context.has("if-absent")) {
+    if (!headers.empty() || context.has("lease")) {
+      throw Failure(kUsage, "--if-absent cannot be combined with another condition or --lease");
+    }
+    headers["If-None-Match"] = "*";
+  }
+  const bool is_conditional = !headers.empty();
   headers["Content-Type"] = "application/octet-stream";
   std::string query;
   if (const auto ttl = context.flag("ttl")) query = "&ttl=" + checked_ttl(*ttl, "--ttl");
@@ -36,12 +58,21 @@ int kv_put(Context& context) {
     query = "&lease=" + checked_lease_id(*lease);
   }
   std::string value = value_of(context);
+  const auto check = [&] { return rehearse_put(context, value, is_conditional); };
+  if (!approve(context, "write '" + context.values()[0] + "'", check)) return kDone;
   Api& api = context.api();
-  const HttpResponse response = api.call({.method = "PUT",
-                                          .target = target + "?" + api.timeout_parameter() + query,
-                                          .headers = headers,
-                                          .body = std::move(value)},
-                                         Missing::thing);
+  HttpResponse response;
+  try {
+    response = api.call({.method = "PUT",
+                         .target = target + "?" + api.timeout_parameter() + query,
+                         .headers = headers,
+                         .body = std::move(value)},
+                        Missing::thing);
+  } catch (const Failure& failure) {
+    if (!context.has("if-absent") || http_status_of(failure) != 412) throw;
+    context.set_changed(false);
+    return kDone;
+  }
   const std::string revision = revision_of(response);
   if (context.json()) {
     context.out() << boost::json::serialize(boost::json::object{{"revision", revision}}) << '\n';
@@ -68,7 +99,8 @@ Command kv_put_command() {
                {.name = "ttl", .value = "TIME", .help = "expire the key after TIME, such as 30s"},
                {.name = "lease", .value = "ID", .help = "delete the key when this lease ends"},
                if_match_flag(),
-               if_none_match_flag()},
+               if_none_match_flag(),
+               {"if-absent", "", "leave an existing key unchanged, print nothing and exit 0"}},
           .examples = {{"greyctl kv put config/limits '{\"rps\":100}'", "store a value"},
                        {"greyctl kv put photo --file photo.jpg", "store a file's bytes"},
                        {"greyctl kv put lock/1 me --if-none-match", "create only if absent"},

@@ -1,8 +1,10 @@
 #include <boost/json/serialize.hpp>
 
+#include "change.h"
 #include "context.h"
 #include "failure.h"
 #include "json_view.h"
+#include "verbs/key_preview.h"
 #include "verbs/kv_conditions.h"
 #include "verbs/kv_transaction.h"
 #include "verbs/verbs.h"
@@ -46,6 +48,13 @@ int kv_ttl(Context& context) {
   json::value& ttl = result["ttl"];
   if (sets) ttl = checked_ttl(context.values()[1], "the TTL");
   if (sets || removes) {
+    const auto would_change = [&] { return !read_ttl(context, key).is_null() || sets; };
+    const auto check = [&] {
+      rehearse_operation(context, "touch", key, {{"ttl", ttl}});
+      return would_change();
+    };
+    if (!approve(context, "change the TTL of '" + key + "'", check)) return kDone;
+    if (removes && context.json()) context.set_changed(would_change());
     write_ttl(context, key, ttl);
   } else {
     ttl = read_ttl(context, key);

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "change.h"
 #include "context.h"
 #include "coordination/lease.h"
 #include "encoding.h"
@@ -9,6 +10,7 @@
 #include "input_file.h"
 #include "json_view.h"
 #include "table.h"
+#include "verbs/key_preview.h"
 #include "verbs/kv_transaction.h"
 #include "verbs/txn_syntax.h"
 #include "verbs/verbs.h"
@@ -100,6 +102,14 @@ void print_txn_results(Context& context, const json::value& txn, const json::val
   table.print(context.out(), context.colour());
 }
 
+bool branch_writes(const json::value& txn, bool succeeded) {
+  const json::value* branch = member(txn, succeeded ? "then" : "else");
+  return branch != nullptr && branch->is_array() &&
+         std::ranges::any_of(branch->get_array(), [](const json::value& operation) {
+           return member(operation, "get") == nullptr;
+         });
+}
+
 int kv_txn(Context& context) {
   const bool has_flags = context.has("if") || context.has("then") || context.has("else");
   if (!has_flags && context.has("lease")) {
@@ -107,7 +117,14 @@ int kv_txn(Context& context) {
   }
   const std::string body = has_flags ? txn_from_flags(context) : txn_from_file(context);
   const json::value txn = json::parse(body);
+  if (context.is_dry_run()) {
+    const bool holds = rehearse_transaction(context, txn.as_object());
+    print_dry_run(context, holds ? "write in the 'then' branch" : "write in the 'else' branch",
+                  branch_writes(txn, holds));
+    return holds ? kDone : kNotFound;
+  }
   const json::value response = run_transaction(context, body);
+  context.set_changed(branch_writes(txn, is_true(response, "succeeded")));
   if (context.json()) {
     context.out() << json::serialize(response) << '\n';
   } else {

@@ -1,7 +1,9 @@
+#include "change.h"
 #include "context.h"
 #include "coordination/lease.h"
 #include "json_view.h"
 #include "table.h"
+#include "verbs/key_preview.h"
 #include "verbs/kv_conditions.h"
 #include "verbs/lease_list.h"
 #include "verbs/verbs.h"
@@ -35,6 +37,11 @@ int lease_grant(Context& context) {
   const auto ttl = parse_lease_ttl(*text);
   const auto near = context.flag("near");
   const std::string near_key = near ? checked_key(*near) : "";
+  const auto check = [&] {
+    check_lease_permission(context);
+    return true;
+  };
+  if (!approve(context, "create a lease", check)) return kDone;
   Api& api = context.api();
   HttpResponse response;
   api.retry([&] { response = grant_lease(api, ttl, near_key); });
@@ -46,7 +53,15 @@ int lease_grant(Context& context) {
   return kDone;
 }
 
+bool approve_lease_change(Context& context, const std::string& description) {
+  return approve(context, description, [&] {
+    call_existing_lease(context, "GET");
+    return true;
+  });
+}
+
 int lease_keep_alive(Context& context) {
+  if (!approve_lease_change(context, "renew the lease")) return kDone;
   const BootTime sent = boot_time();
   const HttpResponse response = call_existing_lease(context, "POST");
   if (context.has("once")) {
@@ -59,6 +74,7 @@ int lease_keep_alive(Context& context) {
 }
 
 int lease_revoke(Context& context) {
+  if (!approve_lease_change(context, "end the lease and delete its keys")) return kDone;
   const std::string& id = checked_lease_id(context.values()[0]);
   Api& api = context.api();
   bool is_revoked = false;

@@ -4,6 +4,7 @@
 
 #include "context.h"
 #include "coordination/lock_session.h"
+#include "verbs/key_preview.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
@@ -20,6 +21,7 @@ int run_locked(Context& context) {
   if (context.program().empty()) {
     throw Failure(kUsage, "the command is missing; usage: greyctl lock NAME -- COMMAND...");
   }
+  if (context.is_dry_run()) return preview_lock(context);
   return hold_lock(context, process_identity(), [](const Ticket&) {});
 }
 

@@ -4,6 +4,7 @@
 
 #include "api_failure.h"
 #include "byte_size.h"
+#include "change.h"
 #include "context.h"
 #include "doctor/documents.h"
 #include "doctor/phrases.h"
@@ -86,18 +87,31 @@ int quota_set(Context& context) {
   boost::json::object body;
   set_bytes_field(body, "prefix", prefix);
   body["bytes"] = *bytes;
+  if (prefix.find('*') != prefix.npos) {
+    context.err() << "greyctl: warning: the * in the prefix '" << escape_for_display(prefix)
+                  << "' is an ordinary character, not a wildcard; a quota covers every key that "
+                     "starts with its prefix\n";
+  }
+  if (!approve(context,
+               {"set the quota of '" + prefix + "' to " + size_text(*bytes), "quotas/set", body}))
+    return kDone;
   HttpRequest request = quota_request(context, "POST");
   request.headers["Content-Type"] = "application/json";
   request.body = boost::json::serialize(body);
   const std::string response = call_quota_route(context, request);
   warn_of_unknown_keyspace(context, prefix);
-  return report_quota_change(
-      context, response,
-      "Set the quota of " + quota_prefix_text(prefix) + " to " + size_text(*bytes) + ".");
+  if (!response.empty()) note_change(context, parse_document(response));
+  return report_quota_change(context, response,
+                             "Set the quota of " + quota_prefix_text(prefix) + " to " +
+                                 size_text(*bytes) + unchanged_suffix(context) + ".");
 }
 
 int quota_delete(Context& context) {
   const std::string& prefix = context.values()[0];
+  boost::json::object arguments;
+  set_bytes_field(arguments, "prefix", prefix);
+  if (!approve(context, {"delete the quota of '" + prefix + "'", "quotas/delete", arguments}))
+    return kDone;
   const HttpRequest request =
       quota_request(context, "DELETE", "prefix=" + percent_encode(prefix) + "&");
   return report_quota_change(context, context.api().call(request, Missing::thing).body,

@@ -1,3 +1,4 @@
+#include "change.h"
 #include "context.h"
 #include "json_view.h"
 #include "verbs/verbs.h"
@@ -6,11 +7,13 @@ namespace greyctl {
 namespace {
 
 int recover_acknowledge(Context& context) {
+  if (!approve(context, {"clear the recovery report", "recover/acknowledge"})) return kDone;
   const HttpResponse response = context.api().call(
       {.method = "POST",
        .target = "/v1/cluster/recover/acknowledge?" + context.api().timeout_parameter(),
        .headers = {{"Content-Type", "application/json"}},
        .body = "{}"});
+  context.set_changed(is_true(parse_document(response.body), "acknowledged"));
   if (context.json()) {
     context.print_verbatim(response.body);
   } else if (field(parse_document(response.body), "acknowledged") == "true") {

@@ -1,6 +1,7 @@
 #include <boost/json.hpp>
 #include <chrono>
 
+#include "change.h"
 #include "context.h"
 #include "encoding.h"
 #include "json_view.h"
@@ -66,6 +67,7 @@ int recover_apply(Context& context) {
   const json::object body{{"plan", load_recovery_plan(context.values()[0])},
                           {"confirm", *digest},
                           {"accept_empty", context.has("accept-empty")}};
+  if (!approve(context, {"apply the recovery plan", "recover/apply", body})) return kDone;
   const std::string text = apply_until_done(
       context, {.method = "POST",
                 .target = "/v1/cluster/recover/apply?" + context.api().timeout_parameter(),

@@ -89,6 +89,7 @@ Command fsck_command();
 Command repair_command();
 Command config_check_command();
 Command config_init_command();
+Command completion_command();
 Command certs_create_command();
 Command certs_status_command();
 Command bench_command();

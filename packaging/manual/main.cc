@@ -3,6 +3,7 @@
 #include <iostream>
 #include <string>
 
+#include "completion.h"
 #include "pages.h"
 
 int main(int argc, char** argv) {
@@ -14,7 +15,9 @@ int main(int argc, char** argv) {
       {"greyd.8", grey_manual::greyd_page()},
       {"grey.yaml.5", grey_manual::grey_yaml_page()},
       {"greyctl.8", grey_manual::greyctl_page()},
-      {"greyctl", grey_manual::greyctl_completion()}};
+      {"greyctl", std::string(greyctl::completion_script("bash"))},
+      {"_greyctl", std::string(greyctl::completion_script("zsh"))},
+      {"greyctl.fish", std::string(greyctl::completion_script("fish"))}};
   for (const auto& [name, text] : files) {
     const std::string path = std::string(argv[1]) + "/" + name;
     std::ofstream file(path);

@@ -6,10 +6,9 @@
 
 namespace grey_manual {
 
-std::string greyd_page();          // greyd(8)
-std::string grey_yaml_page();      // grey.yaml(5)
-std::string greyctl_page();        // greyctl(8)
-std::string greyctl_completion();  // for bash
+std::string greyd_page();      // greyd(8)
+std::string grey_yaml_page();  // grey.yaml(5)
+std::string greyctl_page();    // greyctl(8)
 
 }  // namespace grey_manual
 

@@ -75,7 +75,7 @@ check_requirements() {
 
 selected_files() {
   local pattern=.
-  ((!client_only)) || pattern='/greyctl(\.8)?$|^lib/grey/lib/|/third-party/|/grey-distributed/LICENSE$'
+  ((!client_only)) || pattern='/_?greyctl(\.8|\.fish)?$|^lib/grey/lib/|/third-party/|/grey-distributed/LICENSE$'
   find bin include lib share ! -type d | grep -E "$pattern"
 }
 

@@ -94,6 +94,9 @@ find "%{buildroot}" -exec touch -h -d @$SOURCE_DATE_EPOCH {} +
 %{_datadir}/grey/*.c*f*
 %{_datadir}/grey/grafana-dashboard.json
 %{_datadir}/bash-completion/completions/greyctl
+%{_datadir}/fish/vendor_completions.d/greyctl.fish
+%{_datadir}/zsh/site-functions/_greyctl
+%exclude %{_datadir}/zsh/vendor-completions/_greyctl
 %{_datadir}/licenses/grey-distributed
 %{_mandir}/man5/grey.yaml.5*
 %{_mandir}/man8/grey*.8*
@@ -104,6 +107,9 @@ find "%{buildroot}" -exec touch -h -d @$SOURCE_DATE_EPOCH {} +
 %dir %{_prefix}/lib/grey
 %{_prefix}/lib/grey/lib
 %{_datadir}/bash-completion/completions/greyctl
+%{_datadir}/fish/vendor_completions.d/greyctl.fish
+%{_datadir}/zsh/site-functions/_greyctl
+%exclude %{_datadir}/zsh/vendor-completions/_greyctl
 %{_datadir}/licenses/grey-distributed
 %{_mandir}/man8/greyctl.8*
 %if %{with bundled}

@@ -56,7 +56,7 @@ class Agent:
     def events(self, name: str) -> list[Any]:
         lines = self.output().split("\n")[:-1]
         return [event for event in (json.loads(line) for line in lines if line.startswith("{"))
-                if event["event"] == name]
+                if event.get("event") == name]
 
     def wait_for(self, name: str, count: int = 1) -> None:
         wait_until(lambda: len(self.events(name)) >= count, PATIENCE_S,

@@ -111,6 +111,8 @@ ROUTES = [
     Route("GET", "/v1/cluster/jobs", CLUSTER_READ),
     Route("GET", "/v1/cluster/jobs/{id}", CLUSTER_READ, "/v1/cluster/jobs/999", statuses=REJECTED),
     Route("DELETE", "/v1/cluster/jobs/{id}", CLUSTER_WRITE, "/v1/cluster/jobs/999", statuses=REJECTED),
+    Route("POST", "/v1/cluster/previews/{action}", CLUSTER_WRITE, "/v1/cluster/previews/settings", body={}),
+    Route("POST", "/v1/cluster/previews/{action}", ADMIN, "/v1/cluster/previews/access/disable", body={}),
     Route("POST", "/v1/cluster/finalize", CLUSTER_WRITE, body={}),
     Route("POST", "/v1/cluster/rotate-gossip-key", CLUSTER_WRITE, body={}, statuses=(200, *REJECTED)),
     Route("POST", "/v1/cluster/split", CLUSTER_WRITE, body={"shard": 999}, statuses=REJECTED),

@@ -126,6 +126,9 @@ class Responses(AccessTest):
         for name in ("listRoles", "listTokens", "listGrants"):
             client.ok(name)
         client.expect(409, "createToken", {"name": "shop", "roles": ["shop"]})
+        self.assertNotIn("secret", client.ok("createToken", {"name": "own", "roles": ["admin"],
+                                                             "secret_sha256": "ab" * 32}))
+        client.ok("revokeToken", name="own")
         client.expect(409, "deleteRole", name="shop")
         client.expect(409, "revokeToken", name="root")
         for status in (200, 404):
@@ -274,6 +277,7 @@ class Responses(AccessTest):
         job = wait_until(lambda: client.ok("listJobs")["jobs"], PATIENCE_S, "the job")[0]["job"]
         self.assertFalse(client.ok("getJob", id=job, timeout="500ms")["done"])
         self.assertEqual(client.ok("cancelJob", id=job)["phase"], "cancelled")
+        self.assertFalse(client.ok("cancelJob", id=job)["changed"])
         self.assertTrue(client.ok("addMember", {"address": address, "replaces": "node-3", "plan": True})["plan"])
         self.assertFalse(client.ok("removeMember", id="node-3", plan=True)["allowed"])
         client.expect(409, "removeMember", id="node-3")
@@ -282,6 +286,7 @@ class Responses(AccessTest):
         for name in ("getJob", "cancelJob"):
             client.expect(404, name, id=999)
         client.ok("finalizeUpgrade")
+        self.assertTrue(client.ok("previewAction", {"name": "previewed"}, action="access/roles/set")["would_change"])
         wait_until(lambda: client.send("rotateGossipKey", timeout="500ms").status == 200, PATIENCE_S, "a gossip key")
         self.assertTrue(client.ok("splitShard", {"shard": "all", "dry_run": True})["allowed"])
         client.expect(404, "splitShard", {"shard": 999})
@@ -384,6 +389,7 @@ class Responses(AccessTest):
         plan = wait_until(request_plan, PATIENCE_S, "a recovery plan", 0.1)
         client.expect(409, "applyRecovery", {"plan": plan, "confirm": "0"})
         request = {"plan": plan, "confirm": plan["digest"], "accept_empty": False}
+        self.assertTrue(client.ok("previewAction", request, action="recover/apply")["would_change"])
         wait_until(lambda: client.ok("applyRecovery", request)["done"], PATIENCE_S, "the recovery")
         self.reports()
         self.assertTrue(client.ok("acknowledgeRecovery")["acknowledged"])

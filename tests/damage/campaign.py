@@ -113,7 +113,7 @@ class Campaign:
             [Settings.greyctl(), verb, "--data-dir", node.data_dir, "-o", "json", *more],
             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=False)
         try:
-            return done.returncode, json.loads(done.stdout)
+            return done.returncode, {"summary": done.stderr, "findings": [], **json.loads(done.stdout)}
         except ValueError:
             return done.returncode, {"summary": done.stdout + done.stderr, "findings": []}
 

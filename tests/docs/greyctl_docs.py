@@ -11,10 +11,7 @@ from links import slug
 HEAD = """# greyctl reference
 
 Generated from `greyctl --help` by `tests/docs/greyctl_docs.py`; do not edit. [Operations](operations.md) describes the
-procedures that use these commands.
-
-| Command | Purpose |
-|---|---|
+procedures that use these commands, and [Scripting greyctl](scripting.md) the conventions that they share.
 """
 
 
@@ -32,11 +29,17 @@ def section(title: str, text: str) -> str:
 
 
 def generate(build: Path) -> str:
-    _title, _usage, listing, global_flags, _examples, exit_codes = help_paragraphs(build)
-    commands = [re.split(r" {2,}", line.strip(), maxsplit=1) for line in body(listing).splitlines()]
-    text = HEAD + "".join(f"| [`{name}`](#{slug(name)}) | {summary} |\n" for name, summary in commands)
+    _title, _usage, *tasks, global_flags, _examples, exit_codes = help_paragraphs(build)
+    text = HEAD
+    names = []
+    for task in tasks:
+        text += f"\n| {task.partition(':')[0]} | Purpose |\n|---|---|\n"
+        for line in body(task).splitlines():
+            name, summary = re.split(r" {2,}", line.strip(), maxsplit=1)
+            text += f"| [`{name}`](#{slug(name)}) | {summary} |\n"
+            names.append(name)
     text += section("Global flags", body(global_flags)) + section("Exit codes", exit_codes)
-    for name, _ in commands:
+    for name in names:
         specific = [each for each in help_paragraphs(build, name) if body(each) != body(global_flags)]
         text += section(name, "\n\n".join(specific))
     return text
