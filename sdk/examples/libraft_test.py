@@ -192,6 +192,8 @@ class Libraft(ClusterTest):
         cluster.wait_healthy()
         self.assertEqual([members_of(node)[each.id]["state"] for each in cluster.nodes], ["active"] * 4)
         self.fill(node, "after")
+        self.expect(1, REFUSAL, node, "cluster", "set", "replication_factor=4", "--yes")
+        self.expect(1, REFUSAL, node, "cluster", "remove-member", "node-4", "--force")
 
     def test_corruption_and_a_lost_quorum_need_a_backup(self):
         cluster = self.start()

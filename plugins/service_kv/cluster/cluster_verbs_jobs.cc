@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "cluster/cluster_verbs.h"
+#include "cluster/consensus_limits.h"
 #include "cluster/document_values.h"
 #include "cluster/previews.h"
 #include "cluster/reserved_key_actions.h"
@@ -326,7 +327,8 @@ void ClusterVerbs::get_settings(uint64_t deadline_ns, const Done& done) {
 void ClusterVerbs::set(const VerbRequest& request, Done done) {
   const json::object fields = fields_of(request.body);
   auto response = std::make_shared<Document>();
-  const auto edit = [fields, response, previews = is_preview(request)](ControlState* state) {
+  const auto edit = [fixed = why_members_are_fixed(shared_->consensus), fields,
+                     response, previews = is_preview(request)](ControlState* state) {
     const auto members = static_cast<uint32_t>(
         std::count_if(state->members.begin(), state->members.end(), [](const auto& each) {
           return each.second.belongs() && each.second.state != MemberPhase::draining;
@@ -337,6 +339,10 @@ void ClusterVerbs::set(const VerbRequest& request, Done done) {
     if (refusal.empty()) refusal = change_move_settings(fields, &settings);
     if (!refusal.empty()) {
       *response = error_document(400, "bad_request", refusal, false);
+      return false;
+    }
+    if (!fixed.empty() && cluster.replication_factor != state->cluster.replication_factor) {
+      *response = unsafe(fixed);
       return false;
     }
     if (settings != state->settings && cluster.level < kMoveSettingsLevel) {

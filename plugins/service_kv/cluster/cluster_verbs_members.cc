@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "cluster/cluster_verbs.h"
+#include "cluster/consensus_limits.h"
 #include "cluster/verb_fields.h"
 #include "control/membership.h"
 #include "control/quorum_check.h"
@@ -143,7 +144,8 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
   const Observations& seen = scheduler_->latest()->seen;
   const uint32_t number = old ? old->number : 0;
   const bool dead = number != 0 && !seen.heard.contains(number);
-  const std::string why = dead ? why_not_give_up(*state(), seen, number) : "";
+  std::string why = dead ? why_members_are_fixed(shared_->consensus) : "";
+  if (dead && why.empty()) why = why_not_give_up(*state(), seen, number);
   if (flag_at(fields_of(request.body), "plan")) {
     return done(plan_of(why, groups_on(*state(), seen, number), dead, number));
   }
@@ -199,6 +201,7 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
   const ScheduleView* latest = scheduler_->latest();
   const uint32_t number = member->number;
   std::string why = check_quorums(*state(), latest->seen).refusal();
+  if (why.empty()) why = why_members_are_fixed(shared_->consensus);
   if (why.empty()) {
     why = force ? why_not_give_up(*state(), latest->seen, number)
                 : why_not_drain(*state(), latest->seen, *member);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/consensus_limits.h"
+
 namespace grey::kv {
 namespace {
 
@@ -95,7 +97,8 @@ void WipedMembers::judge(uint32_t number) {
   const auto blank = blank_.find(number);
   const ScheduleView* latest = scheduler_->latest();
   if (blank == blank_.end() || !latest) return;
-  const std::string why = why_not_readmit(*topology_->control, latest->seen, number);
+  std::string why = why_members_are_fixed(shared_->consensus);
+  if (why.empty()) why = why_not_readmit(*topology_->control, latest->seen, number);
   if (why.empty()) return readmit(number, blank->second.node);
   if (why == blank->second.told) return;
   blank->second.told = why;

@@ -177,8 +177,8 @@ void Control::open_replicas() {
 
 void Control::follow() {
   locals_.resize(shared_->routers.size());
-  const auto refused = [this](const Keepers::Blocked& nodes, Status why) {
-    post(host_->loop(0), [this, nodes, why] { fail_blocked_jobs(nodes, why); });
+  const auto refused = [this](const std::vector<ReplicaPlacement>& replicas, Status why) {
+    post(host_->loop(0), [this, replicas, why] { refuse_joining(replicas, why); });
   };
   for (auto& router : shared_->routers) {
     post(router->own_loop(), [this, router = router.get(), refused] {
@@ -189,19 +189,15 @@ void Control::follow() {
   distribute();
 }
 
-// A node joins by getting a replica of the control group, and leaves by giving up its replicas, so
-// its job would wait forever. The keepers report the refusal again if this change fails.
-void Control::fail_blocked_jobs(const Keepers::Blocked& nodes, Status why) {
+// A node joins by getting a replica of the control group, so without one it would wait forever.
+// The keepers report the refusal again if this change fails.
+void Control::refuse_joining(const std::vector<ReplicaPlacement>& replicas, Status why) {
   if (stopped_ || !writer_->idle()) return;
-  const auto edit = [nodes, why, now_ms = host_->clock()->wall_ms()](ControlState* state) {
-    const std::string join_note = "the consensus plugin refused the node: " + describe(why);
-    const std::string leave_note = "the consensus plugin refused the removal: " + describe(why);
+  const auto edit = [replicas, note = "the consensus plugin refused the node: " + describe(why),
+                     now_ms = host_->clock()->wall_ms()](ControlState* state) {
     bool changed = false;
-    for (const uint32_t number : nodes.cannot_join) {
-      changed = fail_admission(state, number, join_note, now_ms) || changed;
-    }
-    for (const uint32_t number : nodes.cannot_leave) {
-      changed = fail_removal(state, number, leave_note, now_ms) || changed;
+    for (const ReplicaPlacement& replica : replicas) {
+      changed = fail_admission(state, replica.node_number, note, now_ms) || changed;
     }
     return changed;
   };

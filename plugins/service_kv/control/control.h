@@ -74,7 +74,7 @@ class Control final : public Component, private ControlObserver {
   void open_replicas();
   void distribute();
   void find_first_new_group();
-  void fail_blocked_jobs(const Keepers::Blocked& nodes, Status why);
+  void refuse_joining(const std::vector<ReplicaPlacement>& replicas, Status why);
   void meet_members();
   void prepare_levels();
   void hand_on_keys();

@@ -10,19 +10,6 @@ constexpr uint64_t kKeeperMovingLookNs = 200'000'000;
 constexpr uint64_t kTargetQueryNs = 2'000'000'000;
 constexpr uint32_t kMaxShownReplicas = 64;
 
-Keepers::Blocked blocked_by_refusal(ShardReplica* replica, const KeeperStep& step) {
-  Keepers::Blocked nodes;
-  if (replica->group_number() == kControlGroup) {
-    for (const ReplicaPlacement& next : step.replicas) {
-      nodes.cannot_join.push_back(next.node_number);
-    }
-  }
-  std::vector<ReplicaStatus> current(kMaxShownReplicas);
-  current.resize(replica->group()->replicas(current.data(), kMaxShownReplicas));
-  for (const ReplicaStatus& each : current) nodes.cannot_leave.push_back(each.node_number);
-  return nodes;
-}
-
 }  // namespace
 
 Keepers::Keepers(Router* router, Refused refused)
@@ -96,7 +83,7 @@ void Keepers::take(ShardReplica* replica, const KeeperStep& step, uint64_t term)
   const uint32_t group = replica->group_number();
   const uint64_t generation = router_->current_topology()->control->groups[group].generation;
   ++under_way_;
-  const auto done = [this, group, last = step.last, blocked = blocked_by_refusal(replica, step),
+  const auto done = [this, group, last = step.last, replicas = step.replicas,
                      arrival = Arrival{term, generation}](Status status) {
     --under_way_;
     if (status.ok() && last) arrived_[group] = arrival;
@@ -106,7 +93,7 @@ void Keepers::take(ShardReplica* replica, const KeeperStep& step, uint64_t term)
     }
     if (status.code == StatusCode::unsupported) {
       refusals_[group] = {arrival.generation, describe(status)};
-      refused_(blocked, status);
+      if (group == kControlGroup) refused_(replicas, status);
     }
     timer_->arm(loop_->now_ns() + (status.ok() ? 0 : kKeeperMovingLookNs));
   };

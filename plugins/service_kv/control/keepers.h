@@ -16,13 +16,8 @@ namespace grey::kv {
 // Everything on its loop.
 class Keepers final : private Task {
  public:
-  // The consensus plugin does not support a group's next configuration. That keeps the nodes in
-  // `cannot_join` from joining the cluster, and those in `cannot_leave` from leaving it.
-  struct Blocked {
-    std::vector<uint32_t> cannot_join;
-    std::vector<uint32_t> cannot_leave;
-  };
-  using Refused = std::function<void(const Blocked& nodes, Status why)>;
+  // The consensus plugin does not support `replicas` as the control group's configuration.
+  using Refused = std::function<void(const std::vector<ReplicaPlacement>& replicas, Status why)>;
 
   Keepers(Router* router, Refused refused);
 

@@ -255,18 +255,6 @@ bool fail_admission(ControlState* state, uint32_t number, const std::string& why
   return true;
 }
 
-bool fail_removal(ControlState* state, uint32_t number, const std::string& why, uint64_t now_ms) {
-  const auto member = state->members.find(number);
-  if (member == state->members.end() || member->second.state != MemberPhase::draining) return false;
-  Job* job = job_about(state, JobKind::remove, number);
-  if (!job) return false;
-  end_job(job, JobState::failed, why, now_ms);
-  const bool joined =
-      !job_about(state, JobKind::add, number) && !job_about(state, JobKind::replace, number);
-  member->second.enter(joined ? MemberPhase::active : MemberPhase::joining, now_ms);
-  return true;
-}
-
 std::string why_not_readmit(const ControlState& state, const Observations& seen, uint32_t node) {
   const Member* member = state.member(node);
   if (!member || !member->belongs()) return "it is no longer a member";

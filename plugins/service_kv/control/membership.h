@@ -50,10 +50,6 @@ void readmit_wiped(ControlState* state, uint32_t number, const Newcomer& newcome
 // changed, for any other member.
 bool fail_admission(ControlState* state, uint32_t number, const std::string& why, uint64_t now_ms);
 
-// Keeps a member that is draining, and fails the job that removes it. False, and nothing changed,
-// if there is no such job.
-bool fail_removal(ControlState* state, uint32_t number, const std::string& why, uint64_t now_ms);
-
 // The member that the job moves replicas away from; 0 if there is none yet.
 uint32_t drained_by(const Job& job);
 

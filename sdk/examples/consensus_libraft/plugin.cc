@@ -1,4 +1,5 @@
 // A consensus plugin that replicates with Canonical's C Raft library. See README.md.
+#include "grey/fixed_membership.h"
 #include "groups.h"
 
 namespace libraft {
@@ -8,13 +9,20 @@ class ConsensusPlugin final : public grey::PluginBase {
  public:
   explicit ConsensusPlugin(grey::Host* host) : PluginBase(host), groups_(this, host) {
     expose(grey::Consensus::kInterfaceId, &groups_);
+    expose(grey::FixedMembership::kInterfaceId, &fixed_);
   }
 
   Status start(grey::ErrorText* error) noexcept override { return groups_.start(error); }
   void stop(grey::Completion* done) noexcept override { groups_.stop(done); }
 
  private:
+  struct Fixed final : grey::InterfaceOf<grey::FixedMembership> {
+    using InterfaceOf::InterfaceOf;
+    const char* reason() noexcept override { return kFixedMembership; }
+  };
+
   Groups groups_;
+  Fixed fixed_{this};
 };
 
 }  // namespace

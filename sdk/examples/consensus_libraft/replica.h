@@ -11,6 +11,9 @@
 
 namespace libraft {
 
+inline constexpr char kFixedMembership[] =
+    "the libraft plugin does not support membership changes; restore a backup into a new cluster";
+
 class Replica final : public grey::Implements<grey::Group> {
  public:
   Replica(grey::Host* host, grey::Loop* loop, const grey::GroupOptions& options,

@@ -4,9 +4,6 @@
 
 namespace libraft {
 
-constexpr char kFixedMembership[] =
-    "the libraft plugin does not support membership changes; restore a backup into a new cluster";
-
 void Replica::propose(const grey::BufferRef* payload, grey::Proposal* proposal) noexcept {
   applier_.propose(grey::Buffer(*payload), proposal);
   wake();

@@ -20,7 +20,8 @@
 //   not corruption right after an install: see StateMachine::installed_label().
 // - Files. A plugin keeps them in the directory that has its name, below the data directory.
 // - Configurations. A plugin may support only some, such as a single replica. It refuses the others
-//   with `unsupported`, in open_group() and Group::reconfigure().
+//   with `unsupported`, in open_group() and Group::reconfigure(). If it supports no change of
+//   members at all, it should also implement FixedMembership (fixed_membership.h).
 // - Splits. Even with fixed membership, a shard split needs empty replicas. A node that was down
 //   may open one of a new group's first replicas without `replicas`; it must learn the
 //   configuration from its group, and no reconfigure() adds it. To delete the old group, each node

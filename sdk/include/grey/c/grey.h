@@ -83,6 +83,7 @@ struct grey_crowd_acceptor;
 struct grey_file;
 struct grey_file_visitor;
 struct grey_files;
+struct grey_fixed_membership;
 struct grey_peer_info;
 struct grey_peer_observer;
 struct grey_peer_handler;
@@ -1117,6 +1118,17 @@ struct grey_files_functions {
 };
 struct grey_files {
   const struct grey_files_functions *functions;
+};
+
+#define GREY_FIXED_MEMBERSHIP_ID "grey.consensus.fixed_membership/1"
+struct grey_fixed_membership_functions {
+  struct grey_object *(*query)(struct grey_fixed_membership *self, const char *interface_id);
+  void (*retain)(struct grey_fixed_membership *self);
+  void (*release)(struct grey_fixed_membership *self);
+  const char *(*reason)(struct grey_fixed_membership *self);
+};
+struct grey_fixed_membership {
+  const struct grey_fixed_membership_functions *functions;
 };
 
 #define GREY_CHANNEL_CONSENSUS 1
