@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 #include "encoding.h"
 #include "failure.h"
@@ -24,6 +25,14 @@ bool write_all(int descriptor, const std::string& text) {
   return true;
 }
 
+// Best effort: a directory may be writable but not readable.
+void sync_new_file_entry(std::filesystem::path file) {
+  const int directory = ::open(file.replace_filename(".").c_str(), O_RDONLY | O_CLOEXEC);
+  if (directory < 0) return;
+  ::fsync(directory);
+  ::close(directory);
+}
+
 // 0, or the number of the error; then there is no such file, unless it was there before.
 int write_one(const NewFile& file) {
   const int descriptor = ::open(file.path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -34,6 +43,7 @@ int write_one(const NewFile& file) {
   const int error = done ? 0 : errno;
   ::close(descriptor);
   if (!done) ::unlink(file.path.c_str());
+  if (done) sync_new_file_entry(file.path);
   return error;
 }
 

@@ -1,5 +1,11 @@
 #include <openssl/sha.h>
+#include <unistd.h>
+
 #include <boost/json.hpp>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+
 #include "change.h"
 #include "encoding.h"
 #include "grey/common/client_identity.h"
@@ -24,6 +30,10 @@ ChosenSecret choose_secret(const std::string& path) {
   const std::string source = "secret file '" + escape_for_display(path) + "'";
   const FileText file = read_file(path, BearerToken::kMaxFileBytes);
   if (file.is_missing) {
+    if (::access(std::filesystem::path(path).replace_filename(".").c_str(), W_OK) != 0) {
+      const std::string reason = std::strerror(errno);
+      throw Failure(kFailed, "cannot create " + source + ": " + reason);
+    }
     return {std::string(grey::kSecretPrefix) +
                 backups::hex_of(backups::random_bytes(kTokenSecretBytes)),
             true};

@@ -1,8 +1,9 @@
+#include <algorithm>
 #include <boost/json.hpp>
 #include <charconv>
 #include <random>
+#include <set>
 
-#include <algorithm>
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
@@ -83,7 +84,8 @@ void require_allowed_split(const json::value& plan) {
 
 struct SplitJobs {
   uint64_t newest = 0;
-  std::string running;  // The id of one, or empty.
+  std::string running;       // The id of one, or empty.
+  uint64_t shards_left = 0;  // That the running jobs have yet to split.
 
   bool operator==(const SplitJobs&) const = default;
 };
@@ -95,23 +97,33 @@ SplitJobs read_split_jobs(Api& api) {
   for (const json::value& job : array_field(document, "jobs")) {
     if (field(job, "kind") != "split") continue;
     jobs.newest = std::max(jobs.newest, count_field(job, "job"));
-    if (!is_true(job, "done")) jobs.running = field(job, "job");
+    if (is_true(job, "done")) continue;
+    jobs.running = field(job, "job");
+    if (const json::value* split = member(job, "split")) {
+      jobs.shards_left += count_field(*split, "shards_total") - count_field(*split, "shards_done");
+    }
   }
   return jobs;
 }
 
 // All shards if that does not exceed the target, or else the one with the most hash slots.
-json::value next_split(const json::value& plan, uint64_t target) {
+// `failed` has earlier choices to avoid: a plan does not show that one hash tag fills a shard.
+json::value next_split(const json::value& plan, uint64_t target,
+                       const std::set<std::string>& failed = {}) {
   const json::value* widest = nullptr;
-  bool has_obstacle = false;
+  bool has_obstacle = failed.contains("all");
   for (const json::value& shard : array_field(plan, "shards")) {
-    if (!field(shard, "reason").empty()) {
+    if (!field(shard, "reason").empty() || failed.contains(field(shard, "shard"))) {
       has_obstacle = true;
     } else if (!widest || count_field(shard, "slots") > count_field(*widest, "slots")) {
       widest = &shard;
     }
   }
-  if (!widest) throw Failure(kFailed, "no shard can be split: " + field(plan, "reason"));
+  if (!widest) {
+    throw Failure(kFailed,
+                  "no shard can be split: " +
+                      (failed.empty() ? field(plan, "reason") : "the last attempts failed"));
+  }
   if (!has_obstacle && count_field(plan, "shards_after") <= target) return "all";
   return count_field(*widest, "shard");
 }
@@ -139,17 +151,29 @@ int split_to_target(Context& context) {
   if (!approve_target(context, plan, target)) return kDone;
   const uint64_t before = count_field(plan, "shards_before");
   uint64_t count = before;
+  std::set<std::string> failed;
   while (count < target) {
     // The plan is valid only if no split has begun or ended around it.
     if (jobs == read_split_jobs(context.api())) {
       // Concurrent runs that see the same state share one job, instead of each doubling the shards.
       const auto request_id = static_cast<int64_t>(jobs.newest * kHashSlots + count);
-      const HttpRequest request = jobs.running.empty()
-                                      ? split_request(context, next_split(plan, target), request_id)
-                                      : job_request(context, jobs.running);
-      const std::string job = await_job(context, request, Missing::thing, deadline);
-      if (context.has("no-wait") || field(parse_document(job), "phase") != "done")
-        return report_job(context, job, "");
+      const bool starts = jobs.running.empty();
+      if (!starts && context.has("no-wait") && count + jobs.shards_left < target) {
+        throw Failure(
+            kFailed, "job " + jobs.running + " is splitting; repeat the command when it has ended");
+      }
+      const json::value shard = starts ? next_split(plan, target, failed) : json::value();
+      const HttpRequest request =
+          starts ? split_request(context, shard, request_id) : job_request(context, jobs.running);
+      if (!starts) context.set_changed(count != before);
+      const std::string text = await_job(context, request, Missing::thing, deadline);
+      const json::value job = parse_document(text);
+      if (context.has("no-wait") || field(job, "phase") == "cancelled")
+        return report_job(context, text, "");
+      if (starts && field(job, "phase") != "done") {
+        context.err() << "greyctl: warning: " << field(job, "note") << '\n';
+        failed.insert(display(shard));
+      }
     }
     jobs = read_split_jobs(context.api());
     plan = fetch_split_plan(context, "all");

@@ -228,6 +228,9 @@ class CommandTable(GreyctlTest):
                      "kv put writable/a 1 --token-file app.token", "etcd keyspace create space --port 1"):
             self.assertTrue(self.result(f"{line} --dry-run")["would_change"], line)
         self.result("kv put a 1 --lease {no_lease} --dry-run", 4)
+        self.result("access token create lost --role app --secret-file missing/file --dry-run", 1)
+        self.assertFalse(self.result("cluster add-member 127.0.0.1:1 --dry-run")["would_change"])
+        self.assertFalse(self.result("cluster add-member 127.0.0.1:1 --no-wait --timeout 2s")["changed"])
         self.result("kv put " + "k" * 70_000 + " 1 --dry-run", 1)
         self.result("kv del text --if-match 99999 --if-exists", 4)
         self.result("cluster remove-member node-1 --dry-run --endpoint {old}", 1)

@@ -119,17 +119,28 @@ void ClusterVerbs::begin(const std::string& subject, JobEdit edit, const VerbReq
   const bool previews = is_preview(request);
   auto job = std::make_shared<uint64_t>(0);
   auto refusal = std::make_shared<std::string>();
-  const auto begun = [job, refusal, previews, edit = std::move(edit)](ControlState* state) {
+  auto is_new = std::make_shared<bool>(false);  // in any attempt
+  const auto begun = [job, refusal, is_new, previews, edit = std::move(edit)](ControlState* state) {
     const uint64_t next = state->cluster.next_job;
     refusal->clear();
     *job = edit(state, refusal.get());
-    return !previews && refusal->empty() && state->cluster.next_job != next;  // a new one
+    const bool began = refusal->empty() && state->cluster.next_job != next;
+    *is_new = *is_new || began;
+    return began && !previews;
   };
-  const auto changed = [this, job, refusal, subject, deadline_ns, wait, previews, done](KvCode) {
+  const auto respond = [is_new, done](Document response) {
+    if (!*is_new && response.http_status == 200) {
+      boost::json::object fields = fields_of(response.json);
+      fields["changed"] = false;
+      response.json = boost::json::serialize(fields);
+    }
+    done(std::move(response));
+  };
+  const auto changed = [=, this](KvCode) {
     if (!refusal->empty()) return done(unsafe(*refusal));
-    if (previews) return done(preview_document(*job != 0));
+    if (previews) return done(preview_document(*is_new));
     const uint64_t soon_ns = std::min(deadline_ns, loop_->now_ns() + 3 * kAskAgainNs);
-    wait_for(*job, subject, wait == JobWait::until_begun ? soon_ns : deadline_ns, done);
+    wait_for(*job, subject, wait == JobWait::until_begun ? soon_ns : deadline_ns, respond);
   };
   change(begun, deadline_ns, changed, done);
 }

@@ -53,7 +53,8 @@ export class Client {
     this.#api = new Api(new Settings(endpoints, options), options.timeoutMs ?? 30_000);
   }
 
-  async get(key: Data, options: ReadOptions = {}): Promise<Item | undefined> {
+  async get(key: Data, options: ReadOptions | number = {}): Promise<Item | undefined> {
+    if (typeof options === "number") options = {}; // the index of keys.map(client.get, client)
     return get(this.#api, key, limitsOf(options, "stale"), options.stale);
   }
 
