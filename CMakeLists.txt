@@ -47,6 +47,11 @@ if(CCACHE)
   # The base directory lets checkouts and build directories share the cache.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
 endif()
+# The system's g++ is about a tenth faster with this allocator.
+set(host_mimalloc /usr/lib/${CMAKE_HOST_SYSTEM_PROCESSOR}-linux-gnu/libmimalloc.so.2)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER MATCHES "^(/usr)?/bin/" AND EXISTS ${host_mimalloc})
+  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env MIMALLOC_LARGE_OS_PAGES=1 LD_PRELOAD=${host_mimalloc})
+endif()
 find_program(MOLD mold)
 if(MOLD)
   include(CheckLinkerFlag)

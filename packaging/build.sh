@@ -43,5 +43,4 @@ flock -n 9 || { echo "Waiting for another build in $build"; flock 9; }
 [ ! -e "$build/tests/cluster/CTestTestfile.cmake" ] || : "${preset:=release}"
 : "${preset:=package}"
 cmake --preset "$preset" -B "$build" "${variables[@]}" >/dev/null
-export GLIBC_TUNABLES=${GLIBC_TUNABLES:-glibc.malloc.hugetlb=1}  # huge pages speed up the compiler
 packaging/with-progress.sh cmake --build "$build" -j "$jobs" --target "${targets[@]:-installable}"

@@ -15,7 +15,7 @@ from pathlib import Path
 TREE = Path(__file__).resolve().parents[2]
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(plugins LANGUAGES CXX)
-add_compile_options(-fsyntax-only -w)
+add_compile_options(-fsyntax-only -w --param=ggc-min-heapsize=393216)
 """
 
 
