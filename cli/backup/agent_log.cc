@@ -31,6 +31,7 @@ void AgentLog::stored(const StoredFull& stored, const std::string& location) {
             utc_text(full.stamp.time_ms) + " in " + escape_for_display(location) + ": " +
             counted(stored.manifest.keys, "key") + ", " + size_text(stored.manifest.bytes),
         {{"kind", kind_text(full)},
+         {"changed", true},
          {"taken_at_ms", full.stamp.time_ms},
          {"cluster_id", cluster_text(full.cluster)},
          {"keys", stored.manifest.keys},

@@ -128,7 +128,8 @@ int request_new_chain(Context& context, AgentLog& log) {
   const Repository repository = open_repository(context, "to", Repository::IfAbsent::fail);
   if (!approve_backup_step(context, "end the chain")) return kDone;
   close_chain(context.api(), repository.id());
-  log.event("chain_closed", "Ended the chain; a continuous agent starts a new one with a new base");
+  log.event("chain_closed", "Ended the chain; a continuous agent starts a new one with a new base",
+            {{"changed", true}});
   return kDone;
 }
 
@@ -145,8 +146,10 @@ int retire_repository(Context& context, AgentLog& log) {
   if (!approve_backup_step(context, "retire the repository")) return kDone;
   forget_repository(api, repository.id());  // First, because it needs more permission.
   close_chain(api, repository.id());
-  log.event("retired", "The cluster no longer expects backups to " +
-                           escape_for_display(repository.location()) + "; nothing was deleted");
+  log.event("retired",
+            "The cluster no longer expects backups to " +
+                escape_for_display(repository.location()) + "; nothing was deleted",
+            {{"changed", true}});
   return kDone;
 }
 

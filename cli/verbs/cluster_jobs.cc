@@ -20,14 +20,13 @@ int cancel(Context& context, const std::string& id) {
         {description, "jobs/cancel", {{"job", context.number("cancel", 0, 0, INT64_MAX)}}});
   };
   if (!approve(context, description, check)) return kDone;
-  const std::string text =
-      context.api()
-          .call({.method = "DELETE",
-                 .target = "/v1/cluster/jobs/" + id + "?" + context.api().timeout_parameter(),
-                 .headers = {},
-                 .body = ""},
-                Missing::thing)
-          .body;
+  Api& api = context.api();
+  const HttpRequest request{.method = "DELETE",
+                            .target = "/v1/cluster/jobs/" + id + "?" + api.timeout_parameter(),
+                            .headers = {},
+                            .body = ""};
+  std::string text;
+  api.retry([&] { text = api.call(request, Missing::thing).body; });
   if (context.json()) {
     context.print_verbatim(text);
   } else {

@@ -84,8 +84,9 @@ void require_allowed_split(const json::value& plan) {
 
 struct SplitJobs {
   uint64_t newest = 0;
-  std::string running;       // The id of one, or empty.
-  uint64_t shards_left = 0;  // That the running jobs have yet to split.
+  std::string running;           // The id of one, or empty.
+  uint64_t shards_left = 0;      // That the running jobs have yet to split.
+  std::set<std::string> failed;  // The shards whose own jobs have failed.
 
   bool operator==(const SplitJobs&) const = default;
 };
@@ -97,6 +98,11 @@ SplitJobs read_split_jobs(Api& api) {
   for (const json::value& job : array_field(document, "jobs")) {
     if (field(job, "kind") != "split") continue;
     jobs.newest = std::max(jobs.newest, count_field(job, "job"));
+    constexpr std::string_view kShard = "shard ";
+    const std::string subject = field(job, "subject");
+    if (field(job, "phase") == "failed" && subject.starts_with(kShard)) {
+      jobs.failed.insert(subject.substr(0, subject.find(' ', kShard.size())).substr(kShard.size()));
+    }
     if (is_true(job, "done")) continue;
     jobs.running = field(job, "job");
     if (const json::value* split = member(job, "split")) {
@@ -107,15 +113,20 @@ SplitJobs read_split_jobs(Api& api) {
 }
 
 // All shards if that does not exceed the target, or else the one with the most hash slots.
-// `failed` has earlier choices to avoid: a plan does not show that one hash tag fills a shard.
+// A plan does not show that one hash tag fills a shard, so this run's `failed` choices are
+// excluded, and those of earlier runs come last.
 json::value next_split(const json::value& plan, uint64_t target,
-                       const std::set<std::string>& failed = {}) {
+                       const std::set<std::string>& failed = {},
+                       const std::set<std::string>& failed_earlier = {}) {
+  const auto rank = [&](const json::value& shard) {
+    return std::pair(!failed_earlier.contains(field(shard, "shard")), count_field(shard, "slots"));
+  };
   const json::value* widest = nullptr;
   bool has_obstacle = failed.contains("all");
   for (const json::value& shard : array_field(plan, "shards")) {
     if (!field(shard, "reason").empty() || failed.contains(field(shard, "shard"))) {
       has_obstacle = true;
-    } else if (!widest || count_field(shard, "slots") > count_field(*widest, "slots")) {
+    } else if (!widest || rank(shard) > rank(*widest)) {
       widest = &shard;
     }
   }
@@ -134,8 +145,9 @@ bool approve_target(Context& context, const json::value& plan, uint64_t target) 
   if (count < target) require_allowed_split(plan);
   if (context.has("no-wait") && target > count + 1 &&
       (target != 2 * count || next_split(plan, target) != "all")) {
-    throw Failure(kFailed,
-                  "this takes several jobs, so --no-wait is not possible; nothing was changed");
+    throw Failure(
+        kFailed,
+        "with --no-wait, --to can only add one shard or double the count; nothing was changed");
   }
   return approve(context,
                  "split " + std::to_string(count) + " shards into " + std::to_string(target),
@@ -162,7 +174,8 @@ int split_to_target(Context& context) {
         throw Failure(
             kFailed, "job " + jobs.running + " is splitting; repeat the command when it has ended");
       }
-      const json::value shard = starts ? next_split(plan, target, failed) : json::value();
+      const json::value shard =
+          starts ? next_split(plan, target, failed, jobs.failed) : json::value();
       const HttpRequest request =
           starts ? split_request(context, shard, request_id) : job_request(context, jobs.running);
       if (!starts) context.set_changed(count != before);

@@ -15,6 +15,7 @@ int plugin_test(Context& context) {
                   std::string(kProgram) + " not found: install the package grey-distributed-dev");
   }
   std::vector<std::string> words;
+  if (context.json()) words.emplace_back("--json");
   for (const char* flag : {"only", "seed", "times", "patience", "folder", "say", "say-read",
                            "say-write", "say-login"}) {
     for (const std::string& value : context.all(flag)) {
@@ -24,7 +25,6 @@ int plugin_test(Context& context) {
   for (const char* flag : {"volatile", "list"}) {
     if (context.has(flag)) words.push_back(std::string("--") + flag);
   }
-  if (context.json()) words.emplace_back("--json");
   words.insert(words.end(), context.values().begin(), context.values().end());
   context.out().flush();
   become(*program, words);

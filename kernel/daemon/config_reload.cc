@@ -128,8 +128,11 @@ ReloadResult ConfigReload::reload() {
   if (const auto errors = restart_errors(config, pending); !errors.empty()) return reject(errors);
   const KeyNames applied = changed_keys(running_, config, TakesEffect::reload);
   apply(config);
-  const std::string restart =
+  std::string restart =
       pending.empty() ? "" : "these changed settings need a restart: " + key_list(pending);
+  if (pending.contains("node.data_dir")) {
+    restart += "; stop the node and move its data to the new directory first, or it starts empty";
+  }
   status_->set_loaded(restart);
   std::string warnings = restart.empty() ? "" : report_warning(restart);
   const KeyNames ignored = changed_keys(running_, config, TakesEffect::bootstrap);

@@ -78,7 +78,7 @@ class Secured(DoctorTest):
 
     def test_bundle_has_no_secrets_or_user_data(self):
         self.expect_healthy()
-        self.doctor("--bundle", "host:a b.tar.gz")
+        self.doctor("--bundle", "./host:a b.tar.gz")
         files = self.read_bundle("host:a b.tar.gz")
         self.assertCountEqual(files, OWN_FILES + DOCUMENTS)
         self.assertEqual(len(json.loads(files["diagnostics.json"])["nodes"]), 3)

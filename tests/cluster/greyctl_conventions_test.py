@@ -228,6 +228,8 @@ class CommandTable(GreyctlTest):
                      "kv put writable/a 1 --token-file app.token", "etcd keyspace create space --port 1"):
             self.assertTrue(self.result(f"{line} --dry-run")["would_change"], line)
         self.result("kv put a 1 --lease {no_lease} --dry-run", 4)
+        self.assertIn("order", [each["name"] for each in self.result("plugin test --list")["checks"]])
+        self.assertEqual(self.result("plugin test missing.so", 2)["error"]["code"], "usage")
         self.result("access token create lost --role app --secret-file missing/file --dry-run", 1)
         self.assertFalse(self.result("cluster add-member 127.0.0.1:1 --dry-run")["would_change"])
         self.assertFalse(self.result("cluster add-member 127.0.0.1:1 --no-wait --timeout 2s")["changed"])

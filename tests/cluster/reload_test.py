@@ -114,6 +114,8 @@ class State(AccessTest):
         self.expect_in_doctor("config.reload_failed")
         self.node.cluster.wait_healthy(PATIENCE_S)
 
+        self.reload(self.original.replace(self.node.data_dir, self.node.data_dir + "-typo"))
+        self.expect("restart_pending", "move its data")
         self.reload(changed)
         self.expect("restart_pending", pending)
         self.assertEqual(self.reload(self.original), (0, ""))

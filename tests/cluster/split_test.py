@@ -152,6 +152,9 @@ class Jobs(SplitTest):
         self.assertIn("already split; its keys are in shards 2 and 3", self.ctl("split", "0", succeeds=False))
         self.assertIn("abandoned split; its keys are in shard 1", self.ctl("split", "4", succeeds=False))
         self.wait_for_groups(4)
+        self.assertIn("the cluster has 4 shards", self.ctl("split", "--to", "4"))  # it passes over shard 1
+        self.assertNotEqual(json.loads(self.ctl("split", "--to", "5", "--no-wait", "-o", "json"))["subject"], "shard 1")
+        self.assertIn("the cluster has 5 shards", self.ctl("split", "--to", "5"))
         self.assert_intact()
         cluster.wait_healthy(PATIENCE_S)
 

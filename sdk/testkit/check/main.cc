@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -13,6 +14,7 @@
 #include "apart.h"
 #include "checks.h"
 #include "command_line.h"
+#include "grey/common/text.h"
 #include "report.h"
 
 namespace grey::testkit {
@@ -49,25 +51,35 @@ void judge(const Wish& wish, const Check& check, const std::string& folder, Repo
   if (interrupted == 0) report.end(check, ending, notes.last_log(), seconds.count());
 }
 
-int fail(const std::string& sentence) {
+int fail(const Wish& wish, const std::string& sentence) {
   std::cerr << "greyctl: " << sentence << '\n';
+  const boost::json::object error{
+      {"code", "usage"}, {"message", to_utf8(sentence)}, {"exit_code", 2}};
+  if (wish.json) std::cout << boost::json::object{{"error", error}} << '\n';
   return 2;
+}
+
+int list_checks(const Wish& wish) {
+  boost::json::array checks;
+  for (const Suite& suite : all_suites()) {
+    for (const Check& check : suite.checks) {
+      if (!wish.json) std::printf("%-10s %-11s %s\n", suite.kind, check.name, check.promise);
+      checks.push_back(boost::json::object{
+          {"kind", suite.kind}, {"name", check.name}, {"promise", check.promise}});
+    }
+  }
+  if (wish.json) std::cout << boost::json::object{{"checks", checks}} << '\n';
+  return 0;
 }
 
 int run(int argc, char** argv) {
   Wish wish;
   std::string problem = read_words(argc, argv, &wish);
-  if (problem.empty() && wish.list) {
-    for (const Suite& suite : all_suites()) {
-      for (const Check& check : suite.checks)
-        std::printf("%-10s %-11s %s\n", suite.kind, check.name, check.promise);
-    }
-    return 0;
-  }
+  if (problem.empty() && wish.list) return list_checks(wish);
   if (problem.empty()) problem = load(&wish);
-  if (!problem.empty()) return fail(problem);
+  if (!problem.empty()) return fail(wish, problem);
   std::string folder = wish.job.folder + "/greyd-plugin-check-XXXXXX";
-  if (!::mkdtemp(folder.data())) return fail("cannot write to " + wish.job.folder);
+  if (!::mkdtemp(folder.data())) return fail(wish, "cannot write to " + wish.job.folder);
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
     const auto before = std::signal(signal, [](int number) { interrupted = number; });
     if (before == SIG_IGN) std::signal(signal, SIG_IGN);  // as nohup has it
