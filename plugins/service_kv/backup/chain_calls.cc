@@ -17,7 +17,7 @@ constexpr uint64_t kChainCallNs = 2'000'000'000;
 constexpr uint64_t kShortestChainPauseMs = 10;
 constexpr uint64_t kLongestChainPauseMs = 5'000;
 constexpr uint64_t kLongestChainRetentionMs = uint64_t{30} * 24 * 3'600'000;
-constexpr uint64_t kRenewalsPerRetention = 4;
+constexpr uint64_t kChainRenewalsPerRetention = 4;
 constexpr uint64_t kIdleJournalBytes = 1 << 20;  // a larger one is worth a point that trims it
 
 JournalId journal_id_at(const uint8_t* bytes) {
@@ -102,7 +102,7 @@ ChainOutcome judge_journal(const Operation& answer, const JournalMark& mark, uin
   return {.unchanged = table.last_change <= point->revision && is_small &&
                        reader->limits == mark.limits &&
                        point->rules_checksum == mark.rules_checksum &&
-                       idle_ms < reader->limits.retention_ms / kRenewalsPerRetention};
+                       idle_ms < reader->limits.retention_ms / kChainRenewalsPerRetention};
 }
 
 }  // namespace

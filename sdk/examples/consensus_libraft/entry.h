@@ -9,8 +9,8 @@
 
 namespace libraft {
 
-using grey::Status;
-using grey::StatusCode;
+using Status = grey::Status;
+using StatusCode = grey::StatusCode;
 
 struct Position {
   uint64_t index = 0;
