@@ -37,6 +37,14 @@ def flip_bit(node, text):
     return flip
 
 
+def put_together(client, values):
+    """A flush between single puts could leave any key in a table's first block. That block has the engine's own
+    records, so a node does not start if it is corrupt."""
+    body = json.dumps({"then": [{"put": {"key": key, "value": value}} for key, value in values.items()]})
+    wait_until(lambda: client.request("POST", "/v1/txn", body, {"Content-Type": "application/json"}).status == 200,
+               30, "the puts")
+
+
 class CorruptReplica(ClusterTest):
     def stopped_cluster(self, count=3, engine="rocksdb"):
         """Its data is in table files, and no cache hides a change to them."""
@@ -46,14 +54,14 @@ class CorruptReplica(ClusterTest):
                 replace[rf"{key}: \d"] = f"{key}: 1"
         options = "plugins:\n  options:\n    rocksdb: {compression: none}\n" if engine == "rocksdb" else ""
         cluster = self.make_cluster(count, replace, options)
-        self.write_and_stop(cluster, VALUES)
+        self.write_and_stop(cluster, VALUES, together=True)
         return cluster
 
-    def write_and_stop(self, cluster, values):
+    def write_and_stop(self, cluster, values, together=False):
         cluster.start().wait_healthy(60)
         with cluster.nodes[0].client() as client:
-            for key, value in values.items():
-                wait_until(lambda: client.put(key, value).status == 200, 30, "a put")
+            for group in [values] if together else [{key: value} for key, value in values.items()]:
+                put_together(client, group)
         self.assertEqual(greyctl(cluster.nodes[0], "cluster", "verify")[0], 0)  # every replica has applied them
         for node in cluster.nodes:
             self.assertEqual(node.stop(), 0)

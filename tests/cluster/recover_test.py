@@ -10,7 +10,7 @@ import subprocess
 import time
 
 from backup_test import ONE_COPY
-from corrupt_replica_test import flip_bit
+from corrupt_replica_test import flip_bit, put_together
 from harness import SOURCE_DIR, ClusterTest, Settings, main, quick, shard_tags, wait_until
 
 SHARDS = 5
@@ -343,8 +343,8 @@ class Recover(ClusterTest):
         five = {"replication_factor: 3": "replication_factor: 5", r" *write_quorum:.*\n": "", r" *read_quorum:.*\n": ""}
         corrupt, behind, *lost = self.start(5, "\nplugins:\n  options:\n    rocksdb: {compression: none}\n", five)
         values = {f"{KEYS[0]}/{number:02}": os.urandom(8000).hex() for number in range(20)}
-        for key, value in values.items():
-            served(corrupt, "put", key, value)
+        with corrupt.client() as client:
+            put_together(client, values)
         self.greyctl(corrupt, "cluster verify")
         self.assertEqual(behind.stop(), 0)
         write_all(corrupt, "later")

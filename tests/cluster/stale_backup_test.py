@@ -9,7 +9,7 @@ import subprocess
 import urllib.request
 
 from backup_test import FEWER_SHARDS, ONE_COPY, greyctl, restore
-from corrupt_replica_test import VALUES, flip_bit
+from corrupt_replica_test import VALUES, flip_bit, put_together
 from harness import ClusterTest, Settings, Unanswered, main, make_directory, shard_of, wait_until
 
 KEYS = {f"key-{number}": f"value-{number}" for number in range(40)}
@@ -113,7 +113,8 @@ class Survivors(ClusterTest):
     def test_a_corrupt_survivor_saves_its_other_shards(self):
         cluster = self.start(more="plugins:\n  options:\n    rocksdb: {compression: none}\n")
         survivor, *lost = cluster.nodes
-        self.write(survivor, {"{large}" + key: value for key, value in VALUES.items()})
+        with survivor.client() as client:
+            put_together(client, {"{large}" + key: value for key, value in VALUES.items()})
         self.assertEqual(greyctl(*self.create_arguments(survivor)[:2], "cluster", "verify").returncode, 0)
         for node in lost:
             node.kill()
