@@ -38,6 +38,11 @@ target_link_libraries(service_kv_testing PUBLIC service_kv_objects storage_memor
 target_compile_options(service_kv_testing PRIVATE $<$<NOT:$<CONFIG:Debug>>:-Og>)
 
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
+# Apart from the service, so that CI's sanitizer build stays small.
+grey_add_test(service_kv_jobs_test LABELS unit asan LIBRARIES grey::testkit_sim
+  SOURCES runtime/jobs_test.cc runtime/engine_pages.cc runtime/loops.cc runtime/scope.cc)
+target_include_directories(service_kv_jobs_test PRIVATE .)
+list(REMOVE_ITEM tests runtime/jobs_test.cc)
 set(keyspace_tests ${tests})
 list(FILTER keyspace_tests INCLUDE REGEX "(reserved|versioned)/|^access/(admission|repository_access)_")
 list(REMOVE_ITEM tests ${keyspace_tests})

@@ -25,6 +25,11 @@ class ControlWriter final : private OperationSink, private Task {
   ControlWriter(Router* router, ControlState founding);
 
   void change(Edit edit, uint64_t deadline_ns, Done done);
+  Async<KvCode> change(Edit edit, uint64_t deadline_ns) {
+    Awaited<KvCode> code;
+    change(std::move(edit), deadline_ns, code.callback());
+    co_return co_await code;
+  }
   bool idle() const { return changes_.empty(); }
   // What this node has read last; null: no state yet.
   void set_state(std::shared_ptr<const ControlState> state);

@@ -54,6 +54,10 @@ constexpr bool is_reply(MessageType type) {
          type == MessageType::facts_reply || type == MessageType::departure_reply;
 }
 
+constexpr MessageType reply_type_of(MessageType request) {
+  return static_cast<MessageType>(static_cast<uint8_t>(request) + 1);
+}
+
 }  // namespace grey::kv
 
 #endif  // GREY_SERVICE_KV_MESSAGE_H_

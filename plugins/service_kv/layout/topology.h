@@ -25,6 +25,12 @@ struct Topology {
   uint32_t first_new_group =
       UINT32_MAX;  // from it on, groups were created after this process started
 
+  std::vector<uint32_t> member_numbers() const {
+    std::vector<uint32_t> numbers;
+    numbers.reserve(members.size());
+    for (const Member* member : members) numbers.push_back(member->number);
+    return numbers;
+  }
   // Including those that a split has not started or has ended; see ShardMap::phase().
   uint32_t groups() const { return map.groups(); }
   // The number of live shards. After a split, their numbers are not consecutive.

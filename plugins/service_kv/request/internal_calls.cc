@@ -12,7 +12,7 @@ struct InternalCalls::Sink final : OperationSink {
     const std::unique_ptr<Operation> answer(operation);
     done(*answer);
     done = nullptr;
-    calls->ended();
+    calls->leave();
   }
   InternalCalls* calls;
   Done done;
@@ -23,18 +23,18 @@ struct InternalCalls::Delay final : Task {
   Delay(InternalCalls* owner, std::function<void()> callback)
       : calls(owner),
         function(std::move(callback)),
-        timer(Ref<Timer>::adopt(owner->loop_->make_timer(this))) {}
+        timer(Ref<Timer>::adopt(owner->loop()->make_timer(this))) {}
   void run() noexcept override {
     const std::unique_ptr<Delay> self(this);
     std::exchange(function, nullptr)();
-    calls->ended();
+    calls->leave();
   }
   InternalCalls* calls;
   std::function<void()> function;
   Ref<Timer> timer;
 };
 
-void InternalCalls::call(InternalCall call, Done done) {
+void InternalCalls::submit(InternalCall call, OperationSink* sink) {
   auto* operation = new Operation(call.kind);
   operation->group = call.group;
   operation->payload = std::move(call.payload);
@@ -43,38 +43,42 @@ void InternalCalls::call(InternalCall call, Done done) {
   operation->allowance_bytes = call.allowance_bytes;
   operation->consistency = call.consistency;
   operation->key = call.key;
-  operation->sink = new Sink(this, std::move(done));
-  ++outstanding_;
+  if (call.leader_only) operation->read().not_here = true;
+  operation->sink = sink;
   submit_(operation);
 }
 
+Async<ShardReply> InternalCalls::ask_shard(InternalCall call) {
+  struct Reply final : Awaited<Operation*>, OperationSink {
+    void operation_done(Operation* operation) noexcept override { set(operation); }
+  } reply;
+  submit(std::move(call), &reply);
+  Operation* finished = co_await reply;
+  co_return ShardReply(finished);
+}
+
+void InternalCalls::call(InternalCall call, Done done) {
+  enter();
+  submit(std::move(call), new Sink(this, std::move(done)));
+}
+
 void InternalCalls::soon(std::function<void()> function) {
-  ++outstanding_;
+  enter();
   auto run = [this, function = std::move(function)] {
     function();
-    ended();
+    leave();
   };
-  loop_->defer(TurnPhase::step, new OnceTask<decltype(run)>(std::move(run)));
+  loop()->defer(TurnPhase::step, new OnceTask<decltype(run)>(std::move(run)));
 }
 
 void InternalCalls::after(uint64_t delay_ns, std::function<void()> function) {
-  ++outstanding_;
-  (new Delay(this, std::move(function)))->timer->arm(loop_->now_ns() + delay_ns);
+  enter();
+  (new Delay(this, std::move(function)))->timer->arm(loop()->now_ns() + delay_ns);
 }
 
 std::function<void()> InternalCalls::delay_drain() {
-  ++outstanding_;
-  return [this] { ended(); };
-}
-
-void InternalCalls::drain(std::function<void()> done) {
-  drained_ = std::move(done);
-  ++outstanding_;
-  ended();
-}
-
-void InternalCalls::ended() {
-  if (--outstanding_ == 0 && drained_) std::exchange(drained_, nullptr)();
+  enter();
+  return [this] { leave(); };
 }
 
 }  // namespace grey::kv

@@ -1,13 +1,15 @@
-// Lets the service's own protocols run operations and timers with callbacks. The router does not
-// stop before all callbacks have run, so they may refer to anything that it owns.
+// Lets the service's own protocols send operations to shards. It is also the scope of an event
+// loop's jobs: the router stops after them, so they may refer to anything that it owns.
 #ifndef GREY_SERVICE_KV_INTERNAL_CALLS_H_
 #define GREY_SERVICE_KV_INTERNAL_CALLS_H_
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <utility>
 
 #include "request/operation.h"
+#include "runtime/scope.h"
 
 namespace grey::kv {
 
@@ -20,43 +22,40 @@ struct InternalCall {
   uint64_t allowance_bytes = UINT64_MAX;
   KvConsistency consistency = KvConsistency::linearizable;
   ByteView key{nullptr, 0};  // within the payload; the operation follows it across splits
+  bool leader_only = false;  // a read of something that only the leader knows
 };
 
+// A finished operation.
+using ShardReply = std::unique_ptr<const Operation>;
+
 // On one loop. Callbacks never run inside the call.
-class InternalCalls {
+class InternalCalls final : public Scope {
  public:
   using Done = std::function<void(const Operation&)>;
 
   InternalCalls(Loop* loop, std::function<void(Operation*)> submit)
-      : loop_(loop), submit_(std::move(submit)) {}
+      : Scope(loop), submit_(std::move(submit)) {}
 
-  Loop* loop() const { return loop_; }
+  // Always suspends, and waits for the reply even at shutdown. For the jobs of any scope.
+  Async<ShardReply> ask_shard(InternalCall call);
+
+  // The rest is for the paths that use callbacks.
   void call(InternalCall call, Done done);
   // Later in this loop iteration if possible, and before its messages are sent.
   void soon(std::function<void()> function);
   // The delay should be short, because it holds up a shutdown.
   void after(uint64_t delay_ns, std::function<void()> function);
 
-  // Delays drain() until the returned function is called, which must happen once.
+  // Delays close() until the returned function is called, which must happen once.
   std::function<void()> delay_drain();
-
-  // Callers then start nothing new.
-  bool stopping() const { return stopping_; }
-  void stop() { stopping_ = true; }
-  // Calls `done` when no callback is outstanding, possibly at once.
-  void drain(std::function<void()> done);
 
  private:
   struct Sink;
   struct Delay;
 
-  void ended();
+  void submit(InternalCall call, OperationSink* sink);
 
-  Loop* const loop_;
   const std::function<void(Operation*)> submit_;
-  uint64_t outstanding_ = 0;
-  bool stopping_ = false;
-  std::function<void()> drained_;
 };
 
 }  // namespace grey::kv

@@ -452,7 +452,7 @@ void Router::stop(Completion* done) {
     if (--routes_stopping_ != 0) return;
     tick_ = {};
     // One turn later, so that what was handed over meanwhile is delivered.
-    calls_.drain([this] { post(loop_, [this] { stop_done_->complete(ok_status()); }); });
+    calls_.close([this] { post(loop_, [this] { stop_done_->complete(ok_status()); }); });
   };
   for (GroupRoute* next : here_) {
     ++routes_stopping_;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "layout/topology.h"
+#include "runtime/scope.h"
 
 namespace grey::kv {
 
@@ -29,6 +30,16 @@ class Component {
   // Responds to all waiting callers and starts nothing new. Calls `stopped` once, possibly before
   // it returns, when no worker or engine call refers to the component any more.
   virtual void stop(Stopped stopped) = 0;
+};
+
+// A component whose work consists of jobs.
+class JobComponent : public Component {
+ public:
+  explicit JobComponent(Loop* loop) : scope_(loop) {}
+  void stop(Stopped stopped) override { scope_.close(std::move(stopped)); }
+
+ protected:
+  Scope scope_;
 };
 
 // A component may use those added before it. They are stopped and destroyed in reverse order.

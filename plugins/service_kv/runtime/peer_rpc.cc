@@ -16,6 +16,10 @@ std::string rpc_head(MessageType type, uint64_t id) {
   return head;
 }
 
+ByteView rpc_body(ByteView reply) {
+  return view_of(text_of(reply).substr(kRpcHeadBytes));
+}
+
 bool send_to_peer(Host* host, uint32_t node, ByteView message) {
   return host->peers()->send(node, kChannelService, 0, &message, 1).ok();
 }
@@ -57,6 +61,57 @@ PeerRpc::Call PeerRpc::call(RpcRequest request) {
   calls_->emplace(id, pending);
   arm();
   return pending;
+}
+
+Async<RpcOutcome> PeerRpc::ask_peer(Scope* scope, uint32_t node, std::string request,
+                                    uint64_t deadline_ns, Accept accept) {
+  if (scope->stopping()) co_return RpcOutcome::not_sent;
+  const auto type = static_cast<MessageType>(request.at(0));
+  RpcOutcome outcome = RpcOutcome::stopped;
+  Signal ended;
+  const auto end = [&](RpcOutcome result) {
+    outcome = result;
+    ended.notify();
+  };
+  const auto encode = [&](uint64_t id) {
+    return request.replace(0, kRpcHeadBytes, rpc_head(type, id));
+  };
+  const auto replied = [&](ByteView bytes) {
+    if (!accept(node, bytes)) return false;
+    end(RpcOutcome::replied);
+    return true;
+  };
+  const auto failed = [&](RpcFailure why) {
+    end(why == RpcFailure::timed_out ? RpcOutcome::timed_out : RpcOutcome::link_lost);
+  };
+  const Call pending = call({node, reply_type_of(type), deadline_ns, encode, replied, failed});
+  if (!pending) co_return RpcOutcome::not_sent;
+  co_await scope->wait(&ended);
+  co_return outcome;
+}
+
+Async<> PeerRpc::ask_members(Scope* scope, std::vector<uint32_t> nodes, std::string request,
+                             uint64_t deadline_ns, Accept accept) {
+  std::vector<Async<RpcOutcome>> calls;
+  calls.reserve(nodes.size());
+  for (const uint32_t node : nodes) {
+    calls.push_back(ask_peer(scope, node, request, deadline_ns, std::ref(accept)));
+  }
+  for (Async<RpcOutcome>& each : calls) co_await each;
+}
+
+void PeerRpc::serve(MessageType type, std::function<bool(PeerCaller, ByteView)> handler) {
+  listen(type, [handler = std::move(handler)](const PeerMessage& message) {
+    WireReader reader(message.bytes);
+    reader.raw(1);
+    const auto version = reader.number<uint8_t>();
+    const auto id = reader.number<uint64_t>();
+    return reader.ok() && version == kMessageVersion && handler({message.from, id}, reader.rest());
+  });
+}
+
+void PeerRpc::reply(PeerCaller caller, MessageType type, const std::string& body) {
+  send(caller.node, rpc_head(type, caller.id) + body);
 }
 
 bool PeerRpc::on_message(const PeerMessage& message) {

@@ -9,17 +9,21 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
 #include "grey/peers.h"
 #include "layout/message.h"
+#include "runtime/scope.h"
 
 namespace grey::kv {
 
 // Type, version and call id, with which every request and reply starts.
 inline constexpr uint64_t kRpcHeadBytes = 1 + 1 + 8;
-std::string rpc_head(MessageType type, uint64_t id);
+std::string rpc_head(MessageType type, uint64_t id = 0);
+// What follows the head of a reply.
+ByteView rpc_body(ByteView reply);
 
 // Sends a message that needs no reply. False: it was not queued. Loop 0.
 bool send_to_peer(Host* host, uint32_t node, ByteView message);
@@ -29,6 +33,15 @@ struct PeerMessage {
   const PeerInfo* info;  // of the sender; null for a message from this node
   ByteView bytes;        // including type and version
 };
+
+// Where the reply to a request goes.
+struct PeerCaller {
+  uint32_t node;
+  uint64_t id;
+};
+
+// Only after `not_sent` is it certain that the other node does not carry out the request.
+enum class RpcOutcome { replied, not_sent, timed_out, link_lost, stopped };
 
 enum class RpcFailure { timed_out, link_lost };
 
@@ -63,6 +76,19 @@ class PeerRpc final : private PeerObserver, private Task {
 
   // False: it was not queued. Delivery is never guaranteed.
   bool send(uint32_t node, std::string message);
+
+  // Decodes a reply, which includes its head. False counts it as malformed, and gives `link_lost`.
+  using Accept = std::function<bool(uint32_t node, ByteView reply)>;
+  // `node` may be this one. The call id in the request's head is filled in here.
+  Async<RpcOutcome> ask_peer(Scope* scope, uint32_t node, std::string request, uint64_t deadline_ns,
+                             Accept accept);
+  // Asks the nodes concurrently, and returns when each has replied or failed.
+  Async<> ask_members(Scope* scope, std::vector<uint32_t> nodes, std::string request,
+                      uint64_t deadline_ns, Accept accept);
+  // Like listen(), for requests. The body is borrowed, and excludes the head.
+  void serve(MessageType type, std::function<bool(PeerCaller, ByteView body)> handler);
+  void reply(PeerCaller caller, MessageType type, const std::string& body);
+
   // Null: the request was not sent, and no callback follows.
   [[nodiscard]] Call call(RpcRequest request);
 

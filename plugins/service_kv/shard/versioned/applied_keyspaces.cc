@@ -13,7 +13,7 @@ namespace grey::kv {
 namespace {
 
 // The verbs that have a single result.
-Async run_single_verb(KeyspaceRun* run, KeyspaceWriter* writer) {
+Async<> run_single_verb(KeyspaceRun* run, KeyspaceWriter* writer) {
   const KvVersionedVerb verb = run->command.first().verb;
   KvVersionedResult result{};
   if (verb < KvVersionedVerb::compact) {
@@ -31,7 +31,7 @@ Async run_single_verb(KeyspaceRun* run, KeyspaceWriter* writer) {
   run->reply.add(result);
 }
 
-Async run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
+Async<> run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
   const KvVersionedVerb verb = run->command.first().verb;
   co_await run->load_state(&run->state);
   if (verb < KvVersionedVerb::compact || verb == kEraseStep || verb == kExtendKeyIndex) {

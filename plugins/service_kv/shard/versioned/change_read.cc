@@ -20,7 +20,7 @@ bool selects_key(const KvVersionedOperation& range, std::string_view key) {
   return key >= text_of(range.key) && key < text_of(range.end);
 }
 
-Async report_change(KeyspaceRun* run, const ChangeKey& change, const std::string& record) {
+Async<> report_change(KeyspaceRun* run, const ChangeKey& change, const std::string& record) {
   WireReader reader(view_of(record));
   const ChangeHeader header = read_change_header(&reader);
   KvVersionedItem item = run->version_of(text_of(reader.rest())).item;
@@ -37,7 +37,7 @@ Async report_change(KeyspaceRun* run, const ChangeKey& change, const std::string
 
 // Sets `first_key` to the engine key of the first change if the reply has every change of
 // consecutive revisions, and clears it otherwise. An import leaves a gap.
-Async report_changes(KeyspaceRun* run, KvVersionedResult* result, std::string* first_key) {
+Async<> report_changes(KeyspaceRun* run, KvVersionedResult* result, std::string* first_key) {
   const KvVersionedOperation& operation = run->command.first();
   const std::string_view root = run->command.root;
   ScanSpan span{change_bound(root, operation.number + 1), change_bound(root, result->revision + 1),
@@ -81,7 +81,7 @@ bool is_intact(const KeyspaceRun& run, int64_t revision) {
 
 }  // namespace
 
-Async read_changes(KeyspaceRun* run, KvVersionedResult* result) {
+Async<> read_changes(KeyspaceRun* run, KvVersionedResult* result) {
   const KvVersionedOperation& operation = run->command.first();
   const int64_t first = operation.number + 1;
   const bool reads_compacted = (operation.flags & kReadsCompacted) != 0 &&

@@ -13,7 +13,7 @@ namespace grey::kv {
 inline constexpr uint32_t kReadsCompacted = 32;
 
 // The run is live, and has loaded the state of an active keyspace.
-Async read_changes(KeyspaceRun* run, KvVersionedResult* result);
+Async<> read_changes(KeyspaceRun* run, KvVersionedResult* result);
 
 }  // namespace grey::kv
 

@@ -9,7 +9,7 @@ namespace grey::kv {
 namespace {
 
 // Where a page ends differs between replicas, so it stops by its own count.
-Async read_erase_step(KeyspaceRun* run, std::vector<EngineRecord>* records, bool* is_full) {
+Async<> read_erase_step(KeyspaceRun* run, std::vector<EngineRecord>* records, bool* is_full) {
   const KvVersionedOperation& range = run->command.first();
   ScanSpan span{data_record_key(text_of(range.key)), data_record_key(text_of(range.end)),
                 kEraseStepKeys};
@@ -29,7 +29,7 @@ Async read_erase_step(KeyspaceRun* run, std::vector<EngineRecord>* records, bool
 
 }  // namespace
 
-Async run_erase_step(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+Async<> run_erase_step(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
   const KvVersionedOperation& range = run->command.first();
   if (static_cast<uint64_t>(range.lease) != run->state.id) run->refuse(kNoKeyspace);
   // A restore brings back keys with old revisions, and compacts everything before.

@@ -13,7 +13,7 @@ inline constexpr uint32_t kEraseStepKeys = 1000;
 inline constexpr uint32_t kEraseStepBytes = 1 << 20;
 
 // Runs kEraseStep.
-Async run_erase_step(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
+Async<> run_erase_step(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
 
 }  // namespace grey::kv
 

@@ -26,8 +26,8 @@ void save_index_progress(const KeyspaceRun& run, std::string_view next, Keyspace
   writer->put(index_key(run.command.root), bytes);
 }
 
-Async load_index_progress(KeyspaceRun* run, std::string_view root, uint64_t keyspace_id,
-                          std::string* next) {
+Async<> load_index_progress(KeyspaceRun* run, std::string_view root, uint64_t keyspace_id,
+                            std::string* next) {
   const std::string key = index_key(root);
   std::string bytes;
   co_await run->get(key, kWholeValue, &bytes);
@@ -47,14 +47,14 @@ uint32_t keys_per_index_step(const KvKeyspaceStatus& status) {
 
 }  // namespace
 
-Async check_key_index(KeyspaceRun* run, std::string_view root, uint64_t keyspace_id,
-                      bool* is_complete) {
+Async<> check_key_index(KeyspaceRun* run, std::string_view root, uint64_t keyspace_id,
+                        bool* is_complete) {
   std::string next;
   co_await load_index_progress(run, root, keyspace_id, &next);
   *is_complete = next.empty();
 }
 
-Async can_count_by_index(KeyspaceRun* run, bool* out) {
+Async<> can_count_by_index(KeyspaceRun* run, bool* out) {
   co_await check_key_index(run, run->command.root, run->state.id, out);
   const std::string key = long_keys_index_key(run->command.root);
   std::string has_long_keys;
@@ -66,7 +66,7 @@ void begin_key_index(const KeyspaceRun& run, KeyspaceWriter* writer) {
   save_index_progress(run, "", writer);
 }
 
-Async extend_key_index(KeyspaceRun* run, KeyspaceWriter* writer, bool* more) {
+Async<> extend_key_index(KeyspaceRun* run, KeyspaceWriter* writer, bool* more) {
   std::string next;
   co_await load_index_progress(run, run->command.root, run->state.id, &next);
   if (next.empty()) co_return;

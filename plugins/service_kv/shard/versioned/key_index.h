@@ -13,14 +13,14 @@ namespace grey::kv {
 
 class KeyspaceWriter;
 
-Async check_key_index(KeyspaceRun* run, std::string_view root, uint64_t keyspace_id,
-                      bool* is_complete);
+Async<> check_key_index(KeyspaceRun* run, std::string_view root, uint64_t keyspace_id,
+                        bool* is_complete);
 // Whether the index has all keys of the run's keyspace.
-Async can_count_by_index(KeyspaceRun* run, bool* out);
+Async<> can_count_by_index(KeyspaceRun* run, bool* out);
 // For a keyspace that the run has just created.
 void begin_key_index(const KeyspaceRun& run, KeyspaceWriter* writer);
 // Makes the next part of the index agree with the keys.
-Async extend_key_index(KeyspaceRun* run, KeyspaceWriter* writer, bool* more);
+Async<> extend_key_index(KeyspaceRun* run, KeyspaceWriter* writer, bool* more);
 
 // Of a record of the index.
 int64_t indexed_create_revision(const EngineRecord& record);

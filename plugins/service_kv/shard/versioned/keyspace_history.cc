@@ -25,7 +25,7 @@ ChangeHeader header_of_change(const EngineRecord& change) {
 
 // The headers of the first changes in the span. A command with limits also stops after the change
 // with which they reach `bytes` of history.
-Async scan_changes(KeyspaceRun* run, const ScanSpan& span, uint64_t bytes, ScannedRecords* out) {
+Async<> scan_changes(KeyspaceRun* run, const ScanSpan& span, uint64_t bytes, ScannedRecords* out) {
   if (!run->command.limits) {
     co_await run->scan(span, out);
     co_return;
@@ -51,7 +51,8 @@ Async scan_changes(KeyspaceRun* run, const ScanSpan& span, uint64_t bytes, Scann
 
 }  // namespace
 
-Async compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retention_ms, bool* more) {
+Async<> compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retention_ms,
+                       bool* more) {
   KeyspaceState& state = run->state;
   const std::string_view root = run->command.root;
   const ScanSpan span{change_bound(root, state.status.compacted + 1),
@@ -71,7 +72,7 @@ Async compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retentio
 }
 
 // The changes of the compaction revision stay, because a watch may start there.
-Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer, bool* more) {
+Async<> erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer, bool* more) {
   KeyspaceState& state = run->state;
   if (!state.has_garbage()) co_return;
   const std::string_view root = run->command.root;
@@ -96,7 +97,7 @@ Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer, bool* more) {
   *more = *more || state.has_garbage();
 }
 
-Async limit_history(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t added_bytes, bool* more) {
+Async<> limit_history(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t added_bytes, bool* more) {
   KeyspaceState& state = run->state;
   const uint64_t limit = run->command.limits ? run->command.limits->history_bytes : 0;
   if (limit == 0 || state.status.history_bytes <= limit || !state.has_older_changes()) co_return;

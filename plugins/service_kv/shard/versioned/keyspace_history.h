@@ -14,14 +14,14 @@ class KeyspaceWriter;
 inline constexpr uint32_t kTrimmedRecords = 1000;
 
 // `more`: further changes may be as old.
-Async compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retention_ms, bool* more);
+Async<> compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retention_ms, bool* more);
 // A command with limits spares the changes of the last seconds, which open watches may have yet to
 // read. `more` is set if another call would erase more.
-Async erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer, bool* more);
+Async<> erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer, bool* more);
 // If the history exceeds the command's limit, compacts and erases its oldest changes: at least as
 // many bytes as the entry has added, so that writes cannot outrun it. The newest revision stays.
 // It never refuses. `more`: another call would erase more.
-Async limit_history(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t added_bytes, bool* more);
+Async<> limit_history(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t added_bytes, bool* more);
 
 }  // namespace grey::kv
 

@@ -14,7 +14,7 @@
 namespace grey::kv {
 namespace {
 
-Async look_up_alias(KeyspaceRun* run, int64_t alias, LeaseId* out) {
+Async<> look_up_alias(KeyspaceRun* run, int64_t alias, LeaseId* out) {
   const std::string key = data_record_key(alias_key(run->command.root, alias));
   std::string bytes;
   co_await run->get(key, kMaxValueHeaderBytes, &bytes);
@@ -23,14 +23,14 @@ Async look_up_alias(KeyspaceRun* run, int64_t alias, LeaseId* out) {
       !bytes.empty() && decode_value_record(view_of(bytes), &record).ok() ? record.lease : kNoLease;
 }
 
-Async load_leases(KeyspaceRun* run, LeaseEdits* leases) {
+Async<> load_leases(KeyspaceRun* run, LeaseEdits* leases) {
   const auto load = [leases] { return leases->load(); };
   co_await run->repeat(load);
 }
 
 // The users' keys that are attached to the lease, including its alias.
-Async list_attached(KeyspaceRun* run, const LeaseId& id, std::vector<std::string>* keys,
-                    bool* is_complete) {
+Async<> list_attached(KeyspaceRun* run, const LeaseId& id, std::vector<std::string>* keys,
+                      bool* is_complete) {
   const std::string start = attachment_key(id, {nullptr, 0});
   // A list that the allowance cuts short exceeds it.
   const uint64_t limit =
@@ -52,7 +52,7 @@ void report_lease_key(KeyspaceRun* run, std::string_view key) {
   run->reply.add(item);
 }
 
-Async report_attached(KeyspaceRun* run, const LeaseId& id) {
+Async<> report_attached(KeyspaceRun* run, const LeaseId& id) {
   std::vector<std::string> keys;
   bool is_complete = false;
   co_await list_attached(run, id, &keys, &is_complete);
@@ -63,8 +63,8 @@ Async report_attached(KeyspaceRun* run, const LeaseId& id) {
 }
 
 // Deletes the keys in one revision. The sweep deletes those that exceed an entry's limits.
-Async revoke_lease(KeyspaceRun* run, KeyspaceWriter* writer, const LeaseId& id,
-                   std::optional<LeaseRecord>* lease) {
+Async<> revoke_lease(KeyspaceRun* run, KeyspaceWriter* writer, const LeaseId& id,
+                     std::optional<LeaseRecord>* lease) {
   const ApplyContext& context = writer->context();
   const std::string alias = alias_key(run->command.root, run->command.first().lease);
   std::vector<std::string> keys;
@@ -102,7 +102,8 @@ Async revoke_lease(KeyspaceRun* run, KeyspaceWriter* writer, const LeaseId& id,
 
 }  // namespace
 
-Async find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias, LeaseId* out) {
+Async<> find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias,
+                        LeaseId* out) {
   co_await look_up_alias(run, alias, out);
   if (*out == kNoLease) co_return;
   bool is_alive = false;
@@ -112,7 +113,7 @@ Async find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t ali
 }
 
 // One key under a permitted prefix vouches for all later ones under it.
-Async require_lease_scope(KeyspaceRun* run, const LeaseId& id) {
+Async<> require_lease_scope(KeyspaceRun* run, const LeaseId& id) {
   constexpr uint32_t kCheckedKeysPerScan = 16;
   if (!run->command.limits || run->command.limits->lease_scope.empty()) co_return;
   const std::vector<std::string>& scope = run->command.limits->lease_scope;
@@ -135,8 +136,8 @@ Async require_lease_scope(KeyspaceRun* run, const LeaseId& id) {
   }
 }
 
-Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersionedOperation& grant,
-                  uint64_t grace_ms, KvCode* code) {
+Async<> grant_lease(KeyspaceRun* run, const ApplyContext& context,
+                    const KvVersionedOperation& grant, uint64_t grace_ms, KvCode* code) {
   const std::string_view root = run->command.root;
   LeaseId existing{};
   co_await look_up_alias(run, grant.lease, &existing);
@@ -156,7 +157,7 @@ Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersion
                                 ValueRecord{context.revision(), 0, {nullptr, 0}, id});
 }
 
-Async restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId& id) {
+Async<> restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId& id) {
   LeaseEdits leases(context.batch, context.keys);
   leases.add(id);
   co_await load_leases(run, &leases);
@@ -166,7 +167,7 @@ Async restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId
   leases.save();
 }
 
-Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+Async<> run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
   const ApplyContext& context = writer->context();
   const KvVersionedOperation& operation = run->command.first();
   result->lease = operation.lease;
@@ -201,7 +202,7 @@ Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult
   if (!run->is_stopped()) leases.save();
 }
 
-Async renew_leases(KeyspaceRun* run, const ApplyContext& context) {
+Async<> renew_leases(KeyspaceRun* run, const ApplyContext& context) {
   const std::vector<KvVersionedOperation>& operations = run->command.operations;
   std::vector<LeaseId> ids(operations.size());
   LeaseEdits leases(context.batch, context.keys);
@@ -229,7 +230,7 @@ Async renew_leases(KeyspaceRun* run, const ApplyContext& context) {
   leases.save();
 }
 
-Async list_lease_keys(KeyspaceRun* run) {
+Async<> list_lease_keys(KeyspaceRun* run) {
   LeaseId id{};
   co_await look_up_alias(run, run->command.first().lease, &id);
   if (id == kNoLease) run->refuse(kNoKeyspaceLease);
@@ -245,7 +246,7 @@ Async list_lease_keys(KeyspaceRun* run) {
   }
 }
 
-Async count_shard_leases(KeyspaceRun* run, uint64_t* count) {
+Async<> count_shard_leases(KeyspaceRun* run, uint64_t* count) {
   const std::string key = lease_count_key();
   std::string bytes;
   co_await run->get(key, kWholeValue, &bytes);
@@ -254,7 +255,7 @@ Async count_shard_leases(KeyspaceRun* run, uint64_t* count) {
   }
 }
 
-Async list_leases(KeyspaceRun* run) {
+Async<> list_leases(KeyspaceRun* run) {
   const std::string start = data_record_key(run->command.root) + kAliasMark;
   ScanSpan span{start, behind_prefix(start), kWalkPageKeys, kMaxValueHeaderBytes};
   ScannedRecords page;

@@ -13,24 +13,24 @@ namespace grey::kv {
 class KeyspaceWriter;
 
 // kNoLease unless it exists and is alive.
-Async find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias, LeaseId* out);
+Async<> find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias, LeaseId* out);
 // The operation's `limit` is the number of leases that the shard may have. `code` says why it was
 // not granted.
-Async grant_lease(KeyspaceRun* run, const ApplyContext& context, const KvVersionedOperation& grant,
-                  uint64_t grace_ms, KvCode* code);
+Async<> grant_lease(KeyspaceRun* run, const ApplyContext& context,
+                    const KvVersionedOperation& grant, uint64_t grace_ms, KvCode* code);
 // Gives a live lease exactly its TTL.
-Async restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId& id);
+Async<> restart_lease(KeyspaceRun* run, const ApplyContext& context, const LeaseId& id);
 // The command's grant, keep-alive, inspection or revoke.
-Async run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
+Async<> run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
 // Live.
-Async list_leases(KeyspaceRun* run);
+Async<> list_leases(KeyspaceRun* run);
 // For a keep_alive that contains others. It adds their results.
-Async renew_leases(KeyspaceRun* run, const ApplyContext& context);
+Async<> renew_leases(KeyspaceRun* run, const ApplyContext& context);
 // Runs kListLeaseKeys.
-Async list_lease_keys(KeyspaceRun* run);
-Async count_shard_leases(KeyspaceRun* run, uint64_t* count);
+Async<> list_lease_keys(KeyspaceRun* run);
+Async<> count_shard_leases(KeyspaceRun* run, uint64_t* count);
 // Refuses with kForbidden if a key of the lease is outside the command's KeyspaceLimits.
-Async require_lease_scope(KeyspaceRun* run, const LeaseId& id);
+Async<> require_lease_scope(KeyspaceRun* run, const LeaseId& id);
 
 }  // namespace grey::kv
 

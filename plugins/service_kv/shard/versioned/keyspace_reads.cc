@@ -12,7 +12,7 @@ namespace grey::kv {
 namespace {
 
 // Takes the first record under each root, which is its state, and skips the others.
-Async list_keyspaces(KeyspaceRun* run) {
+Async<> list_keyspaces(KeyspaceRun* run) {
   ScanSpan span{data_record_key(kKeyspacesBegin), data_record_key(kKeyspacesEnd), 1,
                 kMaxValueHeaderBytes + 2 * sizeof(KeyspaceState)};
   ScannedRecords page;
@@ -46,7 +46,7 @@ void require_active(KeyspaceRun* run) {
   if (run->state.phase != KeyspacePhase::active) run->refuse(kKeyspaceInactive);
 }
 
-Async run_keyspace_read(KeyspaceRun* run, CountCache* counts) {
+Async<> run_keyspace_read(KeyspaceRun* run, CountCache* counts) {
   const KvVersionedVerb verb = run->command.first().verb;
   KvVersionedResult result{};
   if (verb == kListKeyspaces) {

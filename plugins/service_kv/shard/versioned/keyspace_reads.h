@@ -8,7 +8,7 @@
 namespace grey::kv {
 
 // For a live run.
-Async run_keyspace_read(KeyspaceRun* run, CountCache* counts);
+Async<> run_keyspace_read(KeyspaceRun* run, CountCache* counts);
 
 // Refuses the run unless its keyspace serves clients.
 void require_active(KeyspaceRun* run);

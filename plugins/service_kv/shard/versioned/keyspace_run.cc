@@ -18,7 +18,7 @@ KeyspaceRun::KeyspaceRun(const Setting& setting, KeyspaceCommand decoded)
   }
 }
 
-Status KeyspaceRun::start(Async steps) {
+Status KeyspaceRun::start(Async<> steps) {
   steps_ = std::move(steps);
   return progress();
 }
@@ -32,7 +32,7 @@ Status KeyspaceRun::progress() const {
   return waiting_ ? make_status(StatusCode::would_block) : fault_;
 }
 
-Async KeyspaceRun::get(const std::string& engine_key, uint32_t value_bytes, std::string* out) {
+Async<> KeyspaceRun::get(const std::string& engine_key, uint32_t value_bytes, std::string* out) {
   // More would exceed the allowance, so it need not be copied.
   value_bytes = static_cast<uint32_t>(std::min<uint64_t>(value_bytes, unspent_bytes()));
   Lookup found;
@@ -45,7 +45,7 @@ Async KeyspaceRun::get(const std::string& engine_key, uint32_t value_bytes, std:
   if (is_stopped()) out->clear();
 }
 
-Async KeyspaceRun::scan_page(const ScanSpan& span, ScannedRecords* out) {
+Async<> KeyspaceRun::scan_page(const ScanSpan& span, ScannedRecords* out) {
   out->records.clear();
   out->end = span.end;
   if (span.start >= span.end) co_return;
@@ -53,7 +53,7 @@ Async KeyspaceRun::scan_page(const ScanSpan& span, ScannedRecords* out) {
   co_await repeat(read);
 }
 
-Async KeyspaceRun::scan(const ScanSpan& span, ScannedRecords* out) {
+Async<> KeyspaceRun::scan(const ScanSpan& span, ScannedRecords* out) {
   ScanSpan rest = span;
   ScannedRecords page;
   out->records.clear();
@@ -67,7 +67,7 @@ Async KeyspaceRun::scan(const ScanSpan& span, ScannedRecords* out) {
   if (out->records.size() >= span.limit) out->end_at(out->records[span.limit - 1].key + '\0');
 }
 
-Async KeyspaceRun::load_state(KeyspaceState* out) {
+Async<> KeyspaceRun::load_state(KeyspaceState* out) {
   const std::string key = data_record_key(command.root);
   std::string record;
   co_await get(key, kWholeValue, &record);
@@ -79,7 +79,7 @@ Async KeyspaceRun::load_state(KeyspaceState* out) {
   if (command.first().verb != kDeleteKeyspace) refuse(KvCode::internal);
 }
 
-Async KeyspaceRun::check_latest(int64_t revision, int64_t* latest) {
+Async<> KeyspaceRun::check_latest(int64_t revision, int64_t* latest) {
   KeyspaceState now;
   co_await load_state(&now);
   *latest = now.status.revision;

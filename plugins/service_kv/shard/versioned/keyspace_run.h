@@ -8,9 +8,9 @@
 #include <string_view>
 #include <utility>
 
+#include "runtime/async.h"
 #include "shard/apply_batch.h"
 #include "shard/txn_table.h"
-#include "shard/versioned/async.h"
 #include "shard/versioned/keyspace_command.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "shard/versioned/keyspace_reply.h"
@@ -40,12 +40,12 @@ class KeyspaceRun {
 
   // Takes the coroutine that evaluates the command. These two return would_block if the batch must
   // fetch, ok when the outcome is known, or the engine's fault.
-  Status start(Async steps);
+  Status start(Async<> steps);
   Status resume();
 
   // Calls `read` until it does not return would_block.
   template <typename Read>
-  Async repeat(const Read& read) {
+  Async<> repeat(const Read& read) {
     while (!is_stopped()) {
       fault_ = read();
       if (fault_.code != StatusCode::would_block) break;
@@ -56,13 +56,13 @@ class KeyspaceRun {
     setting_.batch->end_entry();
   }
   // Empty if there is no such record.
-  Async get(const std::string& engine_key, uint32_t value_bytes, std::string* out);
-  Async scan_page(const ScanSpan& span, ScannedRecords* out);
+  Async<> get(const std::string& engine_key, uint32_t value_bytes, std::string* out);
+  Async<> scan_page(const ScanSpan& span, ScannedRecords* out);
   // Exactly the first `limit` records, if there are so many. `out->end` is then below the span's.
-  Async scan(const ScanSpan& span, ScannedRecords* out);
-  Async load_state(KeyspaceState* out);
+  Async<> scan(const ScanSpan& span, ScannedRecords* out);
+  Async<> load_state(KeyspaceState* out);
   // For a live run after a read at `revision`: sets `latest`, or refuses if that is compacted.
-  Async check_latest(int64_t revision, int64_t* latest);
+  Async<> check_latest(int64_t revision, int64_t* latest);
 
   // Refuses if the revision is compacted.
   void require_history(int64_t revision);
@@ -125,7 +125,7 @@ class KeyspaceRun {
   uint64_t wanted_bytes_ = 0;
   uint64_t read_bytes_ = 0;
   std::coroutine_handle<> waiting_;
-  Async steps_;  // last, because its frames refer to the other members
+  Async<> steps_;  // last, because its frames refer to the other members
 };
 
 }  // namespace grey::kv

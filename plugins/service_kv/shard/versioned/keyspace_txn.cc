@@ -28,9 +28,9 @@ class KeyspaceTxn {
   KeyspaceTxn(KeyspaceRun* run, KeyspaceWriter* writer, CountCache* counts)
       : run_(run), writer_(writer), counts_(counts), base_(run->state.status.revision) {}
 
-  Async choose_path();
-  Async check_path();
-  Async perform_path();
+  Async<> choose_path();
+  Async<> check_path();
+  Async<> perform_path();
   void commit();
 
  private:
@@ -58,13 +58,13 @@ class KeyspaceTxn {
   }
   int64_t revision() const { return changed_.empty() ? base_ : base_ + 1; }
 
-  Async evaluate(const KvVersionedOperation& compare, bool* holds);
-  Async load(ByteView key, Slots::iterator* out);
-  Async next_page(RangeWalk* walk, uint32_t limit, uint32_t value_bytes, ScannedRecords* page);
-  Async read_range(const KvVersionedOperation& range, KvVersionedResult* result);
-  Async count_rest(RangeWalk* walk, RangeCollector* collector, CountCache::Listing* listing);
-  Async put(const Step& step);
-  Async erase(const KvVersionedOperation& range, KvVersionedResult* result);
+  Async<> evaluate(const KvVersionedOperation& compare, bool* holds);
+  Async<> load(ByteView key, Slots::iterator* out);
+  Async<> next_page(RangeWalk* walk, uint32_t limit, uint32_t value_bytes, ScannedRecords* page);
+  Async<> read_range(const KvVersionedOperation& range, KvVersionedResult* result);
+  Async<> count_rest(RangeWalk* walk, RangeCollector* collector, CountCache::Listing* listing);
+  Async<> put(const Step& step);
+  Async<> erase(const KvVersionedOperation& range, KvVersionedResult* result);
   void write(Slots::iterator slot, uint32_t flags, std::string version);
 
   KeyspaceRun* const run_;
@@ -76,7 +76,7 @@ class KeyspaceTxn {
   std::vector<Change> changed_;  // in the order of their events
 };
 
-Async KeyspaceTxn::choose_path() {
+Async<> KeyspaceTxn::choose_path() {
   const std::vector<KvVersionedOperation>& operations = run_->command.operations;
   std::vector<std::pair<uint32_t, uint32_t>> skipped;  // else branches, the innermost last
   uint32_t next = 0;
@@ -99,7 +99,7 @@ Async KeyspaceTxn::choose_path() {
 }
 
 // It reads the whole range, because where a page ends differs between replicas.
-Async KeyspaceTxn::evaluate(const KvVersionedOperation& compare, bool* holds) {
+Async<> KeyspaceTxn::evaluate(const KvVersionedOperation& compare, bool* holds) {
   if (writer_ && compare.end.size == 0) {
     auto slot = slots_.end();
     co_await load(compare.key, &slot);
@@ -123,7 +123,7 @@ Async KeyspaceTxn::evaluate(const KvVersionedOperation& compare, bool* holds) {
   if (is_empty) *holds = satisfies(compare, {});
 }
 
-Async KeyspaceTxn::load(ByteView key, Slots::iterator* out) {
+Async<> KeyspaceTxn::load(ByteView key, Slots::iterator* out) {
   const auto inserted = slots_.try_emplace(data_record_key(text_of(key)));
   *out = inserted.first;
   if (!inserted.second) co_return;
@@ -133,7 +133,7 @@ Async KeyspaceTxn::load(ByteView key, Slots::iterator* out) {
 }
 
 // The order of the checks decides the error of a request that has several faults. It is etcd's.
-Async KeyspaceTxn::check_path() {
+Async<> KeyspaceTxn::check_path() {
   LeaseId permitted = kNoLease;
   for (Step& step : path_) {
     const KvVersionedOperation& each = operation(step);
@@ -160,7 +160,7 @@ Async KeyspaceTxn::check_path() {
   }
 }
 
-Async KeyspaceTxn::perform_path() {
+Async<> KeyspaceTxn::perform_path() {
   for (const Step& step : path_) {
     if (run_->is_stopped()) break;
     const KvVersionedOperation& each = operation(step);
@@ -176,8 +176,8 @@ Async KeyspaceTxn::perform_path() {
 }
 
 // Includes the transaction's writes.
-Async KeyspaceTxn::next_page(RangeWalk* walk, uint32_t limit, uint32_t value_bytes,
-                             ScannedRecords* page) {
+Async<> KeyspaceTxn::next_page(RangeWalk* walk, uint32_t limit, uint32_t value_bytes,
+                               ScannedRecords* page) {
   auto slot = slots_.lower_bound(walk->position());
   co_await walk->next(limit, value_bytes, page);
   RecordEdits edits;
@@ -191,7 +191,7 @@ Async KeyspaceTxn::next_page(RangeWalk* walk, uint32_t limit, uint32_t value_byt
   page->merge(edits, value_bytes);
 }
 
-Async KeyspaceTxn::read_range(const KvVersionedOperation& range, KvVersionedResult* result) {
+Async<> KeyspaceTxn::read_range(const KvVersionedOperation& range, KvVersionedResult* result) {
   const bool is_old = range.number > 0;
   RangeWalk walk(run_, range, is_old ? range.number : base_);
   RangeCollector collector(run_, range);
@@ -226,8 +226,8 @@ Async KeyspaceTxn::read_range(const KvVersionedOperation& range, KvVersionedResu
   collector.finish(result);
 }
 
-Async KeyspaceTxn::count_rest(RangeWalk* walk, RangeCollector* collector,
-                              CountCache::Listing* listing) {
+Async<> KeyspaceTxn::count_rest(RangeWalk* walk, RangeCollector* collector,
+                                CountCache::Listing* listing) {
   const std::optional<CountCache::Mark> known = counts_->find(*listing, walk->position());
   if (known) walk->end_at(known->first);
   std::vector<CountCache::Mark> passed;
@@ -245,7 +245,7 @@ Async KeyspaceTxn::count_rest(RangeWalk* walk, RangeCollector* collector,
   if (!run_->is_stopped()) counts_->store(*listing, passed, collector->count());
 }
 
-Async KeyspaceTxn::put(const Step& step) {
+Async<> KeyspaceTxn::put(const Step& step) {
   const KvVersionedOperation& each = operation(step);
   auto slot = slots_.end();
   co_await load(each.key, &slot);
@@ -262,7 +262,7 @@ Async KeyspaceTxn::put(const Step& step) {
                        keeps_lease ? previous.record.lease : step.lease, item));
 }
 
-Async KeyspaceTxn::erase(const KvVersionedOperation& range, KvVersionedResult* result) {
+Async<> KeyspaceTxn::erase(const KvVersionedOperation& range, KvVersionedResult* result) {
   RangeWalk walk(run_, range, base_);
   ScannedRecords page;
   while (!walk.has_ended()) {
@@ -308,7 +308,7 @@ void KeyspaceTxn::commit() {
 
 }  // namespace
 
-Async run_keyspace_txn(KeyspaceRun* run, KeyspaceWriter* writer, CountCache* counts) {
+Async<> run_keyspace_txn(KeyspaceRun* run, KeyspaceWriter* writer, CountCache* counts) {
   KeyspaceTxn txn(run, writer, counts);
   co_await txn.choose_path();
   co_await txn.check_path();

@@ -11,7 +11,7 @@ namespace grey::kv {
 class KeyspaceWriter;
 
 // A live run has `counts` and no `writer`; a log entry has the opposite.
-Async run_keyspace_txn(KeyspaceRun* run, KeyspaceWriter* writer, CountCache* counts);
+Async<> run_keyspace_txn(KeyspaceRun* run, KeyspaceWriter* writer, CountCache* counts);
 
 }  // namespace grey::kv
 

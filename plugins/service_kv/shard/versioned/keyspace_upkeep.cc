@@ -43,7 +43,7 @@ ScanSpan span_to_erase(std::string_view root, std::string_view first) {
 }
 
 // Also the lease of an alias. It leaves the totals as they are.
-Async erase_record(KeyspaceRun* run, const ApplyContext& context, const EngineRecord& stored) {
+Async<> erase_record(KeyspaceRun* run, const ApplyContext& context, const EngineRecord& stored) {
   const std::string_view key = std::string_view(stored.key).substr(1);
   ValueRecord record;
   if (!decode_value_record(view_of(stored.value), &record).ok()) record = {};
@@ -59,8 +59,8 @@ Async erase_record(KeyspaceRun* run, const ApplyContext& context, const EngineRe
 }
 
 // Not a range erase, which the later lookups of the batch would miss.
-Async erase_prefix(KeyspaceRun* run, KeyspaceWriter* writer, const std::string& prefix,
-                   bool* found) {
+Async<> erase_prefix(KeyspaceRun* run, KeyspaceWriter* writer, const std::string& prefix,
+                     bool* found) {
   const ScanSpan span{prefix, behind_prefix(prefix), kTrimmedRecords, 0};
   ScannedRecords page;
   co_await run->scan(span, &page);
@@ -68,7 +68,7 @@ Async erase_prefix(KeyspaceRun* run, KeyspaceWriter* writer, const std::string& 
   for (const EngineRecord& each : page.records) writer->erase(each.key);
 }
 
-Async continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
+Async<> continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
   const std::string versions = old_version_bound(run->command.root);
   std::string changes = change_bound(run->command.root, 0);
   changes.resize(2 + run->command.root.size());
@@ -87,7 +87,7 @@ Async continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
 
 // The janitor erases the history, as after any compaction. Each step continues where the last one
 // has ended, because an engine would otherwise pass all erased keys again.
-Async clear_keyspace(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+Async<> clear_keyspace(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
   KeyspaceState& state = run->state;
   const std::string_view root = run->command.root;
   const std::string_view first = text_of(run->command.first().key);
@@ -116,7 +116,7 @@ Async clear_keyspace(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult
 
 // Repeating it changes nothing. It counts the keys and starts whose lease has ended, and skips
 // them.
-Async import_items(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+Async<> import_items(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
   const ApplyContext& context = writer->context();
   std::string previous;
   for (size_t i = 1; i < run->command.operations.size(); ++i) {
@@ -185,7 +185,7 @@ KvCode upkeep_refusal(const KvVersionedOperation& operation, const KeyspaceState
 
 }  // namespace
 
-Async run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
+Async<> run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
   const KvVersionedOperation& operation = run->command.first();
   const KvVersionedVerb verb = operation.verb;
   KeyspaceState& state = run->state;

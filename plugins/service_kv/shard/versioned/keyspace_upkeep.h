@@ -16,7 +16,7 @@ constexpr int64_t import_fence(int64_t compacted) {
 }
 
 // For `compact` and the service's own verbs that write. It checks the keyspace's phase.
-Async run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
+Async<> run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result);
 
 }  // namespace grey::kv
 

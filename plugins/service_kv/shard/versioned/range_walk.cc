@@ -27,7 +27,7 @@ RangeWalk::RangeWalk(KeyspaceRun* run, const KvVersionedOperation& operation, in
   span_.end = is_single_ ? span_.start + '\0' : data_record_key(text_of(operation.end));
 }
 
-Async RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page) {
+Async<> RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page) {
   span_.limit = limit;
   span_.value_bytes = value_bytes;
   bool is_unchanged = false;
@@ -69,7 +69,7 @@ Async RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page
 
 // A key that is in the index and was created by the revision has existed ever since. Any other that
 // existed then has changed since.
-Async RangeWalk::count_next(uint64_t* count) {
+Async<> RangeWalk::count_next(uint64_t* count) {
   const ScanSpan span{index_key(user_key_in_data(span_.start)),
                       index_key(user_key_in_data(span_.end)), kCountedPageKeys};
   ScannedRecords index;
@@ -95,8 +95,8 @@ Async RangeWalk::count_next(uint64_t* count) {
   span_.start = page.end;
 }
 
-Async RangeWalk::count_deleted(const FirstChanges& changes, const ScannedRecords& index,
-                               uint64_t* count) {
+Async<> RangeWalk::count_deleted(const FirstChanges& changes, const ScannedRecords& index,
+                                 uint64_t* count) {
   std::string version;
   for (auto change = changes.lower_bound(span_.start); change != changes.end(); ++change) {
     const std::string indexed = index_key(user_key_in_data(change->first));
@@ -117,7 +117,7 @@ void RangeWalk::visit(ScannedRecords* page) {
   }
 }
 
-Async RangeWalk::read_recent_changes(int64_t latest) {
+Async<> RangeWalk::read_recent_changes(int64_t latest) {
   uses_change_log_ = latest - revision_ < kMaxRecentChanges && recent_.size() < kMaxRecentChanges;
   if (!uses_change_log_) co_return;
   const std::string_view root = run_->command.root;
@@ -137,7 +137,7 @@ Async RangeWalk::read_recent_changes(int64_t latest) {
 
 // Shortens the page if too many of its keys have been replaced. A key with many old versions costs
 // one seek, after the first page of them.
-Async RangeWalk::find_replacements(ScannedRecords* page, FirstChanges* out) {
+Async<> RangeWalk::find_replacements(ScannedRecords* page, FirstChanges* out) {
   const std::string_view start = user_key_in_data(span_.start);
   ScanSpan span{old_version_key(start, revision_ + 1),
                 old_version_bound(user_key_in_data(page->end)), is_single_ ? 1 : kReplacedPageKeys,
@@ -161,7 +161,7 @@ Async RangeWalk::find_replacements(ScannedRecords* page, FirstChanges* out) {
   }
 }
 
-Async RangeWalk::restore_versions(const FirstChanges& changes, ScannedRecords* page) {
+Async<> RangeWalk::restore_versions(const FirstChanges& changes, ScannedRecords* page) {
   const auto is_newer = [this](const EngineRecord& record) {
     return run_->version_of(record.value).item.mod_revision > revision_;
   };

@@ -26,9 +26,9 @@ class RangeWalk {
   const std::string& end() const { return span_.end; }
   void end_at(const std::string& key) { span_.end = key; }
   // A page may be empty, or exceed `limit`.
-  Async next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page);
+  Async<> next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page);
   // Passes a page without reading its values. Only for a live run, a range and a complete index.
-  Async count_next(uint64_t* count);
+  Async<> count_next(uint64_t* count);
 
  private:
   // From a key to the first revision after revision_ that has changed it.
@@ -36,10 +36,10 @@ class RangeWalk {
 
   // Counts the current records of a page against the run's budget.
   void visit(ScannedRecords* page);
-  Async read_recent_changes(int64_t latest);
-  Async find_replacements(ScannedRecords* page, FirstChanges* out);
-  Async count_deleted(const FirstChanges& changes, const ScannedRecords& index, uint64_t* count);
-  Async restore_versions(const FirstChanges& changes, ScannedRecords* page);
+  Async<> read_recent_changes(int64_t latest);
+  Async<> find_replacements(ScannedRecords* page, FirstChanges* out);
+  Async<> count_deleted(const FirstChanges& changes, const ScannedRecords& index, uint64_t* count);
+  Async<> restore_versions(const FirstChanges& changes, ScannedRecords* page);
 
   KeyspaceRun* const run_;
   const int64_t revision_;
