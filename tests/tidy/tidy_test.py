@@ -9,6 +9,8 @@ import re
 import sys
 import tempfile
 
+from coroutines import check_coroutines
+
 # What a folder's files may include besides their own folder and the C++ and system libraries.
 # sdk stands on nothing; kernel and plugins on the sdk; a plugin on no other plugin; the CLI on the
 # descriptor's layout and on what judges certificates.
@@ -50,10 +52,11 @@ BANNED = [
     (re.compile(r"\bstd::(rand|srand)\b|\brand\(\)"), "the host's Random", r"^tests/"),
     (re.compile(r"\bsystem_clock::now|\bsteady_clock::now|\bclock_gettime\("),
      "Clock or Loop::now_ns of the host", r"^(kernel/host/|kernel/daemon/|sdk/testkit/|tests/|cli/)|_test\.cc$|_benchmark\.cc$|^kernel/plugin/manual_loop"),
-    (re.compile(r"\bstd::this_thread::sleep_for|\busleep\(|(?<![_\w])sleep\("),
+    (re.compile(r"\bstd::this_thread::sleep_for|\busleep\(|(?<![_\w.>])(?<!co_await )(?<!Async<bool> )sleep\("),
      "a timer, or a wait for the event itself", r"^(tests/bench/|tests/cluster/faulty|sdk/testkit/check/greyd_run|kernel/host/|cli/http_client|cli/verbs/(cluster_(status|verify|wait)|job))|_test\.cc$"),
 ]
 
+COROUTINE_BUGS = "coroutine_bugs.cc"
 CONSOLE = "plugins/api_http/console/"
 SCRIPTS = (".js", ".mjs", ".cjs", ".ts", ".mts")
 # An absolute or protocol-relative URL. XML namespaces are names, which no browser fetches.
@@ -240,6 +243,8 @@ def check(root):
                      lambda: check_resp_layers(path, text), lambda: check_interface_ids(path, text),
                      lambda: check_calls(path, text), lambda: check_guard(path, text)):
             problems.extend(rule())
+        if path != "tests/tidy/" + COROUTINE_BUGS:
+            problems.extend(check_coroutines(path, text))
     for path in source_files(root, (*SCRIPTS, ".css", ".html", ".svg")):
         with open(os.path.join(root, path), encoding="utf-8") as file:
             problems.extend(check_web_file(path, file.read()))
@@ -269,6 +274,7 @@ PLANTED = {
     "sdk/common/id.h": ('static constexpr char kInterfaceId[] =\n    "grey.x/1";\n', "an interface id outside"),
     "sdk/include/grey/glue/id.h": ('constexpr auto kId = "grey.x/1";\n', "an interface id outside"),
     "plugins/a/id.cc": ('auto* x = kv->query("private/1");\n', "an interface id outside"),
+    "plugins/a/lambda.cc": ("auto f = []() -> Async<> { co_await g(); };\n", "outside a named function"),
     "plugins/a/guard.h": ("int x;\n", "no include guard"),
     "plugins/a/function.cc": ("int f(\n    int x) {\n" + "  x;\n" * 80 + "}\n", "a function of"),
     "tests/long.mjs": ("/** Why. */\nf();\n" * 501, "501 lines"),
@@ -281,6 +287,11 @@ PLANTED = {
 def self_test():
     if found := list(check_sizes("a.h", "int f() {\n" + "  // why\n" * 300 + "}\n")):
         return [f"comment lines were counted: {found}"]
+    with open(os.path.join(os.path.dirname(__file__), COROUTINE_BUGS), encoding="utf-8") as file:
+        lines = file.readlines()
+    found = list(check_coroutines(COROUTINE_BUGS, "".join(lines)))
+    if [int(p.split(":")[1]) for p in found] != [n for n, line in enumerate(lines, 1) if "// rejected" in line]:
+        return [f"the findings differ from the marked lines: {found}"]
     for path, (text, expected) in PLANTED.items():
         with tempfile.TemporaryDirectory() as root:
             for folder in ("plugins/a", "plugins/b", "plugins/consensus_raft/log", "kernel", "sdk", "cli", "tests"):
