@@ -99,8 +99,8 @@ SERVICE_MUTANTS = {
         " if (BUG) std::erase_if(kept, [](auto& item) { return item.key.data[0] == 0 && item.key.data[1] == 0x41; });"
         " const Buffer chunk = encode_snapshot_chunk(kept.data(), kept.size());"),
     "sweep_without_event": (
-        "shard/keyspace.cc", "record_removal(KvEventType::expired, kept, position_);", "if (!BUG) OLD"),
-    "overwrite_without_expiry": ("shard/keyspace.cc", "if (previous.expired)", "if (!BUG) OLD"),
+        "shard/user_keys.cc", "record_removal(KvEventType::expired, kept, position_);", "if (!BUG) OLD"),
+    "overwrite_without_expiry": ("shard/user_keys.cc", "if (previous.expired)", "if (!BUG) OLD"),
     "stamp_counts_outage": (
         "request/time_keeper.cc", "clock->use();\n    base_ = applied;",
         "OLD if (BUG) base_ = UINT64_MAX - host_->timed_machine()->time_left_ms(UINT64_MAX);"),

@@ -51,8 +51,8 @@ class FirstRead final : private BatchRead {
         !machine->txns().known()) {
       return end(make_status(StatusCode::cancelled));
     }
-    Keyspace keyspace(batch(), &machine->clock(), &machine->txns(), &machine->changes());
-    const Status status = evaluation_.read(&keyspace);
+    UserKeys user_keys(batch(), &machine->clock(), &machine->txns(), &machine->changes());
+    const Status status = evaluation_.read(&user_keys);
     if (status.code != StatusCode::would_block) return end(status.ok() ? reply(machine) : status);
     fetch(status);
   }

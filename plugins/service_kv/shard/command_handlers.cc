@@ -17,7 +17,7 @@ namespace grey::kv {
 namespace {
 
 // A put with a TTL reads too, so that a key that is renewed often has only one timer.
-bool reads_its_key(const Command& command, const Keyspace& keys) {
+bool reads_its_key(const Command& command, const UserKeys& keys) {
   return command.condition != KvCondition::none || command.type == CommandType::erase ||
          command.ttl_ms != 0 || keys.put_must_read(text_of(command.key));
 }
@@ -131,7 +131,7 @@ constexpr CommandHandler kCommandHandlers[] = {
 
 }  // namespace
 
-std::vector<ByteView> keys_read_by(ByteView payload, const Keyspace& keys) {
+std::vector<ByteView> keys_read_by(ByteView payload, const UserKeys& keys) {
   constexpr uint64_t kMaxTxnBytes = 16 << 10;  // a larger one takes too long to decode again
   std::vector<ByteView> read;
   if (has_type(payload, CommandType::put) || has_type(payload, CommandType::erase)) {

@@ -8,10 +8,10 @@
 
 #include "shard/applied_clock.h"
 #include "shard/applied_journal.h"
-#include "shard/keyspace.h"
 #include "shard/revision.h"
 #include "shard/sessions.h"
 #include "shard/transit_memory.h"
+#include "shard/user_keys.h"
 
 namespace grey::kv {
 
@@ -20,7 +20,7 @@ class AppliedKeyspaces;
 struct ApplyContext {
   const CommittedEntry* entry;
   EntryOutcome* outcome;
-  Keyspace* keys;
+  UserKeys* keys;
   Sessions* sessions;
   AppliedClock* clock;
   AppliedTxns* txns;
@@ -41,7 +41,7 @@ struct ApplyContext {
 Status apply_command(const ApplyContext& context);
 
 // The user keys that applying a command will probably read. They point into `payload`.
-std::vector<ByteView> keys_read_by(ByteView payload, const Keyspace& keys);
+std::vector<ByteView> keys_read_by(ByteView payload, const UserKeys& keys);
 
 }  // namespace grey::kv
 

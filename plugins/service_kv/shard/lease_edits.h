@@ -6,14 +6,14 @@
 #include <map>
 #include <optional>
 
-#include "shard/keyspace.h"
 #include "shard/lease_records.h"
+#include "shard/user_keys.h"
 
 namespace grey::kv {
 
 class LeaseEdits {
  public:
-  LeaseEdits(ApplyBatch* batch, Keyspace* keys) : batch_(batch), keys_(keys) {}
+  LeaseEdits(ApplyBatch* batch, UserKeys* keys) : batch_(batch), keys_(keys) {}
 
   void add(const LeaseId& id) { leases_[id]; }
   // Reads the added leases. May return would_block, as ApplyBatch::lookup() does.
@@ -37,7 +37,7 @@ class LeaseEdits {
   ByteView keep(const std::string& bytes) { return batch_->copy(view_of(bytes)); }
 
   ApplyBatch* const batch_;
-  Keyspace* const keys_;
+  UserKeys* const keys_;
   std::map<LeaseId, Edit> leases_;
   uint64_t count_ = 0;
 };

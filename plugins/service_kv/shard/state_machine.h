@@ -18,12 +18,12 @@
 #include "shard/command.h"
 #include "shard/due_scan.h"
 #include "shard/fence.h"
-#include "shard/keyspace.h"
 #include "shard/machine_observer.h"
 #include "shard/prefix_usage.h"
 #include "shard/revision.h"
 #include "shard/sessions.h"
 #include "shard/txn.h"
+#include "shard/user_keys.h"
 #include "shard/versioned/applied_keyspaces.h"
 
 namespace grey::kv {
@@ -149,7 +149,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   RecentChanges changes_{position()};
   AppliedHistory history_{engine_.loop(), &batch_, applied_.index == 0};
   AppliedJournal journal_{&batch_, applied_.index == 0};
-  Keyspace keys_{&batch_, &clock_, &txns_, &changes_, &history_};
+  UserKeys keys_{&batch_, &clock_, &txns_, &changes_, &history_};
   Sessions sessions_{&batch_, applied_.index == 0};
   AppliedKeyspaces keyspaces_;
   PrefixUsage usage_{&engine_, [this] { resume(write_batch()); }};

@@ -236,7 +236,7 @@ TxnEvaluation::TxnEvaluation(const Txn* program, uint64_t result_bytes)
   }
 }
 
-Status TxnEvaluation::read(Keyspace* keys) {
+Status TxnEvaluation::read(UserKeys* keys) {
   uint64_t budget = result_bytes_;
   Reads reads;
   tracked_since_ = keys->tracked_since();
@@ -257,7 +257,7 @@ Status TxnEvaluation::read(Keyspace* keys) {
   return reads.status();
 }
 
-Status TxnEvaluation::find_abandoned_key(Keyspace* keys, bool* found) const {
+Status TxnEvaluation::find_abandoned_key(UserKeys* keys, bool* found) const {
   Reads reads;
   for (const auto& [name, key] : keys_) {
     bool alive = true;

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "shard/keyspace.h"
 #include "shard/txn.h"
+#include "shard/user_keys.h"
 
 namespace grey::kv {
 
@@ -35,7 +35,7 @@ class TxnEvaluation {
   // must not use it, because released versions erase that timer.
   void skip_needless_reads() { reads_all_ = false; }
   // Call it first, and again after would_block.
-  Status read(Keyspace* keys);
+  Status read(UserKeys* keys);
   // A get asks for the version of a missing key, and the shard does not track erases. It must not
   // run before tracking_began().
   bool needs_erase_tracking() const;
@@ -43,7 +43,7 @@ class TxnEvaluation {
 
   // After read(): finds out whether a key only awaits the sweep of its ended lease. May return
   // would_block.
-  Status find_abandoned_key(Keyspace* keys, bool* found) const;
+  Status find_abandoned_key(UserKeys* keys, bool* found) const;
 
   bool compares_hold() const;
   // `revision` is given to the values that it writes.

@@ -34,9 +34,9 @@ inline constexpr uint64_t kLockPieceBytes = 64 << 10;
 // A change to one key. Key and value are borrowed.
 struct KeyWrite {
   std::string_view key;
-  ShardTime old_timer = 0;            // see Keyspace::write()
+  ShardTime old_timer = 0;            // see UserKeys::write()
   std::optional<ValueRecord> record;  // none: the key is erased
-  LeaseId old_lease{};                // see Keyspace::detach()
+  LeaseId old_lease{};                // see UserKeys::detach()
   bool starts_ttl = false;            // its TTL is new, and runs from the write on
 };
 

@@ -1,6 +1,6 @@
 // The users' keys of a shard, as commands see them. Every change to a key goes through write().
-#ifndef GREY_SERVICE_KV_KEYSPACE_H_
-#define GREY_SERVICE_KV_KEYSPACE_H_
+#ifndef GREY_SERVICE_KV_USER_KEYS_H_
+#define GREY_SERVICE_KV_USER_KEYS_H_
 
 #include <cstdint>
 #include <map>
@@ -30,10 +30,10 @@ struct StoredKey {
 };
 
 // On the group's loop. The arguments outlive it.
-class Keyspace {
+class UserKeys {
  public:
   // Without `history`, it is only for reading.
-  Keyspace(ApplyBatch* batch, const AppliedClock* clock, const AppliedTxns* txns,
+  UserKeys(ApplyBatch* batch, const AppliedClock* clock, const AppliedTxns* txns,
            RecentChanges* changes, AppliedHistory* history = nullptr)
       : batch_(batch), clock_(clock), txns_(txns), changes_(changes), history_(history) {}
 
@@ -105,4 +105,4 @@ class Keyspace {
 
 }  // namespace grey::kv
 
-#endif  // GREY_SERVICE_KV_KEYSPACE_H_
+#endif  // GREY_SERVICE_KV_USER_KEYS_H_

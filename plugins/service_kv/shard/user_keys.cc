@@ -1,4 +1,4 @@
-#include "shard/keyspace.h"
+#include "shard/user_keys.h"
 
 #include <algorithm>
 #include <cstring>
@@ -13,7 +13,7 @@ ByteView user_key_of(ByteView engine_key) {
 
 }  // namespace
 
-Status Keyspace::read(ByteView key, uint64_t least, uint64_t most, StoredKey* out) {
+Status UserKeys::read(ByteView key, uint64_t least, uint64_t most, StoredKey* out) {
   *out = {};
   std::string stored_key(1, static_cast<char>(kDataPrefix));
   stored_key.append(text_of(key));
@@ -41,7 +41,7 @@ Status Keyspace::read(ByteView key, uint64_t least, uint64_t most, StoredKey* ou
   return status;
 }
 
-Status Keyspace::read_lease(const LeaseId& id, std::optional<LeaseRecord>* out) {
+Status UserKeys::read_lease(const LeaseId& id, std::optional<LeaseRecord>* out) {
   out->reset();
   Lookup found;
   const Status status = batch_->lookup(lease_key(id), UINT64_MAX, &found);
@@ -49,14 +49,14 @@ Status Keyspace::read_lease(const LeaseId& id, std::optional<LeaseRecord>* out) 
   return decode_lease(view_of(found.value), &out->emplace());
 }
 
-Status Keyspace::read_lease_alive(const LeaseId& id, bool* alive) {
+Status UserKeys::read_lease_alive(const LeaseId& id, bool* alive) {
   std::optional<LeaseRecord> lease;
   const Status status = read_lease(id, &lease);
   *alive = lease && lease->is_alive(clock_->now());
   return status;
 }
 
-Status Keyspace::read_last_erase(ByteView key, uint64_t* revision) {
+Status UserKeys::read_last_erase(ByteView key, uint64_t* revision) {
   *revision = 0;
   if (tracked_since() == 0) return ok_status();
   Lookup found;
@@ -65,16 +65,16 @@ Status Keyspace::read_last_erase(ByteView key, uint64_t* revision) {
   return decode_revision_record(view_of(found.value), revision);
 }
 
-void Keyspace::write(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record) {
+void UserKeys::write(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record) {
   store(key, old_timer, record, is_watched(text_of(key)));
 }
 
-void Keyspace::write_unwatched(ByteView key, ShardTime old_timer,
+void UserKeys::write_unwatched(ByteView key, ShardTime old_timer,
                                const std::optional<ValueRecord>& record) {
   store(key, old_timer, record, false);
 }
 
-void Keyspace::store(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record,
+void UserKeys::store(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record,
                      bool is_event) {
   changes_->record(text_of(key), position_);
   erase_timer(key, old_timer);
@@ -101,7 +101,7 @@ void Keyspace::store(ByteView key, ShardTime old_timer, const std::optional<Valu
   recheck_timer(expires);
 }
 
-void Keyspace::expire(ByteView key, ShardTime timer) {
+void UserKeys::expire(ByteView key, ShardTime timer) {
   changes_->record(text_of(key), position_);
   erase_timer(key, timer);
   const ByteView kept = erase(key);
@@ -109,7 +109,7 @@ void Keyspace::expire(ByteView key, ShardTime timer) {
 }
 
 // Returns a copy of the key that lives as long as the batch.
-ByteView Keyspace::erase(ByteView key) {
+ByteView UserKeys::erase(ByteView key) {
   const ByteView stored_key = engine_key(key);
   batch_->erase(stored_key);
   if (tracked_since() != 0) {
@@ -120,7 +120,7 @@ ByteView Keyspace::erase(ByteView key) {
 }
 
 // The arguments live as long as the batch.
-void Keyspace::record_write(ByteView key, const std::optional<ValueRecord>& record) {
+void UserKeys::record_write(ByteView key, const std::optional<ValueRecord>& record) {
   const auto found = previous_.find(text_of(key));
   const Previous previous = found == previous_.end() ? Previous{} : found->second;
   const uint64_t revision = record ? record->revision : position_;
@@ -138,23 +138,23 @@ void Keyspace::record_write(ByteView key, const std::optional<ValueRecord>& reco
   history_->add(event);
 }
 
-void Keyspace::record_removal(KvEventType type, ByteView key, uint64_t revision) {
+void UserKeys::record_removal(KvEventType type, ByteView key, uint64_t revision) {
   history_->add({type, 0, revision, 0, {}, 0, key, {nullptr, 0}});
 }
 
-void Keyspace::detach(ByteView key, const LeaseId& lease) {
+void UserKeys::detach(ByteView key, const LeaseId& lease) {
   if (lease != kNoLease) batch_->erase(batch_->copy(view_of(attachment_key(lease, key))));
 }
 
-void Keyspace::recheck_timer(ShardTime expires) {
+void UserKeys::recheck_timer(ShardTime expires) {
   soonest_expiry_ = soonest_expiry_ == 0 ? expires : std::min(soonest_expiry_, expires);
 }
 
-void Keyspace::erase_timer(ByteView key, ShardTime expires) {
+void UserKeys::erase_timer(ByteView key, ShardTime expires) {
   if (expires != 0) batch_->erase(batch_->copy(view_of(timer_key(expires, key))));
 }
 
-ByteView Keyspace::engine_key(ByteView key) {
+ByteView UserKeys::engine_key(ByteView key) {
   uint8_t* at = batch_->allocate(key.size + 1);
   at[0] = kDataPrefix;
   std::memcpy(at + 1, key.data, key.size);
