@@ -7,12 +7,13 @@
 
 #include "shard/apply_batch.h"
 #include "shard/machine_observer.h"
+#include "shard/machine_part.h"
 #include "shard/shard_clock.h"
 
 namespace grey::kv {
 
 // On the group's loop. The arguments outlive it.
-class AppliedClock final : private Task {
+class AppliedClock final : public MachinePart, private Task {
  public:
   // `empty`: the partition has no data, so the clock is known to be 0.
   AppliedClock(EngineCalls* engine, ApplyBatch* batch, MachineObserver* observer, bool empty);

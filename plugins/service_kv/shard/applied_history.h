@@ -11,11 +11,12 @@
 #include "shard/apply_batch.h"
 #include "shard/history_table.h"
 #include "shard/history_tail.h"
+#include "shard/machine_part.h"
 
 namespace grey::kv {
 
 // On the group's loop. The batch outlives it.
-class AppliedHistory {
+class AppliedHistory : public MachinePart {
  public:
   // `empty`: the partition has no data.
   AppliedHistory(Loop* loop, ApplyBatch* batch, bool empty)
@@ -55,8 +56,9 @@ class AppliedHistory {
   }
   // Adds the table to the batch if it has changed.
   void save();
-  // Returns whether the batch has changed the history.
-  bool batch_written() { return std::exchange(saved_, false); }
+  // Valid between save() and batch_written().
+  bool changed_in_batch() const { return saved_; }
+  void batch_written() { saved_ = false; }
 
  private:
   void store_change_set(const ChangeOrigin& origin);

@@ -100,7 +100,7 @@ void AppliedJournal::adopt(JournalTable table, uint64_t revision) {
   first_operation_ = batch_->operations().size();
 }
 
-void AppliedJournal::close(const JournalId& reader) {
+void AppliedJournal::close_reader(const JournalId& reader) {
   drop_readers(
       [&](const JournalReader& each) { return reader == kNoJournalId || each.id == reader; });
 }

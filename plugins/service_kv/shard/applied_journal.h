@@ -9,11 +9,12 @@
 
 #include "shard/apply_batch.h"
 #include "shard/journal_table.h"
+#include "shard/machine_part.h"
 
 namespace grey::kv {
 
 // On the group's loop. The batch outlives it.
-class AppliedJournal {
+class AppliedJournal : public MachinePart {
  public:
   // `empty`: the partition has no data.
   AppliedJournal(ApplyBatch* batch, bool empty) : batch_(batch), known_(empty) {}
@@ -30,7 +31,7 @@ class AppliedJournal {
   // previous point, or if there is no place for a new reader.
   void add_point(const JournalId& point, const JournalMark& mark);
   // kNoJournalId closes all readers.
-  void close(const JournalId& reader);
+  void close_reader(const JournalId& reader);
   const JournalTable& table() const { return table_; }
   bool serves_split() const { return table_.find(kSplitReader) != nullptr; }
   // Starts kSplitReader after this entry. There must be none.

@@ -10,6 +10,7 @@
 
 #include "shard/apply_batch.h"
 #include "shard/machine_observer.h"
+#include "shard/machine_part.h"
 #include "shard/txn_table.h"
 
 namespace grey::kv {
@@ -20,7 +21,7 @@ inline constexpr uint64_t kMaxOpenLocks = 4096;
 inline constexpr uint64_t kMaxOpenLockBytes = 128 << 20;
 
 // On the group's loop. The arguments outlive it.
-class AppliedTxns final : private Task {
+class AppliedTxns final : public MachinePart, private Task {
  public:
   // `empty`: the partition has no data. `loaded` follows each read() that did not finish at once.
   AppliedTxns(EngineCalls* engine, ApplyBatch* batch, MachineObserver* observer, bool empty,

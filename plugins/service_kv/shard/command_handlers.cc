@@ -105,7 +105,7 @@ Status apply_fence(const ApplyContext& context) {
 Status apply_journal_close(const ApplyContext& context) {
   JournalId reader{};
   const Status status = decode_journal_close(context.command(), &reader);
-  if (status.ok()) context.journal->close(reader);
+  if (status.ok()) context.journal->close_reader(reader);
   return status;
 }
 

@@ -219,7 +219,7 @@ void PrefixUsage::batch_written() {
   changes_.clear();
 }
 
-void PrefixUsage::reset() {
+void PrefixUsage::invalidate() {
   batch_written();
   restart_scans();
 }

@@ -16,11 +16,12 @@
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
 #include "shard/engine_calls.h"
+#include "shard/machine_part.h"
 
 namespace grey::kv {
 
 // On the group's loop. An expired key counts until it is swept.
-class PrefixUsage final : private Task {
+class PrefixUsage final : public MachinePart, private Task {
  public:
   // `measured` follows each measure() that has returned false.
   PrefixUsage(EngineCalls* engine, std::function<void()> measured);
@@ -35,11 +36,11 @@ class PrefixUsage final : private Task {
   bool scan_page(std::function<void()> done);
 
   // Reads the sizes that a batch replaces. Call it before the batch is written, and write only
-  // after true or the callback. The operations stay valid until batch_written() or reset().
+  // after true or the callback. The operations stay valid until batch_written() or invalidate().
   bool measure(std::span<const WriteOp> operations);
   void batch_written();
   // Starts all scans again: the data was replaced, or a batch has failed.
-  void reset();
+  void invalidate();
   void close() { retry_->cancel(); }
 
  private:

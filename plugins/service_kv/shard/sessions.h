@@ -10,6 +10,7 @@
 #include "shard/apply_batch.h"
 #include "shard/command.h"
 #include "shard/machine_observer.h"
+#include "shard/machine_part.h"
 #include "shard/session_table.h"
 
 namespace grey::kv {
@@ -24,7 +25,7 @@ struct EntryOutcome {
 
 // On the group's loop. Methods that return a status may return would_block, as
 // ApplyBatch::lookup() does.
-class Sessions {
+class Sessions : public MachinePart {
  public:
   // `empty`: the partition has no data.
   Sessions(ApplyBatch* batch, bool empty) : batch_(batch), loaded_(empty) {}

@@ -58,7 +58,7 @@ bool abort_handover(const ApplyContext& context, const SplitCommand& command) {
   const Handover& handover = context.txns->table().split.handover;
   if (!aborts_handover(command, handover)) return false;
   if (handover.phase == HandoverPhase::sealed) GREY_MARK("split: a sealed parent serves again");
-  context.journal->close(kSplitReader);
+  context.journal->close_reader(kSplitReader);
   set_handover(context.txns, {});
   return true;
 }

@@ -89,11 +89,7 @@ void KvMachine::begin_batch() {
     fenced = is_fence(view_of(payload)) || has_type(view_of(payload), CommandType::split);
   }
   batch_.begin(room);
-  sessions_.batch_begins();
-  clock_.batch_begins();
-  keys_.batch_begins();
-  journal_.batch_begins();
-  keyspaces_.batch_begins();
+  for_each_part([](auto& part) { part.batch_begins(); });
 }
 
 // Ok: all applied. would_block: an engine operation or a timer goes on with it.
@@ -119,11 +115,7 @@ Status KvMachine::proceed() {
     // A small entry may have a large value written again: those behind it are another batch.
     if (batch_.bytes() + txns_.added_bytes() >= kMostBatchBytes) batch_end_ = next_;
   }
-  sessions_.save();
-  clock_.save();
-  txns_.save();
-  history_.save();
-  journal_.save();
+  for_each_part([](auto& part) { part.save(); });
   return usage_.measure(batch_.operations()) ? write_batch() : make_status(StatusCode::would_block);
 }
 
@@ -212,11 +204,9 @@ Status KvMachine::finish_batch() {
   observer_->machine_rewrote(batch_.rewritten_bytes());
   observer_->machine_sessions(sessions_.counts());
   observer_->machine_journal(journal_.size());
-  usage_.batch_written();
-  clock_.batch_written();
-  txns_.batch_written();
-  const bool keyspace_changed = keyspaces_.batch_written();
-  if (history_.batch_written() || keyspace_changed) observer_->machine_history_changed();
+  const bool history_changed = history_.changed_in_batch() || keyspaces_.changed_in_batch();
+  for_each_part([](auto& part) { part.batch_written(); });
+  if (history_changed) observer_->machine_history_changed();
   if (keys_.soonest_expiry() != 0) observer_->machine_timed(keys_.soonest_expiry());
   if (has_type(view_of(last.payload), CommandType::split)) split_applied();
   if (!is_fence(view_of(last.payload)) || is_sealed() || !is_complete()) return next_batch();
@@ -226,7 +216,7 @@ Status KvMachine::finish_batch() {
 
 void KvMachine::split_applied() {
   const Intake& intake = split().intake;
-  if (intake.cursor == first_split_cursor()) usage_.reset();
+  if (intake.cursor == first_split_cursor()) usage_.invalidate();
   if (std::exchange(intake_is_written_, intake.complete) != intake.complete)
     changes_ = RecentChanges(position_);
   observer_->machine_changed();
@@ -267,19 +257,14 @@ void KvMachine::resume(Status status) {
 }
 
 void KvMachine::batch_cancelled() {
-  usage_.reset();
+  usage_.invalidate();
   entries_ = nullptr;
   std::exchange(later_, nullptr)->complete(make_status(StatusCode::cancelled));
 }
 
 // The batch may be applied again, so its effects on cached state are dropped.
 void KvMachine::abort_batch(Status status) {
-  sessions_.invalidate();
-  clock_.invalidate();
-  txns_.invalidate();
-  history_.invalidate();
-  journal_.invalidate();
-  usage_.reset();
+  for_each_part([](auto& part) { part.invalidate(); });
   observer_->machine_failed(status);
 }
 
@@ -378,15 +363,8 @@ void KvMachine::installed(AppliedState state) noexcept {
   position_ = revision_at(state.term, state.index);
   intake_is_written_ = false;
   observer_->machine_installed();
-  keyspaces_.note_change();
-  keyspaces_.batch_written();
   batch_.forget_full_engine();
-  sessions_.invalidate();
-  clock_.invalidate();
-  txns_.invalidate();
-  history_.invalidate();
-  journal_.invalidate();
-  usage_.reset();
+  for_each_part([](auto& part) { part.invalidate(); });
   changes_ = RecentChanges(position());
   report_installed_sessions();
   observer_->machine_applied(0);  // an import is already durable, so it adds nothing to flush
@@ -420,10 +398,7 @@ void KvMachine::limit_retries() {
 
 void KvMachine::close(Completion* done) noexcept {
   batch_.close();
-  clock_.close();
-  txns_.close();
-  history_.close();
-  usage_.close();
+  for_each_part([](auto& part) { part.close(); });
   view_timer_->cancel();
   engine_.close(done);
 }

@@ -113,6 +113,20 @@ class KvMachine final : public StateMachine, private BatchOwner {
   void retry_reads();
 
  private:
+  // The only list of the MachineParts. The clock precedes the transactions, whose observer may read
+  // it.
+  template <typename Visit>
+  void for_each_part(Visit visit) {
+    visit(usage_);
+    visit(sessions_);
+    visit(clock_);
+    visit(txns_);
+    visit(history_);
+    visit(journal_);
+    visit(keys_);
+    visit(keyspaces_);
+  }
+
   void begin_batch();
   Status proceed();
   Status apply_next();

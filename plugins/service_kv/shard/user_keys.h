@@ -12,6 +12,7 @@
 #include "shard/applied_txns.h"
 #include "shard/apply_batch.h"
 #include "shard/lease_records.h"
+#include "shard/machine_part.h"
 #include "shard/recent_changes.h"
 #include "shard/value_record.h"
 
@@ -30,7 +31,7 @@ struct StoredKey {
 };
 
 // On the group's loop. The arguments outlive it.
-class UserKeys {
+class UserKeys : public MachinePart {
  public:
   // Without `history`, it is only for reading.
   UserKeys(ApplyBatch* batch, const AppliedClock* clock, const AppliedTxns* txns,
@@ -71,6 +72,7 @@ class UserKeys {
   // Includes the time in soonest_expiry(), so that the leader sweeps from there.
   void recheck_timer(ShardTime expires);
 
+  void invalidate() {}  // it caches nothing across batches
   void batch_begins() { soonest_expiry_ = 0; }
   void entry_begins(uint64_t revision) {
     position_ = revision;

@@ -10,12 +10,13 @@
 #include <utility>
 
 #include "shard/command_handlers.h"
+#include "shard/machine_part.h"
 #include "shard/versioned/count_cache.h"
 
 namespace grey::kv {
 
 // On the group's loop. All replicated state is in the engine.
-class AppliedKeyspaces {
+class AppliedKeyspaces : public MachinePart {
  public:
   AppliedKeyspaces();
   ~AppliedKeyspaces();
@@ -28,10 +29,12 @@ class AppliedKeyspaces {
   void batch_begins();
 
   void note_change() { is_changed_ = true; }
-  // Returns whether a keyspace may have changed since the last call.
-  bool batch_written() {
-    generation_ += is_changed_ ? 1 : 0;
-    return std::exchange(is_changed_, false);
+  bool changed_in_batch() const { return is_changed_; }
+  void batch_written() { generation_ += std::exchange(is_changed_, false) ? 1 : 0; }
+  // Makes waiting polls read again.
+  void invalidate() {
+    ++generation_;
+    is_changed_ = false;
   }
   // Not 0. It rises when the engine has a change of a keyspace.
   uint64_t generation() const { return generation_; }
