@@ -137,6 +137,7 @@ bool AppliedTxns::is_full() const {
 void AppliedTxns::add_lock(const Lock& lock) {
   // No coordinator repeats an id, but the result must not depend on where batches end.
   if (std::erase(released_, lock.id) != 0) table_.erase_lock(lock.id);
+  assert(!table_.locks.contains(lock.id) && "a transaction has one lock per shard");
   [[maybe_unused]] const Status status = table_.add_lock(lock.id, encode_lock(lock));
   assert(status.ok());
   Lock& added = *table_.locks.at(lock.id);
@@ -151,6 +152,8 @@ void AppliedTxns::add_lock(const Lock& lock) {
 
 void AppliedTxns::release_lock(const TxnId& id) {
   Lock& lock = *table_.locks.at(id);
+  assert(!lock.released && "a lock is resolved once");
+  assert(open_bytes_ >= lock.record.size());
   lock.released = changed_ = true;
   released_.push_back(id);
   open_bytes_ -= lock.record.size();
@@ -160,6 +163,8 @@ void AppliedTxns::release_lock(const TxnId& id) {
 }
 
 void AppliedTxns::add_decision(const TxnId& id, Decision decision) {
+  assert(decision.branch != Branch::none && "only commits are recorded");
+  assert(!decision.participants.empty() && "the last resolve triggers its erasure");
   erase_decision(id);
   decision.stored = false;
   decision.since_ns = engine_->loop()->now_ns();
@@ -217,12 +222,14 @@ void AppliedTxns::note_loss(uint64_t revision) {
 }
 
 void AppliedTxns::set_split(SplitState split) {
+  assert((split.intake.complete || !table_.split.intake.complete) && "a child stays complete");
   table_.split = std::move(split);
   mark_changed();
   put(txn_record_prefix(TxnRecord::split), encode_split_state(table_.split));
 }
 
 void AppliedTxns::mark_changed() {
+  assert(known_ && "no entry is applied before the table is loaded");
   changed_ = true;
   if (!std::exchange(marked_, true)) put(txn_record_prefix(TxnRecord::marker), "\1");
 }
@@ -233,6 +240,7 @@ void AppliedTxns::put(const std::string& key, std::string_view value) {
 
 void AppliedTxns::batch_written() {
   if (!std::exchange(changed_, false)) return;
+  assert(added_.empty() && "locks and decisions are stored in the batch of their entry");
   for (const TxnId& id : std::exchange(released_, {})) table_.erase_lock(id);
   observer_->machine_txns_changed();
 }

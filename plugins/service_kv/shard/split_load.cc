@@ -1,6 +1,7 @@
 #include "shard/split_load.h"
 
 #include <algorithm>
+#include <cassert>
 #include <span>
 #include <string>
 #include <utility>
@@ -128,6 +129,8 @@ void take_over(const ApplyContext& context, const SplitCommand& load, InheritedT
 }
 
 Status continue_intake(const ApplyContext& context, const SplitCommand& load, Intake* intake) {
+  assert(!intake->complete && "a child that may have served loads nothing");
+  assert(load.attempt == intake->attempt && "a child holds the data of one attempt");
   InheritedTables tables;
   const bool is_last = load.seal_revision != 0;
   Status status = is_last ? decode_inherited_tables(view_of(load.tables), &tables) : ok_status();

@@ -1,5 +1,6 @@
 #include "shard/txn_table.h"
 
+#include <cassert>
 #include <utility>
 
 namespace grey::kv {
@@ -81,6 +82,7 @@ Status TxnTable::add_lock(const TxnId& id, std::string record) {
 
 void TxnTable::erase_lock(const TxnId& id) {
   const auto found = locks.find(id);
+  assert(found != locks.end());
   keys.remove(found->second.get());
   locks.erase(found);
 }

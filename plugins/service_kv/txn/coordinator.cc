@@ -1,6 +1,7 @@
 #include "txn/coordinator.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "grey/glue/mark.h"
@@ -45,6 +46,7 @@ Coordinator::Coordinator(Router* router, const TxnPlan* plan, const TxnSettings&
 // Each attempt has a new id, because a shard must never see two prepares with the same one. It
 // keeps the first attempt's age, so that it eventually wins its conflicts.
 void Coordinator::start() {
+  assert(missing_ == 0 && participants_.empty() && "the last attempt has dropped its locks");
   ++attempts_;
   refusal_.reset();
   reply_bytes_ = 0;
@@ -120,6 +122,7 @@ void Coordinator::prepared(size_t part, const Operation& answer) {
     refusal_ = {KvCode::busy, kNoReplyMemory};
     may_retry_ = false;
   }
+  assert(missing_ != 0 && "each prepare has one response");
   if (--missing_ != 0) return;
   if (!refusal_) return commit();
   drop_locks();
@@ -140,6 +143,8 @@ bool Coordinator::keep_reply(PartReply* reply) {
 // With participants it is sent only once: if a second copy were refused, the locks would be
 // dropped while the first could still commit.
 void Coordinator::commit() {
+  assert(missing_ == 0 && !refusal_ && "every prepare has succeeded");
+  assert(participants_.size() == home() && "the decision names every shard with a lock");
   TxnPart part = part_for(home(), CommandType::commit);
   part.abort_on_error = settings_.abort_on_error || settings_.must_not_write;
   part.others_fail.fill(settings_.must_not_write);
@@ -172,6 +177,7 @@ void Coordinator::commit_ended(const Operation& answer) {
 
 // If the home does not respond either, the locks stay until their shards get the verdict.
 void Coordinator::ask_verdict() {
+  assert(!participants_.empty() && "the locks stay while the commit is in doubt");
   GREY_MARK("txn: a coordinator asks for the verdict");
   send(plan_->parts().back().group, encode_txn_list({CommandType::verdict, false, {{id_}}}), true,
        [this](const Operation& answer) {
