@@ -41,18 +41,25 @@ void GroupRoute::start(Operation* operation) {
     ended(operation, Ending::service_stops);
   } else if (operation->is_write() && is_held()) {
     protect_leases(*operation);
-    wait(operation);
+    wait(operation, WaitReason::backup);
     host_->attend(this);  // the hold may be over
-  } else if (!in_turn || !dispatch(operation)) {
-    wait(operation);
+  } else if (in_turn) {
+    dispatch_or_wait(operation);
+  } else {
+    wait(operation, WaitReason::earlier_write);
   }
 }
 
-bool GroupRoute::dispatch(Operation* operation) {
+void GroupRoute::dispatch_or_wait(Operation* operation) {
+  const WaitReason reason = dispatch(operation);
+  if (reason != WaitReason::none) wait(operation, reason);
+}
+
+WaitReason GroupRoute::dispatch(Operation* operation) {
   replica_.lock_queue().leave(operation);
   if (operation->from_node != 0) return serve_remote(operation);
   // Nobody waits for it any more: the tick ends it. A write must not be done long after its time.
-  if (operation->deadline_ns <= host_->loop()->now_ns()) return false;
+  if (operation->deadline_ns <= host_->loop()->now_ns()) return WaitReason::expired;
   const ShardMap& map = host_->topology().map;
   // A retired child may still have to be loaded.
   const bool is_load = operation->kind == OperationKind::split;
@@ -69,34 +76,37 @@ bool GroupRoute::dispatch(Operation* operation) {
         replica_.may_be_leftover() && std::ranges::count(former, host_->topology().own_number) == 0;
     if (!replica_.serves_stale() || may_lack_keys || outdated) return dispatch_away(operation);
     reader_.read(operation);
-    return true;
+    return WaitReason::none;
   }
   if (!replica_.usable() || replica_.may_be_leftover()) return dispatch_away(operation);
   if (!quorum_in_sight()) {
     ended(operation, Ending::nobody_to_ask);
-    return true;
+    return WaitReason::none;
   }
   const bool asks_here =
       replica_.leads() || (!operation->is_write() && !operation->is_watch_read() &&
                            !operation->read().not_here && replica_.is_current());
   if (asks_here) {
-    if (host_->loop()->now_ns() < local_not_before_ns_) return false;
+    if (host_->loop()->now_ns() < local_not_before_ns_) return WaitReason::leader;
     if (operation->is_write()) return write_here(operation);
     if (!replica_.owns_slots()) return wait_for_split(operation);
     if (is_poll_kind(operation->kind)) return reader_.poll(operation);
-    if (!leader_known()) return false;
+    if (!leader_known()) return WaitReason::leader;
     confirm(operation);
-    return true;
+    return WaitReason::none;
   }
   const uint32_t leader = status().leader;
-  if (leader == 0 || leader == host_->topology().own_number) return false;
+  if (leader == 0 || leader == host_->topology().own_number) return WaitReason::leader;
   return forward_to(operation, leader);
 }
 
 // Without a replica here that could help: by what is known of the leader, else in turn.
-bool GroupRoute::dispatch_away(Operation* operation) {
-  if (leader_hint_ != 0 && !order_.may_send(*operation, leader_hint_)) return false;
-  if (leader_hint_ != 0 && forward_to(operation, leader_hint_)) return true;
+WaitReason GroupRoute::dispatch_away(Operation* operation) {
+  if (leader_hint_ != 0) {
+    if (!order_.may_send(*operation, leader_hint_)) return WaitReason::earlier_write;
+    if (forward_to(operation, leader_hint_) == WaitReason::none) return WaitReason::none;
+  }
+  WaitReason reason = WaitReason::leader;
   const uint64_t now_ns = host_->loop()->now_ns();
   const bool is_stale_read =
       operation->consistency == KvConsistency::stale && !operation->is_write();
@@ -105,17 +115,19 @@ bool GroupRoute::dispatch_away(Operation* operation) {
     const Candidate& next = candidates_[(rotation_ + i) % candidates_.size()];
     if (!host_->accepts_requests(next.node)) continue;
     if (is_stale_read || !next.no_quorum || next.not_before_ns <= now_ns) hope = true;
-    if (forward_to(operation, next.node)) {
+    const WaitReason refusal = forward_to(operation, next.node);
+    if (refusal == WaitReason::split) reason = refusal;
+    if (refusal == WaitReason::none) {
       rotation_ = static_cast<uint32_t>((rotation_ + i) % candidates_.size());
-      return true;
+      return WaitReason::none;
     }
   }
-  if (hope) return false;
+  if (hope) return reason;
   ended(operation, Ending::nobody_to_ask);
-  return true;
+  return WaitReason::none;
 }
 
-bool GroupRoute::serve_remote(Operation* operation) {
+WaitReason GroupRoute::serve_remote(Operation* operation) {
   refresh();
   if (operation->kind != OperationKind::split && host_->topology().map.has_ended(group_number_))
     return wait_for_split(operation);
@@ -135,20 +147,22 @@ bool GroupRoute::serve_remote(Operation* operation) {
   } else {
     replica_.is_current() && leader_known() ? confirm(operation) : turn_away(operation, false);
   }
-  return true;
+  return WaitReason::none;
 }
 
-bool GroupRoute::forward_to(Operation* operation, uint32_t node) {
+WaitReason GroupRoute::forward_to(Operation* operation, uint32_t node) {
   const Candidate* known = know(node);
-  if (!known || !host_->accepts_requests(node) || !order_.may_send(*operation, node)) return false;
-  if (known->not_before_ns > host_->loop()->now_ns()) return false;
+  if (!known || !host_->accepts_requests(node)) return WaitReason::leader;
+  if (!order_.may_send(*operation, node)) return WaitReason::earlier_write;
+  if (known->not_before_ns > host_->loop()->now_ns())
+    return known->splits ? WaitReason::split : WaitReason::leader;
   operation->state = OperationState::forwarded;
   operation->target = node;
   operation->forwarded_ns = host_->loop()->now_ns();
   operation->timeline.forward(node, operation->forwarded_ns);
   order_.sent(*operation, node);
   host_->forward(operation, node);
-  return true;
+  return WaitReason::none;
 }
 
 // A replica that stops keeping up is waited for as long as it may take to see that a leader is
@@ -178,7 +192,7 @@ void GroupRoute::confirm(Operation* operation) {
 
 void GroupRoute::confirm_again(Operation* operation) {
   if (stopping_) return ended(operation, Ending::service_stops);
-  if (!dispatch(operation)) wait(operation);
+  dispatch_or_wait(operation);
 }
 
 void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, const Buffer& value) {
@@ -197,6 +211,7 @@ void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, cons
   if (Candidate* known = candidate(operation->target)) {
     known->not_before_ns = host_->loop()->now_ns() + kTurnedDownNs;
     known->no_quorum = reply.code == KvCode::read_only || reply.code == KvCode::no_quorum;
+    known->splits = reply.code == kMoved;
   }
   if (reply.code == kMoved) host_->hurry_topology();
   GREY_MARK("route: a forwarded request turned down, tried elsewhere");
@@ -210,6 +225,7 @@ void GroupRoute::forward_failed(Operation* operation) {
   // Not at once: the link would be as full, or as gone, as it was a moment ago.
   if (Candidate* known = candidate(operation->target)) {
     known->not_before_ns = host_->loop()->now_ns() + kTurnedDownNs;
+    known->splits = false;
   }
   ended(operation, Ending::not_taken);
 }
@@ -236,11 +252,9 @@ void GroupRoute::ask_leader(Operation* operation) {
   ended(operation, Ending::not_taken);
 }
 
-void GroupRoute::wait(Operation* operation) {
+void GroupRoute::wait(Operation* operation, WaitReason reason) {
   operation->state = OperationState::waiting;
-  const bool locked =
-      operation->claims() && operation->claims()->place == WriteClaims::Place::waiting;
-  operation->timeline.enter(locked ? Phase::locks : Phase::leader, host_->loop()->now_ns());
+  operation->timeline.wait(reason, host_->loop()->now_ns());
   if (!operation->is_write()) {
     waiting_reads_.push_back(operation);
     return;
@@ -269,7 +283,7 @@ void GroupRoute::retry(Operation* operation) {
   } else if (operation->from_node != 0) {
     turn_away(operation, false);
   } else {
-    wait(operation);
+    wait(operation, operation->is_write() && is_held() ? WaitReason::backup : WaitReason::leader);
     host_->attend(this);
   }
 }
@@ -286,7 +300,10 @@ void GroupRoute::pump() {
   std::deque<Operation*> reads;
   reads.swap(waiting_reads_);
   for (Operation* operation : reads) {
-    if (!dispatch(operation)) waiting_reads_.push_back(operation);
+    const WaitReason reason = dispatch(operation);
+    if (reason == WaitReason::none) continue;
+    operation->timeline.wait(reason, host_->loop()->now_ns());
+    waiting_reads_.push_back(operation);
   }
   pump_writes();
 }

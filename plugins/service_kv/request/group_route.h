@@ -67,32 +67,34 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
     uint32_t node;
     uint64_t not_before_ns = 0;  // it turned an operation down
     bool no_quorum = false;      // and because it sees none
+    bool splits = false;         // or because of a split
   };
 
-  // True: on its way or over. False: it has to wait.
-  bool dispatch(Operation* operation);
-  bool dispatch_away(Operation* operation);
-  bool serve_remote(Operation* operation);
-  bool pass_on(Operation* operation);
-  bool wait_for_split(Operation* operation);
+  void dispatch_or_wait(Operation* operation);
+  // Unless the reason is `none`, the caller must queue the operation.
+  WaitReason dispatch(Operation* operation);
+  WaitReason dispatch_away(Operation* operation);
+  WaitReason serve_remote(Operation* operation);
+  WaitReason pass_on(Operation* operation);
+  WaitReason wait_for_split(Operation* operation);
   bool is_drained(const Operation& operation) const;
   void ask_leader(Operation* operation);
-  bool forward_to(Operation* operation, uint32_t node);
+  WaitReason forward_to(Operation* operation, uint32_t node);
   bool overtaken(const Operation& operation) const;
   void give_up(Operation* operation, const char* message);
-  bool propose(Operation* operation);
-  bool wait_as_large_write(Operation* operation);
-  bool wait_for_clock(Operation* operation);
+  WaitReason propose(Operation* operation);
+  WaitReason wait_as_large_write(Operation* operation);
+  WaitReason wait_for_clock(Operation* operation);
   void protect_leases(const Operation& operation);
   void set_fence(Operation* operation);
   bool is_held() { return !replica_.gate().empty(); }
   bool end_hold(Operation* operation);
   void released(Operation* operation);
-  bool write_here(Operation* operation);
+  WaitReason write_here(Operation* operation);
   void confirm(Operation* operation);
   void confirm_again(Operation* operation) override;
   void meets_split(Operation* operation) override;
-  void wait(Operation* operation) override;
+  void wait(Operation* operation, WaitReason reason) override;
   void unwait(Operation* operation);
   void retry(Operation* operation) override;
   void end_in_doubt(Operation* operation);

@@ -28,19 +28,19 @@ bool answer_for_ended_group(Operation* operation) {
 
 // For this node's operations once the group has ended. One with a single key goes to the child, and
 // not straight to a later descendant, so that all writes to a key take the same path.
-bool GroupRoute::pass_on(Operation* operation) {
+WaitReason GroupRoute::pass_on(Operation* operation) {
   constexpr uint32_t kNoNode = UINT32_MAX;
-  if (!order_.may_send(*operation, kNoNode)) return false;
+  if (!order_.may_send(*operation, kNoNode)) return WaitReason::split;
   if (answer_for_ended_group(operation)) {
     complete(operation, KvCode::ok);
-    return true;
+    return WaitReason::none;
   }
   operation->message = "";
   if (operation->key.size == 0) {
     operation->code = kMoved;
     unlink(operation);
     host_->finish(operation);
-    return true;
+    return WaitReason::none;
   }
   GREY_MARK("split: a request for a key follows it to a child");
   const ShardMap& map = host_->topology().map;
@@ -52,27 +52,27 @@ bool GroupRoute::pass_on(Operation* operation) {
   operation->state = OperationState::fresh;
   if (!operation->is_write()) operation->read().not_here = operation->read().locks_settled = false;
   host_->redirect(operation);
-  return true;
+  return WaitReason::none;
 }
 
 // The replica here does not own its slots. Returns as dispatch() does.
-bool GroupRoute::wait_for_split(Operation* operation) {
+WaitReason GroupRoute::wait_for_split(Operation* operation) {
   host_->hurry_topology();
   // The sender knows of the commit already. Turning its write away now could let its next one pass.
   const bool is_about_to_serve =
       host_->topology().map.phase(group_number_) == GroupPhase::loading && replica_.machine() &&
       replica_.machine()->is_complete();
-  if (operation->from_node == 0 || is_about_to_serve) return false;
+  if (operation->from_node == 0 || is_about_to_serve) return WaitReason::split;
   operation->forward_outcome = ForwardOutcome::not_leader;
   operation->leader_hint = 0;
   complete(operation, kMoved);
-  return true;
+  return WaitReason::none;
 }
 
 void GroupRoute::meets_split(Operation* operation) {
   if (stopping_) return ended(operation, Ending::service_stops);
-  if (wait_for_split(operation)) return;
-  wait(operation);
+  if (wait_for_split(operation) == WaitReason::none) return;
+  wait(operation, WaitReason::split);
   if (host_->topology().map.has_ended(group_number_)) host_->attend(this);
 }
 

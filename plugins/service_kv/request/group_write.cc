@@ -1,6 +1,6 @@
 // The writing half of GroupRoute: the queue of writes, and proposing them when this node leads.
 #include <algorithm>
-#include <unordered_set>
+#include <unordered_map>
 #include <utility>
 
 #include "grey/glue/mark.h"
@@ -13,61 +13,66 @@ namespace grey::kv {
 void GroupRoute::pump_writes() {
   replica_.large_writes().begin_retries();
   if (waiting_writes_.empty() || is_held()) return;
-  std::unordered_set<uint64_t> blocked;
+  std::unordered_map<uint64_t, WaitReason> blocked;  // by order key; later writes share the reason
   for (Operation* operation : std::exchange(waiting_writes_, {})) {
     if (order_.superseded(*operation)) {
       operation->message =
           "a later write to the key overtook this one after a leader change; nothing was written";
       complete(operation, KvCode::read_only);
-    } else if (is_held() || blocked.contains(operation->order_key()) || !dispatch(operation)) {
-      if (operation->order_key() != 0) blocked.insert(operation->order_key());
-      waiting_writes_.push_back(operation);
+      continue;
     }
+    const auto earlier = blocked.find(operation->order_key());
+    const WaitReason reason = is_held()                  ? WaitReason::backup
+                              : earlier != blocked.end() ? earlier->second
+                                                         : dispatch(operation);
+    if (reason == WaitReason::none) continue;
+    if (operation->order_key() != 0) blocked.try_emplace(operation->order_key(), reason);
+    operation->timeline.wait(reason, host_->loop()->now_ns());
+    waiting_writes_.push_back(operation);
   }
 }
 
-bool GroupRoute::write_here(Operation* operation) {
-  if (!order_.may_send(*operation, host_->topology().own_number)) return false;
+WaitReason GroupRoute::write_here(Operation* operation) {
+  if (!order_.may_send(*operation, host_->topology().own_number)) return WaitReason::earlier_write;
   if (operation->kind != OperationKind::split && !replica_.owns_slots())
     return wait_for_split(operation);
   if (status().writable == 0) {
     GREY_MARK("route: too few replicas answer for a write");
     operation->message = "fewer replicas respond than write_quorum requires; nothing was written";
     complete(operation, KvCode::read_only);
-    return true;
+    return WaitReason::none;
   }
   if (!replica_.health().can_apply(operation->payload.view())) {
     operation->message = kUnreadableMessage;
     complete(operation, KvCode::read_only);
-    return true;
+    return WaitReason::none;
   }
   if (operation->kind != OperationKind::fence) return propose(operation);
   set_fence(operation);
-  return true;
+  return WaitReason::none;
 }
 
-bool GroupRoute::propose(Operation* operation) {
+WaitReason GroupRoute::propose(Operation* operation) {
   const bool full = status().no_space != 0 && group_number_ != kControlGroup;
   // With a full engine it would be committed, and then wait for room for longer than its client.
   if (replica_.engine_is_full() || (full && operation->may_put())) {
     complete(operation, KvCode::no_space);
-    return true;
+    return WaitReason::none;
   }
   if (is_drained(*operation)) {
     GREY_MARK("split: a draining parent refuses a transaction");
     complete(operation, kKeyLocked);
-    return true;
+    return WaitReason::none;
   }
   LockQueue& locks = replica_.lock_queue();
   switch (locks.admit(operation, replica_.machine()->txns().table(), host_->loop()->now_ns())) {
     case LockAdmission::proceed:
       break;
     case LockAdmission::wait:
-      operation->timeline.enter(Phase::locks, host_->loop()->now_ns());
-      return false;
+      return WaitReason::locks;
     case LockAdmission::refuse:
       complete(operation, kKeyLocked);
-      return true;
+      return WaitReason::none;
   }
   if (!replica_.large_writes().try_enter(operation, host_->loop()->now_ns())) {
     return wait_as_large_write(operation);
@@ -94,31 +99,31 @@ bool GroupRoute::propose(Operation* operation) {
   replica_.group()->propose(&payload, operation);
   // Writes that wait for a lock can follow its resolve at once.
   if (operation->kind == OperationKind::txn_step && !waiting_writes_.empty()) host_->attend(this);
-  return true;
+  return WaitReason::none;
 }
 
 // It gives up before its deadline, so that the client gets a definite refusal.
-bool GroupRoute::wait_as_large_write(Operation* operation) {
+WaitReason GroupRoute::wait_as_large_write(Operation* operation) {
   const uint64_t now_ns = host_->loop()->now_ns();
   uint64_t& give_up_ns = operation->write().gate_limit_ns;
   if (give_up_ns == 0)
     give_up_ns = now_ns + (std::max(operation->deadline_ns, now_ns) - now_ns) / 4 * 3;
-  if (now_ns < give_up_ns) return false;
+  if (now_ns < give_up_ns) return WaitReason::large_write;
   operation->message = "too many large values are being written; nothing was written. Retry later";
   complete(operation, KvCode::busy);
-  return true;
+  return WaitReason::none;
 }
 
 // The shard's clock starts with a log entry of its own. A forwarded write waits for it here, since
 // later writes to its key would overtake it on the way back. Near its deadline it does go back, so
 // that the client gets a definite refusal instead of a timeout.
-bool GroupRoute::wait_for_clock(Operation* operation) {
+WaitReason GroupRoute::wait_for_clock(Operation* operation) {
   const uint64_t margin_ns = host_->topology().election_timeout_ns;
   if (operation->from_node == 0 || host_->loop()->now_ns() + margin_ns < operation->deadline_ns) {
-    return false;
+    return WaitReason::clock;
   }
   turn_away(operation, false);
-  return true;
+  return WaitReason::none;
 }
 
 // For an operation that is refused or held: a lease must not age while it cannot be renewed.
@@ -140,6 +145,9 @@ void GroupRoute::set_fence(Operation* operation) {
     replica_.time_keeper()->record_time();
     replica_.gate().hold({string_of(bytes_of(fence.id)), status().term, host_->loop()->now_ns(),
                           operation->deadline_ns});
+    // pump_writes() does not look at them during the hold.
+    for (Operation* held : waiting_writes_)
+      held->timeline.wait(WaitReason::backup, host_->loop()->now_ns());
   }
   propose(operation);
 }

@@ -136,7 +136,7 @@ void LocalReader::read_later(Operation* operation) {
   forget_value(operation);
   if (replica_is_gone(*operation) || routing_->stopping() || operation->from_node != 0)
     return routing_->retry(operation);
-  routing_->wait(operation);
+  routing_->wait(operation, WaitReason::metadata);
 }
 
 void LocalReader::wait_for_engine(Operation* operation) {
@@ -255,19 +255,19 @@ void LocalReader::read_keyspace(Operation* operation) {
   });
 }
 
-bool LocalReader::poll(Operation* operation) {
+WaitReason LocalReader::poll(Operation* operation) {
   operation->current_at_ns = replica_->status().current_at_ns;
   operation->read().reader = replica_->data_id();
   if (operation->kind == OperationKind::keyspace_changes) {
-    if (!is_keyspace_poll_due(host_, replica_, operation)) return false;
+    if (!is_keyspace_poll_due(host_, replica_, operation)) return WaitReason::event;
     operation->read().engine_handler = this;
     operation->state = OperationState::fetching;
     read_keyspace(operation);
-    return true;
+    return WaitReason::none;
   }
-  return serve_watch_changes(host_, replica_, operation, [this, operation](Status status) {
-    respond_or_repeat(operation, status);
-  });
+  const auto done = [this, operation](Status status) { respond_or_repeat(operation, status); };
+  return serve_watch_changes(host_, replica_, operation, done) ? WaitReason::none
+                                                               : WaitReason::event;
 }
 
 // The route tries again on its next tick.
@@ -275,7 +275,7 @@ bool LocalReader::waits_for_link(Operation* operation) {
   if (operation->from_node == 0 || routing_->stopping() || !host_->has_reply_backlog(*operation)) {
     return false;
   }
-  routing_->wait(operation);
+  routing_->wait(operation, WaitReason::reply_backlog);
   return true;
 }
 

@@ -15,7 +15,7 @@ class ReadRouting {
   // Routes it again, possibly to another node.
   virtual void retry(Operation* operation) = 0;
   // Routes it again after the replica's next change.
-  virtual void wait(Operation* operation) = 0;
+  virtual void wait(Operation* operation, WaitReason reason) = 0;
   // Starts it again with a new read index, here if possible.
   virtual void confirm_again(Operation* operation) = 0;
   // Routes it again once the replica owns its slots, or a child does.
@@ -34,8 +34,8 @@ class LocalReader final : private EngineReadHandler {
 
   // Any kind of operation that only reads.
   void read(Operation* operation);
-  // For a poll instead. False: there is nothing to report yet, so call it again later.
-  bool poll(Operation* operation);
+  // For a poll instead. `event`: there is nothing to report yet, so call it again later.
+  WaitReason poll(Operation* operation);
   // Ends a read that was in the FetchQueue until its deadline.
   void expire(Operation* operation);
 

@@ -4,13 +4,38 @@
 
 namespace grey::kv {
 
-uint64_t Timeline::total_ns() const {
-  return std::accumulate(spent_ns_.begin(), spent_ns_.end(), uint64_t{0});
+void Timeline::wait(WaitReason reason, uint64_t now_ns) {
+  switch (reason) {
+    case WaitReason::none:
+    case WaitReason::expired:  // the time counts towards whatever made it late
+    case WaitReason::event:    // polls are never logged
+      return;
+    case WaitReason::leader:
+      return enter(Phase::leader, now_ns);
+    case WaitReason::earlier_write:
+      return enter(Phase::queue, now_ns);
+    case WaitReason::locks:
+      return enter(Phase::locks, now_ns);
+    case WaitReason::backup:
+      return enter(Phase::backup, now_ns);
+    case WaitReason::split:
+      return enter(Phase::split, now_ns);
+    case WaitReason::large_write:
+      return enter(Phase::large_write, now_ns);
+    case WaitReason::clock:
+      return enter(Phase::clock, now_ns);
+    case WaitReason::reply_backlog:
+      return enter(Phase::reply, now_ns);
+    case WaitReason::metadata:
+      return enter(Phase::storage, now_ns);
+  }
 }
 
 std::string Timeline::describe(const std::string& last_node_id) const {
-  constexpr std::array<const char*, kPhases> kNames = {
-      "queue", "leader wait", "lock wait", "forwarded to ", "replication", "read index", "storage"};
+  constexpr std::array kNames = {"queue",         "leader wait",      "lock wait",  "backup wait",
+                                 "split wait",    "large write wait", "clock wait", "reply wait",
+                                 "forwarded to ", "replication",      "read index", "storage"};
+  static_assert(kNames.size() == kPhases);
   std::array<size_t, kPhases> order{};
   std::iota(order.begin(), order.end(), 0);
   std::stable_sort(order.begin(), order.end(),

@@ -37,6 +37,23 @@ TEST(Timeline, CountsNothingTwiceWhenAnotherLoopsTimeIsBehind) {
   EXPECT_EQ(timeline.describe(""), "read index 2 ms");
 }
 
+TEST(Timeline, NamesEachWaitAndKeepsItPastTheDeadline) {
+  const std::pair<WaitReason, std::string> names[] = {
+      {WaitReason::leader, "leader wait"}, {WaitReason::earlier_write, "queue"},
+      {WaitReason::locks, "lock wait"},    {WaitReason::backup, "backup wait"},
+      {WaitReason::split, "split wait"},   {WaitReason::large_write, "large write wait"},
+      {WaitReason::clock, "clock wait"},   {WaitReason::reply_backlog, "reply wait"},
+      {WaitReason::metadata, "storage"},
+  };
+  for (const auto& [reason, name] : names) {
+    Timeline timeline = replicated_in(1);
+    timeline.wait(reason, kOneMs);
+    timeline.wait(WaitReason::expired, 5 * kOneMs);
+    timeline.update(8 * kOneMs);
+    EXPECT_EQ(timeline.describe(""), name + " 7 ms, replication 1 ms");
+  }
+}
+
 TEST(RequestSteps, KeepTheSlowest) {
   RequestSteps steps(0);
   steps.add(1, replicated_in(0));
