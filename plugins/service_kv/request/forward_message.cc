@@ -1,8 +1,10 @@
 #include "request/forward_message.h"
-#include "shard/split_state.h"
 
 #include <algorithm>
 #include <bit>
+#include <type_traits>
+
+#include "shard/internal_codes.h"
 
 namespace grey::kv {
 namespace {
@@ -23,7 +25,31 @@ bool header_fits(WireReader* reader, MessageType type) {
          reader->number<uint8_t>() == kMessageVersion;
 }
 
+// Visits the field that travels as a reply's revision. A peer may send any code for any kind.
+template <typename AnyOperation, typename Visit>
+auto visit_wire_revision(AnyOperation& operation, KvCode code, Visit visit) {
+  if (operation.is_write())
+    return code == kOverAllowance ? visit(operation.wanted_allowance) : visit(operation.revision);
+  if (code == kResultWithheld) return visit(operation.read().withheld_bytes);
+  if (code == kLockUndecided) return visit(operation.read().undecided_group);
+  if (operation.kind == OperationKind::release)
+    return visit(operation.template read_as<ReleaseProgress>().held_us);
+  if (operation.kind == OperationKind::keyspace_read)
+    return visit(operation.template read_as<KeyspaceReadProgress>().leader);
+  return visit(operation.revision);
+}
+
 }  // namespace
+
+uint64_t wire_revision(const Operation& operation) {
+  return visit_wire_revision(operation, operation.code, [](uint64_t field) { return field; });
+}
+
+void take_wire_revision(const ForwardedReply& reply, Operation* operation) {
+  visit_wire_revision(*operation, reply.code, [&reply](auto& field) {
+    field = static_cast<std::remove_reference_t<decltype(field)>>(reply.revision);
+  });
+}
 
 void ForwardBatch::add(const ForwardedRequest& request, const Buffer& payload) {
   const uint64_t begin = bytes_.size();

@@ -27,11 +27,16 @@ struct ForwardedReply {
   ForwardOutcome outcome = ForwardOutcome::done;
   KvCode code = KvCode::ok;
   uint32_t leader_hint = 0;
-  uint64_t revision = 0;
+  uint64_t revision = 0;  // or another result; see wire_revision()
   uint64_t expires_ms = 0;
   uint64_t age_ms = 0;
   ByteView value{nullptr, 0};  // borrowed
 };
+
+// A reply has one field for the revision or, depending on the code and the kind, another result.
+// These two convert between that field and the operation's own.
+uint64_t wire_revision(const Operation& operation);
+void take_wire_revision(const ForwardedReply& reply, Operation* operation);
 
 // One message being filled for one receiver. Small bodies are copied, large ones referred to.
 class ForwardBatch {

@@ -65,6 +65,34 @@ TEST(ForwardMessage, RepliesComeBack) {
   });
 }
 
+std::unique_ptr<Operation> replied_with(OperationKind kind, KvCode code, uint64_t revision) {
+  auto operation = std::make_unique<Operation>(kind);
+  take_wire_revision({.code = code, .revision = revision}, operation.get());
+  operation->code = code;
+  return operation;
+}
+
+TEST(ForwardMessage, TheRevisionFieldCarriesEachResult) {
+  using Kind = OperationKind;
+  EXPECT_EQ(replied_with(Kind::get, KvCode::ok, UINT64_MAX)->revision, UINT64_MAX);
+  EXPECT_EQ(replied_with(Kind::put, KvCode::condition_failed, 7)->revision, 7U);
+  EXPECT_EQ(replied_with(Kind::get, KvCode{65}, 7)->read().undecided_group, 7U);
+  EXPECT_EQ(replied_with(Kind::get, KvCode{65}, 7)->revision, 0U);
+  EXPECT_EQ(replied_with(Kind::keyspace_read, KvCode{80}, 7)->read().withheld_bytes, 7U);
+  EXPECT_EQ(replied_with(Kind::keyspace_write, KvCode{80}, 7)->wanted_allowance, 7U);
+  EXPECT_EQ(replied_with(Kind::release, KvCode::ok, 7)->read_as<ReleaseProgress>().held_us, 7U);
+  const auto read = replied_with(Kind::keyspace_read, KvCode::ok, 7);
+  EXPECT_EQ(read->read_as<KeyspaceReadProgress>().leader, 7U);
+}
+
+TEST(ForwardMessage, TheRevisionFieldSurvivesAnyCodeForAnyKind) {
+  for (const OperationTraits& traits : kOperationKinds) {
+    for (uint32_t code = 0; code <= UINT8_MAX; ++code) {
+      EXPECT_EQ(wire_revision(*replied_with(traits.kind, static_cast<KvCode>(code), 7)), 7U);
+    }
+  }
+}
+
 TEST(ForwardMessage, NoBytesCrashTheDecoder) {
   for_each_mutation(sample_requests(9), [](ByteView changed) {
     uint32_t route = 0;

@@ -156,7 +156,8 @@ void GroupRoute::conclude(Operation* operation, KvCode code) {
     operation->message = kLockedMessage;
   } else if (operation->code == kLockUndecided) {
     operation->code = KvCode::no_quorum;
-    operation->message = host_->undecided_message(std::exchange(operation->revision, 0));
+    if (operation->is_write()) return;  // only a faulty peer says this of a write
+    operation->message = host_->undecided_message(operation->read().undecided_group);
   }
 }
 

@@ -199,7 +199,7 @@ void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, cons
   order_.attempt_ended(*operation);
   if (reply.outcome == ForwardOutcome::done) {
     if (operation->is_write() || operation->is_watch_read()) leader_hint_ = operation->target;
-    operation->revision = reply.revision;
+    take_wire_revision(reply, operation);
     operation->expires_ms = reply.expires_ms;
     // It was so old when the reply was sent, which nobody here knows better than this.
     operation->current_at_ns = moment_of(reply.age_ms, operation->forwarded_ns);

@@ -160,7 +160,7 @@ bool GroupRoute::end_hold(Operation* operation) {
   host_->attend(this);
   if (!hold) return false;
   operation->read_as<ReleaseProgress>().held_term = hold->term;
-  operation->revision = (now_ns - hold->since_ns) / 1000;
+  operation->read_as<ReleaseProgress>().held_us = (now_ns - hold->since_ns) / 1000;
   return true;
 }
 

@@ -34,7 +34,7 @@ class LiveKeyspaceRead final : private BatchRead {
     operation()->read().withheld_bytes = run_.wanted_bytes();
     if (run_.wanted_bytes() != 0) return ok_status();
     if (operation()->kind == OperationKind::keyspace_changes) return reply_to_poll();
-    operation()->revision = replica()->status().leader;
+    operation()->read_as<KeyspaceReadProgress>().leader = replica()->status().leader;
     operation()->value = run_.reply.finish(run_.code(), run_.state);
     return ok_status();
   }

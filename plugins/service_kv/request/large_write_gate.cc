@@ -107,7 +107,7 @@ void LargeWriteGate::resolved(const Operation& operation, uint64_t now_ns) {
     const uint64_t bytes = declared_rewrite_bytes(operation);
     if (bytes >= kLargeRewriteBytes) budget_->release(bytes);
     DeclaredWindow& declared = declared_window_of(operation);
-    if (operation.code == kOverAllowance && operation.revision >= kLargeWriteBytes) {
+    if (operation.code == kOverAllowance && operation.wanted_allowance >= kLargeWriteBytes) {
       declared.size = std::max(declared.size / 2, kMinDeclaredWrites);
     } else if (declared.size < 2 * declared.in_flight || declared.has_waiting) {
       declared.size = std::min(declared.size + 1, kMaxDeclaredWrites);

@@ -51,7 +51,7 @@ struct LargeWriteGateTest : ::testing::Test {
       TxnReadRequest read;
       ASSERT_TRUE(decode_txn_read(probe->payload.view(), &read));
       for (const TxnOperation& get : read.program.then)
-        probe->revision += sizes[string_of(get.key)];
+        probe->read().withheld_bytes += sizes[string_of(get.key)];
       probe->code = probe_code;
       probe->sink->operation_done(probe);
     }
@@ -183,7 +183,7 @@ TEST_F(LargeWriteGateTest, TheWindowOfKeyspaceWritesGrowsUntilOneMeetsLargeValue
     EXPECT_TRUE(gate.try_enter(put(100), now_ns));
     for (Operation* operation : entered) {
       operation->code = code;
-      operation->revision = 4 << 20;
+      operation->wanted_allowance = 4 << 20;
       gate.resolved(*operation, now_ns);
     }
     EXPECT_FALSE(gate.try_enter(keyspace_write(kFirstAllowanceBytes), now_ns)) << "it overtakes";

@@ -103,7 +103,6 @@ void LocalReader::respond(Operation* operation, Status status) {
     return routing_->complete(operation, KvCode::no_quorum);
   }
   if (status.ok() && operation->read().withheld_bytes != 0) {
-    operation->revision = operation->read().withheld_bytes;
     return routing_->complete(operation, kResultWithheld);
   }
   if (status.code == StatusCode::not_found && operation->kind == OperationKind::get) {
@@ -206,7 +205,7 @@ bool LocalReader::waits_for_locks(Operation* operation, const TxnTable& table) {
   const auto settled = [this, operation, optional](KvCode code, uint32_t failed_group) {
     if (optional) code = KvCode::ok;
     if (code != KvCode::ok && !routing_->stopping()) {
-      operation->revision = failed_group;
+      operation->read().undecided_group = failed_group;
       return routing_->complete(operation, code);
     }
     operation->read().locks_settled = code == KvCode::ok;

@@ -13,6 +13,7 @@ Operation::Operation(OperationKind of_kind) : kind(of_kind) {
   if (kind == OperationKind::get) detail = GetProgress{};
   if (kind == OperationKind::scan) detail = ScanProgress{};
   if (kind == OperationKind::release) detail = ReleaseProgress{};
+  if (kind == OperationKind::keyspace_read) detail = KeyspaceReadProgress{};
   if (is_poll_kind(kind)) detail = PollProgress{};
 }
 

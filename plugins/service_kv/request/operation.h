@@ -92,8 +92,8 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone, Operation
   uint64_t allowance_bytes = UINT64_MAX;  // of a get or a txn_read; see result_memory.h
   ResultMemory memory;                    // of a client's get, on its origin loop
 
-  // Outcome. `code`, `revision` and `value` are those of WriteProposal; the revision of a release
-  // is for how many microseconds writes were held back.
+  // Outcome. `code`, `revision` and `value` are those of WriteProposal; results that only some
+  // reads have are in `progress`.
   ForwardOutcome forward_outcome = ForwardOutcome::done;
   uint32_t leader_hint = 0;
   uint64_t expires_ms = 0;
@@ -123,6 +123,10 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone, Operation
   const ReadProgress& read() const noexcept { return expect_alternative<ReadProgress>(progress); }
   template <typename Progress>
   Progress& read_as() noexcept {
+    return expect_alternative<Progress>(read().of_kind);
+  }
+  template <typename Progress>
+  const Progress& read_as() const noexcept {
     return expect_alternative<Progress>(read().of_kind);
   }
 

@@ -1,4 +1,5 @@
-// The state that only some kinds of operations have, while their group's loop serves them.
+// The state that only some kinds of operations have: their progress on the group's loop, and the
+// results that are specific to them.
 #ifndef GREY_SERVICE_KV_OPERATION_PROGRESS_H_
 #define GREY_SERVICE_KV_OPERATION_PROGRESS_H_
 
@@ -58,6 +59,11 @@ struct ScanProgress {
 
 struct ReleaseProgress {
   uint64_t held_term = 0;  // in which the hold began
+  uint64_t held_us = 0;    // result: for how long writes were held back
+};
+
+struct KeyspaceReadProgress {
+  uint32_t leader = 0;  // result: the node that leads, as far as the serving replica knows
 };
 
 // Of a poll while it waits for an event.
@@ -71,7 +77,8 @@ struct ReadProgress {
   bool not_here = false;  // this node's follower must not serve it
   // The locks that it met are resolved or were undecided, so it may ignore all locks.
   bool locks_settled = false;
-  uint64_t withheld_bytes = 0;  // the size of a result that exceeds the allowance
+  uint32_t undecided_group = 0;  // with kLockUndecided: the home that did not respond
+  uint64_t withheld_bytes = 0;   // the size of a result that exceeds the allowance
   // The replica that started the engine read, and the shard's time then.
   uint64_t reader = 0;
   std::optional<ShardTime> read_at;
@@ -79,7 +86,9 @@ struct ReadProgress {
   std::vector<std::pair<std::string, ShardTime>> suspended;
   EngineReadHandler* engine_handler = nullptr;
   std::list<Operation*>::iterator queue_position;  // while it is queued
-  std::variant<std::monostate, GetProgress, ScanProgress, ReleaseProgress, PollProgress> of_kind;
+  std::variant<std::monostate, GetProgress, ScanProgress, ReleaseProgress, KeyspaceReadProgress,
+               PollProgress>
+      of_kind;
 };
 
 // Like std::get, but asserts instead of throwing.

@@ -11,11 +11,10 @@
 #include "grey/common/memory_budget.h"
 #include "grey/common/memory_hold.h"
 #include "grey/kv.h"
+#include "shard/internal_codes.h"
 
 namespace grey::kv {
 
-// Internal: the result exceeds the operation's allowance, and its revision is the size.
-inline constexpr KvCode kResultWithheld{80};
 // From this feature level on, forwarded reads carry their allowance.
 inline constexpr uint32_t kAllowanceLevel = 4;
 

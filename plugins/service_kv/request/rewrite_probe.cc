@@ -44,7 +44,7 @@ void probe_rewrite(InternalCalls* calls, const Operation& write,
   call.allowance_bytes = 0;
   call.consistency = KvConsistency::stale;
   calls->call(std::move(call), [done = std::move(done)](const Operation& reply) {
-    if (reply.code == kResultWithheld) return done(reply.revision);
+    if (reply.code == kResultWithheld) return done(reply.read().withheld_bytes);
     done(reply.code == KvCode::ok ? reply.value.size() : kUnknownRewriteBytes);
   });
 }

@@ -270,7 +270,7 @@ uint64_t Router::end_timeline(Operation* operation) {
 // For a client's get. It stays in the key gate, so later writes of its connection do not pass it.
 bool Router::waits_for_memory(Operation* operation) {
   const bool is_withheld = operation->code == kResultWithheld;
-  const uint64_t bytes = is_withheld ? operation->revision : operation->value.size();
+  const uint64_t bytes = is_withheld ? operation->read().withheld_bytes : operation->value.size();
   if (!is_withheld && operation->memory.keep(bytes)) {
     operation->memory.note(bytes);
     return false;

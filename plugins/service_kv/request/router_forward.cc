@@ -75,7 +75,7 @@ void Router::reply(Operation* operation) {
     reply.outcome = operation->forward_outcome;
     reply.code = operation->code;
     reply.leader_hint = operation->leader_hint;
-    reply.revision = operation->revision;
+    reply.revision = wire_revision(*operation);
     reply.expires_ms = operation->expires_ms;
     reply.age_ms = age_ms(operation->current_at_ns, now_ns);
     messages.back().add(reply, operation->value);

@@ -20,7 +20,8 @@ struct EntryOutcome {
   KvCode code = KvCode::ok;
   uint64_t revision = 0;
   Buffer value = {};
-  std::string recalled = {};  // what a session remembers beside the code and the revision
+  std::string recalled = {};      // what a session remembers beside the code and the revision
+  uint32_t wanted_allowance = 0;  // in bytes, with kOverAllowance
 };
 
 // On the group's loop. Methods that return a status may return would_block, as

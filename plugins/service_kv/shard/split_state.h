@@ -9,12 +9,9 @@
 #include "grey/glue/wire.h"
 #include "grey/kv.h"
 #include "grey/status.h"
+#include "shard/internal_codes.h"
 
 namespace grey::kv {
-
-// A code between the service's parts, which clients never see. The group does not serve its slots
-// now, and this attempt read and wrote nothing.
-inline constexpr KvCode kMoved{66};
 
 // Names a record of the control state. A recovery can undo a plan and reuse its group numbers.
 struct SplitPlanId {

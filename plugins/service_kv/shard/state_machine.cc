@@ -197,6 +197,7 @@ Status KvMachine::finish_batch() {
     if (!entries_[i].proposal) continue;
     auto* proposal = static_cast<WriteProposal*>(entries_[i].proposal);
     proposal->code = outcomes_[i].code;
+    proposal->wanted_allowance = outcomes_[i].wanted_allowance;
     proposal->revision = outcomes_[i].revision;
     proposal->value = std::move(outcomes_[i].value);
   }

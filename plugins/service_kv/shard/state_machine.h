@@ -32,6 +32,7 @@ namespace grey::kv {
 class WriteProposal : public Proposal {
  public:
   KvCode code = KvCode::internal;
+  uint32_t wanted_allowance = 0;  // in bytes, with kOverAllowance
   uint64_t revision = 0;  // written, or the one that a condition met; 0: the key is missing
                           // `code` is bad_request when the session's serial was another write's.
   Buffer value;           // of a transaction: its result (shard/txn.h)

@@ -9,16 +9,11 @@
 
 #include "grey/glue/wire.h"
 #include "grey/kv.h"
+#include "shard/internal_codes.h"
 
 namespace grey::kv {
 
 inline constexpr uint32_t kTxnLevel = 3;  // the feature level
-
-// Codes between the service's nodes, which clients never see. Nothing was read or written.
-// Another transaction holds a lock on one of the keys.
-inline constexpr KvCode kKeyLocked{64};
-// A read met a lock and could not reach its home shard, whose group is given as the revision.
-inline constexpr KvCode kLockUndecided{65};
 
 // One attempt of a transaction.
 struct TxnId {

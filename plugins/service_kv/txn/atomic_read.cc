@@ -45,7 +45,7 @@ void AtomicRead::replied(size_t part, bool validated, const Operation& answer) {
   if (!is_withheld && !reply.take(answer)) {
     error_ = {answer.code == KvCode::ok ? KvCode::internal : answer.code, answer.message};
   } else if (!validated) {
-    sizes_[part].seen = is_withheld ? answer.revision : reply.bytes.size();
+    sizes_[part].seen = is_withheld ? answer.read().withheld_bytes : reply.bytes.size();
     reply_bytes_ += sizes_[part].seen;
     lacks_memory_ = lacks_memory_ || is_withheld || !settings_->memory->keep(reply_bytes_);
   }

@@ -19,8 +19,6 @@ constexpr char kKeyspacesNeedLevel[] =
 constexpr char kResultDropped[] =
     "the write was applied, but other clients hold the memory that its result needs";
 
-static_assert(kOverAllowance == kResultWithheld);
-
 const char* keyspace_message(KvCode code) {
   if (code == kRevisionCompacted) return "the revision has been compacted";
   if (code == kFutureRevision) return "the keyspace has not reached the revision";
@@ -114,8 +112,8 @@ class KeyspaceJob {
 
   void replied(const Operation& operation) {
     if (operation.code == kResultWithheld) {
-      return head_.writes ? write_with_allowance(operation.revision)
-                          : send_with_memory(operation.revision);
+      return operation.is_write() ? write_with_allowance(operation.wanted_allowance)
+                                  : send_with_memory(operation.read().withheld_bytes);
     }
     if (operation.code == kMoved) return fail(KvCode::no_quorum, "the shard has been split; retry");
     if (operation.code != KvCode::ok) return fail(operation.code, operation.message);
@@ -139,7 +137,7 @@ class KeyspaceJob {
     if (reply.code == kRevisionCompacted && was_overtaken(reply.state.status)) return start();
     reply.message = keyspace_message(reply.code);
     if (kind_ == OperationKind::keyspace_read)
-      reply.leader = static_cast<uint32_t>(operation.revision);
+      reply.leader = operation.read_as<KeyspaceReadProgress>().leader;
     if (reply.code == kKeyspaceInactive) reply.code = KvCode::starting;
     finish(reply);
   }

@@ -98,7 +98,9 @@ Status AppliedKeyspaces::finish(Status status) {
   EntryOutcome& outcome = *entry->context.outcome;
   if (run.wanted_bytes() != 0) {
     outcome.code = kOverAllowance;
-    outcome.revision = run.wanted_bytes() < kMaxEntryBytes ? run.wanted_bytes() : kWholeAllowance;
+    outcome.wanted_allowance = run.wanted_bytes() < kMaxEntryBytes
+                                   ? static_cast<uint32_t>(run.wanted_bytes())
+                                   : kWholeAllowance;
     return status;
   }
   if (memory && run.code() == KvCode::ok && run.reply.bytes() > TransitMemory::kSmallResultBytes &&

@@ -25,7 +25,7 @@ struct AppliedKeyspacesTest : StateMachineTest {
     if (machine->apply(&entry, 1, &later).code == StatusCode::would_block) {
       EXPECT_TRUE(world.run_until([&] { return later.calls != 0; }));
     }
-    offered_bytes = static_cast<uint32_t>(proposal.revision);
+    offered_bytes = proposal.wanted_allowance;
     if (proposal.code != KvCode::ok) return proposal.code;
     KeyspaceReply reply;
     EXPECT_TRUE(reply.decode(proposal.value));

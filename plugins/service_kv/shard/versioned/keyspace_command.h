@@ -13,6 +13,7 @@
 #include "grey/glue/bytes.h"
 #include "grey/kv_versioned.h"
 #include "grey/kv_watch.h"
+#include "shard/internal_codes.h"
 #include "shard/shard_clock.h"
 
 namespace grey::kv {
@@ -58,12 +59,6 @@ inline constexpr auto kFutureRevision = static_cast<KvCode>(kKvFutureRevision);
 inline constexpr auto kNoKeyspace = static_cast<KvCode>(kKvNoKeyspace);
 inline constexpr auto kNoKeyspaceLease = static_cast<KvCode>(kKvNoLease);
 inline constexpr auto kLeaseExists = static_cast<KvCode>(kKvLeaseExists);
-// It is being imported or deleted. Clients get `starting`.
-inline constexpr KvCode kKeyspaceInactive{82};
-
-// The outcome of an entry that exceeds its allowance. It has changed nothing, and its revision is
-// an allowance that is worth another attempt.
-inline constexpr KvCode kOverAllowance{80};
 
 // A client's first attempt gets these two.
 inline constexpr uint64_t kFirstAllowanceBytes = 30 << 10;
