@@ -221,8 +221,9 @@ void KvPlugin::make_access_components() {
   };
   parts.add<AccessAdmin>(&shared_, control_, &access->active, rule_sync_, store)
       ->add_actions(&operations_.actions);
-  parts.add<AuditQuery>(rpc_.get(), access->audit)->add_actions(&operations_.actions);
-  add_lease_listing(&shared_, access, &parts, &operations_.actions);
+  parts.add<AuditQuery>(host()->loop(0), rpc_.get(), access->audit)
+      ->add_actions(&operations_.actions);
+  add_lease_listing(&shared_, access, &operations_.actions);
 }
 
 void KvPlugin::make_instruments() {

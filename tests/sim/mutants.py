@@ -42,7 +42,7 @@ SERVICE_MUTANTS = {
     "forgets_sessions": ("shard/sessions.cc", "store(tag.client, &client);", "if (!BUG) OLD"),
     # A leader acts on placement targets without a linearizable read.
     "trusts_old_targets": (
-        "control/keepers.cc", "if (!terms.empty() && !query_.under_way()) {", "if (BUG) act(terms); else OLD"),
+        "control/keepers.cc", "if (!terms.empty() && !is_confirming_)", "if (BUG) act(terms); else OLD"),
     # A starting node bootstraps every replica assigned to it, as if its group were new.
     "opens_by_target": ("control/resident.cc", "target.generation == 1 ?", "BUG || OLD"),
     "lets_empty_replicas_vote": (

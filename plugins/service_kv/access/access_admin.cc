@@ -7,13 +7,13 @@
 
 #include "access/rule_documents.h"
 #include "access/secrets.h"
+#include "cluster/change_failure.h"
 #include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 
 namespace grey::kv {
 namespace {
 
-constexpr uint64_t kLevelRetryNs = 100'000'000;
 constexpr uint64_t kRefreshNs = 1'500'000'000;  // for the members to load a change
 constexpr char kRulesStored = 1;
 constexpr std::string_view kCreateToken = "access/tokens/create";
@@ -43,7 +43,7 @@ const char* unconfirmed_message(std::string_view action) {
     return "the control group did not confirm the rotation in time; repeat it, because the "
            "current secret may stop working when the overlap ends";
   }
-  return "the control group did not confirm the change in time; it is safe to retry";
+  return kChangeIsRepeatable;
 }
 
 // The control state may have lost changes; see RuleSync::write_back().
@@ -56,44 +56,53 @@ AccessRules stored_rules(const ControlState& state, const AccessRules& local) {
   return rules.generation >= local.generation ? rules : local;
 }
 
+Async<> refresh_rules_for(PeerCaller caller, PeerRpc* rpc, RuleSync* sync, RuleStore* store) {
+  Awaited<bool> refreshed;
+  sync->refresh(refreshed.callback());
+  const bool confirmed = co_await refreshed;
+  const bool saved = co_await store->saved();
+  rpc->reply(caller, MessageType::rules_reply,
+             std::string(1, confirmed && saved ? kRulesStored : '\0'));
+}
+
 }  // namespace
 
 struct AccessAdmin::Change {
-  VerbRequest request;
-  Respond respond;
+  explicit Change(const VerbRequest& given)
+      : request{std::string(action_name(given.name)), given.body, given.deadline_ns, given.client},
+        previews(is_preview(given)) {}
+
+  const VerbRequest request;
+  const bool previews;
+  const uint32_t level = request.name == kRotateToken ? kTokenRotationLevel : kAccessLevel;
+  ControlChange progress{level};
   RuleEdit edit;
   std::string secret;  // of a new or rotated token
-  bool previews = false;
   // Of the latest attempt.
   bool differs = false;
   std::optional<EditError> error;
-  bool too_early = false;  // the cluster is still raising its feature level
   AccessRules result;
   bool ends_plaintext = false;
-  bool proposed = false;  // in any attempt
 };
 
 AccessAdmin::AccessAdmin(RouterShared* shared, Control* control, const ActivePolicy* active,
                          RuleSync* sync, RuleStore* store)
-    : host_(shared->host),
+    : JobComponent(shared->host->loop(0)),
+      host_(shared->host),
       control_(control),
       active_(active),
       mtls_(requires_mtls(host_->config())),
-      refreshes_(shared->rpc, MessageType::rules_request, MessageType::rules_reply),
-      timer_(Ref<Timer>::adopt(host_->loop(0)->make_timer(this))) {
-  refreshes_.serve([sync, store](ByteView body, const Broadcasts::Reply& reply) {
+      rpc_(shared->rpc) {
+  rpc_->serve(MessageType::rules_request, [this, sync, store](PeerCaller caller, ByteView body) {
     if (body.size != 0) return false;
-    sync->refresh([store, reply](bool confirmed) {
-      store->when_saved(
-          [confirmed, reply](bool saved) { reply({confirmed && saved ? kRulesStored : '\0'}); });
-    });
+    scope_.spawn(refresh_rules_for(caller, rpc_, sync, store));
     return true;
   });
 }
 
 void AccessAdmin::add_actions(AdminTable* actions) {
   const auto change = [this](const VerbRequest& request, const Respond& respond) {
-    begin(request, respond);
+    scope_.spawn(change_rules(request), respond);
   };
   for (const char* name : {"access/enable", "access/disable", "access/roles/set",
                            "access/roles/delete", "access/tokens/create", "access/tokens/rotate",
@@ -136,48 +145,54 @@ void AccessAdmin::set_topology(const std::shared_ptr<const Topology>& topology) 
   if (!own || own->belongs()) topology_ = topology;
 }
 
-void AccessAdmin::begin(const VerbRequest& request, const Respond& respond) {
-  auto change = std::make_shared<Change>();
-  change->request = request;
-  change->respond = respond;
-  change->previews = is_preview(request);
-  const std::string_view name = action_name(request.name);
-  change->request.name = name;
+Async<Document> AccessAdmin::change_rules(VerbRequest request) {
+  Change change(request);
+  const std::string& name = change.request.name;
   const bool has_own_secret = !text_at(fields_of(request.body), "secret_sha256").empty();
   if ((name == kCreateToken && !has_own_secret) || name == kRotateToken) {
-    change->secret = make_secret();
-    if (change->secret.empty()) {
-      return respond(error_document(500, "internal", "no random bytes are available", false));
+    change.secret = make_secret();
+    if (change.secret.empty()) {
+      co_return error_document(500, "internal", "no random bytes are available", false);
     }
   }
   try {
-    change->edit = parse_rule_edit(name, request.body, {sha256(change->secret), now_ms()});
+    change.edit = parse_rule_edit(name, request.body, {sha256(change.secret), now_ms()});
   } catch (const EditError& error) {
-    return respond(edit_error_document(error));
+    co_return edit_error_document(error);
   }
-  write(change);
-}
 
-void AccessAdmin::write(const std::shared_ptr<Change>& change) {
-  if (!topology_)
-    return change->respond(
-        error_document(503, "starting", "this node is not serving as a member", true));
-  control_->writer()->change(
-      [this, change](ControlState* state) { return edit(change.get(), state); },
-      change->request.deadline_ns, [this, change](KvCode code) { written(change, code); });
+  const auto apply = [&](ControlState* state) { return edit(&change, state); };
+  const auto is_member = [this] { return topology_ != nullptr; };
+  ChangeOutcome outcome = co_await change.progress.write(&scope_, control_->writer(), apply,
+                                                         request.deadline_ns, is_member);
+  const std::shared_ptr<const Topology> topology = topology_;
+  if (outcome == ChangeOutcome::confirmed && !topology)
+    outcome = change.progress.outcome(KvCode::starting);
+  if (outcome != ChangeOutcome::confirmed)
+    co_return change_failure(outcome, unconfirmed_message(name));
+  if (change.error) co_return edit_error_document(*change.error);
+
+  std::set<uint32_t> refreshed;
+  const auto accept = [&refreshed](uint32_t node, ByteView reply) {
+    if (text_of(rpc_body(reply)) == std::string(1, kRulesStored)) refreshed.insert(node);
+    return true;
+  };
+  if (!change.previews) {
+    const uint64_t deadline_ns = std::min(request.deadline_ns, scope_.now_ns() + kRefreshNs);
+    co_await rpc_->ask_members(&scope_, topology->member_numbers(),
+                               rpc_head(MessageType::rules_request), deadline_ns, accept);
+  }
+  co_return result_of(change, *topology, refreshed);
 }
 
 bool AccessAdmin::edit(Change* change, ControlState* state) const {
   change->error.reset();
   const bool rotates = change->request.name == kRotateToken;
-  const uint32_t level = rotates ? kTokenRotationLevel : kAccessLevel;
-  const bool has_level = state->cluster.level >= level;
-  change->too_early = state->revision == 0 || (!has_level && state->cluster.next_level >= level);
-  if (change->too_early) return false;
+  const bool proposed = change->progress.proposed();
   try {
-    if (!has_level) {
+    if (state->cluster.level < change->level) {
       throw EditError{501, std::string(rotates ? "token rotation" : "access control") +
-                               " requires feature level " + std::to_string(level) +
+                               " requires feature level " + std::to_string(change->level) +
                                "; upgrade all nodes, then run greyctl cluster finalize"};
     }
     const std::shared_ptr<const Policy> local = active_->get();
@@ -185,7 +200,7 @@ bool AccessAdmin::edit(Change* change, ControlState* state) const {
     change->result = before;
     change->edit(&change->result);
     // An earlier attempt has succeeded, and may have replaced the client's own secret.
-    if (rotates && change->proposed && change->result == before) return false;
+    if (rotates && proposed && change->result == before) return false;
     if (before.allow_plaintext && !change->result.allow_plaintext) change->ends_plaintext = true;
     check_rule_change({before, local->operators()}, {change->result, local->operators()},
                       *change->request.client, change->request.name == "access/enable", now_ms());
@@ -200,41 +215,16 @@ bool AccessAdmin::edit(Change* change, ControlState* state) const {
     change->differs = true;
     if (change->previews) return false;
     state->others[kAccessRecordKey] = std::move(record);
-    return change->proposed = true;
+    return true;
   } catch (const EditError& error) {
     // An earlier attempt may have made the removal without a response.
-    if (!change->proposed || rotates || error.http_status != 404) change->error = error;
+    if (!proposed || rotates || error.http_status != 404) change->error = error;
     return false;
   }
 }
 
-void AccessAdmin::written(const std::shared_ptr<Change>& change, KvCode code) {
-  const uint64_t now_ns = host_->loop(0)->now_ns();
-  const bool in_time = topology_ && now_ns + kLevelRetryNs < change->request.deadline_ns;
-  if (code == KvCode::ok && change->too_early && in_time) {
-    early_.push_back(change);
-    return timer_->arm(now_ns + kLevelRetryNs);
-  }
-  if (code != KvCode::ok || change->too_early || !topology_) {
-    if (!change->proposed) {
-      return change->respond(nobody_leads(change->too_early
-                                              ? "the cluster is still raising its feature level, "
-                                                "which needs every member to be running"
-                                              : "the control group has no leader with a quorum"));
-    }
-    return change->respond(
-        error_document(504, "unknown_outcome", unconfirmed_message(change->request.name), false));
-  }
-  if (change->error) return change->respond(edit_error_document(*change->error));
-  if (change->previews) return change->respond(result_of(*change, *topology_, {}));
-  refreshes_.start(*topology_, "", std::min(change->request.deadline_ns, now_ns + kRefreshNs),
-                   [this, change, topology = topology_](const Broadcasts::Replies& replies) {
-                     change->respond(result_of(*change, *topology, replies));
-                   });
-}
-
 Document AccessAdmin::result_of(const Change& change, const Topology& topology,
-                                const Broadcasts::Replies& replies) const {
+                                const std::set<uint32_t>& refreshed) const {
   const std::string& name = change.request.name;
   boost::json::object out;
   std::vector<std::string> warnings;
@@ -254,28 +244,15 @@ Document AccessAdmin::result_of(const Change& change, const Topology& topology,
     if (!change.secret.empty()) out["secret"] = change.secret;
   }
   if (change.previews) return preview_document(change.differs, warnings);
-  out["changed"] = change.proposed;
+  out["changed"] = change.progress.proposed();
   for (const Member* member : topology.members) {
-    const auto reply = replies.find(member->number);
-    if (reply != replies.end() && reply->second == std::string{kRulesStored}) continue;
+    if (refreshed.contains(member->number)) continue;
     warnings.push_back(member->node_id +
                        " has not confirmed the change; it keeps its previous rules until it "
                        "reaches the control group");
   }
   out["warnings"] = boost::json::value_from(warnings);
   return {200, boost::json::serialize(out)};
-}
-
-void AccessAdmin::run() noexcept {
-  for (const auto& change : std::exchange(early_, {})) write(change);
-}
-
-void AccessAdmin::stop(Stopped stopped) {
-  topology_ = nullptr;
-  timer_ = {};
-  run();
-  refreshes_.stop();
-  stopped();
 }
 
 }  // namespace grey::kv

@@ -4,18 +4,18 @@
 #define GREY_SERVICE_KV_ACCESS_ADMIN_H_
 
 #include <memory>
-#include <vector>
+#include <set>
 
 #include "access/rule_edits.h"
 #include "access/rule_sync.h"
 #include "cluster/admin_operations.h"
 #include "control/control.h"
-#include "runtime/broadcasts.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
 // On loop 0.
-class AccessAdmin final : public Component, private Task {
+class AccessAdmin final : public JobComponent {
  public:
   AccessAdmin(RouterShared* shared, Control* control, const ActivePolicy* active, RuleSync* sync,
               RuleStore* store);
@@ -23,30 +23,25 @@ class AccessAdmin final : public Component, private Task {
   void add_actions(AdminTable* actions);
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   void set_expelled(const std::string& /*why*/) override { topology_ = nullptr; }
-  void stop(Stopped stopped) override;
 
  private:
   using Respond = AdminOperation::Respond;
   struct Change;
 
   void add_reports(AdminTable* actions);
-  void begin(const VerbRequest& request, const Respond& respond);
-  void write(const std::shared_ptr<Change>& change);
+  Async<Document> change_rules(VerbRequest request);
   bool edit(Change* change, ControlState* state) const;
-  void written(const std::shared_ptr<Change>& change, KvCode code);
+  // `refreshed`: the members that have stored the change.
   Document result_of(const Change& change, const Topology& topology,
-                     const Broadcasts::Replies& replies) const;
-  void run() noexcept override;  // retries the changes that wait for the feature level
+                     const std::set<uint32_t>& refreshed) const;
   uint64_t now_ms() const { return host_->clock()->wall_ms(); }
 
   Host* const host_;
   Control* const control_;
   const ActivePolicy* const active_;
   const bool mtls_;
-  Broadcasts refreshes_;
-  std::shared_ptr<const Topology> topology_;  // null unless this node is a running member
-  std::vector<std::shared_ptr<Change>> early_;
-  Ref<Timer> timer_;
+  PeerRpc* const rpc_;
+  std::shared_ptr<const Topology> topology_;  // null unless this node is a member
 };
 
 }  // namespace grey::kv

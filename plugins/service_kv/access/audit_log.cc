@@ -8,6 +8,7 @@
 #include "access/secrets.h"
 #include "grey/common/text.h"
 #include "layout/access_rules.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -26,24 +27,16 @@ void add_audit_field(std::string* line, std::string_view name, std::string_view 
 
 }  // namespace
 
-struct AuditLog::Work {
-  std::array<std::vector<std::string>, 2> events;
-  std::optional<Reading> reading;
-  std::vector<std::string> lines;
-  Status write_status = ok_status();
-  Status read_status = ok_status();
-};
-
 AuditLog::AuditLog(Host* host)
-    : host_(host),
+    : JobComponent(host->loop(0)),
+      host_(host),
       dropped_(Ref<Instrument>::adopt(host->meter()->instrument(
           MetricKind::counter, "grey_audit_dropped_total",
           "Audit events missing from the audit files: denials over the rate limit, and events that "
           "could not be written.",
           "", nullptr, 0))),
       files_{AuditFile(host->files(), "service_kv/audit-actions.log"),
-             AuditFile(host->files(), "service_kv/audit-denials.log")},
-      timer_(Ref<Timer>::adopt(host->loop(0)->make_timer(this))) {
+             AuditFile(host->files(), "service_kv/audit-denials.log")} {
   Identity identity{};
   identity.struct_size = sizeof(identity);
   host->identity(&identity);
@@ -91,62 +84,78 @@ void AuditLog::record(const AuditEvent& event) {
   std::vector<std::string>& queue = queued_.at(static_cast<size_t>(event.kind));
   if (closed_ || queue.size() >= kMaxQueuedEvents) return dropped_->add(1);
   queue.push_back(std::move(line));
-  if (queue.size() == 1) post(host_->loop(0), [this] { run(); });
+  if (queue.size() == 1) post(host_->loop(0), [this] { scope_.spawn(work()); });
 }
 
 void AuditLog::read(std::vector<AuditKind> kinds, size_t count, Lines done) {
-  if (!timer_ || readings_.size() >= kMaxReadings) return done(make_status(StatusCode::busy), {});
+  if (scope_.stopping() || readings_.size() >= kMaxReadings)
+    return done(make_status(StatusCode::busy), {});
   readings_.push_back({std::move(kinds), count, std::move(done)});
-  run();
+  scope_.spawn(work());
 }
 
-void AuditLog::run() noexcept {
-  if (working_) return;
-  auto work = std::make_shared<Work>();
+bool AuditLog::has_work() {
   const std::lock_guard lock(mutex_);
-  if (queued_[0].empty() && queued_[1].empty() && readings_.empty()) return;
-  work->events.swap(queued_);
-  if (!readings_.empty()) work->reading = readings_.front();
-  working_ = submit(host_->workers(), [this, work] {
-    carry_out(work.get());
-    post(host_->loop(0), [this, work] { finished(*work); });
-  });
-  if (working_ && work->reading) readings_.pop_front();
-  if (working_) return;
-  queued_.swap(work->events);
-  if (timer_) timer_->arm(host_->loop(0)->now_ns() + kAuditRetryNs);
+  return !queued_[0].empty() || !queued_[1].empty() || !readings_.empty();
 }
 
-void AuditLog::carry_out(Work* work) {
+// Once started, it continues at shutdown until the queued events are written.
+Async<> AuditLog::work() {
+  if (scope_.stopping() || std::exchange(working_, true)) co_return;
+  while (has_work()) {
+    std::optional<Reading> reading;
+    if (!readings_.empty()) {
+      reading = std::move(readings_.front());
+      readings_.pop_front();
+    }
+    Status write_status = ok_status();
+    Status read_status = ok_status();
+    std::vector<std::string> lines;
+    const auto use_files = [&] {
+      write_status = write_queued();
+      if (reading) read_status = read_files(*reading, &lines);
+    };
+    if (!co_await on_worker(scope_.loop(), host_->workers(), use_files)) {
+      if (scope_.stopping()) break;
+      if (reading) readings_.push_front(std::move(*reading));
+      co_await scope_.sleep(kAuditRetryNs);
+      continue;
+    }
+    if (!std::exchange(failing_, !write_status.ok()) && failing_) {
+      log_line(host_, LogLevel::error, "cannot write the audit file: ", describe(write_status),
+               "; the events are only in this log");
+    }
+    if (reading) reading->done(read_status, lines);
+  }
+  working_ = false;
+}
+
+Status AuditLog::write_queued() {
+  std::unique_lock lock(mutex_);
+  const auto queued = std::exchange(queued_, {});
+  lock.unlock();
+  Status result = ok_status();
   for (size_t kind = 0; kind < files_.size(); ++kind) {
-    const std::vector<std::string>& events = work->events.at(kind);
+    const std::vector<std::string>& events = queued.at(kind);
     const Status status = events.empty() ? ok_status() : files_.at(kind).append(events);
     if (status.ok()) continue;
-    work->write_status = status;
+    result = status;
     dropped_->add(static_cast<double>(events.size()));
   }
-  if (!work->reading) return;
-  for (const AuditKind kind : work->reading->kinds) {
-    const Status status =
-        files_.at(static_cast<size_t>(kind)).read_last(work->reading->count, &work->lines);
-    if (!status.ok()) work->read_status = status;
-  }
+  return result;
 }
 
-void AuditLog::finished(const Work& work) {
-  working_ = false;
-  if (!std::exchange(failing_, !work.write_status.ok()) && failing_) {
-    log_line(host_, LogLevel::error, "cannot write the audit file: ", describe(work.write_status),
-             "; the events are only in this log");
+Status AuditLog::read_files(const Reading& reading, std::vector<std::string>* lines) {
+  Status result = ok_status();
+  for (const AuditKind kind : reading.kinds) {
+    const Status status = files_.at(static_cast<size_t>(kind)).read_last(reading.count, lines);
+    if (!status.ok()) result = status;
   }
-  if (work.reading) work.reading->done(work.read_status, work.lines);
-  run();
-  if (!working_ && stopped_) std::exchange(stopped_, nullptr)();
+  return result;
 }
 
 // Writes what is queued first.
 void AuditLog::stop(Stopped stopped) {
-  timer_ = {};
   for (const Reading& reading : std::exchange(readings_, {})) {
     reading.done(make_status(StatusCode::cancelled), {});
   }
@@ -154,9 +163,8 @@ void AuditLog::stop(Stopped stopped) {
     const std::lock_guard lock(mutex_);
     closed_ = true;
   }
-  run();
-  if (!working_) return stopped();
-  stopped_ = std::move(stopped);
+  scope_.spawn(work());
+  scope_.close(std::move(stopped));
 }
 
 }  // namespace grey::kv

@@ -35,7 +35,7 @@ struct AuditEvent {
   uint32_t status = 0;  // of an action's response
 };
 
-class AuditLog final : public Component, private Task {
+class AuditLog final : public JobComponent {
  public:
   using Lines = std::function<void(Status, const std::vector<std::string>& lines)>;
 
@@ -55,12 +55,13 @@ class AuditLog final : public Component, private Task {
     size_t count;
     Lines done;
   };
-  struct Work;
 
   bool admit_denial(std::string_view identity, uint64_t* suppressed);
-  void run() noexcept override;  // starts the next work
-  void carry_out(Work* work);
-  void finished(const Work& work);
+  bool has_work();
+  Async<> work();
+  // These two run on a worker.
+  Status write_queued();
+  Status read_files(const Reading& reading, std::vector<std::string>* lines);
 
   Host* const host_;
   std::string node_id_;
@@ -76,10 +77,8 @@ class AuditLog final : public Component, private Task {
   // On loop 0, or on the one worker while `working_`.
   std::array<AuditFile, 2> files_;
   std::deque<Reading> readings_;
-  Ref<Timer> timer_;  // null after stop()
   bool working_ = false;
   bool failing_ = false;
-  Stopped stopped_;
 };
 
 }  // namespace grey::kv

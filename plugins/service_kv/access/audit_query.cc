@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -31,8 +32,8 @@ bool read_audit_reply(const std::string& reply, std::vector<json::object>* event
   return complete && reader.ok();
 }
 
-Document merge_audit_replies(const Topology& topology, const Broadcasts::Replies& replies,
-                             size_t limit) {
+Document merge_audit_replies(const Topology& topology,
+                             const std::map<uint32_t, std::string>& replies, size_t limit) {
   std::vector<json::object> events;
   json::array warnings;
   for (const Member* member : topology.members) {
@@ -54,9 +55,8 @@ Document merge_audit_replies(const Topology& topology, const Broadcasts::Replies
 
 }  // namespace
 
-AuditQuery::AuditQuery(PeerRpc* rpc, AuditLog* log)
-    : queries_(rpc, MessageType::audit_request, MessageType::audit_reply) {
-  queries_.serve([log](ByteView body, const Broadcasts::Reply& reply) {
+AuditQuery::AuditQuery(Loop* loop, PeerRpc* rpc, AuditLog* log) : JobComponent(loop), rpc_(rpc) {
+  rpc->serve(MessageType::audit_request, [rpc, log](PeerCaller caller, ByteView body) {
     WireReader reader(body);
     const auto limit = reader.number<uint32_t>();
     const auto mask = reader.number<uint8_t>();
@@ -65,12 +65,12 @@ AuditQuery::AuditQuery(PeerRpc* rpc, AuditLog* log)
     if ((mask & kActionsBit) != 0) kinds.push_back(AuditKind::action);
     if ((mask & kDenialsBit) != 0) kinds.push_back(AuditKind::denial);
     log->read(std::move(kinds), limit,
-              [reply](Status status, const std::vector<std::string>& lines) {
+              [rpc, caller](Status status, const std::vector<std::string>& lines) {
                 std::string bytes;
                 WireWriter writer(&bytes);
                 writer.number(static_cast<uint8_t>(status.ok()));
                 for (const std::string& line : lines) writer.text(line);
-                reply(bytes);
+                rpc->reply(caller, MessageType::audit_reply, bytes);
               });
     return true;
   });
@@ -78,45 +78,45 @@ AuditQuery::AuditQuery(PeerRpc* rpc, AuditLog* log)
 
 void AuditQuery::add_actions(AdminTable* actions) {
   const auto run = [this](const VerbRequest& request, const AdminOperation::Respond& respond) {
-    query(request, respond);
+    scope_.spawn(query(request), respond);
   };
   actions->insert({"access/audit", {KvPermission::admin, AdminKind::report, run}});
 }
 
-void AuditQuery::query(const VerbRequest& request, const AdminOperation::Respond& respond) {
+Async<Document> AuditQuery::query(VerbRequest request) {
   const json::object fields = fields_of(request.body);
   const json::value* given = fields.if_contains("limit");
   const int64_t limit = !given ? kDefaultAuditEvents : given->is_int64() ? given->get_int64() : 0;
   const std::string kind = text_at(fields, "kind");
   if (limit < 1 || limit > kMaxAuditEvents ||
       (!kind.empty() && kind != "action" && kind != "denial")) {
-    return respond(error_document(
-        400, "bad_request", "limit must be 1 to 1000, and kind must be action or denial", false));
+    co_return error_document(400, "bad_request",
+                             "limit must be 1 to 1000, and kind must be action or denial", false);
   }
-  if (!topology_)
-    return respond(error_document(503, "starting", "this node is not serving as a member", true));
+  if (!topology_ || scope_.stopping())
+    co_return error_document(503, "starting", "this node is not serving as a member", true);
   const ClusterWish& cluster = topology_->control->cluster;
   if (std::max(cluster.level, cluster.next_level) < kAccessLevel) {
-    return respond(error_document(501, "not_implemented",
-                                  "the audit files require feature level 3 (greyctl cluster "
-                                  "finalize); until then the events are only in the node logs",
-                                  false));
+    co_return error_document(501, "not_implemented",
+                             "the audit files require feature level 3 (greyctl cluster "
+                             "finalize); until then the events are only in the node logs",
+                             false);
   }
   std::string body;
   WireWriter writer(&body);
   writer.number(static_cast<uint32_t>(limit));
   writer.number(static_cast<uint8_t>((kind != "denial" ? kActionsBit : 0) |
                                      (kind != "action" ? kDenialsBit : 0)));
-  queries_.start(*topology_, body, request.deadline_ns,
-                 [respond, limit, topology = topology_](const Broadcasts::Replies& replies) {
-                   respond(merge_audit_replies(*topology, replies, static_cast<size_t>(limit)));
-                 });
-}
-
-void AuditQuery::stop(Stopped stopped) {
-  topology_ = nullptr;
-  queries_.stop();
-  stopped();
+  const std::shared_ptr<const Topology> topology = topology_;
+  std::map<uint32_t, std::string> replies;
+  const auto accept = [&replies](uint32_t node, ByteView reply) {
+    replies[node] = text_of(rpc_body(reply));
+    return true;
+  };
+  co_await rpc_->ask_members(&scope_, topology->member_numbers(),
+                             rpc_head(MessageType::audit_request) + body, request.deadline_ns,
+                             accept);
+  co_return merge_audit_replies(*topology, replies, static_cast<size_t>(limit));
 }
 
 }  // namespace grey::kv

@@ -6,25 +6,24 @@
 
 #include "access/audit_log.h"
 #include "cluster/admin_operations.h"
-#include "runtime/broadcasts.h"
+#include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
 // On loop 0.
-class AuditQuery final : public Component {
+class AuditQuery final : public JobComponent {
  public:
-  AuditQuery(PeerRpc* rpc, AuditLog* log);
+  AuditQuery(Loop* loop, PeerRpc* rpc, AuditLog* log);
 
   void add_actions(AdminTable* actions);
   void set_topology(const std::shared_ptr<const Topology>& topology) override {
     topology_ = topology;
   }
-  void stop(Stopped stopped) override;
 
  private:
-  void query(const VerbRequest& request, const AdminOperation::Respond& respond);
+  Async<Document> query(VerbRequest request);
 
-  Broadcasts queries_;
+  PeerRpc* const rpc_;
   std::shared_ptr<const Topology> topology_;
 };
 

@@ -105,67 +105,68 @@ std::optional<std::string> first_key_within(const NameSet& prefixes, std::string
   return std::nullopt;
 }
 
-// One request for a page. On loop 0; its pending operations keep it alive.
-class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
+// One request for a page. On loop 0.
+class LeasePage {
  public:
-  LeasePageJob(Router* router, AccessShared* access, const VerbRequest& request,
-               AdminOperation::Respond respond)
+  LeasePage(Router* router, AccessShared* access, const VerbRequest& request)
       : router_(router),
         authorizer_(access, router->own_loop(), *request.client),
-        fields_(fields_of(request.body)),
-        respond_(std::move(respond)) {
+        fields_(fields_of(request.body)) {
     const uint64_t now_ns = router->own_loop()->now_ns();
     walk_.deadline_ns = request.deadline_ns != 0 ? request.deadline_ns : now_ns + kDefaultTimeoutNs;
     const uint64_t left_ns = std::max(walk_.deadline_ns, now_ns) - now_ns;
     walk_.pause_ns = now_ns + std::min(kLeasePageNs, left_ns / 3);
   }
 
-  void list_leases() {
-    if (!admit()) return;
-    walk_.slots = {{0, kSlots}};
+  Async<Document> list_leases() {
+    if (const std::optional<Denial> denial = refusal()) co_return error(*denial);
+    json::array leases;
+    walk_.slots.push_back({0, kSlots});
     walk_.prefix = lease_key(kNoLease);
     walk_.prefix.resize(walk_.prefix.size() - sizeof(LeaseId));
-    walk_.visit = [this](std::string_view id, ByteView value, ShardTime now) {
-      return add_lease(id, value, now);
+    walk_.visit = [&](std::string_view id, ByteView value, ShardTime now) {
+      return add_lease(id, value, now, &leases);
     };
-    walk(&LeasePageJob::respond_with_leases);
+    co_await run_walk(walk_);
+    co_return page_of("leases", std::move(leases));
   }
 
-  void list_keys() {
-    if (!admit()) return;
-    const std::string id = bytes_from_hex(text_at(fields_, "lease")).value_or("");
-    if (id.size() != id_.size()) {
-      return fail(KvCode::bad_request, "a lease id must be 32 hex digits");
+  Async<Document> list_keys() {
+    if (const std::optional<Denial> denial = refusal()) co_return error(*denial);
+    const std::string bytes = bytes_from_hex(text_at(fields_, "lease")).value_or("");
+    LeaseId id{};
+    if (bytes.size() != id.size()) {
+      co_return error({KvCode::bad_request, "a lease id must be 32 hex digits"});
     }
-    std::ranges::copy(id, id_.begin());
-    RecordWalk home;
-    const uint32_t slot = lease_slot(id_) % kSlots;
-    home.slots = {{slot, slot + 1}};
+    std::ranges::copy(bytes, id.begin());
     // Taken before the read: a lease does not list its home, which may split at any time.
-    walk_.slots = {router_->map().slots(home_of(id_, router_->map()))};
-    home.prefix = lease_key(id_);
-    home.deadline_ns = walk_.deadline_ns;
-    home.visit = [this](std::string_view, ByteView value, ShardTime now) {
-      lease_ = live_lease(value, now);
-      return true;
-    };
-    walk_records(router_, std::move(home), [self = shared_from_this()](const WalkEnd& end) {
-      if (self->succeeded(end)) self->walk_attachments();
-    });
+    walk_.slots.push_back(router_->map().slots(home_of(id, router_->map())));
+    const std::optional<LeaseRecord> lease = co_await read_lease(id);
+    if (failure_) co_return error(*failure_);
+    if (!lease) {
+      co_return error({KvCode::not_found, "the lease has expired, was revoked or never existed"});
+    }
+    if (!authorizer_.allow_lease_of(lease->owner)) co_return error(authorizer_.denial());
+
+    const std::vector<std::string> keys = co_await attached_keys(id, *lease);
+    if (failure_) co_return error(*failure_);
+    std::vector<Async<uint64_t>> checks;
+    checks.reserve(keys.size());
+    for (const std::string& key : keys) checks.push_back(attached_revision(id, key));
+    const std::vector<uint64_t> revisions = co_await when_all(std::move(checks));
+    json::array items;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      if (revisions[i] == 0) continue;
+      json::object item;
+      set_text_or_base64("key", keys[i], &item);
+      item["revision"] = std::to_string(revisions[i]);
+      items.emplace_back(std::move(item));
+    }
+    co_return page_of("items", std::move(items));
   }
 
  private:
-  struct AttachedKey {
-    std::string key;
-    uint64_t revision = 0;  // 0: the attachment is outdated
-  };
-
-  // Responds unless the request may proceed.
-  bool admit() {
-    const std::optional<Denial> denial = refusal();
-    if (denial) fail(denial->code, denial->message);
-    return !denial;
-  }
+  static Document error(const Denial& why) { return lease_listing_error(why.code, why.message); }
 
   std::optional<Denial> refusal() {
     if (const KvCode code = router_->serving() ? router_->refusal() : KvCode::starting;
@@ -201,18 +202,10 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
     return std::cmp_greater_equal(items, limit_) || page_bytes_ >= kLeasePageBytes;
   }
 
-  void walk(void (LeasePageJob::*then)()) {
-    walk_records(router_, walk_, [self = shared_from_this(), then](const WalkEnd& end) {
-      self->next_ = end.next;
-      if (self->succeeded(end)) (*self.*then)();
-    });
-  }
-
-  // Responds if it has not.
-  bool succeeded(const WalkEnd& end) {
+  Async<> run_walk(const RecordWalk& walk) {
+    const WalkEnd end = co_await walk_records(router_, walk);
+    next_ = end.next;
     if (end.code != KvCode::ok) failure_ = {end.code, end.message};
-    if (failure_) fail(failure_->code, failure_->message);
-    return !failure_;
   }
 
   std::optional<LeaseRecord> live_lease(ByteView value, ShardTime now) {
@@ -225,11 +218,11 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
   }
 
   // False: the page is full.
-  bool add_lease(std::string_view id, ByteView value, ShardTime now) {
+  bool add_lease(std::string_view id, ByteView value, ShardTime now, json::array* leases) {
     const std::optional<LeaseRecord> lease = live_lease(value, now);
     if (!lease || (is_restricted() && lease->owner != authorizer_.principal().identity))
       return true;
-    if (is_full(leases_.size())) return false;
+    if (is_full(leases->size())) return false;
     WireReader reader(view_of(id));
     const uint64_t ttl_ms = lease_ttl_ms(read_lease_id(&reader));
     json::object item{{"lease", boost::algorithm::hex_lower(std::string(id))},
@@ -237,157 +230,124 @@ class LeasePageJob : public std::enable_shared_from_this<LeasePageJob> {
                       {"remaining", std::to_string(std::min(ttl_ms, lease->expires - now)) + "ms"}};
     set_text_or_base64("owner", lease->owner, &item);
     page_bytes_ += lease->owner.size();
-    leases_.emplace_back(std::move(item));
+    leases->emplace_back(std::move(item));
     return true;
   }
 
-  void respond_with_leases() { respond_with("leases", std::move(leases_)); }
+  Async<std::optional<LeaseRecord>> read_lease(const LeaseId& id) {
+    std::optional<LeaseRecord> lease;
+    RecordWalk home;
+    const uint32_t slot = lease_slot(id) % kSlots;
+    home.slots.push_back({slot, slot + 1});
+    home.prefix = lease_key(id);
+    home.deadline_ns = walk_.deadline_ns;
+    home.visit = [&](std::string_view, ByteView value, ShardTime now) {
+      lease = live_lease(value, now);
+      return true;
+    };
+    co_await run_walk(home);
+    co_return lease;
+  }
 
-  void walk_attachments() {
-    if (!lease_) {
-      return fail(KvCode::not_found, "the lease has expired, was revoked or never existed");
-    }
-    if (!authorizer_.allow_lease_of(lease_->owner)) {
-      return fail(authorizer_.denial().code, authorizer_.denial().message);
-    }
+  Async<std::vector<std::string>> attached_keys(const LeaseId& id, const LeaseRecord& lease) {
     // The slots of a group that has been split are those of its descendants. This node may not know
     // the newest groups yet.
-    for (const uint32_t group : lease_->groups) {
+    for (const uint32_t group : lease.groups) {
       const SlotRange slots = router_->map().slots(group);
       walk_.slots.push_back(slots.size() != 0 ? slots : SlotRange{0, kSlots});
     }
-    walk_.prefix = attachment_key(id_, {nullptr, 0});
+    walk_.prefix = attachment_key(id, {nullptr, 0});
     if (is_restricted()) {
       walk_.seek = [this](std::string_view key) {
         return first_key_within(authorizer_.principal().rights.read, key);
       };
     }
-    walk_.visit = [this](std::string_view key, ByteView, ShardTime) {
-      if (is_full(keys_.size())) return false;
-      keys_.push_back({std::string(key)});
+    std::vector<std::string> keys;
+    walk_.visit = [&](std::string_view key, ByteView, ShardTime) {
+      if (is_full(keys.size())) return false;
+      keys.emplace_back(key);
       page_bytes_ += key.size();
       return true;
     };
-    walk(&LeasePageJob::check_keys);
+    co_await run_walk(walk_);
+    co_return keys;
   }
 
-  // A plain put overwrites a key without removing its attachment.
-  void check_keys() {
-    if (keys_.empty()) return respond_with_keys();
-    unchecked_ = keys_.size();
-    for (AttachedKey& each : keys_) check(&each);
-  }
-
-  void check(AttachedKey* key) {
-    if (router_->calls()->stopping()) {
-      failure_ = {KvCode::starting, usual_message(KvCode::starting)};
-      return count_checked();
-    }
-    const std::string start = static_cast<char>(kDataPrefix) + key->key;
+  // 0 if the attachment is outdated: a plain put overwrites a key without removing it.
+  Async<uint64_t> attached_revision(const LeaseId& id, const std::string& key) {
+    const std::string start = static_cast<char>(kDataPrefix) + key;
     const std::string end = start + '\0';
-    const Buffer scan = encode_record_scan({view_of(start), view_of(end), 1});
-    const uint32_t group = router_->map().group_of(view_of(key->key));
-    router_->calls()->call(
-        {OperationKind::records, group, scan, walk_.deadline_ns},
-        [self = shared_from_this(), key](const Operation& answer) { self->checked(answer, key); });
-  }
-
-  void checked(const Operation& answer, AttachedKey* key) {
-    if (answer.code == kMoved) return check(key);
-    RecordPage page;
-    ValueRecord record;
-    if (answer.code != KvCode::ok || !decode_record_page(answer.value.view(), &page)) {
-      const KvCode code = answer.code == KvCode::ok ? KvCode::internal : answer.code;
-      failure_ = {code, shard_failure_message(answer.group, code, answer.message)};
-    } else if (!page.items.empty() && decode_value_record(page.items.front().value, &record).ok() &&
-               record.lease == id_) {
-      key->revision = record.revision;
+    while (!router_->calls()->stopping()) {
+      const InternalCall scan{OperationKind::records, router_->map().group_of(view_of(key)),
+                              encode_record_scan({view_of(start), view_of(end), 1}),
+                              walk_.deadline_ns};
+      const ShardReply reply = co_await router_->calls()->ask_shard(scan);
+      if (reply->code == kMoved) continue;
+      RecordPage page;
+      if (reply->code != KvCode::ok || !decode_record_page(reply->value.view(), &page)) {
+        const KvCode code = reply->code == KvCode::ok ? KvCode::internal : reply->code;
+        failure_ = {code, shard_failure_message(reply->group, code, reply->message)};
+        co_return 0;
+      }
+      ValueRecord record;
+      const bool exists =
+          !page.items.empty() && decode_value_record(page.items.front().value, &record).ok();
+      if (!exists || record.lease != id) co_return 0;
+      co_return record.revision;
     }
-    count_checked();
+    failure_ = {KvCode::starting, usual_message(KvCode::starting)};
+    co_return 0;
   }
 
-  void count_checked() {
-    if (--unchecked_ == 0 && succeeded({})) respond_with_keys();
-  }
-
-  void respond_with_keys() {
-    json::array items;
-    for (const auto& [key, revision] : keys_) {
-      if (revision == 0) continue;
-      json::object item;
-      set_text_or_base64("key", key, &item);
-      item["revision"] = std::to_string(revision);
-      items.emplace_back(std::move(item));
-    }
-    respond_with("items", std::move(items));
-  }
-
-  void respond_with(const char* name, json::array items) {
+  Document page_of(const char* name, json::array items) const {
+    if (failure_) return error(*failure_);
     json::object page;
     page[name] = std::move(items);
     if (next_) page["next"] = lease_cursor_of(*next_);
-    respond_({200, json::serialize(page)});
+    return {200, json::serialize(page)};
   }
-
-  void fail(KvCode code, std::string_view message) { respond_(lease_listing_error(code, message)); }
 
   Router* const router_;
   Authorizer authorizer_;
   const json::object fields_;
-  const AdminOperation::Respond respond_;
   int64_t limit_ = kMaxListedLeaseItems;
   RecordWalk walk_;
   size_t page_bytes_ = 0;
   std::optional<WalkPosition> next_;
   std::optional<Denial> failure_;
-  // Of list_leases().
-  json::array leases_;
-  // Of list_keys().
-  LeaseId id_{};
-  std::optional<LeaseRecord> lease_;
-  std::vector<AttachedKey> keys_;
-  size_t unchecked_ = 0;
 };
+
+using LeaseListing = Async<Document> (LeasePage::*)();
 
 // Limits the number of pages in progress, and so their memory.
-class LeaseListings final : public Component {
- public:
-  LeaseListings(RouterShared* shared, AccessShared* access) : shared_(shared), access_(access) {}
-
-  AdminOperation operation(void (LeasePageJob::*list)()) {
-    const auto run = [this, list](const VerbRequest& request,
-                                  const AdminOperation::Respond& respond) {
-      if (running_ == kMaxLeaseListings) {
-        return respond(lease_listing_error(KvCode::busy, "too many lease listings are running"));
-      }
-      ++running_;
-      const auto ended = [this, respond](Document document) {
-        --running_;
-        respond(std::move(document));
-      };
-      const auto job =
-          std::make_shared<LeasePageJob>(shared_->routers.front().get(), access_, request, ended);
-      (*job.*list)();
-    };
-    return {KvPermission::connect, AdminKind::lease_listing, run};
+Async<Document> list_lease_page(Router* router, AccessShared* access, VerbRequest request,
+                                LeaseListing list, uint32_t* running) {
+  if (*running == kMaxLeaseListings) {
+    co_return lease_listing_error(KvCode::busy, "too many lease listings are running");
   }
-
-  // The router waits for the jobs, and stops before the components are destroyed.
-  void stop(Stopped stopped) override { stopped(); }
-
- private:
-  RouterShared* const shared_;
-  AccessShared* const access_;
-  uint32_t running_ = 0;
-};
+  ++*running;
+  LeasePage page(router, access, request);
+  Async<Document> listing = (page.*list)();
+  Document document = co_await listing;
+  --*running;
+  co_return document;
+}
 
 }  // namespace
 
-void add_lease_listing(RouterShared* shared, AccessShared* access, Components* components,
-                       AdminTable* actions) {
-  auto* listings = components->add<LeaseListings>(shared, access);
-  actions->insert({"leases/list", listings->operation(&LeasePageJob::list_leases)});
-  actions->insert({"leases/keys", listings->operation(&LeasePageJob::list_keys)});
+void add_lease_listing(RouterShared* shared, AccessShared* access, AdminTable* actions) {
+  const auto running = std::make_shared<uint32_t>(0);
+  const auto add = [&](const char* name, LeaseListing list) {
+    const auto run = [shared, access, list, running](const VerbRequest& request,
+                                                     const AdminOperation::Respond& respond) {
+      Router* router = shared->routers.front().get();
+      router->calls()->spawn(list_lease_page(router, access, request, list, running.get()),
+                             respond);
+    };
+    actions->insert({name, {KvPermission::connect, AdminKind::lease_listing, run}});
+  };
+  add("leases/list", &LeasePage::list_leases);
+  add("leases/keys", &LeasePage::list_keys);
 }
 
 }  // namespace grey::kv

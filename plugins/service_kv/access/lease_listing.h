@@ -5,12 +5,10 @@
 #include "access/authorizer.h"
 #include "cluster/admin_operations.h"
 #include "request/router_shared.h"
-#include "runtime/component.h"
 
 namespace grey::kv {
 
-void add_lease_listing(RouterShared* shared, AccessShared* access, Components* components,
-                       AdminTable* actions);
+void add_lease_listing(RouterShared* shared, AccessShared* access, AdminTable* actions);
 
 }  // namespace grey::kv
 

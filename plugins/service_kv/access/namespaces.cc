@@ -21,155 +21,155 @@ bool is_namespace_name(std::string_view name) {
          std::ranges::all_of(name, allowed);
 }
 
-void post_namespace_result(Loop* loop, KvNamespaceDone* done, const Refusal& result,
-                           KvNamespaceState state = KvNamespaceState::unreserved) {
-  const char* message = *result.message != '\0' ? result.message : usual_message(result.code);
-  post(loop, [done, state, code = result.code, text = std::string(message)] {
-    done->done(code, text.c_str(), state);
-  });
+struct NamespaceResult {
+  explicit NamespaceResult(KvCode result, const char* text = "",
+                           KvNamespaceState found = KvNamespaceState::unreserved)
+      : code(result), message(*text != '\0' ? text : usual_message(result)), state(found) {}
+
+  bool is_reserved() const { return state == KvNamespaceState::reserved; }
+
+  KvCode code;
+  std::string message;
+  KvNamespaceState state;
+};
+
+void post_namespace_result(Loop* loop, KvNamespaceDone* done, const NamespaceResult& result) {
+  post(loop, [done, result] { done->done(result.code, result.message.c_str(), result.state); });
 }
 
-// One call of inspect(), reserve() or renew(). Deletes itself after its response. Every step but
-// the first runs in a callback of the router, which therefore still exists.
-class NamespaceJob final : private KvDone, private KvRangeDone {
- public:
-  NamespaceJob(RouterShared* shared, Router* router, const std::string& name, KvNamespaceDone* done)
-      : shared_(shared),
-        router_(router),
-        done_(done),
-        prefix_(Buffer::copy_of("__" + name + "__/")),
-        range_end_("__" + name + "__0"),
-        deadline_ns_(router->own_loop()->now_ns() + kDefaultTimeoutNs) {
-    router_->begun(0);
-  }
+// One call of inspect(), reserve() or renew().
+struct NamespaceCall {
+  NamespaceCall(Router* own_router, const std::string& name)
+      : router(own_router),
+        prefix(Buffer::copy_of("__" + name + "__/")),
+        range_end("__" + name + "__0"),
+        deadline_ns(router->own_loop()->now_ns() + kDefaultTimeoutNs) {}
 
-  void inspect(KvConsistency consistency) { read_marker(consistency, &NamespaceJob::inspected); }
-  void reserve() {
-    if (!expects_txn_level(control())) {
-      return finish({KvCode::not_implemented, kNamespacesNeedLevel});
+  const ControlState& control() const { return *router->current_topology()->control; }
+
+  Router* router;
+  Buffer prefix;
+  std::string range_end;  // '0' follows '/'
+  uint64_t deadline_ns;
+};
+
+// The state is `reserved` if the response has the marker as its value.
+Async<NamespaceResult> submit_for_marker(const NamespaceCall& call, KvRequest request) {
+  struct Reply final : Awaited<NamespaceResult>, KvDone {
+    void done(const KvResponse* response) noexcept override {
+      const bool is_marker =
+          response->code == KvCode::ok && text_of(response->value) == kKvNamespaceMarker;
+      set(NamespaceResult(response->code, response->message,
+                          is_marker ? KvNamespaceState::reserved : KvNamespaceState::unreserved));
     }
-    read_marker(KvConsistency::stale, &NamespaceJob::stale_marker_read);
+  } reply;
+  // Nothing may be submitted to a router that is stopping.
+  if (call.router->refusal() != KvCode::ok) co_return NamespaceResult(call.router->refusal());
+  request.struct_size = sizeof(request);
+  request.key = call.prefix.ref();
+  request.deadline_ns = call.deadline_ns;
+  // As a separate connection, a read does not wait behind a write that lacks a quorum.
+  call.router->submit(&request, request.operation == KvOperation::get ? 1 : 0, nullptr, &reply);
+  co_return co_await reply;
+}
+
+Async<NamespaceResult> read_marker(const NamespaceCall& call, KvConsistency consistency) {
+  KvRequest request{};
+  request.operation = KvOperation::get;
+  request.consistency = consistency;
+  return submit_for_marker(call, request);
+}
+
+NamespaceResult reserved_or(KvNamespaceState otherwise, const NamespaceResult& read) {
+  if (read.code != KvCode::ok && read.code != KvCode::not_found) return read;
+  return NamespaceResult(KvCode::ok, "", read.is_reserved() ? read.state : otherwise);
+}
+
+Async<NamespaceResult> write_marker(const NamespaceCall& call) {
+  KvRequest request{};
+  request.operation = KvOperation::put;
+  request.condition = KvCondition::missing;
+  const ByteView marker = view_of(kKvNamespaceMarker);
+  request.value = {marker.data, marker.size, nullptr};
+  NamespaceResult written = co_await submit_for_marker(call, request);
+  if (written.code == KvCode::ok) written.state = KvNamespaceState::reserved;
+  if (written.code != KvCode::condition_failed) co_return written;
+  const NamespaceResult read = co_await read_marker(call, KvConsistency::linearizable);
+  co_return reserved_or(KvNamespaceState::occupied, read);
+}
+
+// The state is `occupied` if there is a key.
+Async<NamespaceResult> look_for_keys(const NamespaceCall& call) {
+  struct Listing final : Awaited<NamespaceResult>, KvRangeDone {
+    void done(KvCode code, const char* message, const KvItem* /*items*/, uint32_t count,
+              bool /*more*/, uint64_t /*age_ms*/) noexcept override {
+      const bool has_key = code == KvCode::ok && count != 0;
+      set(NamespaceResult(code, message,
+                          has_key ? KvNamespaceState::occupied : KvNamespaceState::unreserved));
+    }
+  } listing;
+  KvRangeRequest request{};
+  request.struct_size = sizeof(request);
+  request.start = call.prefix.view();
+  request.end = view_of(call.range_end);
+  request.limit = 1;
+  request.keys_only = 1;
+  request.max_bytes = call.router->max_key_bytes();
+  request.deadline_ns = call.deadline_ns;
+  RangeJob::start(call.router, request, nullptr, nullptr, &listing);
+  co_return co_await listing;
+}
+
+Async<NamespaceResult> inspect_namespace(NamespaceCall call, KvConsistency consistency) {
+  const NamespaceResult read = co_await read_marker(call, consistency);
+  co_return reserved_or(KvNamespaceState::unreserved, read);
+}
+
+Async<NamespaceResult> renew_namespace(NamespaceCall call) {
+  const NamespaceResult read = co_await read_marker(call, KvConsistency::stale);
+  const bool is_lost = read.code == KvCode::not_found && call.control().cluster.level >= kTxnLevel;
+  if (is_lost) co_return co_await write_marker(call);
+  co_return reserved_or(KvNamespaceState::unreserved, read);
+}
+
+Async<NamespaceResult> reserve_namespace(NamespaceCall call) {
+  if (!expects_txn_level(call.control())) {
+    co_return NamespaceResult(KvCode::not_implemented, kNamespacesNeedLevel);
   }
-  void renew() { read_marker(KvConsistency::stale, &NamespaceJob::renewal_read); }
-
- private:
-  using Step = void (NamespaceJob::*)(const KvResponse&);
-
-  ~NamespaceJob() { router_->ended(0); }
-
-  static bool is_marker(const KvResponse& response) {
-    return response.code == KvCode::ok && text_of(response.value) == kKvNamespaceMarker;
-  }
-  static bool read_failed(const KvResponse& response) {
-    return response.code != KvCode::ok && response.code != KvCode::not_found;
-  }
-  const ControlState& control() const { return *router_->current_topology()->control; }
-
-  void inspected(const KvResponse& response) {
-    if (read_failed(response)) return finish({response.code, response.message});
-    finish({}, is_marker(response) ? KvNamespaceState::reserved : KvNamespaceState::unreserved);
-  }
-
   // An error is ignored, because the leader may succeed where this replica cannot.
-  void stale_marker_read(const KvResponse& response) {
-    is_marker(response) ? finish({}, KvNamespaceState::reserved) : look_for_keys();
+  NamespaceResult read = co_await read_marker(call, KvConsistency::stale);
+  if (read.is_reserved()) co_return read;
+  while (true) {
+    if (call.router->refusal() != KvCode::ok) co_return NamespaceResult(call.router->refusal());
+    if (call.control().cluster.level >= kTxnLevel) break;
+    Resumer paused;
+    const Refusal refusal = wait_for_level(call.router, kTxnLevel, call.deadline_ns,
+                                           kNamespacesNeedLevel, [&paused] { paused.resume(); });
+    if (refusal.code != KvCode::ok) co_return NamespaceResult(refusal.code, refusal.message);
+    co_await paused;
   }
-
-  void renewal_read(const KvResponse& response) {
-    const bool is_lost = response.code == KvCode::not_found && control().cluster.level >= kTxnLevel;
-    is_lost ? write_marker() : inspected(response);
+  NamespaceResult listed = co_await look_for_keys(call);
+  if (listed.code == KvCode::busy) {
+    // When many clients reserve at once, one listing is enough.
+    if (call.router->refusal() != KvCode::ok) co_return NamespaceResult(call.router->refusal());
+    read = co_await read_marker(call, KvConsistency::linearizable);
+    co_return read.is_reserved() ? read : NamespaceResult(KvCode::busy);
   }
-
-  void look_for_keys() {
-    if (router_->refusal() != KvCode::ok) return finish({router_->refusal()});
-    if (control().cluster.level < kTxnLevel) {
-      const Refusal refusal = wait_for_level(router_, kTxnLevel, deadline_ns_, kNamespacesNeedLevel,
-                                             [this] { look_for_keys(); });
-      if (refusal.code != KvCode::ok) finish(refusal);
-      return;
-    }
-    KvRangeRequest request{};
-    request.struct_size = sizeof(request);
-    request.start = prefix_.view();
-    request.end = view_of(range_end_);
-    request.limit = 1;
-    request.keys_only = 1;
-    request.max_bytes = shared_->max_key_bytes;
-    request.deadline_ns = deadline_ns_;
-    RangeJob::start(router_, request, nullptr, nullptr, this);
-  }
-
+  if (listed.code != KvCode::ok) co_return listed;
+  if (listed.state != KvNamespaceState::occupied) co_return co_await write_marker(call);
   // The shards are listed at different times, so the listing may have missed another node's marker
   // and still found a key that was written after it. A further read settles that.
-  void done(KvCode code, const char* message, const KvItem* /*items*/, uint32_t count,
-            bool /*more*/, uint64_t /*age_ms*/) noexcept override {
-    if (code == KvCode::busy)
-      return read_marker(KvConsistency::linearizable, &NamespaceJob::overload_read);
-    if (code != KvCode::ok) return finish({code, message});
-    if (count != 0) return read_marker(KvConsistency::linearizable, &NamespaceJob::conflict_read);
-    write_marker();
-  }
+  read = co_await read_marker(call, KvConsistency::linearizable);
+  co_return reserved_or(KvNamespaceState::occupied, read);
+}
 
-  // When many clients reserve at once, one listing is enough.
-  void overload_read(const KvResponse& response) {
-    is_marker(response) ? finish({}, KvNamespaceState::reserved) : finish({KvCode::busy});
-  }
-
-  void write_marker() {
-    KvRequest request{};
-    request.operation = KvOperation::put;
-    request.condition = KvCondition::missing;
-    const ByteView marker = view_of(kKvNamespaceMarker);
-    request.value = {marker.data, marker.size, nullptr};
-    submit(request, &NamespaceJob::marker_written);
-  }
-
-  void marker_written(const KvResponse& response) {
-    if (response.code == KvCode::condition_failed) {
-      return read_marker(KvConsistency::linearizable, &NamespaceJob::conflict_read);
-    }
-    finish({response.code, response.message}, KvNamespaceState::reserved);
-  }
-
-  void conflict_read(const KvResponse& response) {
-    if (read_failed(response)) return finish({response.code, response.message});
-    finish({}, is_marker(response) ? KvNamespaceState::reserved : KvNamespaceState::occupied);
-  }
-
-  void read_marker(KvConsistency consistency, Step next) {
-    KvRequest request{};
-    request.operation = KvOperation::get;
-    request.consistency = consistency;
-    submit(request, next);
-  }
-
-  // Nothing may be submitted to a router that is stopping.
-  void submit(KvRequest request, Step next) {
-    if (router_->refusal() != KvCode::ok) return finish({router_->refusal()});
-    request.struct_size = sizeof(request);
-    request.key = prefix_.ref();
-    request.deadline_ns = deadline_ns_;
-    next_ = next;
-    // As a separate connection, a read does not wait behind a write that lacks a quorum.
-    router_->submit(&request, request.operation == KvOperation::get ? 1 : 0, nullptr, this);
-  }
-
-  void done(const KvResponse* response) noexcept override { (this->*next_)(*response); }
-
-  void finish(const Refusal& result, KvNamespaceState state = KvNamespaceState::unreserved) {
-    post_namespace_result(router_->own_loop(), done_, result,
-                          result.code == KvCode::ok ? state : KvNamespaceState::unreserved);
-    delete this;
-  }
-
-  RouterShared* const shared_;
-  Router* const router_;
-  KvNamespaceDone* const done_;
-  const Buffer prefix_;
-  const std::string range_end_;  // '0' follows '/'
-  const uint64_t deadline_ns_;
-  Step next_ = nullptr;
-};
+void spawn_namespace_job(Router* router, Async<NamespaceResult> job, KvNamespaceDone* done) {
+  router->begun(0);
+  router->calls()->spawn(std::move(job), [router, done](const NamespaceResult& result) {
+    post_namespace_result(router->own_loop(), done, result);
+    router->ended(0);
+  });
+}
 
 }  // namespace
 
@@ -226,29 +226,26 @@ Router* Namespaces::admit(Loop* loop, const char* name, KvNamespaceDone* done) c
     refusal = {KvCode::bad_request, "a namespace name has 1 to 32 lower-case letters and digits"};
   }
   if (refusal.code == KvCode::ok) return router;
-  post_namespace_result(loop, done, refusal);
+  post_namespace_result(loop, done, NamespaceResult(refusal.code, refusal.message));
   return nullptr;
 }
 
 void Namespaces::inspect(Loop* loop, const char* name, KvConsistency consistency,
                          KvNamespaceDone* done) noexcept {
   if (Router* router = admit(loop, name, done)) {
-    // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
-    (new NamespaceJob(parts_->shared, router, name, done))->inspect(consistency);
+    spawn_namespace_job(router, inspect_namespace(NamespaceCall(router, name), consistency), done);
   }
 }
 
 void Namespaces::renew(Loop* loop, const char* name, KvNamespaceDone* done) noexcept {
   if (Router* router = admit(loop, name, done)) {
-    // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
-    (new NamespaceJob(parts_->shared, router, name, done))->renew();
+    spawn_namespace_job(router, renew_namespace(NamespaceCall(router, name)), done);
   }
 }
 
 void Namespaces::reserve(Loop* loop, const char* name, KvNamespaceDone* done) noexcept {
   if (Router* router = admit(loop, name, done)) {
-    // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
-    (new NamespaceJob(parts_->shared, router, name, done))->reserve();
+    spawn_namespace_job(router, reserve_namespace(NamespaceCall(router, name)), done);
   }
 }
 

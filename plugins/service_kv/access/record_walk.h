@@ -52,8 +52,8 @@ struct WalkEnd {
 // "shard 3: ...", for an operation that has failed.
 std::string shard_failure_message(uint32_t group, KvCode code, const char* message);
 
-// Holds at most 16 pages of records at a time. `done` is called once, possibly inside the call.
-void walk_records(Router* router, RecordWalk walk, std::function<void(WalkEnd)> done);
+// Holds at most 16 pages of records at a time.
+Async<WalkEnd> walk_records(Router* router, RecordWalk walk);
 
 }  // namespace grey::kv
 

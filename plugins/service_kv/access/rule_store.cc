@@ -6,6 +6,7 @@
 #include "grey/host_extras.h"
 #include "layout/access_file.h"
 #include "layout/small_file.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -14,8 +15,7 @@ constexpr uint64_t kRulesRetryNs = 5'000'000'000;
 
 }  // namespace
 
-RuleStore::RuleStore(Host* host)
-    : host_(host), timer_(Ref<Timer>::adopt(host->loop(0)->make_timer(this))) {
+RuleStore::RuleStore(Host* host) : JobComponent(host->loop(0)), host_(host) {
   load_status_ = load_access_file(host->files(), &loaded_rules_);
   if (load_status_.code == StatusCode::not_found) return;
   if (load_status_.ok()) {
@@ -33,7 +33,7 @@ RuleStore::RuleStore(Host* host)
     local_token_ = sha256(secret);
   } else {
     create_local_token();
-    run();
+    scope_.spawn(write());
   }
 }
 
@@ -47,7 +47,7 @@ void RuleStore::save(const AccessRules& rules) {
   if (!local_token_) create_local_token();
   rules_ = encode_access_rules(rules);
   dirty_ = true;
-  run();
+  scope_.spawn(write());
 }
 
 void RuleStore::forget() {
@@ -56,46 +56,37 @@ void RuleStore::forget() {
   rules_.clear();
 }
 
-void RuleStore::when_saved(std::function<void(bool)> done) {
-  if (!writing_) return done(!dirty_);
-  waiting_.push_back(std::move(done));
+Async<bool> RuleStore::saved() {
+  if (writing_) co_await scope_.wait(&written_);
+  co_return !writing_ && !dirty_;
 }
 
-void RuleStore::run() noexcept {
-  if (writing_ || !dirty_ || !timer_) return;
-  writing_ = submit(host_->workers(), [this, rules = rules_, secret = unsaved_secret_] {
-    Status status = rules.empty() ? ok_status() : save_access_file(host_->files(), rules);
-    if (status.ok() && !secret.empty()) {
+Async<> RuleStore::write() {
+  if (std::exchange(writing_, true)) co_return;
+  // The rules may change during a write.
+  while (!scope_.stopping() && std::exchange(dirty_, false)) {
+    Status status = ok_status();
+    const auto save_files = [this, &status, rules = rules_, secret = unsaved_secret_] {
+      if (!rules.empty()) status = save_access_file(host_->files(), rules);
+      if (!status.ok() || secret.empty()) return;
       const std::string line = secret + "\n";
       status = save_small_file(host_->files(), kLocalTokenPath, {line.begin(), line.end()},
                                kFilePrivate);
+    };
+    const bool has_run = co_await on_worker(scope_.loop(), host_->workers(), save_files);
+    if (!status.ok() && !scope_.stopping()) {
+      log_line(host_, LogLevel::error, "cannot save the access rules in ", kAccessFilePath, ": ",
+               describe(status), "; retrying");
     }
-    post(host_->loop(0), [this, status] { written(status); });
-  });
-  dirty_ = !writing_;
-  if (!writing_) timer_->arm(host_->loop(0)->now_ns() + kRulesRetryNs);
-}
-
-void RuleStore::written(Status status) {
-  writing_ = false;
-  if (status.ok()) {
+    if (!has_run || !status.ok()) {
+      dirty_ = true;
+      retry_.set(kRulesRetryNs);
+      break;
+    }
     unsaved_secret_.clear();
-    run();  // the rules may have changed meanwhile
-  } else if (timer_) {
-    dirty_ = true;
-    timer_->arm(host_->loop(0)->now_ns() + kRulesRetryNs);
-    log_line(host_, LogLevel::error, "cannot save the access rules in ", kAccessFilePath, ": ",
-             describe(status), "; retrying");
   }
-  if (writing_) return;
-  for (const auto& done : std::exchange(waiting_, {})) done(!dirty_);
-  if (stopped_) std::exchange(stopped_, nullptr)();
-}
-
-void RuleStore::stop(Stopped stopped) {
-  timer_ = {};
-  if (!writing_) return stopped();
-  stopped_ = std::move(stopped);
+  writing_ = false;
+  written_.notify();
 }
 
 }  // namespace grey::kv

@@ -2,13 +2,11 @@
 #ifndef GREY_SERVICE_KV_RULE_STORE_H_
 #define GREY_SERVICE_KV_RULE_STORE_H_
 
-#include <functional>
 #include <optional>
 #include <string>
-#include <vector>
 
+#include "control/alarm.h"
 #include "grey/glue/plugin.h"
-#include "grey/glue/ref.h"
 #include "layout/access_rules.h"
 #include "runtime/component.h"
 
@@ -17,7 +15,7 @@ namespace grey::kv {
 inline constexpr char kLocalTokenPath[] = "service_kv/admin.token";
 
 // On loop 0.
-class RuleStore final : public Component, private Task {
+class RuleStore final : public JobComponent {
  public:
   // Reads the files, so it blocks.
   explicit RuleStore(Host* host);
@@ -32,17 +30,15 @@ class RuleStore final : public Component, private Task {
   void save(const AccessRules& rules);
   // Resets the state to that of a node that has never had rules. Does not change the files.
   void forget();
-  // Calls back after the next write has ended, or at once if none is due. False: the write failed.
-  void when_saved(std::function<void(bool)> done);
-  void stop(Stopped stopped) override;
+  // Waits for the writes in progress. False: the last one has failed.
+  Async<bool> saved();
 
  private:
   void create_local_token();
-  void run() noexcept override;  // starts a write
-  void written(Status status);
+  Async<> write();
 
   Host* const host_;
-  Ref<Timer> timer_;  // null after stop()
+  Alarm retry_{&scope_, [this] { scope_.spawn(write()); }};
   Status load_status_ = ok_status();
   AccessRules loaded_rules_;
   std::optional<TokenHash> local_token_;
@@ -50,8 +46,7 @@ class RuleStore final : public Component, private Task {
   std::string rules_;  // encoded
   bool dirty_ = false;
   bool writing_ = false;
-  std::vector<std::function<void(bool)>> waiting_;
-  Stopped stopped_;
+  Signal written_;
 };
 
 }  // namespace grey::kv

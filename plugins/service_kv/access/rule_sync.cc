@@ -17,14 +17,13 @@ constexpr uint64_t kRulesPollNs = 500'000'000;
 
 RuleSync::RuleSync(RouterShared* shared, Control* control, ActivePolicy* active, RuleStore* store,
                    std::function<void()> progressed)
-    : shared_(shared),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       control_(control),
       active_(active),
       store_(store),
       progressed_(std::move(progressed)),
-      loop_(shared->host->loop(0)),
-      grace_ns_(shared->host->config()->duration_ns("access_grace", kAccessGraceNs)),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
+      grace_ns_(shared->host->config()->duration_ns("access_grace", kAccessGraceNs)) {
   ConfigView* config = shared->host->config();
   for (uint32_t i = 0; i < config->count("security.tls.peer_names"); ++i) {
     // With mTLS, a certificate that fits any pattern could act as a node anyway. Without it, the
@@ -36,7 +35,7 @@ RuleSync::RuleSync(RouterShared* shared, Control* control, ActivePolicy* active,
   const Status loaded = store->load_status();
   active_->blind = !loaded.ok() && loaded.code != StatusCode::not_found;
   publish(store->loaded_rules());
-  shared->host->peers()->add_observer(loop_, this);
+  shared->host->peers()->add_observer(scope_.loop(), this);
 }
 
 void RuleSync::joined(const GenesisRecord& record) {
@@ -48,7 +47,7 @@ void RuleSync::joined(const GenesisRecord& record) {
   }
   if (active_->blind) return;
   // A new cluster has no rules, or those of the backup that it was restored from.
-  confirmed_ns_ = std::max<uint64_t>(loop_->now_ns(), 1);
+  confirmed_ns_ = std::max<uint64_t>(scope_.now_ns(), 1);
   active_->loaded = true;
   update_trust();
   progressed_();
@@ -92,35 +91,38 @@ void RuleSync::set_expelled(const std::string& /*why*/) {
 }
 
 void RuleSync::refresh(std::function<void(bool)> done) {
-  if (!timer_ || !topology_ || expelled_) return done(false);
+  if (scope_.stopping() || !topology_ || expelled_) return done(false);
   next_.push_back(std::move(done));
   hurry();
 }
 
 void RuleSync::hurry() {
-  if (expelled_ && timer_) return progressed_();
-  if (!timer_ || !topology_ || attempt_ns_ != 0) return;
-  timer_->cancel();
-  waiting_.insert(waiting_.end(), next_.begin(), next_.end());
-  next_.clear();
-  attempt_ns_ = std::max<uint64_t>(loop_->now_ns(), 1);
-  attempt_version_ = active_->version();
-  auto* operation = new Operation(OperationKind::get);
-  operation->group = kControlGroup;
-  // A node that has just started needs time to connect, and its peers may have to elect a leader.
-  operation->deadline_ns = attempt_ns_ + (active_->loaded ? 1 : 2) * topology_->election_timeout_ns;
-  operation->payload =
-      Buffer::copy_of(static_cast<char>(kDataPrefix) + std::string(kAccessRecordKey));
-  operation->sink = this;
-  shared_->routers[0]->submit_internal(operation);
+  if (scope_.stopping()) return;
+  if (expelled_) return progressed_();
+  if (topology_ && !is_reading_) scope_.spawn(confirm_rules());
 }
 
-void RuleSync::operation_done(Operation* operation) noexcept {
-  const std::unique_ptr<Operation> response(operation);
-  const uint64_t started_ns = std::exchange(attempt_ns_, 0);
-  if (stopped_) return std::exchange(stopped_, nullptr)();
+// One attempt.
+Async<> RuleSync::confirm_rules() {
+  next_attempt_.cancel();
+  waiting_.insert(waiting_.end(), next_.begin(), next_.end());
+  next_.clear();
+  const uint64_t started_ns = std::max<uint64_t>(scope_.now_ns(), 1);
+  const uint64_t version = active_->version();
+  // A node that has just started needs time to connect, and its peers may have to elect a leader.
+  const uint64_t timeout_ns = (active_->loaded ? 1 : 2) * topology_->election_timeout_ns;
+  const std::string key = static_cast<char>(kDataPrefix) + std::string(kAccessRecordKey);
+  const InternalCall read{OperationKind::get, kControlGroup, Buffer::copy_of(key),
+                          started_ns + timeout_ns};
+  is_reading_ = true;
+  const ShardReply response = co_await shared_->routers[0]->calls()->ask_shard(read);
+  is_reading_ = false;
+  if (scope_.stopping()) co_return;
   // The response may be older than rules that have arrived meanwhile.
-  if (attempt_version_ != active_->version() && !expelled_) return hurry();
+  if (version != active_->version() && !expelled_) {
+    hurry();
+    co_return;
+  }
   const bool confirmed = take_response(*response);
   if (confirmed) {
     confirmed_ns_ = started_ns;
@@ -129,10 +131,11 @@ void RuleSync::operation_done(Operation* operation) noexcept {
   update_trust();
   active_->loaded = !active_->blind;
   if (!confirmed || rules().mode == KvAccessMode::enforced) {
-    timer_->arm(loop_->now_ns() + std::min(kRulesPollNs, grace_ns_ / 4));
+    next_attempt_.set(std::min(kRulesPollNs, grace_ns_ / 4));
   }
   progressed_();
-  for (const auto& done : std::exchange(waiting_, {})) done(confirmed);
+  const auto waiting = std::exchange(waiting_, {});
+  for (const auto& done : waiting) done(confirmed);
   if (!next_.empty()) hurry();
 }
 
@@ -170,15 +173,15 @@ void RuleSync::write_back() {
     record = encode_access_rules(policy->rules());
     return true;
   };
-  control_->writer()->change(edit, loop_->now_ns() + kDefaultTimeoutNs,
-                             [this](KvCode) { writing_back_ = false; });
+  scope_.spawn(control_->writer()->change(edit, scope_.now_ns() + kDefaultTimeoutNs),
+               [this](KvCode) { writing_back_ = false; });
 }
 
 void RuleSync::adopt(AccessRules rules) {
   record_revision_ = 0;
   store_->save(rules);
   if (rules.mode == KvAccessMode::enforced && active_->confirmed_until_ns == UINT64_MAX) {
-    active_->enabling_until_ns = loop_->now_ns() + kEnablingNs;
+    active_->enabling_until_ns = scope_.now_ns() + kEnablingNs;
   }
   publish(std::move(rules));
   update_trust();
@@ -198,12 +201,11 @@ void RuleSync::update_trust() {
 }
 
 void RuleSync::stop(Stopped stopped) {
-  shared_->host->peers()->remove_observer(loop_, this);
-  timer_ = {};
+  shared_->host->peers()->remove_observer(scope_.loop(), this);
+  scope_.stop();
   for (const auto& done : std::exchange(waiting_, {})) done(false);
   for (const auto& done : std::exchange(next_, {})) done(false);
-  if (attempt_ns_ == 0) return stopped();
-  stopped_ = std::move(stopped);
+  scope_.close(std::move(stopped));
 }
 
 }  // namespace grey::kv

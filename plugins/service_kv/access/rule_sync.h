@@ -17,7 +17,7 @@
 namespace grey::kv {
 
 // On loop 0.
-class RuleSync final : public Component, private OperationSink, private PeerObserver, private Task {
+class RuleSync final : public JobComponent, private PeerObserver {
  public:
   // `progressed` is called after each attempt to confirm the rules, successful or not.
   RuleSync(RouterShared* shared, Control* control, ActivePolicy* active, RuleStore* store,
@@ -35,7 +35,6 @@ class RuleSync final : public Component, private OperationSink, private PeerObse
 
  private:
   const AccessRules& rules() const { return policy_->rules(); }
-  void run() noexcept override { hurry(); }
   // A link that was down may have lost the announcement of a change, and the local control replica
   // may be broken.
   void on_peer_up(const PeerInfo* /*info*/) noexcept override {
@@ -45,7 +44,7 @@ class RuleSync final : public Component, private OperationSink, private PeerObse
     refresh([](bool) {});
   }
   void on_self(uint32_t /*number*/) noexcept override {}
-  void operation_done(Operation* operation) noexcept override;
+  Async<> confirm_rules();
   bool take_response(const Operation& response);
   void write_back();
   void adopt(AccessRules rules);
@@ -57,21 +56,18 @@ class RuleSync final : public Component, private OperationSink, private PeerObse
   ActivePolicy* const active_;
   RuleStore* const store_;
   const std::function<void()> progressed_;
-  Loop* const loop_;
   const uint64_t grace_ns_;
   Operators operators_;
   std::shared_ptr<const Policy> policy_;
   std::shared_ptr<const Topology> topology_;
-  Ref<Timer> timer_;              // null after stop()
+  Alarm next_attempt_{&scope_, [this] { hurry(); }};
   uint64_t confirmed_ns_ = 0;     // start of the last successful attempt; 0: none
-  uint64_t attempt_ns_ = 0;       // start of the attempt in flight; 0: none
-  uint64_t attempt_version_ = 0;  // of the policy then
   uint64_t record_revision_ = 0;  // that the last attempt has read
+  bool is_reading_ = false;       // an attempt is in flight
   bool expelled_ = false;
   bool writing_back_ = false;
   std::vector<std::function<void(bool)>> waiting_;  // for the attempt in flight
   std::vector<std::function<void(bool)>> next_;
-  Stopped stopped_;
 };
 
 }  // namespace grey::kv

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/backup_status.h"
+#include "cluster/change_failure.h"
 #include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 
@@ -42,14 +43,14 @@ std::string BackupRegistry::OwnerQuery::owner_in(const ControlState& state) cons
   return !owner.empty() && exists(owner) ? owner : "";
 }
 
+bool BackupRegistry::Change::attempt(uint64_t now_ms, ControlState* state) {
+  return progress.attempt(std::bind_front(&Change::edit, this, now_ms), state);
+}
+
 bool BackupRegistry::Change::edit(uint64_t now_ms, ControlState* state) {
-  const bool has_level = state->cluster.level >= kBackupReportLevel;
-  too_early =
-      state->revision == 0 || (!has_level && state->cluster.next_level >= kBackupReportLevel);
-  if (too_early) return false;
   response = {200, "{}"};
   bool changed = false;
-  if (!has_level) {
+  if (state->cluster.level < kBackupReportLevel) {
     response = error_document(501, "not_implemented",
                               "backup reports require feature level 4; upgrade all nodes, then run "
                               "greyctl cluster finalize",
@@ -72,31 +73,23 @@ bool BackupRegistry::Change::edit(uint64_t now_ms, ControlState* state) {
   } else {
     changed = erase_backup_owner(name, state);
     changed = erase_backup_report(name, state) || changed;
-    if (!changed && !proposed) {  // an earlier attempt may have erased it
+    if (!changed && !progress.proposed()) {  // an earlier attempt may have erased it
       response = error_document(404, "not_found", "no backup repository is named " + name, false);
     }
   }
-  proposed = proposed || changed;
   return changed;
 }
 
 Document BackupRegistry::Change::failure() const {
-  if (proposed) {
-    return error_document(504, "unknown_outcome",
-                          "the control group did not confirm the change in time; it is safe to "
-                          "retry",
-                          false);
-  }
-  return nobody_leads(too_early ? "the cluster is still raising its feature level"
-                                : "the control group has no leader with a quorum");
+  const ChangeOutcome outcome = progress.outcome(KvCode::no_quorum);
+  if (outcome != ChangeOutcome::level_pending) return change_failure(outcome);
+  return nobody_leads("the cluster is still raising its feature level");
 }
 
 BackupRegistry::BackupRegistry(Host* host, Control* control)
-    : host_(host),
-      loop_(host->loop(0)),
+    : JobComponent(host->loop(0)),
+      host_(host),
       control_(control),
-      write_timer_(Ref<Timer>::adopt(loop_->make_timer(&write_task_))),
-      gauge_timer_(Ref<Timer>::adopt(loop_->make_timer(&gauge_task_))),
       newest_(backup_gauge(host, "grey_kv_restore_point_timestamp_seconds",
                            "Unix time of the newest restore point stored in any backup "
                            "repository; 0 if none was reported.")),
@@ -119,25 +112,28 @@ void BackupRegistry::add_actions(AdminTable* actions) {
        {KvPermission::read_all, AdminKind::report, change(false), reported_repository}},
       {"backups/forget", {KvPermission::cluster_write, AdminKind::change, change(true)}},
   });
-  add_preview(
-      actions, "backups/forget", [this](const VerbRequest& request, const Respond& respond) {
-        if (!serving_) return respond(registry_unavailable());
-        auto trial = std::make_shared<Change>();
-        const std::string problem = parse_repository_name(fields_of(request.body), &trial->name);
-        if (!problem.empty()) return respond(error_document(400, "bad_request", problem, false));
-        const auto check = [trial](ControlState* state) {
-          trial->edit(0, state);
-          return false;
-        };
-        control_->writer()->change(check, request.deadline_ns, [trial, respond](KvCode code) {
-          if (code != KvCode::ok || trial->too_early) return respond(trial->failure());
-          respond(trial->proposed ? preview_document(true) : trial->response);
-        });
-      });
+  add_preview(actions, "backups/forget",
+              [this](const VerbRequest& request, const Respond& respond) {
+                scope_.spawn(preview_forget(request), respond);
+              });
+}
+
+Async<Document> BackupRegistry::preview_forget(VerbRequest request) {
+  if (!serving_) co_return registry_unavailable();
+  Change trial;
+  const std::string problem = parse_repository_name(fields_of(request.body), &trial.name);
+  if (!problem.empty()) co_return error_document(400, "bad_request", problem, false);
+  const auto check = [&trial](ControlState* state) {
+    trial.attempt(0, state);
+    return false;
+  };
+  const KvCode code = co_await control_->writer()->change(check, request.deadline_ns);
+  if (trial.progress.outcome(code) != ChangeOutcome::confirmed) co_return trial.failure();
+  co_return trial.progress.proposed() ? preview_document(true) : trial.response;
 }
 
 void BackupRegistry::set_topology(const std::shared_ptr<const Topology>& topology) {
-  if (closed_) return;
+  if (scope_.stopping()) return;
   serving_ = true;
   loaded_ = topology->control->revision != 0;
   reports_ = backup_reports_of(*topology->control);
@@ -149,7 +145,7 @@ void BackupRegistry::update_gauges() {
   newest_->set(static_cast<double>(newest_restore_point_ms(reports_)) / 1000);
   overdue_->set(static_cast<double>(std::ranges::count_if(
       reports_, [now_ms](const auto& each) { return each.second.is_overdue(now_ms); })));
-  if (!reports_.empty()) gauge_timer_->arm(loop_->now_ns() + kBackupGaugePeriodNs);
+  if (!reports_.empty()) next_gauges_.set(kBackupGaugePeriodNs);
 }
 
 Document BackupRegistry::list() const {
@@ -192,60 +188,62 @@ void BackupRegistry::add(Change change) {
     return change.respond(error_document(429, "busy", "too many backup reports are waiting", true));
   }
   waiting_.push_back(std::move(change));
-  if (batch_.empty()) write_timer_->arm(std::max(next_write_ns_, loop_->now_ns()));
+  if (!is_writing_) scope_.spawn(write_batches());
 }
 
-void BackupRegistry::write() {
-  batch_ = std::exchange(waiting_, {});
-  uint64_t deadline_ns = loop_->now_ns() + kReportAttemptNs;
+Async<> BackupRegistry::write_batches() {
+  is_writing_ = true;
+  while (!waiting_.empty()) {
+    if (!co_await scope_.sleep_until(std::max(next_write_ns_, scope_.now_ns()))) break;
+    batch_ = std::exchange(waiting_, {});
+    const KvCode code = co_await write_batch();
+    next_write_ns_ = scope_.now_ns() + kReportWritePauseNs;
+    std::vector<Change> written = std::exchange(batch_, {});
+    std::vector<Change> retries;
+    for (Change& change : written) {
+      if (change.progress.outcome(code) == ChangeOutcome::confirmed) {
+        change.respond(change.response);
+      } else if (scope_.stopping() || change.deadline_ns <= next_write_ns_) {
+        change.respond(change.failure());
+      } else {
+        retries.push_back(std::move(change));
+      }
+    }
+    waiting_.insert(waiting_.begin(), retries.begin(), retries.end());
+  }
+  is_writing_ = false;
+}
+
+Async<KvCode> BackupRegistry::write_batch() {
+  uint64_t deadline_ns = scope_.now_ns() + kReportAttemptNs;
   for (const Change& change : batch_) deadline_ns = std::min(deadline_ns, change.deadline_ns);
   const auto edit = [this](ControlState* state) {
     const uint64_t now_ms = host_->clock()->wall_ms();
     bool changed = false;
-    for (Change& change : batch_) changed = change.edit(now_ms, state) || changed;
+    for (Change& change : batch_) changed = change.attempt(now_ms, state) || changed;
     return changed;
   };
-  control_->writer()->change(edit, deadline_ns, [this](KvCode code) { written(code); });
-}
-
-// Reads the control state first, so that this node shows the changes once it has responded.
-void BackupRegistry::written(KvCode code) {
-  if (code != KvCode::ok || std::ranges::none_of(batch_, &Change::proposed)) {
-    return finish_batch(code);
+  const KvCode code = co_await control_->writer()->change(edit, deadline_ns);
+  if (code == KvCode::ok &&
+      std::ranges::any_of(batch_, &ControlChange::proposed, &Change::progress)) {
+    // Reads the control state, so that this node shows the changes once it has responded.
+    const auto read = [](ControlState*) { return false; };
+    co_await control_->writer()->change(read, scope_.now_ns());
   }
-  control_->writer()->change([](ControlState*) { return false; }, loop_->now_ns(),
-                             [this](KvCode) { finish_batch(KvCode::ok); });
-}
-
-void BackupRegistry::finish_batch(KvCode code) {
-  next_write_ns_ = loop_->now_ns() + kReportWritePauseNs;
-  std::vector<Change> retries;
-  for (Change& change : std::exchange(batch_, {})) {
-    if (code == KvCode::ok && !change.too_early) {
-      change.respond(change.response);
-    } else if (closed_ || change.deadline_ns <= next_write_ns_) {
-      change.respond(change.failure());
-    } else {
-      retries.push_back(std::move(change));
-    }
-  }
-  waiting_.insert(waiting_.begin(), retries.begin(), retries.end());
-  if (!waiting_.empty()) write_timer_->arm(next_write_ns_);
+  co_return code;
 }
 
 void BackupRegistry::set_expelled(const std::string& /*why*/) {
-  closed_ = true;
-  write_timer_ = {};
-  gauge_timer_ = {};
+  scope_.stop();
   for (const Change& change : std::exchange(waiting_, {})) {
-    change.respond(change.proposed ? change.failure() : registry_unavailable());
+    change.respond(change.progress.proposed() ? change.failure() : registry_unavailable());
   }
 }
 
 // The control writer stops later, and then ends the batch.
 void BackupRegistry::stop(Stopped stopped) {
   set_expelled("");
-  stopped();
+  scope_.close(std::move(stopped));
 }
 
 }  // namespace grey::kv

@@ -13,13 +13,14 @@
 
 #include "cluster/admin_operations.h"
 #include "control/control.h"
+#include "control/control_change.h"
 #include "layout/backup_reports.h"
 
 namespace grey::kv {
 
 // On loop 0. Changes are batched and paced, because each write of the control state invalidates a
 // placement plan that is in progress.
-class BackupRegistry final : public Component {
+class BackupRegistry final : public JobComponent {
  public:
   struct OwnerQuery {
     // Empty if there is none that still exists.
@@ -44,6 +45,7 @@ class BackupRegistry final : public Component {
  private:
   struct Change {
     // As ControlWriter::Edit.
+    bool attempt(uint64_t now_ms, ControlState* state);
     bool edit(uint64_t now_ms, ControlState* state);
     Document failure() const;
 
@@ -52,35 +54,29 @@ class BackupRegistry final : public Component {
     std::string name;
     std::optional<BackupReport> report;  // none: the repository is forgotten
     std::optional<OwnerQuery> query;     // instead of both; its response is the owner
-    bool proposed = false;               // in any attempt
-    // Of the latest attempt.
-    Document response;
-    bool too_early = false;  // the cluster is still raising its feature level
+    ControlChange progress{kBackupReportLevel};
+    Document response;  // of the latest attempt
   };
 
-  bool is_serving() const { return serving_ && !closed_; }
+  bool is_serving() const { return serving_ && !scope_.stopping(); }
   Document list() const;
   void enqueue(const VerbRequest& request, const AdminOperation::Respond& respond, bool forgets);
   void add(Change change);
-  void write();
-  void written(KvCode code);
-  void finish_batch(KvCode code);
+  Async<Document> preview_forget(VerbRequest request);
+  Async<> write_batches();
+  Async<KvCode> write_batch();
   void update_gauges();
 
   Host* const host_;
-  Loop* const loop_;
   Control* const control_;
   BackupReports reports_;
   bool serving_ = false;
-  bool loaded_ = false;  // the control state
-  bool closed_ = false;  // stopped or expelled
+  bool loaded_ = false;      // the control state
+  bool is_writing_ = false;  // write_batches() is running
   std::vector<Change> waiting_;
   std::vector<Change> batch_;  // being written
   uint64_t next_write_ns_ = 0;
-  FunctionTask write_task_{[this] { write(); }};
-  FunctionTask gauge_task_{[this] { update_gauges(); }};
-  Ref<Timer> write_timer_;
-  Ref<Timer> gauge_timer_;
+  Alarm next_gauges_{&scope_, [this] { update_gauges(); }};
   const Ref<Instrument> newest_;
   const Ref<Instrument> overdue_;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "control/control_reader.h"
 #include "control/membership.h"
 #include "grey/glue/address.h"
 #include "grey/glue/memory_share.h"
@@ -12,6 +13,7 @@
 #include "layout/engine_owner.h"
 #include "layout/growth_marker.h"
 #include "layout/move_settings.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -59,7 +61,11 @@ void apply_move_settings(const ControlState& state, ConfigView* config, Consensu
 }  // namespace
 
 Control::Control(RouterShared* shared, Begin begin, Changed changed)
-    : shared_(shared), host_(shared->host), begin_(std::move(begin)), changed_(std::move(changed)) {
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
+      host_(shared->host),
+      begin_(std::move(begin)),
+      changed_(std::move(changed)) {
   shared_->control = this;
 }
 
@@ -85,24 +91,45 @@ void Control::start(const GenesisRecord& record, uint32_t own_number,
   if (std::string rules = shared_->access_rules(); !rules.empty()) {
     initial.others[kAccessRecordKey] = std::move(rules);
   }
-  writer_ = std::make_unique<ControlWriter>(shared_->routers[0].get(), std::move(initial));
-  reader_ = std::make_unique<ControlReader>(
-      control_loop(), shared_->storage,
-      [this](Status status, const std::shared_ptr<const ControlState>& state) {
-        if (is_data_fault(status)) report_fault(status);
-        post(host_->loop(0), [this, status, state] { read(status, state); });
-      });
-  auto opened = std::make_shared<Status>();
-  on_worker(
-      [this, opened] {
-        PartitionState state{};
-        state.struct_size = sizeof(state);
-        *opened = shared_->storage->open_partition(kControlGroup, &state);
-      },
-      [this, opened] {
-        if (!opened->ok()) return read(*opened, nullptr);
-        post(control_loop(), [this] { reader_->changed(); });
-      });
+  writer_ = std::make_unique<ControlWriter>(&scope_, shared_->routers[0].get(), std::move(initial));
+  scope_.spawn(open_control_partition());
+}
+
+Async<> Control::open_control_partition() {
+  Status opened = ok_status();
+  const auto open = [&] {
+    PartitionState state{};
+    state.struct_size = sizeof(state);
+    opened = shared_->storage->open_partition(kControlGroup, &state);
+  };
+  if (!co_await run_blocking(open)) co_return;
+  if (opened.ok()) {
+    post(control_loop(), [this] { control_applied(); });
+  } else {
+    read(opened, nullptr);
+  }
+}
+
+void Control::control_applied() noexcept {
+  is_outdated_ = true;
+  Scope* scope = shared_->routers[control_loop()->index()]->calls();
+  if (!is_reading_) scope->spawn(read_while_outdated(scope));
+}
+
+// On the control group's loop.
+Async<> Control::read_while_outdated(Scope* scope) {
+  is_reading_ = true;
+  while (is_outdated_) {
+    co_await scope->sleep(0);  // one read covers all changes of this loop iteration
+    is_outdated_ = false;
+    auto state = std::make_shared<ControlState>();
+    const Status status = co_await read_stored_control_state(scope, shared_->storage, state.get());
+    if (scope->stopping()) break;
+    if (is_data_fault(status)) report_fault(status);
+    if (!status.ok() || state->revision == 0) state = nullptr;
+    post(host_->loop(0), [this, status, state] { read(status, state); });
+  }
+  is_reading_ = false;
 }
 
 // On the control group's loop. The first read comes before the replica is opened.
@@ -112,24 +139,17 @@ void Control::report_fault(Status status) {
   if (replica) replica->health().report(status);
 }
 
-void Control::on_worker(std::function<void()> task, std::function<void()> after) {
-  ++under_way_;
-  const bool queued = submit(host_->workers(), [this, task, after] {
-    task();
-    post(host_->loop(0), [this, after] {
-      if (!stopped_) after();
-      let_go();
-    });
-  });
-  if (queued) return;
-  post(host_->loop(0), [this, task, after] {
-    if (!stopped_) on_worker(task, after);
-    let_go();
-  });
+Async<bool> Control::run_blocking(std::function<void()> task) {
+  while (!scope_.stopping()) {
+    const bool has_run = co_await on_worker(scope_.loop(), host_->workers(), task);
+    if (has_run) break;
+    co_await scope_.sleep(0);
+  }
+  co_return !scope_.stopping();
 }
 
 void Control::read(Status status, const std::shared_ptr<const ControlState>& state) {
-  if (stopped_) return;
+  if (scope_.stopping()) return;
   if (!status.ok()) {
     log_line(host_, LogLevel::error, "the control state cannot be read: ", describe(status));
   }
@@ -159,20 +179,20 @@ void Control::read(Status status, const std::shared_ptr<const ControlState>& sta
     distribute();
   } else if (!opening_) {
     opening_ = true;
-    open_replicas();
+    scope_.spawn(open_replicas());
   }
 }
 
 // What the log knows of is opened, whatever the control state says: see replica_at_start().
-void Control::open_replicas() {
-  auto replicas = std::make_shared<ReplicasAtStart>();
-  on_worker(
-      [this, replicas, topology = topology_] {
-        for (uint32_t group = 0; group < topology->groups(); ++group) {
-          replicas->push_back(replica_at_start(shared_, *topology, group));
-        }
-      },
-      [this, replicas, topology = topology_] { begin_(topology, std::move(*replicas)); });
+Async<> Control::open_replicas() {
+  const std::shared_ptr<const Topology> topology = topology_;
+  ReplicasAtStart replicas;
+  const auto look_up = [&] {
+    for (uint32_t group = 0; group < topology->groups(); ++group) {
+      replicas.push_back(replica_at_start(shared_, *topology, group));
+    }
+  };
+  if (co_await run_blocking(look_up)) begin_(topology, std::move(replicas));
 }
 
 void Control::follow() {
@@ -192,7 +212,7 @@ void Control::follow() {
 // A node joins by getting a replica of the control group, so without one it would wait forever.
 // The keepers report the refusal again if this change fails.
 void Control::refuse_joining(const std::vector<ReplicaPlacement>& replicas, Status why) {
-  if (stopped_ || !writer_->idle()) return;
+  if (scope_.stopping() || !writer_->idle()) return;
   const auto edit = [replicas, note = "the consensus plugin refused the node: " + describe(why),
                      now_ms = host_->clock()->wall_ms()](ControlState* state) {
     bool changed = false;
@@ -201,7 +221,7 @@ void Control::refuse_joining(const std::vector<ReplicaPlacement>& replicas, Stat
     }
     return changed;
   };
-  writer_->change(edit, host_->loop(0)->now_ns() + kRefusalChangeNs, [](KvCode) {});
+  scope_.spawn(writer_->change(edit, scope_.now_ns() + kRefusalChangeNs), [](KvCode) {});
 }
 
 void Control::distribute() {
@@ -214,24 +234,22 @@ void Control::distribute() {
          });
   }
   changed_(topology_);
-  find_first_new_group();
+  scope_.spawn(find_first_new_group());
 }
 
 // The stored control state may be old, so only a confirmed one shows which groups do not exist yet.
-void Control::find_first_new_group() {
-  if (first_new_group_ != UINT32_MAX || topology_->control->cluster.level < kSplitLevel) return;
-  InternalCalls* calls = shared_->routers[0]->calls();
-  if (calls->stopping() || std::exchange(finding_first_new_group_, true)) return;
-  calls->call(control_revision_read(calls->loop()->now_ns() + kFirstNewGroupNs),
-              [this](const Operation& answer) {
-                finding_first_new_group_ = false;
-                const bool is_confirmed =
-                    answer.code == KvCode::ok && topology_->control->revision >= answer.revision;
-                if (is_confirmed) first_new_group_ = topology_->groups();
-                InternalCalls* own = shared_->routers[0]->calls();
-                if (answer.code != KvCode::ok && !own->stopping())
-                  own->after(kFirstNewGroupRetryNs, [this] { find_first_new_group(); });
-              });
+Async<> Control::find_first_new_group() {
+  while (first_new_group_ == UINT32_MAX && topology_->control->cluster.level >= kSplitLevel) {
+    if (scope_.stopping() || std::exchange(finding_first_new_group_, true)) co_return;
+    const InternalCall call = control_revision_read(scope_.now_ns() + kFirstNewGroupNs);
+    const ShardReply reply = co_await shared_->routers[0]->calls()->ask_shard(call);
+    finding_first_new_group_ = false;
+    if (reply->code == KvCode::ok) {
+      if (topology_->control->revision >= reply->revision) first_new_group_ = topology_->groups();
+      co_return;
+    }
+    co_await scope_.sleep(kFirstNewGroupRetryNs);
+  }
 }
 
 // Before anything of a level is written anywhere, every data directory refuses builds that could
@@ -243,10 +261,7 @@ void Control::prepare_levels() {
   const Status status = host_->raise_level(level);
   if (status.ok()) return;
   raised_level_ = 0;
-  if (!prepare_timer_) {
-    prepare_timer_ = Ref<Timer>::adopt(host_->loop(0)->make_timer(&prepare_again_));
-  }
-  prepare_timer_->arm(host_->loop(0)->now_ns() + kPrepareAgainNs);
+  prepare_again_.set(kPrepareAgainNs);
   log_line(host_, LogLevel::error, "cannot prepare this node for feature level ", level, ": ",
            describe(status));
 }
@@ -313,51 +328,21 @@ void Control::meet(const std::vector<ClusterMember>& members) {
 }
 
 void Control::replace_control_replica(uint64_t replica_id) {
-  if (!following_ || stopped_) return;
+  if (!following_ || scope_.stopping()) return;
   post(control_loop(), [local = &locals_[control_loop()->index()], replica_id] {
     (*local)->resident.replace_control_replica(replica_id);
   });
 }
 
-void Control::ask_leader(std::function<void(const ControlLeader&)> done) {
-  Router* router = shared_->routers[control_loop()->index()].get();
-  post(control_loop(), [this, router, done = std::move(done)] {
-    ShardReplica* replica = router->replica(kControlGroup);
-    GroupStatus status{};
-    status.struct_size = sizeof(status);
+Async<ControlLeader> Control::leader() {
+  GroupStatus status{};
+  status.struct_size = sizeof(status);
+  const auto inspect = [&] {
+    ShardReplica* replica = shared_->routers[control_loop()->index()]->replica(kControlGroup);
     if (replica && replica->group()) replica->group()->status(&status);
-    post(host_->loop(0),
-         [done, leader = ControlLeader{status.leader, status.term}] { done(leader); });
-  });
-}
-
-void Control::control_applied() noexcept {
-  reader_->changed();
-}
-
-void Control::stop(Stopped stopped) {
-  stopped_ = true;
-  prepare_timer_ = {};
-  stop_done_ = std::move(stopped);
-  ++under_way_;
-  const auto ended = [this] { post(host_->loop(0), [this] { let_go(); }); };
-  if (reader_) {
-    under_way_ += 2;
-    post(control_loop(), [this, ended] { reader_->stop(ended); });
-    writer_->stop(ended);
-  }
-  for (uint32_t i = 0; i < locals_.size(); ++i) {
-    under_way_ += 2;
-    post(host_->loop(i), [local = &locals_[i], ended] {
-      (*local)->resident.stop(ended);
-      (*local)->keepers.stop(ended);
-    });
-  }
-  let_go();
-}
-
-void Control::let_go() {
-  if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, [] {})();
+  };
+  if (!scope_.stopping()) co_await on_loop(scope_.loop(), control_loop(), inspect);
+  co_return ControlLeader{status.leader, status.term};
 }
 
 }  // namespace grey::kv

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "control/control_reader.h"
+#include "control/alarm.h"
 #include "control/control_writer.h"
 #include "control/keepers.h"
 #include "control/resident.h"
@@ -26,7 +26,7 @@ struct ControlLeader {
 };
 
 // Everything on loop 0, unless it says otherwise.
-class Control final : public Component, private ControlObserver {
+class Control final : public JobComponent, private ControlObserver {
  public:
   using ReplicasAtStart = std::vector<ReplicaAtStart>;  // by group
   // The cluster is known: open these replicas with it. Once.
@@ -51,11 +51,15 @@ class Control final : public Component, private ControlObserver {
   void replace_control_replica(uint64_t replica_id);
 
   ControlWriter* writer() { return writer_.get(); }
-  void ask_leader(std::function<void(const ControlLeader&)> done);
+  // For jobs of other event loops that use the writer.
+  Scope* scope() { return &scope_; }
+  // Knows no leader after stop().
+  Async<ControlLeader> leader();
+  void ask_leader(std::function<void(const ControlLeader&)> done) {
+    scope_.spawn(leader(), std::move(done));
+  }
   // This node belongs to the cluster no more: it knows no members.
   void set_expelled(const std::string& why) override;
-
-  void stop(Stopped stopped) override;
 
  private:
   // One loop's part.
@@ -67,19 +71,20 @@ class Control final : public Component, private ControlObserver {
   };
 
   void control_applied() noexcept override;  // on the control group's loop
-  // Runs `task` on a worker, then `after` here.
-  void on_worker(std::function<void()> task, std::function<void()> after);
+  // Waits for room in the workers' queue. False: the scope has stopped.
+  Async<bool> run_blocking(std::function<void()> task);
+  Async<> open_control_partition();
+  Async<> read_while_outdated(Scope* scope);
   void read(Status status, const std::shared_ptr<const ControlState>& state);
   void report_fault(Status status);
-  void open_replicas();
+  Async<> open_replicas();
   void distribute();
-  void find_first_new_group();
+  Async<> find_first_new_group();
   void refuse_joining(const std::vector<ReplicaPlacement>& replicas, Status why);
   void meet_members();
   void prepare_levels();
   void hand_on_keys();
   Loop* control_loop();
-  void let_go();
 
   RouterShared* shared_;
   Host* host_;
@@ -87,22 +92,20 @@ class Control final : public Component, private ControlObserver {
   const Changed changed_;
   GenesisRecord record_;
   std::shared_ptr<const Topology> topology_;
-  std::unique_ptr<ControlReader> reader_;  // on the control group's loop
   std::unique_ptr<ControlWriter> writer_;
   std::vector<std::unique_ptr<Local>> locals_;  // by loop, each made and used there
   std::map<uint32_t, std::string> addresses_;   // of the members that the links know, by number
   std::set<uint32_t> expelled_;                 // members that are gone, and refused by the links
   uint32_t raised_level_ = 0;                   // that the data directory was made to name
-  FunctionTask prepare_again_{[this] { prepare_levels(); }};
-  Ref<Timer> prepare_timer_;        // of a directory that could not be written
+  Alarm prepare_again_{&scope_, [this] { prepare_levels(); }};  // after a failed write
   uint64_t gossip_generation_ = 0;  // of the keys that membership has
   uint32_t first_new_group_ = UINT32_MAX;  // see Topology
   bool finding_first_new_group_ = false;
   bool opening_ = false;
   bool following_ = false;
-  bool stopped_ = false;
-  uint32_t under_way_ = 0;  // tasks on workers, and parts that are being stopped
-  Stopped stop_done_;
+  // On the control group's loop.
+  bool is_outdated_ = false;  // the replica has changed since the last read began
+  bool is_reading_ = false;
 };
 
 }  // namespace grey::kv

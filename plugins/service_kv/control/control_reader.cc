@@ -1,7 +1,8 @@
 #include "control/control_reader.h"
 
-#include <utility>
+#include <string>
 
+#include "runtime/engine_pages.h"
 #include "shard/data_fault.h"
 #include "shard/value_record.h"
 
@@ -9,104 +10,63 @@ namespace grey::kv {
 namespace {
 
 constexpr uint32_t kControlPageItems = 1000;
-constexpr uint64_t kControlPageBytes = 1 << 20;
 constexpr uint64_t kRetryNs = 20'000'000;
 
 const std::string kFirstKey(1, static_cast<char>(kDataPrefix));
 const std::string kBehindLast(1, static_cast<char>(kDataEnd));
 
+Status decode_control_item(const ScanItem& item, ControlState* state) {
+  ValueRecord record;
+  const Status status = decode_value_record(item.value, &record);
+  if (!status.ok()) return status;
+  return decode_control_record(text_of(item.key).substr(1), record.value, record.revision, state);
+}
+
+Async<Status> read_control_view(Scope* scope, StorageView* view, ControlState* out) {
+  *out = ControlState();
+  uint64_t index = 0;
+  view->position(&index, &out->term);
+  EnginePages pages(scope, view, kFirstKey, kBehindLast);
+  pages.max_items = kControlPageItems;
+  pages.retries_busy = false;
+  Status decoded = ok_status();
+  while (co_await pages.next()) {
+    for (const ScanItem& item : pages.items()) {
+      if (decoded.ok()) decoded = decode_control_item(item, out);
+    }
+  }
+  co_return pages.status().ok() ? decoded : pages.status();
+}
+
 }  // namespace
 
-ControlReader::ControlReader(Loop* loop, Storage* storage, Read read)
-    : loop_(loop),
-      storage_(storage),
-      read_(std::move(read)),
-      timer_(Ref<Timer>::adopt(loop->make_timer(this))) {}
-
-void ControlReader::changed() {
-  if (stopped_) return;
-  if (view_) {
-    again_ = true;
-  } else {
-    timer_->arm(loop_->now_ns());  // together with what else comes in this turn
+Async<Status> read_stored_control_state(Scope* scope, Storage* storage, ControlState* out) {
+  while (!scope->stopping()) {
+    StorageView* opened = nullptr;
+    Status status = storage->open_view(kControlGroup, &opened);
+    if (is_data_fault(status)) co_return status;
+    if (status.ok()) {
+      const auto view = Ref<StorageView>::adopt(opened);
+      status = co_await read_control_view(scope, view.get(), out);
+      // The view may have been taken back, or a queue may have been full.
+      if (status.code != StatusCode::expired && status.code != StatusCode::busy) co_return status;
+    }
+    co_await scope->sleep(kRetryNs);
   }
+  co_return make_status(StatusCode::cancelled);
 }
 
-void ControlReader::begin() {
-  if (stopped_ || view_) return;
-  StorageView* view = nullptr;
-  const Status opened = storage_->open_view(kControlGroup, &view);
-  if (is_data_fault(opened)) return read_(opened, nullptr);
-  if (!opened.ok()) {
-    timer_->arm(loop_->now_ns() + kRetryNs);
-    return;
-  }
-  view_ = Ref<StorageView>::adopt(view);
-  state_ = std::make_unique<ControlState>();
-  uint64_t index = 0;
-  view_->position(&index, &state_->term);
-  from_ = kFirstKey;
-  wrong_ = ok_status();
-  next_page();
+Async<ControlRevision> read_control_revision(Router* router, uint64_t timeout_ns) {
+  const InternalCall call = control_revision_read(router->own_loop()->now_ns() + timeout_ns);
+  const ShardReply reply = co_await router->calls()->ask_shard(call);
+  if (reply->code == KvCode::not_found) co_return ControlRevision{KvCode::ok, 0};
+  co_return ControlRevision{reply->code, reply->revision};
 }
 
-void ControlReader::next_page() {
-  ScanRequest request{};
-  request.struct_size = sizeof(request);
-  request.partition = kControlGroup;
-  request.start = view_of(from_);
-  request.end = view_of(kBehindLast);
-  request.max_items = kControlPageItems;
-  request.max_bytes = kControlPageBytes;
-  view_->submit_scan(loop_, &request, this);
-}
-
-void ControlReader::page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept {
-  if (stopped_) return finish(status);
-  if (!status.ok()) return finish(status);
-  for (uint32_t i = 0; i < count; ++i) take(items[i]);
-  if (!more || count == 0) return finish(wrong_);
-  from_ = string_of(items[count - 1].key);
-  from_.push_back('\0');
-  next_page();
-}
-
-void ControlReader::take(const ScanItem& item) {
-  ValueRecord record;
-  Status status = decode_value_record(item.value, &record);
-  if (status.ok()) {
-    status = decode_control_record(text_of(item.key).substr(1), record.value, record.revision,
-                                   state_.get());
-  }
-  if (!status.ok() && wrong_.ok()) wrong_ = status;
-}
-
-void ControlReader::finish(Status status) {
-  view_ = {};
-  if (stopped_) {
-    const std::function<void()> stopped = std::move(stopped_);
-    stopped_ = [] {};
-    stopped();
-    return;
-  }
-  std::shared_ptr<const ControlState> state = std::move(state_);
-  // The view may have been taken back, or a queue may have been full.
-  const bool passes = status.code == StatusCode::expired || status.code == StatusCode::busy;
-  if (passes) {
-    timer_->arm(loop_->now_ns() + kRetryNs);
-    return;
-  }
-  if (std::exchange(again_, false)) timer_->arm(loop_->now_ns());
-  read_(status, state->revision == 0 || !status.ok() ? nullptr : state);
-}
-
-void ControlReader::stop(std::function<void()> done) {
-  timer_ = {};
-  if (!view_) {
-    stopped_ = [] {};
-    return done();
-  }
-  stopped_ = std::move(done);
+Async<bool> has_newest_topology(Router* router, uint64_t timeout_ns) {
+  const ControlRevision newest = co_await read_control_revision(router, timeout_ns);
+  if (router->calls()->stopping() || newest.code != KvCode::ok) co_return false;
+  co_return router->current_topology()->control->revision == newest.revision;
 }
 
 }  // namespace grey::kv

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "control/control_reader.h"
 #include "shard/txn.h"
 
 namespace grey::kv {
@@ -34,100 +35,63 @@ Buffer control_change(const ControlState& before, const ControlState& after) {
   return encode_txn(txn);
 }
 
-ControlWriter::ControlWriter(Router* router, ControlState founding)
-    : router_(router),
-      loop_(router->own_loop()),
-      founding_(std::move(founding)),
-      query_(router),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
-
-void ControlWriter::change(Edit edit, uint64_t deadline_ns, Done done) {
-  if (stopped_) return done(KvCode::starting);
-  changes_.push_back({std::move(edit), deadline_ns, std::move(done)});
-  if (changes_.size() == 1) begin();
-}
-
-void ControlWriter::begin() {
-  latest_ = KvCode::no_quorum;
-  query_.ask(kTryNs, [this](KvCode code, uint64_t revision) { confirmed(code, revision); });
-}
-
-void ControlWriter::confirmed(KvCode code, uint64_t revision) {
-  if (code != KvCode::ok) return retry(code);
-  wanted_revision_ = revision;
-  waiting_ = true;
-  timer_->arm(loop_->now_ns() + kTryNs);  // if this node's replica does not get there
-  set_state(state_);
-}
+ControlWriter::ControlWriter(Scope* scope, Router* router, ControlState founding)
+    : scope_(scope), router_(router), founding_(std::move(founding)) {}
 
 void ControlWriter::set_state(std::shared_ptr<const ControlState> state) {
   state_ = std::move(state);
-  if (!waiting_ || revision() < wanted_revision_) return;
-  waiting_ = false;
-  timer_->cancel();
-  propose();
+  state_changed_.notify();
 }
 
-void ControlWriter::propose() {
-  const ControlState& before = state_ ? *state_ : founding_;
-  ControlState after = before;
-  if (!changes_.front().edit(&after)) return finish(KvCode::ok);
-  if (const std::string wrong = check_control_state(after); !wrong.empty()) {
-    log_line(router_->host(), LogLevel::error, "rejected a control state change: ", wrong);
-    return finish(KvCode::internal);
+Async<KvCode> ControlWriter::change(Edit edit, uint64_t deadline_ns) {
+  const auto is_next = [this, turn = requested_++] { return finished_ == turn; };
+  co_await scope_->wait_until(&turn_ended_, is_next);
+  // At shutdown the caller must respond before the audit log closes, without the shard's reply.
+  Async<KvCode> writing = write(std::move(edit), deadline_ns);
+  const std::optional<KvCode> code =
+      co_await scope_->with_deadline(std::move(writing), kNoDeadline);
+  ++finished_;
+  turn_ended_.notify();
+  co_return code.value_or(KvCode::starting);
+}
+
+Async<KvCode> ControlWriter::write(Edit edit, uint64_t deadline_ns) {
+  while (!scope_->stopping()) {
+    KvCode code = co_await catch_up();
+    if (code == KvCode::ok && !scope_->stopping()) {
+      const ControlState& before = state_ ? *state_ : founding_;
+      ControlState after = before;
+      if (!edit(&after)) co_return KvCode::ok;
+      if (const std::string wrong = check_control_state(after); !wrong.empty()) {
+        log_line(router_->host(), LogLevel::error, "rejected a control state change: ", wrong);
+        co_return KvCode::internal;
+      }
+      const InternalCall proposal{OperationKind::txn, kControlGroup, control_change(before, after),
+                                  std::min(deadline_ns, scope_->now_ns() + kTryNs)};
+      const ShardReply reply = co_await router_->calls()->ask_shard(proposal);
+      code = reply->code;
+      TxnResult result;
+      if (code == KvCode::ok && decode_txn_result(reply->value.view(), &result)) {
+        if (result.succeeded) co_return KvCode::ok;
+        continue;  // another writer was faster, or an earlier attempt has succeeded after all
+      }
+      co_await scope_->sleep(kRetryPauseNs);
+    }
+    if (!scope_->stopping() && scope_->now_ns() >= deadline_ns) co_return code;
   }
-  auto* operation = new Operation(OperationKind::txn);
-  operation->group = kControlGroup;
-  operation->deadline_ns = std::min(changes_.front().deadline_ns, loop_->now_ns() + kTryNs);
-  operation->payload = control_change(before, after);
-  operation->sink = this;
-  proposed_ = true;
-  router_->submit_internal(operation);
+  co_return KvCode::starting;
 }
 
-void ControlWriter::operation_done(Operation* operation) noexcept {
-  const std::unique_ptr<Operation> answer(operation);
-  proposed_ = false;
-  if (stopped_) return std::exchange(stopped_, [] {})();
-  TxnResult result;
-  if (answer->code != KvCode::ok || !decode_txn_result(answer->value.view(), &result)) {
-    return retry(answer->code);
+// Waits until this node has the newest state. A failure includes the pause before a retry.
+Async<KvCode> ControlWriter::catch_up() {
+  const ControlRevision newest = co_await read_control_revision(router_, kTryNs);
+  if (newest.code != KvCode::ok) {
+    co_await scope_->sleep(kRetryPauseNs);
+    co_return newest.code;
   }
-  // Somebody else was faster, or an earlier try was done after all.
-  result.succeeded ? finish(KvCode::ok) : begin();
-}
-
-void ControlWriter::retry(KvCode why) {
-  latest_ = why;
-  timer_->arm(loop_->now_ns() + kRetryPauseNs);
-}
-
-void ControlWriter::run() noexcept {
-  waiting_ = false;
-  if (changes_.empty() || query_.under_way() || proposed_) return;
-  if (loop_->now_ns() >= changes_.front().deadline_ns) return finish(latest_);
-  begin();
-}
-
-void ControlWriter::finish(KvCode code) {
-  const Done done = std::move(changes_.front().done);
-  changes_.pop_front();
-  if (!changes_.empty()) begin();
-  done(code);
-}
-
-void ControlWriter::stop(std::function<void()> stopped) {
-  timer_ = {};
-  waiting_ = false;
-  std::deque<Change> changes;
-  changes.swap(changes_);
-  stopped_ = [] {};
-  for (const Change& change : changes) change.done(KvCode::starting);
-  if (proposed_) {
-    stopped_ = std::move(stopped);
-  } else {
-    query_.stop(std::move(stopped));
-  }
+  const auto is_current = [&] { return revision() >= newest.revision; };
+  co_await scope_->wait_until(&state_changed_, is_current, scope_->now_ns() + kTryNs);
+  co_return is_current() ? KvCode::ok : KvCode::no_quorum;
 }
 
 }  // namespace grey::kv

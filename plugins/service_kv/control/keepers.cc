@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "control/control_reader.h"
+
 namespace grey::kv {
 namespace {
 
@@ -13,11 +15,7 @@ constexpr uint32_t kMaxShownReplicas = 64;
 }  // namespace
 
 Keepers::Keepers(Router* router, Refused refused)
-    : router_(router),
-      refused_(std::move(refused)),
-      loop_(router->own_loop()),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))),
-      query_(router) {}
+    : router_(router), refused_(std::move(refused)), scope_(router->calls()) {}
 
 // Nothing to do where another replica leads.
 KeeperStep Keepers::step_of(ShardReplica* replica, uint64_t* term) const {
@@ -43,12 +41,9 @@ KeeperStep Keepers::step_of(ShardReplica* replica, uint64_t* term) const {
 }
 
 void Keepers::look() {
-  if (stopped_ || !router_->serving()) return;
+  if (scope_->stopping() || !router_->serving()) return;
   // Genesis is nobody's wish yet: there is nothing to ask the control group about.
-  if (router_->current_topology()->control->revision == 0) {
-    timer_->arm(loop_->now_ns() + kKeeperLookNs);
-    return;
-  }
+  if (router_->current_topology()->control->revision == 0) return next_look_.set(kKeeperLookNs);
   bool waiting = false;
   std::map<uint32_t, uint64_t> terms;
   for (ShardReplica* replica : router_->replicas()) {
@@ -58,14 +53,16 @@ void Keepers::look() {
     waiting = waiting || !step.waits_for.empty();
     replica->waits_for = std::move(step.waits_for);
   }
-  if (!terms.empty() && !query_.under_way()) {
-    query_.ask(kTargetQueryNs, [this, terms](KvCode code, uint64_t revision) {
-      const ControlState& control = *router_->current_topology()->control;
-      if (!stopped_ && code == KvCode::ok && control.revision == revision) act(terms);
-    });
-  }
+  if (!terms.empty() && !is_confirming_) scope_->spawn(confirm_and_act(terms));
   const bool moving = !terms.empty() || waiting;
-  timer_->arm(loop_->now_ns() + (moving ? kKeeperMovingLookNs : kKeeperLookNs));
+  next_look_.set(moving ? kKeeperMovingLookNs : kKeeperLookNs);
+}
+
+Async<> Keepers::confirm_and_act(std::map<uint32_t, uint64_t> terms) {
+  is_confirming_ = true;
+  const bool is_newest = co_await has_newest_topology(router_, kTargetQueryNs);
+  is_confirming_ = false;
+  if (is_newest) act(terms);
 }
 
 // Everything is judged anew: the target is known to be the newest now, and has to be for the term
@@ -75,39 +72,24 @@ void Keepers::act(const std::map<uint32_t, uint64_t>& terms) {
     ShardReplica* replica = router_->replica(group);
     uint64_t term = 0;
     const KeeperStep step = step_of(replica, &term);
-    if (!step.replicas.empty() && term == asked_term) take(replica, step, term);
+    if (!step.replicas.empty() && term == asked_term) scope_->spawn(take(replica, step, term));
   }
 }
 
-void Keepers::take(ShardReplica* replica, const KeeperStep& step, uint64_t term) {
+Async<> Keepers::take(ShardReplica* replica, KeeperStep step, uint64_t term) {
   const uint32_t group = replica->group_number();
   const uint64_t generation = router_->current_topology()->control->groups[group].generation;
-  ++under_way_;
-  const auto done = [this, group, last = step.last, replicas = step.replicas,
-                     arrival = Arrival{term, generation}](Status status) {
-    --under_way_;
-    if (status.ok() && last) arrived_[group] = arrival;
-    if (stopped_) {
-      if (under_way_ == 0) std::exchange(stopped_, [] {})();
-      return;
-    }
-    if (status.code == StatusCode::unsupported) {
-      refusals_[group] = {arrival.generation, describe(status)};
-      if (group == kControlGroup) refused_(replicas, status);
-    }
-    timer_->arm(loop_->now_ns() + (status.ok() ? 0 : kKeeperMovingLookNs));
-  };
+  Awaited<Status> reconfigured;
   replica->group()->reconfigure(step.replicas.data(), static_cast<uint32_t>(step.replicas.size()),
-                                completion(done));
-}
-
-void Keepers::stop(std::function<void()> stopped) {
-  timer_ = {};
-  stopped_ = [] {};
-  query_.stop([this, stopped = std::move(stopped)] {
-    if (under_way_ == 0) return stopped();
-    stopped_ = stopped;
-  });
+                                completion(reconfigured.callback()));
+  const Status status = co_await reconfigured;
+  if (scope_->stopping()) co_return;
+  if (status.ok() && step.last) arrived_[group] = {term, generation};
+  if (status.code == StatusCode::unsupported) {
+    refusals_[group] = {generation, describe(status)};
+    if (group == kControlGroup) refused_(step.replicas, status);
+  }
+  next_look_.set(status.ok() ? 0 : kKeeperMovingLookNs);
 }
 
 }  // namespace grey::kv

@@ -8,13 +8,14 @@
 #include <string>
 #include <vector>
 
-#include "control/control_query.h"
+#include "control/alarm.h"
 #include "control/keeper.h"
+#include "request/router.h"
 
 namespace grey::kv {
 
-// Everything on its loop.
-class Keepers final : private Task {
+// Everything on its loop. The router owns the jobs, and ends them at shutdown.
+class Keepers {
  public:
   // The consensus plugin does not support `replicas` as the control group's configuration.
   using Refused = std::function<void(const std::vector<ReplicaPlacement>& replicas, Status why)>;
@@ -23,8 +24,6 @@ class Keepers final : private Task {
 
   // The topology has changed, or a group has another leader.
   void look();
-  // `stopped` once nothing calls any more; perhaps inside the call.
-  void stop(std::function<void()> stopped);
 
  private:
   // The last step towards a target cannot be seen afterwards, so it is remembered.
@@ -39,20 +38,18 @@ class Keepers final : private Task {
     std::string text;
   };
 
-  void run() noexcept override { look(); }
   KeeperStep step_of(ShardReplica* replica, uint64_t* term) const;
+  Async<> confirm_and_act(std::map<uint32_t, uint64_t> terms);
   void act(const std::map<uint32_t, uint64_t>& terms);
-  void take(ShardReplica* replica, const KeeperStep& step, uint64_t term);
+  Async<> take(ShardReplica* replica, KeeperStep step, uint64_t term);
 
   Router* router_;
   const Refused refused_;
-  Loop* loop_;
-  Ref<Timer> timer_;
-  ControlQuery query_;
+  Scope* const scope_;
+  Alarm next_look_{scope_, [this] { look(); }};
+  bool is_confirming_ = false;
   std::map<uint32_t, Arrival> arrived_;  // by group
   std::map<uint32_t, Refusal> refusals_;  // by group
-  uint32_t under_way_ = 0;               // changes that are asked for
-  std::function<void()> stopped_;
 };
 
 }  // namespace grey::kv

@@ -8,12 +8,11 @@
 #ifndef GREY_SERVICE_KV_RESIDENT_H_
 #define GREY_SERVICE_KV_RESIDENT_H_
 
-#include <functional>
 #include <map>
-#include <memory>
 #include <set>
 
-#include "control/control_query.h"
+#include "control/alarm.h"
+#include "request/router.h"
 
 namespace grey::kv {
 
@@ -21,8 +20,8 @@ namespace grey::kv {
 // knows, or one of the first where the group is only beginning. Blocks.
 ReplicaAtStart replica_at_start(RouterShared* shared, const Topology& topology, uint32_t group);
 
-// Everything on its loop.
-class Resident final : private Task {
+// Everything on its loop. The router owns the jobs, and ends them at shutdown.
+class Resident {
  public:
   Resident(RouterShared* shared, Router* router);
 
@@ -30,29 +29,32 @@ class Resident final : private Task {
   void look();
   // See Control::replace_control_replica.
   void replace_control_replica(uint64_t replica_id);
-  // `stopped` once nothing calls any more; perhaps inside the call.
-  void stop(std::function<void()> stopped);
 
  private:
-  void run() noexcept override { look(); }
   void look_at(ShardReplica* replica);
-  void examine(ShardReplica* replica);
   void delete_gone(ShardReplica* replica);
   bool replace_if_superseded(ShardReplica* replica, const ReplicaPlacement* wanted);
-  void persist_superseded(ShardReplica* replica, uint64_t lowest_id);
-  void open(ShardReplica* replica, uint64_t replica_id);
-  void drop(ShardReplica* replica, uint64_t replica_id);
-  void create(ShardReplica* replica, const ReplicaAtStart& opened);
-  void handle_leftovers(ShardReplica* replica, const ReplicaAtStart& opened);
-  void make_room(ShardReplica* replica);
-  void forget(ShardReplica* replica, uint64_t replica_id);
-  void ended(uint32_t group, const char* what, uint64_t replica_id, Status status);
-  void ask_whether_unwanted();
+  Async<> remove_unwanted();
+
+  // The replica's group is busy until the step returns the pause before the next look.
+  void start(ShardReplica* replica, Async<uint64_t> step);
+  Async<uint64_t> examine(ShardReplica* replica);
+  Async<uint64_t> persist_superseded(ShardReplica* replica, uint64_t lowest_id);
+  Async<uint64_t> open(ShardReplica* replica, uint64_t replica_id);
+  Async<uint64_t> drop(ShardReplica* replica, uint64_t replica_id);
+  Async<uint64_t> drop_as_empty(ShardReplica* replica, uint64_t empty_id);
+  Async<uint64_t> make_room(ShardReplica* replica);
+
+  Async<bool> keep_leftovers(ShardReplica* replica, ReplicaAtStart opened);
+  Async<Status> flush_engine();
+  Async<Status> erase_data(uint32_t group);
+  Async<Status> erase_log(uint32_t group, uint64_t replica_id);
+  void log_removal(uint32_t group, const char* what, uint64_t replica_id, Status status);
 
   RouterShared* shared_;
   Router* router_;
-  Loop* loop_;
-  Ref<Timer> timer_;
+  Scope* const scope_;
+  Alarm next_look_{scope_, [this] { look(); }};
   std::set<uint32_t> busy_;     // groups whose replica is being opened or dropped
   std::set<uint32_t> emptied_;  // groups whose replica has closed to make room for a later one
   // Replicas that the target at hand has no use for, by group: no group has ever added them, or
@@ -63,8 +65,7 @@ class Resident final : private Task {
     bool operator==(const Unwanted&) const = default;
   };
   std::map<uint32_t, Unwanted> unwanted_;
-  ControlQuery query_;
-  std::function<void()> stopped_;
+  bool is_confirming_ = false;  // the target that `unwanted_` follows from
 };
 
 }  // namespace grey::kv

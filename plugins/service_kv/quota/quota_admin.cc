@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/change_failure.h"
 #include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
@@ -12,12 +13,6 @@
 
 namespace grey::kv {
 namespace {
-
-constexpr uint64_t kQuotaLevelRetryNs = 100'000'000;
-
-Document quota_admin_unavailable() {
-  return error_document(503, "starting", "this node is not serving as a member", true);
-}
 
 boost::json::object quota_json(const std::string& prefix, uint64_t limit_bytes) {
   boost::json::object out;
@@ -51,27 +46,21 @@ std::optional<std::string> quota_prefix_in(const boost::json::object& fields) {
   return text ? std::optional(value) : from_base64(value);
 }
 
-}  // namespace
-
-struct QuotaAdmin::Change {
+struct QuotaRequest {
   // Returns what is wrong with the arguments, or "".
   std::string parse(const boost::json::object& fields, bool deletes);
-  // As ControlWriter::Edit.
-  bool edit(ControlState* state);
+  // As ControlWriter::Edit. `proposed`: by an earlier attempt.
+  bool edit(ControlState* state, bool proposed);
 
-  AdminOperation::Respond respond;
-  uint64_t deadline_ns = 0;
   std::string prefix;
   uint64_t bytes = 0;  // 0: the quota is deleted
   bool previews = false;
-  bool proposed = false;  // in any attempt
   // Of the latest attempt.
   std::optional<Document> error;
   bool differs = false;
-  bool too_early = false;  // the cluster is still raising its feature level
 };
 
-std::string QuotaAdmin::Change::parse(const boost::json::object& fields, bool deletes) {
+std::string QuotaRequest::parse(const boost::json::object& fields, bool deletes) {
   const std::optional<std::string> given = quota_prefix_in(fields);
   if (!given) return R"(give either "prefix" as a string or "prefix_base64" in base64)";
   prefix = *given;
@@ -87,15 +76,12 @@ std::string QuotaAdmin::Change::parse(const boost::json::object& fields, bool de
   return fields.size() == 2 ? "" : R"(the only fields are "prefix", "prefix_base64" and "bytes")";
 }
 
-bool QuotaAdmin::Change::edit(ControlState* state) {
+bool QuotaRequest::edit(ControlState* state, bool proposed) {
   error.reset();
-  const bool has_level = state->cluster.level >= kQuotaLevel;
-  too_early = state->revision == 0 || (!has_level && state->cluster.next_level >= kQuotaLevel);
-  if (too_early) return false;
   const QuotaLimits limits = quota_limits_of(*state);
   const auto current = limits.find(prefix);
   const bool exists = current != limits.end();
-  if (!has_level) {
+  if (state->cluster.level < kQuotaLevel) {
     error = error_document(501, "not_implemented",
                            "quotas require feature level 4; upgrade all nodes, then run greyctl "
                            "cluster finalize",
@@ -116,24 +102,23 @@ bool QuotaAdmin::Change::edit(ControlState* state) {
   } else {
     state->others[quota_record_key(prefix)] = std::to_string(bytes);
   }
-  proposed = true;
   return true;
 }
 
+}  // namespace
+
 QuotaAdmin::QuotaAdmin(Loop* loop, Control* control, QuotaMonitor* monitor)
-    : loop_(loop),
-      control_(control),
-      monitor_(monitor),
-      timer_(Ref<Timer>::adopt(loop->make_timer(this))) {}
+    : JobComponent(loop), control_(control), monitor_(monitor) {}
 
 void QuotaAdmin::add_actions(AdminTable* actions) {
   using Respond = AdminOperation::Respond;
   const auto list = [this](const VerbRequest&, const Respond& respond) {
-    respond(is_serving() ? quota_list(monitor_->statuses()) : quota_admin_unavailable());
+    respond(is_serving() ? quota_list(monitor_->statuses())
+                         : change_failure(ChangeOutcome::not_serving));
   };
   const auto change = [this](bool deletes) {
     return [this, deletes](const VerbRequest& request, const Respond& respond) {
-      begin(request, respond, deletes);
+      scope_.spawn(change_quota(request, deletes), respond);
     };
   };
   actions->insert({
@@ -145,68 +130,33 @@ void QuotaAdmin::add_actions(AdminTable* actions) {
   add_preview(actions, "quotas/delete");
 }
 
-void QuotaAdmin::begin(const VerbRequest& request, const AdminOperation::Respond& respond,
-                       bool deletes) {
-  auto change = std::make_shared<Change>();
-  change->respond = respond;
-  change->previews = is_preview(request);
-  change->deadline_ns = request.deadline_ns;
-  const std::string problem = change->parse(fields_of(request.body), deletes);
-  problem.empty() ? write(change) : respond(error_document(400, "bad_request", problem, false));
-}
+Async<Document> QuotaAdmin::change_quota(VerbRequest request, bool deletes) {
+  QuotaRequest quota;
+  quota.previews = is_preview(request);
+  const std::string problem = quota.parse(fields_of(request.body), deletes);
+  if (!problem.empty()) co_return error_document(400, "bad_request", problem, false);
 
-void QuotaAdmin::write(const std::shared_ptr<Change>& change) {
-  if (!is_serving()) return change->respond(quota_admin_unavailable());
-  control_->writer()->change([change](ControlState* state) { return change->edit(state); },
-                             change->deadline_ns,
-                             [this, change](KvCode code) { written(change, code); });
-}
+  ControlChange change(kQuotaLevel);
+  const auto edit = [&](ControlState* state) { return quota.edit(state, change.proposed()); };
+  const auto serves = [this] { return is_serving(); };
+  const ChangeOutcome outcome =
+      co_await change.write(&scope_, control_->writer(), edit, request.deadline_ns, serves);
+  if (outcome != ChangeOutcome::confirmed) co_return change_failure(outcome);
+  if (quota.error) co_return *quota.error;
+  if (quota.previews) co_return preview_document(quota.differs);
 
-void QuotaAdmin::written(const std::shared_ptr<Change>& change, KvCode code) {
-  if (code == KvCode::ok && !change->too_early) {
-    return change->error ? change->respond(*change->error) : acknowledge(change);
-  }
-  const uint64_t retry_ns = loop_->now_ns() + kQuotaLevelRetryNs;
-  if (code == KvCode::ok && is_serving() && retry_ns < change->deadline_ns) {
-    early_.push_back(change);
-    return timer_->arm(retry_ns);
-  }
-  if (change->proposed) {
-    return change->respond(error_document(
-        504, "unknown_outcome",
-        "the control group did not confirm the change in time; it is safe to retry", false));
-  }
-  change->respond(nobody_leads(
-      change->too_early
-          ? "the cluster is still raising its feature level, which needs every member to be running"
-          : "the control group has no leader with a quorum"));
-}
-
-// Reads the control state first, so that this node lists and enforces the change when it responds.
-void QuotaAdmin::acknowledge(const std::shared_ptr<Change>& change) {
-  if (change->previews) return change->respond(preview_document(change->differs));
-  const auto respond = [change](KvCode /*code*/) {
-    if (change->bytes == 0) return change->respond({200, "{}"});
-    boost::json::object out = quota_json(change->prefix, change->bytes);
-    out["changed"] = change->proposed;
-    change->respond({200, boost::json::serialize(out)});
-  };
-  if (!is_serving()) return respond(KvCode::ok);
+  // Reads the control state, so that this node lists and enforces the change when it responds.
   const auto adopt = [this](ControlState* state) {
     monitor_->adopt(*state);
     return false;
   };
-  control_->writer()->change(adopt, change->deadline_ns, respond);
-}
-
-void QuotaAdmin::run() noexcept {
-  for (const auto& change : std::exchange(early_, {})) write(change);
-}
-
-void QuotaAdmin::stop(Stopped stopped) {
-  timer_ = {};
-  run();
-  stopped();
+  if (is_serving()) co_await control_->writer()->change(adopt, request.deadline_ns);
+  boost::json::object out;
+  if (!deletes) {
+    out = quota_json(quota.prefix, quota.bytes);
+    out["changed"] = change.proposed();
+  }
+  co_return Document{200, boost::json::serialize(out)};
 }
 
 }  // namespace grey::kv

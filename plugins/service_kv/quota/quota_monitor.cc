@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "layout/placement.h"
+#include "runtime/loops.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {
@@ -20,18 +21,17 @@ PrefixUsage* prefix_usage_of(ShardReplica* replica) {
 }  // namespace
 
 QuotaMonitor::QuotaMonitor(RouterShared* shared, QuotaGate* gate)
-    : shared_(shared),
-      loop_(shared->host->loop(0)),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       gate_(gate),
       metrics_(shared->host->meter()),
-      loops_(shared->host->loop_count()),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+      loops_(shared->host->loop_count()) {}
 
 void QuotaMonitor::listen(PeerRpc* rpc) {
   rpc->listen(MessageType::quota_usage, [this](const PeerMessage& message) {
     UsageReport report;
     if (!decode_usage_report(message.bytes, &report)) return false;
-    ledger_.add(report, loop_->now_ns());
+    ledger_.add(report, scope_.now_ns());
     publish();
     return true;
   });
@@ -39,7 +39,7 @@ void QuotaMonitor::listen(PeerRpc* rpc) {
 
 void QuotaMonitor::set_topology(const std::shared_ptr<const Topology>& topology) {
   const Member* own = topology->control->member(topology->own_number);
-  if (!timer_ || (own && !own->belongs())) return;
+  if (scope_.stopping() || (own && !own->belongs())) return;
   topology_ = topology;
   adopt(*topology->control);
 }
@@ -50,7 +50,7 @@ void QuotaMonitor::adopt(const ControlState& state) {
   const QuotaLimits limits = quota_limits_of(state);
   ledger_.set_limits(limits, topology_->map);
   publish();
-  if (!limits.empty() && !std::exchange(is_active_, true)) timer_->arm(loop_->now_ns());
+  if (!limits.empty() && scope_.idle()) scope_.spawn(run_rounds());
 }
 
 void QuotaMonitor::publish() {
@@ -59,16 +59,25 @@ void QuotaMonitor::publish() {
   metrics_.update(quotas);
 }
 
-// The plugin destroys routers and components only after such round trips have ended.
-void QuotaMonitor::run() noexcept {
-  report_ = {ledger_.prefixes(), {}};
-  missing_loops_ = shared_->routers.size();
-  for (const auto& each : shared_->routers) {
-    post(each->own_loop(), [this, router = each.get(), prefixes = report_.prefixes] {
-      post(loop_, [this, replicas = collect(router, prefixes)]() mutable {
-        collected(std::move(replicas));
-      });
-    });
+Async<> QuotaMonitor::run_rounds() {
+  co_await scope_.sleep(0);
+  while (!scope_.stopping()) {
+    UsageReport report{ledger_.prefixes(), {}};
+    const auto of_loop = [&](uint32_t index) {
+      return collect(shared_->routers[index].get(), report.prefixes);
+    };
+    auto figures = co_await ask_every_loop(scope_.loop(), shared_->host, of_loop);
+    if (!topology_) co_return;
+    for (auto& replicas : figures) {
+      for (UsageReport::Replica& replica : replicas) report.replicas.push_back(std::move(replica));
+    }
+    if (!report.prefixes.empty()) {
+      const std::string message = encode_usage_report(report);
+      for (const Member* member : topology_->members) shared_->rpc->send(member->number, message);
+    } else if (ledger_.prefixes().empty()) {
+      co_return;  // a round without prefixes has stopped the counting in all replicas
+    }
+    co_await scope_.sleep(kQuotaRoundNs);
   }
 }
 
@@ -105,21 +114,9 @@ void QuotaMonitor::scan(Router* router, size_t first_replica) {
   }
 }
 
-void QuotaMonitor::collected(std::vector<UsageReport::Replica> replicas) {
-  for (UsageReport::Replica& replica : replicas) report_.replicas.push_back(std::move(replica));
-  if (--missing_loops_ != 0 || !topology_) return;
-  // A round without prefixes has stopped the counting in all replicas.
-  is_active_ = !report_.prefixes.empty() || !ledger_.prefixes().empty();
-  if (is_active_) timer_->arm(loop_->now_ns() + kQuotaRoundNs);
-  if (report_.prefixes.empty()) return;
-  const std::string message = encode_usage_report(report_);
-  for (const Member* member : topology_->members) shared_->rpc->send(member->number, message);
-}
-
 void QuotaMonitor::stop(Stopped stopped) {
   topology_ = nullptr;
-  timer_ = {};
-  stopped();
+  scope_.close(std::move(stopped));
 }
 
 }  // namespace grey::kv

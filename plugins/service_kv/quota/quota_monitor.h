@@ -17,7 +17,7 @@
 namespace grey::kv {
 
 // On loop 0, unless a method says otherwise.
-class QuotaMonitor final : public Component, private Task {
+class QuotaMonitor final : public JobComponent {
  public:
   QuotaMonitor(RouterShared* shared, QuotaGate* gate);
 
@@ -38,8 +38,7 @@ class QuotaMonitor final : public Component, private Task {
     bool is_scanning = false;
   };
 
-  void run() noexcept override;  // starts a round
-  void collected(std::vector<UsageReport::Replica> replicas);
+  Async<> run_rounds();
   void publish();
   // These two run on the router's loop.
   std::vector<UsageReport::Replica> collect(Router* router,
@@ -47,17 +46,12 @@ class QuotaMonitor final : public Component, private Task {
   void scan(Router* router, size_t first_replica);
 
   RouterShared* const shared_;
-  Loop* const loop_;
   QuotaGate* const gate_;
   QuotaLedger ledger_;
   QuotaMetrics metrics_;
   std::shared_ptr<const Topology> topology_;
   uint64_t revision_ = 0;  // of the control state that the limits are from
   std::vector<LoopState> loops_;
-  Ref<Timer> timer_;        // null after stop()
-  bool is_active_ = false;  // a round is in progress or scheduled
-  UsageReport report_;      // of the round in progress
-  size_t missing_loops_ = 0;
 };
 
 }  // namespace grey::kv

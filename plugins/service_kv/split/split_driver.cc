@@ -376,9 +376,8 @@ void SplitDriver::change_control_state(ControlWriter::Edit edit) {
   };
   Loop* first = router_->host()->loop(0);
   post(first, [first, control = control_, own = router_->own_loop(), edit = std::move(edit), done] {
-    control->writer()->change(edit, first->now_ns() + kSplitCallNs, [own, done](KvCode code) {
-      post(own, [done, code] { done(code); });
-    });
+    control->scope()->spawn(control->writer()->change(edit, first->now_ns() + kSplitCallNs),
+                            [own, done](KvCode code) { post(own, [done, code] { done(code); }); });
   });
 }
 

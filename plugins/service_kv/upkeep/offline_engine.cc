@@ -1,6 +1,5 @@
 #include "upkeep/offline_engine.h"
 
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -23,20 +22,15 @@ Status OfflineEngine::read_control_state(ControlState* out) const {
   AppliedState applied{};
   Status status = position(kControlGroup, &applied);
   if (!status.ok() || applied.index == 0) return status;
-  std::unique_ptr<ControlReader> reader;
+  Scope scope(loop_);
+  ControlState state;
   status = wait_on(loop_, [&](Completion* done) {
-    reader = std::make_unique<ControlReader>(
-        loop_, storage_,
-        [out, done](Status read, const std::shared_ptr<const ControlState>& state) {
-          if (state) *out = *state;
-          done->complete(read);
-        });
-    reader->changed();
+    scope.spawn(read_stored_control_state(&scope, storage_, &state),
+                [done](Status read) { done->complete(read); });
   });
-  (void)wait_on(loop_, [&](Completion* done) {
-    reader.reset();
-    done->complete(ok_status());
-  });
+  // The loop must have left the job before the scope is destroyed.
+  (void)wait_on(loop_, [](Completion* done) { done->complete(ok_status()); });
+  if (status.ok() && state.revision != 0) *out = state;
   return status;
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/change_failure.h"
 #include "cluster/document_values.h"
 #include "cluster/previews.h"
 #include "cluster/verb_fields.h"
@@ -17,10 +18,6 @@ constexpr uint64_t kPortSurveyPauseNs = 50'000'000;
 constexpr uint64_t kPortSettlingNs = 3'000'000'000;
 constexpr uint64_t kLongestPortSurveyNs = 700'000'000;
 constexpr uint64_t kPortLookupNs = 1'000'000'000;
-
-Document port_admin_unavailable() {
-  return error_document(503, "starting", "this node is not serving as a member", true);
-}
 
 std::string port_taken(uint16_t port, const std::string& use) {
   return "port " + std::to_string(port) + " is used by " + use + "; choose another port";
@@ -66,70 +63,41 @@ Document preview_keyspace_change(const VerbRequest& request, const Document& lis
 }  // namespace
 
 struct PortAdmin::Action {
-  // Runs the action that this one extends, and continues unless that has failed.
-  void run_base(std::function<void()> next) {
-    base(request, [this, next = std::move(next)](Document document) {
-      if (document.http_status != 200) return respond(std::move(document));
-      result = fields_of(document.json);
-      next();
-    });
+  Async<Document> run_base() const {
+    Awaited<Document> response;
+    base(request, response.callback());
+    co_return co_await response;
   }
-  void succeed() const { respond({200, boost::json::serialize(result)}); }
 
-  decltype(AdminOperation::run) base;
+  decltype(AdminOperation::run) base;  // the action that this one extends
   VerbRequest request;
-  AdminOperation::Respond respond;
   std::string keyspace;
   uint16_t port = 0;  // that the keyspace is to have; 0: none
-  boost::json::object result = {};
-  std::optional<Document> refusal = {};  // by the latest control state
-  bool has_proposed = false;             // in any attempt
-  uint64_t awaits_until_ns = 0;
+};
+
+struct PortAdmin::Survey {
+  explicit Survey(ClusterView gathered) : view(std::move(gathered)), listeners(view) {}
+
+  const ClusterView view;
+  const ListenerSurvey listeners;
 };
 
 PortAdmin::PortAdmin(Loop* loop, Control* control, Gatherer* gatherer, PortBoard* board)
-    : loop_(loop),
-      control_(control),
-      gatherer_(gatherer),
-      board_(board),
-      timer_(Ref<Timer>::adopt(loop->make_timer(this))) {}
+    : JobComponent(loop), control_(control), gatherer_(gatherer), board_(board) {}
 
 void PortAdmin::extend_actions(AdminTable* actions) {
-  const auto extend = [this, actions](const char* name, void (PortAdmin::*step)(const ActionPtr&)) {
-    AdminOperation& operation = actions->at(name);
-    operation.run = [this, step, base = std::move(operation.run)](
-                        const VerbRequest& request, const AdminOperation::Respond& respond) {
-      (this->*step)(std::make_shared<Action>(
-          Action{base, request, respond, text_at(fields_of(request.body), "name")}));
+  const auto extended = [this, actions](const char* name, auto job) {
+    return [this, job, base = actions->at(name).run](const VerbRequest& request,
+                                                     const AdminOperation::Respond& respond) {
+      Action action{base, request, text_at(fields_of(request.body), "name")};
+      scope_.spawn((this->*job)(std::move(action)), respond);
     };
   };
-  add_previews(actions);
-  extend("keyspaces/list", &PortAdmin::list);
-  extend("keyspaces/create", &PortAdmin::create);
-  extend("keyspaces/delete", &PortAdmin::erase);
-}
-
-void PortAdmin::add_previews(AdminTable* actions) {
-  using Respond = AdminOperation::Respond;
-  const auto check = [this, list = actions->at("keyspaces/list").run](const VerbRequest& request,
-                                                                      const Respond& respond) {
-    list(request, [this, request, respond](const Document& listing) {
-      if (listing.http_status != 200) return respond(listing);
-      const auto port = ports_.find(text_at(fields_of(request.body), "name"));
-      respond(preview_keyspace_change(request, listing, port == ports_.end() ? 0 : port->second));
-    });
-  };
-  add_preview(actions, "keyspaces/delete", check);
-  add_preview(actions, "keyspaces/create",
-              [this, check](const VerbRequest& request, const Respond& respond) {
-                // Responds in place of the first step that writes, after the checks of the port.
-                const auto finish = [check, respond](const VerbRequest& same,
-                                                     const Respond& /*next*/) {
-                  check(same, respond);
-                };
-                create(std::make_shared<Action>(
-                    Action{finish, request, respond, text_at(fields_of(request.body), "name")}));
-              });
+  add_preview(actions, "keyspaces/delete", extended("keyspaces/list", &PortAdmin::preview));
+  add_preview(actions, "keyspaces/create", extended("keyspaces/list", &PortAdmin::preview));
+  actions->at("keyspaces/list").run = extended("keyspaces/list", &PortAdmin::list);
+  actions->at("keyspaces/create").run = extended("keyspaces/create", &PortAdmin::create);
+  actions->at("keyspaces/delete").run = extended("keyspaces/delete", &PortAdmin::erase);
 }
 
 void PortAdmin::set_topology(const std::shared_ptr<const Topology>& topology) {
@@ -140,167 +108,156 @@ void PortAdmin::set_topology(const std::shared_ptr<const Topology>& topology) {
   board_->set_ports(ports_);
 }
 
-void PortAdmin::survey(Surveyed done) {
-  if (!is_serving()) return done(nullptr);
-  gatherer_->gather_anew([this, done = std::move(done)](const ClusterView& view) {
-    if (!is_serving() || !view.topology) return done(nullptr);
-    const ListenerSurvey listeners(view);
-    done(&listeners);
-  });
+Async<std::unique_ptr<PortAdmin::Survey>> PortAdmin::survey_members() {
+  if (!is_serving()) co_return nullptr;
+  Awaited<ClusterView> gathered;
+  gatherer_->gather_anew(gathered.callback());
+  ClusterView view = co_await gathered;
+  if (!is_serving() || !view.topology) co_return nullptr;
+  co_return std::make_unique<Survey>(std::move(view));
 }
 
-void PortAdmin::describe(const ListenerSurvey* listeners, boost::json::object* keyspace) const {
+void PortAdmin::describe(const Survey* survey, boost::json::object* keyspace) const {
   const std::string name = text_at(*keyspace, "name");
   const auto port = ports_.find(name);
   (*keyspace)["port"] = known(port == ports_.end() ? 0 : port->second);
-  if (listeners) (*keyspace)["listeners"] = listeners->listeners_of(name);
+  if (survey) (*keyspace)["listeners"] = survey->listeners.listeners_of(name);
 }
 
-void PortAdmin::list(const ActionPtr& action) {
-  action->run_base([this, action] {
-    survey([this, action](const ListenerSurvey* listeners) {
-      for (boost::json::value& each : action->result.at("keyspaces").as_array()) {
-        describe(listeners, &each.as_object());
-      }
-      action->succeed();
-    });
-  });
+Async<Document> PortAdmin::list(Action action) {
+  Document listing = co_await action.run_base();
+  if (listing.http_status != 200) co_return listing;
+  const auto survey = co_await survey_members();
+  boost::json::object result = fields_of(listing.json);
+  for (boost::json::value& each : result.at("keyspaces").as_array()) {
+    describe(survey.get(), &each.as_object());
+  }
+  co_return Document{200, boost::json::serialize(result)};
 }
 
-void PortAdmin::create(const ActionPtr& action) {
+// Its base action lists the keyspaces.
+Async<Document> PortAdmin::preview(Action action) {
+  if (action_name(action.request.name) == "keyspaces/create") {
+    const std::optional<Document> refusal = co_await check_port(&action);
+    if (refusal) co_return *refusal;
+  }
+  Document listing = co_await action.run_base();
+  if (listing.http_status != 200) co_return listing;
+  const auto port = ports_.find(action.keyspace);
+  co_return preview_keyspace_change(action.request, listing,
+                                    port == ports_.end() ? 0 : port->second);
+}
+
+Async<Document> PortAdmin::create(Action action) {
+  // First, because a refused port must not leave a new keyspace behind.
+  const std::optional<Document> refusal = co_await check_port(&action);
+  if (refusal) co_return *refusal;
+  Document creation = co_await action.run_base();
+  if (creation.http_status != 200) co_return creation;
+  boost::json::object result = fields_of(creation.json);
+  if (action.port != 0) co_return co_await assign_port(action, std::move(result));
+  const auto survey = co_await survey_members();
+  describe(survey.get(), &result);
+  result["changed"] = flag_at(result, "created");
+  co_return Document{200, boost::json::serialize(result)};
+}
+
+// Sets the action's port, if the request has one. Returns why it is refused.
+Async<std::optional<Document>> PortAdmin::check_port(Action* action) {
   const boost::json::object fields = fields_of(action->request.body);
   const boost::json::value* port = fields.if_contains("port");
-  if (port && !port->is_null() && is_keyspace_name(action->keyspace)) {
-    if (!port->is_int64() || port->get_int64() < 1 || port->get_int64() > UINT16_MAX) {
-      return action->respond(error_document(400, "bad_request",
-                                            R"("port" must be an integer from 1 to 65535)", false));
-    }
-    action->port = static_cast<uint16_t>(port->get_int64());
-    return check_port(action);
+  if (!port || port->is_null() || !is_keyspace_name(action->keyspace)) co_return std::nullopt;
+  if (!port->is_int64() || port->get_int64() < 1 || port->get_int64() > UINT16_MAX) {
+    co_return error_document(400, "bad_request", R"("port" must be an integer from 1 to 65535)",
+                             false);
   }
-  action->run_base([this, action] {
-    survey([this, action](const ListenerSurvey* listeners) {
-      describe(listeners, &action->result);
-      action->result["changed"] = flag_at(action->result, "created");
-      action->succeed();
-    });
-  });
-}
+  action->port = static_cast<uint16_t>(port->get_int64());
+  if (!is_serving()) co_return change_failure(ChangeOutcome::not_serving);
 
-// A refused port must not leave a new keyspace behind.
-void PortAdmin::check_port(const ActionPtr& action) {
-  if (!is_serving()) return action->respond(port_admin_unavailable());
-  const auto check = [action](ControlState* state) {
-    action->refusal = port_refusal(*state, action->keyspace, action->port);
+  std::optional<Document> refusal;
+  const auto check = [&](ControlState* state) {
+    refusal = port_refusal(*state, action->keyspace, action->port);
     return false;
   };
-  control_->writer()->change(check, action->request.deadline_ns, [this, action](KvCode code) {
-    if (code != KvCode::ok) {
-      return action->respond(nobody_leads("the control group has no leader with a quorum"));
-    }
-    action->refusal ? action->respond(*action->refusal) : create_with_port(action);
-  });
+  const KvCode code = co_await control_->writer()->change(check, action->request.deadline_ns);
+  if (code != KvCode::ok) co_return change_failure(ChangeOutcome::no_quorum);
+  if (refusal) co_return refusal;
+
+  const auto survey = co_await survey_members();
+  if (!survey) co_return change_failure(ChangeOutcome::not_serving);
+  const std::string use = survey->listeners.other_use_of(action->port, action->keyspace);
+  if (!use.empty()) co_return unsafe(port_taken(action->port, use));
+  co_return std::nullopt;
 }
 
-void PortAdmin::create_with_port(const ActionPtr& action) {
-  survey([this, action](const ListenerSurvey* listeners) {
-    if (!listeners) return action->respond(port_admin_unavailable());
-    const std::string use = listeners->other_use_of(action->port, action->keyspace);
-    if (!use.empty()) return action->respond(unsafe(port_taken(action->port, use)));
-    action->run_base([this, action] { assign_port(action); });
-  });
-}
-
-void PortAdmin::assign_port(const ActionPtr& action) {
-  const auto edit = [action](ControlState* state) {
-    action->refusal = port_refusal(*state, action->keyspace, action->port);
-    if (action->refusal) return false;
-    std::string& record = state->others[port_record_key(action->keyspace)];
-    if (port_in(record) == action->port) return false;
-    if (!record.empty()) action->result["previous_port"] = port_in(record);
-    record = std::to_string(action->port);
-    action->has_proposed = true;
+Async<Document> PortAdmin::assign_port(const Action& action, boost::json::object result) {
+  std::optional<Document> refusal;  // by the latest control state
+  bool has_proposed = false;        // in any attempt
+  const auto edit = [&](ControlState* state) {
+    refusal = port_refusal(*state, action.keyspace, action.port);
+    if (refusal) return false;
+    std::string& record = state->others[port_record_key(action.keyspace)];
+    if (port_in(record) == action.port) return false;
+    if (!record.empty()) result["previous_port"] = port_in(record);
+    record = std::to_string(action.port);
+    has_proposed = true;
     return true;
   };
-  const auto written = [this, action](KvCode code) {
-    if (code != KvCode::ok) {
-      return action->respond(error_document(504, "unknown_outcome",
-                                            "the keyspace exists, but the control group did not "
-                                            "confirm its port in time; it is safe to retry",
-                                            false));
-    }
-    if (action->refusal) return action->respond(*action->refusal);
-    action->result["changed"] = action->has_proposed || flag_at(action->result, "created");
-    action->result["port"] = action->port;
-    await_members(action);
-  };
-  if (!is_serving()) return written(KvCode::starting);
-  control_->writer()->change(edit, action->request.deadline_ns, written);
+  KvCode code = KvCode::starting;
+  if (is_serving()) code = co_await control_->writer()->change(edit, action.request.deadline_ns);
+  if (code != KvCode::ok) {
+    co_return change_failure(ChangeOutcome::unknown,
+                             "the keyspace exists, but the control group did not "
+                             "confirm its port in time; it is safe to retry");
+  }
+  if (refusal) co_return *refusal;
+  result["changed"] = has_proposed || flag_at(result, "created");
+  result["port"] = action.port;
+  co_return co_await await_members(action, std::move(result));
 }
 
-// A missing keyspace can have a port, if an earlier deletion has ended between its two steps.
-void PortAdmin::erase(const ActionPtr& action) {
-  action->base(action->request, [this, action](const Document& deletion) {
-    const bool is_gone = deletion.http_status == 200 || deletion.http_status == 404;
-    is_gone ? release_port(action, deletion) : action->respond(deletion);
-  });
-}
-
-void PortAdmin::release_port(const ActionPtr& action, const Document& deletion) {
-  const auto edit = [action](ControlState* state) {
-    const bool had_port = state->others.erase(port_record_key(action->keyspace)) != 0;
-    action->has_proposed = action->has_proposed || had_port;
+Async<Document> PortAdmin::erase(Action action) {
+  Document deletion = co_await action.run_base();
+  // A missing keyspace can have a port, if an earlier deletion has ended between its two steps.
+  if (deletion.http_status != 200 && deletion.http_status != 404) co_return deletion;
+  bool has_proposed = false;  // in any attempt
+  const auto release_port = [&](ControlState* state) {
+    const bool had_port = state->others.erase(port_record_key(action.keyspace)) != 0;
+    has_proposed = has_proposed || had_port;
     return had_port;
   };
-  const bool knows_port = ports_.contains(action->keyspace);
-  const auto written = [this, action, deletion, knows_port](KvCode code) {
-    if (code != KvCode::ok && (knows_port || action->has_proposed)) {
-      return action->respond(error_document(504, "unknown_outcome",
-                                            "the keyspace is deleted, but the control group did "
-                                            "not release its port in time; delete it again",
-                                            false));
-    }
-    if (!action->has_proposed) return action->respond(deletion);
-    action->result = deletion.http_status == 200 ? fields_of(deletion.json)
-                                                 : boost::json::object{{"done", true}};
-    await_members(action);
-  };
-  if (!is_serving() || topology_->control->cluster.level < kKeyspacePortLevel) {
-    return written(KvCode::starting);
-  }
   // Deleting a keyspace without a port does not need the control group.
-  const uint64_t deadline_ns = action->request.deadline_ns;
-  control_->writer()->change(
-      edit, knows_port ? deadline_ns : std::min(deadline_ns, loop_->now_ns() + kPortLookupNs),
-      written);
+  const bool knows_port = ports_.contains(action.keyspace);
+  uint64_t deadline_ns = action.request.deadline_ns;
+  if (!knows_port) deadline_ns = std::min(deadline_ns, scope_.now_ns() + kPortLookupNs);
+  KvCode code = KvCode::starting;
+  if (is_serving() && topology_->control->cluster.level >= kKeyspacePortLevel) {
+    code = co_await control_->writer()->change(release_port, deadline_ns);
+  }
+  if (code != KvCode::ok && (knows_port || has_proposed)) {
+    co_return change_failure(ChangeOutcome::unknown,
+                             "the keyspace is deleted, but the control group did "
+                             "not release its port in time; delete it again");
+  }
+  if (!has_proposed) co_return deletion;
+  if (deletion.http_status == 404) deletion.json = R"({"done":true})";
+  co_return co_await await_members(action, fields_of(deletion.json));
 }
 
-void PortAdmin::await_members(const ActionPtr& action) {
-  if (action->awaits_until_ns == 0) action->awaits_until_ns = loop_->now_ns() + kPortSettlingNs;
-  survey([this, action](const ListenerSurvey* listeners) {
-    const uint64_t next_ns = loop_->now_ns() + kPortSurveyPauseNs;
-    const bool has_time = next_ns < action->awaits_until_ns &&
-                          next_ns + kLongestPortSurveyNs < action->request.deadline_ns;
-    if (listeners && has_time && !listeners->has_settled(action->keyspace, action->port)) {
-      if (awaiting_.empty()) timer_->arm(next_ns);
-      return awaiting_.push_back(action);
-    }
-    if (listeners && action->port != 0) {
-      action->result["listeners"] = listeners->listeners_of(action->keyspace);
-      action->result["missing_nodes"] = listeners->missing_nodes(action->keyspace, action->port);
-    }
-    action->succeed();
-  });
-}
-
-void PortAdmin::run() noexcept {
-  for (const ActionPtr& action : std::exchange(awaiting_, {})) await_members(action);
-}
-
-void PortAdmin::stop(Stopped stopped) {
-  timer_ = {};
-  run();
-  stopped();
+Async<Document> PortAdmin::await_members(const Action& action, boost::json::object result) {
+  const uint64_t until_ns = scope_.now_ns() + kPortSettlingNs;
+  auto survey = co_await survey_members();
+  while (survey && !survey->listeners.has_settled(action.keyspace, action.port)) {
+    const uint64_t next_ns = scope_.now_ns() + kPortSurveyPauseNs;
+    if (next_ns >= until_ns || next_ns + kLongestPortSurveyNs >= action.request.deadline_ns) break;
+    co_await scope_.sleep_until(next_ns);
+    survey = co_await survey_members();
+  }
+  if (survey && action.port != 0) {
+    result["listeners"] = survey->listeners.listeners_of(action.keyspace);
+    result["missing_nodes"] = survey->listeners.missing_nodes(action.keyspace, action.port);
+  }
+  co_return Document{200, boost::json::serialize(result)};
 }
 
 }  // namespace grey::kv

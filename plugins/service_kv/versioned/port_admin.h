@@ -3,9 +3,8 @@
 #ifndef GREY_SERVICE_KV_VERSIONED_PORT_ADMIN_H_
 #define GREY_SERVICE_KV_VERSIONED_PORT_ADMIN_H_
 
-#include <functional>
 #include <memory>
-#include <vector>
+#include <optional>
 
 #include "cluster/admin_operations.h"
 #include "cluster/gatherer.h"
@@ -16,7 +15,7 @@
 namespace grey::kv {
 
 // On loop 0.
-class PortAdmin final : public Component, private Task {
+class PortAdmin final : public JobComponent {
  public:
   PortAdmin(Loop* loop, Control* control, Gatherer* gatherer, PortBoard* board);
 
@@ -25,38 +24,30 @@ class PortAdmin final : public Component, private Task {
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   void set_expelled(const std::string& /*why*/) override { topology_ = nullptr; }
-  void stop(Stopped stopped) override;
 
  private:
   struct Action;
-  using ActionPtr = std::shared_ptr<Action>;
+  struct Survey;
+
+  Async<Document> list(Action action);
+  Async<Document> create(Action action);
+  Async<Document> erase(Action action);
+  Async<Document> preview(Action action);
+
+  Async<std::optional<Document>> check_port(Action* action);
+  Async<Document> assign_port(const Action& action, boost::json::object result);
+  Async<Document> await_members(const Action& action, boost::json::object result);
   // Null if the node has stopped serving.
-  using Surveyed = std::function<void(const ListenerSurvey*)>;
-
-  void add_previews(AdminTable* actions);
-  void list(const ActionPtr& action);
-  void create(const ActionPtr& action);
-  void check_port(const ActionPtr& action);
-  void create_with_port(const ActionPtr& action);
-  void assign_port(const ActionPtr& action);
-  void erase(const ActionPtr& action);
-  void release_port(const ActionPtr& action, const Document& deletion);
-  void await_members(const ActionPtr& action);
-
-  void survey(Surveyed done);
+  Async<std::unique_ptr<Survey>> survey_members();
   // Adds the fields `port` and `listeners`.
-  void describe(const ListenerSurvey* listeners, boost::json::object* keyspace) const;
-  void run() noexcept override;  // asks the members again
-  bool is_serving() const { return timer_ && topology_; }
+  void describe(const Survey* survey, boost::json::object* keyspace) const;
+  bool is_serving() const { return !scope_.stopping() && topology_; }
 
-  Loop* const loop_;
   Control* const control_;
   Gatherer* const gatherer_;
   PortBoard* const board_;
   std::shared_ptr<const Topology> topology_;
   KeyspacePorts ports_;
-  std::vector<ActionPtr> awaiting_;
-  Ref<Timer> timer_;  // null after stop()
 };
 
 }  // namespace grey::kv
